@@ -66,7 +66,9 @@ static bool tell_conflicts(const struct change *of, enum schema_level level, con
     int index = of->index;
     if (found->unknown || found->n == 0)
         return plan_guard(p, index, GUARD_BREAKS_SCHEMA, pointer,
-                          "%s: comparing it with %s exceeds the work limit", name, b->name);
+                          "%s: the change could not be proved safe, because comparing it with %s "
+                          "exceeds the work limit",
+                          name, b->name);
     for (size_t i = 0; i < found->n && i < found->cap; i++) {
         const struct schema_conflict *c = &found->item[i];
         struct bytes text = {0};
@@ -198,7 +200,7 @@ static bool keeps_layout(const struct change *of, const struct contract *was)
 static void check_layout(const struct change *of, enum schema_level level,
                          const struct contract *was)
 {
-    struct schema_conflict first = {.message = "the comparison exceeds the work limit"};
+    struct schema_conflict first = {0};
     struct schema_conflicts found = {.item = &first, .cap = 1};
     const struct schema *older = of->was.schema;
     const char *why = NULL;
@@ -210,7 +212,9 @@ static void check_layout(const struct change *of, enum schema_level level,
     else if (schema_level_is_forward(level) && !schema_takes(older, of->now, &found) &&
              schema_reads(older, of->now, NULL)) /* otherwise check_level reports it */
         why = "older consumers cannot decode it";
-    if (why)
+    if (why && found.n == 0)
+        tell_conflicts(of, level, &of->was, &found);
+    else if (why)
         plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
                    "at %.40s: %.70s; Avro without a framing is read by position: keep the layout, "
                    "or create a new topic with %s.framing: confluent",
@@ -361,23 +365,61 @@ static void tell_senders(const struct change *of)
                     old_name(of));
 }
 
-/* Reports that the versions from `oldest` through `v` are no longer accepted. */
-static void tell_retired(const struct change *of, int32_t oldest, const struct view_version *v)
+/* Does the comparison fail only because it needs too much work? */
+static bool exceeds_work_limit(const struct schema *reader, const struct schema *writer)
+{
+    struct schema_conflict item[CONFLICTS_MAX];
+    struct schema_conflicts found = {.item = item, .cap = CONFLICTS_MAX};
+    return !schema_reads(reader, writer, &found) && found.n == 0;
+}
+
+/* JSON that names no version is validated against the latest one, unless it may fall back. */
+static bool accepts_older_versions(const struct change *of)
+{
+    enum schema_format format = format_of(of->k, of->is_key);
+    return of->k->value.accept != ACCEPT_LATEST &&
+           (framing_of(of) != FRAMING_NONE || of->k->value.fallback == FALLBACK_OLDER ||
+            (format != SCHEMA_JSON && format != SCHEMA_MSGPACK));
+}
+
+/* A version is retired only for a conflict, or if the request overrides this guard. Release 0.6.0
+ * has no such guard, so it waits for the cluster level, and `writ check`, which has no controller
+ * and retires nothing, only reports the impact. */
+static void guard_retirement(const struct change *of, const char *versions)
+{
+    const struct plan *p = of->p;
+    if (accepts_older_versions(of) && p->r->kind == REQUEST_APPLY && !p->apply->keeps_versions &&
+        p->v->level >= VIEW_LEVEL_SEVENTH && p->c->controller >= 0)
+        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
+                   "the change could not be proved safe for %s, because the comparison exceeds the "
+                   "work limit; producers that still send %s would be rejected",
+                   versions, of->is_key ? "such keys" : "such values");
+}
+
+/* Reports that the versions from `oldest` through `v` are no longer accepted. `with_next`: the
+ * next version is retired, which retires these in any case. */
+static void tell_retired(const struct change *of, int32_t oldest, const struct view_version *v,
+                         bool with_next)
 {
     struct schema_conflict c = {0};
     struct arena *a = &of->p->arena;
     const struct schema *older = version_compiled(of->p, v, of->k);
     const char *why = "which is too far back to be compared";
+    const char *versions = oldest < v->version
+                               ? arena_printf(a, "versions %d to %d", oldest, v->version)
+                               : arena_printf(a, "version %d", v->version);
     char more[32];
     if (of->k->value.accept == ACCEPT_LATEST)
         why = "which value.accept: latest does not accept";
     else if (older && breaks(schema_reads, of->now, older, &c, more))
         why = arena_printf(a, "because the new schema cannot read version %d: at %s: %s%s",
                            v->version, place_of(&c), c.message, more);
+    else if (with_next)
+        why = "because a later version is no longer accepted";
+    else if (older && schema_format_of(older) == schema_format_of(of->now))
+        guard_retirement(of, versions);
     plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
-                "producers that still send %s of the subject %.*s will be rejected, %s",
-                oldest < v->version ? arena_printf(a, "versions %d to %d", oldest, v->version)
-                                    : arena_printf(a, "version %d", v->version),
+                "producers that still send %s of the subject %.*s will be rejected, %s", versions,
                 SLICE_FMT(v->subject->name), why);
 }
 
@@ -386,12 +428,13 @@ static void tell_retired(const struct change *of, int32_t oldest, const struct v
 static void tell_older(const struct change *of, const struct view_version *before)
 {
     const struct view_version *v = NULL;
-    if (schema_reads(of->now, of->was.schema, NULL))
+    bool reads_previous = schema_reads(of->now, of->was.schema, NULL);
+    if (reads_previous)
         v = version_unreadable(of->p, before, of->now, of->k);
     else if (before > before->subject->version && before[-1].version >= before->since)
         v = before - 1;
     if (v)
-        tell_retired(of, before->since, v);
+        tell_retired(of, before->since, v, !reads_previous);
 }
 
 /* Reports the impact on versions that applications registered before the topic's first contract,
@@ -406,9 +449,10 @@ static void tell_registered(const struct change *of)
         const struct view_version *v = &s->version[i];
         const struct schema *older =
             n < TAKEN_OVER_MAX && !v->deleted ? version_compiled(of->p, v, of->k) : NULL;
+        bool with_next = !reads;
         reads = reads && older && version_is_adoptable(of->p, v, of->now, of->k);
         if (!reads && !v->deleted && !(older && is_still_accepted(of, older))) {
-            tell_retired(of, s->version[0].version, v);
+            tell_retired(of, s->version[0].version, v, with_next);
             return;
         }
     }
@@ -485,13 +529,16 @@ static void tell_users(const struct change *of)
                     "%s written with %s will be rejected or misread: at %s: %s%s; change the "
                     "producers at the same time, or create a new topic",
                     of->is_key ? "keys" : "values", old_name(of), place_of(&c), c.message, more);
-    /* For JSON, both comparisons are the same check. */
-    if (breaks(schema_reads, now, known, &other, more) &&
+    /* For JSON, schema_takes asks the same as schema_reads, and overlooks less. */
+    enum schema_format format = schema_format_of(now);
+    schema_comparison reads =
+        format == SCHEMA_JSON || format == SCHEMA_MSGPACK ? schema_takes : schema_reads;
+    if (breaks(reads, now, known, &other, more) &&
         !(producers && strcmp(c.message, other.message) == 0))
         plan_impact(p, IMPACT_SCHEMA_BACKWARD, DOCUMENT_TOPIC, k->name, -1,
                     "the new %sschema cannot read the existing records: at %s: %s%s",
                     of->is_key ? "key " : "", place_of(&other), other.message, more);
-    if (breaks(schema_reads, known, now, &c, more))
+    if (breaks(reads, known, now, &c, more))
         plan_impact(p, IMPACT_SCHEMA_FORWARD, DOCUMENT_TOPIC, k->name, -1,
                     "consumers that use %s cannot read new records: at %s: %s%s", old_name(of),
                     place_of(&c), c.message, more);
@@ -543,6 +590,9 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
         check_level(of, level);
         check_root(of, level);
     }
+    if (!schema_level_is_backward(level) && exceeds_work_limit(of->now, of->was.schema) &&
+        !is_still_accepted(of, of->was.schema))
+        guard_retirement(of, of->was.name);
     safeguards_check_schema(of->p,
                             &(struct schema_step){.index = of->index,
                                                   .contract = of->k,

@@ -72,7 +72,9 @@ static bool compare_one_way(struct comparison *c, enum schema_level direction,
                                            .registry = !c->contract};
     fits = fits || (c->transitive && legacy_excuses(c->x->view, &step));
     if (!fits && !c->found.n)
-        put_reason(c, arena_printf(a, "%s: comparing version %d exceeds the work limit",
+        put_reason(c, arena_printf(a,
+                                   "%s: the change could not be proved safe, because comparing "
+                                   "version %d exceeds the work limit",
                                    schema_level_name(direction), version));
     for (size_t i = 0; !fits && i < c->found.n && i < c->found.cap; i++) {
         const struct schema_conflict *f = &c->found.item[i];

@@ -261,6 +261,7 @@ struct schema *schema_with_comparisons(struct schema *s, struct schema *older)
     add_comparison(s, s->room->reads, older, s, false);
     add_comparison(s, s->room->reads, older, s, true);
     add_comparison(s, s->room->takes, s, older, false);
+    add_comparison(s, s->room->takes, older, s, false);
     return s;
 }
 

@@ -142,6 +142,33 @@ def test_versions_far_back_are_retired() -> None:
         assert "schema.producers" not in n.plan(contract(record(ID, NOTE), "late", accept="compatible"))
 
 
+def test_the_work_limit_retires_no_version_without_a_guard() -> None:
+    def wide(added: int) -> dict[str, Any]:
+        notes = [{**NOTE, "name": f"note{i}"} for i in range(added)]
+        return contract({**record(ID, *notes), "doc": "x" * 750_000}, accept="compatible")
+
+    def violations(document: dict[str, Any]) -> str:
+        return json.dumps(n.http("POST", "/v1/plan", {"documents": [document]})[1]["violations"])
+
+    with Cluster("--governance", "on") as n:
+        n.apply(wide(0))
+        first = n.latest()["id"]
+        for added in 1, 2, 3:
+            assert "schema.producers" not in n.apply(wide(added))
+        told = violations(wide(4))
+        assert "breaks-schema" in told and "could not be proved safe for version 1," in told, told
+        assert n.http("POST", "/v1/apply", {"documents": [wide(4)]})[0] != 200
+        assert n.sends(first, b"\x02a")
+        assert n.http("POST", "/v1/apply", {"documents": [wide(4)], "accept": ["breaks-schema"]})[0] == 200
+        assert not n.sends(first, b"\x02a")
+        # A first contract adopts 16 registered versions.
+        versions = [record(ID, *({**NOTE, "name": f"note{i}"} for i in range(added))) for added in range(17)]
+        for schema in versions:
+            n.register("late-value", schema)
+        assert "could not be proved safe for version 1," in violations(contract(versions[-1], "late", accept="compatible"))
+        assert violations(contract(versions[-1], "late", accept="latest")) == "[]"
+
+
 def test_changes_that_stop_producers_are_impacts() -> None:
     base = contract(record(ID), accept="compatible")
     key = {"format": "avro", "schema": record(ID), "framing": "confluent"}
