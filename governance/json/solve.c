@@ -232,7 +232,7 @@ static bool solve_smallest(struct solver *s, const struct demand *list)
 
 bool solve_value(struct solver *s, const struct demand *list)
 {
-    if (list->types == 0 || s->level == SOLVER_LEVELS_MAX || s->out->n > GENERATION_BYTES_MAX)
+    if (list->types == 0 || s->level >= SOLVER_LEVELS_MAX || s->out->n > GENERATION_BYTES_MAX)
         return false;
     enum generation_style style = generation_enter(s->g, s->level, s->out->n);
     s->level++;

@@ -32,11 +32,14 @@ static struct counts counts_of(const struct solver *s, const struct demand *list
     return c;
 }
 
+/* For values that must differ from others. Unlike solve_value, this is random at any depth. */
 static bool solve_randomly(struct solver *s, const struct demand *list)
 {
     enum generation_style style = s->g->style;
     s->g->style = GENERATION_RANDOM;
-    bool is_solved = solve_value(s, list);
+    s->level++;
+    bool is_solved = s->level < SOLVER_LEVELS_MAX && solve_rest(s, list);
+    s->level--;
     s->g->style = style;
     return is_solved;
 }
@@ -64,7 +67,7 @@ static void add_solved_name(struct solver *s, struct invented *names, const stru
 {
     struct json_doc doc = {0};
     size_t start = s->out->n;
-    if (solve_value(s, list) &&
+    if ((s->g->style == GENERATION_RANDOM ? solve_randomly : solve_value)(s, list) &&
         json_parse(&doc, slice_from(bytes_slice(s->out), start), NULL, NULL) == 0)
         add_name(s, names, json_string_or_null(&doc, 0, &s->arena));
     json_free(&doc);
@@ -108,6 +111,8 @@ size_t invent_names(struct solver *s, const struct demand *list, const struct de
             add_pattern_names(s, &names, object_of(s, d));
     if (other)
         add_pattern_names(s, &names, other);
+    if (other && other->patterns_n > 0)
+        add_name(s, &names, SLICE_LIT("x\ny")); /* which even ^.*$ does not match */
     return names.n;
 }
 

@@ -244,6 +244,8 @@ static void check_change(enum schema_format format, bool by_position, const stru
 #define STRING(more)          "{'type':'string'," more "}"
 #define CLOSED                ",'additionalProperties':false"
 #define EVENT(tag, type)      OBJECT("'t':{'const':" tag "},'v':{'type':" type "}", ",'required':['t']")
+#define LIST(item)            "{'type':'array','items':" item "}"
+#define DEEP(item)            LIST(LIST(LIST(LIST(LIST(LIST(LIST(LIST(item))))))))
 #define TREE(type)            OBJECT("'kids':{'type':'array','items':{'$ref':'#'}},'v':{'type':" type "}", "")
 
 static void test_json_counterexamples(void **state)
@@ -274,6 +276,10 @@ static void test_json_counterexamples(void **state)
          "{'a':null,'b':null}"},
         {"{'type':'object','additionalProperties':{'type':'number'}}",
          "{'type':'object','additionalProperties':{'type':'integer'}}", "{'x':0.5}"},
+        {"{'type':'object','additionalProperties':{'const':1}}",
+         "{'type':'object','patternProperties':{'^.*$':{'const':1}}" CLOSED "}", "{'x\\ny':1}"},
+        {DEEP("{'additionalProperties':{'const':1},'maxProperties':9}"),
+         DEEP("{'additionalProperties':{'const':1},'maxProperties':8}"), "[[[[[[[[{'x':1,*"},
         {OBJECT("", ""), OBJECT("", CLOSED), "?{'x':null}"},
         {OBJECT("", ""), OBJECT("'a':{'type':'string'}", ""), "?{'a':null}"},
         {"{'oneOf':[" EVENT("1", "'number'") "," EVENT("2", "'number'") "]}",
