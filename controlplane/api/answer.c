@@ -1,5 +1,6 @@
 #include "api/internal.h"
 
+#include "api/violations.h"
 #include "base/check.h"
 #include "base/omissions.h"
 
@@ -112,11 +113,13 @@ void api_problem(struct api_ctx *x, int status, const char *code, const char *fm
     json_end_object(&w);
 }
 
-static void put_errors(struct json_writer *w, const struct document_errors *errors)
+/* The arguments are those of violations_write. */
+static void put_errors(struct json_writer *w, const struct document_errors *errors, size_t skipped,
+                       const struct result *r)
 {
     struct omissions omitted = {0};
     json_name(w, "errors");
-    document_errors_write(errors, w);
+    violations_write(errors, skipped, r, w);
     omissions_add(&omitted, OMITTED_EXACTLY, "violations", SLICE_NULL, errors->omitted);
     omissions_write(&omitted, w);
     omissions_free(&omitted);
@@ -125,10 +128,20 @@ static void put_errors(struct json_writer *w, const struct document_errors *erro
 void api_problem_list(struct api_ctx *x, int status, const char *code, const char *detail,
                       const struct document_errors *errors)
 {
+    api_problem_list_with(x, status, code, detail, errors, &(struct result){0});
+}
+
+void api_problem_list_with(struct api_ctx *x, int status, const char *code, const char *detail,
+                           const struct document_errors *errors, const struct result *r)
+{
+    struct document_errors all = {0};
     struct json_writer w;
+    document_errors_append(&all, errors);
+    document_errors_append(&all, &r->violations);
     begin_problem(x, status, code, slice_str(detail), &w);
-    put_errors(&w, errors);
+    put_errors(&w, &all, errors->n, r);
     json_end_object(&w);
+    document_errors_free(&all);
 }
 
 int api_status_of(enum err_code code, const char *reason)
@@ -165,7 +178,7 @@ void api_problem_result(struct api_ctx *x, const struct result *r)
     json_name(&w, "catalogue_version");
     json_put_int(&w, (int64_t)r->version);
     if (r->violations.n)
-        put_errors(&w, &r->violations);
+        put_errors(&w, &r->violations, 0, r);
     json_end_object(&w);
 }
 

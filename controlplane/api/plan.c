@@ -2,6 +2,7 @@
 #include "api/handlers.h"
 
 #include "api/abridge.h"
+#include "api/violations.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "policy/editions/edition.h"
@@ -106,7 +107,7 @@ void api_put_plan(struct api_ctx *x, const struct result *r, bool planning)
     }
     struct json_writer w;
     api_json(x, 200, &w);
-    json_put_raw(&w, bytes_slice(&r->body));
+    violations_write_plan(r, &w);
     api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
 }
 
@@ -148,11 +149,7 @@ static void keep_errors(struct api_pending *p, const struct document_errors *err
 
 static void on_wrong_examples(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
-    struct document_errors all = {0};
-    document_errors_append(&all, p->state);
-    document_errors_append(&all, &r->violations);
-    api_problem_list(x, 422, "document.refused", refused, &all);
-    document_errors_free(&all);
+    api_problem_list_with(x, 422, "document.refused", refused, p->state, r);
 }
 
 static bool only_looks(const struct api_ctx *x)

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/schemas/incompatibilities.h"
 #include "catalogue/schemas/parsed_schemas.h"
 
 static const struct {
@@ -116,5 +117,6 @@ void result_free(struct result *r)
     if (r->type == RESULT_PARTITIONS)
         mem_free(r->partitions.item);
     document_errors_free(&r->violations);
+    incompatibilities_free(r->incompatibilities);
     *r = (struct result){0};
 }

@@ -126,10 +126,11 @@ struct result {
     enum err_code code; /* ERR_OK, ERR_INVALID (violations), ERR_CONFLICT, ERR_NOT_FOUND, ... */
     char reason[48];    /* a stable code for the API and Kafka: "topic.exists", "if-version", ... */
     char message[512];
-    uint64_t version;                  /* the catalogue version after the decision */
-    bool changed;                      /* false: nothing had to be done */
-    struct bytes body;                 /* owned; JSON, usually the plan; may be empty */
-    struct document_errors violations; /* owned; pointers start with /documents/<i> */
+    uint64_t version;                          /* the catalogue version after the decision */
+    bool changed;                              /* false: nothing had to be done */
+    struct bytes body;                         /* owned; JSON, usually the plan; may be empty */
+    struct document_errors violations;         /* owned; pointers start with /documents/<i> */
+    struct incompatibility *incompatibilities; /* owned; set only on the controller */
     int64_t waiting_change; /* not 0: the request was stored as this change, to await approval */
     bool is_for_standby;    /* a standby should copy the change; set only on the controller */
 

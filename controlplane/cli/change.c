@@ -16,6 +16,27 @@
 
 enum { ERRORS_TOLD = 100 }; /* by the node, at most */
 
+/* Scripts may read the lines of violations, so only a terminal gets these further ones. */
+static void print_incompatibility(const cJSON *violation)
+{
+    enum { EXAMPLE_SHOWN_BYTES = 600 };
+    const cJSON *about = output_member(violation, "incompatibility");
+    if (!about || !isatty(STDERR_FILENO))
+        return;
+    const char *example = answer_text(about, "example"), *advice = answer_text(about, "advice");
+    example = example[0] ? example : answer_text(about, "undeclared_example");
+    size_t n = strlen(example), shown = n < EXAMPLE_SHOWN_BYTES ? n : EXAMPLE_SHOWN_BYTES;
+    while (shown > 0 && ((uint8_t)example[shown] & 0xc0) == 0x80)
+        shown--;
+    (void)fprintf(stderr, "    %s\n", answer_text(about, "message"));
+    if (shown < n)
+        (void)fprintf(stderr, "      %.*s... (%zu bytes)\n", (int)shown, example, n);
+    else if (n > 0)
+        (void)fprintf(stderr, "      %s\n", example);
+    if (advice[0])
+        (void)fprintf(stderr, "    %s\n", advice);
+}
+
 static void tell_errors(const struct documents *d, const cJSON *errors)
 {
     struct bytes place = {0}, detail = {0};
@@ -28,6 +49,7 @@ static void tell_errors(const struct documents *d, const cJSON *errors)
         documents_put_detail(d, answer_text(e, "pointer"), answer_text(e, "detail"), &detail);
         (void)fprintf(stderr, "  %s%s%s (%s)\n", bytes_cstr(&place), place.n > 0 ? ": " : "",
                       bytes_cstr(&detail), answer_text(e, "code"));
+        print_incompatibility(e);
     }
     bytes_free(&detail);
     if (cJSON_GetArraySize(errors) >= ERRORS_TOLD)

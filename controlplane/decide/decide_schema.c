@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "decide/decisions.h"
 #include "decide/plan_steps.h"
+#include "decide/schemas/incompatibility.h"
 #include "decide/schemas/schemas.h"
 #include "policy/editions/edition.h"
 #include "schema/comparisons.h"
@@ -94,6 +95,23 @@ static bool tell_conflicts(const struct change *of, enum schema_level level, con
     return false;
 }
 
+static enum framing framing_of(const struct change *of)
+{
+    return of->is_key ? of->k->key.framing : of->k->value.framing;
+}
+
+/* For the violations that are reported next. */
+static struct incompatibility incompatibility_with(const struct change *of, enum schema_level level,
+                                                   const struct beside *b)
+{
+    struct incompatibility c = {.newer = of->now, .older = b->schema, .previous = of->was.schema};
+    c.level = level;
+    c.is_unframed = framing_of(of) == FRAMING_NONE;
+    c.first_violation = of->p->out->violations.n;
+    snprintf(c.older_name, sizeof c.older_name, "%s", b->name);
+    return c;
+}
+
 /* If the new schema is not compatible at this level, reports the conflicts and returns false. */
 static bool is_kept(const struct change *of, enum schema_level level, const struct beside *b)
 {
@@ -101,7 +119,11 @@ static bool is_kept(const struct change *of, enum schema_level level, const stru
     struct schema_conflicts found = {.item = item, .cap = CONFLICTS_MAX};
     if (schema_compatible(level, of->now, &b->schema, 1, &found, NULL))
         return true;
+    struct incompatibility c = incompatibility_with(of, level, b);
+    c.conflict = item;
+    c.conflicts_n = found.unknown ? 0 : found.n < found.cap ? found.n : found.cap;
     tell_conflicts(of, level, b, &found);
+    plan_note_incompatibility(of->p, of->k->name, c);
     return false;
 }
 
@@ -154,11 +176,6 @@ static void check_level(const struct change *of, enum schema_level level)
     }
 }
 
-static enum framing framing_of(const struct change *of)
-{
-    return of->is_key ? of->k->key.framing : of->k->value.framing;
-}
-
 /* A Protobuf value that does not name its message type is read as the schema's first message. */
 static void check_root(const struct change *of, enum schema_level level)
 {
@@ -204,6 +221,7 @@ static void check_layout(const struct change *of, enum schema_level level,
     struct schema_conflicts found = {.item = &first, .cap = 1};
     const struct schema *older = of->was.schema;
     const char *why = NULL;
+    struct incompatibility c = incompatibility_with(of, level, &of->was);
     if (framing_of(of) != FRAMING_NONE || schema_format_of(older) != SCHEMA_AVRO ||
         !keeps_layout(of, was))
         return;
@@ -219,6 +237,11 @@ static void check_layout(const struct change *of, enum schema_level level,
                    "at %.40s: %.70s; Avro without a framing is read by position: keep the layout, "
                    "or create a new topic with %s.framing: confluent",
                    place_of(&first), why, of->is_key ? "key" : "value");
+    first.forward = why != first.message;
+    c.by_position = true;
+    c.conflict = &first;
+    c.conflicts_n = found.n > 0;
+    plan_note_incompatibility(of->p, of->k->name, c);
 }
 
 static void check_framing(const struct change *of, const struct contract *was)

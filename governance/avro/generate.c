@@ -401,11 +401,6 @@ static bool try_route(struct pair_search *s, const struct route *route, enum gen
         avro_judge(s->writer, bytes_slice(&value), scratch, NULL) == SCHEMA_VALID &&
         (!s->by_position || is_misread(s, bytes_slice(&value), scratch, &out->rejection)) &&
         avro_print(s->writer, bytes_slice(&value), scratch, &out->json);
-    if (is_found && !s->by_position) {
-        (void)snprintf(out->rejection.rule, sizeof out->rejection.rule, "%s", s->conflict->rule);
-        (void)snprintf(out->rejection.message, sizeof out->rejection.message, "%s",
-                       s->conflict->message);
-    }
     bytes_free(&value);
     avro_scratch_free(scratch);
     return is_found;

@@ -60,7 +60,7 @@ enum counterexample_result {
 struct counterexample {
     enum counterexample_result result;
     struct bytes json;               /* owned; empty unless FOUND or UNDECLARED */
-    struct schema_problem rejection; /* by the reader's schema */
+    struct schema_problem rejection; /* by the reader's schema; empty if the conflict says all */
 };
 
 #endif

@@ -1,6 +1,7 @@
 #include "policy/fields.h"
 
 #include "base/mem.h"
+#include "policy/errors.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -37,19 +38,24 @@ void document_errors_append(struct document_errors *es, const struct document_er
     es->omitted += more->omitted;
 }
 
+void document_error_write_members(const struct document_error *e, struct json_writer *w)
+{
+    json_name(w, "code");
+    json_put_cstr(w, e->code);
+    json_name(w, "pointer");
+    json_put_cstr(w, e->pointer);
+    json_name(w, "detail");
+    json_put_cstr(w, e->detail);
+    if (plan_code_is_guard(slice_str(e->code)))
+        json_member_bool(w, "guard", true);
+}
+
 void document_errors_write(const struct document_errors *es, struct json_writer *w)
 {
     json_begin_array(w);
     for (size_t i = 0; i < es->n; i++) {
         json_begin_object(w);
-        json_name(w, "code");
-        json_put_cstr(w, es->item[i].code);
-        json_name(w, "pointer");
-        json_put_cstr(w, es->item[i].pointer);
-        json_name(w, "detail");
-        json_put_cstr(w, es->item[i].detail);
-        if (plan_code_is_guard(slice_str(es->item[i].code)))
-            json_member_bool(w, "guard", true);
+        document_error_write_members(&es->item[i], w);
         json_end_object(w);
     }
     json_end_array(w);

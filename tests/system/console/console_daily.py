@@ -1,5 +1,6 @@
 """Daily work in the console: topics and groups, actions without a permission, a proxy's sub-path, and a phone."""
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -63,6 +64,18 @@ def lose_records(page, verb):
     page.get_by_label("Accept loses-records").check()
     page.check(verb.lower())
     page.button(verb).click()
+
+
+def test_a_blocked_proposal_shows_a_record():
+    with EventsCluster() as c, browser(c) as page:
+        c.make_topic("shop.orders", value={"format": "json", "compatibility": "FULL", "schema": {"enum": ["new"]}})
+        proposal = {"schemaType": "JSON", "schema": json.dumps({"enum": ["new", "sent"]})}
+        assert c.http("POST", "/subjects/shop.orders-value/versions", proposal)[0] == 422
+        page.open("changes?proposal=1")
+        page.shows("This stops running consumers")
+        expect(page.get_by_role("group", name="the example record")).to_have_text('"sent"')
+        page.shows("The change is safe if consumers upgrade first")
+        page.check("blocked-proposal")
 
 
 def test_topics_and_groups():

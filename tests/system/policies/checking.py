@@ -1,6 +1,8 @@
 """writ check: a folder of thirty contracts judged without a node, as its teams would change it."""
+import contextlib
 import json
 import os
+import pty
 import subprocess
 import sys
 import tempfile
@@ -105,6 +107,12 @@ def test_thirty_contracts():
         assert run("apply", "-f", before, "--data", n.data)[0] == 0
         status, planned = run("plan", "-f", now, "--data", n.data)
         assert status == 1 and planned.split("refused:")[1] == told.split("refused:")[1], (told, planned)
+        stricter = {"kind": "Topic", "name": "shop.t7", "team": "orders", "value": {
+            "format": "json", "compatibility": "BACKWARD", "schema": {"required": ["id", "channel"]}}}
+        for route, member, examples in ("plan", "violations", []), ("apply", "errors", []), ("plan", "errors", [{}]):
+            document = stricter | {"value": stricter["value"] | {"examples": examples}}
+            violation = n.http("POST", f"/v1/{route}", {"documents": [document]})[1][member][-1]
+            assert violation["incompatibility"]["example"] == '{"id":""}', violation
         assert run("check", "-f", now, "--against", before, "--accept", "breaks-schema")[0] == 0
         write(now, "t7.yaml", TOPIC.format(7) + '  examples: [{"id": "1"}]\n')  # it lacks the new field, too
         status, told = run("check", "-f", now, "--against", before)
@@ -116,6 +124,57 @@ def test_thirty_contracts():
         status, told = run("check", "-f", now)
         assert status == 1 and 'Topic has no field "exchange" (' in told, told
         assert run("check", "-f", now + "/none")[0] == 2
+
+
+def incompatibilities(before, now, policy="", **value):
+    """Those of a change of the schema, and what writ check prints on a terminal and into a pipe."""
+    with tempfile.TemporaryDirectory() as directory:
+        for name, schema in ("before", before), ("now", now):
+            topic = {"kind": "Topic", "name": "shop.t", "team": "orders", "edition": 2027,
+                     "value": {"format": "json", "compatibility": "FULL", "schema": schema, **value}}
+            write(directory, name + ".yaml", "kind: Team\nname: orders\n---\n" + policy + json.dumps(topic))
+        command = [BINARY, "check", "-f", f"{directory}/now.yaml", "--against", f"{directory}/before.yaml"]
+        plan = json.loads(subprocess.run([*command, "-o", "json"], capture_output=True, timeout=60, check=False).stdout)
+        screen, device = pty.openpty()
+        with open(screen, "rb", buffering=0) as reader:
+            with open(device, "wb"):
+                assert subprocess.run(command, stdout=device, stderr=device, timeout=60, check=False).returncode == 1
+            shown = b""
+            with contextlib.suppress(OSError):  # a closed terminal reports EIO
+                while data := reader.read(4096):
+                    shown += data
+        return [v["incompatibility"] for v in plan.get("violations") or plan["errors"] if "incompatibility" in v], \
+            shown.decode(), run(*command[1:])[1]
+
+
+def test_a_blocked_change_shows_a_record():
+    def order(*states, **more):
+        return {"type": "object", "properties": {"state": {"enum": list(states)}}, **more}
+
+    def row(*fields):
+        return {"type": "record", "name": "Row", "fields": [{"name": name, "type": "int", "default": 0} for name in fields]}
+
+    (lost, added), shown, piped = incompatibilities(order("new", "paid"), order("new", "sent"))
+    assert (lost["stops"], lost["example"], added["stops"], added["example"]) == (
+        "producers", '{"state":"paid"}', "consumers", '{"state":"sent"}'), (lost, added)
+    assert lost["message"] in shown and added["example"] in shown and "BACKWARD" not in shown, shown
+    assert "stops running" not in piped and added["example"] not in piped, piped
+
+    (added,), shown, _ = incompatibilities(order("new"), order("new", "sent"))
+    assert "value.compatibility: BACKWARD" in added["advice"] and added["advice"] in shown, shown
+    (added,), _, _ = incompatibilities(order("new"), order("new", "sent"), "{kind: Policy, name: all, prefix: shop., compatibility: FULL}\n---\n")
+    assert "a Policy requires FULL" in added["advice"], added
+    (lost,), _, _ = incompatibilities(order("new", "paid"), order("new"))
+    assert "advice" not in lost, lost
+
+    (closed,), _, _ = incompatibilities(order("new"), order("new", additionalProperties=False))
+    assert closed["example"] is None and closed["undeclared_example"] == '{"x":null}', closed
+    (unknown,), _, _ = incompatibilities({"type": "string", "pattern": "^(a|b)+$"}, {"type": "string", "pattern": "^[ab]+$"},
+                                         compatibility="BACKWARD")
+    assert unknown["example"] is None and "could not be proved safe" in unknown["message"], unknown
+
+    (layout,), _, _ = incompatibilities(row("a"), row("a", "b"), format="avro", framing="none")
+    assert (layout["stops"], layout["example"]) == ("producers", '{"a":0}'), layout
 
 
 def test_who_is_touched():

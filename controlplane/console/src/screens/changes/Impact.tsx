@@ -1,4 +1,5 @@
 // What a change means for running applications and stored records.
+import { Fragment } from "react";
 import { useLoad } from "../../app/hooks";
 import { observedUsers } from "../../lib/deprecation";
 import { localTime } from "../../lib/format";
@@ -6,12 +7,12 @@ import { stringifyJson, type JsonObject } from "../../lib/json";
 import { capitalized, withoutGuardAdvice } from "../../lib/phrases";
 import { fieldOfViolation } from "../../lib/policy";
 import { topicPath } from "../../lib/urls";
-import { Checkbox, Icon, Notice, Text, type Tone } from "../../ui";
+import { Checkbox, Icon, LongCode, Notice, Text, type Tone } from "../../ui";
 import { useServiceFlows } from "../map/useFlows";
 import { Omitted } from "../shared/Omitted";
 import { operate } from "../shared/operation";
 import { textAt } from "../shared/types";
-import { guardsOf, isGuard, type Finding, type Plan } from "./plan";
+import { guardsOf, isGuard, type Finding, type Incompatibility, type Plan } from "./plan";
 
 function sentence(text: string): string {
   return `${capitalized(text)}.`;
@@ -126,6 +127,23 @@ export function Weaknesses({ weaknesses }: { weaknesses: readonly Finding[] }) {
   );
 }
 
+function Evidence({ of }: { of: Incompatibility }) {
+  const example = of.example ?? of.undeclared_example;
+  return (
+    <>
+      <p>
+        <Text>{sentence(of.message)}</Text>
+      </p>
+      {example !== undefined && <LongCode text={() => example} label="the example record" json />}
+      {of.advice && (
+        <p>
+          <Text>{sentence(of.advice)}</Text>
+        </p>
+      )}
+    </>
+  );
+}
+
 interface ViolationsProps {
   plan: Plan;
   accepted: readonly string[];
@@ -136,15 +154,18 @@ interface ViolationsProps {
 export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
   const errors = plan.violations.filter((violation) => !isGuard(violation));
   const lines = (findings: Finding[], namesFields = false) =>
-    findings.map(({ detail, pointer }, i) => (
-      <p key={i}>
-        {namesFields && fieldOfViolation(pointer) && (
-          <strong>
-            <Text>{`${fieldOfViolation(pointer)}: `}</Text>
-          </strong>
-        )}
-        <Text>{sentence(withoutGuardAdvice(detail))}</Text>
-      </p>
+    findings.map(({ detail, pointer, incompatibility }, i) => (
+      <Fragment key={i}>
+        <p>
+          {namesFields && fieldOfViolation(pointer) && (
+            <strong>
+              <Text>{`${fieldOfViolation(pointer)}: `}</Text>
+            </strong>
+          )}
+          <Text>{sentence(withoutGuardAdvice(detail))}</Text>
+        </p>
+        {incompatibility && <Evidence of={incompatibility} />}
+      </Fragment>
     ));
   return (
     <>

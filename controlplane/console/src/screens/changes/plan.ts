@@ -18,6 +18,14 @@ export interface DocumentChange {
   defaults?: { pointer: string; value: Json; policy: string }[];
 }
 
+/** Whom a blocked schema change stops. The examples are JSON texts. */
+export interface Incompatibility {
+  message: string;
+  example: string | null;
+  undeclared_example?: string;
+  advice?: string;
+}
+
 export interface Finding {
   code: string;
   detail: string;
@@ -25,6 +33,7 @@ export interface Finding {
   name?: string;
   pointer?: string;
   guard?: boolean;
+  incompatibility?: Incompatibility;
 }
 
 export interface Plan {

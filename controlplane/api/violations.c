@@ -1,0 +1,203 @@
+#include "api/violations.h"
+
+#include "base/json_write.h"
+#include "base/mem.h"
+#include "catalogue/schemas/incompatibilities.h"
+#include "policy/errors.h"
+#include "policy/plan_code.h"
+#include "schema/counterexample.h"
+
+/* What is known about one violation. */
+struct evidence {
+    const struct incompatibility *of; /* NULL: the violation has another cause */
+    bool has_conflict;
+    bool is_forward; /* the older version is the reader */
+    bool has_advice;
+    struct counterexample example;
+};
+
+static void search_direction(const struct incompatibility *c, bool is_forward, size_t first,
+                             size_t n, int64_t *steps, struct counterexample *out)
+{
+    struct counterexample_query q = {.reader = is_forward ? c->older : c->newer,
+                                     .writer = is_forward ? c->newer : c->older,
+                                     .conflict = c->conflict + first,
+                                     .conflicts_n = n,
+                                     .by_position = c->by_position};
+    schema_find_counterexamples(&q, steps, out);
+}
+
+/* The comparison has exceeded its work limit, but a record would still be a proof. */
+static void search_unguided(const struct incompatibility *c, int64_t *steps, struct evidence *e)
+{
+    *e = (struct evidence){.of = c};
+    for (int forward = 0; forward < 2 && e->example.result != COUNTEREXAMPLE_FOUND; forward++) {
+        if (!(forward ? schema_level_is_forward : schema_level_is_backward)(c->level))
+            continue;
+        e->is_forward = forward;
+        search_direction(c, e->is_forward, 0, 0, steps, &e->example);
+        if (e->example.result != COUNTEREXAMPLE_FOUND)
+            bytes_free(&e->example.json);
+    }
+}
+
+/* The backward conflicts precede the forward ones. */
+static void search_conflicts(const struct incompatibility *c, int64_t *steps, struct evidence *e)
+{
+    struct counterexample *example = mem_zalloc(c->conflicts_n, sizeof *example);
+    size_t backward_n = 0;
+    while (backward_n < c->conflicts_n && !c->conflict[backward_n].forward)
+        backward_n++;
+    if (backward_n > 0)
+        search_direction(c, false, 0, backward_n, steps, example);
+    if (backward_n < c->conflicts_n)
+        search_direction(c, true, backward_n, c->conflicts_n - backward_n, steps,
+                         example + backward_n);
+    for (size_t i = 0; i < c->conflicts_n; i++)
+        e[i] = (struct evidence){
+            .of = c, .has_conflict = true, .is_forward = i >= backward_n, .example = example[i]};
+    mem_free(example);
+}
+
+/* Would BACKWARD allow the change? This is said once, after its last violation. */
+static bool is_safe_for_new_consumers(const struct incompatibility *c)
+{
+    bool is_by_position = c->is_unframed && schema_format_of(c->newer) == SCHEMA_AVRO;
+    return c->conflicts_n > 0 && c->conflict[0].forward &&
+           !(c->next && c->next->newer == c->newer) && schema_reads(c->newer, c->previous, NULL) &&
+           (!is_by_position || schema_takes(c->newer, c->previous, NULL));
+}
+
+/* Returns an element for each violation of the result. */
+static struct evidence *collect_evidence(const struct result *r)
+{
+    struct evidence *all = mem_zalloc(r->violations.n + 1, sizeof *all);
+    int64_t steps = COUNTEREXAMPLE_STEPS;
+    for (const struct incompatibility *c = r->incompatibilities; c; c = c->next) {
+        size_t last = c->first_violation + (c->conflicts_n > 0 ? c->conflicts_n - 1 : 0);
+        /* A later step of the decision may have replaced the violations. */
+        if (last >= r->violations.n || all[c->first_violation].of || all[last].of ||
+            !plan_code_is(r->violations.item[last].code, GUARD_BREAKS_SCHEMA))
+            continue;
+        (c->conflicts_n > 0 ? search_conflicts : search_unguided)(c, &steps,
+                                                                  &all[c->first_violation]);
+        all[last].has_advice = is_safe_for_new_consumers(c);
+    }
+    return all;
+}
+
+static const char *stopped_by(const struct evidence *e)
+{
+    return e->is_forward ? "consumers" : "producers";
+}
+
+static void describe_example(const struct evidence *e, struct bytes *out)
+{
+    const struct schema_problem *why = &e->example.rejection;
+    const char *older = e->of->older_name, *newer = "the new schema";
+    bool is_avro = schema_format_of(e->of->newer) == SCHEMA_AVRO;
+    bytes_printf(out, "this stops running %s: %s accepts the following record, and %s %s",
+                 stopped_by(e), e->is_forward ? newer : older, e->is_forward ? older : newer,
+                 is_avro ? "cannot read it" : "rejects it");
+    if (why->message[0])
+        bytes_printf(out, " (%s%s%s)", why->path, why->path[0] ? " " : "", why->message);
+}
+
+static void describe_evidence(const struct evidence *e, struct bytes *out)
+{
+    const char *writer = e->is_forward ? "the new schema" : e->of->older_name;
+    enum counterexample_result result = e->example.result;
+    if (result == COUNTEREXAMPLE_FOUND) {
+        describe_example(e, out);
+        return;
+    }
+    if (result == COUNTEREXAMPLE_UNSUPPORTED && e->has_conflict) {
+        bytes_printf(out, "this stops running %s", stopped_by(e));
+        return;
+    }
+    bytes_add_str(out, "the change could not be proved safe");
+    if (!e->has_conflict)
+        bytes_add_str(out, ": the comparison exceeds the work limit");
+    else if (result == COUNTEREXAMPLE_UNDECLARED)
+        bytes_printf(out,
+                     ": it stops running %s if records have a member that %s allows but does not "
+                     "declare, as in the following record",
+                     stopped_by(e), writer);
+    else
+        bytes_printf(out,
+                     " for running %s: the comparison cannot rule out a conflict here, and the "
+                     "search for a record that shows one %s",
+                     stopped_by(e),
+                     result == COUNTEREXAMPLE_NONE ? "found none" : "exceeds the work limit");
+}
+
+static void describe_advice(const struct incompatibility *c, struct bytes *out)
+{
+    bytes_add_str(out, "the change is safe if consumers upgrade first, which ");
+    if (schema_level_is_forward(c->policy_level))
+        bytes_printf(out, "the level BACKWARD would allow, but a Policy requires %s",
+                     schema_level_name(c->policy_level));
+    else
+        bytes_add_str(out, "value.compatibility: BACKWARD allows");
+}
+
+/* An example is a string, so that a client's JSON reader cannot round its numbers. */
+static void write_evidence(const struct evidence *e, struct json_writer *w)
+{
+    struct bytes text = {0};
+    bool is_found = e->example.result == COUNTEREXAMPLE_FOUND;
+    json_name(w, "incompatibility");
+    json_begin_object(w);
+    json_member_cstr(w, "stops", is_found || e->has_conflict ? stopped_by(e) : NULL);
+    describe_evidence(e, &text);
+    json_member_string(w, "message", bytes_slice(&text));
+    json_member_string_if(w, "example", is_found, bytes_slice(&e->example.json));
+    if (e->example.result == COUNTEREXAMPLE_UNDECLARED && e->has_conflict)
+        json_member_string(w, "undeclared_example", bytes_slice(&e->example.json));
+    if (e->has_advice) {
+        bytes_clear(&text);
+        describe_advice(e->of, &text);
+        json_member_string(w, "advice", bytes_slice(&text));
+    }
+    json_end_object(w);
+    bytes_free(&text);
+}
+
+void violations_write(const struct document_errors *errors, size_t skipped, const struct result *r,
+                      struct json_writer *w)
+{
+    struct evidence *evidence = collect_evidence(r);
+    json_begin_array(w);
+    for (size_t i = 0; i < errors->n; i++) {
+        json_begin_object(w);
+        document_error_write_members(&errors->item[i], w);
+        if (i >= skipped && i - skipped < r->violations.n && evidence[i - skipped].of)
+            write_evidence(&evidence[i - skipped], w);
+        json_end_object(w);
+    }
+    json_end_array(w);
+    for (size_t i = 0; i < r->violations.n; i++)
+        bytes_free(&evidence[i].example.json);
+    mem_free(evidence);
+}
+
+void violations_write_plan(const struct result *r, struct json_writer *w)
+{
+    static const struct json_limits limits = {.max_depth = 512};
+    struct json_doc doc = {0};
+    if (!r->incompatibilities || json_parse(&doc, bytes_slice(&r->body), &limits, NULL) != 0) {
+        json_put_raw(w, bytes_slice(&r->body));
+        json_free(&doc);
+        return;
+    }
+    json_begin_object(w);
+    for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i + 1)) {
+        json_name_slice(w, json_raw(&doc, i));
+        if (json_string_is(&doc, i, SLICE_LIT("violations")))
+            violations_write(&r->violations, 0, r, w);
+        else
+            json_put_raw(w, json_verbatim(&doc, i + 1));
+    }
+    json_end_object(w);
+    json_free(&doc);
+}
