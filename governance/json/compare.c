@@ -187,8 +187,7 @@ static bool contradicts(struct compare *v, const struct facts *f)
         facts_copy(rest, f);
         rest->isnt[i] = rest->isnt[--rest->isnt_n];
         rest->tried_types = f->types;
-        never =
-            discriminate(v, f, f->isnt[i]) != DISCRIMINATORS_EXCLUDE && fits(v, rest, f->isnt[i]);
+        never = fits(v, rest, f->isnt[i]);
     }
     facts_done(v, rest);
     return never;
@@ -250,12 +249,12 @@ static bool add_case(struct compare *v, uint32_t side, const struct rule_op *op,
     return true;
 }
 
-static bool is_choice(const struct facts *f, const struct rule_op *op)
+static bool is_choice(const struct compare *v, const struct facts *f, const struct rule_op *op)
 {
     for (uint32_t i = 0; i < f->done_n; i++)
         if (f->done[i] == op)
             return false;
-    return op->branches_n > 1 || op->kind == OP_IF;
+    return op->branches_n > (v->is_exact ? 1 : 0) || op->kind == OP_IF;
 }
 
 static bool case_fits(struct compare *v, const struct facts *f, struct part r, uint32_t side,
@@ -310,7 +309,8 @@ static bool fits_by_cases(struct compare *v, const struct facts *f, struct part 
     for (uint32_t i = 0; i < f->is_n && f->done_n < FACTS_CASES_MAX; i++) {
         const struct rule *rule = rule_at(v, f->is[i]);
         for (uint32_t k = 0; k < rule->ops_n && !v->over; k++)
-            if (is_choice(f, &rule->ops[k]) && (splits_conditions || rule->ops[k].kind != OP_IF) &&
+            if (is_choice(v, f, &rule->ops[k]) &&
+                (splits_conditions || rule->ops[k].kind != OP_IF) &&
                 case_fits(v, f, r, f->is[i].side, &rule->ops[k]))
                 return true;
     }
@@ -328,7 +328,7 @@ static void explain(struct compare *v, const struct facts *f, struct part r)
     for (uint32_t i = 0; i < f->is_n && f->done_n < FACTS_CASES_MAX; i++) {
         const struct rule *rule = rule_at(v, f->is[i]);
         for (uint32_t k = 0; k < rule->ops_n; k++) {
-            if (is_choice(f, &rule->ops[k])) {
+            if (is_choice(v, f, &rule->ops[k])) {
                 case_fits(v, f, r, f->is[i].side, &rule->ops[k]);
                 return;
             }
@@ -435,7 +435,7 @@ static bool is_plain(struct compare *v, const struct facts *f, struct part r)
     for (uint32_t i = 0; i < f->is_n; i++) {
         const struct rule *rule = rule_at(v, f->is[i]);
         for (uint32_t k = 0; k < rule->ops_n; k++)
-            if (is_choice(f, &rule->ops[k]))
+            if (is_choice(v, f, &rule->ops[k]))
                 return false;
     }
     return !is_impossible(v, f);

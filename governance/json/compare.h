@@ -74,15 +74,17 @@ struct compare {
     uint32_t spare_n, spare_cap;
     int64_t steps;
     uint32_t depth;
-    uint32_t level;   /* nesting depth within the value */
-    uint32_t assumed; /* the outermost goal that was assumed to hold */
-    bool strict;      /* also consider names that no rule mentions */
-    bool is_exact;    /* otherwise branches declare no members unless they are split into cases */
-    bool must;        /* the current goal is required to hold */
-    bool over;        /* the work limit was exceeded */
-    bool deep;        /* the nesting limit was exceeded */
-    bool untyped;     /* in some conflict, the writer allows every type */
+    uint32_t level;                 /* nesting depth within the value */
+    uint32_t assumed;               /* the outermost goal that was assumed to hold */
+    bool strict;                    /* also consider names that no rule mentions */
+    bool must;                      /* the current goal is required to hold */
+    bool over;                      /* the work limit was exceeded */
+    bool deep;                      /* the nesting limit was exceeded */
+    bool untyped;                   /* in some conflict, the writer allows every type */
     struct schema_conflicts *found; /* NULL: do not collect conflicts */
+    /* Members count as declared.c decides. Otherwise they count if the facts cover them, so that a
+     * further fact can fail a proof, and only those are derived that release 0.6.0 derived. */
+    bool is_exact;
 };
 
 static inline const struct rule *rule_at(const struct compare *v, struct part p)
@@ -128,8 +130,6 @@ bool facts_imply_member(struct compare *v, const struct facts *f, struct slice n
 void facts_apply_conditions(struct compare *v, struct facts *f);
 /* Restricts the facts to the objects that have the member. */
 void facts_assume_member(struct compare *v, struct facts *f, struct slice name);
-/* Is it one of the usual ways to write a pattern that every text matches? */
-bool pattern_matches_all(const struct pattern *pattern);
 /* Does the rule's unevaluatedProperties apply to a member that no subschema names or matches? */
 bool limits_others(struct compare *v, struct part p);
 /* Computes the facts about members whose names no rule lists. */
@@ -142,6 +142,12 @@ bool op_subschema(const struct rule_op *op, uint32_t k, uint32_t *out);
 bool may_evaluate(struct compare *v, struct part p, struct slice name, uint32_t depth);
 bool op_may_evaluate(struct compare *v, uint32_t side, const struct rule_op *op, struct slice name,
                      uint32_t depth);
+
+/* compare_pattern.c */
+/* Is it one of the usual ways to write a pattern that every text matches? */
+bool pattern_matches_all(const struct pattern *pattern);
+/* Can it be shown that `wide` matches every text that `narrow` does? */
+bool pattern_includes(struct compare *v, const struct pattern *wide, const struct pattern *narrow);
 
 /* discriminator.c: compares the members for which both the facts and a rule list the values. */
 enum discrimination {

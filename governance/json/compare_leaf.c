@@ -99,7 +99,7 @@ static bool string_meets(struct compare *v, const struct facts *f, struct part r
         if (!w)
             continue;
         other |= w->pattern != NULL;
-        pattern |= w->pattern && s->pattern && slice_eq(w->pattern->source, s->pattern->source);
+        pattern |= w->pattern && s->pattern && pattern_includes(v, s->pattern, w->pattern);
         format |= w->format == s->format;
     }
     bool ok = lengths_meet(v, f, r);

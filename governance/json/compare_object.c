@@ -124,7 +124,7 @@ static bool has_same_pattern(struct compare *v, const struct facts *f, struct pa
         const struct rule_object *w = rule_at(v, *is)->object;
         for (uint32_t k = 0; w && k < w->patterns_n && compare_charge(v, 1); k++)
             if (class_of(v, (struct part){is->side, w->patterns[k].rule}) == class &&
-                slice_eq(w->patterns[k].pattern->source, o->patterns[i].pattern->source))
+                pattern_includes(v, w->patterns[k].pattern, o->patterns[i].pattern))
                 return true;
     }
     return false;
@@ -137,6 +137,20 @@ static bool matches_all_names(const struct rule_object *o)
         if (pattern_matches_all(o->patterns[i].pattern))
             return true;
     return false;
+}
+
+/* Adds what is known of the members that match the pattern and that no fact lists. */
+static void add_pattern_facts(struct compare *v, const struct facts *f,
+                              const struct pattern *pattern, struct facts *member)
+{
+    for (const struct part *is = f->is; v->is_exact && is < f->is + f->is_n; is++) {
+        const struct rule_object *w = rule_at(v, *is)->object;
+        if (w && w->patterns_n == 0 && w->additional != RULE_NONE)
+            facts_add(v, member, (struct part){is->side, w->additional});
+        for (uint32_t k = 0; w && k < w->patterns_n && compare_charge(v, k % 8 == 0); k++)
+            if (pattern_includes(v, w->patterns[k].pattern, pattern))
+                facts_add(v, member, (struct part){is->side, w->patterns[k].rule});
+    }
 }
 
 /* Checks members whose names are in neither schema. */
@@ -157,10 +171,16 @@ static bool others_fit(struct compare *v, const struct facts *f, struct part r)
                       "accepts only the members that it names; the writer allows others");
     else if (rest.rule != RULE_NONE)
         ok = child_fits(v, member, rest);
-    for (uint32_t i = 0; i < o->patterns_n && (ok || v->found); i++)
-        if ((are_sent || (v->is_exact && pattern_matches_all(o->patterns[i].pattern))) &&
-            !has_same_pattern(v, f, r, i))
-            ok = child_fits(v, member, (struct part){r.side, o->patterns[i].rule}) && ok;
+    for (uint32_t i = 0; i < o->patterns_n && (ok || v->found); i++) {
+        const struct pattern *pattern = o->patterns[i].pattern;
+        if ((!are_sent && !(v->is_exact && pattern_matches_all(pattern))) ||
+            has_same_pattern(v, f, r, i))
+            continue;
+        struct facts *matching = facts_new(v, member);
+        add_pattern_facts(v, f, pattern, matching);
+        ok = child_fits(v, matching, (struct part){r.side, o->patterns[i].rule}) && ok;
+        facts_done(v, matching);
+    }
     facts_done(v, member);
     return ok;
 }
@@ -174,9 +194,8 @@ static bool pattern_fits(struct compare *v, const struct facts *f, const struct 
     bool same = o->additional == RULE_NONE && rest != RULE_NONE &&
                 is_evaluated(v, f, r, (struct members){pattern->source, true}, 0);
     bool ok = true;
-    same |= matches_all_names(o);
     for (uint32_t i = 0; i < o->patterns_n; i++) {
-        same |= slice_eq(o->patterns[i].pattern->source, pattern->source);
+        same |= pattern_includes(v, o->patterns[i].pattern, pattern);
         if (!has_same_pattern(v, f, r, i))
             ok = child_fits(v, member, (struct part){r.side, o->patterns[i].rule}) && ok;
     }
@@ -192,6 +211,7 @@ static bool patterns_fit(struct compare *v, const struct facts *f, struct part w
     for (uint32_t k = 0; o && k < o->patterns_n && (ok || v->found); k++) {
         struct facts *member = facts_new(v, NULL);
         facts_add(v, member, (struct part){w.side, o->patterns[k].rule});
+        add_pattern_facts(v, f, o->patterns[k].pattern, member);
         ok = pattern_fits(v, f, o->patterns[k].pattern, member, r) && ok;
         facts_done(v, member);
     }

@@ -83,7 +83,7 @@ void facts_add(struct compare *v, struct facts *f, struct part p)
             facts_add(v, f, q);
         else if (r->ops[i].kind == OP_NOT)
             facts_deny(v, f, q);
-        else if (r->ops[i].branches_n == 1)
+        else if (v->is_exact && r->ops[i].branches_n == 1)
             facts_add(v, f, (struct part){p.side, r->ops[i].branches[0]});
     }
 }
@@ -97,8 +97,8 @@ void facts_deny(struct compare *v, struct facts *f, struct part p)
     else if (f->isnt_n < FACTS_ISNT_MAX)
         f->isnt[f->isnt_n++] = p;
     f->tried_types = 0;
-    if (r->types == TYPE_ANY && r->leaf == 0 && !r->object && !r->array && r->ops_n == 1 &&
-        r->ops[0].kind == OP_NOT)
+    if (v->is_exact && r->types == TYPE_ANY && r->leaf == 0 && !r->object && !r->array &&
+        r->ops_n == 1 && r->ops[0].kind == OP_NOT)
         facts_add(v, f, (struct part){p.side, r->ops[0].rule});
 }
 
@@ -147,6 +147,21 @@ bool facts_imply_member(struct compare *v, const struct facts *f, struct slice n
     return false;
 }
 
+/* Does the rule only require members that the value is known to have? */
+static bool has_required_members(const struct compare *v, const struct facts *f, struct part p)
+{
+    const struct rule *r = rule_at(v, p);
+    const struct rule_object *o = r->object;
+    if (f->types != TYPE_OBJECT || !(r->types & TYPE_OBJECT) || r->leaf || r->ops_n > 0 || !o ||
+        o->patterns_n > 0 || o->dependents_n > 0 || o->min > 0 || o->max != UINT32_MAX ||
+        o->additional != RULE_NONE || o->names != RULE_NONE || o->unevaluated != RULE_NONE)
+        return false;
+    for (uint32_t i = 0; i < o->properties_n; i++)
+        if (o->properties[i].rule != RULE_NONE || !has_member(v, f, o->properties[i].name))
+            return false;
+    return true;
+}
+
 /* The subschema of a conditional operation that is known to apply, or RULE_NONE. */
 static uint32_t known_consequence(const struct compare *v, const struct facts *f, uint32_t side,
                                   const struct rule_op *op)
@@ -156,14 +171,14 @@ static uint32_t known_consequence(const struct compare *v, const struct facts *f
         return f->types == TYPE_OBJECT && has_member(v, f, op->name) ? op->rule : RULE_NONE;
     if (op->kind != OP_IF)
         return RULE_NONE;
-    if (facts_have(v, f, condition))
+    if (facts_have(v, f, condition) || has_required_members(v, f, condition))
         return op->then_rule;
     return facts_have_denied(v, f, condition) ? op->else_rule : RULE_NONE;
 }
 
 void facts_apply_conditions(struct compare *v, struct facts *f)
 {
-    for (uint32_t i = 0; i < f->is_n; i++) {
+    for (uint32_t i = 0; v->is_exact && i < f->is_n; i++) {
         const struct rule *r = rule_at(v, f->is[i]);
         for (uint32_t k = 0; k < r->ops_n && compare_charge(v, 1); k++) {
             uint32_t next = known_consequence(v, f, f->is[i].side, &r->ops[k]);
@@ -179,16 +194,6 @@ void facts_assume_member(struct compare *v, struct facts *f, struct slice name)
     f->present = name;
     f->tried_types = 0;
     facts_apply_conditions(v, f);
-}
-
-bool pattern_matches_all(const struct pattern *pattern)
-{
-    /* Not ^.*$, because a dot does not match a line break. */
-    static const char *const sources[] = {"", "^", "$", ".*", "^.*", ".*$", "(.*)", "^[\\s\\S]*$"};
-    for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)
-        if (slice_eq_str(pattern->source, sources[i]))
-            return true;
-    return false;
 }
 
 bool name_matches(struct compare *v, const struct pattern *pattern, struct slice name)

@@ -100,7 +100,8 @@ bool range_fits(struct compare *v, const struct facts *f, struct part r)
         narrow_range(&n->maximum, false, -1, &high);
         narrow_range(&n->exclusive_maximum, true, -1, &high);
     }
-    if (low == INT64_MIN || high == INT64_MAX || (uint64_t)high - (uint64_t)low >= RANGE_MAX)
+    if (low == INT64_MIN || high == INT64_MAX ||
+        (low < high && (uint64_t)high - (uint64_t)low >= RANGE_MAX))
         return false;
     const struct few words = {.n = 3, .words = f->types & (TYPE_NULL | TYPE_BOOLEAN)};
     for (uint32_t i = 0; i < words.n; i++)

@@ -79,7 +79,8 @@ static const struct change changes[] = {
      "maxLength /maxLength: rejects strings of more than 4 characters, which the writer allows"},
     {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^a','maxLength':1}",
      "maxLength /maxLength: rejects strings of more than 1 characters, which the writer allows"},
-    {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^[ab]'}",
+    {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^[ab]'}", NULL},
+    {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^(a|b)'}",
      "pattern /pattern: is a different pattern, which cannot be shown to accept everything that "
      "the writer "
      "allows"},
@@ -246,6 +247,43 @@ static void every_reason_with_both_places(void **state)
     json_program_free(newer);
 }
 
+static bool pattern_takes(const char *reader, const char *writer)
+{
+    char text[2][100];
+    (void)snprintf(text[0], sizeof text[0], "{'pattern':'%s'}", reader);
+    (void)snprintf(text[1], sizeof text[1], "{'pattern':'%s'}", writer);
+    struct json_program *r = compile(text[0]), *w = compile(text[1]);
+    bool takes = json_program_takes(r, w, true, NULL);
+    json_program_free(r);
+    json_program_free(w);
+    return takes;
+}
+
+static void patterns_are_compared_by_their_sets(void **state)
+{
+    static const struct {
+        const char *older, *newer;
+        bool backward, forward;
+    } list[] = {
+        {"^\\\\d+$", "^[0-9]+$", true, true},
+        {"^(\\\\w|\\\\.){2}", "^(?:[_a-z\\\\dA-Z]|[.]){2}", true, true},
+        {"^[a-z]+$", "^[a-z0-9-]+$", true, false},
+        {"^[^ab]$", "^[^a]$", true, false},
+        {"b", "[^a]", true, false},
+        {"^a{1}$", "^a{2}$", false, false},
+        {"^a$", "^a$b", false, false},
+        {"^\\\\.$", "^.$", false, false},
+        {"^(?!a)", "^(?![ab])", false, false},
+        {"(?i)^[^A]", "(?i)^[^a]", false, false},
+        {"^(a)(b)\\\\1", "^(?:a)(b)\\\\1", false, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof list / sizeof *list; i++)
+        if (pattern_takes(list[i].newer, list[i].older) != list[i].backward ||
+            pattern_takes(list[i].older, list[i].newer) != list[i].forward)
+            fail_msg("%s and %s", list[i].older, list[i].newer);
+}
+
 /* Release 0.6.0 passed these changes, so they are reported but not blocked. */
 static void members_of_branches_are_declared(void **state)
 {
@@ -253,6 +291,7 @@ static void members_of_branches_are_declared(void **state)
         {"{'anyOf':[{'properties':{'a':" I "}},{'required':['b']}]}", "{'properties':{'a':" S "}}"},
         {"{'if':{'required':['b']},'then':{'properties':{'a':" I "}}}",
          "{'properties':{'a':" S "}}"},
+        {"{'anyOf':[{'properties':{'a':" I "}}]}", "{'anyOf':[{'properties':{'a':" S "}}]}"},
         {"{'dependentSchemas':{'b':{'properties':{'a':" I "}}}}", "{'properties':{'a':" S "}}"},
         {"{'items':{},'anyOf':[{'items':{'properties':{'a':" I "}}},{'maxItems':0}]}",
          "{'items':{'properties':{'a':" S "}}}"},
@@ -392,6 +431,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change),
         cmocka_unit_test(every_reason_with_both_places),
+        cmocka_unit_test(patterns_are_compared_by_their_sets),
         cmocka_unit_test(members_of_branches_are_declared),
         cmocka_unit_test(many_event_types_may_change),
         cmocka_unit_test(it_ends),
