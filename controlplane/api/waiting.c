@@ -4,6 +4,7 @@
 #include "api/visible.h"
 
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "base/json_write.h"
 
 /* Writes the effect as in a plan. A document's former values are shown only to callers who may
@@ -36,6 +37,38 @@ static void put_effect(struct api_ctx *x, struct json_writer *w, const struct vi
         json_end_object(w);
     }
     json_end_array(w);
+    json_free(&doc);
+}
+
+/* As in put_effect, what a stored document has said is only for those who may see it. */
+static bool sees_access_item(struct api_ctx *x, struct viewer *viewer, const struct json_doc *doc,
+                             uint32_t item)
+{
+    struct slice name = json_get_string(doc, item, "name", x->arena);
+    enum access_resource resource = ACCESS_TEAM;
+    (void)access_resource_parse(json_get_string(doc, item, "resource", x->arena), &resource);
+    return json_string_is(doc, json_get(doc, item, "change"), SLICE_LIT("gains")) ||
+           json_type(doc, json_get(doc, item, "needs_approval")) == JSON_TRUE ||
+           resource == ACCESS_TEAM || viewer_sees_pattern(viewer, resource, name);
+}
+
+static void put_access(struct api_ctx *x, struct json_writer *w, struct slice stored)
+{
+    struct viewer viewer = api_viewer(x);
+    struct json_doc doc = {0};
+    if (stored.n > 0 && json_parse(&doc, stored, NULL, NULL) == 0) {
+        uint32_t list = json_get(&doc, 0, "access"), omitted = json_get(&doc, 0, "access_omitted");
+        json_name(w, "access");
+        json_begin_array(w);
+        for (uint32_t i = json_first(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
+            if (sees_access_item(x, &viewer, &doc, i))
+                json_put_raw(w, json_verbatim(&doc, i));
+        json_end_array(w);
+        if (omitted != JSON_NONE) {
+            json_name(w, "access_omitted");
+            json_put_raw(w, json_verbatim(&doc, omitted));
+        }
+    }
     json_free(&doc);
 }
 
@@ -72,6 +105,7 @@ static void put_change(struct api_ctx *x, struct json_writer *w, const struct vi
     json_member_string(w, "path", known ? call.path : SLICE_LIT(""));
     if (whole) {
         put_effect(x, w, c);
+        put_access(x, w, c->access);
         json_name(w, "body");
         if (known && call.body.n && json_parse(&doc, call.body, NULL, NULL) == 0)
             json_put_raw(w, call.body);

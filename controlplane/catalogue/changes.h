@@ -33,6 +33,8 @@ struct view_change {
     struct slice teams;      /* after the action: all that must still approve, each after a space */
     struct slice effects, needs; /* hex digests of its effects and needed approvals */
     struct slice changes;        /* JSON array, as in a plan */
+    struct slice
+        access; /* JSON object with a plan's members "access" and "access_omitted"; or empty */
 };
 
 size_t view_changes_n(const struct view *v);

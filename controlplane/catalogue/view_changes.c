@@ -34,7 +34,9 @@ static void read_terms(struct view_change *c, struct slice text)
     }
     const uint8_t *space = slice_find(action, ' ');
     c->teams = space ? slice_from(action, (size_t)(space - action.p)) : SLICE_NULL;
-    c->changes = text;
+    const uint8_t *last = memmem(text.p, text.n, "]\n{\"access\":", strlen("]\n{\"access\":"));
+    c->changes = last ? slice_of(text.p, (size_t)(last + 1 - text.p)) : text;
+    c->access = last ? slice_from(text, c->changes.n + 1) : SLICE_NULL;
     c->has_terms = true;
     c->requests_access = slice_eq_str(action, CHANGE_ACCESS_REQUEST);
 }

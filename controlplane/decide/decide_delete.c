@@ -2,6 +2,8 @@
 #include "catalogue/access/team_rights.h"
 #include "catalogue/document_row.h"
 #include "decide/access/access.h"
+#include "decide/access/approval.h"
+#include "decide/access/owners.h"
 #include "decide/links/link_rules.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
@@ -114,6 +116,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
     struct row r = document_row(d->kind, d->name);
     facts_delete(&p->facts, &r, d->version);
     plan_change(p, "delete", d->kind, d->name, d->document, NULL);
+    approval_note(p, d->document, NULL);
     switch (d->kind) {
     case DOCUMENT_TEAM:
         p->grants_moved = true;
@@ -121,14 +124,14 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         check_team_free(p, index, d->name);
         prefix_check_team_deletion(p, index, d->name);
         logins_check_team_deletion(p, index, d->name);
-        clearance_check_team(p, &d->document->team, NULL);
+        clearance_report_team(p, &d->document->team, NULL);
         sponsors_note_team(p, &d->document->team, NULL);
         team_tokens_follow(p, index, &d->document->team, NULL);
         departures_note_team(p, d->name);
         p->strict = true; /* nobody may come to refer to it meanwhile */
         break;
     case DOCUMENT_PRODUCER:
-        plan_owner(p, index, d->document->producer.team);
+        owners_check_producer(p, index, d->document, NULL);
         plan_producer_delete(p, d);
         break;
     case DOCUMENT_POLICY:
@@ -139,11 +142,11 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
     case DOCUMENT_GRANT:
         link_rule_changes(p, index, d->document);
         p->grants_narrowed = true;
-        clearance_check_grant(p, &d->document->grant, NULL);
+        clearance_report_grant(p, &d->document->grant, NULL);
         p->grants_moved |= access_makes_administrators(&d->document->grant);
-        if (p->r->owner_checked && !consent_owns_grant(p, &d->document->grant) &&
+        if (p->r->owner_checked && !owners_has_grant(p, &d->document->grant) &&
             !access_request_is_own(p, &d->document->grant))
-            consent_refuse_grant(p, index, &d->document->grant);
+            owners_refuse_grant(p, index, &d->document->grant);
         break;
     case DOCUMENT_WEBHOOK:
         plan_webhook_delete(p, index, &d->document->webhook);

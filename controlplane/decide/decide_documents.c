@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/links/link_scope.h"
+#include "decide/access/approval.h"
 #include "decide/decisions.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
@@ -117,6 +118,15 @@ static bool limits_hold(struct plan *p)
     return p->apply->documents_n != 1 || plan_condition(p, version);
 }
 
+static void plan_link_document(struct plan *p, int index, const struct document *d)
+{
+    const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
+    if (plan_skips_link(p, index, d) || !plan_put_document(p, d))
+        return;
+    plan_link(p, index, d);
+    approval_note(p, old ? old->document : NULL, d);
+}
+
 static void plan_one(struct plan *p, size_t i)
 {
     const struct request_document *d = &p->apply->documents[i];
@@ -140,8 +150,7 @@ static void plan_one(struct plan *p, size_t i)
         plan_webhook(p, (int)i, d->document);
         break;
     case DOCUMENT_LINK:
-        if (!plan_skips_link(p, (int)i, d->document) && plan_put_document(p, d->document))
-            plan_link(p, (int)i, d->document);
+        plan_link_document(p, (int)i, d->document);
         break;
     case DOCUMENT_KINDS:
         break;

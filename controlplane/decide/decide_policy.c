@@ -4,6 +4,8 @@
 #include "catalogue/features_used.h"
 #include "catalogue/findings/risks.h"
 #include "decide/access/access.h"
+#include "decide/access/approval.h"
+#include "decide/access/owners.h"
 #include "decide/decisions.h"
 #include "decide/links/link_rules.h"
 #include "decide/masks/plan_personal.h"
@@ -58,7 +60,8 @@ void plan_team(struct plan *p, int index, const struct document *d)
         return;
     sponsors_note_team(p, old ? &old->document->team : NULL, &d->team);
     team_tokens_follow(p, index, old ? &old->document->team : NULL, &d->team);
-    clearance_check_team(p, old ? &old->document->team : NULL, &d->team);
+    approval_note(p, old ? old->document : NULL, d);
+    clearance_report_team(p, old ? &old->document->team : NULL, &d->team);
     if (!exists)
         consent_tell_new_team(p, d->name);
     p->grants_moved = true; /* the team's grants now apply to other members */
@@ -204,8 +207,15 @@ void plan_grant(struct plan *p, int index, const struct document *d)
         tell_unknown_teams(p, &d->grant);
         p->grants_moved |= may_end_administrator(was, &d->grant);
         p->grants_narrowed |= was || d->grant.deny;
-        clearance_check_grant(p, was, &d->grant);
-        consent_ask_grant(p, index, &d->grant, was);
+        clearance_report_grant(p, was, &d->grant);
+        const struct grant *wide = was && grant_is_narrow(&d->grant) ? was : &d->grant;
+        if (p->r->owner_checked && !grant_is_narrow(wide)) {
+            owners_refuse_grant(p, index,
+                                wide); /* an approval does not widen what one may ask for */
+        } else {
+            consent_report_grant(p, &d->grant);
+            approval_note(p, old ? old->document : NULL, d);
+        }
         sponsors_note_grant(p, &d->grant);
         former_access_check_document(p, index, d);
     }

@@ -3,6 +3,8 @@
 #include "base/check.h"
 #include "catalogue/proofs/retired_keys.h"
 #include "decide/access/access.h"
+#include "decide/access/approval.h"
+#include "decide/access/owners.h"
 #include "decide/key_retirement.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
@@ -316,7 +318,7 @@ void plan_producer(struct plan *p, int index, const struct document *d)
     }
     plan_check_team(p, index, d->producer.team);
     if (was)
-        plan_owner(p, index, was->team);
+        owners_check_producer(p, index, old->document, &now);
     if (!was || !slice_eq(was->team, d->producer.team))
         plan_owner(p, index, d->producer.team);
     put_producer(p, &now, old ? old->version : 0);
@@ -324,8 +326,8 @@ void plan_producer(struct plan *p, int index, const struct document *d)
     if (was)
         retire_keys(p, was, &now.producer);
     plan_change(p, old ? "update" : "create", d->kind, d->name, old ? old->document : NULL, &now);
-    consent_ask_owners(p, DOCUMENT_PRODUCER, d->name, d->producer.team, &now.producer.topics,
-                       was ? &was->topics : NULL);
+    consent_report_producer(p, was, &now.producer);
+    approval_note(p, old ? old->document : NULL, &now);
     former_access_check_document(p, index, d);
     if (was)
         lost_grants(p, was, &now.producer);

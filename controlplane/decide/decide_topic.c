@@ -5,6 +5,7 @@
 #include "catalogue/findings/risks.h"
 #include "catalogue/schemas/conditions.h"
 #include "decide/access/access.h"
+#include "decide/access/approval.h"
 #include "decide/assign.h"
 #include "decide/decide_deferral.h"
 #include "decide/decisions.h"
@@ -406,6 +407,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     prefix_check_contract(p, index, &d->topic, old);
     team_tokens_check_contract(p, index, &d->topic, old);
     logins_report_opened(p, &d->topic, old);
+    approval_note(p, NULL, d);
     int32_t schema_id = put_topic(p, rd, old, pre);
     plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
                 old ? view_topic_document(old, &p->arena) : NULL, d);

@@ -8,18 +8,11 @@
  * (deletion.approval)? */
 bool consent_for_loss(struct plan *p, struct slice topic);
 void consent_ask_second(struct plan *p, const struct view_topic *t, const char *what);
-/* A document grants access to topics, and each topic of another team needs that team's approval.
- * topics: the patterns that it opens, as in grants; was: those that it opened before. */
-void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice name,
-                        struct slice team, const struct name_list *topics,
-                        const struct name_list *was);
-/* Likewise for a Grant, which has no team. A non-administrator may grant only what their teams
- * own; anything else waits for approval. was: the current Grant, or NULL if it is new. */
-void consent_ask_grant(struct plan *p, int index, const struct grant *now, const struct grant *was);
-/* Is the Grant limited to topics, with the requester in the team of every topic that it matches? */
-bool consent_owns_grant(struct plan *p, const struct grant *g);
-/* Reports why the requester may not delete this Grant, or may not manage it at all. */
-void consent_refuse_grant(struct plan *p, int index, const struct grant *g);
+/* These report the names of other teams, and the future topics, that a document opens or closes.
+ * `was` may be NULL. access/approval.h decides who must approve. */
+void consent_report_producer(struct plan *p, const struct producer *was,
+                             const struct producer *now);
+void consent_report_grant(struct plan *p, const struct grant *g);
 /* Reports Grants on group names that a new team takes over from a team whose name is a prefix of
  * its own. */
 void consent_tell_new_team(struct plan *p, struct slice team);

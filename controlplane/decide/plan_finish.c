@@ -33,6 +33,8 @@ static void write_body(struct plan *p, bool changed, struct bytes *out)
             bytes_printf(out, ",\"weaknesses\":[%.*s]", SLICE_FMT(bytes_slice(&p->weaknesses)));
         if (p->notices.n)
             bytes_printf(out, ",\"notices\":[%.*s]", SLICE_FMT(bytes_slice(&p->notices)));
+        if (p->marks.access.n) /* its members join the plan's */
+            bytes_printf(out, ",%.*s", (int)p->marks.access.n - 2, p->marks.access.p + 1);
         omissions_write(&p->omitted, &w);
     }
     bytes_add_str(out, "}");

@@ -1,5 +1,7 @@
 #include "decide/plan_marks.h"
 
+#include "base/mem.h"
+
 void marks_init(struct plan_marks *m, uint64_t seed)
 {
     *m = (struct plan_marks){0};
@@ -19,6 +21,7 @@ void marks_free(struct plan_marks *m)
         map_free(&m->departed[i]);
     map_free(&m->erasure_steps);
     map_free(&m->site_ends);
+    mem_free(m->changed);
 }
 
 bool marks_add(struct plan_marks *m, enum plan_mark mark, struct slice key)

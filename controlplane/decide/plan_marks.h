@@ -14,6 +14,12 @@ enum plan_mark {
     MARK_GRANTEE, /* the principals whose digests are in the terms */
     MARK_TEAM,    /* the teams that must still approve */
 
+    /* The difference in access (access/approval.h) */
+    MARK_NEED,             /* the texts of needs that several items have */
+    MARK_NAME_DECIDED,     /* a document, and a name or prefix in it */
+    MARK_NAME_WAITS,       /* those of them that need approval */
+    MARK_WEBHOOK_APPROVED, /* the Webhooks that wait for an administrator */
+
     /* Impacts that are reported once */
     MARK_HIDDEN_OPENING,
     MARK_READER_TEAM,
@@ -54,7 +60,14 @@ struct plan_marks {
     struct declared_reads *declared_reads;
     struct reader_access *reader_access;
     struct link_scopes *link_scopes;
-    const char *open_teams; /* those of MARK_TEAM, each after a space */
+    const char *open_teams;            /* those of MARK_TEAM, each after a space */
+    const struct contract **contracts; /* of the request, by name */
+    size_t contracts_n;
+    struct slice access;      /* as view_change.access */
+    const char *pending_note; /* for the requester of a change that waits */
+
+    struct document_change *changed; /* approval_note; owned */
+    size_t changed_n, changed_cap;
 
     bool knows_shown, knows_deletes; /* MARK_SHOWN and MARK_DELETES have been filled */
     bool collects_approvals;         /* need.is_collected */

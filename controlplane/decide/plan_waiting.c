@@ -370,6 +370,8 @@ static struct slice terms_of(struct plan *p, const struct effect_list *effect,
         bytes_add_slice(&text, effect->item[i].digest);
     bytes_printf(&text, "\n%.*s\n[%.*s]", SLICE_FMT(bytes_slice(&p->needs)),
                  SLICE_FMT(bytes_slice(&p->changes)));
+    if (p->marks.access.n && view_allows(p->v, FEATURE_AUTHORS))
+        bytes_printf(&text, "\n%.*s", SLICE_FMT(p->marks.access));
     struct slice terms = arena_copy(&p->arena, bytes_slice(&text));
     bytes_free(&text);
     return terms;
@@ -402,6 +404,7 @@ static void store_change(struct plan *p, struct row *row, uint64_t rev)
     bytes_clear(&p->same);
     bytes_clear(&p->impact);
     bytes_clear(&p->weaknesses);
+    p->marks.access = SLICE_NULL;
     omissions_free(&p->omitted);
     bytes_clear(&p->detail);
     bytes_clear(&p->body);
@@ -420,11 +423,12 @@ static void store_change(struct plan *p, struct row *row, uint64_t rev)
 
 static void tell_pending(struct plan *p, int64_t id)
 {
+    const char *note = p->marks.pending_note;
     p->action = "change.ask";
     p->message = arena_printf(&p->arena,
                               "nothing has changed yet: this is pending as change %" PRId64
-                              " until %s approves it (writ change accept %" PRId64 ")",
-                              id, approvers_text(p), id);
+                              " until %s approves it (writ change accept %" PRId64 ")%s%s",
+                              id, approvers_text(p), id, note ? "; " : "", note ? note : "");
 }
 
 /* Discards the plan's facts and stores only the pending change. */

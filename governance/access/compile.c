@@ -56,8 +56,12 @@ void access_set_base(struct access_builder *b, const struct access_rules *rules)
     b->rules->base = access_ref(rules->base ? rules->base : rules);
 }
 
-/* Adds the describe operations that other operations imply, as in Kafka. */
-static uint32_t with_implied(uint32_t operations)
+void access_set_authors(struct access_builder *b, access_is_by_team *is_by_team)
+{
+    b->rules->is_by_team = is_by_team;
+}
+
+uint32_t access_with_implied(uint32_t operations)
 {
     if (operations &
         (BIT(ACCESS_READ) | BIT(ACCESS_WRITE) | BIT(ACCESS_DELETE) | BIT(ACCESS_ALTER)))
@@ -76,7 +80,7 @@ static void put(struct access_builder *b, const struct name_list *principals,
     item.prefix = prefix;
     item.text = slice_of(pattern.p, pattern.n - prefix);
     if (!item.deny)
-        item.operations = with_implied(item.operations);
+        item.operations = access_with_implied(item.operations);
     for (size_t i = 0; i < principals->n; i++) {
         MEM_ROOM(b->raw, b->n, b->cap, 64);
         b->raw[b->n++] = (struct raw){principals->item[i], part_of(resource), item};
@@ -116,6 +120,7 @@ static void add_role(struct access_builder *b, const struct grant *g, struct ite
                  {ACCESS_TRANSACTIONAL_ID, &g->transactional_ids}};
     for (size_t i = 0; i < sizeof named / sizeof *named; i++) {
         item.operations = access_role_operations(g->role, named[i].resource);
+        item.stops_at_teams = named[i].resource == ACCESS_GROUP && grant_is_requested(g);
         put_names(b, &g->principals, named[i].resource, named[i].names, all, item);
     }
     /* A topic's owner may deny it to anyone, so such a deny must not affect other resources. */

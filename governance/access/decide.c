@@ -67,6 +67,34 @@ static size_t find(const struct part *p, struct slice name)
     return from;
 }
 
+static bool team_exists(const struct access_rules *r, struct slice team);
+
+static bool begins_with_longer_team(const struct access_rules *r, struct slice name, size_t than)
+{
+    for (size_t n = than + 1; n <= name.n && n <= POLICY_NAME_MAX; n++)
+        if (team_exists(r, slice_of(name.p, n)))
+            return true;
+    return false;
+}
+
+/* Administrators and operators, who make the backups, and standbys. */
+static bool runs_cluster(const struct access_question *q)
+{
+    struct access_question alter = *q;
+    alter.need = (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER};
+    alter.name = SLICE_NULL;
+    return (q->bounds && q->bounds->role == ACCESS_ROLE_STANDBY) || access_allows(&alter);
+}
+
+/* For an item whose name and host match. */
+static bool is_exempt(const struct item *it, const struct access_question *q)
+{
+    if (it->stops_at_teams)
+        return begins_with_longer_team(q->rules, q->name, it->text.n);
+    return it->deny && q->need.resource != ACCESS_CLUSTER && q->view && q->rules->is_by_team &&
+           q->rules->is_by_team(q->view, it->rule) && runs_cluster(q);
+}
+
 /* Returns the first matching deny or, failing that, a matching allow. A deny that does not
  * include reading counts only if its text has at least `least` bytes. */
 static const struct item *search(const struct part *p, const struct access_question *q,
@@ -78,7 +106,7 @@ static const struct item *search(const struct part *p, const struct access_quest
         const struct item *it = &p->item[k - 1];
         if (!(it->operations & bit) || (found && !it->deny) ||
             !(it->prefix ? slice_starts(q->name, it->text) : slice_eq(q->name, it->text)) ||
-            !is_from(it, q->host))
+            !is_from(it, q->host) || is_exempt(it, q))
             continue;
         if (it->deny && it->text.n < least && !(it->operations & BIT(ACCESS_READ)))
             continue;
@@ -298,12 +326,7 @@ static bool is_for_services(struct access_need need)
 /* A group or transactional ID belongs to the team with the longest name that it begins with. */
 static bool is_named_after(const struct access_rules *r, struct slice name, struct slice team)
 {
-    if (!slice_starts(name, team))
-        return false;
-    for (size_t n = team.n + 1; n <= name.n && n <= POLICY_NAME_MAX; n++)
-        if (team_exists(r, slice_of(name.p, n)))
-            return false;
-    return true;
+    return slice_starts(name, team) && !begins_with_longer_team(r, name, team.n);
 }
 
 static bool is_given_to(struct access_question q, struct slice team, const char *mark)
@@ -398,6 +421,17 @@ enum access_resource access_resource_of(enum document_kind kind)
     return resources[kind];
 }
 
+/* A team's token may create a topic that does not exist, but the subjects of that name are not its
+ * team's. */
+static bool changes_foreign_subject(const struct access_question *q, enum access_resource asked)
+{
+    bool known;
+    return asked == ACCESS_SUBJECT && q->need.operation != ACCESS_DESCRIBE &&
+           q->need.operation != ACCESS_DESCRIBE_CONFIGS &&
+           !(q->name.p && q->rules->team_of &&
+             slice_eq(q->rules->team_of(q->view, q->name, true, &known), q->bounds->team));
+}
+
 void access_decide(const struct access_question *question, struct access_answer *out)
 {
     struct access_question q = settled(question);
@@ -417,7 +451,8 @@ void access_decide(const struct access_question *question, struct access_answer 
         return;
     /* Unlike other tokens, that of a team has no permission that its principal lacks. */
     bool allowed =
-        !q.bounds->team.n || (out->allowed && team_may(&q, q.bounds->team, ACCESS_AS_TOKEN));
+        !q.bounds->team.n || (out->allowed && team_may(&q, q.bounds->team, ACCESS_AS_TOKEN) &&
+                              !changes_foreign_subject(&q, question->need.resource));
     *out = (struct access_answer){.allowed = allowed, .why = ACCESS_BY_TOKEN};
 }
 
@@ -475,6 +510,66 @@ bool access_has_cluster_acl(const struct access_question *q)
                 return true;
         }
     return false;
+}
+
+/* ---- rules that cover a permission ---- */
+
+static bool host_covers(struct slice entry, struct slice other)
+{
+    struct host range, part;
+    return slice_eq_str(entry, "*") || slice_eq(entry, other) ||
+           (host_parse(entry, &range) && host_parse(other, &part) && range.bits <= part.bits &&
+            host_contains(&range, &part));
+}
+
+static bool hosts_cover(const struct slice *host, size_t hosts_n, struct name_list others)
+{
+    for (size_t i = 0; hosts_n > 0 && (i == 0 || i < others.n); i++) {
+        size_t k = 0;
+        while (k < hosts_n && !host_covers(host[k], others.n ? others.item[i] : SLICE_LIT("*")))
+            k++;
+        if (k == hosts_n)
+            return false;
+    }
+    return true;
+}
+
+bool access_hosts_cover(struct name_list hosts, struct name_list others)
+{
+    return hosts_cover(hosts.item, hosts.n, others);
+}
+
+static struct slice covering_rule_in(const struct part *part, const struct access_permission *p,
+                                     const struct map *except)
+{
+    bool is_prefix = p->pattern.n > 0 && p->pattern.p[p->pattern.n - 1] == '*';
+    struct slice stem = slice_of(p->pattern.p, p->pattern.n - is_prefix);
+    for (size_t k = find(part, stem); k > 0; k = part->item[k - 1].up) {
+        const struct item *it = &part->item[k - 1];
+        bool has_name = it->prefix ? slice_starts(stem, it->text)
+                                   : !is_prefix && !p->only_prefixes && slice_eq(stem, it->text);
+        if (has_name && it->why == p->by && it->deny == p->denies && !it->stops_at_teams &&
+            (it->operations & p->operations) == p->operations &&
+            hosts_cover(it->host, it->hosts_n, p->hosts) && !(except && map_get(except, it->rule)))
+            return it->rule;
+    }
+    return SLICE_NULL;
+}
+
+struct slice access_covering_rule(const struct access_rules *r, const struct access_permission *p,
+                                  const struct map *except)
+{
+    uint8_t digest[ISSUER_GROUP_BYTES], room[GROUP_KEY_BYTES];
+    struct slice key = p->holder, rule = SLICE_NULL;
+    if (p->is_issuer_group) {
+        issuer_group_digest(p->holder, digest);
+        key = issuer_group_key(digest, room);
+    }
+    for (const struct access_rules *layer = r; layer && !rule.p; layer = layer->base) {
+        const struct subject *s = map_get(&layer->subjects, key);
+        rule = s ? covering_rule_in(&s->part[part_of(p->resource)], p, except) : SLICE_NULL;
+    }
+    return rule;
 }
 
 /* ---- administrators ---- */

@@ -25,6 +25,9 @@ struct item {
     bool prefix;
     bool deny;
     bool is_acl; /* from a Grant's operations, not from a role */
+    /* A prefix of groups from an access request, which their owners have never approved. It does
+     * not match the groups of a team whose name is longer. */
+    bool stops_at_teams;
     enum access_why why;
     uint32_t operations; /* bit mask */
     /* One more than the index of the nearest earlier item in this part that may match a name
@@ -70,6 +73,7 @@ struct access_rules {
     access_team_of *team_of;
     access_origin_of *origin_of;
     access_team_may *team_may;
+    access_is_by_team *is_by_team;
     struct arena arena;
     struct map subjects;
     struct subject *everybody; /* "*"; or NULL */

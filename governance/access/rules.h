@@ -6,10 +6,12 @@
  * In order of precedence: root may do everything. A named token is limited to its role and
  * names. While access control is off, no other caller is rejected. A Grant that denies overrides
  * those that allow; a Producer's principals may write to its topics; the members of a topic's
- * team own it. A deny to read or describe a topic also covers the topics derived from it. */
+ * team own it. A deny to read or describe a topic also covers the topics derived from it. A team's
+ * deny does not apply to administrators, operators and standbys. */
 #ifndef ACCESS_RULES_H
 #define ACCESS_RULES_H
 
+#include "base/map.h"
 #include "policy/access/access.h"
 #include "policy/contract.h"
 
@@ -46,12 +48,16 @@ enum access_affiliation { ACCESS_AS_MEMBER, ACCESS_AS_LOGIN, ACCESS_AS_TOKEN };
 typedef bool access_team_may(const struct access_question *q, struct slice team,
                              enum access_affiliation affiliation);
 
+/* Has a team, and not an administrator, written this Grant that denies? */
+typedef bool access_is_by_team(const struct view *v, struct slice grant);
+
 struct access_builder;
 struct access_builder *access_begin(access_team_of *team_of);
 void access_set_origins(struct access_builder *b, access_origin_of *origin_of);
 /* For writ dev: "anonymous" gets every permission except clearance, despite any deny. */
 void access_allow_anonymous(struct access_builder *b);
 void access_set_team_rights(struct access_builder *b, access_team_may *team_may);
+void access_set_authors(struct access_builder *b, access_is_by_team *is_by_team);
 /* The new rules extend `rules`, and Teams must not be added to them. Takes a reference. If
  * `rules` has a base itself, that base is used instead, without the additions. */
 void access_set_base(struct access_builder *b, const struct access_rules *rules);
@@ -80,6 +86,26 @@ struct slice access_team(const struct access_rules *r, struct slice principal, s
  * to such a login. It never has a permission that the team lacks, nor clearance. Unless a Policy
  * states `team_logins`, no principal is such a login. */
 struct slice access_login_team(const struct access_rules *r, struct slice principal);
+
+/* Adds the describe operations that other operations imply, as in Kafka. */
+uint32_t access_with_implied(uint32_t operations);
+/* Does a Grant with these hosts apply to every client that one with `others` applies to? */
+bool access_hosts_cover(struct name_list hosts, struct name_list others);
+
+/* What a Grant or Producer says about one principal or issuer's group, and one name or prefix. */
+struct access_permission {
+    struct slice holder, pattern;
+    enum access_resource resource;
+    uint32_t operations;
+    struct name_list hosts;
+    enum access_why by;
+    bool is_issuer_group, denies;
+    bool only_prefixes; /* a rule with an exact name does not count */
+};
+/* A rule of the same kind that names the same holder and says at least as much, or SLICE_NULL. It
+ * is valid as long as the rules. `r` and `except`, a set of names of rules, may be NULL. */
+struct slice access_covering_rule(const struct access_rules *r, const struct access_permission *p,
+                                  const struct map *except);
 
 /* Are all these topic names or prefixes within a named token's bounds? */
 bool access_bounds_cover(const struct access_bounds *b, const struct name_list *topics);

@@ -15,6 +15,7 @@ EXEMPT_KINDS = {
     "They are added only when a new standby cluster is built.": "LINK_AUDIT",
     "Each is one row that drops its oldest content.": "LINEAGE AUDIT_PAGE",
     "They are kept for the last 1,000 deleted topics that a Grant or Producer named.": "FORMER_ACCESS",
+    "There is at most one for each Grant or Webhook, and it ends with that.": "TEAM_AUTHOR",
     "It is one row, which writ restore --open removes.": "HOLD",
     "Operators add them one at a time, and they end with their objects.": "ACCEPTED",
     "There is at most one for each release.": "BACKUP_RELEASE",

@@ -22,7 +22,7 @@ MEANINGS = {
 # An older word, the usual one, and the number of different identifiers that have it. The numbers only fall.
 OLDER_WORDS = {
     "answer": ("response", 175),
-    "ask": ("request", 254),
+    "ask": ("request", 248),
     "clockwork": ("controller", 1),
     "doom": ("force to abort", 4),
     "door": ("listener", 25),
@@ -31,7 +31,7 @@ OLDER_WORDS = {
     "homeless": ("without a subject", 2),
     "judge": ("validate", 93),
     "ladder": ("retry topics", 56),
-    "look": ("check", 92),
+    "look": ("check", 91),
     "rung": ("retry topic", 7),
     "sighting": ("sample", 2),
     "tell": ("print or report", 290),

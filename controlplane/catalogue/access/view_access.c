@@ -1,5 +1,6 @@
 /* Builds the access rules from the documents of a view. */
 #include "access/rules.h"
+#include "catalogue/access/authors.h"
 #include "catalogue/access/joins.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/view_permits.h"
@@ -27,11 +28,17 @@ static struct slice origin_of(const struct view *v, struct slice topic, bool *ha
     return r.parent.topic;
 }
 
+static bool is_by_team(const struct view *v, struct slice grant)
+{
+    return view_is_by_team(v, DOCUMENT_GRANT, grant);
+}
+
 struct access_builder *view_access_begin(void)
 {
     struct access_builder *b = access_begin(team_of);
     access_set_origins(b, origin_of);
     access_set_team_rights(b, team_rights_allow);
+    access_set_authors(b, is_by_team);
     return b;
 }
 

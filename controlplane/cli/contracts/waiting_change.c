@@ -1,6 +1,10 @@
 /* writ change: changes that are waiting for approval. */
 #include "cli/internal.h"
 
+#include "base/json.h"
+
+#include <unistd.h>
+
 static void make_path(const struct cli *c, const char *more, struct bytes *path)
 {
     bytes_add_str(path, "/v1/changes");
@@ -45,6 +49,25 @@ int cli_change_list(struct cli *c)
     return rc;
 }
 
+/* Piped text stays as it was before a change had these members. */
+static void drop_access(struct bytes *body)
+{
+    struct json_doc doc = {0};
+    struct bytes rest = {0};
+    if (json_parse(&doc, bytes_slice(body), NULL, NULL) == 0 &&
+        json_get(&doc, 0, "access") != JSON_NONE) {
+        for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i + 1))
+            if (!slice_starts(json_raw(&doc, i), SLICE_LIT("access")))
+                bytes_printf(&rest, "%c%.*s:%.*s", rest.n ? ',' : '{',
+                             SLICE_FMT(json_verbatim(&doc, i)),
+                             SLICE_FMT(json_verbatim(&doc, i + 1)));
+        bytes_clear(body);
+        bytes_printf(body, "%.*s}", SLICE_FMT(bytes_slice(&rest)));
+    }
+    json_free(&doc);
+    bytes_free(&rest);
+}
+
 int cli_change_show(struct cli *c)
 {
     struct bytes path = {0};
@@ -52,6 +75,8 @@ int cli_change_show(struct cli *c)
     make_path(c, "", &path);
     int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
     enum cli_format asked = c->format;
+    if (rc == 0 && asked == CLI_TABLE && !isatty(STDOUT_FILENO))
+        drop_access(&a.body);
     if (asked == CLI_TABLE)
         c->format = CLI_YAML;
     if (rc == 0)

@@ -55,10 +55,10 @@ static void tell_cleared_webhooks(struct plan *p, const struct grant *g)
     }
 }
 
-void clearance_check_grant(struct plan *p, const struct grant *was, const struct grant *now)
+void clearance_report_grant(struct plan *p, const struct grant *was, const struct grant *now)
 {
     bool cleared = was && was->personal && !was->deny, clears = now && now->personal && !now->deny;
-    bool denied = was && was->personal && was->deny, denies = now && now->personal && now->deny;
+    bool denies = now && now->personal && now->deny;
     struct slice name = now ? now->name : was->name;
     if (clears)
         plan_impact(p, IMPACT_PERSONAL_CLEARS, DOCUMENT_GRANT, name, -1,
@@ -69,11 +69,6 @@ void clearance_check_grant(struct plan *p, const struct grant *was, const struct
                     denies ? "" : ", unless another Grant clears them");
     if (clears)
         tell_cleared_webhooks(p, now);
-    if (clears || denied)
-        clearance_ask(p, DOCUMENT_GRANT, name,
-                      arena_printf(&p->arena, "Grant %.*s %s", SLICE_FMT(name),
-                                   clears ? "gives clearance for personal data"
-                                          : "denies clearance for personal data until now"));
 }
 
 static bool has_other_member(const struct team *t, const struct team *than)
@@ -84,7 +79,7 @@ static bool has_other_member(const struct team *t, const struct team *than)
     return false;
 }
 
-void clearance_check_team(struct plan *p, const struct team *was, const struct team *now)
+void clearance_report_team(struct plan *p, const struct team *was, const struct team *now)
 {
     size_t from, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
     if (!was)
@@ -100,9 +95,6 @@ void clearance_check_team(struct plan *p, const struct team *was, const struct t
                                        : "new members get the team's clearance";
             plan_impact(p, IMPACT_PERSONAL_CLEARS, DOCUMENT_TEAM, was->name, -1,
                         "%s for personal data", what);
-            clearance_ask(p, DOCUMENT_TEAM, was->name,
-                          arena_printf(&p->arena, "Team %.*s: %s for personal data",
-                                       SLICE_FMT(was->name), what));
             return;
         }
     }
@@ -135,24 +127,16 @@ void clearance_tell_lost(struct plan *p, const struct access_rules *rules, const
     view_mask_close(mask);
 }
 
-/* A member can lack the team's clearance because of a deny, or the bounds of a token. */
-void clearance_check_webhook(struct plan *p, const struct webhook *w)
+void clearance_report_webhook(struct plan *p, const struct webhook *w)
 {
     const struct view_topic *t = view_topic_live(p->v, w->topic);
     const struct view_topic *origin = view_mask_origin(p->v, t);
-    if (!origin || !p->v->access)
+    if (!origin || !p->v->access || view_team_is_cleared(p->v, w->team, t))
         return;
-    if (!view_team_is_cleared(p->v, w->team, t)) {
-        struct view_mask *mask = view_mask_open(p->v, origin);
-        plan_impact(p, IMPACT_PERSONAL_MASKS, DOCUMENT_WEBHOOK, w->name, -1,
-                    "it delivers masked records, unless a Grant with personal: true names "
-                    "team:%.*s",
-                    SLICE_FMT(w->team));
-        clearance_tell_filter(p, w, origin->contract, mask);
-        view_mask_close(mask);
-    } else if (!view_is_cleared_api(&plan_viewer(p)->caller, t)) {
-        clearance_ask(p, DOCUMENT_WEBHOOK, w->name,
-                      arena_printf(&p->arena, "Webhook %.*s delivers the personal data of %.*s",
-                                   SLICE_FMT(w->name), SLICE_FMT(w->topic)));
-    }
+    struct view_mask *mask = view_mask_open(p->v, origin);
+    plan_impact(p, IMPACT_PERSONAL_MASKS, DOCUMENT_WEBHOOK, w->name, -1,
+                "it delivers masked records, unless a Grant with personal: true names team:%.*s",
+                SLICE_FMT(w->team));
+    clearance_tell_filter(p, w, origin->contract, mask);
+    view_mask_close(mask);
 }

@@ -50,10 +50,10 @@ struct slice personal_pointer_in_other_row(struct arena *a, struct slice pointer
 
 /* If the requester is not an administrator, the change waits for one. */
 void clearance_ask(struct plan *p, enum document_kind kind, struct slice name, const char *what);
-/* `was` is NULL for a new document, and `now` for a deleted one. */
-void clearance_check_grant(struct plan *p, const struct grant *was, const struct grant *now);
-void clearance_check_team(struct plan *p, const struct team *was, const struct team *now);
-void clearance_check_webhook(struct plan *p, const struct webhook *w);
+/* These report impacts. `was` is NULL for a new document, and `now` for a deleted one. */
+void clearance_report_grant(struct plan *p, const struct grant *was, const struct grant *now);
+void clearance_report_team(struct plan *p, const struct team *was, const struct team *now);
+void clearance_report_webhook(struct plan *p, const struct webhook *w);
 /* Warns if the filter of a webhook without clearance tests what the contract's mask hides. */
 void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct contract *k,
                            const struct view_mask *mask);

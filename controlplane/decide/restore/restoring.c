@@ -137,6 +137,15 @@ static bool may_restore_owner(struct restoring *x, enum meta_key key, struct sli
            plan_needs(x->p, FEATURE_LINK_RULES);
 }
 
+/* A deny that the cluster already has must not become a team's. */
+static bool may_restore_author(struct restoring *x, struct slice row_name)
+{
+    struct slice name = slice_from(row_name, strlen(meta_name(META_KEY_TEAM_AUTHOR)));
+    enum document_kind kind = slice_take(&name, "Grant/") ? DOCUMENT_GRANT : DOCUMENT_WEBHOOK;
+    (void)slice_take(&name, kind == DOCUMENT_WEBHOOK ? "Webhook/" : "");
+    return !view_document_by_name(x->p->v, kind, name) && plan_needs(x->p, FEATURE_AUTHORS);
+}
+
 /* The time of the move is restored too, even if the cluster began with the same edition. */
 static bool restore_edition(struct restoring *x, const struct row *r)
 {
@@ -181,6 +190,8 @@ bool restore_meta(struct restoring *x, struct row *r)
         if ((key == META_KEY_LINK_OWNER || key == META_KEY_SUBJECT_OWNER) &&
             !may_restore_owner(x, key, name))
             return true;
+        if (key == META_KEY_TEAM_AUTHOR && !may_restore_author(x, name))
+            return true;
         if (r->cell[META_NUMBER].i < 0)
             return false;
         restoring_put(x, r);
@@ -189,7 +200,7 @@ bool restore_meta(struct restoring *x, struct row *r)
             key == META_KEY_DELETED_PRODUCER || key == META_KEY_POLICY_RULES ||
             key == META_KEY_LINK_SOURCE || key == META_KEY_LINK_SKIP ||
             key == META_KEY_LINK_OWNER || key == META_KEY_SUBJECT_OWNER ||
-            key == META_KEY_FORMER_ACCESS)
+            key == META_KEY_TEAM_AUTHOR || key == META_KEY_FORMER_ACCESS)
             return true;
         size_t skip = strlen(meta_name(key));
         restoring_tell(x, key == META_KEY_GROUP ? ARCHIVE_GROUP : ARCHIVE_SETTING,

@@ -1,6 +1,7 @@
 /* Plans a Webhook document. */
 #include "access/rules.h"
 #include "catalogue/webhooks/webhooks.h"
+#include "decide/access/approval.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
@@ -95,7 +96,8 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
         plan_owner(p, index, old->document->webhook.team);
     plan_owner(p, index, w->team);
     check_topic(p, index, w);
-    clearance_check_webhook(p, w);
+    clearance_report_webhook(p, w);
+    approval_note(p, old ? old->document : NULL, d);
     plan_tell_webhook_filter(p, w);
     if (!old || !slice_eq(old->document->webhook.topic, w->topic))
         tell_start(p, w);

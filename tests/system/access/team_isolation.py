@@ -155,7 +155,7 @@ def test_a_deny_does_not_stop_monitoring_or_backups(n: Any) -> None:
     apply(n, "ann", topic("ads.closed", "ads"))
     run(n, "ann", "send", "ads.closed", "kept")
     viewer, job = token(n, None, "scraper", "viewer", "scraper"), token(n, None, "job", "operator", "job")
-    apply(n, "ann", grant("closed", "*", effect="deny", role="owner", topics=["ads.closed"], groups=["ads.closed"]))
+    apply(n, "ada", grant("closed", "*", effect="deny", role="owner", topics=["ads.closed"], groups=["ads.closed"]))
     for who in "ada", viewer:
         assert send(n, who, "GET", "/metrics")[0] == 200
         assert "name: ads.closed" in run(n, who, "export")

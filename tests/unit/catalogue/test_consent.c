@@ -456,6 +456,74 @@ static void test_grants_beyond_teams(void **state)
     world_close(&w);
 }
 
+static void enforce_access(struct world *w)
+{
+    world_must(w,
+               "[{\"kind\":\"Grant\",\"name\":\"admins\",\"principals\":[\"ada\"],\"role\":"
+               "\"administrator\"}]",
+               true);
+    struct request *r = world_request(w, REQUEST_ACCESS);
+    r->access.enforce = true;
+    expect(world_do(w, r), ERR_OK, "");
+}
+
+/* As ann's CreateAcls or DeleteAcls. */
+static struct result acl_that_denies(struct world *w, bool gone)
+{
+    struct request *r = world_request(w, REQUEST_GRANTS);
+    struct view_config *one = arena_zalloc(&r->arena, 1, sizeof *one);
+    one->name = SLICE_LIT("acl.d");
+    if (!gone)
+        one->value = SLICE_LIT("{\"kind\":\"Grant\",\"name\":\"acl.d\",\"principals\":[\"app\"],"
+                               "\"effect\":\"deny\"," READS("\"free\"") "}");
+    r->grants.kind = DOCUMENT_GRANT;
+    r->grants.item = one;
+    r->grants.n = 1;
+    r->owner_checked = true;
+    r->principal = SLICE_LIT("ann");
+    return world_do(w, r);
+}
+
+static void test_a_deny_of_an_unknown_author_is_an_administrators(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    enforce_access(&w);
+    expect(acl_that_denies(&w, false), ERR_OK, "");
+    catalogue_allow_level(w.a, NULL, 0);
+    expect(world_do(&w, world_request(&w, REQUEST_LEVEL)), ERR_OK, "");
+    expect(acl_that_denies(&w, true), ERR_DENIED, "change.needs-consent");
+    expect(world_delete(&w, DOCUMENT_GRANT, "acl.d", NULL), ERR_OK, "");
+    expect(acl_that_denies(&w, false), ERR_OK, "");
+    expect(acl_that_denies(&w, true), ERR_OK, "");
+    world_close(&w);
+}
+
+static void test_a_large_request_brings_its_own_topics(void **state)
+{
+    (void)state;
+    struct world w;
+    struct bytes documents = {0};
+    open(&w);
+    enforce_access(&w);
+    for (int i = 0; i < 1100; i++)
+        bytes_printf(
+            &documents,
+            "%c" BYTES_TOPIC("n%d.a", "") ",{\"kind\":\"Grant\",\"name\":\"g%d\",\"principals\":["
+                                          "\"app\"]," READS("\"n%d.%c\"") "}",
+            i ? ',' : '[', i, i, i, i % 2 ? '*' : 'a');
+    bytes_add_u8(&documents, ']');
+    struct request *r = by_owner(&w, bytes_cstr(&documents));
+    r->dry_run = true;
+    struct result out = ask(&w, r, "ann", NULL, 0);
+    assert_null(strstr(bytes_cstr(&out.body), "\"needs_approval\":true"));
+    assert_non_null(strstr(bytes_cstr(&out.body), "\"access_omitted\":1000"));
+    expect(out, ERR_OK, "");
+    bytes_free(&documents);
+    world_close(&w);
+}
+
 static void test_ends_by_itself(void **state)
 {
     (void)state;
@@ -533,6 +601,8 @@ int main(void)
         cmocka_unit_test(test_a_denial_closes),
         cmocka_unit_test(test_an_amended_grant_waits),
         cmocka_unit_test(test_members_are_no_administrators),
+        cmocka_unit_test(test_a_deny_of_an_unknown_author_is_an_administrators),
+        cmocka_unit_test(test_a_large_request_brings_its_own_topics),
         cmocka_unit_test(test_ends_by_itself),
         cmocka_unit_test(test_grants_beyond_teams),
         cmocka_unit_test(test_independent_waits_for_all_nodes),

@@ -1,0 +1,13 @@
+/* Two kinds of document have less authority if a team's member has written them: a Grant that
+ * denies, and a Webhook whose author had no clearance for its topic. A row of `meta` marks these.
+ * Any other document, including one from an earlier release, counts as an administrator's. */
+#ifndef CATALOGUE_AUTHORS_H
+#define CATALOGUE_AUTHORS_H
+
+#include "catalogue/rows.h"
+#include "catalogue/view.h"
+
+struct row team_author_row(enum document_kind kind, struct slice name, struct arena *a);
+bool view_is_by_team(const struct view *v, enum document_kind kind, struct slice name);
+
+#endif

@@ -1,0 +1,63 @@
+#include "decide/access/approval.h"
+
+#include "base/mem.h"
+#include "catalogue/access/authors.h"
+
+void approval_note_author(struct plan *p, const struct document *d, bool is_by_team)
+{
+    if (!view_allows(p->v, FEATURE_AUTHORS) ||
+        is_by_team == view_is_by_team(p->v, d->kind, d->name))
+        return;
+    struct row row = team_author_row(d->kind, d->name, &p->arena);
+    if (is_by_team)
+        facts_put_any(&p->facts, &row);
+    else
+        facts_delete_any(&p->facts, &row);
+}
+
+/* An administrator's deny stays one when a member adds to it. */
+static bool is_deny_of_team(const struct plan *p, const struct document *was,
+                            const struct document *now)
+{
+    return now && now->grant.deny && p->r->owner_checked && p->v->access &&
+           (!was || !was->grant.deny || view_is_by_team(p->v, DOCUMENT_GRANT, was->name));
+}
+
+static void copy_names(struct arena *a, struct name_list *list)
+{
+    const struct name_list was = *list;
+    list->item = arena_zalloc(a, was.n + 1, sizeof *was.item);
+    for (size_t i = 0; i < was.n; i++)
+        list->item[i] = arena_copy(a, was.item[i]);
+}
+
+/* The Grant of a Kafka ACL is freed before the plan is settled. */
+static const struct document *keep_document(struct plan *p, const struct document *d)
+{
+    struct document *copy = arena_alloc(&p->arena, sizeof *copy);
+    struct grant *g = &copy->grant;
+    *copy = *d;
+    if (d->kind != DOCUMENT_GRANT || p->r->kind == REQUEST_APPLY)
+        return copy;
+    struct name_list *lists[] = {&g->principals, &g->issuer_groups,     &g->topics,
+                                 &g->groups,     &g->transactional_ids, &g->hosts};
+    for (size_t i = 0; i < sizeof lists / sizeof(struct name_list *); i++)
+        copy_names(&p->arena, lists[i]);
+    copy->name = g->name = arena_copy(&p->arena, d->name);
+    return copy;
+}
+
+void approval_note(struct plan *p, const struct document *was, const struct document *now)
+{
+    const struct document *d = now ? now : was;
+    struct plan_marks *m = &p->marks;
+    if (d->kind == DOCUMENT_GRANT)
+        approval_note_author(p, d, is_deny_of_team(p, was, now));
+    /* Other requests change a Producer's keys, or act for a Policy or Link of an administrator. */
+    if (p->r->kind != REQUEST_APPLY && p->r->kind != REQUEST_DELETE && p->r->kind != REQUEST_GRANTS)
+        return;
+    now = now ? keep_document(p, now) : NULL;
+    MEM_ROOM(m->changed, m->changed_n, m->changed_cap, 8);
+    m->changed[m->changed_n++] =
+        (struct document_change){d->kind, now ? now->name : was->name, was, now};
+}

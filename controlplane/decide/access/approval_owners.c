@@ -1,0 +1,231 @@
+/* Whoever owns a name approves what is allowed or denied on it. The texts of the needs identify
+ * them in pending changes, so a change that an earlier release has stored depends on them. */
+#include "decide/access/approval.h"
+
+#include "catalogue/access/team_names.h"
+#include "catalogue/config.h"
+#include "decide/access/access.h"
+#include "decide/access/owners.h"
+#include "decide/plan_caller.h"
+#include "decide/plan_consent.h"
+#include "decide/plan_waiting.h"
+
+struct requiring {
+    struct plan *p;
+    const struct document_change *change;
+    const char *verb;
+    bool waits;
+};
+
+/* Requires approval, described as "Grant g opens" followed by `rest`. `hidden` replaces `rest`
+ * for a requester who may not see the topic. */
+static void require_team(struct requiring *a, struct slice team, const struct view_topic *t,
+                         const char *rest, const char *hidden)
+{
+    struct plan *p = a->p;
+    const struct document_change *c = a->change;
+    const char *head = arena_printf(&p->arena, "%s %.*s %s", document_kind_name(c->kind),
+                                    SLICE_FMT(c->name), a->verb);
+    a->waits = true;
+    waiting_need(
+        p, &(struct need){.kind = c->kind,
+                          .name = c->name,
+                          .team = team,
+                          .topic = t,
+                          .what = arena_printf(&p->arena, "%s %s", head, rest),
+                          .shown = hidden ? arena_printf(&p->arena, "%s %s", head, hidden) : NULL});
+}
+
+/* ---- what begins ---- */
+
+/* A topic without a contract, or a future topic (t is NULL), has no team that could approve. */
+static void require_for_topic(struct requiring *a, struct slice pattern, const struct view_topic *t)
+{
+    struct plan *p = a->p;
+    struct slice name = t ? t->name : pattern, team = t ? view_topic_team(p->v, t) : SLICE_NULL;
+    if (team.n)
+        require_team(
+            a, team, t,
+            arena_printf(&p->arena, "%.*s of the team %.*s", SLICE_FMT(name), SLICE_FMT(team)),
+            owners_hidden_name(p, pattern, t));
+    else if (!owners_brings_topic(p, name, SLICE_NULL))
+        require_team(a, SLICE_NULL, t,
+                     arena_printf(&p->arena, "%.*s, which no team owns", SLICE_FMT(name)),
+                     owners_hidden_name(p, pattern, t));
+}
+
+/* Permissions on a topic extend to its subjects, so a team cannot grant those that it does not own.
+ */
+static void require_for_name(struct requiring *a, struct slice name)
+{
+    struct plan *p = a->p;
+    const struct view_topic *t = owners_next_topic(p->v, name, &(size_t){0});
+    if (!t || !owners_has_team(p, view_topic_team(p->v, t)))
+        require_for_topic(a, name, t);
+    if (t && config_own_number(t, CONFIG_SUBJECTS_UNOWNED))
+        require_team(
+            a, SLICE_NULL, t,
+            arena_printf(&p->arena, "the subjects of %.*s, which no team owns", SLICE_FMT(t->name)),
+            NULL);
+}
+
+/* A team with one topic under a prefix may grant that prefix, but not the removal of subjects that
+ * others have registered under it. */
+static bool changes_subjects(const struct access_shift *s)
+{
+    return s->cause == CAUSE_ALLOW &&
+           s->operations & (1U << ACCESS_DELETE | 1U << ACCESS_ALTER | 1U << ACCESS_ALTER_CONFIGS);
+}
+
+/* A Producer's team can add writers under a prefix that is reserved for it, even without a topic.
+ */
+static bool has_future_topics(struct plan *p, const struct access_shift *s)
+{
+    const struct document *was = s->change->was;
+    return owners_has_future_topics(p, s->name, SLICE_NULL) ||
+           (was && was->kind == DOCUMENT_PRODUCER &&
+            view_producer_granted(&was->producer, s->name) && prefix_is_own(p, s->name));
+}
+
+/* Returns false if another holder could need further approvals for the same prefix. */
+static bool require_for_prefix(struct requiring *a, const struct access_shift *s)
+{
+    struct plan *p = a->p;
+    bool is_complete = true;
+    size_t at = 0;
+    for (const struct view_topic *t; (t = owners_next_topic(p->v, s->name, &at));) {
+        if (owners_has_team(p, view_topic_team(p->v, t)))
+            continue;
+        if (access_shift_reaches(p->v, s, t->name))
+            require_for_topic(a, s->name, t);
+        else
+            is_complete = false;
+    }
+    if (!has_future_topics(p, s))
+        require_team(a, SLICE_NULL, NULL,
+                     arena_printf(&p->arena, "every future topic named %.*s", SLICE_FMT(s->name)),
+                     NULL);
+    if (changes_subjects(s) && consent_reaches_subjects(p, pattern_stem(s->name)))
+        require_team(
+            a, SLICE_NULL, NULL,
+            arena_printf(&p->arena, "subjects named %.*s that no team owns", SLICE_FMT(s->name)),
+            NULL);
+    return is_complete;
+}
+
+static void require_for_groups_or_ids(struct requiring *a, const char *noun, struct slice pattern)
+{
+    struct plan *p = a->p;
+    const struct team *t = owners_team_at(p->v, pattern, 0);
+    if (!t)
+        require_team(a, SLICE_NULL, NULL,
+                     arena_printf(&p->arena, "%s named %.*s, which do not begin with a team's name",
+                                  noun, SLICE_FMT(pattern)),
+                     NULL);
+    for (size_t k = 1; t; t = owners_team_at(p->v, pattern, k++))
+        if (!owners_has_team(p, t->name))
+            require_team(a, t->name, NULL,
+                         arena_printf(&p->arena, "%s of the team %.*s, named %.*s", noun,
+                                      SLICE_FMT(t->name), SLICE_FMT(pattern)),
+                         NULL);
+}
+
+static const char *verb_of(const struct access_shift *s)
+{
+    if (s->change->kind == DOCUMENT_TEAM)
+        return "ends a member's deny on";
+    return s->cause == CAUSE_DENY ? "closes" : "opens";
+}
+
+bool approval_require_owners(struct plan *p, const struct access_shift *s)
+{
+    struct requiring a = {.p = p, .change = s->change, .verb = verb_of(s)};
+    /* The holders of one name mostly need the same approvals. */
+    const struct slice key = slice_str(
+        arena_printf(&p->arena, "%d %d %d %.*s %.*s", (int)s->change->kind, (int)s->resource,
+                     changes_subjects(s), SLICE_FMT(s->change->name), SLICE_FMT(s->name)));
+    if (marks_have(&p->marks, MARK_NAME_DECIDED, key))
+        return marks_have(&p->marks, MARK_NAME_WAITS, key);
+    bool is_complete = true;
+    if (s->resource == ACCESS_TOPIC && pattern_is_prefix(s->name))
+        is_complete = require_for_prefix(&a, s);
+    else if (s->resource == ACCESS_TOPIC)
+        require_for_name(&a, s->name);
+    else if (s->resource == ACCESS_TRANSACTIONAL_ID)
+        require_for_groups_or_ids(&a, "transactional ids", s->name);
+    else if (s->resource == ACCESS_CLUSTER)
+        require_team(&a, SLICE_NULL, NULL, "the cluster", NULL);
+    else if (!p->apply->requests_access) /* the API has chosen groups that are the requester's */
+        require_for_groups_or_ids(&a, "groups", s->name);
+    if (is_complete)
+        (void)marks_add(&p->marks, MARK_NAME_DECIDED, key);
+    if (a.waits)
+        (void)marks_add(&p->marks, MARK_NAME_WAITS, key);
+    return a.waits;
+}
+
+/* ---- a Grant that is replaced ---- */
+
+static bool is_grantee(const struct plan *p, const struct grant *g)
+{
+    for (size_t i = 0; i < g->principals.n; i++)
+        if (owners_has_principal(p, g->principals.item[i]))
+            return !g->deny;
+    return !g->deny && g->groups.n > 0 && owners_has_names(p, g->groups);
+}
+
+/* Does it end a permission on the requester's own names, or end or keep one that the requester
+ * holds? */
+static bool ends_own_permission(struct plan *p, const struct access_shift *s)
+{
+    struct slice name = s->name;
+    if (s->cause == CAUSE_ALLOW && s->direction != SHIFT_GAINS &&
+        s->holder_kind == HOLDER_PRINCIPAL && owners_has_principal(p, s->holder))
+        return true;
+    if (s->rule != s->change->was)
+        return false;
+    return s->resource == ACCESS_TOPIC ? owners_has_topics(p, name)
+                                       : owners_has_names(p, (struct name_list){&name, 1});
+}
+
+static void require_former_teams(struct requiring *a, struct slice pattern)
+{
+    struct plan *p = a->p;
+    const struct grant *was = &a->change->was->grant, *now = &a->change->now->grant;
+    size_t at = 0;
+    for (const struct view_topic *t; (t = owners_next_topic(p->v, pattern, &at));) {
+        struct slice team = view_topic_team(p->v, t);
+        if (owners_has_team(p, team))
+            continue;
+        const char *hidden =
+            team.n ? arena_printf(&p->arena, "topics of the team %.*s", SLICE_FMT(team))
+                   : "topics that no team owns";
+        a->verb = was->deny ? "no longer closes" : "no longer opens";
+        if (access_patterns_fit(&now->topics, t->name))
+            a->verb = "replaces its rules for";
+        require_team(a, team, t, arena_strdup(&p->arena, t->name),
+                     plan_shows_topic(p, t->name) ? NULL : hidden);
+    }
+}
+
+/* A Grant has no team, and belongs to the owners of what it covers. Without them, the requester can
+ * only take away what is its own. */
+bool approval_require_former_owners(struct plan *p, const struct document_change *c,
+                                    const struct access_shift *s, size_t n)
+{
+    const struct grant *was = &c->was->grant;
+    struct requiring a = {.p = p, .change = c, .verb = "covered"};
+    if (owners_has_grant(p, was))
+        return false;
+    size_t own = 0;
+    while (own < n && ends_own_permission(p, &s[own]))
+        own++;
+    if (n > 0 ? own == n : is_grantee(p, was))
+        return false;
+    if (owners_grant_is_beyond_teams(p, was))
+        require_team(&a, SLICE_NULL, NULL,
+                     "future topics, or groups or transactional ids of other teams", NULL);
+    for (size_t i = 0; i < was->topics.n; i++)
+        require_former_teams(&a, was->topics.item[i]);
+    return a.waits;
+}

@@ -1,0 +1,185 @@
+/* The member "access" of a plan and of a pending change: the difference in plain words. */
+#include "decide/access/approval.h"
+
+#include "base/json_write.h"
+#include "base/name_summary.h"
+#include "decide/plan_caller.h"
+
+enum { ACCESS_ITEMS_MAX = 100 };
+
+const char *approval_teams_text(struct arena *a, struct name_list teams)
+{
+    struct name_summary names = {.arena = a, .shown_max = 10};
+    for (size_t i = 0; i < teams.n; i++)
+        name_summary_add(&names, teams.item[i]);
+    return arena_printf(a, "the team%s %s", teams.n > 1 ? "s" : "", name_summary_text(&names));
+}
+
+static const char *const direction_words[] = {
+    [SHIFT_GAINS] = "gains", [SHIFT_LOSES] = "loses", [SHIFT_KEEPS] = "keeps"};
+
+static const char *holder_text(struct arena *a, const struct access_shift *s)
+{
+    static const char *const nouns[] = {[HOLDER_PRINCIPAL] = "",
+                                        [HOLDER_ISSUER_GROUP] = "issuer group ",
+                                        [HOLDER_KEYS] = "Producer ",
+                                        [HOLDER_WEBHOOK] = "Webhook ",
+                                        [HOLDER_LINK] = "Link "};
+    struct slice who = s->holder;
+    if (s->holder_kind == HOLDER_PRINCIPAL && slice_eq_str(who, "*"))
+        return "everyone";
+    const char *noun = s->holder_kind == HOLDER_PRINCIPAL && slice_take(&who, "team:")
+                           ? "team "
+                           : nouns[s->holder_kind];
+    return arena_printf(a, "%s%.*s", noun, SLICE_FMT(who));
+}
+
+static const char *operations_text(struct arena *a, const struct access_shift *s)
+{
+    const uint32_t looks = 1U << ACCESS_DESCRIBE | 1U << ACCESS_DESCRIBE_CONFIGS;
+    const uint32_t all = access_role_operations(ACCESS_ROLE_ADMINISTRATOR, s->resource) &
+                         ~(1U << ACCESS_IDEMPOTENT_WRITE);
+    uint32_t rest = s->operations & ~(uint32_t)SHIFT_UNMASKED;
+    const char *text = "";
+    if (s->cause == CAUSE_DELIVERY && s->operations & SHIFT_UNMASKED)
+        return "unmasked read";
+    if ((rest & all) == all) {
+        text = "all operations";
+        rest = 0;
+    } else if (rest & ~looks) {
+        rest &= ~looks;
+    }
+    for (enum access_operation o = ACCESS_READ; o < ACCESS_OPERATIONS_END; o++)
+        if (rest & 1U << o)
+            text = arena_printf(a, "%s%s%s", text, *text ? ", " : "", access_operation_name(o));
+    return s->operations & SHIFT_UNMASKED
+               ? arena_printf(a, "%s%sclearance", text, *text ? " and " : "")
+               : text;
+}
+
+static const char *resource_text(struct arena *a, const struct access_shift *s)
+{
+    switch (s->resource) {
+    case ACCESS_CLUSTER:
+        return "the cluster";
+    case ACCESS_GROUP:
+        return arena_printf(a, "groups named %.*s", SLICE_FMT(s->name));
+    case ACCESS_TRANSACTIONAL_ID:
+        return arena_printf(a, "transactional IDs named %.*s", SLICE_FMT(s->name));
+    default:
+        return slice_eq_str(s->name, "*") ? "all topics" : arena_strdup(a, s->name);
+    }
+}
+
+static bool may_see_rule(struct plan *p, enum document_kind kind, struct slice name)
+{
+    const struct view_document *d = view_document_by_name(p->v, kind, name);
+    return !d || viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_WHOLLY;
+}
+
+static const char *reason_text(struct plan *p, const struct access_shift *s)
+{
+    struct slice rule = s->cause == CAUSE_OWNERSHIP && s->rule ? s->rule->name : s->other;
+    if (rule.n > 0 && s->holder_kind != HOLDER_KEYS)
+        return may_see_rule(p, s->rule->kind, rule)
+                   ? arena_printf(&p->arena, " through the %s %.*s",
+                                  document_kind_name(s->rule->kind), SLICE_FMT(rule))
+                   : " through another document";
+    if (s->cause == CAUSE_DENY)
+        return s->direction == SHIFT_GAINS ? ", because a deny ends" : ", because of a deny";
+    if (s->cause == CAUSE_ALLOW && s->rule->kind == DOCUMENT_GRANT && s->rule->grant.hosts.n > 0)
+        return " from some hosts";
+    return "";
+}
+
+static const char *shift_text(struct plan *p, const struct access_shift *s)
+{
+    struct arena *a = &p->arena;
+    const char *who = holder_text(a, s), *verb = direction_words[s->direction];
+    if (s->cause == CAUSE_MEMBERSHIP)
+        return arena_printf(
+            a, "%s %s the access of team %.*s%s", who, verb, SLICE_FMT(s->name),
+            s->operations && s->direction == SHIFT_GAINS ? ", including its clearance" : "");
+    if (s->cause == CAUSE_PSEUDONYMS)
+        return arena_printf(a,
+                            "%s gains the pseudonyms of the kind %.*s: it and %s can compute each "
+                            "other's",
+                            who, SLICE_FMT(s->name), approval_teams_text(a, s->sharers));
+    return arena_printf(a, "%s %s %s on %s%s", who, verb, operations_text(a, s),
+                        resource_text(a, s), reason_text(p, s));
+}
+
+static void put_shift(struct plan *p, struct json_writer *w, const struct access_shift *s,
+                      bool waits)
+{
+    json_begin_object(w);
+    json_member_cstr(w, "text", shift_text(p, s));
+    json_member_cstr(w, "change", direction_words[s->direction]);
+    json_member_string(w, "who", s->holder);
+    json_name(w, "operations");
+    json_begin_array(w);
+    for (enum access_operation o = ACCESS_READ; o < ACCESS_OPERATIONS_END; o++)
+        if (s->operations & 1U << o)
+            json_put_cstr(w, access_operation_name(o));
+    if (s->operations & SHIFT_UNMASKED)
+        json_put_cstr(w, "unmasked");
+    json_end_array(w);
+    json_member_cstr(w, "resource",
+                     s->cause == CAUSE_PSEUDONYMS ? "pseudonym"
+                                                  : access_resource_name(s->resource));
+    json_member_string(w, "name", s->name);
+    json_member_cstr(w, "document",
+                     arena_printf(&p->arena, "%s/%.*s", document_kind_name(s->change->kind),
+                                  SLICE_FMT(s->change->name)));
+    json_name(w, "needs_approval");
+    json_put_bool(w, waits);
+    json_end_object(w);
+}
+
+/* A plan does not reveal a stored document, beyond what it says about the requester's topics.
+ * seen: how much of s->rule the requester may see. */
+static bool is_reported(struct plan *p, const struct access_shift *s, enum visibility seen)
+{
+    if (s->cause == CAUSE_DENY && s->direction == SHIFT_KEEPS)
+        return false;
+    return seen == VISIBLE_WHOLLY ||
+           (seen == VISIBLE_PARTLY && viewer_sees_pattern(plan_viewer(p), s->resource, s->name));
+}
+
+static size_t put_shifts(struct plan *p, struct json_writer *w, const struct access_difference *d,
+                         const bool *waits, bool those_that_wait, size_t n)
+{
+    const struct document *rule = NULL;
+    enum visibility seen = VISIBLE_WHOLLY;
+    for (size_t i = 0; i < d->n; i++) {
+        const struct access_shift *s = &d->item[i];
+        if (waits[i] != those_that_wait)
+            continue;
+        if (s->rule != rule)
+            seen = !s->rule || s->rule == s->change->now
+                       ? VISIBLE_WHOLLY
+                       : viewer_sees_document(plan_viewer(p), s->rule);
+        rule = s->rule;
+        if (is_reported(p, s, seen) && n++ < ACCESS_ITEMS_MAX)
+            put_shift(p, w, s, waits[i]);
+    }
+    return n;
+}
+
+void approval_report(struct plan *p, const struct access_difference *d, const bool *waits)
+{
+    struct bytes text = {0};
+    struct json_writer w;
+    json_writer_init(&w, &text);
+    json_begin_object(&w);
+    json_name(&w, "access");
+    json_begin_array(&w);
+    size_t n = put_shifts(p, &w, d, waits, false, put_shifts(p, &w, d, waits, true, 0));
+    json_end_array(&w);
+    if (n > ACCESS_ITEMS_MAX)
+        json_member_int(&w, "access_omitted", (int64_t)(n - ACCESS_ITEMS_MAX));
+    json_end_object(&w);
+    if (n > 0)
+        p->marks.access = arena_copy(&p->arena, bytes_slice(&text));
+    bytes_free(&text);
+}

@@ -1,0 +1,46 @@
+/* What the files that compute the difference in access share. Internal to these files. */
+#ifndef DECIDE_ACCESS_DIFFERENCE_PARTS_H
+#define DECIDE_ACCESS_DIFFERENCE_PARTS_H
+
+#include "decide/access/difference.h"
+
+/* Whatever costs more than the change is computed when it is first needed. */
+struct differing {
+    const struct access_transition *transition;
+    const struct view *before;
+    struct access_difference *out;
+    struct map changed[DOCUMENT_KINDS]; /* name -> struct document_change */
+    struct access_rules *changed_rules; /* of the new and changed Grants and Producers alone */
+    struct access_rules *rules_after;
+};
+
+/* ---- difference_rules.c: Grants and Producers ---- */
+
+enum { RULE_HOLDER_KINDS = HOLDER_KEYS + 1, RULE_RESOURCES = 4 };
+
+/* A Grant or Producer allows or denies each of its holders the operations on each name. */
+struct rule_terms {
+    struct name_list holders[RULE_HOLDER_KINDS];
+    struct rule_scope {
+        enum access_resource resource;
+        struct name_list names;
+        uint32_t operations;
+    } scope[RULE_RESOURCES];
+    struct name_list hosts;
+    bool denies;
+};
+/* `d` may be NULL, which has no terms. */
+struct rule_terms rule_terms_of(const struct document *d);
+
+void difference_add(struct differing *x, const struct access_shift *s);
+const struct access_rules *difference_changed_rules(struct differing *x);
+void difference_of_rule(struct differing *x, const struct document_change *c);
+struct slice difference_team_principal(struct differing *x, struct slice team);
+
+/* ---- difference_teams.c ---- */
+
+void difference_of_members(struct differing *x);
+void difference_of_owners(struct differing *x);
+void difference_of_pseudonyms(struct differing *x);
+
+#endif

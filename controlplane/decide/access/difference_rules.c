@@ -1,0 +1,241 @@
+/* The difference that a Grant or Producer makes. Each is a set of permissions, of one holder on one
+ * name or prefix, and a permission differs unless the other state covers it. */
+#include "decide/access/difference_parts.h"
+
+#include "base/mem.h"
+#include "catalogue/access/team_names.h"
+#include "catalogue/internal.h"
+#include "policy/access/ownership.h"
+#include "policy/name_list.h"
+
+void difference_add(struct differing *x, const struct access_shift *s)
+{
+    MEM_ROOM(x->out->item, x->out->n, x->out->cap, 16);
+    x->out->item[x->out->n++] = *s;
+}
+
+struct slice difference_team_principal(struct differing *x, struct slice team)
+{
+    return slice_str(arena_printf(&x->out->arena, "team:%.*s", SLICE_FMT(team)));
+}
+
+/* ---- terms ---- */
+
+static struct name_list list_of_one(const struct slice *name)
+{
+    return (struct name_list){(struct slice *)(uintptr_t)name, 1};
+}
+
+static struct name_list every_name(void)
+{
+    static const struct slice star = {(const uint8_t *)"*", 1};
+    return list_of_one(&star);
+}
+
+static struct rule_scope scope_of_grant(const struct grant *g, enum access_resource resource,
+                                        struct name_list names)
+{
+    const uint32_t of_cluster = 1U << ACCESS_CLUSTER_ACTION | 1U << ACCESS_IDEMPOTENT_WRITE;
+    uint32_t operations = g->role ? access_role_operations(g->role, resource) : g->operations;
+    bool is_for_all = g->role && g->topics.n + g->groups.n + g->transactional_ids.n == 0;
+    if (!g->deny)
+        operations = access_with_implied(operations);
+    if (resource != ACCESS_CLUSTER)
+        operations &= ~of_cluster;
+    if (resource == ACCESS_TOPIC && g->personal)
+        operations |= SHIFT_UNMASKED;
+    if (is_for_all || (resource == ACCESS_CLUSTER && g->cluster))
+        names = every_name();
+    return (struct rule_scope){resource, names, operations};
+}
+
+struct rule_terms rule_terms_of(const struct document *d)
+{
+    if (!d)
+        return (struct rule_terms){0};
+    if (d->kind == DOCUMENT_PRODUCER)
+        return (struct rule_terms){
+            .holders = {[HOLDER_PRINCIPAL] = d->producer.principals,
+                        [HOLDER_KEYS] = list_of_one(&d->name)},
+            .scope = {{ACCESS_TOPIC, d->producer.topics, 1U << ACCESS_WRITE}}};
+    const struct grant *g = &d->grant;
+    return (struct rule_terms){
+        .holders = {[HOLDER_PRINCIPAL] = g->principals, [HOLDER_ISSUER_GROUP] = g->issuer_groups},
+        .scope = {scope_of_grant(g, ACCESS_TOPIC, g->topics),
+                  scope_of_grant(g, ACCESS_GROUP, g->groups),
+                  scope_of_grant(g, ACCESS_TRANSACTIONAL_ID, g->transactional_ids),
+                  scope_of_grant(g, ACCESS_CLUSTER, (struct name_list){0})},
+        .hosts = g->hosts,
+        .denies = g->deny};
+}
+
+/* ---- what covers a permission ---- */
+
+static bool patterns_cover(struct name_list patterns, struct slice pattern)
+{
+    for (size_t i = 0; i < patterns.n; i++)
+        if (pattern_is_prefix(patterns.item[i])
+                ? slice_starts(pattern_stem(pattern), pattern_stem(patterns.item[i]))
+                : slice_eq(pattern, patterns.item[i]))
+            return true;
+    return false;
+}
+
+/* Does `version`, which has the terms `t`, apply to the holder wherever s->rule does? */
+static bool version_has_holder(const struct document *version, const struct rule_terms *t,
+                               const struct access_shift *s)
+{
+    if (!version)
+        return false;
+    if (s->holder_kind == HOLDER_KEYS) /* its team decides who has them */
+        return slice_eq(version->producer.team, s->rule->producer.team);
+    if (version->kind == DOCUMENT_PRODUCER)
+        return name_list_has(t->holders[s->holder_kind], s->holder);
+    return t->denies == s->rule->grant.deny && access_hosts_cover(t->hosts, s->rule->grant.hosts) &&
+           (name_list_has(t->holders[s->holder_kind], s->holder) ||
+            name_list_has_str(t->holders[HOLDER_PRINCIPAL], "*"));
+}
+
+/* The prefixes of groups match less in the Grant of an access request than in any other. */
+static bool version_has_name(const struct document *version, struct name_list names,
+                             const struct access_shift *s)
+{
+    return version && patterns_cover(names, s->name) &&
+           !(s->resource == ACCESS_GROUP && pattern_is_prefix(s->name) &&
+             grant_is_requested(&version->grant) && !grant_is_requested(&s->rule->grant));
+}
+
+static struct access_permission permission_of(const struct access_shift *s)
+{
+    bool is_grant = s->rule->kind == DOCUMENT_GRANT;
+    return (struct access_permission){.holder = s->holder,
+                                      .is_issuer_group = s->holder_kind == HOLDER_ISSUER_GROUP,
+                                      .resource = s->resource,
+                                      .pattern = s->name,
+                                      .operations = s->operations,
+                                      .hosts =
+                                          is_grant ? s->rule->grant.hosts : (struct name_list){0},
+                                      .denies = is_grant && s->rule->grant.deny,
+                                      .by = is_grant ? ACCESS_BY_GRANT : ACCESS_BY_PRODUCER};
+}
+
+static bool could_write(const struct view *v, struct slice principal, struct slice topic)
+{
+    const struct view_topic *t = view_topic_live(v, topic);
+    const struct access_question q = {.principal = principal,
+                                      .need = {ACCESS_WRITE, ACCESS_TOPIC},
+                                      .name = topic,
+                                      .rules = v->access,
+                                      .view = v};
+    return view_principal_may_write(v, principal, topic) ||
+           (t && !t->contract && v->access && access_allows(&q));
+}
+
+static bool could_write_already(const struct view *before, const struct access_shift *s)
+{
+    return s->rule->kind == DOCUMENT_PRODUCER && s->holder_kind == HOLDER_PRINCIPAL &&
+           could_write(before, s->holder, s->name);
+}
+
+/* Another Grant that allows it already, or empty. Only a prefix for the same holder counts, and
+ * never for clearance: a mere copy would keep the access after its owner has ended it. */
+static struct slice approved_prefix(const struct view *before, const struct access_shift *s)
+{
+    struct access_permission permission = permission_of(s);
+    permission.only_prefixes = true;
+    return s->rule->kind == DOCUMENT_GRANT && !permission.denies &&
+                   !(s->operations & SHIFT_UNMASKED)
+               ? access_covering_rule(before->access, &permission, NULL)
+               : SLICE_NULL;
+}
+
+bool access_shift_reaches(const struct view *before, const struct access_shift *s,
+                          struct slice topic)
+{
+    const struct document *was = s->change->was;
+    const struct rule_terms t = rule_terms_of(was);
+    struct access_shift one = *s;
+    one.name = topic;
+    if (version_has_holder(was, &t, &one) && version_has_name(was, t.scope[0].names, &one))
+        one.operations &= ~t.scope[0].operations;
+    return one.operations != 0 && !could_write_already(before, &one);
+}
+
+const struct access_rules *difference_changed_rules(struct differing *x)
+{
+    if (x->changed_rules)
+        return x->changed_rules;
+    struct access_builder *b = access_begin(NULL);
+    for (size_t i = 0; i < x->transition->changes_n; i++) {
+        const struct document_change *c = &x->transition->change[i];
+        if (c->now && (c->kind == DOCUMENT_GRANT || c->kind == DOCUMENT_PRODUCER))
+            access_add(b, c->now);
+    }
+    return x->changed_rules = access_end(b);
+}
+
+/* The document that has the same effect in the second state, or empty. */
+static struct slice remaining_rule(struct differing *x, const struct access_shift *s)
+{
+    const struct access_permission permission = permission_of(s);
+    if (s->holder_kind == HOLDER_KEYS)
+        return SLICE_NULL;
+    struct slice name =
+        access_covering_rule(x->before->access, &permission, &x->changed[s->rule->kind]);
+    if (name.n == 0)
+        name = access_covering_rule(difference_changed_rules(x), &permission, NULL);
+    return name.n ? arena_copy(&x->out->arena, name) : SLICE_NULL;
+}
+
+/* ---- the difference ---- */
+
+static void add_permission(struct differing *x, struct access_shift s)
+{
+    bool begins = s.rule == s.change->now;
+    if (s.operations == 0 || (begins && could_write_already(x->before, &s)))
+        return;
+    s.other = begins ? approved_prefix(x->before, &s) : remaining_rule(x, &s);
+    s.direction = s.other.n                            ? SHIFT_KEEPS
+                  : begins == (s.cause == CAUSE_ALLOW) ? SHIFT_GAINS
+                                                       : SHIFT_LOSES;
+    difference_add(x, &s);
+}
+
+static void add_holders(struct differing *x, struct access_shift s, const struct rule_terms *own,
+                        const struct document *version, const struct rule_terms *t,
+                        uint32_t covered)
+{
+    const uint32_t operations = s.operations;
+    for (enum shift_holder kind = 0; kind <= HOLDER_KEYS; kind++)
+        for (size_t i = 0; i < own->holders[kind].n; i++) {
+            s.holder_kind = kind;
+            s.holder = own->holders[kind].item[i];
+            s.operations =
+                covered && version_has_holder(version, t, &s) ? operations & ~covered : operations;
+            add_permission(x, s);
+        }
+}
+
+/* Adds the permissions of `rule` that `version`, the document in the other state, lacks. */
+static void add_uncovered(struct differing *x, const struct document_change *c,
+                          const struct document *rule, const struct document *version)
+{
+    const struct rule_terms own = rule_terms_of(rule), t = rule_terms_of(version);
+    struct access_shift s = {
+        .change = c, .rule = rule, .cause = own.denies ? CAUSE_DENY : CAUSE_ALLOW};
+    for (size_t r = 0; r < RULE_RESOURCES; r++)
+        for (size_t i = 0; i < own.scope[r].names.n; i++) {
+            s.resource = own.scope[r].resource;
+            s.name = own.scope[r].names.item[i];
+            s.operations = own.scope[r].operations;
+            add_holders(x, s, &own, version, &t,
+                        version_has_name(version, t.scope[r].names, &s) ? t.scope[r].operations
+                                                                        : 0);
+        }
+}
+
+void difference_of_rule(struct differing *x, const struct document_change *c)
+{
+    add_uncovered(x, c, c->now, c->was);
+    add_uncovered(x, c, c->was, c->now);
+}
