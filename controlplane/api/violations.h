@@ -1,5 +1,6 @@
 /* Writes the violations of a response. Each that reports an incompatible schema gets the member
- * `incompatibility`, with a record that shows it. The search for these may take about a second. */
+ * `incompatibility`, with a record that shows it. The search for these may take up to two seconds.
+ */
 #ifndef API_VIOLATIONS_H
 #define API_VIOLATIONS_H
 

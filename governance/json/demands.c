@@ -3,7 +3,13 @@
 
 #include "base/random.h"
 
-enum { ADD_STEPS = 4, RUN_STEPS = 3, MATCH_STEPS = 4, PROBLEMS_CHECKED_MAX = 4 };
+enum {
+    ADD_STEPS = 4,
+    RUN_STEPS = 3,
+    MATCH_STEPS = 4,
+    VISITS_PER_STEP = 32,
+    PROBLEMS_CHECKED_MAX = 4
+};
 
 const struct demand *demands_empty(void)
 {
@@ -121,9 +127,12 @@ const struct demand *demands_invalid(struct solver *s, const struct demand *list
 
 bool solver_matches(struct solver *s, const struct pattern *pattern, struct slice text)
 {
-    generation_charge(s->g, MATCH_STEPS + text.n / SOLVER_BYTES_PER_STEP);
-    return regex_match(pattern->code, text, JSON_PATTERN_STEPS_FIRST, s->scratch->match,
-                       s->scratch->context) == REGEX_YES;
+    enum regex_result result = regex_match(pattern->code, text, JSON_PATTERN_STEPS_FIRST,
+                                           s->scratch->match, s->scratch->context);
+    generation_charge(s->g,
+                      MATCH_STEPS + text.n / SOLVER_BYTES_PER_STEP +
+                          (result == REGEX_LIMIT ? JSON_PATTERN_STEPS_FIRST / VISITS_PER_STEP : 0));
+    return result == REGEX_YES;
 }
 
 /* What the rules of an object say about one member. */
@@ -225,8 +234,9 @@ static bool run_rule(struct solver *s, struct part p, size_t start, struct schem
     bool is_valid =
         json_program_run(&s->program[p.side], json, s->scratch, problems,
                          problems ? PROBLEMS_CHECKED_MAX : 0, problems_n) == SCHEMA_VALID;
-    generation_charge(s->g,
-                      RUN_STEPS + json.n / SOLVER_BYTES_PER_STEP + (size_t)s->scratch->spent / 4);
+    size_t steps = RUN_STEPS + json.n / SOLVER_BYTES_PER_STEP + (size_t)s->scratch->spent / 4 +
+                   (size_t)s->scratch->matched / VISITS_PER_STEP;
+    generation_charge(s->g, problems ? 2 * steps : steps); /* problems take a second evaluation */
     return is_valid;
 }
 

@@ -189,9 +189,10 @@ enum schema_verdict json_program_run_tape(const struct json_program *program,
         .program = program, .rules = program->rules, .s = s, .doc = &s->doc, .nodes = s->doc.node};
     size_t n = 0;
     set_budget(&v);
-    int64_t budget = v.steps;
+    int64_t budget = v.steps, match_budget = v.visits + v.metered_steps;
     bool valid = run_all(&v, false);
     s->spent = budget - v.steps;
+    s->matched = match_budget - v.visits - v.metered_steps;
     if (!valid)
         n = explain(&v, problems, max);
     if (s->doc.cap > JSON_SCRATCH_NODES_KEEP)
@@ -207,7 +208,7 @@ enum schema_verdict json_program_run(const struct json_program *program, struct 
 {
     static const struct json_limits limits = {.max_depth = JSON_PAYLOAD_DEPTH_MAX};
     if (quick_is_valid_json(program, payload, s)) {
-        s->spent = 0;
+        s->spent = s->matched = 0;
         if (found)
             *found = 0;
         return SCHEMA_VALID;

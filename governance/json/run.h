@@ -90,7 +90,8 @@ struct json_scratch_run {
     uint32_t unions_n, unions_cap;
     struct slice alternatives[64]; /* names for KIND_REQUIRED_ANY; borrowed from the program */
     uint32_t alternatives_n;
-    int64_t spent; /* steps that the last verdict took */
+    int64_t spent;   /* steps that the last verdict took */
+    int64_t matched; /* further work of its patterns, in the units of run.visits */
     struct bytes text;
     pcre2_match_data *match;
     pcre2_match_context *context;

@@ -136,21 +136,25 @@ static bool allows_name(struct object_builder *b, size_t start)
     return true;
 }
 
-static void put_required_member(struct object_builder *b, struct slice name, uint32_t depth);
+static void put_required_member(struct object_builder *b, struct slice name);
 
-static void put_dependent_members(struct object_builder *b, struct slice name, uint32_t depth)
+static void put_dependent_members(struct object_builder *b, struct slice name)
 {
-    for (const struct demand *d = b->list; d && depth < SOLVER_LEVELS_MAX; d = d->next) {
+    if (b->s->nesting == SOLVER_NESTING_MAX)
+        return;
+    b->s->nesting++;
+    for (const struct demand *d = b->list; d; d = d->next) {
         const struct rule_object *o = object_of(b->s, d);
         for (uint32_t i = 0; o && i < o->dependents_n && generation_charge(b->s->g, 1); i++)
             for (uint32_t k = 0; slice_eq(o->dependents[i].name, name) && k < o->dependents[i].n;
                  k++)
-                put_required_member(b, o->dependents[i].required[k], depth + 1);
+                put_required_member(b, o->dependents[i].required[k]);
     }
+    b->s->nesting--;
 }
 
 /* Returns whether the object has the member now. */
-static bool put_object_member(struct object_builder *b, struct slice name, uint32_t depth)
+static bool put_object_member(struct object_builder *b, struct slice name)
 {
     struct solver *s = b->s;
     struct json_writer w;
@@ -169,13 +173,13 @@ static bool put_object_member(struct object_builder *b, struct slice name, uint3
         return false;
     }
     map_put(&b->written, name, b);
-    put_dependent_members(b, name, depth);
+    put_dependent_members(b, name);
     return true;
 }
 
-static void put_required_member(struct object_builder *b, struct slice name, uint32_t depth)
+static void put_required_member(struct object_builder *b, struct slice name)
 {
-    if (!put_object_member(b, name, depth))
+    if (!put_object_member(b, name))
         b->has_failed = true;
 }
 
@@ -194,9 +198,9 @@ static void put_listed_members(struct object_builder *b, bool fills)
             generation_charge(b->s->g, o->properties_n / 16);
         for (uint32_t i = 0; o && i < o->properties_n && !b->has_failed; i++) {
             if (o->properties[i].required)
-                put_required_member(b, o->properties[i].name, 0);
+                put_required_member(b, o->properties[i].name);
             else if (fills ? b->written.n < b->counts.min : wants_optional_member(b))
-                put_object_member(b, o->properties[i].name, 0);
+                put_object_member(b, o->properties[i].name);
         }
     }
 }
@@ -213,7 +217,7 @@ static void put_invented_members(struct object_builder *b, size_t wanted_n)
             generation_charge(s->g, SOLVER_NAMES_MAX) ? invent_names(s, b->list, NULL, name) : 0;
         s->g->style = style;
         for (size_t i = 0; i < n && b->written.n < wanted_n; i++)
-            put_object_member(b, name[i], 0);
+            put_object_member(b, name[i]);
         failures = b->written.n > before ? 0 : failures + 1;
     }
 }
@@ -235,7 +239,7 @@ bool build_object(struct solver *s, const struct demand *list)
     put_listed_members(&b, false);
     for (const struct demand *d = list; d; d = d->next)
         if (d->kind == DEMAND_PRESENT || d->kind == DEMAND_MEMBER)
-            put_required_member(&b, d->name, 0);
+            put_required_member(&b, d->name);
     if (b.written.n < b.counts.min)
         put_listed_members(&b, true);
     size_t wanted_n = b.written.n + (is_map ? generation_count(s->g) : 0);

@@ -49,7 +49,8 @@ static struct counterexample search_conflict(struct example_search *s,
     if (*s->steps <= 0)
         return (struct counterexample){.result = COUNTEREXAMPLE_WORK_LIMIT};
     s->g = generation_of(0, 0);
-    s->g.steps = *s->steps < s->g.steps ? *s->steps : s->g.steps;
+    /* A search that fails leaves most of the work to later ones, which usually need little. */
+    s->g.steps = *s->steps / 4 < s->g.steps ? *s->steps / 4 + 1 : s->g.steps;
     *s->steps -= s->g.steps;
     if (format == SCHEMA_AVRO)
         avro_find_counterexample(schema_compiled(q->reader), schema_compiled(q->writer), conflict,

@@ -336,7 +336,7 @@ static void test_work_limit(void **state)
     struct schema *reader = compiled(SCHEMA_JSON, TREE("'integer'"));
     struct counterexample example = {0};
     int64_t allowed = 0;
-    for (; example.result != COUNTEREXAMPLE_FOUND; allowed += 7) {
+    for (; example.result != COUNTEREXAMPLE_FOUND; allowed += 29) {
         int64_t steps = allowed;
         schema_find_counterexamples(
             &(struct counterexample_query){.reader = reader, .writer = writer}, &steps, &example);
@@ -345,7 +345,37 @@ static void test_work_limit(void **state)
         assert_true(allowed < GENERATION_STEPS);
         bytes_free(&example.json);
     }
-    assert_true(allowed > 7);
+    assert_true(allowed > 29);
+    schema_unref(writer);
+    schema_unref(reader);
+}
+
+/* Every union doubles the cases of a search that cannot succeed. */
+static void test_failed_searches_leave_work(void **state)
+{
+    (void)state;
+    struct bytes text[2] = {{0}, {0}};
+    for (int k = 0; k < 2; k++) {
+        bytes_add_str(&text[k], "{'properties':{'a':{'type':'object','allOf':[");
+        for (int i = 0; i < 30; i++)
+            bytes_printf(&text[k], "{'anyOf':[{'required':['x%d']},{'required':['y%d']}]},", i, i);
+        bytes_printf(&text[k], "{'minProperties':%d}]},'b':{'const':%d}}}", k, k);
+    }
+    struct schema *writer = compiled(SCHEMA_JSON, bytes_cstr(&text[0]));
+    struct schema *reader = compiled(SCHEMA_JSON, bytes_cstr(&text[1]));
+    const struct schema_conflict conflict[] = {
+        {.rule = "minProperties", .path = "/properties/a/allOf/30/minProperties"},
+        {.rule = "const", .path = "/properties/b/const"}};
+    struct counterexample example[2];
+    int64_t steps = GENERATION_STEPS / 10;
+    schema_find_counterexamples(&(struct counterexample_query){reader, writer, conflict, 2, false},
+                                &steps, example);
+    assert_int_equal(example[0].result, COUNTEREXAMPLE_WORK_LIMIT);
+    assert_string_equal(bytes_cstr(&example[1].json), "{\"b\":0}");
+    for (int k = 0; k < 2; k++) {
+        bytes_free(&text[k]);
+        bytes_free(&example[k].json);
+    }
     schema_unref(writer);
     schema_unref(reader);
 }
@@ -361,6 +391,7 @@ int main(void)
         cmocka_unit_test(test_json_counterexamples),
         cmocka_unit_test(test_avro_counterexamples),
         cmocka_unit_test(test_work_limit),
+        cmocka_unit_test(test_failed_searches_leave_work),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
