@@ -4,7 +4,13 @@
 
 #include "catalogue/editions/view_edition.h"
 
-enum { FORMER_TOPICS_MAX = 1000, FORMER_ROW_MAX_BYTES = 16 << 10 };
+/* Each limit applies to one team, so that its deletions do not displace those of others. */
+enum {
+    FORMER_TEAM_TOPICS_MAX = 1000,
+    FORMER_TEAM_LINES_MAX_BYTES = 16 << 10,
+    FORMER_TOPICS_MAX = 20 * FORMER_TEAM_TOPICS_MAX, /* of all teams */
+    FORMER_ROW_MAX_BYTES = 4 * FORMER_TEAM_LINES_MAX_BYTES,
+};
 
 struct former {
     enum document_kind kind;
@@ -58,7 +64,7 @@ static struct name_list topics_of(const struct document *d)
 
 struct recording {
     struct recording *next;
-    const struct view_topic *topic;
+    struct slice topic, team;
     struct bytes lines;
     struct map documents; /* "KIND NAME" -> anything */
 };
@@ -67,41 +73,98 @@ static void add_line(struct plan *p, struct recording *r, const struct former *f
 {
     const char *title =
         arena_printf(&p->arena, "%s %.*s", document_kind_name(f->kind), SLICE_FMT(f->name));
-    if (r->lines.n < FORMER_ROW_MAX_BYTES && !map_put(&r->documents, slice_str(title), r))
+    size_t most = slice_eq(f->team, r->team) ? FORMER_TEAM_LINES_MAX_BYTES : FORMER_ROW_MAX_BYTES;
+    if (r->lines.n < most && !map_put(&r->documents, slice_str(title), r))
         bytes_printf(&r->lines, "%s %.*s\n", title, SLICE_FMT(f->team));
 }
 
-static void put_recording(struct plan *p, struct recording *r)
+/* A row that is stored, or that the request writes. */
+struct remembered {
+    struct remembered *next;
+    const char *name;
+    struct slice lines; /* empty if it is stored and stays as it is */
+    size_t rank;        /* how many newer rows its team has; the least, if it has several teams */
+};
+
+struct team_rows {
+    size_t n;
+    const struct remembered *last;
+};
+
+struct ranking {
+    struct remembered *rows;
+    struct map teams;                       /* name -> struct team_rows */
+    size_t of_rank[FORMER_TEAM_TOPICS_MAX]; /* numbers of rows */
+};
+
+/* Call it for the newest row first. */
+static struct remembered *rank_row(struct plan *p, struct ranking *all, const char *name,
+                                   struct slice lines)
 {
-    struct slice topic = view_topic_name(r->topic), earlier = stored_lines(p, topic);
+    struct remembered *row = arena_alloc(&p->arena, sizeof *row);
+    *row = (struct remembered){.next = all->rows, .name = name, .rank = FORMER_TEAM_TOPICS_MAX};
+    for (struct former f; take_former(&lines, &f);) {
+        struct team_rows *team = map_get(&all->teams, f.team);
+        if (!team) {
+            team = arena_zalloc(&p->arena, 1, sizeof *team);
+            map_put(&all->teams, f.team, team);
+        }
+        if (team->last == row)
+            continue;
+        row->rank = team->n < row->rank ? team->n : row->rank;
+        *team = (struct team_rows){team->n + 1, row};
+    }
+    if (row->rank < FORMER_TEAM_TOPICS_MAX)
+        all->of_rank[row->rank]++;
+    return all->rows = row;
+}
+
+static void rank_recording(struct plan *p, struct ranking *all, struct recording *r)
+{
+    struct slice earlier = stored_lines(p, r->topic);
     for (struct former f; take_former(&earlier, &f);)
         add_line(p, r, &f);
-    struct row row =
-        meta_row_named(row_name(p, topic), 0, arena_copy(&p->arena, bytes_slice(&r->lines)));
-    facts_put_any(&p->facts, &row);
+    struct slice lines = arena_copy(&p->arena, bytes_slice(&r->lines));
+    rank_row(p, all, row_name(p, r->topic), lines)->lines = lines;
     bytes_free(&r->lines);
     map_free(&r->documents);
 }
 
-static void forget_oldest(struct plan *p, size_t kept)
+static void rank_stored(struct plan *p, struct ranking *all, const struct map *recordings)
 {
-    sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM meta WHERE name GLOB ?"
-                                               " ORDER BY rev DESC, name LIMIT -1 OFFSET ?");
+    size_t prefix_n = strlen(meta_name(META_KEY_FORMER_ACCESS));
+    sqlite3_stmt *st =
+        rows_query(&p->c->rows, "SELECT * FROM meta WHERE name GLOB ? ORDER BY rev DESC, name");
     rows_bind_slice(st, 1, slice_str(row_name(p, SLICE_LIT("*"))), true);
-    (void)sqlite3_bind_int64(st, 2, (int64_t)kept);
     while (rows_step(st)) {
         struct row row;
         rows_column_row(st, TABLE_META, &row);
-        facts_delete_any(&p->facts, &row);
+        struct slice name = row.cell[META_NAME].b;
+        if (!map_get(recordings, slice_from(name, prefix_n)))
+            (void)rank_row(p, all, arena_strdup(&p->arena, name), row.cell[META_CONTENT].b);
     }
     (void)sqlite3_finalize(st);
+}
+
+/* Every team may keep the same number of its newest rows: as many as the total allows. */
+static void store_newest(struct plan *p, const struct ranking *all)
+{
+    size_t kept = 0, total = 0;
+    while (kept < FORMER_TEAM_TOPICS_MAX && total + all->of_rank[kept] <= FORMER_TOPICS_MAX)
+        total += all->of_rank[kept++];
+    for (const struct remembered *r = all->rows; r; r = r->next) {
+        struct row row = meta_row_named(r->name, 0, r->lines);
+        if (r->rank < kept && r->lines.n > 0)
+            facts_put_any(&p->facts, &row);
+        else if (r->rank >= kept && r->lines.n == 0)
+            facts_delete_any(&p->facts, &row);
+    }
 }
 
 void former_access_record(struct plan *p)
 {
     struct recording *first = NULL;
     struct map by_topic = {0};
-    size_t n = 0;
     if (!edition_has(p->v->edition, EDITION_PERMISSIONS_END_WITH_TOPIC))
         return;
     for (size_t i = 0; i < p->v->documents_n; i++) {
@@ -109,21 +172,26 @@ void former_access_record(struct plan *p)
         const struct name_list topics = topics_of(d);
         for (size_t k = 0; k < topics.n; k++) {
             const struct view_topic *t = departure_of_name(p, DEPARTURE_NAME, topics.item[k]);
-            struct recording *r = t ? map_get(&by_topic, t->name) : NULL;
-            if (t && !r && n < FORMER_TOPICS_MAX) {
+            if (!t)
+                continue;
+            struct slice name = view_topic_name(t), team = view_topic_team(p->v, t);
+            struct recording *r = map_get(&by_topic, name);
+            if (!r) {
                 r = arena_alloc(&p->arena, sizeof *r);
-                *r = (struct recording){.next = first, .topic = t};
-                map_put(&by_topic, t->name, first = r);
-                n++;
+                *r = (struct recording){.next = first, .topic = name, .team = team};
+                map_put(&by_topic, name, first = r);
             }
-            if (r)
-                add_line(p, r, &(struct former){d->kind, d->name, view_topic_team(p->v, t)});
+            add_line(p, r, &(struct former){d->kind, d->name, team});
         }
     }
-    if (n > 0)
-        forget_oldest(p, FORMER_TOPICS_MAX - n);
-    for (struct recording *r = first; r; r = r->next)
-        put_recording(p, r);
+    if (first) {
+        struct ranking *all = arena_zalloc(&p->arena, 1, sizeof *all);
+        for (struct recording *r = first; r; r = r->next)
+            rank_recording(p, all, r);
+        rank_stored(p, all, &by_topic);
+        store_newest(p, all);
+        map_free(&all->teams);
+    }
     map_free(&by_topic);
 }
 

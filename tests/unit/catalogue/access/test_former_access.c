@@ -125,27 +125,93 @@ static void test_a_framework_creates_its_topic_again(void **state)
     world_close(&w);
 }
 
+/* Stores rows PREFIX0 and so on, as newer ones than all others. */
+static void remember(struct world *w, const char *prefix, int n, const char *lines)
+{
+    struct facts facts = {0};
+    struct arena a = {0};
+    for (int i = 0; i < n; i++) {
+        struct row row =
+            meta_row_named(arena_printf(&a, "former_access/%s%d", prefix, i), 0, slice_str(lines));
+        facts_put_any(&facts, &row);
+    }
+    world_commit(w, &facts);
+    facts_free(&facts);
+    arena_free(&a);
+}
+
+static void create_and_delete_a(struct world *w)
+{
+    world_must(w, "[" BYTES_TOPIC("a", ",\"edition\":\"none\"") "]", true);
+    delete_topic(w, "a");
+}
+
 static void test_the_oldest_topics_are_forgotten(void **state)
 {
     (void)state;
     struct world w;
-    struct facts facts = {0};
-    struct arena a = {0};
     start(&w, EDITION_2027);
     put_meta(&w, meta_row_named("former_access/oldest", 0, SLICE_LIT("Grant g t\n")));
-    for (int i = 1; i < 1000; i++) {
-        struct row row =
-            meta_row_named(arena_printf(&a, "former_access/n%d", i), 0, SLICE_LIT("Grant g t\n"));
-        facts_put_any(&facts, &row);
-    }
-    world_commit(&w, &facts);
-    world_must(&w, "[" BYTES_TOPIC("a", ",\"edition\":\"none\"") "]", true);
-    delete_topic(&w, "a");
-    world_must(&w, "[" GRANT("oldest\",\"n999") "]", true);
+    remember(&w, "n", 999, "Grant g t\n");
+    create_and_delete_a(&w);
+    world_must(&w, "[" GRANT("oldest\",\"n998") "]", true);
     world_must(&w, OTHERS("oldest"), true);
-    world_refused(&w, OTHERS("n999"), "inherits-access", "/documents/0/name");
-    facts_free(&facts);
+    world_refused(&w, OTHERS("n998"), "inherits-access", "/documents/0/name");
+    world_close(&w);
+}
+
+static void test_a_team_displaces_only_its_own_topics(void **state)
+{
+    (void)state;
+    struct world w;
+    start(&w, EDITION_2027);
+    remember(&w, "other", 1, "Grant g v\n");
+    remember(&w, "reused", 1, "Producer p t\nGrant g v\n");
+    remember(&w, "n", 1000, "Grant g t\n");
+    create_and_delete_a(&w);
+    world_must(&w, "[" GRANT("other0\",\"reused0") "]", true);
+    world_refused(&w, OTHERS("other0"), "inherits-access", "/documents/0/name");
+    world_refused(&w, OTHERS("reused0"), "inherits-access", "/documents/0/name");
+    world_close(&w);
+}
+
+static void test_at_the_total_the_largest_teams_give_way(void **state)
+{
+    (void)state;
+    struct world w;
+    struct arena a = {0};
+    start(&w, EDITION_2027);
+    w.check = false;
+    remember(&w, "small", 1, "Grant g v\n");
+    remember(&w, "large", 1, "Grant g team0\n");
+    for (int team = 0; team < 20; team++)
+        remember(&w, arena_printf(&a, "n%d.", team), team ? 1000 : 999,
+                 arena_printf(&a, "Grant g team%d\n", team));
+    create_and_delete_a(&w);
+    world_must(&w, "[" GRANT("small0\",\"large0") "]", true);
+    world_refused(&w, OTHERS("small0"), "inherits-access", "/documents/0/name");
+    world_must(&w, OTHERS("large0"), true);
     arena_free(&a);
+    world_close(&w);
+}
+
+static void test_a_teams_documents_leave_room_for_those_of_others(void **state)
+{
+    (void)state;
+    struct world w;
+    struct bytes lines = {0};
+    start(&w, EDITION_2027);
+    for (int i = 0; i < 1000; i++)
+        bytes_printf(&lines, "Producer producer%d t\n", i);
+    bytes_add_str(&lines, "Grant old v\n");
+    put_meta(&w, meta_row_named("former_access/a", 0, bytes_slice(&lines)));
+    create_and_delete_a(&w);
+    world_must(&w, OTHERS("a"), true);
+    world_refused(&w,
+                  "[{\"kind\":\"Grant\",\"name\":\"old\",\"principals\":[\"x\"],"
+                  "\"operations\":[\"read\"],\"topics\":[\"a\"]}]",
+                  "inherits-access", "/documents/0/topics");
+    bytes_free(&lines);
     world_close(&w);
 }
 
@@ -184,6 +250,9 @@ int main(void)
         cmocka_unit_test(test_the_edition_of_a_topic_ends_no_grant),
         cmocka_unit_test(test_a_framework_creates_its_topic_again),
         cmocka_unit_test(test_the_oldest_topics_are_forgotten),
+        cmocka_unit_test(test_a_team_displaces_only_its_own_topics),
+        cmocka_unit_test(test_at_the_total_the_largest_teams_give_way),
+        cmocka_unit_test(test_a_teams_documents_leave_room_for_those_of_others),
         cmocka_unit_test(test_without_the_edition_headers_have_a_notice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
