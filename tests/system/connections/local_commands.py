@@ -1,15 +1,18 @@
 """Commands with --data in a cluster whose certificates come from an authority that the machine does not know."""
 import contextlib
 import hashlib
+import json
 import pathlib
 import shutil
 import ssl
 import subprocess
 import sys
 from collections.abc import Iterator
+from typing import Any
 
 from suites import suite
 from support.serving import Served
+from support.users import PASSWORD, user
 
 from connections.key_files import company, issue
 from node import main, port_stem, wait
@@ -35,6 +38,13 @@ def pair(**of_second: str) -> Iterator[tuple[Served, Served]]:
         yield first, second
 
 
+def call(n: Served, login: str, path: str, body: object = None) -> Any:
+    """A request as the console sends it: a POST if it has a body."""
+    post = ["--json", json.dumps(body)] if body else []
+    return json.loads(subprocess.run(["curl", "-sS", "--noproxy", "*", "--cacert", "root.crt", "-u", login, *post, n.status()["admin"] + path],
+                                     capture_output=True, timeout=120, check=True).stdout)
+
+
 @suite("gate")
 def test_other_nodes_need_no_authority() -> None:
     with company(), pair(admin_tls="optional") as (first, second):
@@ -48,6 +58,28 @@ def test_other_nodes_need_no_authority() -> None:
         first.writ("backup", first.base / "backup")
         assert '"path":"/v1/kafka","status":101' in second.log()
         assert "certificate is not accepted" in first.writ("read", "t", "--ca", "root.crt", code=1)
+
+
+@suite("gate")
+def test_operations_of_a_reader_without_a_team() -> None:
+    """Such a reader may not get the status, from which a node's command learns the others' certificates."""
+    with company(), pair() as (first, second):
+        documents = [{"kind": "Grant", "name": "admins", "principals": ["ada"], "role": "administrator"},
+                     {"kind": "Grant", "name": "rita", "principals": ["rita"], "role": "consumer", "topics": ["t"], "groups": ["reports"]}]
+        pathlib.Path("grants.yaml").write_text("\n---\n".join(map(json.dumps, documents)))
+        first.writ("apply", "-f", "grants.yaml")
+        first.writ("user", "add", "ada")
+        pathlib.Path("password").write_text(PASSWORD)
+        first.writ("user", "add", "rita", "--password-file", "password")
+        login = user("rita")
+        first.writ("group", "reset", "reports", "--topic", "t", "--to", "latest", "--execute")
+        first.writ("access", "on")
+        for n in first, second:
+            assert call(n, login, "/v1/status")["code"] == "access.denied"
+            path = "/v1/operations/" + call(n, login, "/v1/groups/reports/resets", {"to": "earliest"})["id"]
+            wait(lambda n=n, path=path: call(n, login, path)["state"] != "running")
+            preview = call(n, login, path)
+            assert preview["state"] == "succeeded" and [p["new"] for p in preview["result"]["partitions"]] == [0, 0], preview
 
 
 def test_another_server_at_a_nodes_address_gets_no_token() -> None:
