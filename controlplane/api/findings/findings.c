@@ -6,6 +6,9 @@
 #include "catalogue/readers/topic_uses.h"
 #include "doctor/edition_note.h"
 #include "doctor/examine.h"
+#include "doctor/pseudonym_uses.h"
+
+enum { SHARED_PSEUDONYMS_MAX = 1000 };
 
 struct findings_query {
     const struct finding_row *only; /* NULL: all */
@@ -147,6 +150,27 @@ static void add_acceptances(struct api_ctx *x, struct findings_response *r)
     }
 }
 
+static void add_shared_pseudonyms(struct api_ctx *x, struct findings_response *r)
+{
+    size_t n;
+    const struct pseudonym_use *use = pseudonym_uses(x->view, x->arena, &n);
+    int64_t total = 0;
+    for (size_t i = 0; i < n;) {
+        struct body_shared_pseudonym shared = {.kind = use[i].kind};
+        bool is_visible = false;
+        for (size_t first = i; i < n && slice_eq(use[i].kind, shared.kind); i++) {
+            is_visible = is_visible || viewer_sees_topic(&r->viewer, use[i].topic);
+            if (i == first || !slice_eq(use[i].team, use[i - 1].team))
+                *BODY_ADD(&shared.teams, x->arena) = use[i].team;
+        }
+        if (is_visible && shared.teams.n > 1 && total++ < SHARED_PSEUDONYMS_MAX)
+            *BODY_ADD(&r->body.shared_pseudonyms, x->arena) = shared;
+    }
+    if (total > SHARED_PSEUDONYMS_MAX)
+        *BODY_ADD(&r->body.omitted, x->arena) = (struct body_omission){
+            .list = "shared_pseudonyms", .count = total - SHARED_PSEUDONYMS_MAX, .kind = "exact"};
+}
+
 static void on_node_reports(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                             size_t n)
 {
@@ -170,6 +194,8 @@ static void on_node_reports(struct api_ctx *x, struct api_pending *p, const stru
     for (size_t at = 0; at < r.examination.n;)
         add_open_finding(x, &r, &at);
     add_acceptances(x, &r);
+    if (!r.query->only)
+        add_shared_pseudonyms(x, &r);
     r.body.note = edition_note(x->view, x->arena);
     api_respond(x, 200, BODY_VALUE(finding_list, &r.body));
     for (size_t i = 0; i < r.examination.nodes_n; i++)

@@ -94,6 +94,27 @@ static void print_doctor_list(const struct cli *c, const struct body_finding_lis
     (void)printf("\n");
 }
 
+/* Notes are no findings, so they change neither the standard output nor the exit code. */
+static void print_doctor_notes(const struct body_finding_list *list)
+{
+    (void)fflush(stdout);
+    BODY_EACH (shared, list->shared_pseudonyms) {
+        (void)fputs("writ: note: the teams ", stderr);
+        for (size_t i = 0; i < shared->teams.n; i++)
+            (void)fprintf(stderr, "%s%.*s",
+                          i == 0                    ? ""
+                          : i + 1 < shared->teams.n ? ", "
+                                                    : " and ",
+                          SLICE_FMT(shared->teams.item[i]));
+        (void)fprintf(stderr,
+                      " use pseudonyms of the kind \"%.*s\", so each can compute those of the "
+                      "others; if that is not intended, rename the kind in one team's contracts\n",
+                      SLICE_FMT(shared->kind));
+    }
+    if (*list->note)
+        (void)fprintf(stderr, "writ: note: %s\n", list->note);
+}
+
 int cli_doctor(struct cli *c)
 {
     const char *code = cli_value(c, "finding"), *bundle = cli_value(c, "bundle");
@@ -105,10 +126,8 @@ int cli_doctor(struct cli *c)
         rc = output_value(c, bytes_slice(&a.body));
     else if (rc == 0 && !bundle)
         print_doctor_list(c, list);
-    if (rc == 0 && c->format == CLI_TABLE && !code && *list->note) {
-        (void)fflush(stdout);
-        (void)fprintf(stderr, "writ: note: %s\n", list->note);
-    }
+    if (rc == 0 && c->format == CLI_TABLE && !code)
+        print_doctor_notes(list);
     /* A report is needed most when something fails, so it is also written without the findings. */
     if (bundle && rc != CLI_UNREACHABLE && !(code && a.status != 200) && a.status != 401 &&
         a.status != 403)

@@ -133,6 +133,21 @@ def test_an_open_connection_loses_the_right(n: Any) -> None:
     assert kcat.returncode != 0 and "after" not in run(n, "sam", "read", "open.a")
 
 
+def test_the_doctor_lists_shared_pseudonyms(n: Any) -> None:
+    def with_kind(name: str, kind: str) -> dict[str, Any]:
+        return topic(name, name.split(".", maxsplit=1)[0], value=MASKED["value"], personal=MASKED["personal"] | {"pseudonyms": {"/email": kind}})
+
+    def listed(who: str | None) -> Any:
+        return send(n, who, "GET", "/v1/findings")[1].get("shared_pseudonyms")
+
+    found(n, "clinic", with_kind("clinic.a", "patient"), with_kind("clinic.b", "patient"), with_kind("clinic.c", "doctor"))
+    assert listed(None) is None
+    found(n, "lab", with_kind("lab.a", "patient"))
+    assert listed(None) == listed("sam") == [{"kind": "patient", "teams": ["clinic", "lab"]}] and listed("bob") is None
+    done = writ(n, "doctor")
+    assert 'the teams clinic and lab use pseudonyms of the kind "patient"' in done.stderr and "patient" not in done.stdout, done
+
+
 def test_owners_see_their_readers(n: Any) -> None:
     found(n, "news", topic("news.a", "news"), topic("news.old", "news", edition="none"), discoverable=True)
     reader = add_login(n, "bob", "team/billing/reader")

@@ -121,6 +121,11 @@ export interface FindingAcceptance {
   state: "applies" | "unused" | "unknown";
 }
 
+export interface SharedPseudonym {
+  kind: string;
+  teams: string[];
+}
+
 export interface Omission {
   list: string;
   subject: string | null;
@@ -133,6 +138,7 @@ export interface FindingList {
   items: Finding[];
   accepted: FindingAcceptance[];
   note?: string;
+  shared_pseudonyms?: SharedPseudonym[];
   hidden: number;
   omitted?: Omission[];
 }

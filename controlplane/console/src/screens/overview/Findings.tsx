@@ -59,7 +59,7 @@ function Accepted({ accepted }: Pick<FindingList, "accepted">) {
   );
 }
 
-function List({ items, accepted, unknown, hidden }: FindingList) {
+function List({ items, accepted, unknown, hidden, shared_pseudonyms: shared = [] }: FindingList) {
   return (
     <>
       {!items.length && <p>{unknown.length || hidden ? "No findings in what could be examined." : "No findings."}</p>}
@@ -67,6 +67,11 @@ function List({ items, accepted, unknown, hidden }: FindingList) {
         <FindingRow key={finding.code} finding={finding} />
       ))}
       <Accepted accepted={accepted} />
+      {shared.map(({ kind, teams }) => (
+        <p key={kind} className="muted">
+          <Text>{`The teams ${teams.join(", ")} can compute each other's pseudonyms of the kind "${kind}".`}</Text>
+        </p>
+      ))}
       {unknown.map(({ node, reason }) => (
         <p key={`${node} ${reason}`} className="muted">
           Not examined: node {node} {reason}.
