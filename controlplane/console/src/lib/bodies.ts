@@ -1,6 +1,17 @@
 // Generated from controlplane/bodies by the build target docs. Do not edit.
 import type { Num } from "./json";
 
+export interface AccessChange {
+  text: string;
+  change: "gains" | "loses" | "keeps";
+  who: string;
+  operations: string[];
+  resource: "topic" | "group" | "transactional_id" | "cluster" | "team" | "pseudonym";
+  name: string;
+  document: string;
+  needs_approval: boolean;
+}
+
 export interface ErasureSummary {
   id: Num;
   reference: string | null;

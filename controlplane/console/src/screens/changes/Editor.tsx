@@ -24,6 +24,7 @@ import { TopicChooser } from "../records/TopicChooser";
 import { ActionButton } from "../shared/ActionButton";
 import { reasonHeader } from "../shared/Confirm";
 import { textAt, type TopicItem } from "../shared/types";
+import { AccessChanges } from "./AccessChanges";
 import { ContractForm, contractOf, contractText } from "./ContractForm";
 import { DeprecationForm } from "./DeprecationForm";
 import { Differences } from "./Differences";
@@ -47,6 +48,7 @@ function PlannedChange({ plan, document, onApplied }: { plan: Plan; document: Js
   return (
     <>
       <Differences changes={plan.changes} />
+      <AccessChanges {...plan} />
       <span className="label">Impact</span>
       <Impact impact={plan.impact} documents={[document]} isBlocked={plan.violations.length > 0} />
       {plan.weaknesses && <Weaknesses weaknesses={weaknessesOf(plan)} />}

@@ -5,6 +5,7 @@ import type { Words } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Button, Command, Dialog, ErrorNotice, Input, LinkButton, Loaded, Notice, Text } from "../../ui";
 import { reasonHeader } from "../shared/Confirm";
+import { AccessChanges } from "./AccessChanges";
 import { Differences } from "./Differences";
 import { Impact, Violations } from "./Impact";
 import { mayProceed, type Plan } from "./plan";
@@ -68,6 +69,7 @@ export function PlanDialog({ title, verb, kind, command, prepare, onDone, onClos
           <>
             {!apply && <Notice title="Nothing would change." />}
             {plan.changes.length > 0 && <Differences changes={plan.changes} />}
+            <AccessChanges {...plan} />
             {plan.impact.length > 0 && <Impact impact={plan.impact} />}
             <Violations plan={plan} accepted={accepted} onAccept={setAccepted} />
           </>

@@ -5,10 +5,11 @@ import { urls } from "../../lib/urls";
 import { Badge, Card, Facts, JsonView, Loaded, Text, Time, View } from "../../ui";
 import { Omitted } from "../shared/Omitted";
 import { textAt } from "../shared/types";
+import { AccessChanges } from "./AccessChanges";
 import { Decided, DecisionButtons, useDecision, type Decision } from "./Decision";
 import { Differences } from "./Differences";
 import { Impact } from "./Impact";
-import type { DocumentChange, Plan } from "./plan";
+import type { AccessDifference, DocumentChange, Plan } from "./plan";
 
 const SAMPLES_MAX = 3;
 const KINDS: Record<string, string> = {
@@ -19,11 +20,11 @@ const KINDS: Record<string, string> = {
   webhooks: "Webhook",
 };
 
-export interface WaitingChange {
+export interface WaitingChange extends AccessDifference {
   id: number;
   principal: string;
   team: string | null;
-  /** All teams that must still approve, if the change breaks declared readers. */
+  /** All teams that must still approve, if there are several. */
   teams?: string[];
   summary: string;
   created_at: string;
@@ -77,6 +78,11 @@ function Review({ change, decision }: { change: WaitingChange; decision: Decisio
   return (
     <div className="columns with-aside">
       <div className="stack">
+        {change.access && (
+          <Card title="Access" subtitle="Who gains or loses access if the change is accepted.">
+            <AccessChanges {...change} />
+          </Card>
+        )}
         <Card title="Difference" subtitle={<Text multiline>{change.summary}</Text>}>
           <Differences changes={change.changes ?? []} />
           <details>

@@ -1,5 +1,5 @@
 // What a change would do.
-import type { Omission } from "../../lib/bodies";
+import type { AccessChange, Omission } from "../../lib/bodies";
 import { indentJson, isObject, stringifyJson, type Json, type JsonObject } from "../../lib/json";
 import { endsWithGuard } from "../../lib/phrases";
 
@@ -36,7 +36,12 @@ export interface Finding {
   incompatibility?: Incompatibility;
 }
 
-export interface Plan {
+export interface AccessDifference {
+  access?: AccessChange[];
+  access_omitted?: number;
+}
+
+export interface Plan extends AccessDifference {
   version: number;
   changes: DocumentChange[];
   violations: Finding[];
