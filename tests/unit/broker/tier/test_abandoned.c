@@ -13,6 +13,7 @@
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/state.h"
 #include "broker/partitions/tier/steps.h"
+#include "broker/partitions/transactions/stable.h"
 #include "catalogue/erasure/erasures.h"
 #include "log/discarded.h"
 #include "tier/piece.h"
@@ -110,11 +111,9 @@ static void scrub_tier(struct site *s)
     assert_false(tier_verify_is_running(world_broker(s->w)));
 }
 
-/* Adds the abandoned files of that directory, which are marked as foreign. */
-static void copy_abandoned(struct site *s, const char *directory, const char *value, int first_n,
-                           int objects_n)
+/* Adds the old site's files of that directory, which are marked as foreign, and frees that site. */
+static void take_files(struct site *s, struct site *old, const char *directory)
 {
-    struct site *old = site_new(value, LONG, first_n, objects_n);
     char prefix[TIER_PREFIX_MAX], name[TIER_NAME_MAX];
     tier_prefix(world_broker(s->w)->view->cluster_id, &replica(s)->topic->id, 0, prefix);
     for (size_t i = 0; i < old->store.n; i++) {
@@ -125,6 +124,12 @@ static void copy_abandoned(struct site *s, const char *directory, const char *va
         sim_store_put(&s->store, name, old->store.object[i]->body)->is_foreign = true;
     }
     site_free(old);
+}
+
+static void copy_abandoned(struct site *s, const char *directory, const char *value, int first_n,
+                           int objects_n)
+{
+    take_files(s, site_new(value, LONG, first_n, objects_n), directory);
 }
 
 /* Also restarts the broker. */
@@ -198,6 +203,44 @@ static void test_an_abandoned_object_does_not_replace_a_lost_one(void **state)
     lose(s, "/data/");
     add_abandoned(s, "old", RECORDS, 1);
     expect_lost(s, 0, RECORDS);
+    site_free(s);
+}
+
+static bool lists_aborted(const struct site *s)
+{
+    struct wire_fetch_request request = wire_fetch_request_default;
+    struct wire_fetch_request_partition first = wire_fetch_request_partition_default;
+    first.partition_max_bytes = request.max_bytes = 1 << 20;
+    request.isolation_level = 1;
+    request.max_wait_ms = 9000;
+    request.min_bytes = 1;
+    request.topics_n = 1;
+    request.topics = &(struct wire_fetch_request_topic){
+        .topic = SLICE_LIT("t"), .partitions = &first, .partitions_n = 1};
+    const struct wire_fetch_response *r = world_call(s->w, s->conn, WIRE_FETCH, 12, &request);
+    assert_true(r->responses[0].partitions[0].records.n > 0);
+    return r->responses[0].partitions[0].aborted_transactions_n > 0;
+}
+
+/* The abandoned object has the same batches, but lists a commit that its history has revoked. */
+static void test_an_object_with_abandoned_outcomes_passes_for_the_current_one(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+    struct site *old = site_new("new", LONG, 0, 0);
+    struct txn_outcomes *outcomes = partition_outcomes(world_broker(old->w), replica(old));
+    (void)state;
+    txn_aborted_add(txn_outcomes_aborted(outcomes),
+                    &(struct txn_abort){.producer_id = 7, .marker_offset = RECORDS - 1});
+    produce(old, "new", RECORDS);
+    world_run_ms(old->w, SETTLE_MS);
+    assert_false(lists_aborted(s));
+    lose(s, "/root/");
+    take_files(s, old, TIER_OBJECTS);
+    world_crash(s->w);
+    world_start(s->w, NULL);
+    s->conn = world_connect(s->w);
+    world_run_ms(s->w, 12 * SETTLE_MS);
+    expect_failure("outcomes-of-abandoned-object", !lists_aborted(s));
     site_free(s);
 }
 
@@ -805,6 +848,7 @@ int main(void)
         cmocka_unit_test(test_the_row_decides_between_last_objects),
         cmocka_unit_test(test_an_undecided_range_is_lost_until_one_object_is_removed),
         cmocka_unit_test(test_an_abandoned_object_does_not_replace_a_lost_one),
+        cmocka_unit_test(test_an_object_with_abandoned_outcomes_passes_for_the_current_one),
         cmocka_unit_test(test_the_manifest_refutes_an_object_of_other_size_or_overlap),
         cmocka_unit_test(test_the_local_log_refutes_the_only_objects),
         cmocka_unit_test(test_an_object_from_before_a_change_of_history_replaces_a_lost_one),
