@@ -33,6 +33,7 @@
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/topic_memory.h"
 #include "broker/partitions/topics.h"
+#include "broker/partitions/transactions/txn_cuts.h"
 #include "broker/partitions/waiters.h"
 #include "broker/queues/acknowledge.h"
 #include "broker/queues/queues.h"
@@ -221,6 +222,7 @@ static void broker_tick(struct broker *b)
         waiters_tell(b);
         if (!b->config.borrowed) {
             start_retain(b);
+            cuts_forget_deleted(b);
             cleaner_tick(b);
             (void)discard_expire(b);
         }

@@ -14,6 +14,7 @@
 struct span {
     struct writer *writer;
     int64_t first_offset, since_ms;
+    int64_t last_offset;    /* none of its records is above this */
     TAILQ_ENTRY(span) link; /* by first offset */
 };
 
@@ -156,7 +157,8 @@ static struct span *span_new(struct txn_outcomes *o, struct writer *w, int64_t o
                              int64_t now_ms)
 {
     struct span *s = MEM_NEW(struct span);
-    *s = (struct span){.writer = w, .first_offset = offset, .since_ms = now_ms};
+    *s = (struct span){
+        .writer = w, .first_offset = offset, .since_ms = now_ms, .last_offset = INT64_MAX};
     TAILQ_INSERT_TAIL(&o->spans, s, link);
     o->spans_n++;
     return s;
@@ -169,11 +171,13 @@ static void span_free(struct txn_outcomes *o, struct span *s)
     mem_free(s);
 }
 
-void txn_outcomes_batch(struct txn_outcomes *o, int64_t producer_id, int64_t offset, int64_t now_ms)
+void txn_outcomes_batch(struct txn_outcomes *o, int64_t producer_id, int64_t offset,
+                        int64_t last_offset, int64_t now_ms)
 {
     struct writer *w = writer_heard(o, producer_id, now_ms);
     if (!w->open)
         w->open = span_new(o, w, offset, now_ms);
+    w->open->last_offset = last_offset;
 }
 
 static void marker_add(struct txn_outcomes *o, const struct unsettled *u)
@@ -218,6 +222,26 @@ void txn_outcomes_settle(struct txn_outcomes *o, int64_t high_watermark)
         memmove(o->marker, o->marker + n, o->markers_n * sizeof *o->marker);
 }
 
+void txn_outcomes_bound(struct txn_outcomes *o, int64_t end_offset)
+{
+    for (struct span *s = TAILQ_FIRST(&o->spans); s; s = TAILQ_NEXT(s, link))
+        s->last_offset = min_i64(s->last_offset, end_offset - 1);
+}
+
+bool txn_outcomes_forget_deleted(struct txn_outcomes *o, int64_t begun_below, int64_t start_offset)
+{
+    size_t before_n = o->spans_n;
+    for (struct span *s = TAILQ_FIRST(&o->spans), *next; s && s->first_offset < begun_below;
+         s = next) {
+        next = TAILQ_NEXT(s, link);
+        if (s->writer->open != s || s->last_offset >= start_offset)
+            continue;
+        s->writer->open = NULL;
+        span_free(o, s);
+    }
+    return o->spans_n < before_n;
+}
+
 bool txn_outcomes_truncate(struct txn_outcomes *o, int64_t end_offset)
 {
     const struct txn_aborted *a = &o->aborted;
@@ -235,6 +259,7 @@ bool txn_outcomes_truncate(struct txn_outcomes *o, int64_t end_offset)
             s->writer->open = NULL;
         span_free(o, s);
     }
+    txn_outcomes_bound(o, end_offset);
     txn_aborted_truncate(&o->aborted, end_offset);
     return true;
 }

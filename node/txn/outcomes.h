@@ -20,13 +20,18 @@ void txn_outcomes_free(struct txn_outcomes *o); /* NULL is allowed */
 
 /* A transactional batch with records. */
 void txn_outcomes_batch(struct txn_outcomes *o, int64_t producer_id, int64_t offset,
-                        int64_t now_ms);
+                        int64_t last_offset, int64_t now_ms);
 void txn_outcomes_marker(struct txn_outcomes *o, const struct txn_marker *m, int64_t offset,
                          int64_t now_ms);
 void txn_outcomes_settle(struct txn_outcomes *o, int64_t high_watermark);
 /* Call when the log is truncated. Returns false if settled or revoking markers were removed
  * too; the caller must then rebuild the state from the log. */
 bool txn_outcomes_truncate(struct txn_outcomes *o, int64_t end_offset);
+/* Call after decoding a note, which does not say where the batches of open transactions end. */
+void txn_outcomes_bound(struct txn_outcomes *o, int64_t end_offset);
+/* Forgets the open transactions that began below begun_below, and have no record from start_offset
+ * on. Returns false if there is none. */
+bool txn_outcomes_forget_deleted(struct txn_outcomes *o, int64_t begun_below, int64_t start_offset);
 /* Forgets producers that have been idle for a day. */
 void txn_outcomes_expire(struct txn_outcomes *o, int64_t now_ms);
 

@@ -147,6 +147,8 @@ void rebuild_producers(struct broker *b, struct partition *p)
         memories_empty(b, p);
         note.p = NULL;
     }
+    if (p->outcomes)
+        txn_outcomes_bound(p->outcomes, from);
     if (!note.p || from < plog_start_offset(p->log))
         from = plog_start_offset(p->log);
     p->noted_offset = from;

@@ -287,7 +287,8 @@ void sequence_appended(struct broker *b, struct partition *p, const struct wire_
     struct txn_batch t = sequence_batch(batch);
     txn_record(p->producers, &t, base_offset, -1, b->now_ms);
     if (batch->attributes & WIRE_BATCH_TRANSACTIONAL && batch->records_count > 0)
-        txn_outcomes_batch(partition_outcomes(b, p), batch->producer_id, base_offset, b->now_ms);
+        txn_outcomes_batch(partition_outcomes(b, p), batch->producer_id, base_offset,
+                           base_offset + batch->last_offset_delta, b->now_ms);
 }
 
 void sequence_charge(struct partition *p, const struct wire_batch *batch, const struct append *a)

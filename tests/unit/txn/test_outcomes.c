@@ -53,7 +53,7 @@ static void append(struct model *m)
     m->at[offset].producer = producer;
     bytes_clear(&m->at[offset].list);
     if (m->at[offset].kind == BATCH) {
-        txn_outcomes_batch(m->o, producer, offset, 0);
+        txn_outcomes_batch(m->o, producer, offset, offset, 0);
         return;
     }
     struct bytes bytes = {0};
@@ -169,7 +169,7 @@ static void test_crowds(void **state)
     struct bytes note = {0};
     (void)state;
     txn_outcomes_marker(o, &(struct txn_marker){.commit = true, .number = 7}, 0, 0);
-    txn_outcomes_batch(o, 0, 1, 0);
+    txn_outcomes_batch(o, 0, 1, 1, 0);
     for (int64_t id = 1; id < 100000; id++) {
         txn_outcomes_marker(o, &(struct txn_marker){.producer_id = id, .commit = true}, id + 1, 0);
         txn_outcomes_settle(o, id + 2);
@@ -190,7 +190,7 @@ static void test_old_records_do_not_depend_on_new_markers(void **state)
     struct bytes list = {0};
     (void)state;
     for (int64_t offset = 0; offset < 100; offset += 10) {
-        txn_outcomes_batch(o, 0, offset, 0);
+        txn_outcomes_batch(o, 0, offset, offset, 0);
         txn_outcomes_marker(o, &(struct txn_marker){.commit = true}, offset + 5, 0);
     }
     txn_outcomes_settle(o, 100);

@@ -20,13 +20,13 @@ static void end_at(struct txn_outcomes *o, int64_t producer_id, bool commit, int
 static struct txn_outcomes *revoked_log(struct bytes *list)
 {
     struct txn_outcomes *o = txn_outcomes_new(1);
-    txn_outcomes_batch(o, FIRST, 0, 0);
+    txn_outcomes_batch(o, FIRST, 0, 0, 0);
     end_at(o, FIRST, true, 1);
-    txn_outcomes_batch(o, FIRST, 2, 0);
-    txn_outcomes_batch(o, OTHER, 3, 0);
+    txn_outcomes_batch(o, FIRST, 2, 2, 0);
+    txn_outcomes_batch(o, OTHER, 3, 3, 0);
     end_at(o, FIRST, true, 4);
     end_at(o, OTHER, false, 5);
-    txn_outcomes_batch(o, FIRST, 8, 0);
+    txn_outcomes_batch(o, FIRST, 8, 8, 0);
     end_at(o, FIRST, true, 9);
     txn_aborted_put_revoked(list, FIRST, 2, 4);
     txn_aborted_put_revoked(list, FIRST, 8, 9);
@@ -100,8 +100,8 @@ static void test_they_do_not_hide_an_older_transaction_that_is_aborted_later(voi
     struct bytes list = {0};
     struct txn_outcomes *o = txn_outcomes_new(1);
     (void)state;
-    txn_outcomes_batch(o, OTHER, 0, 0);
-    txn_outcomes_batch(o, FIRST, 1, 0);
+    txn_outcomes_batch(o, OTHER, 0, 0, 0);
+    txn_outcomes_batch(o, FIRST, 1, 1, 0);
     end_at(o, FIRST, true, 2);
     txn_aborted_put_revoked(&list, FIRST, 1, 2);
     struct txn_marker m = {.producer_id = FIRST, .number = -1, .index = bytes_slice(&list)};
@@ -118,8 +118,8 @@ static void test_a_marker_ends_its_transaction_before_it_is_replicated(void **st
 {
     (void)state;
     struct txn_outcomes *o = txn_outcomes_new(1);
-    txn_outcomes_batch(o, FIRST, 0, 0);
-    txn_outcomes_batch(o, OTHER, 1, 0);
+    txn_outcomes_batch(o, FIRST, 0, 0, 0);
+    txn_outcomes_batch(o, OTHER, 1, 1, 0);
     txn_outcomes_marker(o, &(struct txn_marker){.producer_id = FIRST, .commit = true}, 2, 0);
     assert_int_equal(txn_outcomes_first_open(o, NULL), 0);
     assert_int_equal(txn_outcomes_first_unended(o), 1);

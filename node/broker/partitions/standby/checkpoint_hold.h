@@ -12,13 +12,21 @@ static inline bool checkpoint_is_behind(const struct partition *p)
     return txn_outcomes_last_marker(p->outcomes) >= p->checkpoint.end;
 }
 
+/* No failover revokes a marker below the log start. Nor need a checkpoint ever pass it, because a
+ * leader whose log was begun after that marker does not report it. */
+static inline bool checkpoint_leaves_revocable(const struct partition *p)
+{
+    return checkpoint_is_behind(p) &&
+           txn_outcomes_last_marker(p->outcomes) >= plog_start_offset(p->log);
+}
+
 /* The limit of the last stable offset; INT64_MAX: none. The groups' log has markers, but no
  * transactional records. */
 static inline int64_t checkpoint_held_offset(const struct partition *p)
 {
     const struct partition_checkpoint *c = &p->checkpoint;
     int64_t offset = c->again_end > plog_end_offset(p->log) ? c->again_from : INT64_MAX;
-    if (c->holds && checkpoint_is_behind(p) && !p->topic->view->internal)
+    if (c->holds && checkpoint_leaves_revocable(p) && !p->topic->view->internal)
         offset = min_i64(offset, max_i64(c->stable, c->first_held));
     return offset;
 }
@@ -27,7 +35,7 @@ static inline int64_t checkpoint_held_offset(const struct partition *p)
  * after a long time would hide all ordinary records of that time. */
 static inline void checkpoint_before_marker(struct partition *p, int64_t offset)
 {
-    if (!checkpoint_is_behind(p))
+    if (!checkpoint_leaves_revocable(p))
         p->checkpoint.first_held =
             p->outcomes ? min_i64(txn_outcomes_first_open(p->outcomes, NULL), offset) : offset;
 }

@@ -1,6 +1,7 @@
 #include "broker/partitions/transactions/txn_cuts.h"
 #include "broker/catalogue_wait.h"
 #include "broker/failover.h"
+#include "broker/partitions/rebuild.h"
 #include "broker/partitions/standby/checkpoint_tail.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/transactions/stable.h"
@@ -171,6 +172,27 @@ static bool abort_in(struct broker *b, struct partition *p)
     }
     mem_free(open.id);
     return i == open.n;
+}
+
+static void forget_deleted_in(struct broker *b, struct partition *p)
+{
+    const struct history_change *failover = partition_failover(p);
+    bool writes_markers = p->view->leader == b->config.node_id && !site_copies(&b->view->site);
+    if (!failover || writes_markers ||
+        !txn_outcomes_forget_deleted(p->outcomes, failover->offset, plog_start_offset(p->log)))
+        return;
+    rebuild_note(b, p);
+    partition_note(b, p, CHANGED_WATERMARK);
+}
+
+void cuts_forget_deleted(struct broker *b)
+{
+    for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
+        const struct topic_row *t = it.value;
+        for (int32_t i = 0; i < t->partitions_n; i++)
+            if (t->partition[i] && t->partition[i]->outcomes)
+                forget_deleted_in(b, t->partition[i]);
+    }
 }
 
 /* ---- applying the decision ---- */

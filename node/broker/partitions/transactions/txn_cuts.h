@@ -23,5 +23,9 @@ int64_t cuts_unchanged_below(const struct partition *p);
 
 void cuts_lead(struct broker *b, const struct partition *p);
 void cuts_abort_soon(struct broker *b); /* in all partitions that this node leads */
+/* A leader whose log was begun after the last batch of an open transaction does not know it, and so
+ * does not abort it in a failover. The other replicas therefore forget it once they have deleted
+ * its batches too. Call this periodically. */
+void cuts_forget_deleted(struct broker *b);
 
 #endif
