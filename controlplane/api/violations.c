@@ -27,7 +27,7 @@ static void search_direction(const struct incompatibility *c, bool is_forward, s
     schema_find_counterexamples(&q, steps, out);
 }
 
-/* The comparison has exceeded its work limit, but a record would still be a proof. */
+/* Searches for any record that violates the level. */
 static void search_unguided(const struct incompatibility *c, int64_t *steps, struct evidence *e)
 {
     *e = (struct evidence){.of = c};
@@ -59,6 +59,17 @@ static void search_conflicts(const struct incompatibility *c, int64_t *steps, st
     mem_free(example);
 }
 
+/* If no listed conflict has a record, one of the others may. `e` has an element for them. */
+static void search_unlisted(const struct incompatibility *c, int64_t *steps, struct evidence *e)
+{
+    for (size_t i = 0; i < c->conflicts_n; i++)
+        if (e[i].example.result == COUNTEREXAMPLE_FOUND)
+            return;
+    struct evidence *others = &e[c->conflicts_n];
+    search_unguided(c, steps, others);
+    others->of = others->example.result == COUNTEREXAMPLE_FOUND ? c : NULL;
+}
+
 /* Would BACKWARD allow the change? This is said once, after its last violation. */
 static bool is_safe_for_new_consumers(const struct incompatibility *c)
 {
@@ -81,6 +92,8 @@ static struct evidence *collect_evidence(const struct result *r)
             continue;
         (c->conflicts_n > 0 ? search_conflicts : search_unguided)(c, &steps,
                                                                   &all[c->first_violation]);
+        if (c->has_more && last + 1 < r->violations.n && !all[last + 1].of)
+            search_unlisted(c, &steps, &all[c->first_violation]);
         all[last].has_advice = is_safe_for_new_consumers(c);
     }
     return all;

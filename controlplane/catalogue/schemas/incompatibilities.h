@@ -19,6 +19,7 @@ struct incompatibility {
     size_t first_violation;
     struct schema_conflict *conflict;
     size_t conflicts_n;
+    bool has_more; /* one further violation counts the conflicts that are not listed */
 };
 
 /* Appends a copy, which has its own conflicts and references to the schemas. */

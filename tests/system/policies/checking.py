@@ -136,13 +136,13 @@ def incompatibilities(before, now, policy="", **value):
         command = [BINARY, "check", "-f", f"{directory}/now.yaml", "--against", f"{directory}/before.yaml"]
         plan = json.loads(subprocess.run([*command, "-o", "json"], capture_output=True, timeout=60, check=False).stdout)
         screen, device = pty.openpty()
-        with open(screen, "rb", buffering=0) as reader:
-            with open(device, "wb"):
-                assert subprocess.run(command, stdout=device, stderr=device, timeout=60, check=False).returncode == 1
+        with open(screen, "rb", buffering=0) as reader, subprocess.Popen(command, stdout=device, stderr=device) as process:
+            os.close(device)
             shown = b""
             with contextlib.suppress(OSError):  # a closed terminal reports EIO
                 while data := reader.read(4096):
                     shown += data
+            assert process.wait(60) == 1, shown
         return [v["incompatibility"] for v in plan.get("violations") or plan["errors"] if "incompatibility" in v], \
             shown.decode(), run(*command[1:])[1]
 
@@ -172,6 +172,13 @@ def test_a_blocked_change_shows_a_record():
     (unknown,), _, _ = incompatibilities({"type": "string", "pattern": "^(a|b)+$"}, {"type": "string", "pattern": "^[ab]+$"},
                                          compatibility="BACKWARD")
     assert unknown["example"] is None and "could not be proved safe" in unknown["message"], unknown
+
+    def texts(pattern):
+        return {"properties": {f"p{i}": {"type": "string", "pattern": pattern} for i in range(11)}}
+
+    # The listed conflicts are all backward ones, and harmless.
+    *listed, others = incompatibilities(texts("^(a|b)+$"), texts("^[abc]+$"))[0]
+    assert not any(i["example"] for i in listed) and others["stops"] == "consumers" and "c" in others["example"], others
 
     (layout,), _, _ = incompatibilities(row("a"), row("a", "b"), format="avro", framing="none")
     assert (layout["stops"], layout["example"]) == ("producers", '{"a":0}'), layout
