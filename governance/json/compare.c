@@ -109,6 +109,23 @@ static bool few_meet(struct compare *v, const struct facts *f, struct part r, co
     return ok;
 }
 
+/* The writer may allow few values without listing them, by their type, range or pattern. */
+static bool unlisted_values_fit(struct compare *v, const struct facts *f, struct part r)
+{
+    const struct few words = {.n = 3, .words = f->types & (TYPE_NULL | TYPE_BOOLEAN)};
+    bool strings_fit = !(f->types & TYPE_STRING);
+    if (f->types & (TYPE_NUMBER | TYPE_ARRAY | TYPE_OBJECT))
+        return false;
+    for (uint32_t i = 0; i < words.n; i++)
+        if (few_value(v, f, &words, i) && !text_is_valid(v, r, NULL))
+            return false;
+    for (uint32_t i = 0; i < f->is_n && !strings_fit; i++) {
+        const struct rule_string *s = rule_at(v, f->is[i])->string;
+        strings_fit = s && s->pattern && pattern_texts_fit(v, s->pattern, r);
+    }
+    return strings_fit && (!(f->types & TYPE_INTEGER) || range_fits(v, f, r));
+}
+
 /* Checks each keyword separately. Continues after a failure if conflicts are being collected. */
 static bool meets(struct compare *v, const struct facts *f, struct part r)
 {
@@ -116,7 +133,7 @@ static bool meets(struct compare *v, const struct facts *f, struct part r)
     struct few few;
     if (facts_few(v, f, &few))
         return few_meet(v, f, r, &few);
-    if ((rule->constant || rule->values) && range_fits(v, f, r))
+    if ((rule->constant || rule->values) && unlisted_values_fit(v, f, r))
         return true;
     if (rule->never)
         return conflict(v, f, r, NULL, "accepts nothing, but the writer allows values");

@@ -148,6 +148,8 @@ bool op_may_evaluate(struct compare *v, uint32_t side, const struct rule_op *op,
 bool pattern_matches_all(const struct pattern *pattern);
 /* Can it be shown that `wide` matches every text that `narrow` does? */
 bool pattern_includes(struct compare *v, const struct pattern *wide, const struct pattern *narrow);
+/* Does the pattern match only a few texts, which r all accepts? */
+bool pattern_texts_fit(struct compare *v, const struct pattern *pattern, struct part r);
 
 /* discriminator.c: compares the members for which both the facts and a rule list the values. */
 enum discrimination {
@@ -176,7 +178,9 @@ struct few {
 bool facts_few(const struct compare *v, const struct facts *f, struct few *out);
 /* Writes the i-th value as JSON to v->text. Returns false if the facts exclude it. */
 bool few_value(struct compare *v, const struct facts *f, const struct few *few, uint32_t i);
-/* Are the values null, booleans and a short range of integers, which r all accepts? */
+/* Validates the string, which it writes as JSON to v->text. */
+bool string_is_valid(struct compare *v, struct slice s, struct part p);
+/* Are the integers with these facts a short range, which r accepts? */
 bool range_fits(struct compare *v, const struct facts *f, struct part r);
 bool text_is_valid(struct compare *v, struct part p, struct schema_problem *problem);
 

@@ -395,13 +395,8 @@ static bool listed_names_fit(struct compare *v, struct part w, struct part names
     const struct rule_object *o = rule_at(v, w)->object;
     bool ok = o && o->patterns_n == 0 && o->additional != RULE_NONE &&
               rule_at(v, (struct part){w.side, o->additional})->never;
-    for (uint32_t i = 0; ok && i < o->properties_n; i++) {
-        struct json_writer text;
-        bytes_clear(&v->text);
-        json_writer_init(&text, &v->text);
-        json_put_string(&text, o->properties[i].name);
-        ok = text_is_valid(v, names, NULL) && !v->over;
-    }
+    for (uint32_t i = 0; ok && i < o->properties_n; i++)
+        ok = string_is_valid(v, o->properties[i].name, names);
     return ok;
 }
 

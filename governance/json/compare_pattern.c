@@ -140,3 +140,57 @@ bool pattern_includes(struct compare *v, const struct pattern *wide, const struc
     (void)compare_charge(v, (int64_t)(wide->source.n - a.n) / 8);
     return includes && a.n == 0 && b.n == 0;
 }
+
+/* ---- Patterns that match few texts ---- */
+
+enum { PATTERN_TEXTS_MAX = 256, PATTERN_TEXT_MAX_BYTES = 64 };
+
+struct text_enumeration {
+    struct compare *v;
+    struct part reader;
+    uint8_t text[PATTERN_TEXT_MAX_BYTES];
+    uint32_t texts;
+};
+
+/* Does the reader accept each text that continues the first n bytes as the sets in `rest` allow? */
+static bool continuations_fit(struct text_enumeration *e, struct slice rest, size_t n)
+{
+    struct pattern_token t;
+    if (rest.n == 0)
+        return ++e->texts <= PATTERN_TEXTS_MAX &&
+               string_is_valid(e->v, slice_of(e->text, n), e->reader);
+    if (n == sizeof e->text || !take_pattern_token(&rest, &t) || t.text.n > 0 || t.has_others ||
+        (t.ascii[0] | t.ascii[1]) == 0 || !compare_charge(e->v, 4))
+        return false;
+    for (unsigned c = 0; c < ASCII_CHARACTERS; c++) {
+        e->text[n] = (uint8_t)c;
+        if ((t.ascii[c / 64] >> (c % 64) & 1U) != 0 && !continuations_fit(e, rest, n + 1))
+            return false;
+    }
+    return true;
+}
+
+/* Understands ^SETS$ and ^(SETS|SETS)$, in which SETS is a sequence of characters and sets. */
+bool pattern_texts_fit(struct compare *v, const struct pattern *pattern, struct part r)
+{
+    struct text_enumeration e = {.v = v, .reader = r};
+    struct slice s = pattern->source;
+    if (!slice_take(&s, "^"))
+        return false;
+    bool is_group = slice_take(&s, "(?:") || slice_take(&s, "(");
+    for (;;) {
+        struct pattern_token t = {0};
+        struct slice sets = {s.p, 0};
+        while (t.text.n == 0) {
+            sets.n = (size_t)(s.p - sets.p);
+            if (s.n == 0 || !take_pattern_token(&s, &t))
+                return false;
+        }
+        if (!continuations_fit(&e, sets, 0))
+            return false;
+        if (!is_group)
+            return slice_eq_str(t.text, "$") && s.n == 0;
+        if (!slice_eq_str(t.text, "|"))
+            return slice_eq_str(t.text, ")") && slice_eq_str(s, "$");
+    }
+}

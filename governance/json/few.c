@@ -30,6 +30,15 @@ bool text_is_valid(struct compare *v, struct part p, struct schema_problem *prob
     return valid;
 }
 
+bool string_is_valid(struct compare *v, struct slice s, struct part p)
+{
+    struct json_writer w;
+    bytes_clear(&v->text);
+    json_writer_init(&w, &v->text);
+    json_put_string(&w, s);
+    return text_is_valid(v, p, NULL) && !v->over;
+}
+
 static bool put_text(struct compare *v, const struct few *few, uint32_t i)
 {
     static const char *const words[] = {"null", "true", "false"};
@@ -89,8 +98,6 @@ bool range_fits(struct compare *v, const struct facts *f, struct part r)
 {
     enum { RANGE_MAX = 1024 };
     int64_t low = INT64_MIN, high = INT64_MAX;
-    if (f->types & ~(TYPE_NULL | TYPE_BOOLEAN | TYPE_INTEGER))
-        return false;
     for (uint32_t i = 0; i < f->is_n; i++) {
         const struct rule_number *n = rule_at(v, f->is[i])->number;
         if (!n)
@@ -103,10 +110,6 @@ bool range_fits(struct compare *v, const struct facts *f, struct part r)
     if (low == INT64_MIN || high == INT64_MAX ||
         (low < high && (uint64_t)high - (uint64_t)low >= RANGE_MAX))
         return false;
-    const struct few words = {.n = 3, .words = f->types & (TYPE_NULL | TYPE_BOOLEAN)};
-    for (uint32_t i = 0; i < words.n; i++)
-        if (few_value(v, f, &words, i) && !text_is_valid(v, r, NULL))
-            return false;
     for (int64_t value = low; value <= high && !v->over; value++) {
         bytes_clear(&v->text);
         bytes_printf(&v->text, "%lld", (long long)value);

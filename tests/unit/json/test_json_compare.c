@@ -178,6 +178,12 @@ static const struct change changes[] = {
     {"{'properties':{'a':{}},'additionalProperties':false}", "{'propertyNames':{'maxLength':1}}",
      NULL},
     {"{'not':{'not':{'minimum':1}}}", "{'minimum':0}", NULL},
+    {"{'type':'string','pattern':'^[cd]x$'}", "{'enum':['cx','dx']}", NULL},
+    {"{'type':['string','null'],'pattern':'^(on|off|)$'}", "{'enum':['on','off','',null]}", NULL},
+    {"{'type':'string','pattern':'^(on|off)$'}", "{'enum':['on']}",
+     "enum /enum: accepts only certain values; the writer allows others"},
+    {"{'type':'string','pattern':'^on|off$'}", "{'enum':['on','off']}",
+     "enum /enum: accepts only certain values; the writer allows others"},
     /* a branch that needs a new member matches no earlier value */
     {"{'type':'object','required':['a']}", "{'oneOf':[{'required':['a']},{'required':['b']}]}",
      NULL},

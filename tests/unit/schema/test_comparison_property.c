@@ -91,6 +91,7 @@ static const char *const json_leaves[] = {
     "{'type':'string','maxLength':#}|{'type':'string','minLength':0,'maxLength':#}",
     "{'type':'string','minLength':1,'maxLength':#}",
     "{'type':'string','pattern':'^%'}",
+    "{'type':'string','pattern':'^[%;]$'}|{'enum':['%',';']}",
     "{'type':'string','pattern':'^[a-%]\\\\d$'}|{'type':'string','pattern':'^[a-%][0-9]$'}",
     "{'type':'string','format':'uuid'}",
     "{'type':'object','required':['%']}|{'type':'object','required':['%'],'properties':{'%':{}}}",
