@@ -73,8 +73,35 @@ static void require_for_ended_deny(struct plan *p, const struct access_shift *s)
     waiting_need(p, &(struct need){.kind = c->kind, .name = c->name, .what = what});
 }
 
+/* What a team adds to an administrator's deny applies also to those who run the cluster. */
+static bool may_deny_administrators(const struct plan *p, const struct access_shift *s)
+{
+    const struct access_question q = {
+        .principal = s->holder, .need = {ACCESS_ALTER, ACCESS_CLUSTER}, .rules = p->v->access};
+    return is_deny_of_administrator(p->v, s->rule->name) &&
+           (s->holder_kind == HOLDER_ISSUER_GROUP || slice_eq_str(s->holder, "*") ||
+            access_allows(&q) || access_administers(p->v->access, s->holder));
+}
+
+static void require_for_wider_deny(struct plan *p, struct slice name)
+{
+    const char *what = arena_printf(
+        &p->arena, "Grant %.*s extends an administrator's deny to administrators", SLICE_FMT(name));
+    if (!is_first_need(p, what))
+        return;
+    p->marks.pending_note = "a deny with another name would spare administrators, and not wait";
+    plan_impact(p, IMPACT_NEEDS_CONSENT, DOCUMENT_GRANT, name, -1,
+                "it can deny access to administrators, so it waits for one; %s",
+                p->marks.pending_note);
+    waiting_need(p, &(struct need){.kind = DOCUMENT_GRANT, .name = name, .what = what});
+}
+
 static bool decide_denied(struct plan *p, const struct access_shift *s)
 {
+    if (s->direction == SHIFT_LOSES && may_deny_administrators(p, s)) {
+        require_for_wider_deny(p, s->rule->name);
+        return true;
+    }
     if (s->direction == SHIFT_LOSES)
         return approval_require_owners(p, s);
     if (is_deny_of_administrator(p->v, s->other))

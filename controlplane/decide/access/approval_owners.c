@@ -69,12 +69,19 @@ static void require_for_name(struct requiring *a, struct slice name)
             NULL);
 }
 
-/* A team with one topic under a prefix may grant that prefix, but not the removal of subjects that
- * others have registered under it. */
-static bool changes_subjects(const struct access_shift *s)
+/* A team with one topic under a prefix may grant that prefix, but no changes of the subjects that
+ * others have registered under it. If the prefix is reserved for the team or named after it, the
+ * team may grant new versions. */
+static bool changes_subjects(struct plan *p, const struct access_shift *s)
 {
-    return s->cause == CAUSE_ALLOW &&
-           s->operations & (1U << ACCESS_DELETE | 1U << ACCESS_ALTER | 1U << ACCESS_ALTER_CONFIGS);
+    const uint32_t manages = 1U << ACCESS_DELETE | 1U << ACCESS_ALTER | 1U << ACCESS_ALTER_CONFIGS;
+    struct slice name = s->name;
+    if (s->cause != CAUSE_ALLOW || s->resource != ACCESS_TOPIC || !pattern_is_prefix(name) ||
+        s->holder_kind == HOLDER_KEYS)
+        return false;
+    return s->operations & manages ||
+           (s->operations & 1U << ACCESS_WRITE && !prefix_is_own(p, name) &&
+            !owners_has_names(p, (struct name_list){&name, 1}));
 }
 
 /* A Producer's team can add writers under a prefix that is reserved for it, even without a topic.
@@ -105,7 +112,7 @@ static bool require_for_prefix(struct requiring *a, const struct access_shift *s
         require_team(a, SLICE_NULL, NULL,
                      arena_printf(&p->arena, "every future topic named %.*s", SLICE_FMT(s->name)),
                      NULL);
-    if (changes_subjects(s) && consent_reaches_subjects(p, pattern_stem(s->name)))
+    if (changes_subjects(p, s) && consent_reaches_subjects(p, pattern_stem(s->name)))
         require_team(
             a, SLICE_NULL, NULL,
             arena_printf(&p->arena, "subjects named %.*s that no team owns", SLICE_FMT(s->name)),
@@ -143,7 +150,7 @@ bool approval_require_owners(struct plan *p, const struct access_shift *s)
     /* The holders of one name mostly need the same approvals. */
     const struct slice key = slice_str(
         arena_printf(&p->arena, "%d %d %d %.*s %.*s", (int)s->change->kind, (int)s->resource,
-                     changes_subjects(s), SLICE_FMT(s->change->name), SLICE_FMT(s->name)));
+                     changes_subjects(p, s), SLICE_FMT(s->change->name), SLICE_FMT(s->name)));
     if (marks_have(&p->marks, MARK_NAME_DECIDED, key))
         return marks_have(&p->marks, MARK_NAME_WAITS, key);
     bool is_complete = true;
@@ -182,7 +189,8 @@ static bool ends_own_permission(struct plan *p, const struct access_shift *s)
     if (s->cause == CAUSE_ALLOW && s->direction != SHIFT_GAINS &&
         s->holder_kind == HOLDER_PRINCIPAL && owners_has_principal(p, s->holder))
         return true;
-    if (s->rule != s->change->was)
+    if (s->rule != s->change->was || (s->cause == CAUSE_DENY && s->resource == ACCESS_TOPIC &&
+                                      owners_reaches_other_prefix(p, name)))
         return false;
     return s->resource == ACCESS_TOPIC ? owners_has_topics(p, name)
                                        : owners_has_names(p, (struct name_list){&name, 1});

@@ -74,16 +74,50 @@ static uint32_t released_operations(struct differing *x, const struct access_shi
     return released;
 }
 
-static void add_released(struct differing *x, struct access_shift s)
+static uint32_t released_by_document(struct differing *x, const struct access_shift *s,
+                                     const struct document *d)
+{
+    const struct slice stem = pattern_stem(s->name);
+    if (!d)
+        return 0;
+    if (d->kind == DOCUMENT_TEAM) /* its members may use the groups of its name */
+        return slice_starts(d->name, stem) ? released_operations(x, s, d->name) : 0;
+    if (d->kind != DOCUMENT_GRANT && d->kind != DOCUMENT_PRODUCER)
+        return 0;
+    const struct rule_terms t = rule_terms_of(d);
+    uint32_t released = 0;
+    for (size_t r = 0; !t.denies && r < RULE_RESOURCES; r++)
+        for (size_t i = 0;
+             !released && t.scope[r].resource == s->resource && i < t.scope[r].names.n; i++)
+            if (slice_starts(t.scope[r].names.item[i], stem))
+                released = released_operations(x, s, pattern_stem(t.scope[r].names.item[i]));
+    return released;
+}
+
+/* Whatever is allowed under a prefix is allowed on its stem, on a topic, or on a name that a
+ * document has. */
+static uint32_t released_under_prefix(struct differing *x, const struct access_shift *s)
 {
     const struct view *v = x->before;
-    const struct slice stem = pattern_stem(s.name);
-    uint32_t released = released_operations(x, &s, stem.n ? stem : SLICE_NULL);
-    bool has_topics = s.resource == ACCESS_TOPIC && pattern_is_prefix(s.name);
-    for (size_t i = view_topic_find(v, stem); has_topics && !released && i < v->topics_n &&
-                                              slice_starts(view_topic_at(v, i)->name, stem);
+    const struct slice stem = pattern_stem(s->name);
+    uint32_t released = 0;
+    for (size_t i = view_topic_find(v, stem);
+         s->resource == ACCESS_TOPIC && !released && i < v->topics_n &&
+         slice_starts(view_topic_at(v, i)->name, stem);
          i++)
-        released = released_operations(x, &s, view_topic_at(v, i)->name);
+        released = released_operations(x, s, view_topic_at(v, i)->name);
+    for (size_t i = 0; !released && i < v->documents_n; i++)
+        released = released_by_document(x, s, view_document_at(v, i)->document);
+    for (size_t i = 0; !released && i < x->transition->changes_n; i++)
+        released = released_by_document(x, s, x->transition->change[i].now);
+    return released;
+}
+
+static void add_released(struct differing *x, struct access_shift s)
+{
+    uint32_t released = released_operations(x, &s, pattern_stem(s.name));
+    if (!released && pattern_is_prefix(s.name))
+        released = released_under_prefix(x, &s);
     s.operations = released;
     if (released)
         difference_add(x, &s);

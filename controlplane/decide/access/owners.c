@@ -66,6 +66,11 @@ bool owners_has_topics(struct plan *p, struct slice pattern)
            !matches_other_topic(p, pattern);
 }
 
+bool owners_reaches_other_prefix(struct plan *p, struct slice pattern)
+{
+    return pattern_is_prefix(pattern) && prefix_reaches_other_owner(p, pattern_stem(pattern));
+}
+
 static int compare_contract_names(const void *a, const void *b)
 {
     return slice_cmp((*(const struct contract *const *)a)->name,
@@ -156,8 +161,9 @@ bool grant_is_narrow(const struct grant *g)
 bool owners_grant_is_beyond_teams(struct plan *p, const struct grant *g)
 {
     for (size_t i = 0; i < g->topics.n; i++)
-        if (!owners_next_topic(p->v, g->topics.item[i], &(size_t){0}) &&
-            (g->deny || !prefix_is_own(p, g->topics.item[i])))
+        if (owners_next_topic(p->v, g->topics.item[i], &(size_t){0})
+                ? g->deny && owners_reaches_other_prefix(p, g->topics.item[i])
+                : g->deny || !prefix_is_own(p, g->topics.item[i]))
             return true;
     return (g->topics.n == 0 || g->deny) &&
            !(owners_has_names(p, g->groups) && owners_has_names(p, g->transactional_ids));

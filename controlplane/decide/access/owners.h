@@ -18,6 +18,8 @@ bool owners_has_principal(const struct plan *p, struct slice who);
 bool owners_has_names(const struct plan *p, struct name_list groups_or_ids);
 /* Does the pattern match only the requester's topics, and either one that exists or its prefix? */
 bool owners_has_topics(struct plan *p, struct slice pattern);
+/* Is it a prefix that matches names which are reserved for another team? */
+bool owners_reaches_other_prefix(struct plan *p, struct slice pattern);
 /* Does the request bring a matching topic of the requester, or of `team`, which may be empty? */
 bool owners_brings_topic(struct plan *p, struct slice pattern, struct slice team);
 /* Do the future topics under a prefix count as those of the requester, or of `team`? */

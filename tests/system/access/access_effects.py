@@ -20,7 +20,7 @@ from support.teams import (
 )
 from support.users import user, writ_as
 
-from node import main
+from node import main, wait
 
 CASE_DEFAULTS = suite("gate")
 TEAMS = {"shop": ("sam", "ivy"), "billing": ("bob",), "hr": ("hanna",)}
@@ -53,6 +53,11 @@ def add_token(n: Any, who: str, name: str) -> str:
 
 def can(n: Any, who: str, operation: str, name: str, resource: str = "topic") -> bool:
     return bool(n.http("GET", f"/v1/access/can?principal={who}&operation={operation}&resource={resource}&name={name}")[1]["allowed"])
+
+
+def register(n: Any, who: str | None, subject: str) -> None:
+    """A new cluster's registry is not ready at once."""
+    wait(lambda: send(n, who, "POST", f"/subjects/{subject}/versions", {"schema": '"string"'})[0] == 200)
 
 
 def allow(name: str, who: list[str], *topics: str, **more: Any) -> Document:
@@ -113,6 +118,8 @@ def test_only_an_administrator_ends_an_administrators_deny(n: Any) -> None:
                    allow("shop.no", ["ivy", "bob"], "shop.pay"), deny("shop.no", ["ivy", "bob"], "shop.pay", hosts=["10.0.0.1"]),
                    deny("shop.no", ["ivy", "bob"], "shop.pay", operations=["write"])):
         assert accept(n, "sam", request(n, "ivy", weaker)) != "done"
+    for everybody in "*", "ada":
+        request(n, "sam", deny("shop.no", ["ivy", "bob", everybody], "shop.pay"))
     pending(send(n, ci, "POST", "/v1/apply", {"documents": [], "prune": True, "scope": "shop.no"}))
     assert send(n, "ivy", "DELETE", "/v1/grants/copy-of-no")[0] == 204
     change = pending(send(n, "ivy", "DELETE", "/v1/grants/shop.no"))
@@ -131,7 +138,19 @@ def test_leaving_a_team_waits_only_if_it_lifts_a_deny(n: Any) -> None:
     apply(n, "bob", team("temps", "bob", "tim"))
     assert ("tim gains read on hr.t*, because a deny ends", False) in planned(n, "ada", team("temps", "bob"))
     assert accept(n, "hanna", request(n, "bob", team("temps", "bob"))) != "done"
+    apply(n, None, allow("tim", ["tim"], "hr.to-come"))
+    request(n, "bob", team("temps", "bob"))
     apply(n, None, team("temps"))
+
+
+def test_a_prefix_reaches_shared_subjects_and_reserved_names(n: Any) -> None:
+    apply(n, None, topic("far.a", "shop"), policy("far.hr.", owner="hr"), topic("near.a", "shop"))
+    register(n, None, "near.money")
+    apply(n, "sam", allow("near", ["app"], "near.*"))
+    request(n, "sam", allow("near", ["app"], "near.*", operations=["write"]))
+    assert accept(n, "ada", request(n, "sam", deny("far", ["app"], "far.*"))) == "done"
+    request(n, "sam", deny("far", ["app"], "far.a"))
+    assert send(n, "sam", "DELETE", "/v1/grants/far")[0] == 422
 
 
 def test_a_teams_deny_spares_those_who_run_the_cluster(n: Any) -> None:
@@ -213,7 +232,7 @@ def test_every_team_approves_the_sharing_of_its_kind_of_pseudonym(n: Any) -> Non
 def test_a_teams_token_changes_no_shared_subject(n: Any) -> None:
     ci = add_token(n, "sam", "team/shop/subjects")
     apply(n, None, {"kind": "Grant", "name": "money", "principals": ["team:shop"], "role": "owner", "topics": ["money"]})
-    assert send(n, "sam", "POST", "/subjects/money/versions", {"schema": '"string"'})[0] == 200
+    register(n, "sam", "money")
     assert send(n, ci, "GET", "/subjects/money/versions")[0] == 200
     for path, body in (("/config/money", {"compatibility": "NONE"}), ("/mode/money", {"mode": "READONLY"})):
         assert send(n, ci, "PUT", path, body)[0] == 403

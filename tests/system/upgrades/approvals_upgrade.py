@@ -1,0 +1,49 @@
+"""The denies and pending changes of release 0.6.0, which approved a request by its fields."""
+import sys
+from typing import Any
+
+from suites import needs
+from support.releases import CLUSTER_LEVELS, MAIN, Upgraded
+from support.teams import (
+    accept,
+    admins,
+    apply,
+    pending,
+    request,
+    send,
+    set_up,
+    team,
+    topic,
+)
+from support.users import writ
+
+import node
+
+
+def grant(name: str, who: str, **more: Any) -> dict[str, Any]:
+    return {"kind": "Grant", "name": name, "principals": [who], "operations": ["read"], "topics": ["shop.a"], **more}
+
+
+@needs("0.6.0")
+def test_changes_stay_pending_and_denies_get_their_authors() -> None:
+    with Upgraded(1, "0.6.0") as c:
+        set_up(c, "ada sam bob", admins("ada"), team("shop", "sam"), team("billing", "bob"), topic("shop.a", "shop"),
+               grant("approved", "team:billing"))
+        apply(c, "sam", grant("old", "eve", effect="deny"))
+        changes = [request(c, "bob", document) for document in (
+            grant("reads", "app", groups=["shop-x"]), grant("approved", "other"),
+            {"kind": "Producer", "name": "app", "team": "billing", "topics": ["shop.a"], "principals": ["app"]})]
+        c.restart(1)
+        node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
+        assert [accept(c, "sam", change) for change in changes] == ["done"] * 3
+        apply(c, "sam", grant("new", "eve", effect="deny", operations=["write"]))
+        writ(c, "backup", f"{c.base}/backup")
+        with node.Node() as restored:
+            writ(restored, "restore", f"{c.base}/backup")
+            for n in c, restored:
+                pending(send(n, "sam", "DELETE", "/v1/grants/old"))
+                assert send(n, "sam", "DELETE", "/v1/grants/new")[0] == 204
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
