@@ -6,6 +6,10 @@ writ_test(NAME api_rights SOURCES access/test_rights.c USES api access decide ca
 writ_test(NAME api_caller SOURCES access/test_caller.c USES api decide catalogue policy schema sign base)
 writ_test(NAME api_page_cost SOURCES test_page_cost.c USES api decide catalogue policy schema sign base
           WRAP view_topic_at view_document_at view_credential_at view_subject_at view_schema_use)
+set(approvals test_approvals.c company.c drafts.c model.c observation.c plants.c)
+list(TRANSFORM approvals PREPEND access/approvals/)
+writ_test(NAME api_approvals SOURCES ${approvals} USES api access decide catalogue policy schema sign base
+          WRAP access_difference OPTIMIZE)
 # Prints /openapi.json, for the linter and the pages made of it.
 add_executable(openapi_print openapi_print.c)
 writ_link(openapi_print USES api decide catalogue policy schema sign base)
