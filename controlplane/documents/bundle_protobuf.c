@@ -2,6 +2,7 @@
  * are appended to it, each after a line such as "//// file common/money.proto". */
 #include "base/mem.h"
 #include "documents/bundle.h"
+#include "documents/limits.h"
 #include "documents/text.h"
 #include "os/files.h"
 #include "schema/files.h"
@@ -9,7 +10,8 @@
 #include <limits.h>
 #include <stdlib.h>
 
-enum { FILES_MAX = 256, FILE_MAX_BYTES = 1024 * 1024 };
+/* One more than a node accepts, so that it reports its limit and not a missing file. */
+enum { FILES_MAX = 256 + 1 };
 
 struct files {
     char *name[FILES_MAX]; /* owned; as written in the imports */
@@ -48,7 +50,7 @@ static bool find_file(const char *file, const char *name, struct bytes *out)
         bytes_clear(&path);
         bytes_printf(&path, "%s/%s", folder, name);
         bytes_clear(out);
-        found = file_read(bytes_cstr(&path), FILE_MAX_BYTES, out, NULL) == 0 &&
+        found = file_read(bytes_cstr(&path), DOCUMENTS_FILE_MAX_BYTES, out, NULL) == 0 &&
                 text_decode(name, out, NULL) == 0;
     }
     bytes_free(&path);
@@ -60,14 +62,15 @@ void bundle_protobuf(const char *file, struct bytes *text)
     struct files f = {0};
     struct bytes more = {0};
     note_imports(&f, bytes_slice(text));
-    for (size_t i = 0; i < f.n; i++) {
+    for (size_t i = 0; i < f.n && text->n <= DOCUMENTS_FILE_MAX_BYTES; i++) {
         if (find_file(file, f.name[i], &more)) { /* otherwise the node reports it as missing */
             bytes_printf(text, "%s//// file %s\n",
                          text->n > 0 && text->p[text->n - 1] == '\n' ? "\n" : "\n\n", f.name[i]);
             bytes_add_slice(text, bytes_slice(&more));
             note_imports(&f, bytes_slice(&more));
         }
-        mem_free(f.name[i]);
     }
+    for (size_t i = 0; i < f.n; i++)
+        mem_free(f.name[i]);
     bytes_free(&more);
 }

@@ -1,7 +1,9 @@
 /* Folders of files -> documents: what is read, in which order, and how errors name their place. */
 #include "base/json.h"
 #include "cli_help.h"
+#include "documents/bundle.h"
 #include "documents/documents.h"
+#include "schema/files.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -366,6 +368,33 @@ static void test_protobuf_bundle(void **state)
                            "//// file common/unit.proto\nmessage Unit {}");
 }
 
+/* Each file imports the next one and an earlier one. Returns the number of files that are added. */
+static size_t bundle_chain(int files)
+{
+    for (int i = 0; i < files; i++) {
+        char name[32], text[96];
+        (void)snprintf(name, sizeof name, "f%d.proto", i);
+        (void)snprintf(text, sizeof text, "import 'f%d.proto'; import 'f%d.proto';", i / 2,
+                       (i + 1) % files);
+        help_file(name, text);
+    }
+    struct bytes text = {0};
+    bytes_add_str(&text, "import 'f0.proto';");
+    bundle_protobuf("f0.proto", &text);
+    assert_null(strstr(strstr(bytes_cstr(&text), "file f1.proto") + 1, "file f1.proto"));
+    size_t n = schema_files(bytes_slice(&text), &(struct schema_file){0}, 1) - 1;
+    bytes_free(&text);
+    return n;
+}
+
+static void test_large_protobuf_tree(void **state)
+{
+    (void)state;
+    assert_int_equal(bundle_chain(150), 150);
+    assert_int_equal(bundle_chain(256), 256);
+    assert_int_equal(bundle_chain(300), 257); /* enough for the node to report its limit */
+}
+
 static void test_avro_bundle(void **state)
 {
     (void)state;
@@ -475,6 +504,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_marks_in_bundles, enter, leave),
         cmocka_unit_test_setup_teardown(test_comment_beside, enter, leave),
         cmocka_unit_test_setup_teardown(test_protobuf_bundle, enter, leave),
+        cmocka_unit_test_setup_teardown(test_large_protobuf_tree, enter, leave),
         cmocka_unit_test_setup_teardown(test_places_in_bundles, enter, leave),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
