@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/json_write.h"
+#include "catalogue/schemas/record_subjects.h"
 
 static bool wants(const struct registry_ctx *x, const char *parameter, const char *value)
 {
@@ -21,6 +22,9 @@ static bool wants(const struct registry_ctx *x, const char *parameter, const cha
 static void put(struct registry_ctx *x, struct json_writer *w, const struct view_topic *t,
                 bool is_key, struct registry_page *page)
 {
+    /* A serializer would use the associated subject instead of the record's name. */
+    if (!is_key && contract_lists_types(t->contract))
+        return;
     const char *type = is_key ? "key" : "value";
     struct slice name = slice_str(arena_printf(x->arena, "%.*s-%s", SLICE_FMT(t->name), type));
     const struct view_subject *s = view_subject_by_name(x->view, SLICE_LIT(""), name);

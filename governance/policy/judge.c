@@ -15,6 +15,7 @@
 #include "policy/masks/personal.h"
 #include "policy/policy.h"
 #include "policy/rules/internal.h"
+#include "policy/schema_header.h"
 #include "sign/cache.h"
 
 #include <stdio.h>
@@ -161,15 +162,6 @@ static enum outcome rule_tombstone(struct judge *j)
 
 /* ---- a value or key under a schema ---- */
 
-struct slice judge_frame_header(const struct judge_record *rec, bool is_key)
-{
-    const char *name = is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER;
-    for (size_t i = 0; i < rec->headers_n; i++)
-        if (rec->headers[i].value.p != NULL && slice_eq_str(rec->headers[i].name, name))
-            return rec->headers[i].value;
-    return SLICE_NULL;
-}
-
 /* The schema that it names. */
 static enum outcome named_schema(struct judge *j, bool is_key, enum framing framing,
                                  struct slice data, struct frame *frame, struct schema **schema)
@@ -177,8 +169,8 @@ static enum outcome named_schema(struct judge *j, bool is_key, enum framing fram
     const struct judge_context *ctx = j->ctx;
     const char *rule = is_key ? "key.framing" : "value.framing";
     struct judge_named named;
-    if (!frame_read(framing, is_key, judge_frame_header(j->rec, is_key), data, frame, named.detail,
-                    sizeof named.detail))
+    struct slice header = judge_frame_header(j->rec, is_key);
+    if (!frame_read(framing, is_key, header, data, frame, named.detail, sizeof named.detail))
         return fail(j, VERDICT_SCHEMA_MISSING, rule, SLICE_NULL, "%s", named.detail);
     named.index = *frame_index(frame);
     if (!judge_has_seen(ctx, is_key, &frame->name, named.index)) {
@@ -188,6 +180,12 @@ static enum outcome named_schema(struct judge *j, bool is_key, enum framing fram
         judge_note_seen(ctx, is_key, &frame->name, &named);
     }
     *schema = ctx->seen->schema[is_key];
+    if (framing == FRAMING_CONFLUENT && header.p != NULL &&
+        schema_header_contradicts(ctx, is_key, header, frame, *schema))
+        return fail(j, VERDICT_SCHEMA_WRONG_SUBJECT, rule, SLICE_NULL,
+                    "the header %s names another schema than the prefix (%d), and deserializers "
+                    "prefer the header: remove it, as it may have been copied from another record",
+                    is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER, frame->name.id);
     return PASS;
 }
 

@@ -72,17 +72,27 @@ static void tell_no_header(bool is_key, struct slice header, struct slice data, 
                        header_name(is_key), what, what);
 }
 
+enum framing frame_choose(enum framing framing, struct slice header, struct slice data,
+                          struct frame *out)
+{
+    int32_t id = 0;
+    bool has_prefix = frame_has_prefix(data, &id);
+    *out = (struct frame){.payload = data};
+    if (header.p != NULL && (framing == FRAMING_HEADER || !has_prefix))
+        return read_header(header, out) ? FRAMING_HEADER : FRAMING_NONE;
+    if (!has_prefix)
+        return FRAMING_NONE;
+    out->name.id = id;
+    out->payload = slice_of(data.p + FRAME_PREFIX_BYTES, data.n - FRAME_PREFIX_BYTES);
+    return FRAMING_CONFLUENT;
+}
+
 bool frame_read(enum framing framing, bool is_key, struct slice header, struct slice data,
                 struct frame *out, char *why, size_t why_size)
 {
-    out->payload = data;
-    out->index = SLICE_NULL;
-    if (framing == FRAMING_CONFLUENT && frame_has_prefix(data, &out->name.id)) {
-        out->payload = slice_of(data.p + FRAME_PREFIX_BYTES, data.n - FRAME_PREFIX_BYTES);
+    if (framing != FRAMING_NONE && frame_choose(framing, header, data, out) == framing)
         return true;
-    }
-    if (framing == FRAMING_HEADER && header.p != NULL && read_header(header, out))
-        return true;
+    *out = (struct frame){.payload = data};
     if (framing == FRAMING_HEADER)
         tell_no_header(is_key, header, data, why, why_size);
     else

@@ -33,6 +33,13 @@ static inline struct slice *frame_index(struct frame *f)
     return f->index.p ? &f->index : &f->payload;
 }
 
+/* Chooses the schema of a non-null value or key, for validation and for every reader. `header` is
+ * the record's last schema header, or SLICE_NULL. A record may predate its topic's framing, so
+ * `framing` only decides between a header and a prefix if there are both: the prefix counts unless
+ * it is FRAMING_HEADER. Returns the framing that the record has; FRAMING_NONE: it names no schema.
+ */
+enum framing frame_choose(enum framing framing, struct slice header, struct slice data,
+                          struct frame *out);
 /* Reads the schema reference of a non-null value or key. `header` is the record's schema header,
  * or SLICE_NULL. Returns false if the record does not match the framing; *why then describes
  * what was found and which setting is wrong. */

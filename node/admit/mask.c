@@ -238,24 +238,25 @@ static int withhold_record(struct admit_masking *m, int64_t offset, enum mask_ou
     return WIRE_FILTER_DROP;
 }
 
-/* Of several headers that name the schema, validation and some deserializers read the first, and
- * others the last. Both must therefore give the same masked data. */
+/* Of several headers that name the schema, the last decides. Releases before 0.7.0 validated by the
+ * first, so if the mask can read the data by that one too, both must give the same masked data. */
 static enum mask_outcome mask_data(struct batch_masker *k, const struct wire_record *record,
                                    struct view_mask_input in, struct bytes *out)
 {
-    struct slice last;
-    in.frame_header = k->frame[in.is_key];
+    struct slice first = k->frame[in.is_key];
+    in.frame_header = SLICE_NULL;
+    if (first.p)
+        (void)wire_record_header_find(record, in.is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER,
+                                      &in.frame_header);
     bytes_clear(out);
     enum mask_outcome outcome = view_mask_apply(k->mask, &in, k->scratch->masking, out);
-    if (outcome != MASK_DONE || !in.frame_header.p ||
-        !wire_record_header_find(record, in.is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER,
-                                 &last) ||
-        slice_eq(last, in.frame_header))
+    if (outcome != MASK_DONE || !first.p || slice_eq(first, in.frame_header))
         return outcome;
     struct bytes other = {0};
-    in.frame_header = last;
-    bool agrees = view_mask_apply(k->mask, &in, k->scratch->masking, &other) == MASK_DONE &&
-                  slice_eq(bytes_slice(&other), bytes_slice(out));
+    in.frame_header = first;
+    outcome = view_mask_apply(k->mask, &in, k->scratch->masking, &other);
+    bool agrees = outcome == MASK_UNREADABLE ||
+                  (outcome == MASK_DONE && slice_eq(bytes_slice(&other), bytes_slice(out)));
     bytes_free(&other);
     return agrees ? MASK_DONE : MASK_AMBIGUOUS;
 }

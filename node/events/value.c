@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/json_write.h"
 #include "base/mem.h"
+#include "policy/judge.h"
 #include "schema/plain.h"
 
 #include <stdio.h>
@@ -116,11 +117,14 @@ static bool print_by(struct values *v, const struct schema *schema, struct slice
 
 static struct slice frame_header_of(const struct values_part *part, const struct sign_record *r)
 {
-    const char *name = part->is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER;
-    for (size_t i = r->headers_n; i-- > 0;)
-        if (slice_eq_str(r->headers[i].name, name))
-            return r->headers[i].value;
-    return SLICE_NULL;
+    const struct judge_record record = {.headers = r->headers, .headers_n = r->headers_n};
+    return judge_frame_header(&record, part->is_key);
+}
+
+static bool print_frame(struct values *v, struct frame frame)
+{
+    return print_by(v, v->find_schema(v->arg, &frame.name), frame_index(&frame), &frame.payload,
+                    &v->text);
 }
 
 /* Decodes with the schema that the record names, regardless of the contract, because the record
@@ -130,13 +134,11 @@ static bool print_named(struct values *v, const struct values_part *part,
 {
     struct slice header = frame_header_of(part, r);
     struct frame frame;
-    char why[256];
-    if (frame_read(FRAMING_HEADER, part->is_key, header, s, &frame, why, sizeof why))
-        return print_by(v, v->find_schema(v->arg, &frame.name), &frame.index, &frame.payload,
-                        &v->text);
-    return frame_read(FRAMING_CONFLUENT, part->is_key, header, s, &frame, why, sizeof why) &&
-           print_by(v, v->find_schema(v->arg, &frame.name), &frame.payload, &frame.payload,
-                    &v->text);
+    enum framing chosen = frame_choose(part->framing, header, s, &frame);
+    if (chosen != FRAMING_NONE && print_frame(v, frame))
+        return true;
+    enum framing other = chosen == FRAMING_CONFLUENT ? FRAMING_HEADER : FRAMING_CONFLUENT;
+    return frame_choose(other, header, s, &frame) == other && print_frame(v, frame);
 }
 
 bool values_print_by(struct values *v, const struct schema *schema, struct slice s)

@@ -332,19 +332,6 @@ static enum mask_outcome mask_with_frame(const struct masked_part *m, struct fra
     return MASK_UNREADABLE;
 }
 
-/* A topic may have records from the time before its framing changed. */
-static bool find_frame(const struct masked_part *m, struct slice header, struct slice data,
-                       struct frame *frame)
-{
-    char why[1];
-    int32_t id;
-    bool has_prefix = frame_has_prefix(data, &id);
-    if (header.p && (m->framing == FRAMING_HEADER || !has_prefix))
-        return frame_read(FRAMING_HEADER, m->is_key, header, data, frame, why, sizeof why);
-    return has_prefix &&
-           frame_read(FRAMING_CONFLUENT, m->is_key, header, data, frame, why, sizeof why);
-}
-
 enum mask_outcome view_mask_apply(const struct view_mask *mask, const struct view_mask_input *in,
                                   struct schema_scratch *scratch, struct bytes *out)
 {
@@ -358,7 +345,7 @@ enum mask_outcome view_mask_apply(const struct view_mask *mask, const struct vie
     }
     if (m->is_broken)
         return MASK_UNREADABLE;
-    bool has_frame = find_frame(m, in->frame_header, in->data, &frame);
+    bool has_frame = frame_choose(m->framing, in->frame_header, in->data, &frame) != FRAMING_NONE;
     if (has_frame && m->framing != FRAMING_NONE)
         return mask_with_frame(m, frame, in, scratch, out);
     enum mask_outcome outcome =

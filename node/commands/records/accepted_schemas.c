@@ -197,8 +197,11 @@ void takens_find(void *arg, bool is_key, const struct frame_name *name, struct j
     bool own = its.identity == part->identity || its.identity == part->registered;
     bool taken = own;
     char id[16] = "";
-    for (size_t i = 0; i < part->older_n && !taken; i++)
+    for (size_t i = 0; i < part->older_n && !taken; i++) {
         taken = part->older[i].identity == its.identity;
+        if (taken && part->older[i].schema) /* the same object for a schema's ID and its GUID */
+            its.schema = part->older[i].schema;
+    }
     if (!taken && its.schema)
         taken = schema_interchangeable(its.schema, part->schema) ||
                 (part->resolvable && schema_resolves(part->schema, its.schema));

@@ -8,12 +8,13 @@ static void select_named(struct archive *a, const struct wire_record *record, bo
 {
     struct slice data = is_key ? record->key : record->value, header = SLICE_NULL;
     struct frame frame = {0};
-    struct err why;
     if (data.p == NULL)
         return;
-    if ((wire_record_header_find(record, is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER, &header) &&
-         frame_read(FRAMING_HEADER, is_key, header, data, &frame, why.msg, sizeof why.msg)) ||
-        frame_has_prefix(data, &frame.name.id))
+    (void)wire_record_header_find(record, is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER, &header);
+    /* The framing at the time of writing is unknown, so both the header and the prefix count. */
+    if (frame_choose(FRAMING_HEADER, header, data, &frame) == FRAMING_HEADER)
+        archive_select_schema(a, &frame.name);
+    if (frame_choose(FRAMING_CONFLUENT, header, data, &frame) == FRAMING_CONFLUENT)
         archive_select_schema(a, &frame.name);
 }
 

@@ -131,11 +131,26 @@ static void set_schema_header(struct converting *c, struct send_record *r, bool 
                               struct slice value)
 {
     struct slice name = slice_str(is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER);
-    struct wire_record_header *h = send_find_header(r, name);
-    if (h)
-        h->value = value;
-    else
-        send_add_header(c->p, r, name, value);
+    for (size_t i = r->headers_n; i-- > 0;) {
+        if (slice_eq(r->header[i].key, name)) {
+            r->header[i].value = value;
+            return;
+        }
+    }
+    send_add_header(c->p, r, name, value);
+}
+
+/* A record that was read from another topic may name the schema that it had before conversion. */
+static void drop_schema_headers(struct send_record *r, bool is_key)
+{
+    struct frame unused;
+    size_t kept = 0;
+    for (size_t i = 0; i < r->headers_n; i++)
+        if (!slice_eq_str(r->header[i].key, is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER) ||
+            frame_choose(FRAMING_HEADER, r->header[i].value, SLICE_LIT(""), &unused) ==
+                FRAMING_NONE)
+            r->header[kept++] = r->header[i];
+    r->headers_n = kept;
 }
 
 static enum dialect dialect_of_data(const struct send_input *in, const struct send_data *d,
@@ -175,6 +190,8 @@ static void convert_to(struct converting *c, struct send_record *r, bool is_key,
         c->p->request->schema_id[is_key] = t->schema_id;
     if (t->framing == FRAMING_HEADER)
         set_schema_header(c, r, is_key, arena_copy(c->p->arena, bytes_slice(&t->header)));
+    else if (t->framing == FRAMING_CONFLUENT)
+        drop_schema_headers(r, is_key);
     if (!is_key && r->headers_n > 0)
         correct_content_type(r, t->format);
 }

@@ -43,14 +43,13 @@ static int64_t existed_ms(const struct admitting *x, int64_t end)
 
 static bool names_schema(const struct wire_record *r, bool is_key, struct frame_name *out)
 {
-    struct slice header;
-    *out = (struct frame_name){0};
-    if (r->headers_count == 0 ||
-        !wire_record_header_find(r, is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER, &header))
-        header = is_key ? r->key : r->value;
-    else if (header.n >= FRAME_GUID_BYTES && header.p[0] == 1)
-        return memcpy(out->guid, header.p + 1, sizeof out->guid) != NULL;
-    return frame_has_prefix(header, &out->id) && out->id > 0 && out->id < INT32_MAX;
+    struct slice header = SLICE_NULL;
+    struct frame frame;
+    if (r->headers_count > 0)
+        (void)wire_record_header_find(r, is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER, &header);
+    enum framing framing = frame_choose(FRAMING_HEADER, header, is_key ? r->key : r->value, &frame);
+    *out = frame.name;
+    return framing != FRAMING_NONE && out->id < INT32_MAX;
 }
 
 static enum rules_verdict judge_schemas(struct admitting *x, const struct wire_batch *batch)

@@ -250,6 +250,15 @@ def test_header() -> None:
                 assert good
             except kafka.errors.KafkaError:
                 assert not good
+        # A record of this topic, sent as JSON to two others, gets the schema of each.
+        apply(n, {**PRODUCER, "name": "http", "principals": ["admin"]}, topic("prefixed", WIDER), topic("headed", WIDER, framing="header"))
+        stale = {"name": "__value_schema_id", "value_base64": base64.b64encode(b"\1" + guid.bytes).decode()}
+        for name in ("prefixed", "headed"):
+            record = {"value": {"n": 1, "by": "a"}, "headers": [stale, stale]}
+            status, body, _ = n.http("POST", f"/v1/topics/{name}/records?envelope=true", [record])
+            assert status < 300 and "offset" in body["records"][0], (status, body)
+            items = n.http("GET", f"/v1/topics/{name}/records")[1]["items"]
+            assert [item["value"] for item in items] == [record["value"]], items
 
 
 def test_protobuf() -> None:

@@ -74,6 +74,8 @@ def test_types_are_accepted_masked_and_kept(n: Node) -> None:
         placed, paid = http_values(n, topic, cleared=False)
         assert not placed.get("email") and placed["id"] == "id" and paid["method"] == "method", (placed, paid)
         assert http_values(n, topic)[0]["email"] == "email"
+        for path in f"resources/-/{topic}", f"subjects/{topic}-value":
+            assert n.http("GET", "/associations/" + path)[:2] == (200, [])
 
 
 def test_a_topic_gives_no_permission_to_change_a_shared_subject(n: Node) -> None:

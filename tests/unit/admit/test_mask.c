@@ -388,6 +388,11 @@ static void test_repeated_schema_headers(void **state)
     const char *text = masked_text(&s);
     assert_null(strstr(text, "SECRET"));
     assert_true(slice_starts(slice_str(text), SLICE_LIT("41 <0><2>i ")));
+    /* A stream processor has passed on the header of another topic's record. */
+    h[1].value = SLICE_LIT("\1"
+                           "0123456789abcdef");
+    store_batch(&s, 0, &r[1], 1);
+    assert_true(slice_starts(slice_str(masked_text(&s)), SLICE_LIT("40 <0><2>i ")));
     for (size_t i = 0; i < 3; i++)
         bytes_free(&frame[i]);
     close_shop(&s);

@@ -542,6 +542,15 @@ static void test_confluent(void **state)
     b.header[b.rec.headers_n++] = (struct sign_header){
         SLICE_LIT(FRAME_VALUE_HEADER), SLICE_LIT("\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\7")};
     refused_with(&b, VERDICT_SCHEMA_MISSING, "value.framing", "value.framing: header");
+    b.rec.value = SLICE_LIT("\0\0\0\0\7" VALUE);
+    expect(&b, VERDICT_ACCEPTED); /* both name the same schema */
+    b.rec.value = SLICE_LIT("\0\0\0\0\10\"text\"");
+    refused_with(&b, VERDICT_SCHEMA_WRONG_SUBJECT, "value.framing",
+                 "another schema than the prefix (8)");
+    b.header[b.rec.headers_n - 1].value = SLICE_LIT("\0\0\0\0\11");
+    refused_with(&b, VERDICT_SCHEMA_WRONG_SUBJECT, "value.framing", "another schema");
+    b.header[b.rec.headers_n - 1].value = SLICE_LIT("names no schema");
+    expect(&b, VERDICT_ACCEPTED);
     end_framed(&b, &r);
 }
 
@@ -558,6 +567,13 @@ static void test_header(void **state)
     b.rec.value = SLICE_LIT(VALUE);
     b.header[b.rec.headers_n++] = (struct sign_header){
         SLICE_LIT(FRAME_VALUE_HEADER), SLICE_LIT("\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\7")};
+    expect(&b, VERDICT_ACCEPTED);
+    struct sign_header *first = &b.header[b.rec.headers_n - 1], own = *first;
+    struct sign_header *last = &b.header[b.rec.headers_n++];
+    *last = (struct sign_header){own.name, SLICE_LIT("\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\11")};
+    refused_with(&b, VERDICT_SCHEMA_WRONG_SUBJECT, "value.framing", "because");
+    *first = *last;
+    *last = own;
     expect(&b, VERDICT_ACCEPTED);
     b.header[b.rec.headers_n - 1].value.n--;
     refused_with(&b, VERDICT_SCHEMA_MISSING, "value.framing", "GUID");
