@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/links/link_scope.h"
+#include "catalogue/schemas/subject.h"
 #include "decide/access/approval.h"
 #include "decide/decisions.h"
 #include "decide/links/plan_link.h"
@@ -171,12 +172,34 @@ static void plan_one(struct plan *p, size_t i)
 /* --- steps ---------------------------------------------------------------------------------------
  */
 
-/* Each of these processes the next item of its kind, and returns false if none is left. */
+/* Each of these processes the next item of its kind and returns its cost, or 0 if none is left. An
+ * item costs one unit of work, and one more for each WORK_UNIT_BYTES of the schemas that it may
+ * read. */
+enum { WORK_UNIT_BYTES = 16 << 10 };
 
-static bool next_document(struct plan *p)
+static size_t cost_of_topic(const struct view_topic *t)
+{
+    return 1 + (t && t->contract ? leaf_of(t)->body->schema_text.n / WORK_UNIT_BYTES : 0);
+}
+
+static size_t cost_of_document(const struct plan *p, const struct document *d, bool is_changed)
+{
+    if (d->kind != DOCUMENT_TOPIC)
+        return 1;
+    size_t bytes = d->topic.value.schema_text.n + d->topic.key.schema_text.n;
+    const struct view_topic named = {.name = d->name};
+    for (int is_key = 0; is_changed && is_key < 2; is_key++) {
+        const struct view_subject *s = view_topic_subject(p->v, &named, is_key);
+        for (size_t i = s ? s->versions_n : 0; i-- > 0 && bytes < CATALOGUE_COMPARED_MAX_BYTES;)
+            bytes += ((const struct leaf_schema *)s->version[i].schema)->text.n;
+    }
+    return cost_of_topic(view_topic_live(p->v, d->name)) + bytes / WORK_UNIT_BYTES;
+}
+
+static size_t next_document(struct plan *p)
 {
     if (p->at == p->apply->documents_n)
-        return false;
+        return 0;
     size_t i = p->at++, changes = p->created + p->updated, wrong = p->out->violations.n;
     plan_one(p, i);
     if (p->created + p->updated > changes)
@@ -184,48 +207,50 @@ static bool next_document(struct plan *p)
     const char *denied = p->apply->documents[i].denied;
     if (denied && p->created + p->updated > changes && p->out->violations.n == wrong)
         plan_violation(p, (int)i, VIOLATION_ACCESS_DENIED, "", "%s", denied);
-    return true;
+    return cost_of_document(p, p->apply->documents[i].document,
+                            p->created + p->updated > changes || p->out->violations.n > wrong);
 }
 
 /* Checks existing topics against new or changed policies. */
-static bool next_policy_topic(struct plan *p)
+static size_t next_policy_topic(struct plan *p)
 {
     if (p->at == p->moved_n * p->v->topics_n)
-        return false;
-    plan_policy_topic(p, p->moved[p->at / p->v->topics_n],
-                      view_topic_at(p->v, p->at % p->v->topics_n));
+        return 0;
+    const struct view_topic *t = view_topic_at(p->v, p->at % p->v->topics_n);
+    plan_policy_topic(p, p->moved[p->at / p->v->topics_n], t);
     p->at++;
-    return true;
+    return cost_of_topic(t);
 }
 
-static bool next_pruned_topic(struct plan *p)
+static size_t next_pruned_topic(struct plan *p)
 {
     const struct view_topic *t = p->apply->prune ? next_in_scope(p, &p->at) : NULL;
     if (t && plan_goes(p, DOCUMENT_TOPIC, t->name) && plan_may_prune(p, DOCUMENT_TOPIC, t->name))
         plan_topic_delete(p, -1, t, true);
-    return t != NULL;
+    return t ? cost_of_topic(t) : 0;
 }
 
-static bool next_pruned_document(struct plan *p)
+static size_t next_pruned_document(struct plan *p)
 {
     if (!p->apply->prune || p->at == p->v->documents_n)
-        return false;
+        return 0;
     const struct view_document *d = view_document_at(p->v, p->at++);
     if (plan_goes(p, d->kind, d->name) && plan_may_prune(p, d->kind, d->name))
         plan_document_delete(p, -1, d);
-    return true;
+    return 1;
 }
 
-static bool next_rules_topic(struct plan *p)
+static size_t next_rules_topic(struct plan *p)
 {
     if (!p->policies_moved || p->at == p->v->topics_n)
-        return false;
-    plan_rules_topic(p, view_topic_at(p->v, p->at++));
-    return true;
+        return 0;
+    const struct view_topic *t = view_topic_at(p->v, p->at++);
+    plan_rules_topic(p, t);
+    return cost_of_topic(t);
 }
 
-static bool (*const steps[])(struct plan *p) = {next_document, next_policy_topic, next_pruned_topic,
-                                                next_pruned_document, next_rules_topic};
+static size_t (*const steps[])(struct plan *p) = {
+    next_document, next_policy_topic, next_pruned_topic, next_pruned_document, next_rules_topic};
 enum { STEPS_N = sizeof steps / sizeof *steps };
 
 static bool begin_documents(struct plan *p)
@@ -244,8 +269,10 @@ bool decide_documents(struct plan *p, size_t work)
 {
     if (p->step == 0 && p->at == 0 && !begin_documents(p))
         return false;
-    while (work--) {
-        if (steps[p->step](p))
+    for (size_t spent = 0; spent < work;) {
+        size_t cost = steps[p->step](p);
+        spent += cost ? cost : 1;
+        if (cost)
             continue;
         p->at = p->step == 1 && p->apply->prune ? view_topic_find(p->v, p->apply->prune_scope) : 0;
         if (++p->step == STEPS_N) {

@@ -2,6 +2,7 @@
  * the contract and the policies allow it. */
 #include "base/json_value.h"
 #include "base/log.h"
+#include "catalogue/schemas/parsed_schemas.h"
 #include "decide/decisions.h"
 #include "decide/plan_steps.h"
 #include "decide/schemas/incompatibility.h"
@@ -641,7 +642,7 @@ static bool is_same(const struct contract *was, const struct contract *now)
 static void plan_values(struct change of, int32_t id, const struct view_topic *old)
 {
     const struct view_version *latest = registered_latest(of.subject);
-    of.unpacked = old ? &view_topic_document(old, &of.p->arena)->topic : NULL;
+    of.unpacked = old ? &parsed_document(of.p->apply->parsed, old, &of.p->arena)->topic : NULL;
     if (old ? !is_same(of.unpacked, of.k) : latest && latest->schema->id != id)
         plan_change_of(&of, old);
     if (!old)
@@ -659,7 +660,7 @@ static void plan_keys(struct change of, const struct view_topic *old)
         tell_keys_move(&of, "key.framing changes");
     if (old ? !contract_key_changes(old->contract, of.k) : !latest)
         return;
-    struct schema *now = contract_key_compile(of.k);
+    struct schema *now = parsed_key_schema(of.p->apply->parsed, of.k);
     of.now = now;
     if (old || latest->schema->id != contract_key_id(of.p, of.subject, of.k, now))
         plan_change_of(&of, old);

@@ -4,6 +4,7 @@
 #include "catalogue/access/team_rights.h"
 #include "catalogue/findings/risks.h"
 #include "catalogue/schemas/conditions.h"
+#include "catalogue/schemas/parsed_schemas.h"
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
 #include "decide/assign.h"
@@ -410,7 +411,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     approval_note(p, NULL, d);
     int32_t schema_id = put_topic(p, rd, old, pre);
     plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
-                old ? view_topic_document(old, &p->arena) : NULL, d);
+                old ? parsed_document(p->apply->parsed, old, &p->arena) : NULL, d);
     if (old && !old->contract)
         adopted(p, old);
     plan_schemas(p, index, d, schema, schema_id, old);
@@ -456,7 +457,7 @@ void plan_topic(struct plan *p, int index, const struct request_document *rd)
     struct document kept = *rd->document; /* the request's own stays as its sender made it */
     struct request_document now = *rd;
     if (governed && !same &&
-        topic_keep_texts(p, &kept, &view_topic_document(old, &p->arena)->topic)) {
+        topic_keep_texts(p, &kept, &parsed_document(p->apply->parsed, old, &p->arena)->topic)) {
         prepared_free(made);
         pre = made = prepared_new(&kept);
         now.document = &kept;

@@ -21,7 +21,7 @@
 #include "member/member.h"
 #include "member/standby_leases.h"
 
-enum { MEMBER_PIECE = 16 }; /* rows or documents per slice of long work */
+enum { MEMBER_PIECE = 16 }; /* rows or small documents per slice of long work */
 
 /* A request that this node is processing. */
 struct ask {

@@ -1,5 +1,6 @@
 #include "catalogue/schemas/parsed_schemas.h"
 
+#include "base/check.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/schemas/subject.h"
@@ -7,12 +8,16 @@
 #include "schema/files.h"
 
 enum { PAIR_KEY_BYTES = DIGEST_BYTES + sizeof(struct slice) };
+enum { VERSIONS_MAX = 128 }; /* compared in advance; their results are searched one by one */
 
 struct parsed_schemas {
     struct arena arena;
     struct map
         texts; /* schema_key to struct protobuf_summary, whose options are 0 in other formats */
-    struct map pairs; /* pair_key to the bool result of schema_same_text */
+    struct map pairs;     /* pair_key to the bool result of schema_same_text */
+    struct map keys;      /* a contract's name to its compiled key schema, which is a reference */
+    struct map documents; /* the address of a topic's leaf_body to its view_topic_document */
+    const struct view *view; /* a reference, which keeps those bodies; NULL: there are none */
 };
 
 struct parsed_schemas *parsed_schemas_new(uint64_t seed)
@@ -21,6 +26,8 @@ struct parsed_schemas *parsed_schemas_new(uint64_t seed)
     arena_init(&p->arena, 0);
     map_init(&p->texts, seed);
     map_init(&p->pairs, seed);
+    map_init(&p->keys, seed);
+    map_init(&p->documents, seed);
     return p;
 }
 
@@ -30,6 +37,12 @@ void parsed_schemas_free(struct parsed_schemas *p)
         return;
     map_free(&p->texts);
     map_free(&p->pairs);
+    for (struct map_iter it = {0}; map_next(&p->keys, &it);)
+        schema_unref(it.value);
+    map_free(&p->keys);
+    map_free(&p->documents);
+    if (p->view)
+        view_unref(p->view);
     arena_free(&p->arena);
     mem_free(p);
 }
@@ -107,8 +120,8 @@ static void compare_history(struct parsed_schemas *p, const struct view *v,
     const struct view_subject *s = view_topic_subject(v, old, false);
     const struct view_version *version = view_contract_version(s);
     int32_t since = version ? version->since : 0;
-    for (size_t bytes = 0;
-         version && version > s->version && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
+    for (size_t bytes = 0, n = 0; version && version > s->version && n < VERSIONS_MAX &&
+                                  bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
         version--;
         if (version->deleted || version->schema->format != k->value.format)
             continue;
@@ -119,6 +132,7 @@ static void compare_history(struct parsed_schemas *p, const struct view *v,
         add_pair(p, k, view_schema_text(version->schema, &a));
         arena_free(&a);
         bytes += leaf->text.n;
+        n++;
         if (version->version < since || !*compiled ||
             !schema_leaf_compiled(v, leaf, contract_variant(k, version->schema), &older) || !older)
             continue;
@@ -128,13 +142,75 @@ static void compare_history(struct parsed_schemas *p, const struct view *v,
     }
 }
 
+/* A first contract is compared with the latest schema that applications have registered. */
+static struct schema *registered_schema(const struct view *v, const struct contract *k, bool is_key)
+{
+    const struct view_subject *s =
+        view_topic_subject(v, &(struct view_topic){.name = k->name}, is_key);
+    const struct view_version *latest = s && s->versions_n ? &s->version[s->versions_n - 1] : NULL;
+    struct schema *compiled = NULL;
+    if (latest && !latest->deleted)
+        (void)schema_leaf_compiled(v, (const struct leaf_schema *)latest->schema,
+                                   contract_variant(k, latest->schema), &compiled);
+    return compiled;
+}
+
+static void add_key_schema(struct parsed_schemas *p, const struct view *v,
+                           const struct view_topic *old, const struct contract *k)
+{
+    bool had_schema = old && contract_key_schema(old->contract) != SCHEMA_BYTES;
+    if (contract_key_schema(k) == SCHEMA_BYTES || map_get(&p->keys, k->name) ||
+        (had_schema && slice_eq(old->contract->key.schema_text, k->key.schema_text)))
+        return;
+    struct schema *older = had_schema ? NULL : registered_schema(v, k, true);
+    if (had_schema)
+        (void)view_topic_key_schema(old, &older);
+    if (older)
+        map_put(&p->keys, k->name, schema_with_comparisons(parsed_key_schema(NULL, k), older));
+}
+
+struct schema *parsed_key_schema(const struct parsed_schemas *p, const struct contract *k)
+{
+    struct schema *compiled = p && p->keys.n ? map_get(&p->keys, k->name) : NULL;
+    if (compiled)
+        return schema_ref(compiled);
+    struct schema_options options = contract_schema_options(k, true);
+    (void)schema_compile(contract_key_schema(k), k->key.schema_text, NULL, 0, &options, &compiled,
+                         NULL, NULL);
+    return compiled;
+}
+
+static struct slice body_key(const struct view_topic *t)
+{
+    return slice_of(&leaf_of(t)->body, sizeof(void *));
+}
+
+const struct document *parsed_document(const struct parsed_schemas *p, const struct view_topic *t,
+                                       struct arena *a)
+{
+    const struct document *d = p && p->documents.n ? map_get(&p->documents, body_key(t)) : NULL;
+    return d ? d : view_topic_document(t, a);
+}
+
+static void add_document(struct parsed_schemas *p, const struct view *v, const struct view_topic *t)
+{
+    if (leaf_of(t)->body->schema_text.n < PARSED_LARGE_BYTES)
+        return;
+    if (!p->view)
+        p->view = view_ref(v);
+    ASSERT(p->view == v);
+    map_put(&p->documents, body_key(t), (void *)(uintptr_t)view_topic_document(t, &p->arena));
+}
+
 void parsed_schemas_add_change(struct parsed_schemas *p, const struct view *v,
                                const struct view_topic *old, const struct contract *k,
                                struct schema **compiled)
 {
     struct arena a;
     arena_init(&a, 0);
-    const struct contract *was = old ? &view_topic_document(old, &a)->topic : NULL;
+    if (old)
+        add_document(p, v, old);
+    const struct contract *was = old ? &parsed_document(p, old, &a)->topic : NULL;
     struct slice before = was ? was->value.schema_text : SLICE_NULL;
     bool is_large = k->value.schema_text.n + before.n >= PARSED_LARGE_BYTES;
     struct schema *older = NULL;
@@ -143,8 +219,12 @@ void parsed_schemas_add_change(struct parsed_schemas *p, const struct view *v,
         add_contract(p, v, was);
     if (is_large)
         add_normal(p, k->value.format, k->value.schema_text);
-    if (is_large && was && was->value.format == k->value.format &&
-        !slice_eq(before, k->value.schema_text) && view_topic_schema(old, &older)) {
+    add_key_schema(p, v, old, k);
+    /* The size of two schemas says little about the cost of comparing them. */
+    if (!was)
+        *compiled = schema_with_comparisons(*compiled, registered_schema(v, k, false));
+    if (was && was->value.format == k->value.format && !slice_eq(before, k->value.schema_text) &&
+        view_topic_schema(old, &older)) {
         add_pair(p, k, before);
         *compiled = schema_with_comparisons(*compiled, older);
         compare_history(p, v, old, k, compiled);

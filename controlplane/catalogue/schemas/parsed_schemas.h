@@ -1,5 +1,5 @@
-/* What a decision needs to know about the schemas of a request. Parsing or comparing large ones
- * takes longer than the control thread may pause, so an API worker does it in advance. */
+/* What a decision needs to know about the schemas of a request. Parsing large ones, or comparing
+ * any, can take longer than the control thread may pause, so an API worker does it in advance. */
 #ifndef CATALOGUE_PARSED_SCHEMAS_H
 #define CATALOGUE_PARSED_SCHEMAS_H
 
@@ -20,6 +20,14 @@ void parsed_schemas_free(struct parsed_schemas *p); /* p may be NULL */
 void parsed_schemas_add_change(struct parsed_schemas *p, const struct view *v,
                                const struct view_topic *old, const struct contract *k,
                                struct schema **compiled);
+
+/* Returns a reference to the contract's key schema, with its comparisons if the contract was added.
+ * p may be NULL. NULL: the schema does not compile. */
+struct schema *parsed_key_schema(const struct parsed_schemas *p, const struct contract *k);
+
+/* Returns the same as view_topic_document, without unpacking a large one again. p may be NULL. */
+const struct document *parsed_document(const struct parsed_schemas *p, const struct view_topic *t,
+                                       struct arena *a);
 
 /* NULL if p is NULL, or the text was not added. */
 const struct protobuf_summary *parsed_find(const struct parsed_schemas *p,

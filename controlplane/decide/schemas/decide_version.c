@@ -114,15 +114,6 @@ const struct schema *version_compiled(struct plan *p, const struct view_version 
     return made;
 }
 
-struct schema *contract_key_compile(const struct contract *k)
-{
-    struct schema_options options = contract_schema_options(k, true);
-    struct schema *made = NULL;
-    schema_compile(contract_key_schema(k), k->key.schema_text, NULL, 0, &options, &made, NULL,
-                   NULL);
-    return made;
-}
-
 static bool is_same_whole(enum schema_format format, struct slice a, struct slice b)
 {
     struct bytes one = {0}, other = {0};
@@ -471,7 +462,7 @@ static bool add_key(struct plan *p, struct subject_edit *s, const struct contrac
     if (contract_key_schema(k) == SCHEMA_BYTES ||
         (was && view_contract_version(s->is) && !contract_key_changes(was, k)))
         return false;
-    struct schema *now = s->is ? contract_key_compile(k) : NULL;
+    struct schema *now = s->is ? parsed_key_schema(p->apply->parsed, k) : NULL;
     bool added = add_key_version(p, s, k, now);
     schema_unref(now);
     return added;

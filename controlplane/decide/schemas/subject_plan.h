@@ -53,7 +53,6 @@ const struct schema *version_compiled(struct plan *p, const struct view_version 
 const struct view_version *version_unreadable(struct plan *p, const struct view_version *before,
                                               const struct schema *now, const struct contract *k);
 enum { TAKEN_OVER_MAX = 16 }; /* max versions a first contract adopts and compiles */
-struct schema *contract_key_compile(const struct contract *k); /* caller owns; NULL as above */
 /* The ID of the contract's key schema. s is the key subject and `now` the compiled schema;
  * either may be NULL. */
 int32_t contract_key_id(struct plan *p, const struct view_subject *s, const struct contract *k,

@@ -1,9 +1,10 @@
 /* The decision on a prepared request parses no Protobuf text and no large one, and has the same
- * outcome. */
+ * outcome. It is divided into steps by the size of the schemas. */
 #include "../help.h"
 
 #include "catalogue/schemas/parsed_schemas.h"
-#include "schema/schema.h"
+#include "decide/decide.h"
+#include "schema/comparisons.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -110,8 +111,85 @@ static void test_prepared_requests(void **state)
     check_steps(write_large_json, 4);
 }
 
+/* A request for four topics, whose value and key schemas have this maximum and length. */
+static struct request *four_topics(struct world *w, int maximum, int bytes)
+{
+    struct bytes text = {0};
+    bytes_add_str(&text, "[" TEAM("t"));
+    for (int i = 0; i < 4; i++)
+        bytes_printf(&text,
+                     ",{\"kind\":\"Topic\",\"name\":\"a%d\",\"team\":\"t\",\"value\":{\"format\":"
+                     "\"json\",\"schema\":{\"title\":\"%0*d\",\"maximum\":%d}},"
+                     "\"key\":{\"format\":\"json\",\"schema\":{\"maximum\":%d}}}",
+                     i, bytes, 0, maximum, maximum);
+    bytes_add_str(&text, "]");
+    struct request *r = world_documents(w, bytes_cstr(&text));
+    bytes_free(&text);
+    return r;
+}
+
+static void apply_four_topics(struct world *w, int maximum, int bytes)
+{
+    struct result out = world_do(w, four_topics(w, maximum, bytes));
+    assert_int_equal(out.code, ERR_OK);
+    result_free(&out);
+}
+
+static int count_pauses(struct world *w, int bytes)
+{
+    struct request *r = four_topics(w, 9, bytes);
+    struct result out;
+    struct decision *d = decision_begin(w->a, r, 0, &out);
+    int pauses = 0;
+    while (decision_more(d, 16))
+        pauses++;
+    decision_end(d);
+    result_free(&out);
+    request_free(r);
+    return pauses;
+}
+
+static void test_large_schemas_have_steps_of_their_own(void **state)
+{
+    enum { LARGE_BYTES = 300 << 10 };
+    struct world w;
+    (void)state;
+    world_open(&w);
+    assert_int_equal(count_pauses(&w, 1), 0);
+    assert_int_equal(count_pauses(&w, LARGE_BYTES), 4);
+    apply_four_topics(&w, 5, LARGE_BYTES);
+    assert_int_equal(count_pauses(&w, 1), 4); /* the schemas that are replaced count too */
+    world_close(&w);
+}
+
+static void test_small_schemas_and_keys_are_compared_in_advance(void **state)
+{
+    struct world w;
+    (void)state;
+    world_open(&w);
+    apply_four_topics(&w, 5, 1);
+    struct request *r = four_topics(&w, 6, 1);
+    const struct view *v = catalogue_view(w.a);
+    struct request_document *d = &r->apply.documents[1];
+    struct document_errors errors = {0};
+    assert_int_equal(document_compile(d->document, &d->schema, &errors), 0);
+    request_prepare(r);
+    request_parse_schemas(r, v);
+    struct schema *key = parsed_key_schema(r->apply.parsed, &d->document->topic);
+    assert_ptr_not_equal(schema_without_comparisons(d->schema), d->schema);
+    assert_ptr_not_equal(schema_without_comparisons(key), key);
+    schema_unref(key);
+    request_free(r);
+    view_unref(v);
+    world_close(&w);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_prepared_requests)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_prepared_requests),
+        cmocka_unit_test(test_large_schemas_have_steps_of_their_own),
+        cmocka_unit_test(test_small_schemas_and_keys_are_compared_in_advance),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
