@@ -128,11 +128,13 @@ static void refuse_unknown(struct api_ctx *x)
 static void record_for_preview(const struct api_ctx *x, struct slice subject)
 {
     const struct access_question q = api_access_question(x, x->route->need, subject);
-    if (q.root || q.bounds)
+    if (q.root || q.bounds || x->call->stage == API_STAGE_REST)
         return;
+    api_set_locked(x->api, true);
     if (!x->api->seen)
         x->api->seen = access_seen_new(be64_get(x->api->config.token_sha256));
     access_seen_add(x->api->seen, &q, 1, x->call->now_ms);
+    api_set_locked(x->api, false);
 }
 
 static bool may_call(struct api_ctx *x)
@@ -186,6 +188,23 @@ static void finish(struct api_ctx *x, struct slice correlation_id)
                   (const char *)correlation_id.p);
 }
 
+bool api_is_lookup(const struct api_call *call)
+{
+    struct arena arena;
+    arena_init(&arena, 0);
+    struct api_ctx x = {.call = call, .arena = &arena};
+    char allow[96];
+    api_registry_path(&x);
+    const struct api_route *route = find_route(&x, call->method, allow, sizeof allow);
+    arena_free(&arena);
+    if (!route || route->handle != api_registry || call->body.n > API_LOOKUP_MAX_BYTES)
+        return false;
+    if (slice_eq_str(call->method, "GET"))
+        return x.registry_row != REGISTRY_list_schemas;
+    /* By default, a serializer gets its schema's ID by registering the schema again. */
+    return x.registry_row == REGISTRY_find_schema || x.registry_row == REGISTRY_add_version;
+}
+
 void api_call(struct api *a, const struct view *view, const struct api_call *call,
               struct api_outcome *out)
 {
@@ -206,7 +225,7 @@ void api_call(struct api *a, const struct view *view, const struct api_call *cal
         route_call(&x);
         out->caller = x.first_caller; /* in whose name it is passed on, if it must be */
     }
-    if (out->next == API_ANSWERED)
+    if (out->next == API_ANSWERED && !out->needs_worker)
         finish(&x, call->correlation_id);
     arena_free(&arena);
 }

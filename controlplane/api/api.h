@@ -23,6 +23,13 @@ struct api_field {
 
 #define API_CONSOLE_FIELD "x-writ-console" /* the console sends it with every request */
 
+/* A call for which api_is_lookup holds can first be tried beside the worker's calls. */
+enum api_stage {
+    API_STAGE_WHOLE,
+    API_STAGE_LOOKUP, /* it is answered, or api_outcome.needs_worker is set */
+    API_STAGE_REST,   /* the same call again, after needs_worker */
+};
+
 /* The shell copies a call with its texts (node/admin/call_steps.c). */
 struct api_call {
     struct slice method, path, query, body;
@@ -39,6 +46,7 @@ struct api_call {
     bool own;            /* or by this one to itself, for a client that waits here */
     bool lacks_lease;    /* other nodes may have made changes that this node's view lacks */
     bool has_site_lease; /* at a standby: the primary confirms the view */
+    enum api_stage stage;
 };
 
 struct api_response {
@@ -133,6 +141,7 @@ struct api_outcome {
     struct api_part *part; /* API_GATHER: of pending. This node's own may be among them */
     size_t parts_n;
     struct caller caller; /* who asks */
+    bool needs_worker;    /* there is no response: see API_STAGE_LOOKUP */
     struct api_attempt attempt;
     struct api_pending *pending; /* to be given to api_result, api_reply or api_gathered; NULL with
                                   * API_ANSWERED and API_FORWARD */
@@ -150,6 +159,10 @@ struct api_config {
     enum join_role join_role;   /* who may create join tokens */
     int32_t node_id;
     access_function *allows; /* who may do what; NULL: view_permits_api */
+    /* Locks or unlocks the only state that lookups share with other calls. NULL: one thread runs
+     * all calls. */
+    void (*set_locked)(void *arg, bool is_locked);
+    void *set_locked_arg;
 };
 struct api *api_new(const struct api_config *config);
 void api_free(struct api *a);
@@ -176,6 +189,8 @@ bool api_has_session_cookie(struct slice cookies);
 /* Logs *c in if the call has the cookie of a valid session and comes from the console's origin. */
 bool api_identify_session(const struct api *a, const struct view *view, const struct api_call *call,
                           struct caller *c);
+/* Is it a request with which serializers and deserializers look up a schema in the registry? */
+bool api_is_lookup(const struct api_call *call);
 void api_call(struct api *a, const struct view *view, const struct api_call *call,
               struct api_outcome *out);
 /* For a call that nobody will continue. */

@@ -17,6 +17,7 @@ enum {
     API_PART_TIMEOUT_MS = 3000,
     API_PART_FENCED_TIMEOUT_MS = 700, /* a node that the controller does not hear either */
     API_RETRY_AFTER_S = 1,
+    API_LOOKUP_MAX_BYTES = 256 << 10,    /* of its body; a larger one would delay the others */
     API_BASIC_MAX = 1024,                /* bytes of basic authentication */
     API_REASON_MAX = 400,                /* of a caller's reason, for the audit log */
     API_TOKEN_LIFETIME_MS = 3600 * 1000, /* of tokens to join with */
@@ -35,6 +36,13 @@ struct api {
     struct examination_memory *examination_memory;
     struct access_seen *seen; /* requests to the schema registry; NULL before the first */
 };
+
+/* Must be held to use a->seen. */
+static inline void api_set_locked(const struct api *a, bool is_locked)
+{
+    if (a->config.set_locked)
+        a->config.set_locked(a->config.set_locked_arg, is_locked);
+}
 
 struct api_ctx;
 struct api_registry_wait;

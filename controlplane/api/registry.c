@@ -61,6 +61,7 @@ static struct registry_call call_of(struct api_ctx *x)
                                  .body = x->call->body,
                                  .client = api_header(x->call, "user-agent"),
                                  .now_ms = x->call->now_ms,
+                                 .is_lookup = x->call->stage == API_STAGE_LOOKUP,
                                  .sees = api_sees_all_topics(x) ? NULL : api_sees_subject,
                                  .sees_arg = x,
                                  .may_write = may_register_under,
@@ -394,7 +395,9 @@ void api_registry(struct api_ctx *x)
         answer.done = keep(x->arena, bytes_slice(&answer.body));
         bytes_free(&answer.body);
     }
-    if (answer.change)
+    if (answer.is_no_lookup || (answer.change && x->call->stage == API_STAGE_LOOKUP))
+        x->outcome->needs_worker = true;
+    else if (answer.change)
         ask(x, &answer);
     else
         respond(x, type_of(x->call), &answer);

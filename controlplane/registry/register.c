@@ -351,7 +351,10 @@ void registry_add_version(struct registry_ctx *x)
     const struct registry_search search = {.schema = &r, .compiled = newer, .registers = true};
     const struct view_version *same =
         s && !r.version && !r.id ? registry_known(x, s, &search) : NULL;
-    if (same && returns_to(x, name, same))
+    bool returns = same && returns_to(x, name, same);
+    if (x->call->is_lookup && (!same || returns))
+        x->out->is_no_lookup = true;
+    else if (returns)
         propose(x, name, s, &r, newer);
     else if (same && !registry_keep_again(x, same))
         answer_known(x, same);

@@ -16,7 +16,7 @@ void registry_call(const struct view *v, const struct registry_call *call, struc
     ASSERT(call->operation < REGISTRY_OPERATIONS);
     *out = (struct registry_answer){0};
     functions[call->operation](&x);
-    ASSERT(out->status || out->change);
+    ASSERT(out->status || out->change || out->is_no_lookup);
 }
 
 /* ---- Deleting ---- */

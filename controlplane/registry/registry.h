@@ -35,6 +35,7 @@ struct registry_call {
     struct slice query, body;
     struct slice client; /* the client program's own name; may be NULL */
     bool trusted;        /* the caller presented the admin token */
+    bool is_lookup;      /* see registry_answer.is_no_lookup */
     int64_t now_ms;
     /* Filters lists: may the caller see this subject? NULL: all are visible. */
     bool (*sees)(void *sees_arg, struct slice subject);
@@ -53,6 +54,9 @@ struct registry_answer {
      * registry_result creates the response. It and everything that it points to are in the
      * arena. */
     struct request_subject *change;
+    /* With is_lookup: there is no response, because the schema would have to be checked for
+     * compatibility. */
+    bool is_no_lookup;
     /* The response body if the change succeeds; NULL: derive it from the result. */
     struct slice done;
     /* Set for a compatible proposal that this topic's policy accepts immediately. */

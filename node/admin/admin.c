@@ -317,7 +317,7 @@ static void receive(void *arg, const struct inbox_message *m)
         receive_call(a, m->p);
         break;
     case MESSAGE_RENEWED:
-        worker_run(a, renew, mem_free, m->p);
+        worker_run(a, LANE_WORK, renew, mem_free, m->p);
         break;
     case MESSAGE_STOP:
         if (!a->stopping)
@@ -517,12 +517,21 @@ static enum join_role join_role_of(const char *setting)
     return strcmp(setting, "operator") == 0 ? JOIN_ROLE_OPERATOR : JOIN_ROLE_ADMINISTRATOR;
 }
 
+static void set_locked(void *lock, bool is_locked)
+{
+    if (is_locked)
+        pthread_mutex_lock(lock);
+    else
+        pthread_mutex_unlock(lock);
+}
+
 int admin_open(struct admin **out, const struct admin_config *config, struct err *err)
 {
     struct admin *a = MEM_NEW(struct admin);
     a->config = *config;
     pthread_mutex_init(&a->lock, NULL);
     pthread_mutex_init(&a->api_lock, NULL);
+    pthread_mutex_init(&a->lookup_lock, NULL);
     uv_loop_init(&a->loop);
     inbox_init(&a->inbox, &a->loop, receive, a);
     a->admission = admission_open(
@@ -540,6 +549,8 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
                              .cluster_name = config->cluster_name,
                              .access_contact = config->access_contact,
                              .has_issuer = config->hooks.issuer != NULL,
+                             .set_locked = set_locked,
+                             .set_locked_arg = &a->lookup_lock,
                              .join_role = join_role_of(config->join_role)};
     SHA256((const uint8_t *)folder->token, strlen(folder->token), api.token_sha256);
     a->api = api_new(&api);
@@ -619,6 +630,7 @@ void admin_free(struct admin *a)
         view_unref(a->view);
     pthread_mutex_destroy(&a->lock);
     pthread_mutex_destroy(&a->api_lock);
+    pthread_mutex_destroy(&a->lookup_lock);
     mem_free(a);
 }
 

@@ -241,6 +241,12 @@ static void begin_done(void *arg)
 {
     struct beginning *s = arg;
     struct admin *a = s->flight->admin;
+    if (s->outcome.needs_worker) {
+        s->call.stage = API_STAGE_REST;
+        s->outcome = (struct api_outcome){0};
+        flight_work(s->flight, begin_work, begin_done, s);
+        return;
+    }
     a->waiting_bytes -= s->call.body.n;
     if (a->ended && s->outcome.next != API_ANSWERED)
         give_up(&s->outcome);
@@ -311,5 +317,9 @@ void flight_begin(struct flight *f, const struct api_call *call)
     s->call.lacks_lease = hooks->lacks_lease && hooks->lacks_lease(hooks->arg);
     s->call.has_site_lease = hooks->has_site_lease && hooks->has_site_lease(hooks->arg);
     a->waiting_bytes += call->body.n;
-    flight_work(f, begin_work, begin_done, s);
+    s->call.stage = api_is_lookup(call) ? API_STAGE_LOOKUP : API_STAGE_WHOLE;
+    if (s->call.stage == API_STAGE_LOOKUP)
+        worker_run(a, LANE_LOOKUPS, begin_work, begin_done, s);
+    else
+        flight_work(f, begin_work, begin_done, s);
 }

@@ -76,6 +76,8 @@ struct operations;
 struct worker;
 struct worker_job;
 
+enum admin_lane { LANE_WORK, LANE_LOOKUPS, LANES };
+
 struct admin {
     struct admin_config config;
     struct control *control;
@@ -90,7 +92,8 @@ struct admin {
     struct proxies proxies;
     struct api *api;             /* the worker's; the API thread reads only its settings */
     pthread_mutex_t api_lock;    /* held to change those settings, and in a probe's step */
-    struct worker *worker;       /* NULL: not running */
+    pthread_mutex_t lookup_lock; /* api_config.set_locked */
+    struct worker *worker;       /* one for each admin_lane; NULL: not running */
     _Atomic size_t memory_bytes; /* for bodies, under memory-limit; 0: the default */
     size_t waiting_bytes;        /* total body size of the worker's calls */
     struct passwords *passwords;
@@ -151,8 +154,9 @@ typedef void worker_step(void *arg);
 int admin_worker_start(struct admin *a, struct err *err);
 void admin_worker_stop(struct admin *a); /* after the API thread ends; runs queued steps first */
 bool worker_is_stopping(const struct admin *a);
-/* Runs `work` on the worker and then `done` on the API thread; without a worker, both at once. */
-void worker_run(struct admin *a, worker_step *work, worker_step *done, void *arg);
+/* Runs `work` on a worker and then `done` on the API thread; without a worker, both at once. */
+void worker_run(struct admin *a, enum admin_lane lane, worker_step *work, worker_step *done,
+                void *arg);
 void worker_done(struct worker_job *job); /* MESSAGE_WORKED */
 /* Like worker_run, for a step of a call. A probe's step runs immediately on the API thread, so
  * its handler may read only the view, the configuration and what api_lock protects. */

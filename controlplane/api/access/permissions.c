@@ -550,8 +550,10 @@ static void on_own_deeds(struct api_ctx *x, struct api_pending *p, const struct 
     (void)p;
     bytes_add_u8(&list, '[');
     bytes_add_slice(&list, bytes_slice(&r->body));
+    api_set_locked(x->api, true);
     if (x->api->seen)
         access_seen_write_json(x->api->seen, r->body.n > 0, &list);
+    api_set_locked(x->api, false);
     bytes_add_u8(&list, ']');
     if (json_parse(&doc, bytes_slice(&list), NULL, NULL) == 0) {
         api_begin_list(x, &w);
@@ -570,8 +572,10 @@ void api_preview_access(struct api_ctx *x)
 {
     struct api_pending *p = api_pending_new(x);
     if (api_scope_node(x)) {
+        api_set_locked(x->api, true);
         if (x->api->seen)
             access_seen_forget_old(x->api->seen, x->call->now_ms);
+        api_set_locked(x->api, false);
         p->on_reply = on_own_deeds;
         api_ask(x, p);
         return;

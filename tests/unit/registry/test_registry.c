@@ -23,6 +23,7 @@ struct world {
     uint8_t random;
     int64_t later_ms;
     struct bytes text; /* of the last answer */
+    bool was_lookup;   /* it came from API_STAGE_LOOKUP */
 };
 
 #define RECORD(fields)                                                                             \
@@ -138,7 +139,14 @@ static int ask(struct world *w, const char *line, const char *body)
     struct api_outcome out;
     struct api_response r;
     const struct view *v = catalogue_view(w->catalogue);
+    call.stage = api_is_lookup(&call) ? API_STAGE_LOOKUP : API_STAGE_WHOLE;
     api_call(w->api, v, &call, &out);
+    w->was_lookup = call.stage == API_STAGE_LOOKUP && !out.needs_worker;
+    assert_true(!w->was_lookup || out.next == API_ANSWERED);
+    if (out.needs_worker) {
+        call.stage = API_STAGE_REST;
+        api_call(w->api, v, &call, &out);
+    }
     if (out.next == API_GATHER) {
         struct api_outcome gathered = out;
         gather(w, v, &gathered, &out);
@@ -649,25 +657,45 @@ static void test_legacy_versions(void **state)
     view_unref(v);
 }
 
+/* What running serializers ask needs no worker. Whatever compares schemas does. */
+static void test_lookups(void **state)
+{
+    static const struct {
+        struct step step;
+        bool is_lookup;
+    } steps[] = {
+        {{"POST /subjects/s/versions", one, 200, "\"id\":1"}, false},
+        {{"POST /subjects/s/versions", one, 200, "\"id\":1"}, true},
+        {{"POST /subjects/s/versions", breaks, 409, ""}, false},
+        {{"POST /compatibility/subjects/s/versions/latest", two, 200, "true"}, false},
+        {{"POST /subjects/s", one, 200, "\"id\":1"}, true},
+        {{"POST /subjects/s", two, 404, ""}, true},
+        {{"GET /subjects/s/versions/latest", NULL, 200, "\"id\":1"}, true},
+        {{"GET /contexts/dev/subjects", NULL, 200, "[]"}, true},
+        {{"GET /schemas/ids/1", NULL, 200, "Order"}, true},
+        {{"GET /schemas", NULL, 200, "Order"}, false},
+        {{"*GET /v1/topics", NULL, 200, "items"}, false},
+    };
+    struct world *w = *state;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        play(w, &steps[i].step, 1);
+        if (w->was_lookup != steps[i].is_lookup)
+            fail_msg("step %zu, %s", i, steps[i].step.line);
+    }
+}
+
 int main(void)
 {
 #define REGISTRY_TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        REGISTRY_TEST(test_registers),
-        REGISTRY_TEST(test_refuses),
-        REGISTRY_TEST(test_deletes),
-        REGISTRY_TEST(test_settings),
-        REGISTRY_TEST(test_names),
-        REGISTRY_TEST(test_metadata),
-        REGISTRY_TEST(test_contract_breaks_a_policy),
-        REGISTRY_TEST(test_contract),
-        REGISTRY_TEST(test_large),
-        REGISTRY_TEST(test_long_patterns),
-        REGISTRY_TEST(test_keeps_nothing),
-        REGISTRY_TEST(test_contract_refers),
-        REGISTRY_TEST(test_costs),
-        REGISTRY_TEST(test_contract_files),
-        REGISTRY_TEST(test_contract_takes_number),
+        REGISTRY_TEST(test_registers),       REGISTRY_TEST(test_lookups),
+        REGISTRY_TEST(test_refuses),         REGISTRY_TEST(test_deletes),
+        REGISTRY_TEST(test_settings),        REGISTRY_TEST(test_names),
+        REGISTRY_TEST(test_metadata),        REGISTRY_TEST(test_contract_breaks_a_policy),
+        REGISTRY_TEST(test_contract),        REGISTRY_TEST(test_large),
+        REGISTRY_TEST(test_long_patterns),   REGISTRY_TEST(test_keeps_nothing),
+        REGISTRY_TEST(test_contract_refers), REGISTRY_TEST(test_costs),
+        REGISTRY_TEST(test_contract_files),  REGISTRY_TEST(test_contract_takes_number),
         REGISTRY_TEST(test_legacy_versions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
