@@ -86,6 +86,8 @@ static void describe(struct api_ctx *x, int status, const struct renewal *r, int
     json_end_array(&w);
     json_member_text(&w, "cluster_id", x->view->cluster_id);
     json_member_cstr(&w, "cluster_name", name && *name ? name : NULL);
+    if (x->view->development)
+        json_member_bool(&w, "development", true);
     if (x->view->edition != EDITION_NONE)
         json_member_int(&w, "edition", x->view->edition);
     if (r && entered && *r->name)

@@ -99,6 +99,8 @@ static const struct cli_option send_options[] = {
     {"partition-by-key", 0, NULL,
      "with --envelope: ignore partition numbers and choose by the key"},
     {"tombstone", 0, NULL, "send a record with a null value"},
+    {"generate", 0, "N", "send this many records that are made from the contract's schema"},
+    {"seed", 0, "NUMBER", "with --generate: another number gives other records (default: 0)"},
     {"key", 'k', "KEY", "key of the records (default: none)"},
     {"key-field", 0, "POINTER", "take each key from this field of the value, such as /id"},
     {"header", 'H', "NAME=VALUE", "header of the records; repeat for several, in order"},
@@ -170,6 +172,12 @@ static const struct cli_command records[] = {
      "All rows are checked first. If a cell is invalid or ambiguous, its row and column are named, "
      "and nothing is sent.\n\n"
      "  writ send shop.orders --csv --file orders.csv --key-field /id\n\n"
+     "--generate lets you try a consumer before its producer exists. Edge cases come first, and "
+     "then random records. Only those that pass the topic's rules are sent. If none is found, the "
+     "command names the rule and stops. Keys are generated if the contract requires them or has a "
+     "key schema. Outside writ dev, the command asks first, and reads the reply from standard "
+     "input.\n\n"
+     "  writ send shop.orders --generate 100\n\n"
      "Without --raw in writ read, keys and values are converted again, which can change their "
      "bytes. "
      "--envelope keeps partition numbers. If the topics have different numbers of partitions, add "

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "cli/context.h"
 #include "commands/records/internal.h"
+#include "commands/records/send_generate.h"
 #include "commands/records/send_input.h"
 
 #include <errno.h>
@@ -175,8 +176,10 @@ static void request_path(const struct sending *s, struct bytes *path)
     path_add(path, s->cli->argument[0]);
     bytes_add_str(path, "/records");
     query_add(path, "envelope", "true");
-    query_add(path, "key", s->writer.kid ? NULL : cli_value(s->cli, "key"));
-    query_add(path, "key_field", cli_value(s->cli, "key-field"));
+    if (!s->writer.converts_here) {
+        query_add(path, "key", cli_value(s->cli, "key"));
+        query_add(path, "key_field", cli_value(s->cli, "key-field"));
+    }
     query_add(path, "partition", cli_value(s->cli, "partition"));
     if (key) {
         bytes_printf(&numbered, "%s/%" PRIu64, key, s->requests);
@@ -434,6 +437,19 @@ static int add_rows(struct sending *s)
     return rc;
 }
 
+static int add_generated(struct sending *s)
+{
+    struct send_generator *generator = NULL;
+    struct slice value;
+    int rc = send_generator_open(&generator, &s->writer);
+    while (rc == 0 && (rc = send_generator_next(generator, &value)) == 0 && value.p) {
+        s->seen++;
+        rc = add(s, value);
+    }
+    send_generator_free(generator);
+    return rc;
+}
+
 static int add_all(struct sending *s)
 {
     const struct cli *c = s->cli;
@@ -442,6 +458,8 @@ static int add_all(struct sending *s)
     s->unit = "value";
     if (cli_flag(c, "csv"))
         return add_rows(s);
+    if (s->writer.generates)
+        return add_generated(s);
     if (cli_flag(c, "tombstone")) {
         s->seen++;
         return add(s, SLICE_NULL);
@@ -502,7 +520,8 @@ static int check_options(const struct cli *c)
         return cli_usage(c, "--kid requires --sign");
     if (partition && !cli_is_number(partition))
         return cli_usage(c, "--partition must be a number, not %s", partition);
-    return send_csv_check_options(c);
+    int rc = send_generator_check_options(c);
+    return rc != 0 ? rc : send_csv_check_options(c);
 }
 
 int send_run(struct cli *c)

@@ -13,9 +13,12 @@ int send_run(struct cli *c);
 struct send_writer {
     const struct cli *cli;
     struct sources sources;
-    struct values values; /* the contract's schemas */
-    struct record given;  /* the headers of the command line */
+    struct values values;    /* the contract's schemas */
+    struct record given;     /* the headers of the command line */
+    struct slice record_key; /* --key, or the generator's; SLICE_NULL: none */
     bool raw;
+    bool generates;                /* the values are in DIALECT_PRINTED */
+    bool converts_here;            /* and not on the node */
     struct converter converter[2]; /* of the value [0] and the key [1] */
     struct schema_problem ambiguous;
     bool may_warn; /* about an ambiguous decimal, which is done once */
@@ -29,6 +32,9 @@ struct send_writer {
 /* Returns 0, or an exit code after printing a message. Call send_writer_close in either case. */
 int send_writer_open(struct send_writer *w, const struct cli *c);
 void send_writer_close(struct send_writer *w);
+/* Replaces the JSON in r->value by the bytes that are stored, and sets r->key to those of
+ * record_key. They are valid until the next conversion. False: see *why. */
+bool send_writer_convert(struct send_writer *w, struct sign_record *r, struct verdict *why);
 /* Appends the record for a value, which is SLICE_NULL for a tombstone. If the value cannot be sent,
  * it appends nothing, sets *why and returns false. */
 bool send_writer_put(struct send_writer *w, struct slice value, struct bytes *out,

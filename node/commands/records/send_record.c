@@ -1,5 +1,5 @@
 /* Builds the records of writ send. The node converts unsigned values. A signature covers the stored
- * bytes, so signed values are converted here. */
+ * bytes, so signed values are converted here, and so are generated ones, to validate them. */
 #include "commands/records/send.h"
 
 #include "base/codec.h"
@@ -87,8 +87,10 @@ static int open_converter(struct send_writer *w, bool is_key)
     c->list_older = list_older;
     c->arg = w;
     c->ambiguous = &w->ambiguous;
-    w->may_warn |= c->format == SCHEMA_AVRO && memmem(text.p, text.n, "decimal", strlen("decimal"));
-    if (!w->kid || c->framing == FRAMING_NONE || ask_version(w, is_key, 0, &c->current.name))
+    w->may_warn |= !w->generates && c->format == SCHEMA_AVRO &&
+                   memmem(text.p, text.n, "decimal", strlen("decimal"));
+    if (!w->converts_here || c->framing == FRAMING_NONE ||
+        ask_version(w, is_key, 0, &c->current.name))
         return 0;
     return cli_fail(
         CLI_REFUSED,
@@ -124,7 +126,12 @@ static int take_signer(struct send_writer *w, const char *path)
 int send_writer_open(struct send_writer *w, const struct cli *c)
 {
     const char *key_file = cli_value(c, "sign");
-    *w = (struct send_writer){.cli = c, .raw = cli_flag(c, "raw")};
+    bool generates = cli_value(c, "generate") != NULL;
+    *w = (struct send_writer){.cli = c,
+                              .record_key = slice_str(cli_value(c, "key")),
+                              .raw = cli_flag(c, "raw"),
+                              .generates = generates,
+                              .converts_here = key_file || generates};
     int rc = record_take(c, &w->given);
     if (rc == 0 && key_file)
         rc = take_signer(w, key_file);
@@ -132,7 +139,7 @@ int send_writer_open(struct send_writer *w, const struct cli *c)
         rc = sources_open(&w->sources, &w->values, c, slice_str(c->argument[0]), false);
     if (rc == 0)
         rc = open_converter(w, false);
-    if (rc == 0 && cli_value(c, "key"))
+    if (rc == 0 && (w->record_key.p || generates))
         rc = open_converter(w, true);
     return rc;
 }
@@ -170,19 +177,26 @@ static bool convert(struct send_writer *w, bool is_key, struct slice *data, stru
     bytes_clear(&c->header);
     if (!data->p || !has_schema(w, is_key))
         return true;
+    enum dialect dialect = w->generates ? DIALECT_PRINTED : DIALECT_NATIVE;
     if ((is_key ? converter_text(c, *data, &problem)
-                : converter_json(c, *data, DIALECT_NATIVE, &problem)) != SCHEMA_VALID)
+                : converter_json(c, *data, dialect, &problem)) != SCHEMA_VALID)
         return reject(why, is_key ? VERDICT_KEY_INVALID : VERDICT_PAYLOAD_INVALID, problem.path,
                       problem.message);
     *data = c->data;
     return true;
 }
 
+bool send_writer_convert(struct send_writer *w, struct sign_record *r, struct verdict *why)
+{
+    r->key = w->record_key;
+    return convert(w, true, &r->key, why) && convert(w, false, &r->value, why);
+}
+
 /* writ read -o json prints the bytes of an Avro decimal, which can look like another number. */
 static void warn_if_ambiguous(struct send_writer *w, struct slice value)
 {
     const struct schema_problem *found = &w->ambiguous;
-    struct slice key = slice_str(cli_value(w->cli, "key"));
+    struct slice key = w->record_key;
     struct verdict unused;
     if (!w->kid && convert(w, true, &key, &unused))
         (void)convert(w, false, &value, &unused);
@@ -213,17 +227,12 @@ static void put_header(struct json_writer *j, struct slice name, struct slice va
     json_end_object(j);
 }
 
-/* Converts the key and the value of *r, and signs them. */
 static bool sign(struct send_writer *w, struct sign_record *r, struct bytes *signature,
                  struct verdict *why)
 {
     uint8_t jti[SIGN_JTI_BYTES];
     struct err err = {0};
-    const char *key = cli_value(w->cli, "key");
     r->topic = slice_str(w->cli->argument[0]);
-    r->key = slice_str(key);
-    if (!convert(w, true, &r->key, why) || !convert(w, false, &r->value, why))
-        return false;
     randombytes_buf(jti, sizeof jti);
     return sign_make(r, slice_str(w->kid), w->key.secret, clock_now_ms(), jti, w->covered,
                      w->covered_n, signature, &err) == 0 ||
@@ -238,7 +247,9 @@ bool send_writer_put(struct send_writer *w, struct slice value, struct bytes *ou
     struct json_writer j;
     bool is_json = value.p && has_schema(w, false);
     r.value = value;
-    if ((is_json && !check_json(w, value, why)) || (w->kid && !sign(w, &r, &signature, why))) {
+    if ((is_json && !check_json(w, value, why)) ||
+        (w->converts_here && !send_writer_convert(w, &r, why)) ||
+        (w->kid && !sign(w, &r, &signature, why))) {
         bytes_free(&signature);
         return false;
     }
@@ -246,20 +257,20 @@ bool send_writer_put(struct send_writer *w, struct slice value, struct bytes *ou
         warn_if_ambiguous(w, value);
     json_writer_init(&j, out);
     json_begin_object(&j);
-    if (is_json && !w->kid) {
+    if (is_json && !w->converts_here) {
         json_member_bool(&j, "tombstone", false);
         json_name(&j, "value");
         json_put_raw(&j, value);
     } else {
         put_base64(&j, "value_base64", r.value);
     }
-    if (w->kid)
+    if (w->converts_here)
         put_base64(&j, "key_base64", r.key);
     json_name(&j, "headers");
     json_begin_array(&j);
     for (size_t i = 0; i < r.headers_n; i++)
         put_header(&j, r.headers[i].name, r.headers[i].value);
-    for (int is_key = 0; is_key < 2 && w->kid; is_key++)
+    for (int is_key = 0; is_key < 2 && w->converts_here; is_key++)
         if (w->converter[is_key].header.n > 0)
             put_header(&j, slice_str(is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER),
                        bytes_slice(&w->converter[is_key].header));

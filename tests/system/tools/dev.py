@@ -157,6 +157,9 @@ def test_verdicts_and_logins():
                      "write.not-granted", "rejected shop.signed: signature.missing", "rejected shop.paid",
                      "rejected shop.unknown: topic.unknown", "quarantined shop.people"):
             wait(lambda line=line: line in dev.output(), seen=dev.output)
+        sent = subprocess.run([BINARY, "send", "shop.paid", "--generate", "3", "--server", dev.at["admin"]], cwd=root,
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
+        assert (sent.returncode, sent.stdout, sent.stderr) == (0, "3 stored\n", ""), sent
         assert dev.call("/v1/session")[1]["administrator"] and dev.call("", at="console")[0] == 200
         for command in ["status", "--check"], ["read", "shop.orders"], ["get", "topics"]:
             subprocess.run([BINARY, *command, "--server", dev.at["admin"]], stdout=subprocess.DEVNULL, timeout=60, check=True)

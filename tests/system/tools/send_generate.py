@@ -1,0 +1,67 @@
+"""writ send --generate, with a contract of each format."""
+import json
+import subprocess
+import sys
+from typing import Any
+
+from support.framework_requests import GOVERNED, TEAM, record
+
+import node
+
+WRITER = {"kind": "Producer", "name": "all", "team": "data", "topics": ["*"], "principals": ["admin"]}
+OBJECT = {"type": "object", "required": ["id", "count"],
+          "properties": {"id": {"type": "string", "pattern": "^o-[0-9]{4}$"}, "count": {"type": "integer"}, "note": {"type": "string"}}}
+AVRO = record({"name": "id", "type": "string"}, {"name": "count", "type": "int"},
+              {"name": "total", "type": ["null", {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}]})
+PROTO = 'syntax = "proto3"; message Other { bool b = 1; } message Row { string id = 1; int32 count = 2; }'
+POSITIVE = {"name": "positive", "expression": "value.count > 0"}
+
+
+def topic(name: str, form: str, schema: object, framing: str = "none", **more: object) -> dict[str, object]:
+    return {"kind": "Topic", "name": name, "team": "data", "partitions": 1,
+            "value": {"format": form, "schema": schema, "framing": framing}, **more}
+
+
+def run(n: node.Node, *words: str, reply: str = "y\n") -> subprocess.CompletedProcess[str]:
+    return subprocess.run([node.BINARY, *words, "--data", n.data], input=reply, capture_output=True, text=True, timeout=120, check=False)
+
+
+def stored(n: node.Node, name: str) -> list[dict[str, Any]]:
+    return [json.loads(line) for line in run(n, "read", name, "--from", "start", "-o", "json").stdout.split("\n") if line]
+
+
+def generate(n: node.Node, name: str, count: int, *more: str) -> list[dict[str, Any]]:
+    done = run(n, "send", name, "--generate", str(count), *more)
+    assert (done.returncode, done.stdout) == (0, f"{count} stored\n"), done
+    return stored(n, name)[-count:]
+
+
+def test_generated_records() -> None:
+    with node.Node(*GOVERNED) as n:
+        n.change("POST", "/v1/apply", {"documents": [
+            TEAM, WRITER, {"kind": "Policy", "name": "ruled", "prefix": "ruled.", "rules": [POSITIVE]},
+            topic("ruled.json", "json", OBJECT),
+            topic("msgpack", "msgpack", OBJECT, rules=[POSITIVE], key={"format": "string", "required": True}),
+            topic("avro", "avro", AVRO, "header", rules=[POSITIVE], key={"format": "avro", "schema": {"type": "long"}, "framing": "confluent"}),
+            topic("protobuf", "protobuf", PROTO, "confluent", rules=[POSITIVE], type="Row"),
+            topic("never", "json", OBJECT, rules=[POSITIVE, {"name": "magic", "expression": "value.count == 73519264"}]),
+            {"kind": "Topic", "name": "bytes", "team": "data", "value": {"format": "bytes"}}]})
+        for reply in ("", "n\n"):
+            done = run(n, "send", "avro", "--generate", "3", reply=reply)
+            assert done.returncode == 1 and "Send 3? [y/N]" in done.stderr and not stored(n, "avro"), done
+        for name in ("ruled.json", "msgpack", "avro", "protobuf"):
+            records = generate(n, name, 30)
+            assert all(r["value"]["count"] > 0 for r in records), records
+            assert all((r["key"] is not None) == (name in ("msgpack", "avro")) for r in records), records
+        first, same, other = ([r["value"] for r in generate(n, "ruled.json", 20, "--seed", seed)] for seed in "778")
+        assert first == same != other
+        assert all(r["key"] == r["value"]["id"] for r in generate(n, "msgpack", 5, "--key-field", "/id"))
+        for name, text in (("never", "candidates fail rules#magic"), ("bytes", "no contract with a schema")):
+            done = run(n, "send", name, "--generate", "1")
+            assert done.returncode == 1 and text in done.stderr and not stored(n, name), done
+        for words in (["--seed", "1"], ["--generate", "0"], ["--generate", "1", "{}"], ["--generate", "1", "--seed", "-1"]):
+            assert run(n, "send", "avro", *words).returncode == 2, words
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
