@@ -165,6 +165,14 @@ static void copy_call(struct beginning *s, const struct api_call *call)
     s->call.correlation_id = slice_str(s->flight->correlation_id);
 }
 
+static bool may_be_relayed(const struct flight *f, const struct api_outcome *out)
+{
+    if (out->next != API_CATALOGUE)
+        return out->next == API_FORWARD;
+    return !f->to || out->request->kind == REQUEST_SUBJECT ||
+           request_as_apply(out->request)->made_of;
+}
+
 static void begin_work(void *arg)
 {
     struct beginning *s = arg;
@@ -184,6 +192,8 @@ static void begin_work(void *arg)
     if (out->next == API_CATALOGUE)
         make_authority(out->request, v->cluster_id);
     view_unref(v);
+    if (may_be_relayed(s->flight, out))
+        relay_keep(s->flight, call, &out->caller);
     /* The body is gone when the response comes. */
     if (!call->passed_on && out->attempt.of_documents)
         api_attempt_documents(call->body, &s->flight->documents);
@@ -217,9 +227,6 @@ static void follow(struct flight *f, const struct api_call *call, struct api_out
         break;
     case API_CATALOGUE:
         f->request = out->request;
-        if (!f->to || out->request->kind == REQUEST_SUBJECT ||
-            request_as_apply(out->request)->made_of)
-            relay_keep(f, call);
         if (out->forget > 0)
             control_forget(a->control, out->forget, on_forgotten, f);
         else
@@ -229,7 +236,7 @@ static void follow(struct flight *f, const struct api_call *call, struct api_out
         flight_ask(f);
         break;
     case API_FORWARD:
-        relay_forward(f, call);
+        relay_forward(f);
         break;
     case API_GATHER:
         relay_gather(f, out->part, out->parts_n);

@@ -194,11 +194,11 @@ void flight_drop(struct flight *f);
 void relay_open(struct admin *a);
 int32_t relay_controller(struct admin *a); /* node id, -1: none is known */
 void relay_close(struct admin *a);         /* ends remaining relays; closes the timer */
-/* API_FORWARD: forwards the call to the current or next controller. */
-void relay_forward(struct flight *f, const struct api_call *call);
-/* Saves the call for relay_again, which looks for the controller again if this node turns out
- * not to be it. */
-void relay_keep(struct flight *f, const struct api_call *call);
+/* API_FORWARD: forwards the saved call to the current or next controller. */
+void relay_forward(struct flight *f);
+/* On the worker, because a large call is compressed: saves the call for relay_forward, or for
+ * relay_again, which looks for the controller again if this node turns out not to be it. */
+void relay_keep(struct flight *f, const struct api_call *call, const struct caller *caller);
 void relay_again(struct flight *f);
 /* API_GATHER: f->pending waits for the parts. */
 void relay_gather(struct flight *f, struct api_part *part, size_t n);

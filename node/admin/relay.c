@@ -208,6 +208,11 @@ static void look(struct flight *f, int64_t now)
     int32_t controller = relay_controller(a);
     if (controller == a->config.folder->node_id && r->target < 0 && now >= r->again_ms) {
         answer_here(f);
+    } else if (r->call.n > API_PASSED_MAX && controller >= 0 &&
+               controller != a->config.folder->node_id) {
+        refuse(f, 413, "body.too-large",
+               "the request is too large to forward: send it to the controller itself (GET "
+               "/v1/cluster names it), or in parts");
     } else if (controller >= 0 && controller != r->target &&
                controller != a->config.folder->node_id && now >= r->again_ms) {
         r->target = controller;
@@ -238,7 +243,7 @@ static void on_tick(uv_timer_t *timer)
     }
 }
 
-void relay_keep(struct flight *f, const struct api_call *call)
+void relay_keep(struct flight *f, const struct api_call *call, const struct caller *caller)
 {
     struct bytes once = {0};
     uint8_t random[16];
@@ -247,7 +252,9 @@ void relay_keep(struct flight *f, const struct api_call *call)
     bytes_add_str(&once, "passed-");
     hex_add(&once, slice_of(random, sizeof random));
     bytes_clear(&f->relay.call);
-    api_call_encode(call, &f->caller, bytes_slice(&once), &f->relay.call);
+    api_call_encode(call, caller, bytes_slice(&once), &f->relay.call);
+    if (f->relay.call.n > API_PASSED_MAX)
+        (void)message_compress(&f->relay.call);
     bytes_free(&once);
 }
 
@@ -272,19 +279,8 @@ void relay_again(struct flight *f)
     link_relay(f, now);
 }
 
-void relay_forward(struct flight *f, const struct api_call *call)
+void relay_forward(struct flight *f)
 {
-    struct relay *r = &f->relay;
-    relay_keep(f, call);
-    if (r->call.n > API_PASSED_MAX && !message_compress(&r->call)) {
-        struct api_response too_large;
-        api_refuse(413, "body.too-large",
-                   "the request is too large to forward: send it to the controller itself (GET "
-                   "/v1/cluster names it), or in parts",
-                   &too_large);
-        flight_finish(f, &too_large);
-        return;
-    }
     int64_t now = now_ms();
     link_relay(f, now);
     look(f, now);
