@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "catalogue/limits.h"
+#include "catalogue/outcome.h"
 
 /* A caller that may change policies may do everything. While access control is off, no principal
  * is denied by name. A named token is limited to its role. */
@@ -65,6 +66,7 @@ void api_ask_catalogue(struct api_ctx *x, struct request *r, struct api_pending 
     ASSERT(p->on_result);
     request_prepare(r); /* here, on the worker, rather than on the control thread */
     request_parse_schemas(r, x->view);
+    outcome_prepare_digest(r);
     x->outcome->next = API_CATALOGUE;
     x->outcome->caller = x->caller;
     x->outcome->request = r;

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/schemas/parsed_schemas.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/values.h"
 
@@ -145,6 +146,11 @@ void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES])
 {
     const struct request_wire w = request_to_wire(r);
     const struct request_apply *apply = request_as_apply(r);
+    struct slice prepared = parsed_request_digest(apply->parsed);
+    if (prepared.p) {
+        memcpy(out, prepared.p, DIGEST_BYTES);
+        return;
+    }
     struct bytes b = {0};
     bytes_add_u8(&b, (uint8_t)r->kind);
     bytes_add_u8(&b, (uint8_t)w.target_kind);
@@ -182,4 +188,15 @@ void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES])
         document_write(apply->documents[i].document, &b);
     digest_of(bytes_slice(&b), out);
     bytes_free(&b);
+}
+
+void outcome_prepare_digest(struct request *r)
+{
+    uint8_t digest[DIGEST_BYTES];
+    if (r->kind != REQUEST_APPLY || !r->idempotency_key.n)
+        return;
+    outcome_request_digest(r, digest);
+    if (!r->apply.parsed)
+        r->apply.parsed = parsed_schemas_new(be64_get(r->random));
+    parsed_keep_request_digest(r->apply.parsed, slice_of(digest, sizeof digest));
 }

@@ -20,5 +20,8 @@ bool outcome_recorded(struct catalogue *c, enum request_kind kind, struct slice 
                       struct slice key, struct slice request, struct result *out);
 /* Digest over everything that makes a request what it is. */
 void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES]);
+/* Computes that digest in advance for a set of documents, which can be too large for the control
+ * thread. The request must not change afterwards. */
+void outcome_prepare_digest(struct request *r);
 
 #endif

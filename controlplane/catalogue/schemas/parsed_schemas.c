@@ -18,6 +18,7 @@ struct parsed_schemas {
     struct map keys;      /* a contract's name to its compiled key schema, which is a reference */
     struct map documents; /* the address of a topic's leaf_body to its view_topic_document */
     const struct view *view; /* a reference, which keeps those bodies; NULL: there are none */
+    struct slice request_digest;
 };
 
 struct parsed_schemas *parsed_schemas_new(uint64_t seed)
@@ -230,6 +231,16 @@ void parsed_schemas_add_change(struct parsed_schemas *p, const struct view *v,
         compare_history(p, v, old, k, compiled);
     }
     arena_free(&a);
+}
+
+struct slice parsed_request_digest(const struct parsed_schemas *p)
+{
+    return p ? p->request_digest : SLICE_NULL;
+}
+
+void parsed_keep_request_digest(struct parsed_schemas *p, struct slice digest)
+{
+    p->request_digest = arena_copy(&p->arena, digest);
 }
 
 const struct protobuf_summary *parsed_find(const struct parsed_schemas *p,

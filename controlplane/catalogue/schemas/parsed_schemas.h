@@ -29,6 +29,11 @@ struct schema *parsed_key_schema(const struct parsed_schemas *p, const struct co
 const struct document *parsed_document(const struct parsed_schemas *p, const struct view_topic *t,
                                        struct arena *a);
 
+/* The outcome_request_digest of the request, which covers all its schemas. SLICE_NULL: p is NULL,
+ * or none was kept. */
+struct slice parsed_request_digest(const struct parsed_schemas *p);
+void parsed_keep_request_digest(struct parsed_schemas *p, struct slice digest); /* copies it */
+
 /* NULL if p is NULL, or the text was not added. */
 const struct protobuf_summary *parsed_find(const struct parsed_schemas *p,
                                            enum schema_format format, struct slice text);

@@ -2,6 +2,7 @@
  * outcome. It is divided into steps by the size of the schemas. */
 #include "../help.h"
 
+#include "catalogue/outcome.h"
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/decide.h"
 #include "schema/comparisons.h"
@@ -184,10 +185,28 @@ static void test_small_schemas_and_keys_are_compared_in_advance(void **state)
     world_close(&w);
 }
 
+static void test_digest_is_prepared(void **state)
+{
+    uint8_t plain[DIGEST_BYTES], prepared[DIGEST_BYTES];
+    struct world w;
+    (void)state;
+    world_open(&w);
+    struct request *r = four_topics(&w, 5, 1);
+    r->idempotency_key = SLICE_LIT("once");
+    outcome_request_digest(r, plain);
+    outcome_prepare_digest(r);
+    assert_non_null(parsed_request_digest(r->apply.parsed).p);
+    outcome_request_digest(r, prepared);
+    assert_memory_equal(plain, prepared, DIGEST_BYTES);
+    request_free(r);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_prepared_requests),
+        cmocka_unit_test(test_digest_is_prepared),
         cmocka_unit_test(test_large_schemas_have_steps_of_their_own),
         cmocka_unit_test(test_small_schemas_and_keys_are_compared_in_advance),
     };
