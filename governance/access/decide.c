@@ -89,10 +89,15 @@ static bool runs_cluster(const struct access_question *q)
 /* For an item whose name and host match. */
 static bool is_exempt(const struct item *it, const struct access_question *q)
 {
+    bool may_spare = it->deny && q->need.resource != ACCESS_CLUSTER;
+    if (!it->stops_at_teams && !may_spare)
+        return false;
+    /* A Grant of an earlier release has no author, and keeps its meaning. */
+    if (!q->view || !q->rules->is_by_team || !q->rules->is_by_team(q->view, it->rule))
+        return false;
     if (it->stops_at_teams)
         return begins_with_longer_team(q->rules, q->name, it->text.n);
-    return it->deny && q->need.resource != ACCESS_CLUSTER && q->view && q->rules->is_by_team &&
-           q->rules->is_by_team(q->view, it->rule) && runs_cluster(q);
+    return runs_cluster(q);
 }
 
 /* Returns the first matching deny or, failing that, a matching allow. A deny that does not

@@ -48,7 +48,7 @@ enum access_affiliation { ACCESS_AS_MEMBER, ACCESS_AS_LOGIN, ACCESS_AS_TOKEN };
 typedef bool access_team_may(const struct access_question *q, struct slice team,
                              enum access_affiliation affiliation);
 
-/* Has a team, and not an administrator, written this Grant that denies? */
+/* Has a team, and not an administrator, written this deny, or requested this Grant? */
 typedef bool access_is_by_team(const struct view *v, struct slice grant);
 
 struct access_builder;

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "catalogue/access/authors.h"
+#include "policy/access/ownership.h"
 
 void approval_note_author(struct plan *p, const struct document *d, bool is_by_team)
 {
@@ -52,7 +53,8 @@ void approval_note(struct plan *p, const struct document *was, const struct docu
     const struct document *d = now ? now : was;
     struct plan_marks *m = &p->marks;
     if (d->kind == DOCUMENT_GRANT)
-        approval_note_author(p, d, is_deny_of_team(p, was, now));
+        approval_note_author(
+            p, d, is_deny_of_team(p, was, now) || (now && grant_is_requested(&now->grant)));
     /* Other requests change a Producer's keys, or act for a Policy or Link of an administrator. */
     if (p->r->kind != REQUEST_APPLY && p->r->kind != REQUEST_DELETE && p->r->kind != REQUEST_GRANTS)
         return;

@@ -45,5 +45,24 @@ def test_changes_stay_pending_and_denies_get_their_authors() -> None:
                 assert send(n, "sam", "DELETE", "/v1/grants/new")[0] == 204
 
 
+@needs("0.6.0")
+def test_an_earlier_request_keeps_its_groups() -> None:
+    def requested(who: str) -> dict[str, Any]:
+        return {"kind": "Grant", "name": f"access.{who}", "principals": [who], "role": "consumer", "topics": ["shop.a"],
+                "groups": ["billing*"]}
+
+    def may_read(who: str, group: str) -> bool:
+        return bool(c.http("GET", f"/v1/access/can?principal={who}&operation=read&resource=group&name={group}")[1]["allowed"])
+
+    with Upgraded(1, "0.6.0") as c:
+        set_up(c, "ada sam bob", admins("ada"), team("shop", "sam"), team("billing-eu", "bob"), topic("shop.a", "shop"),
+               requested("old"))
+        c.restart(1)
+        node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
+        apply(c, "ada", requested("new"))
+        assert may_read("old", "billing-eu-app") and may_read("new", "billing-app")
+        assert not may_read("new", "billing-eu-app")
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])
