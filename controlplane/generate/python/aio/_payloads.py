@@ -4,7 +4,7 @@ from __future__ import annotations
 import contextlib
 import functools
 from collections.abc import Sequence
-from typing import Any, ClassVar
+from typing import Any, ClassVar, cast
 
 from pydantic import create_model
 
@@ -45,7 +45,7 @@ def _restore(like: Any, avro_name: str, state: dict[str, Any]) -> Payload:
 
 
 def of_model(value: Model) -> Payload:
-    state = value.__getstate__() | {"__pydantic_extra__": value.model_extra or {}}
+    state = cast("dict[str, Any]", value.__getstate__()) | {"__pydantic_extra__": value.model_extra or {}}
     return _restore(type(value), getattr(value, "AVRO", ""), state)
 
 
