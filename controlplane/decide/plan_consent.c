@@ -3,6 +3,7 @@
  * Also reports the impacts of a Grant or Producer on other teams. */
 #include "decide/plan_consent.h"
 
+#include "catalogue/access/authors.h"
 #include "catalogue/access/team_names.h"
 #include "decide/access/owners.h"
 #include "decide/plan_caller.h"
@@ -206,7 +207,8 @@ void consent_tell_new_team(struct plan *p, struct slice team)
     const struct team *former = team_of_name(p->v, team);
     for (size_t i = from; former && i < from + n; i++) {
         const struct grant *g = &view_document_at(p->v, i)->document->grant;
-        const struct name_list lists[] = {grant_is_requested(g) ? (struct name_list){0} : g->groups,
+        const struct name_list lists[] = {view_grant_is_requested(p->v, g) ? (struct name_list){0}
+                                                                           : g->groups,
                                           g->transactional_ids};
         bool reaches = false;
         for (size_t l = 0; l < sizeof lists / sizeof *lists; l++)

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "catalogue/internal.h"
+#include "policy/access/ownership.h"
 
 struct part_authors {
     struct map by_team[DOCUMENT_KINDS]; /* name -> anything */
@@ -43,4 +44,9 @@ bool view_is_by_team(const struct view *v, enum document_kind kind, struct slice
 {
     const struct part_authors *p = full_of(v)->parts.meta.authors;
     return p && map_get(&p->by_team[kind], name) != NULL;
+}
+
+bool view_grant_is_requested(const struct view *v, const struct grant *g)
+{
+    return grant_is_requested(g) && view_is_by_team(v, DOCUMENT_GRANT, g->name);
 }

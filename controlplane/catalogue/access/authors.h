@@ -10,5 +10,7 @@
 
 struct row team_author_row(enum document_kind kind, struct slice name, struct arena *a);
 bool view_is_by_team(const struct view *v, enum document_kind kind, struct slice name);
+/* Has an access request created this Grant of the view? Anybody can write one of the same form. */
+bool view_grant_is_requested(const struct view *v, const struct grant *g);
 
 #endif

@@ -24,6 +24,15 @@ static bool is_deny_of_team(const struct plan *p, const struct document *was,
            (!was || !was->grant.deny || view_is_by_team(p->v, DOCUMENT_GRANT, was->name));
 }
 
+/* The Grant of an access request stays one when it is edited, and no other Grant becomes one. */
+static bool is_grant_of_request(const struct plan *p, const struct document *was,
+                                const struct document *now)
+{
+    return now && grant_is_requested(&now->grant) &&
+           ((p->r->kind == REQUEST_APPLY && p->apply->requests_access) ||
+            (was && view_grant_is_requested(p->v, &was->grant)));
+}
+
 static void copy_names(struct arena *a, struct name_list *list)
 {
     const struct name_list was = *list;
@@ -53,8 +62,8 @@ void approval_note(struct plan *p, const struct document *was, const struct docu
     const struct document *d = now ? now : was;
     struct plan_marks *m = &p->marks;
     if (d->kind == DOCUMENT_GRANT)
-        approval_note_author(
-            p, d, is_deny_of_team(p, was, now) || (now && grant_is_requested(&now->grant)));
+        approval_note_author(p, d,
+                             is_deny_of_team(p, was, now) || is_grant_of_request(p, was, now));
     /* Other requests change a Producer's keys, or act for a Policy or Link of an administrator. */
     if (p->r->kind != REQUEST_APPLY && p->r->kind != REQUEST_DELETE && p->r->kind != REQUEST_GRANTS)
         return;

@@ -3,6 +3,7 @@
 #include "decide/access/difference_parts.h"
 
 #include "base/mem.h"
+#include "catalogue/access/authors.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/internal.h"
 #include "policy/access/ownership.h"
@@ -97,12 +98,13 @@ static bool version_has_holder(const struct document *version, const struct rule
 }
 
 /* The prefixes of groups match less in the Grant of an access request than in any other. */
-static bool version_has_name(const struct document *version, struct name_list names,
-                             const struct access_shift *s)
+static bool version_has_name(const struct view *before, const struct document *version,
+                             struct name_list names, const struct access_shift *s)
 {
     return version && patterns_cover(names, s->name) &&
            !(s->resource == ACCESS_GROUP && pattern_is_prefix(s->name) &&
-             grant_is_requested(&version->grant) && !grant_is_requested(&s->rule->grant));
+             view_grant_is_requested(before, &version->grant) &&
+             !grant_is_requested(&s->rule->grant));
 }
 
 static struct access_permission permission_of(const struct access_shift *s)
@@ -156,7 +158,7 @@ bool access_shift_reaches(const struct view *before, const struct access_shift *
     const struct rule_terms t = rule_terms_of(was);
     struct access_shift one = *s;
     one.name = topic;
-    if (version_has_holder(was, &t, &one) && version_has_name(was, t.scope[0].names, &one))
+    if (version_has_holder(was, &t, &one) && version_has_name(before, was, t.scope[0].names, &one))
         one.operations &= ~t.scope[0].operations;
     return one.operations != 0 && !could_write_already(before, &one);
 }
@@ -229,8 +231,9 @@ static void add_uncovered(struct differing *x, const struct document_change *c,
             s.name = own.scope[r].names.item[i];
             s.operations = own.scope[r].operations;
             add_holders(x, s, &own, version, &t,
-                        version_has_name(version, t.scope[r].names, &s) ? t.scope[r].operations
-                                                                        : 0);
+                        version_has_name(x->before, version, t.scope[r].names, &s)
+                            ? t.scope[r].operations
+                            : 0);
         }
 }
 

@@ -249,5 +249,13 @@ def test_an_access_request_covers_no_groups_of_a_later_team(n: Any) -> None:
     assert can(n, "bob", "read", "billingapp", "group")
 
 
+def test_a_grant_that_only_looks_like_an_access_request_keeps_its_groups(n: Any) -> None:
+    written = {"kind": "Grant", "name": "access.reports", "principals": ["reports"], "role": "consumer",
+               "topics": ["shop.reported"], "groups": ["*"]}
+    for version in written, {**written, "description": "edited"}:
+        apply(n, "ada", topic("shop.reported", "shop"), version)
+        assert can(n, "reports", "read", "shop-reports", "group")
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -59,9 +59,9 @@ def test_an_earlier_request_keeps_its_groups() -> None:
                requested("old"))
         c.restart(1)
         node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
-        apply(c, "ada", requested("new"))
-        assert may_read("old", "billing-eu-app") and may_read("new", "billing-app")
-        assert not may_read("new", "billing-eu-app")
+        assert may_read("old", "billing-eu-app")
+        apply(c, "ada", {**requested("old"), "description": "edited"})
+        assert may_read("old", "billing-eu-app")
 
 
 if __name__ == "__main__":
