@@ -26,6 +26,10 @@ static void require_team(struct requiring *a, struct slice team, const struct vi
     const struct document_change *c = a->change;
     const char *head = arena_printf(&p->arena, "%s %.*s %s", document_kind_name(c->kind),
                                     SLICE_FMT(c->name), a->verb);
+    /* The names are then those of a Grant, which the requester has not written and may not see. */
+    if (c->kind == DOCUMENT_TEAM)
+        hidden = team.n ? arena_printf(&p->arena, "what the team %.*s owns", SLICE_FMT(team))
+                        : "what no team owns";
     a->waits = true;
     waiting_need(
         p, &(struct need){.kind = c->kind,

@@ -154,6 +154,8 @@ static struct slice approved_prefix(const struct view *before, const struct acce
 bool access_shift_reaches(const struct view *before, const struct access_shift *s,
                           struct slice topic)
 {
+    if (s->change->kind == DOCUMENT_TEAM) /* the rule is the same in both states */
+        return true;
     const struct document *was = s->change->was;
     const struct rule_terms t = rule_terms_of(was);
     struct access_shift one = *s;

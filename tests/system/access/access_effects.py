@@ -143,6 +143,14 @@ def test_leaving_a_team_waits_only_if_it_lifts_a_deny(n: Any) -> None:
     apply(n, None, team("temps"))
 
 
+def test_leaving_a_team_reveals_no_denied_name(n: Any) -> None:
+    apply(n, None, policy("vault.", owner="hr"), team("guests", "bob", "hanna"), topic("vault.secret", "hr"))
+    apply(n, "hanna", deny("no-guests", ["team:guests"], "vault.secret"))
+    status, body = send(n, "bob", "POST", "/v1/apply", {"documents": [team("guests", "bob")]})
+    shown = send(n, "bob", "GET", f"/v1/changes/{pending((status, body))}")[1]
+    assert "vault.secret" not in f"{body} {shown}", (body, shown)
+
+
 def test_a_prefix_reaches_shared_subjects_and_reserved_names(n: Any) -> None:
     apply(n, None, topic("far.a", "shop"), policy("far.hr.", owner="hr"), topic("near.a", "shop"))
     register(n, None, "near.money")
