@@ -5,6 +5,7 @@
 #include "decide/access/approval.h"
 
 #include "catalogue/access/authors.h"
+#include "catalogue/access/tokens.h"
 #include "decide/access/owners.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
@@ -73,14 +74,37 @@ static void require_for_ended_deny(struct plan *p, const struct access_shift *s)
     waiting_need(p, &(struct need){.kind = c->kind, .name = c->name, .what = what});
 }
 
+/* Is it an administrator, an operator or a standby, by a Grant or with a token? */
+static bool runs_cluster(const struct view *v, struct slice principal)
+{
+    for (size_t i = 0; i < v->tokens_n; i++) {
+        const enum access_role role = v->token[i].bounds.role;
+        if (slice_eq(v->token[i].principal, principal) &&
+            (role == ACCESS_ROLE_ADMINISTRATOR || role == ACCESS_ROLE_OPERATOR ||
+             role == ACCESS_ROLE_STANDBY))
+            return true;
+    }
+    const struct access_question q = {
+        .principal = principal, .need = {ACCESS_ALTER, ACCESS_CLUSTER}, .rules = v->access};
+    return access_allows(&q) || access_administers(v->access, principal);
+}
+
+static bool a_member_runs_cluster(const struct view *v, struct slice holder)
+{
+    const struct view_document *d =
+        slice_take(&holder, "team:") ? view_document_by_name(v, DOCUMENT_TEAM, holder) : NULL;
+    for (size_t i = 0; d && i < d->document->team.members.n; i++)
+        if (runs_cluster(v, d->document->team.members.item[i]))
+            return true;
+    return false;
+}
+
 /* What a team adds to an administrator's deny applies also to those who run the cluster. */
 static bool may_deny_administrators(const struct plan *p, const struct access_shift *s)
 {
-    const struct access_question q = {
-        .principal = s->holder, .need = {ACCESS_ALTER, ACCESS_CLUSTER}, .rules = p->v->access};
     return is_deny_of_administrator(p->v, s->rule->name) &&
            (s->holder_kind == HOLDER_ISSUER_GROUP || slice_eq_str(s->holder, "*") ||
-            access_allows(&q) || access_administers(p->v->access, s->holder));
+            runs_cluster(p->v, s->holder) || a_member_runs_cluster(p->v, s->holder));
 }
 
 static void require_for_wider_deny(struct plan *p, struct slice name)

@@ -118,7 +118,9 @@ def test_only_an_administrator_ends_an_administrators_deny(n: Any) -> None:
                    allow("shop.no", ["ivy", "bob"], "shop.pay"), deny("shop.no", ["ivy", "bob"], "shop.pay", hosts=["10.0.0.1"]),
                    deny("shop.no", ["ivy", "bob"], "shop.pay", operations=["write"])):
         assert accept(n, "sam", request(n, "ivy", weaker)) != "done"
-    for everybody in "*", "ada":
+    apply(n, None, team("on-call", "ada"))
+    token(n, None, "second-site", "standby", "second-site")
+    for everybody in "*", "ada", "team:on-call", "second-site":
         request(n, "sam", deny("shop.no", ["ivy", "bob", everybody], "shop.pay"))
     pending(send(n, ci, "POST", "/v1/apply", {"documents": [], "prune": True, "scope": "shop.no"}))
     assert send(n, "ivy", "DELETE", "/v1/grants/copy-of-no")[0] == 204
