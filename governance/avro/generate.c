@@ -334,7 +334,7 @@ static bool is_located(const struct avro_type *t, struct type_location at)
     return t->document == at.document && t->node == at.node;
 }
 
-/* Returns the conflict's pair of types, or NULL. */
+/* Returns the conflict's pair of types, or NULL, in which case the route stays empty. */
 static const struct type_pair *find_route(struct pair_search *s, struct route *out)
 {
     struct type_location r = location_of(s->reader, s->conflict->path);
@@ -348,8 +348,10 @@ static const struct type_pair *find_route(struct pair_search *s, struct route *o
     out->n = 0;
     for (uint32_t i = at; i > 0; i = s->pair[i].parent)
         out->n += s->pair[i].step != NO_PART;
-    if (out->n > GENERATED_DEPTH_MAX)
+    if (out->n > GENERATED_DEPTH_MAX) {
+        out->n = 0;
         return NULL;
+    }
     for (uint32_t i = at, k = out->n; i > 0; i = s->pair[i].parent)
         if (s->pair[i].step != NO_PART)
             out->step[--k] = s->pair[i].step;

@@ -329,6 +329,32 @@ static void test_avro_counterexamples(void **state)
         check_change(SCHEMA_AVRO, true, &positional[i]);
 }
 
+/* Each record has a list of the next one. x has the type `odd` in one record, else `usual`. */
+static struct bytes ring_of_records(int n, int odd_at, const char *odd, const char *usual)
+{
+    struct bytes text = {0};
+    for (int i = 0; i < n; i++)
+        bytes_printf(&text,
+                     "{'type':'record','name':'R%d','fields':[{'name':'x','type':'%s'},"
+                     "{'name':'next','type':{'type':'array','items':",
+                     i, i == odd_at ? odd : usual);
+    bytes_add_str(&text, "'R0'");
+    for (int i = 0; i < n; i++)
+        bytes_add_str(&text, "}}]}");
+    return text;
+}
+
+/* The long first meets the int after 64 records, which is deeper than a generated value. */
+static void test_conflict_beyond_the_depth_limit(void **state)
+{
+    (void)state;
+    struct bytes older = ring_of_records(8, 0, "long", "int");
+    struct bytes newer = ring_of_records(9, 1, "int", "long");
+    check_change(SCHEMA_AVRO, true, &(struct change){bytes_cstr(&older), bytes_cstr(&newer), "-"});
+    bytes_free(&older);
+    bytes_free(&newer);
+}
+
 static void test_work_limit(void **state)
 {
     (void)state;
@@ -390,6 +416,7 @@ int main(void)
         cmocka_unit_test(test_no_record),
         cmocka_unit_test(test_json_counterexamples),
         cmocka_unit_test(test_avro_counterexamples),
+        cmocka_unit_test(test_conflict_beyond_the_depth_limit),
         cmocka_unit_test(test_work_limit),
         cmocka_unit_test(test_failed_searches_leave_work),
     };
