@@ -162,7 +162,7 @@ static bool others_fit(struct compare *v, const struct facts *f, struct part r)
     for (uint32_t i = 0; i < f->is_n; i++)
         if (matches_all_names(rule_at(v, f->is[i])->object))
             return true;
-    if (matches_all_names(o))
+    if ((v->is_exact || v->strict) && matches_all_names(o))
         rest.rule = RULE_NONE;
     struct facts *member = facts_new(v, NULL);
     bool are_sent = declared_others(v, f, member);

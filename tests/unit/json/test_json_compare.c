@@ -168,6 +168,11 @@ static const struct change changes[] = {
     {"{'additionalProperties':" S "}",
      "{'patternProperties':{'':" S "},'additionalProperties':false}", NULL},
     {"{'patternProperties':{'.*':" S "}}", "{'additionalProperties':" S "}", NULL},
+    {"{'type':'object','properties':{'a':" S "}}",
+     "{'type':'object','properties':{'a':" S "},'patternProperties':{'.*':" S "},"
+     "'additionalProperties':false}",
+     "type /patternProperties/.*/type: rejects null, boolean, number, array, object, which the "
+     "writer allows"},
     {S, "{'type':'string','pattern':'.*'}", NULL},
     {"{'type':'number','multipleOf':1}", I, NULL},
     {"{'type':'integer','minimum':1,'exclusiveMaximum':4}", "{'enum':[1,2,3]}", NULL},
