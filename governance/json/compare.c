@@ -114,7 +114,7 @@ static bool unlisted_values_fit(struct compare *v, const struct facts *f, struct
 {
     const struct few words = {.n = 3, .words = f->types & (TYPE_NULL | TYPE_BOOLEAN)};
     bool strings_fit = !(f->types & TYPE_STRING);
-    if (f->types & (TYPE_NUMBER | TYPE_ARRAY | TYPE_OBJECT))
+    if (v->omits_later_proofs || f->types & (TYPE_NUMBER | TYPE_ARRAY | TYPE_OBJECT))
         return false;
     for (uint32_t i = 0; i < words.n; i++)
         if (few_value(v, f, &words, i) && !text_is_valid(v, r, NULL))
@@ -511,6 +511,7 @@ static bool takes(const struct json_program *reader, const struct json_program *
                         .assumed = UINT32_MAX,
                         .strict = members == SENDS_ANY,
                         .is_exact = members == SENDS_DECLARED,
+                        .omits_later_proofs = members == SENDS_COVERED,
                         .found = found};
     struct part root = {READER, reader->root};
     struct facts f = {.types = TYPE_ANY};

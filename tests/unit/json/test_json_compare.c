@@ -317,6 +317,37 @@ static void members_of_branches_are_declared(void **state)
     }
 }
 
+/* Release 0.6.0 could not prove these rewrites, so it also blocked the change of a's type. */
+static void rewrites_do_not_hide_members_of_branches(void **state)
+{
+    static const char *const rewrites[][2] = {
+        {"{'pattern':'^\\\\d+$'}", "{'pattern':'^[0-9]+$'}"},
+        {S, "{'type':'string','pattern':'.*'}"},
+        {"{'type':'string','pattern':'^[cd]$'}", "{'enum':['c','d']}"},
+        {"{'type':'integer','minimum':1,'maximum':2}", "{'enum':[1,2]}"},
+        {"{'patternProperties':{'.*':" S "}}", "{'additionalProperties':" S "}"},
+        {"{'properties':{'c':{}},'additionalProperties':false}",
+         "{'propertyNames':{'maxLength':1}}"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rewrites / sizeof *rewrites; i++) {
+        struct json_program *version[3];
+        for (int k = 0; k < 3; k++) {
+            char text[300];
+            (void)snprintf(text, sizeof text,
+                           "{'type':'object','properties':{'id':%s%s},'anyOf':[{'properties':"
+                           "{'a':" S "},'required':['a']},{'required':['b']}]}",
+                           rewrites[i][k > 0], k == 2 ? ",'a':" I : "");
+            version[k] = compile(text);
+        }
+        assert_true(json_program_takes(version[1], version[0], false, NULL));
+        if (json_program_takes(version[2], version[0], false, NULL))
+            fail_msg("%s hides the conflict", rewrites[i][1]);
+        for (int k = 0; k < 3; k++)
+            json_program_free(version[k]);
+    }
+}
+
 /* Ways to write a list of event types. A branch takes its number and further properties. */
 static const struct union_style {
     const char *name, *keyword;
@@ -444,6 +475,7 @@ int main(void)
         cmocka_unit_test(every_reason_with_both_places),
         cmocka_unit_test(patterns_are_compared_by_their_sets),
         cmocka_unit_test(members_of_branches_are_declared),
+        cmocka_unit_test(rewrites_do_not_hide_members_of_branches),
         cmocka_unit_test(many_event_types_may_change),
         cmocka_unit_test(it_ends),
         cmocka_unit_test(a_large_ring),
