@@ -169,7 +169,7 @@ static enum outcome named_schema(struct judge *j, bool is_key, enum framing fram
     const struct judge_context *ctx = j->ctx;
     const char *rule = is_key ? "key.framing" : "value.framing";
     struct judge_named named;
-    struct slice header = judge_frame_header(j->rec, is_key);
+    struct slice header = schema_header_choose(ctx, j->rec, is_key, data, j->scratch->schema);
     if (!frame_read(framing, is_key, header, data, frame, named.detail, sizeof named.detail))
         return fail(j, VERDICT_SCHEMA_MISSING, rule, SLICE_NULL, "%s", named.detail);
     named.index = *frame_index(frame);

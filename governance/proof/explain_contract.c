@@ -70,17 +70,16 @@ static void validate_value(struct trial *t, const struct schema *schema, struct 
     schema_scratch_free(scratch);
 }
 
-static void try_framed(struct reading *x, uint32_t version, const struct schema *own,
-                       struct trial *t)
+static void try_header(struct reading *x, uint32_t version, const struct schema *own,
+                       struct slice header, struct trial *t)
 {
     const struct contract *c = &t->contract->topic;
-    const struct judge_record r = reading_record(x);
     uint32_t named = json_get(&x->doc, json_get(&x->doc, x->record, "schemas"),
                               proof_schema_member(c->value.framing));
     struct frame frame = {0};
     t->value = VALUE_INVALID;
-    if (!frame_read(c->value.framing, false, judge_frame_header(&r, false), r.value, &frame,
-                    t->problem.message, sizeof t->problem.message))
+    if (!frame_read(c->value.framing, false, header, x->stored.r.value, &frame, t->problem.message,
+                    sizeof t->problem.message))
         return;
     int64_t id = named != JSON_NONE ? proof_number(&x->doc, named, "id") : frame.name.id;
     bool is_own = id == proof_number(&x->doc, version, "schema_id");
@@ -95,6 +94,23 @@ static void try_framed(struct reading *x, uint32_t version, const struct schema 
         schema != NULL && c->value.accept == ACCEPT_LATEST && !schema_interchangeable(schema, own);
     validate_value(t, schema, frame);
     t->other = schema;
+}
+
+/* The last schema header decides, but release 0.6.0 stored records by their first. */
+static void try_framed(struct reading *x, uint32_t version, const struct schema *own,
+                       struct trial *t)
+{
+    const struct judge_record r = reading_record(x);
+    struct slice last = judge_frame_header(&r, false), first = judge_first_frame_header(&r, false);
+    struct trial by_first = *t;
+    try_header(x, version, own, last, t);
+    if (t->value == VALUE_VALID || t->contract->topic.value.framing != FRAMING_HEADER ||
+        slice_eq(first, last))
+        return;
+    try_header(x, version, own, first, &by_first);
+    schema_unref(by_first.value == VALUE_VALID ? t->other : by_first.other);
+    if (by_first.value == VALUE_VALID)
+        *t = by_first;
 }
 
 static void try_unframed(struct reading *x, uint32_t version, const struct schema *own,

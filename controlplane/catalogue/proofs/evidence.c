@@ -76,6 +76,45 @@ static const struct view_version *evidence_named(const struct view_subject *s,
     return NULL;
 }
 
+static const struct view_version *
+evidence_of_frame(const struct view *v, const struct view_topic *t, const struct frame *frame)
+{
+    const struct view_version *version =
+        evidence_named(view_topic_subject(v, t, false), &frame->name);
+    return version ? version : evidence_named(view_topic_writers(v, t, false), &frame->name);
+}
+
+static bool evidence_is_valid(const struct view *v, const struct view_topic *t,
+                              const struct view_version *version, struct frame frame)
+{
+    struct schema *schema;
+    (void)view_topic_takes(v, t, false, version->schema, &schema);
+    struct schema_scratch *scratch = schema_scratch_new();
+    bool is_valid =
+        schema != NULL && schema_validate_indexed(schema, t->contract->type, frame_index(&frame),
+                                                  &frame.payload, scratch, NULL) == SCHEMA_VALID;
+    schema_scratch_free(scratch);
+    return is_valid;
+}
+
+/* The last schema header decides, but release 0.6.0 stored records by their first. */
+static const struct view_version *evidence_framed(const struct view *v, const struct view_topic *t,
+                                                  enum framing framing,
+                                                  const struct judge_record *r)
+{
+    struct slice last = judge_frame_header(r, false), first = judge_first_frame_header(r, false);
+    const struct view_version *version = NULL;
+    struct frame frame;
+    if (frame_choose(framing, last, r->value, &frame) == framing)
+        version = evidence_of_frame(v, t, &frame);
+    if (framing != FRAMING_HEADER || slice_eq(first, last) ||
+        (version != NULL && evidence_is_valid(v, t, version, frame)) ||
+        frame_choose(framing, first, r->value, &frame) != framing)
+        return version;
+    const struct view_version *by_first = evidence_of_frame(v, t, &frame);
+    return by_first != NULL && evidence_is_valid(v, t, by_first, frame) ? by_first : version;
+}
+
 /* The newest version of the record's time that accepts the value, or else the oldest later one. */
 static const struct view_version *
 evidence_accepting(const struct view *v, const struct view_topic *t, const struct judge_record *r)
@@ -133,19 +172,10 @@ static void evidence_put_schema(const struct view *v, const struct view_version 
 void view_put_record_schema(const struct view *v, const struct view_topic *t, enum framing framing,
                             const struct judge_record *r, const char *member, struct json_writer *w)
 {
-    const struct view_version *version = NULL;
-    struct frame frame = {0};
-    struct err why;
     if (t == NULL || t->contract == NULL || r->value.p == NULL)
         return;
-    if (framing == FRAMING_NONE) {
-        version = evidence_accepting(v, t, r);
-    } else if (frame_read(framing, false, judge_frame_header(r, false), r->value, &frame, why.msg,
-                          sizeof why.msg)) {
-        version = evidence_named(view_topic_subject(v, t, false), &frame.name);
-        if (version == NULL)
-            version = evidence_named(view_topic_writers(v, t, false), &frame.name);
-    }
+    const struct view_version *version =
+        framing == FRAMING_NONE ? evidence_accepting(v, t, r) : evidence_framed(v, t, framing, r);
     if (version == NULL)
         return;
     json_name(w, member);

@@ -2,6 +2,7 @@
 #include "../broker/governed.h"
 
 #include "admit/mask.h"
+#include "catalogue/proofs/evidence.h"
 #include "catalogue/schemas/subjects.h"
 #include "policy/masks/personal.h"
 
@@ -398,6 +399,42 @@ static void test_repeated_schema_headers(void **state)
     close_shop(&s);
 }
 
+/* Like a mask, a proof must allow for the records that release 0.6.0 stored by their first header.
+ */
+static void test_repeated_schema_headers_in_proofs(void **state)
+{
+    (void)state;
+    struct masked_shop s = {0};
+    struct bytes frame[2] = {0};
+    for (size_t i = 0; i < 2; i++) {
+        apply_people(
+            &s,
+            i ? AVRO_OF(MAIL_FIELD ",{'name':'n','type':'int','default':0}") ",'framing':'header'"
+              : AVRO_OF(MAIL_FIELD) ",'framing':'header'",
+            "'tags':['PII']", "");
+        struct frame_name name = name_of_schema(&s);
+        frame_write(FRAMING_HEADER, &name, &frame[i]);
+    }
+    const struct slice others[] = {bytes_slice(&frame[1]), SLICE_LIT("\0\0\0\1\0"), SLICE_LIT("x"),
+                                   SLICE_NULL};
+    for (size_t i = 0; i < 2 * sizeof others / sizeof *others; i++) {
+        struct sign_header h[2];
+        h[i % 2] = (struct sign_header){SLICE_LIT(FRAME_VALUE_HEADER), bytes_slice(&frame[0])};
+        h[1 - i % 2] = (struct sign_header){SLICE_LIT(FRAME_VALUE_HEADER), others[i / 2]};
+        const struct judge_record r = {.value = SLICE_LIT("\x02m"), .headers = h, .headers_n = 2};
+        struct json_writer w;
+        bytes_clear(&s.text);
+        json_writer_init(&w, &s.text);
+        json_begin_object(&w);
+        view_put_record_schema(s.m.view, s.m.topic, FRAMING_HEADER, &r, "header", &w);
+        json_end_object(&w);
+        assert_non_null(strstr(bytes_cstr(&s.text), "\"version\":1,"));
+    }
+    bytes_free(&frame[0]);
+    bytes_free(&frame[1]);
+    close_shop(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -408,6 +445,7 @@ int main(void)
         cmocka_unit_test(test_structured_cloudevents_without_their_content_type),
         cmocka_unit_test(test_other_spellings_of_headers),
         cmocka_unit_test(test_frames_of_older_versions),
-        cmocka_unit_test(test_repeated_schema_headers)};
+        cmocka_unit_test(test_repeated_schema_headers),
+        cmocka_unit_test(test_repeated_schema_headers_in_proofs)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -572,6 +572,17 @@ static void test_header(void **state)
     struct sign_header *last = &b.header[b.rec.headers_n++];
     *last = (struct sign_header){own.name, SLICE_LIT("\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\11")};
     refused_with(&b, VERDICT_SCHEMA_WRONG_SUBJECT, "value.framing", "because");
+    b.ctx.handed_back = true; /* release 0.6.0 stored records by their first header */
+    const struct slice ignored[] = {SLICE_NULL, SLICE_LIT("x"), SLICE_LIT("\0\0\0\0\10"),
+                                    last->value};
+    for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++) {
+        last->value = ignored[i];
+        expect(&b, VERDICT_ACCEPTED);
+    }
+    b.rec.value = SLICE_LIT("1");
+    expect(&b, VERDICT_SCHEMA_WRONG_SUBJECT);
+    b.rec.value = SLICE_LIT(VALUE);
+    b.ctx.handed_back = false;
     *first = *last;
     *last = own;
     expect(&b, VERDICT_ACCEPTED);

@@ -1,6 +1,7 @@
 /* Proofs that are altered, and proofs whose statements are authentic but inconsistent. */
 #include "base/codec.h"
 #include "proof/proof.h"
+#include "schema/frame.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -29,6 +30,7 @@ struct variant {
     bool is_unsigned, is_unconfirmed;
     const char *loss; /* the action of an audit entry at loss_ms, relative to the record */
     int64_t loss_ms;
+    const struct slice *schema_headers; /* two, of an unsigned record with the value {} */
 };
 
 static void seal(const char *kind, struct bytes *object, struct bytes *out)
@@ -40,7 +42,7 @@ static void seal(const char *kind, struct bytes *object, struct bytes *out)
     bytes_free(object);
 }
 
-static void make_record(bool is_unsigned, uint8_t public_key[32], struct bytes *out)
+static void make_record(struct variant v, uint8_t public_key[32], struct bytes *out)
 {
     uint8_t key[64], jti[SIGN_JTI_BYTES] = {0};
     struct bytes signature = {0}, text = {0};
@@ -53,7 +55,11 @@ static void make_record(bool is_unsigned, uint8_t public_key[32], struct bytes *
     struct sign_header h[] = {{SLICE_LIT(SIGN_HEADER_NAME), bytes_slice(&signature)},
                               {SLICE_LIT("\x1b[2J\n- forged'\\"), SLICE_NULL}};
     r.headers = h;
-    r.headers_n = is_unsigned ? 0 : 2;
+    r.headers_n = v.is_unsigned ? 0 : 2;
+    for (size_t i = 0; v.schema_headers != NULL && i < 2; i++) {
+        h[r.headers_n++] = (struct sign_header){SLICE_LIT(FRAME_VALUE_HEADER), v.schema_headers[i]};
+        r.value = SLICE_LIT("{}");
+    }
     json_writer_init(&w, &text);
     json_begin_object(&w);
     json_member_cstr(&w, "topic", "t");
@@ -96,7 +102,7 @@ static struct bytes make_proof(struct variant v)
     struct slice audited = slice_str(v.audited ? v.audited : CONTRACT);
     struct audit_head head = {0};
     uint8_t public_key[32], digest[32];
-    make_record(v.is_unsigned, public_key, &record);
+    make_record(v, public_key, &record);
     bytes_printf(&catalogue, "{\"key\":{%s\"producer\":\"%s\",\"public_key\":\"",
                  v.key_members ? v.key_members : "", v.is_unsigned ? "" : "p");
     base64url_add(&catalogue, slice_of(public_key, 32));
@@ -281,6 +287,29 @@ static void test_a_version_that_rejects_the_record(void **state)
     }
 }
 
+#define HEADER_CONTRACT                                                                            \
+    "{\"kind\":\"Topic\",\"name\":\"t\",\"team\":\"a\",\"mode\":\"enforce\",\"value\":{"           \
+    "\"format\":\"json\",\"framing\":\"header\",\"schema\":{\"type\":\"object\"}}}"
+
+/* Release 0.6.0 stored a record by its first schema header. */
+static void test_two_schema_headers(void **state)
+{
+    const struct slice good = SLICE_LIT("\0\0\0\0\7"), bad = SLICE_LIT("x");
+    const struct slice cases[][2] = {{bad, bad}, {bad, good}, {good, bad}, {good, SLICE_NULL}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes file = make_proof((struct variant){.next_time = "2025-12-31T23:30:00Z",
+                                                        .next_contract = HEADER_CONTRACT,
+                                                        .is_unsigned = true,
+                                                        .schema_headers = cases[i]});
+        struct proof_report r;
+        assert_int_equal(verify(bytes_slice(&file), secret, &r), 0);
+        assert_int_equal(strstr(bytes_cstr(&r.unproven), "does not match") != NULL, i == 0);
+        proof_report_free(&r);
+        bytes_free(&file);
+    }
+}
+
 static void test_a_lost_change_of_the_contract(void **state)
 {
     static const struct {
@@ -350,6 +379,7 @@ int main(void)
         cmocka_unit_test(test_valid),
         cmocka_unit_test(test_an_unconfirmed_catalogue),
         cmocka_unit_test(test_a_version_that_rejects_the_record),
+        cmocka_unit_test(test_two_schema_headers),
         cmocka_unit_test(test_a_lost_change_of_the_contract),
         cmocka_unit_test(test_earlier_keys_vouch),
         cmocka_unit_test(test_proof_of_release_0_3_0),
