@@ -103,7 +103,7 @@ static void call_registry(struct api_ctx *x, struct registry_answer *answer)
     if (call.operation == REGISTRY_find_schema &&
         registry_asks_for_shared(x->view, &call, x->arena)) {
         registry_find_shared(x->view, &call, x->arena, answer);
-        if (answer->status == 200 || !is_import)
+        if (answer->status == 200 || answer->is_no_lookup || !is_import)
             return;
         bytes_free(&answer->body);
     }

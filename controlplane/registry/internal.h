@@ -55,7 +55,8 @@ struct registry_ctx {
     const struct registry_call *call;
     struct arena *arena;
     struct registry_answer *out;
-    bool would_resolve; /* errors then suggest `accept: resolvable` */
+    bool would_resolve;           /* errors then suggest `accept: resolvable` */
+    bool has_uncompared_versions; /* registry_known has reached a limit */
 };
 
 /* A subject in its context; name "" is the context itself. */
@@ -190,8 +191,9 @@ bool registry_read_rules(struct registry_ctx *x, const struct json_doc *doc, con
 struct registry_search {
     const struct registration *schema;
     const struct schema *compiled;
-    bool deleted;   /* include soft-deleted versions */
-    bool registers; /* false: a lookup */
+    bool deleted;     /* include soft-deleted versions */
+    bool registers;   /* false: a lookup */
+    bool is_thorough; /* set only by registry_known */
 };
 /* Returns the version whose ID a serializer with this schema should use, or NULL. For a
  * contract, it may belong to the subject that view_topic_writers returns. */

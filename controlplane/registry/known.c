@@ -7,7 +7,12 @@
 
 /* Each candidate must be compiled, so only the latest versions are tried, to bound a lookup's
  * cost. */
-enum { SIMILAR_MAX = 100, SIMILAR_MAX_BYTES = 1 << 20, SAME_VALUES_MAX = 4 };
+enum {
+    SIMILAR_MAX = 100,
+    QUICK_MAX_BYTES = 1 << 20,
+    THOROUGH_MAX_BYTES = 64 << 20,
+    SAME_VALUES_MAX = 4
+};
 
 /* A contract bundles a JSON Schema's files into one text, so its references differ from the
  * client's. Compare the values that the schemas accept instead. */
@@ -22,6 +27,7 @@ static const struct view_version *same_values(struct registry_ctx *x, const stru
             found = v;
         schema_unref(old);
     }
+    x->has_uncompared_versions |= s->versions_n > SAME_VALUES_MAX;
     return found;
 }
 
@@ -62,13 +68,18 @@ static const struct view_version *similar(struct registry_ctx *x, const struct v
                                           const struct registry_search *q, bool contract,
                                           enum schema_likeness least)
 {
+    const size_t max_bytes = q->is_thorough ? THOROUGH_MAX_BYTES : QUICK_MAX_BYTES;
     size_t bytes = 0, left = SIMILAR_MAX;
     if (q->schema->format != SCHEMA_AVRO && q->schema->format != SCHEMA_PROTOBUF)
         return NULL;
-    for (size_t i = s->versions_n; i-- && left && bytes < SIMILAR_MAX_BYTES;) {
+    for (size_t i = s->versions_n; i--;) {
         const struct view_version *v = &s->version[i];
         if ((v->deleted && !q->deleted) || !is_candidate(q->schema, v->schema, contract))
             continue;
+        if (left == 0 || bytes >= max_bytes) {
+            x->has_uncompared_versions = true;
+            break;
+        }
         struct schema *old = view_schema_compile(x->view, v->schema);
         bool found = old && schema_likeness(q->compiled, old) >= least &&
                      !registry_adds_tags(x, s, q->compiled, v);
@@ -118,8 +129,8 @@ static const struct view_version *as_before_upgrade(struct registry_ctx *x,
     return v != NULL && view_version_is_legacy(x->view, v) ? v : NULL;
 }
 
-const struct view_version *registry_known(struct registry_ctx *x, const struct view_subject *s,
-                                          const struct registry_search *q)
+static const struct view_version *search(struct registry_ctx *x, const struct view_subject *s,
+                                         const struct registry_search *q)
 {
     bool is_key;
     const struct view_topic *t = view_subject_topic(x->view, s->context, s->name, &is_key);
@@ -138,7 +149,22 @@ const struct view_version *registry_known(struct registry_ctx *x, const struct v
         registry_adds_tags(x, s, q->compiled, view_contract_version(s)))
         return found;
     const struct view_subject *writers = view_topic_writers(x->view, t, is_key);
-    return writers ? registry_known(x, writers, q) : NULL;
+    return writers ? search(x, writers, q) : NULL;
+}
+
+/* The thread for lookups serves all teams, so it leaves the thorough search to the worker. That
+ * search comes last, because a client must keep the ID that the quick one has given it. */
+const struct view_version *registry_known(struct registry_ctx *x, const struct view_subject *s,
+                                          const struct registry_search *q)
+{
+    x->has_uncompared_versions = false;
+    const struct view_version *found = search(x, s, q);
+    if (found || !x->has_uncompared_versions || x->call->is_lookup)
+        return found;
+    struct registry_search thorough = *q;
+    thorough.is_thorough = true;
+    x->has_uncompared_versions = false;
+    return search(x, s, &thorough);
 }
 
 bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer)

@@ -13,6 +13,13 @@ static bool is_record_subject(const struct registry_ctx *x, struct registry_name
     return name.context.n == 0 && type_users_next(&u);
 }
 
+/* Returns true if the worker must repeat the call, to compare further versions. */
+static bool defer_search(struct registry_ctx *x)
+{
+    x->out->is_no_lookup = x->call->is_lookup && x->has_uncompared_versions;
+    return x->out->is_no_lookup;
+}
+
 void registry_find_schema(struct registry_ctx *x)
 {
     struct registry_name name;
@@ -31,14 +38,19 @@ void registry_find_schema(struct registry_ctx *x)
     const struct registry_search search = {.schema = &r, .compiled = compiled, .deleted = deleted};
     const struct view_version *v = s ? registry_known(x, s, &search) : NULL;
     bool responded =
-        of_type && (v ? registry_keep_again(x, v) : registry_find_type(x, name, &r, compiled));
+        (!v && defer_search(x)) ||
+        (of_type && (v ? registry_keep_again(x, v) : registry_find_type(x, name, &r, compiled)));
     schema_unref(compiled);
     if (responded)
         return;
     if (v)
         registry_put_version(x, v->subject, v);
     else if (registry_find_subject(x, &name, deleted) && registry_is_valid(x, name, s, &r))
-        registry_fail(x, SCHEMA_UNKNOWN, "Schema not found");
+        registry_fail(x, SCHEMA_UNKNOWN, "Schema not found%s",
+                      x->has_uncompared_versions
+                          ? " among the latest versions. The subject has too many to compare them "
+                            "all, so an earlier one is found only by its own text"
+                          : "");
 }
 
 /* The response does not tell whether the subject has the schema in a version that is not shared. */
@@ -60,7 +72,7 @@ void registry_find_shared(const struct view *v, const struct registry_call *call
     schema_unref(compiled);
     if (found != NULL && registry_may_read(&x, found))
         registry_put_version(&x, found->subject, found);
-    else
+    else if (found != NULL || !defer_search(&x))
         registry_fail(&x, SUBJECT_DENIED,
                       "Of the subject %.*s, you may read only the versions that your topics' "
                       "schemas refer to, and none of them has this schema",

@@ -55,7 +55,7 @@ struct registry_answer {
      * arena. */
     struct request_subject *change;
     /* With is_lookup: there is no response, because the schema would have to be checked for
-     * compatibility. */
+     * compatibility, or compared with many versions. */
     bool is_no_lookup;
     /* The response body if the change succeeds; NULL: derive it from the result. */
     struct slice done;

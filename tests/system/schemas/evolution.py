@@ -58,6 +58,25 @@ class Cluster(node.Node):
         return self.kcat("-P", "-t", topic, "-X", "acks=all", path, check=False).returncode == 0
 
 
+def test_an_early_version_of_a_wide_schema_is_found_in_another_spelling() -> None:
+    def table(columns: int, text: Any = "string") -> dict[str, Any]:
+        return record(*({"name": f"column_{i}", "type": text, "default": "", "doc": "d" * 200} for i in range(columns)))
+
+    java = {"type": "string", "avro.java.string": "String"}
+    with Cluster("--governance", "on") as n:
+        n.apply(contract(table(1000)))
+        first = n.latest()["id"]
+        for columns in range(1001, 1007):
+            n.apply(contract(table(columns)))
+        assert n.post("/subjects/o-value", table(1000, java)).get("id") == first
+        assert n.register("o-value", table(1000, java)).get("id") == first
+        assert n.post("/subjects/o-value", table(999, java))["message"] == "Schema not found"
+        for count in range(101):
+            n.register("many", record(*({**NOTE, "name": f"n{i}"} for i in range(count))))
+        missed = n.post("/subjects/many", record(ID))
+        assert missed["error_code"] == 40403 and "among the latest versions" in missed["message"], missed
+
+
 def test_serializers_get_the_contracts_id() -> None:
     java = {"type": "record", "name": "Order", "namespace": "shop",
             "fields": [{"name": "id", "type": {"type": "string", "avro.java.string": "String"}}]}
