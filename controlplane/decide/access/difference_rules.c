@@ -139,22 +139,18 @@ static bool could_write_already(const struct view *before, const struct access_s
            could_write(before, s->holder, s->name);
 }
 
-/* Another Grant that allows it already, or empty. Only a wider prefix for the same holder counts,
- * and never for clearance: a mere copy would keep the access after its owner has ended it. */
-static struct slice approved_prefix(struct differing *x, const struct access_shift *s)
+/* Another Grant that allows it already, or empty. The new Grant can outlive that one, so only a
+ * prefix for the same holder counts, never for clearance, and only for a single name. A topic must
+ * exist, so that its team sees the new Grant and can delete it. */
+static struct slice approved_prefix(const struct view *before, const struct access_shift *s)
 {
     struct access_permission permission = permission_of(s);
-    if (s->rule->kind != DOCUMENT_GRANT || permission.denies || s->operations & SHIFT_UNMASKED)
+    if (s->rule->kind != DOCUMENT_GRANT || permission.denies || s->operations & SHIFT_UNMASKED ||
+        pattern_is_prefix(s->name) ||
+        (s->resource == ACCESS_TOPIC && !view_topic_live(before, s->name)))
         return SLICE_NULL;
     permission.only_prefixes = true;
-    if (pattern_is_prefix(s->name)) {
-        const struct slice stem = pattern_stem(s->name);
-        if (stem.n == 0)
-            return SLICE_NULL;
-        permission.pattern = slice_str(
-            arena_printf(&x->out->arena, "%.*s*", SLICE_FMT(slice_of(stem.p, stem.n - 1))));
-    }
-    return access_covering_rule(x->before->access, &permission, NULL);
+    return access_covering_rule(before->access, &permission, NULL);
 }
 
 bool access_shift_reaches(const struct view *before, const struct access_shift *s,
@@ -204,7 +200,7 @@ static void add_permission(struct differing *x, struct access_shift s)
     bool begins = s.rule == s.change->now;
     if (s.operations == 0 || (begins && could_write_already(x->before, &s)))
         return;
-    s.other = begins ? approved_prefix(x, &s) : remaining_rule(x, &s);
+    s.other = begins ? approved_prefix(x->before, &s) : remaining_rule(x, &s);
     s.direction = s.other.n                            ? SHIFT_KEEPS
                   : begins == (s.cause == CAUSE_ALLOW) ? SHIFT_GAINS
                                                        : SHIFT_LOSES;

@@ -100,8 +100,8 @@ def test_only_a_gain_waits(n: Any) -> None:
     apply(n, "bob", allow("wide", ["team:billing"], "shop.in.*", "shop.in.b", "hr.in", hosts=["10.0.0.0/8"], description="why"))
     apply(n, "bob", allow("wide", ["team:billing"], "shop.in.*", "hr.in", hosts=["10.1.0.0/16"]))
     apply(n, "bob", allow("covered", ["team:billing"], "shop.in.a", hosts=["10.1.2.3"]))
-    apply(n, "bob", allow("narrower", ["team:billing"], "shop.in.a*", hosts=["10.1.2.3"]))
-    request(n, "bob", allow("copied-prefix", ["team:billing"], "shop.in.*", hosts=["10.1.0.0/16"]))
+    for future in "shop.in.*", "shop.in.z*", "shop.in.z":
+        request(n, "bob", allow("outlives", ["team:billing"], future, hosts=["10.1.0.0/16"]))
     for wider in (allow("copy", ["team:billing"], "hr.in", hosts=["10.1.0.0/16"]), allow("covered", ["team:billing"], "shop.in.a"),
                   allow("covered", ["team:billing", "bob"], "shop.in.a", hosts=["10.1.2.3"]),
                   allow("covered", ["team:billing"], "shop.in.a", hosts=["10.1.2.3"], operations=["read", "write"])):
