@@ -25,6 +25,34 @@ static bool require_for_clearance(struct plan *p, const struct access_shift *s, 
 
 /* ---- Grants and Producers ---- */
 
+/* Is it an administrator, an operator or a standby, by a Grant or with a token? */
+static bool runs_cluster(const struct view *v, struct slice principal)
+{
+    for (size_t i = 0; i < v->tokens_n; i++) {
+        const enum access_role role = v->token[i].bounds.role;
+        if (slice_eq(v->token[i].principal, principal) &&
+            (role == ACCESS_ROLE_ADMINISTRATOR || role == ACCESS_ROLE_OPERATOR ||
+             role == ACCESS_ROLE_STANDBY))
+            return true;
+    }
+    const struct access_question q = {
+        .principal = principal, .need = {ACCESS_ALTER, ACCESS_CLUSTER}, .rules = v->access};
+    return access_allows(&q) || access_administers(v->access, principal);
+}
+
+/* Their roles let them read every topic, but a backup or standby also needs clearance. */
+static bool decide_lost(struct plan *p, const struct access_shift *s)
+{
+    return s->operations & SHIFT_UNMASKED && s->holder_kind == HOLDER_PRINCIPAL && p->v->access &&
+           runs_cluster(p->v, s->holder) &&
+           require_for_clearance(
+               p, s,
+               arena_printf(
+                   &p->arena,
+                   "Grant %.*s gives clearance to an administrator, backup or standby until now",
+                   SLICE_FMT(s->change->name)));
+}
+
 /* The impact `opens` covers only the topics that are new in a Producer. */
 static void report_new_writer(struct plan *p, const struct access_shift *s)
 {
@@ -40,7 +68,7 @@ static void report_new_writer(struct plan *p, const struct access_shift *s)
 static bool decide_allowed(struct plan *p, const struct access_shift *s)
 {
     if (s->direction != SHIFT_GAINS)
-        return false;
+        return s->direction == SHIFT_LOSES && decide_lost(p, s);
     bool waits = s->operations & SHIFT_UNMASKED &&
                  require_for_clearance(p, s,
                                        arena_printf(&p->arena,
@@ -72,21 +100,6 @@ static void require_for_ended_deny(struct plan *p, const struct access_shift *s)
                 "it ends an administrator's deny: this change waits for an administrator");
     p->marks.pending_note = "only an administrator can end an administrator's deny";
     waiting_need(p, &(struct need){.kind = c->kind, .name = c->name, .what = what});
-}
-
-/* Is it an administrator, an operator or a standby, by a Grant or with a token? */
-static bool runs_cluster(const struct view *v, struct slice principal)
-{
-    for (size_t i = 0; i < v->tokens_n; i++) {
-        const enum access_role role = v->token[i].bounds.role;
-        if (slice_eq(v->token[i].principal, principal) &&
-            (role == ACCESS_ROLE_ADMINISTRATOR || role == ACCESS_ROLE_OPERATOR ||
-             role == ACCESS_ROLE_STANDBY))
-            return true;
-    }
-    const struct access_question q = {
-        .principal = principal, .need = {ACCESS_ALTER, ACCESS_CLUSTER}, .rules = v->access};
-    return access_allows(&q) || access_administers(v->access, principal);
 }
 
 static bool a_member_runs_cluster(const struct view *v, struct slice holder)

@@ -175,6 +175,18 @@ def test_a_teams_deny_spares_those_who_run_the_cluster(n: Any) -> None:
     assert not can(n, "ada", "read", "shop.closed")
 
 
+def test_a_team_cannot_end_the_clearance_of_backups(n: Any) -> None:
+    def cleared(who: str, *topics: str) -> Document:
+        return {"kind": "Grant", "name": f"{who}-cleared", "principals": [who], "topics": topics, "personal": True}
+
+    apply(n, None, topic("shop.saved", "shop"), topic("shop.saved-too", "shop"),
+          {"kind": "Grant", "name": "saver", "principals": ["saver"], "role": "operator"},
+          cleared("saver", "shop.saved", "shop.saved-too"), cleared("bob", "shop.saved"))
+    request(n, "sam", cleared("saver", "shop.saved"))
+    assert accept(n, "ada", pending(send(n, "sam", "DELETE", "/v1/grants/saver-cleared"))) == "done"
+    assert send(n, "sam", "DELETE", "/v1/grants/bob-cleared")[0] == 204
+
+
 def test_each_writer_of_a_producer_needs_the_topics_team(n: Any) -> None:
     def producer(*principals: str, topics: tuple[str, ...] = ("shop.bills",)) -> Document:
         return {"kind": "Producer", "name": "invoicer", "team": "billing", "topics": topics, "principals": principals}
