@@ -1,5 +1,6 @@
 """What the pages tell a stranger to type works, and their links lead somewhere."""
 import glob
+import json
 import os
 import re
 import subprocess
@@ -8,7 +9,7 @@ import tempfile
 
 from support.examples import example, examples
 from support.team_member import MemberNode
-from support.transcripts import assert_in_order, typed
+from support.transcripts import assert_in_order, assert_shown, typed
 from support.tutorials import AWAIT_UPDATE, STOPPED, with_own_node
 
 from node import BINARY, ROOT, Node, main
@@ -54,6 +55,8 @@ def test_first_contract():
                          "\ndata: {", "9.8}", "stored in partition 0 at offset 1", "payload.invalid",
                          "must be >= 0", "must be number", "breaks-schema", "fails for 0 of 2 records",
                          "1 updated", "rule.failed", "must not exceed the total", "admin  apply", STOPPED), told)
+        assert json.dumps(json.loads(example(page, "rejection")), separators=(",", ":")) in told, told
+        assert_shown(examples(page, "output"), told)
 
 
 def test_contracts_and_audit():
@@ -131,6 +134,22 @@ def test_personal_data():
                      f"echo '{real}' | {kcat} -P\n{kcat} -C -e\n{export}cat c-42.jsonl\n"
                      f"{preview}{erase}echo left: $({kcat} -C -e | wc -l)\n", folder)
         assert_in_order((masked, real, "DSR-17", "left: 0"), told)
+        assert_shown(examples(page, "output"), told)
+
+
+def test_backup():
+    """A backup of two topics and its verification print what the guide shows."""
+    page, topics = "docs/how-to/backup.md", ("shop.orders", "shop.payments")
+    documents = [{"kind": "Team", "name": "shop"},
+                 {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["admin"]},
+                 *({"kind": "Topic", "name": name, "team": "shop", "value": {"format": "bytes"}} for name in topics)]
+    with Node() as n, tempfile.TemporaryDirectory() as folder:
+        assert n.http("POST", "/v1/apply", {"documents": documents})[0] == 200
+        send = "".join(f"writ send {name} --file /tmp/records\n" for name in topics)
+        told = typed(f"mkdir /tmp/backup; seq -f %0200g 2000 >/tmp/records\n{send}"
+                     + example(page, "backup").replace("/backup/", "/tmp/backup/"),
+                     folder, WRIT_SERVER=n.status["admin"][0], WRIT_TOKEN=n.status["token"])
+        assert_shown(examples(page, "output"), told.replace(folder, ""), varying=(r"[\d.]+ MiB", r"\d+ files"))
 
 
 def listed_pages():

@@ -12,10 +12,13 @@ import tempfile
 
 from suites import suite
 from support.examples import example, examples
+from support.transcripts import assert_shown
 
 from node import BINARY, ROOT, Node, main, port_stem, wait
 
 CASE_DEFAULTS = suite("gate")
+# A row of `writ describe topic` in which only the nodes 2 and 3 lead and are in sync. Both grep -E and Python read it.
+WITHOUT_NODE_1 = r"^[0-2] +[23] +[0-9]+ +[1-3],[1-3],[1-3] +(2,3|3,2) .*$"
 
 
 def text_of(page):
@@ -44,7 +47,15 @@ def environment(node):
 
 
 def test_three_nodes():
-    lines = example("docs/start/three-nodes.md", "commands")
+    page = "docs/start/three-nodes.md"
+    lines = example(page, "commands")
+    look = "writ status\nwrit describe topic shop.orders\n"  # repeated until the cluster has noticed the failure
+    assert look in lines
+    lines = lines.replace(look, f"""for _ in $(seq 120); do
+{{ {look}}} >seen 2>&1 || true
+grep -q '^ALARM: node 1 is down' seen && [ $(grep -cE '{WITHOUT_NODE_1}' seen) = 3 ] && break
+sleep 1; done; cat seen
+""")
     for stem in ("909", "919", "929", "939"):
         lines = re.sub(rf"(?<=:){stem}(?=[1-3]\b|\$[i1])", str(port_stem()), lines)
     lines = lines.replace("wait ${pid[1]}", "wait ${pid[1]} || true")  # it reports the signal
@@ -54,6 +65,7 @@ def test_three_nodes():
         assert os.listdir(directory) == ["three"], output
     for expected in ("3 created", "min_insync_replicas: 2", '\n{"total": 9.8}\n', '\n{"total": 25}\n'):
         assert expected in output, (expected, output)
+    assert_shown(examples(page, "lost-node"), output, varying=(WITHOUT_NODE_1,))
 
 
 def test_replace_a_node():

@@ -6,6 +6,7 @@ import subprocess
 from node import BINARY, ROOT, port_stem
 
 BUILDS = re.compile(r"^(\./deploy/install-packages|cmake|export PATH=).*\n", re.MULTILINE)
+TIME = r"\d{4}-\d\d-\d\dT[\d:.]+Z"
 
 
 def with_free_ports(lines):
@@ -29,3 +30,18 @@ def assert_in_order(sights, told):
     for sight in sights:
         at = told.find(sight, at)
         assert at >= 0, (sight, told)
+
+
+def assert_shown(blocks, output, varying=()):
+    """The output has the text of the blocks, in order, with other text only where a block ends or has the line "...".
+    Times, spacing, line breaks and whatever matches a pattern in `varying` may differ."""
+    def normalized(text):
+        for pattern in (TIME, *varying):
+            text = re.sub(pattern, "*", text, flags=re.MULTILINE)
+        return "".join(f" {word} " for word in text.split())
+
+    parts = [part for block in blocks for part in re.split(r"(?m)^\.\.\.\n", block) if part]
+    rest = normalized(output)
+    for part in parts:
+        _, found, rest = rest.partition(normalized(part))
+        assert found, f"the page shows\n{part}but the output is\n{output}"
