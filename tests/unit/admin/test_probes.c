@@ -138,12 +138,13 @@ static void test_probes_do_not_wait_for_other_requests(void **state)
 
     int slow = send_request(a, "POST /subjects/s/unknown", "the schema");
     sem_wait(&has_begun);
-    int behind = send_request(a, "GET /subjects", "");
+    int behind = send_request(a, "GET /schemas", "");
     admin_renew(a, cert, cert);
     expect_status(send_request(a, "GET /healthz", ""), "200");
     close(slow); /* the server frees the request while it is being worked on */
     expect_status(send_request(a, "GET /readyz", ""), "200");
     expect_status(send_request(a, "GET /metrics", ""), "200");
+    expect_status(send_request(a, "GET /subjects", ""), "200"); /* lookups have their own thread */
     sem_post(&may_end);
     expect_status(behind, "200");
     assert_string_equal(body_seen, "the schema");
