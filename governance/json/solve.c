@@ -3,6 +3,8 @@
  * met anyway, and their combinations are too many to try. */
 #include "json/solver.h"
 
+enum { REFERENCES_FOLLOWED_MAX = 4 };
+
 /* Marks in solver.solved, and the subject of a decision to force a condition. */
 static const struct slice unsolvable = {0}, being_solved = {0}, forced_condition = {0};
 
@@ -16,10 +18,65 @@ static bool is_condition(const struct rule_op *op)
     return op->kind == OP_IF || op->kind == OP_DEPENDENT;
 }
 
+/* The values that a member's rule lists, perhaps behind references. NULL: it lists none. */
+static const struct rule_values *values_of_member(struct solver *s, const struct property *p)
+{
+    uint32_t rule = p ? p->rule : RULE_NONE;
+    for (int depth = 0; rule != RULE_NONE && depth < REFERENCES_FOLLOWED_MAX; depth++) {
+        const struct rule *r = solver_rule(s, (struct part){WRITER, rule});
+        if (r->constant || r->values)
+            return r->constant ? r->constant : r->values;
+        rule = r->ops_n > 0 && r->ops[0].kind == OP_MUST ? r->ops[0].rule : RULE_NONE;
+    }
+    return NULL;
+}
+
+/* Does the branch list values for the member, and not this one? */
+static bool branch_excludes(struct solver *s, uint32_t rule, struct slice name,
+                            const struct constant *value)
+{
+    const struct rule_values *values = NULL;
+    for (int depth = 0; !values && rule != RULE_NONE && depth < REFERENCES_FOLLOWED_MAX; depth++) {
+        const struct rule *r = solver_rule(s, (struct part){WRITER, rule});
+        values = r->object ? values_of_member(s, find_property(r, name)) : NULL;
+        rule = r->ops_n > 0 && r->ops[0].kind == OP_MUST ? r->ops[0].rule : RULE_NONE;
+    }
+    generation_charge(s->g, values ? 1 + values->n / 16 : 1);
+    for (uint32_t i = 0; values && i < values->n; i++)
+        if (values->list[i].hash == value->hash)
+            return false;
+    return values != NULL;
+}
+
+/* Readers such as pydantic choose the branch by a tag, even if it has a default and so is optional.
+ * A tag is a member with one value, or with a value that the next branch excludes. Those of the
+ * demands that are newer than `older` are added. */
+static const struct demand *demand_tags(struct solver *s, const struct demand *list,
+                                        const struct demand *older, uint32_t next_branch)
+{
+    for (const struct demand *d = list; d != older && list->types; d = d->next) {
+        const struct rule_object *o =
+            d->kind == DEMAND_VALID ? solver_rule(s, d->part)->object : NULL;
+        if (!o || !generation_charge(s->g, o->properties_n / 16))
+            continue;
+        for (uint32_t i = 0; i < o->properties_n; i++) {
+            const struct property *p = &o->properties[i];
+            const struct rule_values *values = p->required ? NULL : values_of_member(s, p);
+            if (values && values->n > 0 &&
+                (values->n == 1 || branch_excludes(s, next_branch, p->name, values->list)))
+                list = demands_add(s, list, (struct demand){.kind = DEMAND_TAG, .name = p->name});
+        }
+    }
+    return list;
+}
+
 static bool solve_branch(struct solver *s, const struct demand *list, uint32_t side,
                          const struct rule_op *op, uint32_t branch)
 {
+    const struct demand *older = list;
     list = demands_valid(s, list, (struct part){side, op->branches[branch]});
+    if (side == WRITER)
+        list = demand_tags(s, list, older, op->branches[(branch + 1) % op->branches_n]);
     for (uint32_t i = 0; op->kind == OP_ONE && i < op->branches_n && list->types; i++)
         if (i != branch)
             list = demands_invalid(s, list, (struct part){side, op->branches[i]}, false);

@@ -240,6 +240,9 @@ bool build_object(struct solver *s, const struct demand *list)
     for (const struct demand *d = list; d; d = d->next)
         if (d->kind == DEMAND_PRESENT || d->kind == DEMAND_MEMBER)
             put_required_member(&b, d->name);
+    for (const struct demand *d = list; d; d = d->next)
+        if (d->kind == DEMAND_TAG && b.written.n < b.counts.max)
+            put_object_member(&b, d->name);
     if (b.written.n < b.counts.min)
         put_listed_members(&b, true);
     size_t wanted_n = b.written.n + (is_map ? generation_count(s->g) : 0);

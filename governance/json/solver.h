@@ -24,6 +24,7 @@ enum demand_kind {
     DEMAND_TYPES,     /* `number` has the allowed types */
     DEMAND_ABSENT,    /* the member `name` */
     DEMAND_PRESENT,   /* the member `name` */
+    DEMAND_TAG,       /* the member `name` is present, unless another demand forbids it */
     DEMAND_MEMBER,    /* the member `name` is present, and invalid under `part` */
     DEMAND_ITEM,      /* the item `number` is present, and invalid under `part` */
     DEMAND_MATCHES,   /* every item is valid under `part` */

@@ -103,6 +103,30 @@ static void test_json_records(void **state)
     }
 }
 
+#define TAGGED(tag, name, more)                                                                    \
+    "{'type':'object','properties':{'kind':" tag ",'" name "':{'const':0}},"                       \
+    "'required':['" name "'" more "]}"
+#define TAGGED_A TAGGED("{'const':'a'}", "x", "")
+#define TAGGED_B TAGGED("{'enum':['b','bb']}", "y", "")
+
+static void test_optional_tags_are_present(void **state)
+{
+    (void)state;
+    static const char *const unions[] = {
+        "{'anyOf':[" TAGGED_A "," TAGGED_B "]}",
+        "{'$defs':{'A':" TAGGED_A ",'B':" TAGGED_B "},"
+        "'oneOf':[{'$ref':'#/$defs/A'},{'$ref':'#/$defs/B'}]}",
+    };
+    for (size_t i = 0; i < sizeof unions / sizeof *unions; i++) {
+        struct bytes all = records_of(SCHEMA_JSON, unions[i], 1);
+        int tags_n = 0;
+        for (const char *at = bytes_cstr(&all); (at = strstr(at, "kind")) != NULL; at++)
+            tags_n++;
+        assert_int_equal(tags_n, RECORDS);
+        bytes_free(&all);
+    }
+}
+
 static void test_every_format_has_samples(void **state)
 {
     (void)state;
@@ -287,6 +311,10 @@ static void test_json_counterexamples(void **state)
          "{'t':1,'v':0.5} {'t':2,'v':0.5}"},
         {"{'oneOf':[" EVENT("1", "'null'") "," EVENT("2", "'null'") "]}",
          "{'oneOf':[" EVENT("1", "'null'") "]}", "{'t':2}"},
+        {"{'anyOf':[" TAGGED_B "," TAGGED_A "]}", "{'anyOf':[" TAGGED_B "]}",
+         "{'x':0,'kind':'a'} {'x':0,'kind':'a'}"},
+        {"{'anyOf':[" TAGGED_B "," TAGGED_A "]}",
+         "{'anyOf':[" TAGGED_B "," TAGGED("{'const':'a'}", "x", ",'kind'") "]}", "{'x':0}"},
         {"{'type':'integer'}", "{'oneOf':[{'type':'integer'},{'const':5}]}", "5"},
         {EVENT("1", "'number'"),
          "{'allOf':[" EVENT(
@@ -410,6 +438,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_json_records),
+        cmocka_unit_test(test_optional_tags_are_present),
         cmocka_unit_test(test_every_format_has_samples),
         cmocka_unit_test(test_binary_records),
         cmocka_unit_test(test_seeds_differ),
