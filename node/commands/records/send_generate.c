@@ -185,7 +185,8 @@ static bool choose_key(struct send_generator *g, uint64_t index)
     const char *pointer = cli_value(w->cli, "key-field");
     const struct schema *schema = g->context.key_schema;
     bool is_chosen = true;
-    if (cli_value(w->cli, "key") || (!pointer && !schema && !g->contract.key.required))
+    bool is_required = g->contract.key.required || g->contract.retention.cleanup != CLEANUP_DELETE;
+    if (cli_value(w->cli, "key") || (!pointer && !schema && !is_required))
         return true;
     bytes_clear(&g->key_text);
     if (pointer) {

@@ -44,6 +44,7 @@ def test_generated_records() -> None:
             topic("msgpack", "msgpack", OBJECT, rules=[POSITIVE], key={"format": "string", "required": True}),
             topic("avro", "avro", AVRO, "header", rules=[POSITIVE], key={"format": "avro", "schema": {"type": "long"}, "framing": "confluent"}),
             topic("protobuf", "protobuf", PROTO, "confluent", rules=[POSITIVE], type="Row"),
+            topic("compacted", "json", OBJECT, retention={"cleanup": "compact"}),
             topic("never", "json", OBJECT, rules=[POSITIVE, {"name": "magic", "expression": "value.count == 73519264"}]),
             {"kind": "Topic", "name": "bytes", "team": "data", "value": {"format": "bytes"}}]})
         for reply in ("", "n\n"):
@@ -53,6 +54,7 @@ def test_generated_records() -> None:
             records = generate(n, name, 30)
             assert all(r["value"]["count"] > 0 for r in records), records
             assert all((r["key"] is not None) == (name in ("msgpack", "avro")) for r in records), records
+        assert len({r["key"] for r in generate(n, "compacted", 5)} - {None}) == 5
         first, same, other = ([r["value"] for r in generate(n, "ruled.json", 20, "--seed", seed)] for seed in "778")
         assert first == same != other
         assert all(r["key"] == r["value"]["id"] for r in generate(n, "msgpack", 5, "--key-field", "/id"))
