@@ -2,7 +2,9 @@
 
 #include "base/json_write.h"
 #include "base/mem.h"
+#include "base/random.h"
 #include "commands/records/policy_list.h"
+#include "commands/records/send_repair.h"
 #include "policy/judge.h"
 #include "policy/rules/rule_set.h"
 #include "schema/generator.h"
@@ -15,6 +17,8 @@ enum {
     GENERATED_MAX = 1000000000,
     CANDIDATES_MAX = 10000, /* for one record */
     MISSES_MAX = 100,       /* candidates in a row that the generator does not find */
+    REPAIRED_MAX = 300,     /* candidates for one record */
+    REPAIRS_MAX = 24,       /* of one candidate */
     OBSTACLES_MAX = 16,
 };
 
@@ -38,6 +42,9 @@ struct send_generator {
     struct judge_seen seen;
     struct judge_scratch *scratch;
     struct judge_step step[JUDGE_STEPS_MAX];
+    size_t steps_n;
+    struct repair_hints *hints[RULE_SET_MAX]; /* of each rule that has failed */
+    struct bytes unrepaired;
     struct obstacle obstacle[OBSTACLES_MAX];
     size_t obstacles_n;
 };
@@ -135,6 +142,9 @@ int send_generator_open(struct send_generator **out, struct send_writer *w)
 
 void send_generator_free(struct send_generator *g)
 {
+    for (size_t i = 0; i < RULE_SET_MAX; i++)
+        repair_hints_free(g->hints[i]);
+    bytes_free(&g->unrepaired);
     rule_set_unref(g->context.rules);
     policy_list_free(&g->policies);
     judge_scratch_free(g->scratch);
@@ -158,6 +168,14 @@ static void note_obstacle(struct send_generator *g, const struct judge_step *ste
     g->obstacle[i].failed++;
 }
 
+/* For a candidate that does not get as far as the validator. */
+static void set_only_failure(struct send_generator *g, struct judge_step step)
+{
+    step.outcome = JUDGE_FAIL;
+    g->step[0] = step;
+    g->steps_n = 1;
+}
+
 /* As on the node, a string is the key of a topic without a key schema, without its quotes. */
 static bool take_key_from_value(struct send_generator *g, const char *pointer)
 {
@@ -172,8 +190,8 @@ static bool take_key_from_value(struct send_generator *g, const char *pointer)
     else if (type != JSON_NULL)
         json_squeeze(json_verbatim(&g->doc, node), &g->key_text);
     else
-        note_obstacle(g, &(struct judge_step){.rule = "--key-field",
-                                              .verdict.detail = "the value lacks this field"});
+        set_only_failure(g, (struct judge_step){.rule = "--key-field",
+                                                .verdict.detail = "the value lacks this field"});
     arena_free(&a);
     return type != JSON_NULL;
 }
@@ -197,15 +215,15 @@ static bool choose_key(struct send_generator *g, uint64_t index)
         bytes_add_slice(&g->key_text, bytes_slice(&g->key.json));
     } else {
         is_chosen = false;
-        note_obstacle(g, &(struct judge_step){.rule = "key.schema",
-                                              .verdict.detail = "no valid key was found"});
+        set_only_failure(g, (struct judge_step){.rule = "key.schema",
+                                                .verdict.detail = "no valid key was found"});
     }
     w->record_key = g->key_text.n ? bytes_slice(&g->key_text) : SLICE_LIT("");
     return is_chosen;
 }
 
 /* Validates the candidate in the form in which it would be sent. */
-static bool candidate_passes(struct send_generator *g)
+static void validate_candidate(struct send_generator *g)
 {
     struct send_writer *w = g->writer;
     struct sign_record r = w->given.r;
@@ -213,8 +231,8 @@ static bool candidate_passes(struct send_generator *g)
     struct judge_step conversion = {.rule = "the conversion from JSON"};
     r.value = bytes_slice(&g->value.json);
     if (!send_writer_convert(w, &r, &conversion.verdict)) {
-        note_obstacle(g, &conversion);
-        return false;
+        set_only_failure(g, conversion);
+        return;
     }
     struct judge_record record = {.key = r.key,
                                   .value = r.value,
@@ -230,15 +248,69 @@ static bool candidate_passes(struct send_generator *g)
                                      bytes_slice(&w->converter[is_key].header)};
     for (size_t i = 0; i < record.headers_n; i++)
         record.size_bytes += header[i].name.n + header[i].value.n;
-    bool passes = true;
-    size_t n = judge_explain(&g->context, &record, g->scratch, g->step);
-    for (size_t i = 0; i < n; i++) {
-        if (g->step[i].outcome != JUDGE_FAIL || g->step[i].is_shadow)
-            continue;
-        note_obstacle(g, &g->step[i]);
-        passes = false;
+    g->steps_n = judge_explain(&g->context, &record, g->scratch, g->step);
+}
+
+static bool step_rejects(const struct judge_step *step)
+{
+    return step->outcome == JUDGE_FAIL && !step->is_shadow;
+}
+
+/* The number of rules that the candidate fails, or SIZE_MAX if it fails another check. */
+static size_t count_failed_rules(struct send_generator *g, uint64_t index)
+{
+    size_t n = 0;
+    if (choose_key(g, index))
+        validate_candidate(g);
+    for (size_t i = 0; i < g->steps_n; i++) {
+        if (step_rejects(&g->step[i]) && !g->step[i].is_rule)
+            return SIZE_MAX;
+        n += step_rejects(&g->step[i]);
     }
-    return passes;
+    return n;
+}
+
+/* Changes the value for one of the failed_n rules that it has just failed. */
+static void repair_for_a_rule(struct send_generator *g, size_t failed_n, uint64_t *random)
+{
+    const struct rule_entry *entry = NULL;
+    const struct judge_step *step = g->step;
+    char id[RULE_ID_SIZE];
+    for (uint64_t skipped = random_below(random, failed_n); !step_rejects(step) || skipped > 0;
+         step++)
+        skipped -= step_rejects(step);
+    for (size_t i = 0, n = rule_set_entries(g->context.rules, &entry); i < n; i++) {
+        if (strcmp(rule_entry_id(&entry[i], id), step->rule) != 0)
+            continue;
+        if (!g->hints[i])
+            g->hints[i] = repair_hints_new(entry[i].rule->expression);
+        repair_value(g->hints[i], random, &g->value.json);
+    }
+}
+
+/* A repair is undone if the value fails more with it. */
+static bool candidate_passes(struct send_generator *g, uint64_t index, int repairs)
+{
+    uint64_t random = random_mix(random_mix(index) + (uint64_t)g->seed);
+    size_t failed_n = count_failed_rules(g, index);
+    for (; repairs > 0 && failed_n > 0 && failed_n != SIZE_MAX; repairs--) {
+        bytes_clear(&g->unrepaired);
+        bytes_add_slice(&g->unrepaired, bytes_slice(&g->value.json));
+        repair_for_a_rule(g, failed_n, &random);
+        if (slice_eq(bytes_slice(&g->value.json), bytes_slice(&g->unrepaired)))
+            continue;
+        size_t before_n = failed_n;
+        failed_n = count_failed_rules(g, index);
+        if (failed_n <= before_n)
+            continue;
+        bytes_clear(&g->value.json);
+        bytes_add_slice(&g->value.json, bytes_slice(&g->unrepaired));
+        failed_n = count_failed_rules(g, index);
+    }
+    for (size_t i = 0; i < g->steps_n; i++)
+        if (step_rejects(&g->step[i]))
+            note_obstacle(g, &g->step[i]);
+    return failed_n == 0;
 }
 
 static int fail_unsatisfied(const struct send_generator *g, int candidates)
@@ -251,8 +323,12 @@ static int fail_unsatisfied(const struct send_generator *g, int candidates)
         if (g->obstacle[i].failed > worst->failed)
             worst = &g->obstacle[i];
     return cli_fail(
-        CLI_REFUSED, "record %" PRId64 " cannot be generated: %d of %d candidates fail %s: %s",
-        g->made + 1, worst->failed, candidates, worst->step.rule, worst->step.verdict.detail);
+        CLI_REFUSED, "record %" PRId64 " cannot be generated: %d of %d candidates fail %s: %s%s",
+        g->made + 1, worst->failed, candidates, worst->step.rule, worst->step.verdict.detail,
+        worst->step.is_rule
+            ? "\nIf the rule reads the key or a header, set it with --key, --key-field or "
+              "--header. Otherwise, write the records yourself and send them with --file."
+            : "");
 }
 
 int send_generator_next(struct send_generator *g, struct slice *value)
@@ -271,7 +347,7 @@ int send_generator_next(struct send_generator *g, struct slice *value)
         }
         misses = 0;
         candidates++;
-        if (choose_key(g, index) && candidate_passes(g)) {
+        if (candidate_passes(g, index, candidates <= REPAIRED_MAX ? REPAIRS_MAX : 0)) {
             g->made++;
             *value = bytes_slice(&g->value.json);
             return 0;

@@ -1,5 +1,6 @@
 """writ send --generate, with a contract of each format."""
 import json
+import re
 import subprocess
 import sys
 from typing import Any
@@ -45,7 +46,7 @@ def test_generated_records() -> None:
             topic("avro", "avro", AVRO, "header", rules=[POSITIVE], key={"format": "avro", "schema": {"type": "long"}, "framing": "confluent"}),
             topic("protobuf", "protobuf", PROTO, "confluent", rules=[POSITIVE], type="Row"),
             topic("compacted", "json", OBJECT, retention={"cleanup": "compact"}),
-            topic("never", "json", OBJECT, rules=[POSITIVE, {"name": "magic", "expression": "value.count == 73519264"}]),
+            topic("never", "json", OBJECT, rules=[POSITIVE, {"name": "magic", "expression": "value.count * 2 == 7"}]),
             {"kind": "Topic", "name": "bytes", "team": "data", "value": {"format": "bytes"}}]})
         for reply in ("", "n\n"):
             done = run(n, "send", "avro", "--generate", "3", reply=reply)
@@ -58,11 +59,31 @@ def test_generated_records() -> None:
         first, same, other = ([r["value"] for r in generate(n, "ruled.json", 20, "--seed", seed)] for seed in "778")
         assert first == same != other
         assert all(r["key"] == r["value"]["id"] for r in generate(n, "msgpack", 5, "--key-field", "/id"))
-        for name, text in (("never", "candidates fail rules#magic"), ("bytes", "no contract with a schema")):
+        for name, text in (("never", "candidates fail rules#magic"), ("never", "send them with --file"),
+                           ("bytes", "no contract with a schema")):
             done = run(n, "send", name, "--generate", "1")
             assert done.returncode == 1 and text in done.stderr and not stored(n, name), done
         for words in (["--seed", "1"], ["--generate", "0"], ["--generate", "1", "{}"], ["--generate", "1", "--seed", "-1"]):
             assert run(n, "send", "avro", *words).returncode == 2, words
+
+
+def test_literals_of_rules() -> None:
+    texts = ("cur", "id", "order_code", "email")
+    expressions = ("value.cur in ['EUR', 'USD']", "value.id.startsWith('ord_')", "value.id.endsWith('.x')",
+                   r"value.order_code.matches('^ORD-\\d{6}$')", "value.email.contains('@') && 73519264 == value.count")
+    rules = [{"name": f"r{i}", "expression": e} for i, e in enumerate(expressions)]
+    plain = {"type": "object", "required": [*texts, "count"],
+             "properties": {"count": {"type": "integer"}, **{t: {"type": "string"} for t in texts}}}
+    schemas = {"json": plain, "msgpack": plain,
+               "avro": record({"name": "count", "type": "long"}, *({"name": t, "type": ["null", "string"]} for t in texts)),
+               "protobuf": 'syntax = "proto3"; message Row { int64 count = 1; string cur = 2; string id = 3; '
+                           "string order_code = 4; string email = 5; }"}
+    with node.Node(*GOVERNED) as n:
+        n.change("POST", "/v1/apply", {"documents": [TEAM, WRITER, *(topic(f, f, s, rules=rules) for f, s in schemas.items())]})
+        for name in schemas:
+            first, same = (json.dumps([r["value"] for r in generate(n, name, 30)]) for _ in range(2))
+            assert first == same and "EUR" in first and "USD" in first, first
+            assert len(set(re.findall(r"ORD-\d{6}", first))) > 10, first
 
 
 if __name__ == "__main__":
