@@ -23,7 +23,7 @@ struct judge_record {
 struct slice judge_frame_header(const struct judge_record *rec, bool is_key);
 /* The header by which release 0.6.0 validated the records that it stored: the first with a value.
  */
-struct slice judge_first_frame_header(const struct judge_record *rec, bool is_key);
+struct slice schema_header_first(const struct judge_record *rec, bool is_key);
 
 struct judge_key {
     const struct producer *producer;

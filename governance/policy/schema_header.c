@@ -11,7 +11,7 @@ struct slice judge_frame_header(const struct judge_record *rec, bool is_key)
     return SLICE_NULL;
 }
 
-struct slice judge_first_frame_header(const struct judge_record *rec, bool is_key)
+struct slice schema_header_first(const struct judge_record *rec, bool is_key)
 {
     const char *name = is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER;
     for (size_t i = 0; i < rec->headers_n; i++)
@@ -42,7 +42,7 @@ struct slice schema_header_choose(const struct judge_context *ctx, const struct 
     struct slice last = judge_frame_header(rec, is_key);
     if (!ctx->handed_back || (is_key ? c->key.framing : c->value.framing) != FRAMING_HEADER)
         return last;
-    struct slice first = judge_first_frame_header(rec, is_key);
+    struct slice first = schema_header_first(rec, is_key);
     bool needs_first = !slice_eq(first, last) &&
                        !is_valid_by_header(ctx, is_key, last, data, scratch) &&
                        is_valid_by_header(ctx, is_key, first, data, scratch);

@@ -101,7 +101,7 @@ static void try_framed(struct reading *x, uint32_t version, const struct schema 
                        struct trial *t)
 {
     const struct judge_record r = reading_record(x);
-    struct slice last = judge_frame_header(&r, false), first = judge_first_frame_header(&r, false);
+    struct slice last = judge_frame_header(&r, false), first = schema_header_first(&r, false);
     struct trial by_first = *t;
     try_header(x, version, own, last, t);
     if (t->value == VALUE_VALID || t->contract->topic.value.framing != FRAMING_HEADER ||

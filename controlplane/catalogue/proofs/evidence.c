@@ -102,7 +102,7 @@ static const struct view_version *evidence_framed(const struct view *v, const st
                                                   enum framing framing,
                                                   const struct judge_record *r)
 {
-    struct slice last = judge_frame_header(r, false), first = judge_first_frame_header(r, false);
+    struct slice last = judge_frame_header(r, false), first = schema_header_first(r, false);
     const struct view_version *version = NULL;
     struct frame frame;
     if (frame_choose(framing, last, r->value, &frame) == framing)
