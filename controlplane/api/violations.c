@@ -6,6 +6,7 @@
 #include "policy/errors.h"
 #include "policy/plan_code.h"
 #include "schema/counterexample.h"
+#include "schema/from_json.h"
 
 /* What is known about one violation. */
 struct evidence {
@@ -13,6 +14,7 @@ struct evidence {
     bool has_conflict;
     bool is_forward; /* the older version is the reader */
     bool has_advice;
+    bool retires_previous;
     struct counterexample example;
 };
 
@@ -79,6 +81,15 @@ static bool is_safe_for_new_consumers(const struct incompatibility *c)
            (!is_by_position || schema_takes(c->newer, c->previous, NULL));
 }
 
+/* Does value.accept stop the producers of the previous version, even if the new one can read it?
+ * Without a framing, that happens only to those whose JSON is converted. */
+static bool retires_previous(const struct incompatibility *c)
+{
+    return c->accepts_only_latest && !schema_interchangeable(c->previous, c->newer) &&
+           (!c->is_unframed ||
+            schema_compare_json(c->newer, c->previous).change != CONVERSION_SAME);
+}
+
 /* Returns an element for each violation of the result. */
 static struct evidence *collect_evidence(const struct result *r)
 {
@@ -95,6 +106,9 @@ static struct evidence *collect_evidence(const struct result *r)
         if (c->has_more && last + 1 < r->violations.n && !all[last + 1].of)
             search_unlisted(c, &steps, &all[c->first_violation]);
         all[last].has_advice = is_safe_for_new_consumers(c);
+        bool retires = retires_previous(c);
+        for (size_t i = c->first_violation; i <= last + c->has_more && i < r->violations.n; i++)
+            all[i].retires_previous = retires;
     }
     return all;
 }
@@ -102,6 +116,17 @@ static struct evidence *collect_evidence(const struct result *r)
 static const char *stopped_by(const struct evidence *e)
 {
     return e->is_forward ? "consumers" : "producers";
+}
+
+static bool stops_both(const struct evidence *e)
+{
+    return e->is_forward && e->retires_previous;
+}
+
+static void describe_retirement(const struct evidence *e, struct bytes *out)
+{
+    if (stops_both(e))
+        bytes_add_str(out, "running producers stop because value.accept is latest, and ");
 }
 
 static void describe_example(const struct evidence *e, struct bytes *out)
@@ -120,6 +145,7 @@ static void describe_evidence(const struct evidence *e, struct bytes *out)
 {
     const char *writer = e->is_forward ? "the new schema" : e->of->older_name;
     enum counterexample_result result = e->example.result;
+    describe_retirement(e, out);
     if (result == COUNTEREXAMPLE_FOUND) {
         describe_example(e, out);
         return;
@@ -144,9 +170,11 @@ static void describe_evidence(const struct evidence *e, struct bytes *out)
                      result == COUNTEREXAMPLE_NONE ? "found none" : "exceeds the work limit");
 }
 
-static void describe_advice(const struct incompatibility *c, struct bytes *out)
+static void describe_advice(const struct evidence *e, struct bytes *out)
 {
-    bytes_add_str(out, "the change is safe if consumers upgrade first, which ");
+    const struct incompatibility *c = e->of;
+    bytes_printf(out, "%sthe change is safe if consumers upgrade first, which ",
+                 e->retires_previous ? "with value.accept: compatible, " : "");
     if (schema_level_is_forward(c->policy_level))
         bytes_printf(out, "the level BACKWARD would allow, but a Policy requires %s",
                      schema_level_name(c->policy_level));
@@ -161,7 +189,8 @@ static void write_evidence(const struct evidence *e, struct json_writer *w)
     bool is_found = e->example.result == COUNTEREXAMPLE_FOUND;
     json_name(w, "incompatibility");
     json_begin_object(w);
-    json_member_cstr(w, "stops", is_found || e->has_conflict ? stopped_by(e) : NULL);
+    const char *stopped = stops_both(e) ? "both" : stopped_by(e);
+    json_member_cstr(w, "stops", is_found || e->has_conflict ? stopped : NULL);
     describe_evidence(e, &text);
     json_member_string(w, "message", bytes_slice(&text));
     json_member_string_if(w, "example", is_found, bytes_slice(&e->example.json));
@@ -169,7 +198,7 @@ static void write_evidence(const struct evidence *e, struct json_writer *w)
         json_member_string(w, "undeclared_example", bytes_slice(&e->example.json));
     if (e->has_advice) {
         bytes_clear(&text);
-        describe_advice(e->of, &text);
+        describe_advice(e, &text);
         json_member_string(w, "advice", bytes_slice(&text));
     }
     json_end_object(w);

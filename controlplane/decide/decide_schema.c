@@ -108,6 +108,7 @@ static struct incompatibility incompatibility_with(const struct change *of, enum
     struct incompatibility c = {.newer = of->now, .older = b->schema, .previous = of->was.schema};
     c.level = level;
     c.is_unframed = framing_of(of) == FRAMING_NONE;
+    c.accepts_only_latest = of->k->value.accept == ACCEPT_LATEST;
     c.first_violation = of->p->out->violations.n;
     snprintf(c.older_name, sizeof c.older_name, "%s", b->name);
     return c;

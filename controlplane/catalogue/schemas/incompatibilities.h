@@ -15,6 +15,7 @@ struct incompatibility {
     enum schema_level policy_level; /* the minimum that Policies require */
     bool by_position;               /* the conflicts are those of schema_takes */
     bool is_unframed;
+    bool accepts_only_latest; /* value.accept, which also applies to keys */
     /* Each conflict has one violation. Without conflicts, a single one reports the work limit. */
     size_t first_violation;
     struct schema_conflict *conflict;

@@ -184,6 +184,23 @@ def test_a_blocked_change_shows_a_record():
     assert (layout["stops"], layout["example"]) == ("producers", '{"a":0}'), layout
 
 
+def avro_row(**fields):
+    return {"type": "record", "name": "Row", "fields": [{"name": name, "type": kind} for name, kind in fields.items()]}
+
+
+def test_the_advice_names_the_accept_that_keeps_producers():
+    def widened(**value):
+        (found,), shown, _ = incompatibilities(avro_row(a="int"), avro_row(a="long"), format="avro", **value)
+        assert found["advice"] in shown and found["message"] in shown, shown
+        return found
+
+    found = widened(framing="confluent", accept="latest")
+    assert "value.accept: compatible" in found["advice"] and "BACKWARD" in found["advice"], found
+    assert found["stops"] == "both" and "producers stop because value.accept is latest" in found["message"], found
+    for found in widened(framing="confluent"), widened(framing="none", accept="latest"):
+        assert found["stops"] == "consumers" and "value.accept" not in found["advice"] + found["message"], found
+
+
 def test_who_is_touched():
     """plan tells who reads the topic, and how many stored records the new schema would refuse; a node is away."""
     with tempfile.TemporaryDirectory() as folder, Node("--nodes", "3") as n:
