@@ -25,7 +25,8 @@ static void search_direction(const struct incompatibility *c, bool is_forward, s
                                      .writer = is_forward ? c->newer : c->older,
                                      .conflict = c->conflict + first,
                                      .conflicts_n = n,
-                                     .by_position = c->by_position};
+                                     .by_position = c->by_position,
+                                     .is_unframed = c->is_unframed};
     schema_find_counterexamples(&q, steps, out);
 }
 
@@ -134,9 +135,14 @@ static void describe_example(const struct evidence *e, struct bytes *out)
     const struct schema_problem *why = &e->example.rejection;
     const char *older = e->of->older_name, *newer = "the new schema";
     bool is_avro = schema_format_of(e->of->newer) == SCHEMA_AVRO;
-    bytes_printf(out, "this stops running %s: %s accepts the following record, and %s %s",
-                 stopped_by(e), e->is_forward ? newer : older, e->is_forward ? older : newer,
-                 is_avro ? "cannot read it" : "rejects it");
+    const char *outcome = is_avro ? "cannot read it" : "rejects it";
+    if (e->example.is_misread)
+        bytes_printf(out, "this changes the meaning of what running %s %s", stopped_by(e),
+                     e->is_forward ? "read" : "send");
+    else
+        bytes_printf(out, "this stops running %s", stopped_by(e));
+    bytes_printf(out, ": %s accepts the following record, and %s %s", e->is_forward ? newer : older,
+                 e->is_forward ? older : newer, e->example.is_misread ? "misreads it" : outcome);
     if (why->message[0])
         bytes_printf(out, " (%s%s%s)", why->path, why->path[0] ? " " : "", why->message);
 }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 enum { GENERATED_DEPTH_MAX = 100, DECIMAL_DIGITS_GENERATED_MAX = 200, VARIANTS_MAX = 64 };
+enum { VALUE_SHOWN_BYTES = 115 }; /* two fit into a message */
 
 #define NO_PART UINT32_MAX
 
@@ -30,16 +31,24 @@ struct value_writer {
     struct generation *g;
     struct bytes *out;
     const struct open_record *open;
+    const struct avro_type *unit; /* its highest number is replaced with 1; may be NULL */
     uint32_t depth;
 };
 
 static bool write_value(struct value_writer *w, const struct avro_type *t);
+
+static bool is_unit(const struct value_writer *w, const struct avro_type *t)
+{
+    return t == w->unit && w->g->style == GENERATION_HIGHEST;
+}
 
 /* Dates and timestamps are within the years 1 to 9999, which consumers can represent. */
 static int64_t choose_integer(struct value_writer *w, const struct avro_type *t)
 {
     const struct avro_clock *clock = readable_clock(w->schema, t);
     int64_t high = t->kind == AVRO_INT ? INT32_MAX : INT64_MAX, low = -high - 1, per_second = 1;
+    if (is_unit(w, t))
+        return 1;
     if (!clock)
         return generation_integer(w->g, low, high);
     if (clock->shape == CLOCK_DATE)
@@ -61,7 +70,9 @@ static void write_decimal(struct value_writer *w, const struct avro_type *t)
     struct slice unscaled = SLICE_NULL;
     struct arena a;
     arena_init(&a, 0);
-    if (style == GENERATION_LOWEST || style == GENERATION_HIGHEST) {
+    if (is_unit(w, t)) {
+        bytes_add_u8(&text, '1');
+    } else if (style == GENERATION_LOWEST || style == GENERATION_HIGHEST) {
         bytes_add_str(&text, style == GENERATION_LOWEST ? "-" : "");
         for (uint32_t i = 0; i < most; i++)
             bytes_add_u8(&text, '9');
@@ -257,7 +268,8 @@ struct type_pair {
 struct pair_search {
     const struct avro_schema *reader, *writer;
     const struct schema_conflict *conflict;
-    bool by_position;
+    bool by_position, is_unframed;
+    const struct avro_type *unit; /* see value_writer */
     struct generation *g;
     struct type_pair *pair; /* in breadth-first order */
     uint32_t pairs_n, pairs_cap;
@@ -372,22 +384,44 @@ static uint32_t named_part(const struct schema_conflict *c, const struct avro_ty
     return NO_PART;
 }
 
-/* Without the writer's schema, does the reader reject the bytes, or read them as another value? */
-static bool is_misread(const struct pair_search *s, struct slice value,
-                       struct avro_scratch *scratch, struct schema_problem *why)
+/* Ends at the start of a character. */
+static int shown_bytes(const struct bytes *text)
 {
+    size_t n = text->n < VALUE_SHOWN_BYTES ? text->n : VALUE_SHOWN_BYTES;
+    while (n > 0 && n < text->n && (bytes_slice(text).p[n] & 0xc0) == 0x80)
+        n--;
+    return (int)n;
+}
+
+/* Without the writer's schema, does the reader reject the bytes, or read them as another value?
+ * The order of a record's fields is no part of its value. */
+static bool fails_to_decode(const struct avro_schema *reader, const struct avro_schema *writer,
+                            struct slice value, struct counterexample *out)
+{
+    static const struct json_limits limits = {.max_depth = 512};
+    struct avro_scratch *scratch = avro_scratch_new();
     struct bytes written = {0}, read = {0};
-    if (avro_judge(s->reader, value, scratch, why) != SCHEMA_VALID)
-        return true;
-    bool differs = avro_print_plain(s->writer, value, scratch, &written) &&
-                   avro_print_plain(s->reader, value, scratch, &read) &&
-                   !slice_eq(bytes_slice(&written), bytes_slice(&read));
-    *why = (struct schema_problem){.rule = "misread"};
-    (void)snprintf(why->message, sizeof why->message, "is read as %.200s%s", bytes_cstr(&read),
-                   read.n > 200 ? "..." : "");
+    struct schema_problem why = {0};
+    bool is_rejected = avro_judge(reader, value, scratch, &why) != SCHEMA_VALID;
+    bool differs = !is_rejected && avro_print_plain(writer, value, scratch, &written) &&
+                   avro_print_plain(reader, value, scratch, &read) &&
+                   !slice_eq(bytes_slice(&written), bytes_slice(&read)) &&
+                   !json_texts_equal(bytes_slice(&written), bytes_slice(&read), &limits);
+    if (differs) {
+        why = (struct schema_problem){.rule = "misread"};
+        (void)snprintf(why.message, sizeof why.message, "%.*s%s is read as %.*s%s",
+                       shown_bytes(&written), bytes_cstr(&written),
+                       written.n > VALUE_SHOWN_BYTES ? "..." : "", shown_bytes(&read),
+                       bytes_cstr(&read), read.n > VALUE_SHOWN_BYTES ? "..." : "");
+    }
+    if (is_rejected || differs) {
+        out->rejection = why;
+        out->is_misread = differs;
+    }
     bytes_free(&written);
     bytes_free(&read);
-    return differs;
+    avro_scratch_free(scratch);
+    return is_rejected || differs;
 }
 
 /* Under schema resolution, every value that reaches the conflict's types shows it. */
@@ -396,37 +430,81 @@ static bool try_route(struct pair_search *s, const struct route *route, enum gen
 {
     struct avro_scratch *scratch = avro_scratch_new();
     struct bytes value = {0};
-    struct value_writer w = {.schema = s->writer, .g = s->g, .out = &value};
+    struct value_writer w = {.schema = s->writer, .g = s->g, .out = &value, .unit = s->unit};
     bool is_found =
         write_along(&w, s->writer->root, route, 0, style) &&
         generation_charge(s->g, 10 + value.n) &&
         avro_judge(s->writer, bytes_slice(&value), scratch, NULL) == SCHEMA_VALID &&
-        (!s->by_position || is_misread(s, bytes_slice(&value), scratch, &out->rejection)) &&
+        (!s->is_unframed || fails_to_decode(s->reader, s->writer, bytes_slice(&value), out)) &&
         avro_print(s->writer, bytes_slice(&value), scratch, &out->json);
     bytes_free(&value);
     avro_scratch_free(scratch);
     return is_found;
 }
 
+/* Schema resolution ignores logical types, so the reader gives the number its own meaning. */
+static void explain_meaning(const struct pair_search *s, const struct type_pair *pair,
+                            struct counterexample *out)
+{
+    struct avro_schema reader = *s->reader, writer = *s->writer;
+    struct bytes value = {0};
+    struct value_writer w = {.schema = s->writer, .g = s->g, .out = &value, .unit = s->unit};
+    bool has_same_encoding = pair->r->kind != AVRO_FLOAT && pair->r->kind != AVRO_DOUBLE;
+    reader.root = pair->r;
+    writer.root = pair->w;
+    out->is_misread = true;
+    if (has_same_encoding && write_along(&w, pair->w, &(struct route){0}, 0, GENERATION_HIGHEST))
+        (void)fails_to_decode(&reader, &writer, bytes_slice(&value), out);
+    if (!out->is_misread) /* the reason would give a position within this part alone */
+        out->rejection = (struct schema_problem){0};
+    bytes_free(&value);
+}
+
+/* Zero means the same in every scale and unit, and the highest value may overflow in another. Only
+ * a lower precision needs that one. */
+static bool try_meaning(struct pair_search *s, const struct type_pair *pair,
+                        const struct route *route, struct counterexample *out)
+{
+    const struct avro_type *r = pair->r, *w = pair->w;
+    bool loses_digits =
+        r->meaning == w->meaning && r->scale == w->scale && r->precision < w->precision;
+    s->unit = loses_digits ? NULL : w;
+    bool is_found = try_route(s, route, GENERATION_HIGHEST, out);
+    if (is_found && !s->is_unframed)
+        explain_meaning(s, pair, out);
+    s->unit = NULL;
+    return is_found;
+}
+
+static bool try_conflict(struct pair_search *s, const struct type_pair *pair,
+                         const struct route *route, struct counterexample *out)
+{
+    if (strcmp(s->conflict->rule, "logicalType") == 0)
+        return try_meaning(s, pair, route, out);
+    if (strcmp(s->conflict->rule, "aliases") == 0 && !s->is_unframed)
+        return false; /* the result depends on the reader's library */
+    bool is_number = pair->w->kind == AVRO_LONG;
+    return try_route(s, route, GENERATION_SMALLEST, out) ||
+           (s->is_unframed && is_number && try_route(s, route, GENERATION_HIGHEST, out));
+}
+
 void avro_find_counterexample(const struct avro_schema *reader, const struct avro_schema *writer,
                               const struct schema_conflict *conflict, bool by_position,
-                              struct generation *g, struct counterexample *out)
+                              bool is_unframed, struct generation *g, struct counterexample *out)
 {
     struct pair_search s = {.reader = reader,
                             .writer = writer,
                             .conflict = conflict,
                             .by_position = by_position,
+                            .is_unframed = by_position || is_unframed,
                             .g = g};
     struct route route = {0};
     const struct type_pair *pair = conflict ? find_route(&s, &route) : NULL;
     uint32_t part = pair ? named_part(conflict, pair->w) : NO_PART;
     if (part != NO_PART)
         route.step[route.n++] = part;
-    /* Zero means the same in every scale and unit. */
-    bool needs_digits = pair && strcmp(conflict->rule, "logicalType") == 0;
-    bool is_found =
-        pair && try_route(&s, &route, needs_digits ? GENERATION_HIGHEST : GENERATION_SMALLEST, out);
-    for (uint32_t i = 0; by_position && !is_found && i < VARIANTS_MAX && g->steps >= 0; i++) {
+    bool is_found = pair && try_conflict(&s, pair, &route, out);
+    for (uint32_t i = 0; s.is_unframed && !is_found && i < VARIANTS_MAX && g->steps >= 0; i++) {
         route.n = i < VARIANTS_MAX / 2 ? route.n : 0; /* the following fields may show it */
         is_found = try_route(&s, &route, GENERATION_RANDOM, out);
     }

@@ -56,11 +56,12 @@ enum counterexample_result {
     COUNTEREXAMPLE_UNSUPPORTED, /* there is no search for this format */
 };
 
-/* A record that is valid under a writer's schema, and that a reader's rejects or cannot read. */
+/* A record that is valid under a writer's schema, and that a reader's rejects or misreads. */
 struct counterexample {
     enum counterexample_result result;
     struct bytes json;               /* owned; empty unless FOUND or UNDECLARED */
     struct schema_problem rejection; /* by the reader's schema; empty if the conflict says all */
+    bool is_misread;                 /* it is read as another value, which `rejection` names */
 };
 
 #endif

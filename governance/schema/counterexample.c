@@ -54,7 +54,7 @@ static struct counterexample search_conflict(struct example_search *s,
     *s->steps -= s->g.steps;
     if (format == SCHEMA_AVRO)
         avro_find_counterexample(schema_compiled(q->reader), schema_compiled(q->writer), conflict,
-                                 q->by_position, &s->g, &found);
+                                 q->by_position, q->is_unframed, &s->g, &found);
     else
         search_json(s, conflict, &found);
     *s->steps += s->g.steps - (int64_t)found.json.n; /* which also limits the size of a response */

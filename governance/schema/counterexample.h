@@ -14,6 +14,7 @@ struct counterexample_query {
     const struct schema_conflict *conflict; /* those of comparing the two in this direction */
     size_t conflicts_n;
     bool by_position; /* they come from schema_takes, and not from schema_reads */
+    bool is_unframed; /* Avro: the reader lacks the writer's schema, whatever found the conflicts */
 };
 
 /* Fills in one element of `out` for each conflict, or a single one if there is no conflict. If no

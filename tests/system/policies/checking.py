@@ -201,6 +201,33 @@ def test_the_advice_names_the_accept_that_keeps_producers():
         assert found["stops"] == "consumers" and "value.accept" not in found["advice"] + found["message"], found
 
 
+def test_an_avro_example_fails_or_is_misread():
+    def examples(before, now, framing):
+        found = incompatibilities(before, now, format="avro", framing=framing)[0]
+        return [(json.loads(each["example"] or "null"), each["message"]) for each in found]
+
+    ((record, message),) = examples(avro_row(a="int"), avro_row(a="long"), "none")
+    assert record["a"] >= 2**31 and "cannot read it" in message, (record, message)
+    ((record, message),) = examples(avro_row(a="int", b="int"), avro_row(b="int", a="int"), "none")
+    assert record["a"] != record["b"] and "misreads it" in message, (record, message)
+    renamed = {**avro_row(), "fields": [{"name": "b", "type": "int", "aliases": ["a"]}]}
+    ((record, message),) = examples(avro_row(a="int"), renamed, "none")
+    assert '{"b":0} is read as {"a":0}' in message and "stops" not in message, message
+    assert [record for record, _ in examples(avro_row(a="int"), {**avro_row(a="int"), "name": "Line"}, "none")] == [None, None]
+
+    def timestamp(unit):
+        return avro_row(a={"type": "long", "logicalType": "timestamp-" + unit})
+
+    def decimal(scale):
+        return avro_row(a={"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": scale})
+
+    for framing in "confluent", "none":
+        found = examples(timestamp("millis"), timestamp("micros"), framing)
+        assert found and all(record == {"a": 1} and "misreads it" in message for record, message in found), found
+    (_, backward), (_, forward) = examples(decimal(2), decimal(4), "confluent")
+    assert "0.01 is read as 0.0001" in backward and "0.0001 is read as 0.01" in forward, (backward, forward)
+
+
 def test_who_is_touched():
     """plan tells who reads the topic, and how many stored records the new schema would refuse; a node is away."""
     with tempfile.TemporaryDirectory() as folder, Node("--nodes", "3") as n:

@@ -244,7 +244,7 @@ static void check_change(enum schema_format format, bool by_position, const stru
     int64_t steps = COUNTEREXAMPLE_STEPS;
     (by_position ? schema_takes : schema_reads)(reader, writer, &found);
     assert_true(found.n <= CONFLICTS);
-    struct counterexample_query q = {reader, writer, conflict, found.n, by_position};
+    struct counterexample_query q = {reader, writer, conflict, found.n, by_position, by_position};
     schema_find_counterexamples(&q, &steps, example);
     for (size_t i = 0; i < found.n || i == 0; i++) {
         assert_int_not_equal(example[i].result, COUNTEREXAMPLE_WORK_LIMIT);
@@ -422,8 +422,8 @@ static void test_failed_searches_leave_work(void **state)
         {.rule = "const", .path = "/properties/b/const"}};
     struct counterexample example[2];
     int64_t steps = GENERATION_STEPS / 10;
-    schema_find_counterexamples(&(struct counterexample_query){reader, writer, conflict, 2, false},
-                                &steps, example);
+    schema_find_counterexamples(
+        &(struct counterexample_query){reader, writer, conflict, 2, false, false}, &steps, example);
     assert_int_equal(example[0].result, COUNTEREXAMPLE_WORK_LIMIT);
     assert_string_equal(bytes_cstr(&example[1].json), "{\"b\":0}");
     for (int k = 0; k < 2; k++) {
