@@ -12,7 +12,8 @@
 struct evidence {
     const struct incompatibility *of; /* NULL: the violation has another cause */
     bool has_conflict;
-    bool is_forward; /* the older version is the reader */
+    bool is_undecided; /* the violation's own text may say that the comparison is inconclusive */
+    bool is_forward;   /* the older version is the reader */
     bool has_advice;
     bool retires_previous;
     struct counterexample example;
@@ -33,7 +34,7 @@ static void search_direction(const struct incompatibility *c, bool is_forward, s
 /* Searches for any record that violates the level. */
 static void search_unguided(const struct incompatibility *c, int64_t *steps, struct evidence *e)
 {
-    *e = (struct evidence){.of = c};
+    *e = (struct evidence){.of = c, .is_undecided = c->conflicts_n == 0};
     for (int forward = 0; forward < 2 && e->example.result != COUNTEREXAMPLE_FOUND; forward++) {
         if (!(forward ? schema_level_is_forward : schema_level_is_backward)(c->level))
             continue;
@@ -42,6 +43,12 @@ static void search_unguided(const struct incompatibility *c, int64_t *steps, str
         if (e->example.result != COUNTEREXAMPLE_FOUND)
             bytes_free(&e->example.json);
     }
+}
+
+/* The comparison also reports these rules of JSON Schema where it merely lacks a proof. */
+static bool may_be_undecided(const struct schema_conflict *c)
+{
+    return strcmp(c->rule, "false") == 0 || strcmp(c->rule, "pattern") == 0;
 }
 
 /* The backward conflicts precede the forward ones. */
@@ -57,8 +64,11 @@ static void search_conflicts(const struct incompatibility *c, int64_t *steps, st
         search_direction(c, true, backward_n, c->conflicts_n - backward_n, steps,
                          example + backward_n);
     for (size_t i = 0; i < c->conflicts_n; i++)
-        e[i] = (struct evidence){
-            .of = c, .has_conflict = true, .is_forward = i >= backward_n, .example = example[i]};
+        e[i] = (struct evidence){.of = c,
+                                 .has_conflict = true,
+                                 .is_undecided = may_be_undecided(&c->conflict[i]),
+                                 .is_forward = i >= backward_n,
+                                 .example = example[i]};
     mem_free(example);
 }
 
@@ -136,6 +146,8 @@ static void describe_example(const struct evidence *e, struct bytes *out)
     const char *older = e->of->older_name, *newer = "the new schema";
     bool is_avro = schema_format_of(e->of->newer) == SCHEMA_AVRO;
     const char *outcome = is_avro ? "cannot read it" : "rejects it";
+    if (e->is_undecided)
+        bytes_add_str(out, "a record proves that ");
     if (e->example.is_misread)
         bytes_printf(out, "this changes the meaning of what running %s %s", stopped_by(e),
                      e->is_forward ? "read" : "send");

@@ -184,6 +184,18 @@ def test_a_blocked_change_shows_a_record():
     assert (layout["stops"], layout["example"]) == ("producers", '{"a":0}'), layout
 
 
+def test_an_example_settles_an_undecided_comparison():
+    def order(kind):
+        address = {"type": "object", "properties": {"code": {"type": kind}}, "required": ["code"]}
+        return {"$defs": {"Address": address}, "type": "object", "required": ["to"],
+                "properties": {"to": {"anyOf": [{"$ref": "#/$defs/Address"}, {"type": "null"}]}}}
+
+    (lost, added), _, piped = incompatibilities(order("string"), order("integer"))
+    assert "cannot be shown" in piped and "proves" not in piped, piped
+    assert lost["message"].startswith("this stops") and "(/to/code must be integer)" in lost["message"], lost
+    assert added["message"].startswith("a record proves that") and "(/to/code must be string)" in added["message"], added
+
+
 def avro_row(**fields):
     return {"type": "record", "name": "Row", "fields": [{"name": name, "type": kind} for name, kind in fields.items()]}
 
