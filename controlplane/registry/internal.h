@@ -57,6 +57,7 @@ struct registry_ctx {
     struct registry_answer *out;
     bool would_resolve;           /* errors then suggest `accept: resolvable` */
     bool has_uncompared_versions; /* registry_known has reached a limit */
+    bool needs_thorough_search;   /* and a thorough search has a higher one */
 };
 
 /* A subject in its context; name "" is the context itself. */

@@ -78,6 +78,7 @@ static const struct view_version *similar(struct registry_ctx *x, const struct v
             continue;
         if (left == 0 || bytes >= max_bytes) {
             x->has_uncompared_versions = true;
+            x->needs_thorough_search |= left > 0 && !q->is_thorough;
             break;
         }
         struct schema *old = view_schema_compile(x->view, v->schema);
@@ -157,9 +158,9 @@ static const struct view_version *search(struct registry_ctx *x, const struct vi
 const struct view_version *registry_known(struct registry_ctx *x, const struct view_subject *s,
                                           const struct registry_search *q)
 {
-    x->has_uncompared_versions = false;
+    x->has_uncompared_versions = x->needs_thorough_search = false;
     const struct view_version *found = search(x, s, q);
-    if (found || !x->has_uncompared_versions || x->call->is_lookup)
+    if (found || !x->needs_thorough_search || x->call->is_lookup)
         return found;
     struct registry_search thorough = *q;
     thorough.is_thorough = true;

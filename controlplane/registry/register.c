@@ -16,7 +16,7 @@ static bool is_record_subject(const struct registry_ctx *x, struct registry_name
 /* Returns true if the worker must repeat the call, to compare further versions. */
 static bool defer_search(struct registry_ctx *x)
 {
-    x->out->is_no_lookup = x->call->is_lookup && x->has_uncompared_versions;
+    x->out->is_no_lookup = x->call->is_lookup && x->needs_thorough_search;
     return x->out->is_no_lookup;
 }
 
