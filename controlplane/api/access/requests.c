@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/access/team_names.h"
+#include "policy/access/ownership.h"
 
 #include <openssl/sha.h>
 
@@ -18,7 +19,6 @@ enum {
     REQUEST_TEAMS_MAX = 16,     /* whose groups one Grant lists */
     REQUEST_TOPIC_BYTES = 48,   /* of the topic's name in that of the Grant */
     REQUEST_GRANTEE_BYTES = 24, /* likewise */
-    REQUEST_DIGEST_BYTES = 6,
     REQUEST_GROUP_STEM_BYTES = 128,
 };
 
@@ -65,7 +65,7 @@ static struct slice digest_of_request(struct arena *a, const struct wanted_grant
     struct slice text =
         slice_str(arena_printf(a, "%.*s %.*s", SLICE_FMT(g->topic), SLICE_FMT(g->grantee)));
     SHA256(text.p, text.n, digest);
-    hex_add(&hex, slice_of(digest, REQUEST_DIGEST_BYTES));
+    hex_add(&hex, slice_of(digest, ACCESS_REQUEST_DIGEST_BYTES));
     text = arena_copy(a, bytes_slice(&hex));
     bytes_free(&hex);
     return text;

@@ -4,6 +4,8 @@
 #include "catalogue/access/authors.h"
 #include "policy/access/ownership.h"
 
+#include <ctype.h>
+
 void approval_note_author(struct plan *p, const struct document *d, bool is_by_team)
 {
     if (!view_allows(p->v, FEATURE_AUTHORS) ||
@@ -24,13 +26,25 @@ static bool is_deny_of_team(const struct plan *p, const struct document *was,
            (!was || !was->grant.deny || view_is_by_team(p->v, DOCUMENT_GRANT, was->name));
 }
 
-/* The Grant of an access request stays one when it is edited, and no other Grant becomes one. */
+static bool ends_with_digest(struct slice name)
+{
+    size_t n = 0;
+    while (n < name.n && isxdigit(name.p[name.n - 1 - n]))
+        n++;
+    return n == 2 * (size_t)ACCESS_REQUEST_DIGEST_BYTES && n < name.n &&
+           name.p[name.n - 1 - n] == '.';
+}
+
+/* The Grant of an access request stays one when it is edited, or is created again from its text
+ * with the generated name. An edit makes no other Grant into one. */
 static bool is_grant_of_request(const struct plan *p, const struct document *was,
                                 const struct document *now)
 {
-    return now && grant_is_requested(&now->grant) &&
-           ((p->r->kind == REQUEST_APPLY && p->apply->requests_access) ||
-            (was && view_grant_is_requested(p->v, &was->grant)));
+    if (!now || !grant_is_requested(&now->grant))
+        return false;
+    if (p->r->kind == REQUEST_APPLY && p->apply->requests_access)
+        return true;
+    return was ? view_grant_is_requested(p->v, &was->grant) : ends_with_digest(now->name);
 }
 
 static void copy_names(struct arena *a, struct name_list *list)

@@ -13,6 +13,7 @@ bool policy_is_discoverable(const struct policy *const *policies, size_t n, stru
 /* Does the Grant have the form that an access request gives it, with one principal and one topic?
  */
 bool grant_is_requested(const struct grant *g);
+enum { ACCESS_REQUEST_DIGEST_BYTES = 6 }; /* its name ends with these, in hexadecimal */
 /* Does the team own a prefix for which `team_logins` is true? */
 bool policy_allows_logins(const struct policy *const *policies, size_t n, struct slice team);
 

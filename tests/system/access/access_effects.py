@@ -266,11 +266,16 @@ def test_a_teams_token_changes_no_shared_subject(n: Any) -> None:
 def test_an_access_request_covers_no_groups_of_a_later_team(n: Any) -> None:
     apply(n, "sam", topic("shop.asked", "shop"))
     asked = send(n, "bob", "POST", "/v1/topics/shop.asked/access-requests", {"reason": "invoices"})[1]
+    grant = {"kind": "Grant", "name": asked["grant"], "principals": ["team:billing"], "role": "consumer",
+             "topics": ["shop.asked"], "groups": ["billing*"]}
     assert accept(n, "sam", asked["change"]) == "done"
     assert can(n, "bob", "read", "billing-eu-app", "group")
     apply(n, None, team("billing-eu"))
     assert not can(n, "bob", "read", "billing-eu-app", "group")
     assert can(n, "bob", "read", "billingapp", "group")
+    assert send(n, None, "DELETE", f"/v1/grants/{grant['name']}")[0] == 204
+    apply(n, None, grant)
+    assert can(n, "bob", "read", "billingapp", "group") and not can(n, "bob", "read", "billing-eu-app", "group")
 
 
 def test_a_grant_that_only_looks_like_an_access_request_keeps_its_groups(n: Any) -> None:
