@@ -18,6 +18,8 @@ enum plan_mark {
     MARK_NEED,             /* the texts of needs that several items have */
     MARK_NAME_DECIDED,     /* a document, and a name or prefix in it */
     MARK_NAME_WAITS,       /* those of them that need approval */
+    MARK_HOLDER_KNOWN,     /* principals and teams whose rights on the cluster were looked up */
+    MARK_HOLDER_RUNS,      /* those of them that run the cluster */
     MARK_WEBHOOK_APPROVED, /* the Webhooks that wait for an administrator */
 
     /* Impacts that are reported once */

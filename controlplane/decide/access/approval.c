@@ -40,11 +40,31 @@ static bool runs_cluster(const struct view *v, struct slice principal)
     return access_allows(&q) || access_administers(v->access, principal);
 }
 
-/* Their roles let them read every topic, but a backup or standby also needs clearance. */
+static bool a_member_runs_cluster(const struct view *v, struct slice holder)
+{
+    const struct view_document *d =
+        slice_take(&holder, "team:") ? view_document_by_name(v, DOCUMENT_TEAM, holder) : NULL;
+    for (size_t i = 0; d && i < d->document->team.members.n; i++)
+        if (runs_cluster(v, d->document->team.members.item[i]))
+            return true;
+    return false;
+}
+
+/* Does the holder include somebody who runs the cluster? Many items have the same holder. */
+static bool holder_runs_cluster(struct plan *p, struct slice holder)
+{
+    if (marks_add(&p->marks, MARK_HOLDER_KNOWN, holder) &&
+        (runs_cluster(p->v, holder) || a_member_runs_cluster(p->v, holder)))
+        (void)marks_add(&p->marks, MARK_HOLDER_RUNS, holder);
+    return marks_have(&p->marks, MARK_HOLDER_RUNS, holder);
+}
+
+/* Their roles let them read every topic, but a backup or standby also needs clearance. Its
+ * holder may give that up. */
 static bool decide_lost(struct plan *p, const struct access_shift *s)
 {
     return s->operations & SHIFT_UNMASKED && s->holder_kind == HOLDER_PRINCIPAL && p->v->access &&
-           runs_cluster(p->v, s->holder) &&
+           !owners_has_principal(p, s->holder) && holder_runs_cluster(p, s->holder) &&
            require_for_clearance(
                p, s,
                arena_printf(
@@ -102,22 +122,12 @@ static void require_for_ended_deny(struct plan *p, const struct access_shift *s)
     waiting_need(p, &(struct need){.kind = c->kind, .name = c->name, .what = what});
 }
 
-static bool a_member_runs_cluster(const struct view *v, struct slice holder)
-{
-    const struct view_document *d =
-        slice_take(&holder, "team:") ? view_document_by_name(v, DOCUMENT_TEAM, holder) : NULL;
-    for (size_t i = 0; d && i < d->document->team.members.n; i++)
-        if (runs_cluster(v, d->document->team.members.item[i]))
-            return true;
-    return false;
-}
-
 /* What a team adds to an administrator's deny applies also to those who run the cluster. */
-static bool may_deny_administrators(const struct plan *p, const struct access_shift *s)
+static bool may_deny_administrators(struct plan *p, const struct access_shift *s)
 {
     return is_deny_of_administrator(p->v, s->rule->name) &&
            (s->holder_kind == HOLDER_ISSUER_GROUP || slice_eq_str(s->holder, "*") ||
-            runs_cluster(p->v, s->holder) || a_member_runs_cluster(p->v, s->holder));
+            holder_runs_cluster(p, s->holder));
 }
 
 static void require_for_wider_deny(struct plan *p, struct slice name)

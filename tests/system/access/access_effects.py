@@ -185,6 +185,8 @@ def test_a_team_cannot_end_the_clearance_of_backups(n: Any) -> None:
     request(n, "sam", cleared("saver", "shop.saved"))
     assert accept(n, "ada", pending(send(n, "sam", "DELETE", "/v1/grants/saver-cleared"))) == "done"
     assert send(n, "sam", "DELETE", "/v1/grants/bob-cleared")[0] == 204
+    apply(n, None, team("savers", "saver"), {**cleared("savers", "shop.saved"), "principals": ["team:savers"]})
+    pending(send(n, "sam", "DELETE", "/v1/grants/savers-cleared"))
 
 
 def test_each_writer_of_a_producer_needs_the_topics_team(n: Any) -> None:
