@@ -8,7 +8,7 @@ enum {
     JSON_FORM_VERSION = 1,
 };
 
-/* ---- Java and Spring ---- */
+/* ---- Java and its frameworks ---- */
 
 /* Properties files are read as ISO 8859-1, so all other characters are written as UTF-16. */
 static size_t add_unicode_escape(struct bytes *out, const uint8_t *p, const uint8_t *end)
@@ -55,16 +55,41 @@ static void add_spring_name(struct bytes *out, const char *name)
         bytes_printf(out, "spring.kafka.properties.%s", name);
 }
 
-static void add_properties(const struct connect_client *c, bool is_spring, struct arena *a,
-                           struct bytes *out)
+struct properties_section {
+    enum connect_format format;
+    unsigned parts;
+    const char *prefix;
+};
+
+/* Streams passes settings without a prefix to all its clients. A Connect worker uses them only for
+ * its group and its own topics: the connectors' clients inherit nothing but the servers.
+ * Connect turns idempotence off. Streams keeps it on, and with transactions warns if it is set. */
+static const struct properties_section properties_sections[] = {
+    {CONNECT_JAVA, CONNECT_PARTS_OF_JAVA, ""},
+    {CONNECT_SPRING, CONNECT_PARTS_OF_JAVA, ""},
+    {CONNECT_STREAMS, CONNECT_PARTS_OF_JAVA, ""},
+    {CONNECT_STREAMS, CONNECT_PART_LARGE_REQUESTS, "producer."},
+    {CONNECT_STREAMS, CONNECT_PART_INTERNAL_TOPICS, "topic."},
+    {CONNECT_WORKER, CONNECT_PART_SERVERS | CONNECT_PART_CONNECTION | CONNECT_PART_CONSUMER, ""},
+    {CONNECT_WORKER, CONNECT_PART_CONNECTION | CONNECT_PART_PRODUCER, "producer."},
+    {CONNECT_WORKER, CONNECT_PART_IDEMPOTENCE | CONNECT_PART_LARGE_REQUESTS, "producer."},
+    {CONNECT_WORKER, CONNECT_PART_CONNECTION | CONNECT_PART_CONSUMER, "consumer."},
+    {CONNECT_WORKER, CONNECT_PART_CONNECTION, "admin."},
+    {CONNECT_WORKER, CONNECT_PART_REGISTRY, "key.converter."},
+    {CONNECT_WORKER, CONNECT_PART_REGISTRY, "value.converter."},
+};
+
+static void add_properties(const struct connect_client *c, const struct properties_section *section,
+                           struct arena *a, struct bytes *out)
 {
+    bool is_spring = section->format == CONNECT_SPRING;
     struct connect_settings s = {0};
-    connect_java_settings(c, a, &s);
+    connect_java_settings(c, section->parts, a, &s);
     for (size_t i = 0; i < s.n; i++) {
         if (is_spring)
             add_spring_name(out, s.item[i].name);
         else
-            bytes_add_str(out, s.item[i].name);
+            bytes_printf(out, "%s%s", section->prefix, s.item[i].name);
         bytes_add_u8(out, '=');
         add_property_value(out, slice_str(s.item[i].value), is_spring);
         bytes_add_u8(out, '\n');
@@ -237,6 +262,8 @@ int connect_format(const struct connect_client *c, enum connect_format format, s
     bytes_add_str(out, ".\n");
     if (format == CONNECT_LIBRDKAFKA || format == CONNECT_KCAT)
         return add_lines(c, format == CONNECT_KCAT, a, out, err);
-    add_properties(c, format == CONNECT_SPRING, a, out);
+    for (size_t i = 0; i < sizeof properties_sections / sizeof *properties_sections; i++)
+        if (properties_sections[i].format == format)
+            add_properties(c, &properties_sections[i], a, out);
     return 0;
 }

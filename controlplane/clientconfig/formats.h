@@ -7,6 +7,8 @@
 enum connect_format {
     CONNECT_JAVA,       /* for java.util.Properties */
     CONNECT_SPRING,     /* application.properties of Spring Boot */
+    CONNECT_STREAMS,    /* the properties of a Kafka Streams application */
+    CONNECT_WORKER,     /* the properties of a Kafka Connect worker */
     CONNECT_LIBRDKAFKA, /* NAME=VALUE lines, without escapes */
     CONNECT_KCAT,       /* the same, within the limits of kcat -F */
     CONNECT_JSON,

@@ -9,6 +9,10 @@
 #define SHORT_TIMEOUT_MS  "10000"
 #define SHORT_FETCH_BYTES "16777216"
 
+/* A framework stops at a record that its producer refuses to send. With this limit, an oversized
+ * record reaches the broker, which can quarantine it. */
+#define FRAMEWORK_RECORD_BYTES "10485760"
+
 /* Omits a setting without a value. */
 static void set(struct connect_settings *s, const char *name, const char *value)
 {
@@ -31,14 +35,18 @@ bool connect_uses_oauth(const struct connect_client *c)
     return c->logs_in && c->mechanism == CONNECT_OAUTHBEARER;
 }
 
-static void set_listener(const struct connect_client *c, struct arena *a,
-                         struct connect_settings *out)
+static void set_servers(const struct connect_client *c, struct arena *a,
+                        struct connect_settings *out)
 {
-    struct connect_security used = {.tls = c->listener->security.tls, .mechanisms = c->logs_in};
     struct bytes servers = {0};
     for (size_t i = 0; i < c->listener->addresses_n; i++)
         bytes_printf(&servers, "%s%s", i ? "," : "", c->listener->address[i].address);
     set(out, "bootstrap.servers", keep(&servers, a));
+}
+
+static void set_protocol(const struct connect_client *c, struct connect_settings *out)
+{
+    struct connect_security used = {.tls = c->listener->security.tls, .mechanisms = c->logs_in};
     set(out, "security.protocol", connect_protocol_name(used));
     if (c->logs_in)
         set(out, "sasl.mechanism", connect_mechanism_name(c->mechanism));
@@ -178,16 +186,9 @@ static void set_java_stores(const struct connect_client *c, const char *prefix,
     }
 }
 
-void connect_java_settings(const struct connect_client *c, struct arena *a,
-                           struct connect_settings *out)
+static void set_java_credentials(const struct connect_client *c, struct arena *a,
+                                 struct connect_settings *out)
 {
-    set_listener(c, a, out);
-    if (c->partitioner == PARTITIONER_MURMUR2) /* the default, which hashes keys by murmur2 */
-        set(out, "partitioner.ignore.keys", "false");
-    if (c->has_short_timeouts) { /* JoinGroup has a longer one; a quota's pause is not counted */
-        set(out, "request.timeout.ms", SHORT_TIMEOUT_MS);
-        set(out, "fetch.max.bytes", SHORT_FETCH_BYTES);
-    }
     if (c->logs_in)
         set(out, "sasl.jaas.config", jaas_config(c, a));
     if (connect_uses_oauth(c)) {
@@ -197,10 +198,41 @@ void connect_java_settings(const struct connect_client *c, struct arena *a,
     }
     if (c->listener->security.tls)
         set_java_stores(c, "", c->certificate_file != NULL, a, out);
+}
+
+static void set_java_registry(const struct connect_client *c, struct arena *a,
+                              struct connect_settings *out)
+{
     set(out, "schema.registry.url", registry_urls(c, a));
     set_registry_login(c, true, a, out);
     if (connect_registry_is_encrypted(c))
         set_java_stores(c, "schema.registry.", connect_registry_has_certificate(c), a, out);
+}
+
+void connect_java_settings(const struct connect_client *c, unsigned parts, struct arena *a,
+                           struct connect_settings *out)
+{
+    if (parts & CONNECT_PART_SERVERS)
+        set_servers(c, a, out);
+    if (parts & CONNECT_PART_CONNECTION)
+        set_protocol(c, out);
+    if (parts & CONNECT_PART_PRODUCER && c->partitioner == PARTITIONER_MURMUR2)
+        set(out, "partitioner.ignore.keys", "false"); /* the default, which hashes by murmur2 */
+    /* JoinGroup has a longer timeout, and a quota's pause is not counted. */
+    if (parts & CONNECT_PART_CONNECTION && c->has_short_timeouts)
+        set(out, "request.timeout.ms", SHORT_TIMEOUT_MS);
+    if (parts & CONNECT_PART_CONSUMER && c->has_short_timeouts)
+        set(out, "fetch.max.bytes", SHORT_FETCH_BYTES);
+    if (parts & CONNECT_PART_CONNECTION)
+        set_java_credentials(c, a, out);
+    if (parts & CONNECT_PART_REGISTRY)
+        set_java_registry(c, a, out);
+    if (parts & CONNECT_PART_IDEMPOTENCE) /* without it, an invalid record fails its whole batch */
+        set(out, "enable.idempotence", "true");
+    if (parts & CONNECT_PART_LARGE_REQUESTS)
+        set(out, "max.request.size", FRAMEWORK_RECORD_BYTES);
+    if (parts & CONNECT_PART_INTERNAL_TOPICS)
+        set(out, "max.message.bytes", FRAMEWORK_RECORD_BYTES);
 }
 
 /* ---- librdkafka ---- */
@@ -210,7 +242,8 @@ void connect_librdkafka_settings(const struct connect_client *c, struct arena *a
 {
     static const char *const partitioners[] = {
         [PARTITIONER_MURMUR2] = "murmur2_random", [PARTITIONER_CRC32] = "consistent_random"};
-    set_listener(c, a, out);
+    set_servers(c, a, out);
+    set_protocol(c, out);
     set(out, "partitioner", partitioners[c->partitioner]);
     if (c->has_short_timeouts) { /* Fetch adds its wait to it, and JoinGroup has a longer one */
         set(out, "socket.timeout.ms", SHORT_TIMEOUT_MS);

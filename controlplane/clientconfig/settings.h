@@ -34,8 +34,21 @@ struct connect_settings {
     size_t n;
 };
 
+/* Java's settings, by who reads them. Frameworks take each part under a prefix of their own. */
+enum {
+    CONNECT_PART_SERVERS = 1 << 0,
+    CONNECT_PART_CONNECTION = 1 << 1, /* TLS, the login and the timeout of any Kafka client */
+    CONNECT_PART_PRODUCER = 1 << 2,
+    CONNECT_PART_CONSUMER = 1 << 3,
+    CONNECT_PART_REGISTRY = 1 << 4,
+    CONNECT_PARTS_OF_JAVA = (1 << 5) - 1,
+    CONNECT_PART_IDEMPOTENCE = 1 << 5,
+    CONNECT_PART_LARGE_REQUESTS = 1 << 6,
+    CONNECT_PART_INTERNAL_TOPICS = 1 << 7,
+};
+
 /* Each appends to *out. Values borrow from the client, or are in the arena. */
-void connect_java_settings(const struct connect_client *c, struct arena *a,
+void connect_java_settings(const struct connect_client *c, unsigned parts, struct arena *a,
                            struct connect_settings *out);
 void connect_librdkafka_settings(const struct connect_client *c, struct arena *a,
                                  struct connect_settings *out);

@@ -152,7 +152,8 @@ static const struct cli_command commands[] = {
      "  writ user remove alice\n"},
     {"client-config", "FORMAT", 1, 1, cli_client_config_options, true, false, cli_client_config,
      "write the settings with which an application connects",
-     "FORMAT is java, spring, librdkafka, kcat or json. The settings have the nodes' addresses, "
+     "FORMAT is java, spring, streams (Kafka Streams), connect (a Kafka Connect worker), "
+     "librdkafka, kcat or json. The settings have the nodes' addresses, "
      "TLS and the login, and except for librdkafka and kcat the schema registry. The format ca "
      "prints only the certificate of the authority that issued the nodes' certificates. Anyone who "
      "can log in may run this command.\n\n"

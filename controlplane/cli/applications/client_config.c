@@ -34,7 +34,8 @@ const struct cli_option cli_client_config_options[] = {
 };
 
 /* In the order of enum connect_format. The last is no client's format. */
-static const char *const client_formats[] = {"java", "spring", "librdkafka", "kcat", "json", "ca"};
+static const char *const client_formats[] = {"java",       "spring", "streams", "connect",
+                                             "librdkafka", "kcat",   "json",    "ca"};
 enum { CLIENT_FORMAT_CA = CONNECT_JSON + 1, CLIENT_SIDE_FILES_MAX = 2 };
 
 struct client_job {
@@ -63,7 +64,8 @@ __attribute__((format(printf, 1, 2))) static void client_note(const char *fmt, .
 
 static bool is_for_jvm(const struct client_job *j)
 {
-    return j->format == CONNECT_JAVA || j->format == CONNECT_SPRING;
+    return j->format == CONNECT_JAVA || j->format == CONNECT_SPRING ||
+           j->format == CONNECT_STREAMS || j->format == CONNECT_WORKER;
 }
 
 static bool has_registry(const struct client_job *j)
@@ -94,7 +96,8 @@ static int check_client_options(const struct client_job *j)
         if (cli_flag(c, needs[i][0]) && !cli_flag(c, needs[i][1]))
             return cli_usage(c, "--%s needs --%s", needs[i][0], needs[i][1]);
     if (cli_flag(c, "http-token-file") && !has_registry(j))
-        return cli_usage(c, "--http-token-file is for the formats java, spring and json");
+        return cli_usage(
+            c, "--http-token-file is for the formats java, spring, streams, connect and json");
     if (cli_flag(c, "topic") && j->format == CLIENT_FORMAT_CA)
         return cli_usage(c, "--topic is not for the format ca");
     for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++)
@@ -446,7 +449,8 @@ int cli_client_config(struct cli *c)
     while (j.format <= CLIENT_FORMAT_CA && strcmp(c->argument[0], client_formats[j.format]) != 0)
         j.format++;
     if (j.format > CLIENT_FORMAT_CA)
-        return cli_usage(c, "FORMAT must be java, spring, librdkafka, kcat, json or ca");
+        return cli_usage(
+            c, "FORMAT must be java, spring, streams, connect, librdkafka, kcat, json or ca");
     j.client.cluster = &j.cluster;
     arena_init(&j.arena, 0);
     int rc = check_client_options(&j);

@@ -51,7 +51,7 @@ def test_an_encrypted_key_store_is_converted(s):
 
 
 def test_secrets_appear_only_on_request(s):
-    for form in "java", "spring", "librdkafka", "kcat", "json":
+    for form in "java", "spring", "streams", "connect", "librdkafka", "kcat", "json":
         done = s.writ("client-config", form, token="alice:" + PASSWORD)  # she has no permission on the cluster
         assert "PASSWORD" in done.stdout and "alice" not in done.stdout and "placeholders" in done.stderr, done
         assert "listener company" in done.stderr, done
@@ -65,6 +65,27 @@ def test_secrets_appear_only_on_request(s):
     (s.directory / "link").symlink_to("was-public")
     assert "not a regular file" in s.writ("client-config", "java", *USER, "--out", "link", code=2).stderr
     assert s.cluster.http("GET", "/v1/connection", token=False)[0] == 401
+
+
+def test_frameworks_get_the_settings_of_java_for_each_client(s):
+    def read(form):
+        lines = s.config(form, *USER).read_text().replace("\\\n  ", "").splitlines()[1:]
+        found = dict(line.split("=", 1) for line in lines)
+        assert len(found) == len(lines), lines
+        return found
+
+    def under(prefixes, *beginnings):
+        return {prefix + name: value for prefix in prefixes for name, value in java.items() if name.startswith(beginnings)}
+
+    java = read("java")
+    assert {"sasl.jaas.config", "ssl.truststore.certificates", "basic.auth.user.info"} <= set(java), java
+    producer = {"producer.max.request.size": "10485760"}
+    assert read("streams") == {**java, **producer, "topic.max.message.bytes": "10485760"}
+    assert read("connect") == {
+        "bootstrap.servers": java["bootstrap.servers"], "producer.enable.idempotence": "true", **producer,
+        **under(("", "producer.", "consumer.", "admin."), "security.", "sasl.", "ssl.", "request."),
+        **under(("producer.",), "partitioner."), **under(("", "consumer."), "fetch."),
+        **under(("key.converter.", "value.converter."), "schema.registry.", "basic.auth.")}
 
 
 def test_mistakes_are_explained(s):

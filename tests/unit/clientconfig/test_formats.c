@@ -93,6 +93,8 @@ static void test_short_timeouts(void **state)
     static const char *const lines[] = {
         [CONNECT_JAVA] = "\nrequest.timeout.ms=10000\n",
         [CONNECT_SPRING] = "\nspring.kafka.properties.request.timeout.ms=10000\n",
+        [CONNECT_STREAMS] = "\nrequest.timeout.ms=10000\n",
+        [CONNECT_WORKER] = "\nconsumer.request.timeout.ms=10000\nconsumer.fetch.max.bytes=",
         [CONNECT_LIBRDKAFKA] = "\nsocket.connection.setup.timeout.ms=10000\n",
         [CONNECT_KCAT] =
             "\nsocket.timeout.ms=10000\nfetch.max.bytes=16777216\nenable.idempotence=true\n",
