@@ -86,6 +86,9 @@ static bool client_may(const struct access_question *q, struct slice team, bool 
     const struct view *v = q->view;
     if (q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_DELETE)
         return !is_login && q->name.n > 0 && pays_for(q, team);
+    if (q->need.resource == ACCESS_GROUP && q->need.operation == ACCESS_DELETE)
+        return !is_login && q->name.n > 0 && is_named_after(v, q->name, team) &&
+               runs_any_topic(v, team);
     if (!is_need_of_clients(q->need))
         return false;
     switch (q->need.resource) {
