@@ -76,11 +76,12 @@ static struct found find_one(struct broker *b, const struct request_row *row,
 {
     int8_t key_type = ((const struct wire_find_coordinator_request *)row->request)->key_type;
     int16_t refused = find_refused(b, row, key);
-    if (refused)
-        unknown_topic_refused(b, row,
-                              key_type == KEY_GROUP ? ACCESS_GROUP : ACCESS_TRANSACTIONAL_ID, key);
-    if (refused)
-        return (struct found){.error = refused, .message = ACCESS_REFUSED, .node = nowhere};
+    if (refused) {
+        struct access_need need = {ACCESS_DESCRIBE,
+                                   key_type == KEY_GROUP ? ACCESS_GROUP : ACCESS_TRANSACTIONAL_ID};
+        unknown_topic_refused(b, row, need.resource, key);
+        return (struct found){refused, access_denial_text(b, row, need), nowhere};
+    }
     /* Applications retry until they reach the primary, but a command stays at its site. */
     if (row->conn && row->conn->by_api && !site_role_leads(b->view->site.status.role))
         return (struct found){WIRE_E_POLICY_VIOLATION,

@@ -306,13 +306,28 @@ int16_t access_refused(const struct broker *b, const struct request_row *row,
     }
 }
 
+const char *access_denial_text(const struct broker *b, const struct request_row *row,
+                               struct access_need need)
+{
+    const struct conn *c = conn_of(b, row);
+    if (!c || !b->view->access || access_login_team(b->view->access, conn_principal(c)).n == 0)
+        return ACCESS_REFUSED;
+    bool uses_id = (need.resource == ACCESS_GROUP || need.resource == ACCESS_TRANSACTIONAL_ID) &&
+                   (need.operation == ACCESS_DESCRIBE || need.operation == ACCESS_READ ||
+                    need.operation == ACCESS_WRITE);
+    return uses_id ? ACCESS_REFUSED ": a team's login needs a Grant for a group or transactional "
+                                    "ID that is not named TEAM-*; see writ access preview"
+                   : ACCESS_REFUSED ": a team's login can only produce and consume, and only "
+                                    "where its team may; see writ access preview";
+}
+
 int16_t access_refused_text(const struct broker *b, const struct request_row *row,
                             enum access_operation operation, enum access_resource resource,
                             struct slice name, const char **message)
 {
     int16_t refused = access_refused(b, row, operation, resource, name);
     if (refused)
-        *message = ACCESS_REFUSED;
+        *message = access_denial_text(b, row, (struct access_need){operation, resource});
     return refused;
 }
 

@@ -27,6 +27,9 @@ static inline bool access_is_refusal(int16_t error)
            error == WIRE_E_CLUSTER_AUTHORIZATION_FAILED ||
            error == WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
 }
+/* The message for a denial. It states the rule to a team's login, and depends on no resource. */
+const char *access_denial_text(const struct broker *b, const struct request_row *row,
+                               struct access_need need);
 /* Like access_refused, but also sets *message to a human-readable text on rejection. */
 int16_t access_refused_text(const struct broker *b, const struct request_row *row,
                             enum access_operation operation, enum access_resource resource,
