@@ -3,6 +3,8 @@
 #include "access/rules.h"
 #include "access/seen.h"
 #include "api/access/internal.h"
+#include "api/access/remedy.h"
+#include "api/access/self_service.h"
 #include "api/access/sessions.h"
 #include "api/visible.h"
 #include "base/codec.h"
@@ -420,6 +422,9 @@ static void put_deed(struct api_ctx *x, struct viewer *s, struct json_writer *w,
     json_member_int(w, "times", d->times);
     json_member_text(w, "last", d->last);
     json_member_cstr(w, "why", why_text(x, s, &d->answer));
+    const char *remedy = api_login_remedy(x, &d->q, &d->answer);
+    if (remedy)
+        json_member_cstr(w, "remedy", remedy);
     json_end_object(w);
 }
 
@@ -526,11 +531,23 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
     access_unref(rules);
 }
 
-/* A caller sees its own operations. If it may describe Grants, it also sees what others did to
- * resources that it may describe. In both cases a token is limited by its role and names. */
+/* A member who can set a login's password could learn the same by logging in with it. */
+static bool is_of_managed_login(const struct api_ctx *x, const struct access_question *q)
+{
+    const struct access_question describe =
+        api_access_question(x, (struct access_need){ACCESS_DESCRIBE, q->need.resource}, q->name);
+    return api_is_signed_in(x) && api_manages_login(x, q->principal) &&
+           !(q->name.p && access_denies(&describe));
+}
+
+/* A caller sees its own operations, and those of its teams' logins. If it may describe Grants, it
+ * also sees what others did to resources that it may describe. A token is limited by its role and
+ * names. */
 static bool sees_deed(const struct api_ctx *x, const struct access_question *q, bool sees_nameless)
 {
     if (x->caller.via != CALLER_NAMED_TOKEN && slice_eq(q->principal, x->principal))
+        return true;
+    if (is_of_managed_login(x, q))
         return true;
     return api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GRANT}, SLICE_NULL) &&
            (q->name.p

@@ -122,6 +122,22 @@ static void tell_blocked_webhooks(const cJSON *preview)
     }
 }
 
+static void print_remedies(const cJSON *items)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach(item, items)
+    {
+        const char *remedy = answer_text(item, "remedy");
+        if (*remedy == '\0')
+            continue;
+        (void)printf("\n%s, %s on %s ", answer_text(item, "principal"),
+                     answer_text(item, "operation"), answer_text(item, "resource"));
+        for (const char *p = answer_text(item, "name"); *p != '\0'; p++) /* a client chose it */
+            (void)putchar((unsigned char)*p < ' ' ? '?' : *p);
+        (void)printf(":\n  %s\n", remedy);
+    }
+}
+
 int cli_access_preview(struct cli *c)
 {
     static const struct column columns[] = {{"PRINCIPAL", "principal"},
@@ -139,11 +155,13 @@ int cli_access_preview(struct cli *c)
     if (rc == 0 && c->format != CLI_TABLE) {
         rc = output_value(c, bytes_slice(&a.body));
     } else if (rc == 0) {
-        if (cJSON_GetArraySize(items) > 0)
+        bool has_items = cJSON_GetArraySize(items) > 0;
+        if (has_items)
             output_table(items, columns, sizeof columns / sizeof columns[0]);
+        if (isatty(STDOUT_FILENO))
+            print_remedies(items);
         (void)printf("%s%d of %d client operations in the last 24 hours would be denied.\n",
-                     cJSON_GetArraySize(items) > 0 ? "\n" : "",
-                     cJSON_IsNumber(refused) ? refused->valueint : 0,
+                     has_items ? "\n" : "", cJSON_IsNumber(refused) ? refused->valueint : 0,
                      cJSON_IsNumber(seen) ? seen->valueint : 0);
         const char *last = answer_text(a.json, "anonymous_last");
         (void)printf(*last != '\0' ? "A client without a login (anonymous) was last active at %s.\n"

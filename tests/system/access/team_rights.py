@@ -1,6 +1,7 @@
 """What a team may do with what it owns under the edition, and where each of these rights ends."""
 import contextlib
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -22,7 +23,7 @@ from support.teams import (
     team,
     topic,
 )
-from support.users import PASSWORD, user, writ, writ_as
+from support.users import BINARY, PASSWORD, user, writ, writ_as
 
 from access.self_service import ask_access, can, grant, policy, producer, refusal
 from node import main, wait
@@ -293,6 +294,81 @@ def test_only_with_the_edition_and_after_a_restore() -> None:
         refusal(restored, ci, team("shop", "sam", "eve"))
         writ(n, "access", "off")
         refusal(n, ci, topic("shop.b", "shop", edition=2027))
+
+
+def denials(n: Any, who: str, login: str) -> dict[str, Any]:
+    return {item["name"]: item for item in send(n, who, "GET", "/v1/access/preview")[1]["items"] if item["principal"] == login}
+
+
+def client_error(n: Any, login: str, *words: str) -> str:
+    settings = [word for pair in kafka_login(login).items() for word in ("-X", "=".join(pair))]
+    return subprocess.run(["kcat", "-b", n.inside, *settings, *words], input="x", capture_output=True, text=True, timeout=60, check=False).stderr
+
+
+def on_terminal(n: Any, who: str, *words: str) -> str:
+    screen, terminal = os.openpty()
+    try:
+        subprocess.run([BINARY, *words, "--server", n.me["admin"]], env=dict(os.environ, WRIT_TOKEN=user(who)), stdout=terminal, timeout=60, check=True)
+        os.write(terminal, b"\0")
+        shown = b""
+        while not shown.endswith(b"\0"):
+            shown += os.read(screen, 4096)
+        return shown.decode()
+    finally:
+        os.close(screen)
+        os.close(terminal)
+
+
+def proposed_grant(denial: dict[str, Any]) -> Any:
+    return json.loads(denial["remedy"].partition(" to apply ")[2])
+
+
+def test_a_denied_group(n: Any) -> None:
+    found(n, "mall", topic("mall.a", "mall"))
+    login = add_login(n, "sam", "team/mall/app")
+    run(n, "sam", "send", "mall.a", "first")
+    assert "not named TEAM-*" in client_error(n, login, "-G", "orders", "mall.a")
+    wait(lambda: "orders" in denials(n, "sam", login))
+    denial = denials(n, "sam", login)["orders"]
+    assert 'begins with "mall-"' in denial["remedy"], denial
+    piped = run(n, "sam", "access", "preview")
+    assert "orders" in piped and denial["remedy"] not in piped and denial["remedy"] in on_terminal(n, "sam", "access", "preview")
+    assert login not in str(send(n, "bob", "GET", "/v1/access/preview?scope=node")[1]) and not denials(n, "bob", login)
+    assert not denials(n, add_login(n, "sam", "team/mall/other"), login)
+    apply(n, None, grant("not-eve", "eve", effect="deny", operations=["describe"], groups=["orders"]))
+    assert "orders" not in denials(n, "eve", login)
+    apply(n, "ada", proposed_grant(denial))
+    assert "orders" not in denials(n, "sam", login) and consume(n, login, "orders", "mall.a") == "first\n"
+
+
+def test_a_denied_topic(n: Any) -> None:
+    found(n, "site", topic("site.a", "site"), team("bank", "nina"), policy("bank.", owner="bank", discoverable=True),
+          topic("bank.open", "bank"), topic("hidden.a", "bank"))
+    login = add_login(n, "sam", "team/site/app")
+    names = {"bank.open", "hidden.a", "hidden.b"}
+    for name in names:
+        client_error(n, login, "-C", "-e", "-t", name)
+    wait(lambda: names <= set(denials(n, "sam", login)))
+    seen = denials(n, "sam", login)
+    assert "writ access request bank.open --team site" in seen["bank.open"]["remedy"], seen
+    hidden, missing = ((seen[name]["why"], seen[name]["remedy"].partition("{")[0]) for name in ("hidden.a", "hidden.b"))
+    assert hidden == missing and "bank" not in str(seen["hidden.a"]), seen
+    apply(n, "ada", proposed_grant(seen["hidden.a"]))
+    assert can(n, login, "read", "hidden.a")
+    apply(n, "ada", producer("site-app", "site", login, "bank.open"))
+    assert post(n, login, "bank.open") == 200
+
+
+def test_a_member_deletes_a_group(n: Any) -> None:
+    found(n, "games", topic("games.a", "games"), team("games-two"))
+    login = add_login(n, "sam", "team/games/app")
+    run(n, "sam", "send", "games.a", "first")
+    consume(n, login, "games-app", "games.a")
+    assert [send(n, who, "DELETE", "/v1/groups/games-app")[0] for who in (login, "bob")] == [403, 403]
+    assert not any(can(n, "sam", "delete", name, "group") for name in ("gamesman", "games-two-x", "billing-x"))
+    apply(n, None, grant("keep", "eve", effect="deny", operations=["delete"], groups=["games-app"]))
+    assert send(n, "eve", "DELETE", "/v1/groups/games-app")[0] == 403
+    wait(lambda: send(n, "sam", "DELETE", "/v1/groups/games-app")[0] == 204)
 
 
 if __name__ == "__main__":
