@@ -2,7 +2,15 @@
 import sys
 
 from access.self_service import grant, policy, producer
-from access.team_rights import JSON, consume, run
+from access.team_rights import (
+    JSON,
+    add_login,
+    client_error,
+    consume,
+    denials,
+    found,
+    run,
+)
 from suites import suite
 from support.console_browser import browser, expect
 from support.events_node import EventsCluster
@@ -10,7 +18,7 @@ from support.team_member import MemberNode
 from support.teams import admins, request, set_up, team, topic
 from support.users import PASSWORD, ask, user
 
-from node import main
+from node import main, wait
 
 CASE_DEFAULTS = suite("soak")
 
@@ -48,6 +56,19 @@ def test_a_newcomer() -> None:
             page.open("topics/hr.news")
             page.shows("Value schema")
         assert ask(c, user("nina"), "GET", "/v1/topics")[0] == 401
+
+
+def test_a_denied_login() -> None:
+    with MemberNode() as n:
+        set_up(n, "ada sam eve", admins("ada"))
+        found(n, "shop", topic("shop.orders", "shop"))
+        login = add_login(n, "sam", "team/shop/app")
+        client_error(n, login, "-G", "order-service", "shop.orders")
+        wait(lambda: "order-service" in denials(n, "sam", login))
+        with browser(n, user("sam")) as page:
+            page.open("")
+            expect(page.row("describe group order-service")).to_contain_text('use a name that begins with "shop-"')
+            page.check("denied-login")
 
 
 def test_a_member_begins_with_the_team() -> None:

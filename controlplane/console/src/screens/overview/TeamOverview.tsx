@@ -10,6 +10,7 @@ import { PROPOSAL_COLUMNS, WAITING_COLUMNS } from "../changes/Changes";
 import type { Proposal } from "../changes/ProposalView";
 import type { WaitingChange } from "../changes/WaitingView";
 import { GroupsCell, LagCell, RateCell, useCurves } from "../topics/activity";
+import { DeniedLogins } from "./DeniedLogins";
 import { MostRejected, nameColumn, useRanking, type Ranking } from "./Rankings";
 
 const TOPICS_SHOWN = 10;
@@ -81,6 +82,7 @@ export function TeamOverview({ team }: { team: string }) {
         <OwnTopics team={team} topics={topics} />
         <MostRejected topics={rejected} />
       </div>
+      <DeniedLogins team={team} />
       <Decisions />
     </>
   );
