@@ -254,7 +254,7 @@ def go_on_with_more(c: Upgraded) -> None:
 
 
 @contextlib.contextmanager
-def under_load(c: Upgraded, name: str) -> Iterator[None]:
+def under_load(c: Upgraded, name: str, *kcat_options: str) -> Iterator[None]:
     """A producer runs meanwhile. Afterwards the cluster has all that it had, and each acknowledged record once."""
     before = c.look()
     mark = f"load-{name}:"
@@ -265,7 +265,7 @@ def under_load(c: Upgraded, name: str) -> Iterator[None]:
     def produce() -> None:
         while not stop.wait(0.05):
             lines = [f"{mark}{len(sent) + i}" for i in range(20)]
-            done = c.produce("free.text", lines, "-p", "1", "-X", "enable.idempotence=true", check=False)
+            done = c.produce("free.text", lines, "-p", "1", "-X", "enable.idempotence=true", *kcat_options, check=False)
             if done.returncode:
                 failed.append(done.stderr)
                 return

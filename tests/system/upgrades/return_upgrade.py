@@ -86,7 +86,8 @@ def test_nodes_return_with_all_that_they_have_stored() -> None:
         second = 3 - first
         start(c, 3, PREVIOUS)
         c.fill_as(PREVIOUS)
-        with under_load(c, "return"):
+        # The third node can stop before kcat has reconnected to the other two. Without -E, kcat would then end.
+        with under_load(c, "return", "-E"):
             stop_controller(c, first, "kill", {second: MAIN, 3: PREVIOUS})
             change_catalogue(c)  # the first node lacks this change, so only the second can be elected
             c.call("term", "3")
