@@ -142,7 +142,15 @@ static size_t tell_behind(const struct remains *r, const struct recovery *plan, 
 static int open_remains(struct remains **r, const char *data, bool salvages,
                         const struct discarded_name *file, struct err *err)
 {
-    return file ? remains_open_discarded(r, data, file, err) : remains_open(r, data, salvages, err);
+    int rc =
+        file ? remains_open_discarded(r, data, file, err) : remains_open(r, data, salvages, err);
+    const struct view_node *own = rc ? NULL : view_node_by_id((*r)->view, (*r)->self.id);
+    if (!rc && (!own || view_node_is_gone(own)))
+        rc = err_set(err, ERR_NOT_FOUND,
+                     "%s has no catalogue in which its node is a member: use the data directory of "
+                     "another node",
+                     data);
+    return rc;
 }
 
 static int load(struct remains **r, const char *data, enum state state,
@@ -154,14 +162,9 @@ static int load(struct remains **r, const char *data, enum state state,
     int rc = open_remains(r, data, state == STOPPED, file, err);
     for (int i = 1; rc && state != STOPPED && i < TRIES_MAX; i++) {
         remains_close(*r);
+        clock_pause_ms(LOOK_MS);
         rc = open_remains(r, data, i + 1 == TRIES_MAX, file, err);
     }
-    const struct view_node *own = rc ? NULL : view_node_by_id((*r)->view, (*r)->self.id);
-    if (!rc && (!own || view_node_is_gone(own)))
-        rc = err_set(err, ERR_NOT_FOUND,
-                     "%s has no catalogue in which its node is a member: use the data directory of "
-                     "another node",
-                     data);
     return rc || file ? rc : salvage_unknown_replicas(*r, err);
 }
 
