@@ -35,6 +35,7 @@ def test_discarded_records_stay_readable() -> None:
         c.produce("t", ["discarded"])
         c.call("kill", "2")
         c.call("start", "3")
+        node.wait(lambda: c.partition("t", at=1)["leader"] == -1)  # until then, an election does nothing
         elect(c, "t")
         c.produce("t", ["instead"])
         c.call("start", "all", "--wait")
