@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/poison.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,6 +14,8 @@ enum {
     ARENA_CHUNK_SIZE = 1024,
     ARENA_CHUNK_SIZE_MAX = 256 * 1024,
     ARENA_KEEP_SIZE = 1024 * 1024, /* what a reset keeps at most */
+    /* Follows each allocation. It does not count as used, so limits are the same in all builds. */
+    ARENA_RED_ZONE = POISONING ? ARENA_ALIGN : 0,
 };
 
 struct arena_chunk {
@@ -51,6 +54,12 @@ void arena_reset(struct arena *a)
     struct arena_chunk **link = &a->first;
     while (*link && kept + (*link)->cap <= ARENA_KEEP_SIZE) {
         kept += (*link)->cap;
+#ifdef WRIT_POISON
+        if ((*link)->used > 0) { /* a kept pointer must not reach a later allocation */
+            *link = poison_move(*link, sizeof **link + (*link)->cap);
+            poison_region((*link)->data, (*link)->cap);
+        }
+#endif
         (*link)->used = 0;
         link = &(*link)->next;
     }
@@ -72,6 +81,7 @@ static struct arena_chunk *add_chunk(struct arena *a, size_t size_bytes)
     struct arena_chunk *c = mem_alloc(sizeof *c + cap);
     c->cap = cap;
     c->used = 0;
+    poison_region(c->data, cap);
     if (a->current) {
         c->next = a->current->next;
         a->current->next = c;
@@ -93,15 +103,16 @@ void *arena_try_alloc(struct arena *a, size_t size_bytes)
     if (a->limit_bytes != 0 && (size > a->limit_bytes || a->used_bytes > a->limit_bytes - size))
         return NULL;
     struct arena_chunk *c = a->current;
-    while (c && c->cap - c->used < size) {
+    while (c && c->cap - c->used < size + ARENA_RED_ZONE) {
         c = c->next;
         if (c)
             a->current = c;
     }
     if (c == NULL)
-        c = add_chunk(a, size);
+        c = add_chunk(a, size + ARENA_RED_ZONE);
     void *p = c->data + c->used;
-    c->used += size;
+    unpoison_region(p, size_bytes);
+    c->used += size + ARENA_RED_ZONE;
     a->used_bytes += size;
     return p;
 }

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/poison.h"
 
 #include <stdio.h>
 
@@ -13,6 +14,13 @@ void bytes_reserve(struct bytes *b, size_t more)
     if (b->cap - b->n >= more)
         return;
     ASSERT(more <= SIZE_MAX / 2 - b->n);
+#ifdef WRIT_POISON
+    if (b->n < POISON_SMALL_BYTES) { /* no spare capacity, so the next addition moves it again */
+        b->cap = b->n + more;
+        b->p = poison_move(b->p, b->cap);
+        return;
+    }
+#endif
     size_t cap = b->cap ? b->cap : BYTES_FIRST_SIZE;
     while (cap - b->n < more)
         cap *= 2;
@@ -93,6 +101,12 @@ void bytes_vprintf(struct bytes *b, const char *fmt, va_list ap)
 void bytes_clear(struct bytes *b)
 {
     b->n = 0;
+#ifdef WRIT_POISON
+    if (b->cap > 0 && b->cap <= 2 * POISON_SMALL_BYTES) { /* ends every pointer to the old bytes */
+        b->cap = 0;
+        b->p = poison_move(b->p, 0);
+    }
+#endif
 }
 
 void bytes_free(struct bytes *b)

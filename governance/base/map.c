@@ -165,7 +165,7 @@ void *map_remove(struct map *m, struct slice key)
     return value;
 }
 
-bool map_next(const struct map *m, struct map_iter *it)
+static bool next_entry(const struct map *m, struct map_iter *it)
 {
     struct map_entry *e = it->entry ? it->entry->next : NULL;
     while (e == NULL && it->bucket < m->cap)
@@ -176,4 +176,19 @@ bool map_next(const struct map *m, struct map_iter *it)
     it->key = slice_of(e->key, e->n);
     it->value = e->value;
     return true;
+}
+
+bool map_next(const struct map *m, struct map_iter *it)
+{
+#ifdef WRIT_POISON
+    /* Entries never move, but any addition may reorder them, so that an iteration repeats or misses
+     * some. The upper half of `bucket` holds the number of entries at the previous call. */
+    ASSERT(it->entry == NULL || m->n <= it->bucket >> 32);
+    it->bucket &= UINT32_MAX;
+    bool found = next_entry(m, it);
+    it->bucket |= m->n << 32;
+    return found;
+#else
+    return next_entry(m, it);
+#endif
 }

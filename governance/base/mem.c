@@ -1,6 +1,7 @@
 #include "base/mem.h"
 
 #include "base/check.h"
+#include "base/poison.h"
 
 #include <stdint.h>
 #include <stdlib.h>
@@ -56,3 +57,24 @@ void mem_free(void *p)
 {
     free(p);
 }
+
+#ifdef WRIT_POISON
+#include <sanitizer/asan_interface.h>
+
+void poison_region(const void *p, size_t size_bytes)
+{
+    __asan_poison_memory_region(p, size_bytes);
+}
+
+void unpoison_region(const void *p, size_t size_bytes)
+{
+    __asan_unpoison_memory_region(p, size_bytes);
+}
+
+void *poison_move(void *p, size_t size_bytes)
+{
+    void *q = realloc(p, size_bytes ? size_bytes : 1); /* the sanitizer's realloc always moves */
+    ASSERT(q != NULL);
+    return q;
+}
+#endif
