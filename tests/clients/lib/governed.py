@@ -27,33 +27,14 @@ def free_port() -> int:
         return int(s.getsockname()[1])
 
 
-class Scene:
-    """A governed cluster, and the one JVM that works on it."""
+class Program:
+    """The one JVM of a scenario, with its log in `work` and its temporary files in `directory`."""
 
     def __init__(self, name: str, work: pathlib.Path, directory: pathlib.Path) -> None:
         self.name, self.work, self.directory = name, work, directory
         self.log = work / f"{name}.log"
         self.log.write_text("")
         self.program: subprocess.Popen[bytes] | None = None
-        self.status: Any = {}
-
-    def dev(self, *words: str) -> Any:
-        said = subprocess.run([ROOT / "deploy/dev-cluster", *words, "--dir", self.directory / "cluster"], check=True,
-                              stdout=subprocess.PIPE, text=True, env={"DEV_CLUSTER_TIMEOUT": "120", **os.environ}).stdout
-        return json.loads(said.splitlines()[-1])
-
-    def up(self, contracts: pathlib.Path, *settings: str) -> None:
-        options = [word for setting in ("group-initial-rebalance-delay=0ms", *settings) for word in ("--set", setting)]
-        options += ["--edition", EDITION] if EDITION else []
-        self.status = self.dev("up", "--nodes", "3", "--governance", "on", *options)
-        self.writ("apply", "-f", str(contracts))
-
-    def writ(self, *words: str, stdin: str = "", check: bool = True) -> str:
-        env = {**os.environ, "WRIT_SERVER": ",".join(self.status["admin"]), "WRIT_TOKEN": self.status["token"]}
-        done = subprocess.run([os.environ["WRIT_BINARY"], *words], input=stdin, env=env, capture_output=True, text=True,
-                              timeout=PATIENCE_S, check=False)
-        assert done.returncode == 0 or not check, (words, done.stdout, done.stderr)
-        return done.stdout
 
     def java(self, *words: str, cwd: pathlib.Path | None = None) -> None:
         with self.log.open("a") as log:
@@ -83,6 +64,32 @@ class Scene:
             assert time.monotonic() < end, f"{what}: not within {PATIENCE_S} s; see {self.log}"
             time.sleep(1)
         print(f"ok   {self.name}: {what}", flush=True)
+
+
+class Scene(Program):
+    """A governed development cluster, and the one JVM that works on it."""
+
+    def __init__(self, name: str, work: pathlib.Path, directory: pathlib.Path) -> None:
+        super().__init__(name, work, directory)
+        self.status: Any = {}
+
+    def dev(self, *words: str) -> Any:
+        said = subprocess.run([ROOT / "deploy/dev-cluster", *words, "--dir", self.directory / "cluster"], check=True,
+                              stdout=subprocess.PIPE, text=True, env={"DEV_CLUSTER_TIMEOUT": "120", **os.environ}).stdout
+        return json.loads(said.splitlines()[-1])
+
+    def up(self, contracts: pathlib.Path, *settings: str) -> None:
+        options = [word for setting in ("group-initial-rebalance-delay=0ms", *settings) for word in ("--set", setting)]
+        options += ["--edition", EDITION] if EDITION else []
+        self.status = self.dev("up", "--nodes", "3", "--governance", "on", *options)
+        self.writ("apply", "-f", str(contracts))
+
+    def writ(self, *words: str, stdin: str = "", check: bool = True) -> str:
+        env = {**os.environ, "WRIT_SERVER": ",".join(self.status["admin"]), "WRIT_TOKEN": self.status["token"]}
+        done = subprocess.run([os.environ["WRIT_BINARY"], *words], input=stdin, env=env, capture_output=True, text=True,
+                              timeout=PATIENCE_S, check=False)
+        assert done.returncode == 0 or not check, (words, done.stdout, done.stderr)
+        return done.stdout
 
     def send(self, topic: str, lines: list[str], *options: str) -> None:
         subprocess.run(["kcat", "-P", "-E", "-b", self.status["bootstrap"], "-t", topic, "-X", "enable.idempotence=true",
