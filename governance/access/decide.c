@@ -77,8 +77,7 @@ static bool begins_with_longer_team(const struct access_rules *r, struct slice n
     return false;
 }
 
-/* Administrators and operators, who make the backups, and standbys. */
-static bool runs_cluster(const struct access_question *q)
+bool access_runs_cluster(const struct access_question *q)
 {
     struct access_question alter = *q;
     alter.need = (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER};
@@ -97,7 +96,7 @@ static bool is_exempt(const struct item *it, const struct access_question *q)
         return false;
     if (it->stops_at_teams)
         return begins_with_longer_team(q->rules, q->name, it->text.n);
-    return runs_cluster(q);
+    return access_runs_cluster(q);
 }
 
 /* Returns the first matching deny or, failing that, a matching allow. A deny that does not

@@ -71,6 +71,9 @@ size_t access_rules_n(const struct access_rules *r);
 /* May the principal change permissions from at least one host, after denies are applied? */
 bool access_administers(const struct access_rules *r, struct slice principal);
 bool access_group_administers(const struct access_rules *r, struct slice issuer_group);
+/* Is the caller an administrator or operator, who make the backups, or a standby? Ignores q->need
+ * and q->name. */
+bool access_runs_cluster(const struct access_question *q);
 /* Is there an administrator other than root? A team counts through its members. */
 bool access_has_administrator(const struct access_rules *r);
 bool access_patterns_fit(const struct name_list *patterns, struct slice name);

@@ -25,19 +25,19 @@ static bool require_for_clearance(struct plan *p, const struct access_shift *s, 
 
 /* ---- Grants and Producers ---- */
 
-/* Is it an administrator, an operator or a standby, by a Grant or with a token? */
-static bool runs_cluster(const struct view *v, struct slice principal)
+/* With its login, or with one of its tokens. */
+static bool can_run_cluster(const struct view *v, struct slice principal)
 {
+    struct access_question q = {.principal = principal, .rules = v->access};
+    if (access_runs_cluster(&q) || access_administers(v->access, principal))
+        return true;
     for (size_t i = 0; i < v->tokens_n; i++) {
-        const enum access_role role = v->token[i].bounds.role;
-        if (slice_eq(v->token[i].principal, principal) &&
-            (role == ACCESS_ROLE_ADMINISTRATOR || role == ACCESS_ROLE_OPERATOR ||
-             role == ACCESS_ROLE_STANDBY))
+        const struct access_bounds role = {.role = v->token[i].bounds.role};
+        q.bounds = &role;
+        if (slice_eq(v->token[i].principal, principal) && access_runs_cluster(&q))
             return true;
     }
-    const struct access_question q = {
-        .principal = principal, .need = {ACCESS_ALTER, ACCESS_CLUSTER}, .rules = v->access};
-    return access_allows(&q) || access_administers(v->access, principal);
+    return false;
 }
 
 static bool a_member_runs_cluster(const struct view *v, struct slice holder)
@@ -45,7 +45,7 @@ static bool a_member_runs_cluster(const struct view *v, struct slice holder)
     const struct view_document *d =
         slice_take(&holder, "team:") ? view_document_by_name(v, DOCUMENT_TEAM, holder) : NULL;
     for (size_t i = 0; d && i < d->document->team.members.n; i++)
-        if (runs_cluster(v, d->document->team.members.item[i]))
+        if (can_run_cluster(v, d->document->team.members.item[i]))
             return true;
     return false;
 }
@@ -54,23 +54,32 @@ static bool a_member_runs_cluster(const struct view *v, struct slice holder)
 static bool holder_runs_cluster(struct plan *p, struct slice holder)
 {
     if (marks_add(&p->marks, MARK_HOLDER_KNOWN, holder) &&
-        (runs_cluster(p->v, holder) || a_member_runs_cluster(p->v, holder)))
+        (can_run_cluster(p->v, holder) || a_member_runs_cluster(p->v, holder)))
         (void)marks_add(&p->marks, MARK_HOLDER_RUNS, holder);
     return marks_have(&p->marks, MARK_HOLDER_RUNS, holder);
+}
+
+/* The cluster does not know who is in an issuer's group, so that counts, as does everybody. */
+static bool may_include_cluster_runners(struct plan *p, const struct access_shift *s)
+{
+    return s->holder_kind == HOLDER_ISSUER_GROUP ||
+           (s->holder_kind == HOLDER_PRINCIPAL &&
+            (slice_eq_str(s->holder, "*") || holder_runs_cluster(p, s->holder)));
 }
 
 /* Their roles let them read every topic, but a backup or standby also needs clearance. Its
  * holder may give that up. */
 static bool decide_lost(struct plan *p, const struct access_shift *s)
 {
-    return s->operations & SHIFT_UNMASKED && s->holder_kind == HOLDER_PRINCIPAL && p->v->access &&
-           !owners_has_principal(p, s->holder) && holder_runs_cluster(p, s->holder) &&
-           require_for_clearance(
-               p, s,
-               arena_printf(
-                   &p->arena,
-                   "Grant %.*s gives clearance to an administrator, backup or standby until now",
-                   SLICE_FMT(s->change->name)));
+    bool is_own = s->holder_kind == HOLDER_PRINCIPAL && !slice_eq_str(s->holder, "*") &&
+                  owners_has_principal(p, s->holder);
+    return s->operations & SHIFT_UNMASKED && p->v->access && !is_own &&
+           may_include_cluster_runners(p, s) &&
+           require_for_clearance(p, s,
+                                 arena_printf(&p->arena,
+                                              "Grant %.*s: the change ends clearance that an "
+                                              "administrator, backup or standby can need",
+                                              SLICE_FMT(s->change->name)));
 }
 
 /* The impact `opens` covers only the topics that are new in a Producer. */
@@ -125,9 +134,7 @@ static void require_for_ended_deny(struct plan *p, const struct access_shift *s)
 /* What a team adds to an administrator's deny applies also to those who run the cluster. */
 static bool may_deny_administrators(struct plan *p, const struct access_shift *s)
 {
-    return is_deny_of_administrator(p->v, s->rule->name) &&
-           (s->holder_kind == HOLDER_ISSUER_GROUP || slice_eq_str(s->holder, "*") ||
-            holder_runs_cluster(p, s->holder));
+    return is_deny_of_administrator(p->v, s->rule->name) && may_include_cluster_runners(p, s);
 }
 
 static void require_for_wider_deny(struct plan *p, struct slice name)

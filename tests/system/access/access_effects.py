@@ -185,6 +185,11 @@ def test_a_team_cannot_end_the_clearance_of_backups(n: Any) -> None:
     request(n, "sam", cleared("saver", "shop.saved"))
     assert accept(n, "ada", pending(send(n, "sam", "DELETE", "/v1/grants/saver-cleared"))) == "done"
     assert send(n, "sam", "DELETE", "/v1/grants/bob-cleared")[0] == 204
+    for holders in ({"principals": ["*"]}, {"principals": [], "issuer_groups": ["backups"]}):
+        apply(n, None, {**cleared("many", "shop.saved"), **holders})
+        change = pending(send(n, "sam", "DELETE", "/v1/grants/many-cleared"))
+        assert "the change ends clearance" in str(send(n, "ada", "GET", f"/v1/changes/{change}"))
+        assert accept(n, "ada", change) == "done"
     apply(n, None, team("savers", "saver"), {**cleared("savers", "shop.saved"), "principals": ["team:savers"]})
     pending(send(n, "sam", "DELETE", "/v1/grants/savers-cleared"))
 
