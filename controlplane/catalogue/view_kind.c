@@ -1,4 +1,5 @@
 /* What a topic is, and how derived topics and their parents find each other. */
+#include "catalogue/access/team_policies.h"
 #include "catalogue/internal.h"
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/quarantine.h"
@@ -106,5 +107,7 @@ struct slice view_topic_team(const struct view *v, const struct view_topic *t)
         const struct view_topic *live = view_topic_live(v, t->parent.topic);
         t = live ? live : view_topic_kept(v, t->parent.topic);
     }
-    return t && t->contract ? t->contract->team : SLICE_NULL;
+    if (!t)
+        return SLICE_NULL;
+    return t->contract ? t->contract->team : team_awaiting_topic(v, t);
 }

@@ -4,6 +4,7 @@
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
 #include "decide/access/owners.h"
+#include "decide/access/plan_team_policies.h"
 #include "decide/links/link_rules.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
@@ -135,7 +136,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         plan_producer_delete(p, d);
         break;
     case DOCUMENT_POLICY:
-        plan_owner(p, index, SLICE_NULL);
+        team_policies_check(p, index, d->document, NULL);
         p->policies_moved = true;
         plan_rules_end(p, d);
         break;
@@ -173,6 +174,7 @@ static void leave_out_policy(struct plan *p, struct slice name)
             list[n++] = p->policy[i];
     p->policy = list;
     p->policies_n = n;
+    team_policies_follow_owners(p);
 }
 
 static void not_found(struct plan *p)

@@ -4,6 +4,7 @@
 #include "catalogue/links/link_scope.h"
 #include "catalogue/schemas/subject.h"
 #include "decide/access/approval.h"
+#include "decide/access/plan_team_policies.h"
 #include "decide/decisions.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
@@ -76,6 +77,7 @@ static void lay_policies(struct plan *p)
             list[n++] = &p->apply->documents[i].document->policy;
     p->policy = list;
     p->policies_n = n;
+    team_policies_follow_owners(p);
 }
 
 static uint64_t version_of(struct plan *p, const struct document *d)

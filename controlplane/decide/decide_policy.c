@@ -6,6 +6,7 @@
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
 #include "decide/access/owners.h"
+#include "decide/access/plan_team_policies.h"
 #include "decide/decisions.h"
 #include "decide/links/link_rules.h"
 #include "decide/masks/plan_personal.h"
@@ -131,7 +132,8 @@ void plan_policy(struct plan *p, int index, const struct document *d)
 {
     for (size_t i = 0; i < p->policies_n; i++)
         if (slice_eq(p->policy[i]->prefix, d->policy.prefix) &&
-            !slice_eq(p->policy[i]->name, d->policy.name)) {
+            !slice_eq(p->policy[i]->name, d->policy.name) &&
+            !team_policies_may_share(p, p->policy[i], &d->policy)) {
             plan_violation(p, index, VIOLATION_POLICY_PREFIX_TAKEN, "/prefix",
                            "the policy %.*s already has this prefix",
                            SLICE_FMT(p->policy[i]->name));
@@ -139,9 +141,9 @@ void plan_policy(struct plan *p, int index, const struct document *d)
         }
     if (!plan_put_document(p, d))
         return;
-    plan_owner(p, index, SLICE_NULL);
-    p->policies_moved = true;
     const struct view_document *previous = view_document_by_name(p->v, DOCUMENT_POLICY, d->name);
+    team_policies_check(p, index, previous ? previous->document : NULL, d);
+    p->policies_moved = true;
     plan_rules_end(p, previous);
     plan_rules_policy(p, &d->policy, previous);
     tell_derived_prefix(p, &d->policy);

@@ -1,6 +1,7 @@
 /* Finds the version that matches a client's schema, even if the texts differ. */
 #include "registry/internal.h"
 
+#include "catalogue/access/team_policies.h"
 #include "catalogue/editions/legacy.h"
 #include "policy/policy.h"
 #include "schema/messages.h"
@@ -101,9 +102,9 @@ static enum schema_likeness least_likeness(const struct registry_ctx *x, const s
 {
     if (!t)
         return SCHEMA_SAME;
-    struct policy rules = policy_resolve(x->view->policy, x->view->policies_n, t->name);
-    return registers && rules.proposals == PROPOSALS_COMPATIBLE ? SCHEMA_SAME_BYTES
-                                                                : SCHEMA_ANNOTATED;
+    return registers && view_proposals_rule(x->view, t->contract) == PROPOSALS_COMPATIBLE
+               ? SCHEMA_SAME_BYTES
+               : SCHEMA_ANNOTATED;
 }
 
 /* A Protobuf version that differs in custom options, unless the topic masks by one of those. */

@@ -4,6 +4,7 @@
  * A caller who may write such a topic gets IDs for its types. That is no permission to change a
  * subject that other topics may share, so the schema is then added only to the topic's own subject
  * `<topic>-value/writers`. */
+#include "catalogue/access/team_policies.h"
 #include "catalogue/schemas/record_subjects.h"
 #include "policy/policy.h"
 #include "registry/internal.h"
@@ -80,8 +81,7 @@ static struct slice schema_by_policy(struct type_call *c, const struct type_user
     struct registry_ctx *x = c->x;
     const struct registration *r = c->r;
     const struct contract *k = u->list.contract;
-    if (policy_resolve(x->view->policy, x->view->policies_n, k->name).proposals !=
-        PROPOSALS_COMPATIBLE)
+    if (view_proposals_rule(x->view, k) != PROPOSALS_COMPATIBLE)
         return SLICE_NULL;
     struct slice whole =
         view_schema_whole(x->view, r->format, r->text, r->reference, r->references_n, x->arena);

@@ -2,6 +2,7 @@
 #include "registry/internal.h"
 
 #include "base/check.h"
+#include "catalogue/access/team_policies.h"
 #include "catalogue/schemas/adoption.h"
 #include "catalogue/schemas/record_subjects.h"
 #include "policy/policy.h"
@@ -241,8 +242,7 @@ static void propose(struct registry_ctx *x, struct registry_name name, const str
     struct bytes reasons = {0};
     const struct view_topic *t =
         view_subject_topic(x->view, name.context, name.name, &x->out->is_key);
-    struct policy rules = policy_resolve(x->view->policy, x->view->policies_n, t->name);
-    bool accept = rules.proposals == PROPOSALS_COMPATIBLE &&
+    bool accept = view_proposals_rule(x->view, t->contract) == PROPOSALS_COMPATIBLE &&
                   registry_compatible(x, name, s, NULL, newer, r->metadata, &reasons, NULL) &&
                   !registry_needs_review(x, s, x->out->is_key ? NULL : t->contract, newer);
     if (accept || !registry_proposed(x, name, r)) {

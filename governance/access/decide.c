@@ -356,6 +356,8 @@ static bool is_within_team(const struct access_question *q, enum access_resource
         return true;
     if (resource != ACCESS_TOPIC)
         return is_named_after(q->rules, q->name, team);
+    if (q->need.operation == ACCESS_CREATE && team_may(q, team, ACCESS_AS_LOGIN))
+        return true;
     return is_given_to(*q, team, TEAM_PRODUCERS_MARK) ||
            (q->rules->team_of &&
             slice_eq(q->rules->team_of(q->view, q->name, asked == ACCESS_SUBJECT, &known), team));

@@ -135,8 +135,13 @@ const struct policy *policy_adopting(const struct policy *const *policies, size_
     const struct policy *of = NULL;
     for (size_t i = 0; i < n; i++) {
         const struct policy *p = policies[i];
-        if ((p->adopt.team.n || p->governance != GOVERNANCE_UNSET) &&
-            slice_starts(topic, p->prefix) && policy_precedes(p, of))
+        if ((!p->adopt.team.n && p->governance == GOVERNANCE_UNSET) ||
+            !slice_starts(topic, p->prefix))
+            continue;
+        /* A team's Policy can add `adopt` to an administrator's with the same prefix. */
+        bool is_pair = of != NULL && of->prefix.n == p->prefix.n &&
+                       (of->adopt.team.n > 0) != (p->adopt.team.n > 0);
+        if (is_pair ? p->adopt.team.n > 0 : policy_precedes(p, of))
             of = p;
     }
     bool adopts = of != NULL && of->adopt.team.n > 0 &&

@@ -14,7 +14,7 @@ EXEMPT_KINDS = {
     "They end with the Link of a migration.": "LINK_SECRET LINK_SOURCE LINK_SKIP LINK_REGISTRY_SECRET LINK_OWNER SUBJECT_OWNER",
     "They are added only when a new standby cluster is built.": "LINK_AUDIT",
     "Each is one row that drops its oldest content.": "LINEAGE AUDIT_PAGE",
-    "There is at most one for each Grant or Webhook, and it ends with that.": "TEAM_AUTHOR",
+    "There is at most one for each Grant, Policy or Webhook, and it ends with that.": "TEAM_AUTHOR",
     "They are kept for each team's last 1,000 deleted topics that a Grant or Producer named.": "FORMER_ACCESS",
     "It is one row, which writ restore --open removes.": "HOLD",
     "Operators add them one at a time, and they end with their objects.": "ACCEPTED",

@@ -5,6 +5,7 @@
 #include "api/access/self_service.h"
 #include "api/handlers.h"
 #include "api/visible.h"
+#include "catalogue/access/team_policies.h"
 #include "policy/editions/edition.h"
 #include "policy/plan_code.h"
 
@@ -140,6 +141,21 @@ static bool may_call_as_standby(struct api_ctx *x)
     return false;
 }
 
+static bool is_in_a_team(const struct api_ctx *x)
+{
+    return x->view->access && access_team(x->view->access, x->principal, 0).p;
+}
+
+/* For a caller who lacks the permission on Policies. `now` is NULL for a deletion. Returns NULL if
+ * the Policy is one that the caller's team may manage. */
+static const char *why_not_team_policy(struct api_ctx *x, struct access_need need,
+                                       struct slice name, const struct policy *now)
+{
+    const struct access_question q = api_access_question(x, need, name);
+    return is_in_a_team(x) ? team_policy_refusal(&q, name, now, x->arena)
+                           : api_lacks(x, need, name);
+}
+
 bool api_may_call(struct api_ctx *x, struct slice subject, bool is_import)
 {
     bool is_standby = x->token && x->token->bounds.role == ACCESS_ROLE_STANDBY;
@@ -170,6 +186,10 @@ bool api_may_call(struct api_ctx *x, struct slice subject, bool is_import)
     const char *why = api_denial(x, need, name);
     if (why && need.resource == ACCESS_SUBJECT)
         why = api_type_denial(x, need, name, why);
+    if (why && x->route->handle == api_delete_policy)
+        why = why_not_team_policy(x, need, name, NULL);
+    if (why && x->route->handle == api_put_policy && is_in_a_team(x))
+        return true; /* the handler checks the document */
     if (!why || api_serves_itself(x, name) || is_import)
         return true;
     api_problem(x, 403, "access.denied", "%s%s", why, api_self_service_advice(x, name));
@@ -204,8 +224,10 @@ bool api_is_unchanged(struct api_ctx *x, const struct document *d)
 static const char *why_not_write(struct api_ctx *x, const struct document *d)
 {
     struct access_need need = {ACCESS_ALTER, access_resource_of(d->kind)};
-    return is_allowed(x, need, d->name) ? beyond_token(x, need, d->name, d)
-                                        : api_lacks(x, need, d->name);
+    if (is_allowed(x, need, d->name))
+        return beyond_token(x, need, d->name, d);
+    return d->kind == DOCUMENT_POLICY ? why_not_team_policy(x, need, d->name, &d->policy)
+                                      : api_lacks(x, need, d->name);
 }
 
 bool api_may_write(struct api_ctx *x, const struct document *d)

@@ -22,7 +22,7 @@ bool api_route_is_for_team_tokens(const struct api_route *route)
         "listGrants",     "getGrant",        "putGrant",          "deleteGrant",  "listWebhooks",
         "getWebhook",     "putWebhook",      "deleteWebhook",     "listPolicies", "getPolicy",
         "getAsyncApi",    "getAsyncApiYaml", "listSubjects",      "listVersions", "getVersion",
-        "getVersionText", "getTopicFields",
+        "getVersionText", "getTopicFields",  "putPolicy",         "deletePolicy",
     };
     for (size_t i = 0; i < sizeof operations / sizeof *operations; i++)
         if (strcmp(operations[i], route->operation) == 0)

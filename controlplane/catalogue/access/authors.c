@@ -28,6 +28,8 @@ struct part_authors *part_authors_make(struct catalogue *c)
             map_put(&p->by_team[DOCUMENT_GRANT], name, p);
         else if (slice_take(&name, "Webhook/"))
             map_put(&p->by_team[DOCUMENT_WEBHOOK], name, p);
+        else if (slice_take(&name, "Policy/"))
+            map_put(&p->by_team[DOCUMENT_POLICY], name, p);
     }
     (void)sqlite3_finalize(st);
     return p;

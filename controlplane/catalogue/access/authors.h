@@ -1,6 +1,6 @@
 /* Some documents have less authority if they come from a team: a Grant that denies, the Grant of
- * an access request, and a Webhook whose author had no clearance for its topic. A row of `meta`
- * marks these. Any other document, including one from an earlier release, counts as an
+ * an access request, a Policy, and a Webhook whose author had no clearance for its topic. A row of
+ * `meta` marks these. Any other document, including one from an earlier release, counts as an
  * administrator's. */
 #ifndef CATALOGUE_AUTHORS_H
 #define CATALOGUE_AUTHORS_H

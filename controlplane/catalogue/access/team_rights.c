@@ -2,6 +2,7 @@
 
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_names.h"
+#include "catalogue/access/team_policies.h"
 #include "catalogue/access/team_quotas.h"
 #include "catalogue/groups/view_groups.h"
 #include "catalogue/internal.h"
@@ -22,7 +23,8 @@ static bool runs_topic(struct slice team, const struct view_topic *t)
     return t && !t->deleted && team_rights_cover(t->contract) && slice_eq(t->contract->team, team);
 }
 
-/* Topics are usually named after their team, so the search begins there. */
+/* Topics are usually named after their team, so the search begins there. A team that adopts
+ * topics counts before its application has created the first. */
 static bool runs_any_topic(const struct view *v, struct slice team)
 {
     size_t n = v->level >= VIEW_LEVEL_SIXTH ? v->topics_n : 0;
@@ -30,7 +32,7 @@ static bool runs_any_topic(const struct view *v, struct slice team)
     for (size_t i = 0; i < n; i++)
         if (runs_topic(team, view_topic_at(v, (from + i) % n)))
             return true;
-    return false;
+    return team_adopts_topics(v, team);
 }
 
 /* ---- members and logins ---- */
@@ -89,6 +91,8 @@ static bool client_may(const struct access_question *q, struct slice team, bool 
     if (q->need.resource == ACCESS_GROUP && q->need.operation == ACCESS_DELETE)
         return !is_login && q->name.n > 0 && is_named_after(v, q->name, team) &&
                runs_any_topic(v, team);
+    if (q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_CREATE)
+        return is_login && team_login_creates(q, team);
     if (!is_need_of_clients(q->need))
         return false;
     switch (q->need.resource) {

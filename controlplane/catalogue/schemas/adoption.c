@@ -1,6 +1,8 @@
 #include "catalogue/schemas/adoption.h"
 
 #include "base/codec.h"
+#include "catalogue/access/authors.h"
+#include "catalogue/access/team_policies.h"
 #include "catalogue/config.h"
 #include "catalogue/editions/view_defaults.h"
 #include "catalogue/internal.h"
@@ -26,6 +28,10 @@ const struct policy *view_adopting(const struct view *v, struct slice name)
     struct slice origin;
     if (!policy || view_name_internal(name) || quarantine_name(name, &origin) ||
         view_resolve(v, name).hands_back)
+        return NULL;
+    /* A restore can bring back a team's Policy after the team has lost the prefix. */
+    if (view_is_by_team(v, DOCUMENT_POLICY, policy->name) &&
+        !slice_eq(team_policy_team(v, policy), policy->adopt.team))
         return NULL;
     return policy;
 }

@@ -92,10 +92,8 @@ static bool changes_subjects(struct plan *p, const struct access_shift *s)
  */
 static bool has_future_topics(struct plan *p, const struct access_shift *s)
 {
-    const struct document *was = s->change->was;
     return owners_has_future_topics(p, s->name, SLICE_NULL) ||
-           (was && was->kind == DOCUMENT_PRODUCER &&
-            view_producer_granted(&was->producer, s->name) && prefix_is_own(p, s->name));
+           (s->change->kind == DOCUMENT_PRODUCER && prefix_is_own(p, s->name));
 }
 
 /* Returns false if another holder could need further approvals for the same prefix. */

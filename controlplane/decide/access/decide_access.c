@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/name_summary.h"
+#include "catalogue/access/team_policies.h"
 #include "catalogue/access/view_permits.h"
 #include "decide/decisions.h"
 #include "decide/links/link_rules.h"
@@ -188,7 +189,9 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
         held &= access_bounds_cover(
             &t->bounds, &view_document_by_name(p->v, kind, name)->document->producer.topics);
     p->about = arena_printf(&p->arena, "the %s %.*s", document_kind_name(kind), SLICE_FMT(name));
-    if (!hidden && ((p->r->dry_run && t && view_token_only_looks(t)) ||
+    bool is_own = kind == DOCUMENT_POLICY &&
+                  !team_policy_refusal(&plan_viewer(p)->caller, name, NULL, &p->arena);
+    if (!hidden && (is_own || (p->r->dry_run && t && view_token_only_looks(t)) ||
                     (held && viewer_may(plan_viewer(p), need, name))))
         return true;
     plan_violation(p, -1, VIOLATION_ACCESS_DENIED, "",

@@ -9,7 +9,7 @@
 #include "policy/editions/edition.h"
 #include "policy/name_list.h"
 
-/* Only administrators change policies, so for everyone else these are the current ones. */
+/* Only administrators change owners, so for everyone else these are the current ones. */
 static const struct policy *reserving(struct plan *p, struct slice name)
 {
     return p->r->owner_checked && p->v->access ? policy_owning(p->policy, p->policies_n, name)

@@ -137,11 +137,13 @@ static bool may_restore_owner(struct restoring *x, enum meta_key key, struct sli
            plan_needs(x->p, FEATURE_LINK_RULES);
 }
 
-/* A deny that the cluster already has must not become a team's. */
+/* A deny or Policy that the cluster already has must not become a team's. */
 static bool may_restore_author(struct restoring *x, struct slice row_name)
 {
     struct slice name = slice_from(row_name, strlen(meta_name(META_KEY_TEAM_AUTHOR)));
-    enum document_kind kind = slice_take(&name, "Grant/") ? DOCUMENT_GRANT : DOCUMENT_WEBHOOK;
+    enum document_kind kind = slice_take(&name, "Grant/")    ? DOCUMENT_GRANT
+                              : slice_take(&name, "Policy/") ? DOCUMENT_POLICY
+                                                             : DOCUMENT_WEBHOOK;
     (void)slice_take(&name, kind == DOCUMENT_WEBHOOK ? "Webhook/" : "");
     return !view_document_by_name(x->p->v, kind, name) && plan_needs(x->p, FEATURE_AUTHORS);
 }
