@@ -126,7 +126,7 @@ static int listen_at(struct http_server *s, struct address_doors *doors, unsigne
         }
     }
     address_close(doors);
-    return rc ? err_set(err, ERR_IO, "cannot listen at port %d: %s", port, uv_strerror(rc)) : 0;
+    return rc ? err_set(err, ERR_IO, "cannot listen at port %d: %s", port, strerror(-rc)) : 0;
 }
 
 int http_server_listen(struct http_server *s, const char *address, int port, unsigned tag, int *got,

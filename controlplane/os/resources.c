@@ -32,10 +32,35 @@ static void read_numbers(const char *directory, const char *name, int64_t out[2]
     bytes_free(&text);
 }
 
+/* Reads a line of the form "KEY NUMBER". `key` begins with a newline and ends with a space. */
+static bool read_statistic(const char *path, const char *key, int64_t *out)
+{
+    struct bytes text = {0};
+    struct err err;
+    bytes_add_u8(&text, '\n');
+    (void)file_read(path, TEXT_MAX_BYTES, &text, &err);
+    const char *at = strstr(bytes_cstr(&text), key);
+    if (at != NULL)
+        *out = strtoll(at + strlen(key), NULL, 10);
+    bytes_free(&text);
+    return at != NULL;
+}
+
 static void lower(int64_t *limit, int64_t to)
 {
     if (to > 0 && (*limit == 0 || to < *limit))
         *limit = to;
+}
+
+/* Version 1 also shows the limit of ancestors that are not mounted in the container. */
+static int64_t read_inherited_bytes(const char *directory)
+{
+    struct bytes path = {0};
+    int64_t bytes = 0;
+    bytes_printf(&path, "%s/memory.stat", directory);
+    (void)read_statistic(bytes_cstr(&path), "\nhierarchical_memory_limit ", &bytes);
+    bytes_free(&path);
+    return bytes < unlimited_from ? bytes : 0;
 }
 
 static void read_group(const char *directory, struct resource_limits *out)
@@ -68,6 +93,8 @@ static void read_hierarchy(const char *root, const char *controllers, const char
         return;
     for (;;) {
         read_group(directory, out);
+        if (strstr(controllers, "memory") != NULL)
+            lower(&out->memory_bytes, read_inherited_bytes(directory));
         char *slash = strrchr(directory + top, '/');
         if (slash == NULL)
             return;
@@ -112,17 +139,11 @@ int resources_cpus(void)
 
 static bool read_socket_bytes(const char *root, const char *group, int64_t *out)
 {
-    static const char field[] = "\nsock ";
-    struct bytes path = {0}, text = {0};
-    struct err err;
+    struct bytes path = {0};
     bytes_printf(&path, "%s/sys/fs/cgroup%.*s/memory.stat", root, (int)strcspn(group, "\n"), group);
-    (void)file_read(bytes_cstr(&path), TEXT_MAX_BYTES, &text, &err);
-    const char *at = strstr(bytes_cstr(&text), field);
-    if (at != NULL)
-        *out = strtoll(at + strlen(field), NULL, 10);
+    bool found = read_statistic(bytes_cstr(&path), "\nsock ", out);
     bytes_free(&path);
-    bytes_free(&text);
-    return at != NULL;
+    return found;
 }
 
 int64_t resources_socket_bytes(const char *root)

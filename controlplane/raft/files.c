@@ -180,10 +180,11 @@ int raft_files_open(struct raft_files **out, const char *folder, struct err *e)
     if (fd < 0)
         return err_set(e, ERR_IO, "cannot open the directory %s: %s", folder, strerror(errno));
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-        int code = errno == EWOULDBLOCK ? ERR_CONFLICT : ERR_IO;
+        int code =
+            errno == EWOULDBLOCK
+                ? err_set(e, ERR_CONFLICT, "%s is in use by another process: stop it first", folder)
+                : err_set(e, ERR_IO, "cannot lock %s: %s", folder, strerror(errno));
 
-        err_set(e, (enum err_code)code, "%s is in use by another process (%s): stop it first",
-                folder, strerror(errno));
         close(fd);
         return code;
     }

@@ -149,16 +149,17 @@ int raft_store_prepare(struct raft_store *s, struct err *e)
     int handle = f->open(f, RAFT_NAME_LOG_NEW, true);
 
     if (handle < 0)
-        return handle == -ENOSPC ? err_set(e, ERR_LIMIT, "the disk is full")
-                                 : raft_store_io_error(e, handle, "create a Raft log file");
+        return handle == -ENOSPC
+                   ? err_set(e, ERR_LIMIT, "cannot create a Raft log file: %s", strerror(ENOSPC))
+                   : raft_store_io_error(e, handle, "create a Raft log file");
 
     int rc = f->allocate(f, handle, s->sizes.file_bytes);
 
     if (rc == -ENOSPC) {
         f->close(f, handle);
         f->remove(f, RAFT_NAME_LOG_NEW);
-        return err_set(e, ERR_LIMIT, "the disk has no space for another Raft log file of %u bytes",
-                       s->sizes.file_bytes);
+        return err_set(e, ERR_LIMIT, "cannot reserve a Raft log file of %u bytes: %s",
+                       s->sizes.file_bytes, strerror(ENOSPC));
     }
     if (rc == 0)
         rc = f->sync(f, handle);
@@ -237,7 +238,7 @@ static int switch_file(struct raft_store *s, struct err *e)
     int rc = raft_store_prepare_due(s) ? raft_store_prepare(s, e) : 0;
 
     if (rc == ERR_LIMIT) /* the caller was told by raft_store_room and came all the same */
-        return err_set(e, ERR_IO, "the disk is full and the Raft log has no spare file left");
+        return err_set(e, ERR_IO, "the Raft log has no spare file left: %s", strerror(ENOSPC));
     if (rc != 0)
         return rc;
     rc = write_group(s, &g, NULL, 0, e);

@@ -528,12 +528,14 @@ static void set_locked(void *lock, bool is_locked)
 int admin_open(struct admin **out, const struct admin_config *config, struct err *err)
 {
     struct admin *a = MEM_NEW(struct admin);
+    if (inbox_open(&a->inbox, &a->loop, receive, a, err)) {
+        mem_free(a);
+        return ERR_IO;
+    }
     a->config = *config;
     pthread_mutex_init(&a->lock, NULL);
     pthread_mutex_init(&a->api_lock, NULL);
     pthread_mutex_init(&a->lookup_lock, NULL);
-    uv_loop_init(&a->loop);
-    inbox_init(&a->inbox, &a->loop, receive, a);
     a->admission = admission_open(
         &a->loop, &(struct admission_config){.name = "connections to the admin listener",
                                              .limit = CONNECTIONS_MAX,

@@ -88,15 +88,18 @@ static int listen_at(struct sock *s, uv_loop_t *loop, int dir_fd, const char *na
     char path[64];
     uv_pipe_init(loop, &s->pipe, 0);
     s->pipe.data = s;
-    unlinkat(dir_fd, name, 0); /* of an earlier process: the folder's lock is ours */
     short_path(dir_fd, name, path);
+    /* An existing socket is that of an earlier process, because we hold the directory's lock. */
+    int stays = unlinkat(dir_fd, name, 0) < 0 && errno != ENOENT ? -errno : 0;
     int rc = uv_pipe_bind(&s->pipe, path);
+    if (rc == UV_EADDRINUSE && stays)
+        rc = stays;
     if (!rc)
         rc = uv_listen((uv_stream_t *)&s->pipe, BACKLOG, on_connection);
     if (rc) {
         uv_close((uv_handle_t *)&s->pipe, on_closed);
         return err_set(err, ERR_IO, "cannot open the socket %s in the data directory: %s", name,
-                       uv_strerror(rc));
+                       strerror(-rc));
     }
     (void)!fchmodat(dir_fd, name, mode, 0); /* some file systems have no modes */
     *out = s;

@@ -15,6 +15,7 @@
 #include "threads/worker.h"
 #include "wire/batch.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <sqlite3.h>
 #include <stdatomic.h>
@@ -85,8 +86,13 @@ static const char schema[] =
 
 static int fail(struct ledger *l, const char *what, struct err *err)
 {
+    int code = l->db ? sqlite3_errcode(l->db) & 0xff : SQLITE_NOMEM, error = 0;
+    if (code == SQLITE_FULL || code == SQLITE_NOMEM)
+        error = code == SQLITE_FULL ? ENOSPC : ENOMEM;
+    else if (code == SQLITE_IOERR || code == SQLITE_CANTOPEN)
+        error = sqlite3_system_errno(l->db);
     return err_set(err, ERR_IO, "ledger: cannot %s: %s", what,
-                   l->db ? sqlite3_errmsg(l->db) : "out of memory");
+                   error ? strerror(error) : sqlite3_errmsg(l->db));
 }
 
 static void close_db(struct ledger *l)

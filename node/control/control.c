@@ -266,10 +266,8 @@ const struct view *control_view(struct control *c)
     return view_ref(member_view(c->member));
 }
 
-static void open_loop(struct control *c)
+static void open_handles(struct control *c)
 {
-    uv_loop_init(&c->loop);
-    inbox_init(&c->inbox, &c->loop, receive, c);
     uv_timer_init(&c->loop, &c->tick);
     uv_timer_init(&c->loop, &c->pump);
     uv_idle_init(&c->loop, &c->idle);
@@ -318,11 +316,15 @@ void control_free(struct control *c)
 int control_open(struct control **out, const struct control_config *config, struct err *err)
 {
     struct control *c = MEM_NEW(struct control);
+    if (inbox_open(&c->inbox, &c->loop, receive, c, err)) {
+        mem_free(c);
+        return ERR_IO;
+    }
     c->config = *config;
     c->audit.fd = -1;
     copies_open(c);
     pthread_mutex_init(&c->lock, NULL);
-    open_loop(c);
+    open_handles(c);
     clock_open(c);
     lagging_open(c);
     fitness_open(c);

@@ -32,7 +32,8 @@ static int open_dir(struct folder *f, const char *path, struct err *err)
     snprintf(f->path, sizeof f->path, "%s", path);
     f->made = mkdir(path, 0750) == 0;
     if (!f->made && errno != EEXIST)
-        return io_error(err, f, "be created (its parent must exist)");
+        return io_error(err, f,
+                        errno == ENOENT ? "be created (its parent must exist)" : "be created");
     if (!realpath(path, f->path))
         return io_error(err, f, "be found");
     f->dir_fd = open(f->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -47,6 +48,8 @@ static int take_lock(struct folder *f, struct err *err)
     if (f->lock_fd < 0)
         return io_error(err, f, "open its lock file");
     if (flock(f->lock_fd, LOCK_EX | LOCK_NB) < 0) {
+        if (errno != EWOULDBLOCK)
+            return io_error(err, f, "be locked");
         char pid[32] = "";
         ssize_t n = pread(f->lock_fd, pid, sizeof pid - 1, 0);
         pid[n > 0 ? strcspn(pid, "\n") : 0] = 0;
@@ -57,18 +60,19 @@ static int take_lock(struct folder *f, struct err *err)
     }
     char text[32];
     int n = snprintf(text, sizeof text, "%ld\n", (long)getpid());
+    errno = ENOSPC; /* a short write sets none */
     if (ftruncate(f->lock_fd, 0) < 0 || pwrite(f->lock_fd, text, (size_t)n, 0) != n)
         return io_error(err, f, "write its lock file");
     return 0;
 }
 
-/* Whether there is anything but what this room, the file system or the log makes. */
-static bool has_foreign(const struct folder *f, const char *log_name)
+/* Fails if there is anything but what this room, the file system or the log makes. */
+static int check_empty(const struct folder *f, const char *log_name, struct err *err)
 {
     int fd = openat(f->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *d = fd < 0 ? NULL : fdopendir(fd);
     if (!d)
-        return true;
+        return io_error(err, f, "be listed");
     bool foreign = false;
     for (struct dirent *e; (e = readdir(d));)
         foreign |= strcmp(e->d_name, ".") && strcmp(e->d_name, "..") &&
@@ -76,7 +80,12 @@ static bool has_foreign(const struct folder *f, const char *log_name)
                    strcmp(e->d_name, "lost+found") && strcmp(e->d_name, "node.json.new") &&
                    strcmp(e->d_name, "token.new");
     closedir(d);
-    return foreign;
+    if (!foreign)
+        return 0;
+    return err_set(err, ERR_INVALID,
+                   "%s is not empty and has no node.json, so it is not a Writ data directory: "
+                   "use another directory, or empty this one if nothing in it is needed",
+                   f->path);
 }
 
 static int sync_folder(struct folder *f, struct err *err)
@@ -93,6 +102,7 @@ static int put_file(struct folder *f, const char *name, struct slice text, mode_
     int fd = openat(f->dir_fd, temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
     if (fd < 0)
         return io_error(err, f, "write its identity");
+    errno = ENOSPC; /* a short write sets none */
     bool ok = write(fd, text.p, text.n) == (ssize_t)text.n && fsync(fd) == 0;
     close(fd);
     if (!ok || renameat(f->dir_fd, temp, f->dir_fd, name) < 0)
@@ -150,13 +160,10 @@ static int write_node(struct folder *f, struct err *err)
 
 static int make_node(struct folder *f, const char *log_name, struct err *err)
 {
-    if (has_foreign(f, log_name))
-        return err_set(err, ERR_INVALID,
-                       "%s is not empty and has no node.json, so it is not a Writ data directory: "
-                       "use another directory, or empty this one if nothing in it is needed",
-                       f->path);
     uint8_t raw[FOLDER_INCARNATION_HEX / 2];
-    int rc = random_bytes(raw, sizeof raw, err);
+    int rc = check_empty(f, log_name, err);
+    if (!rc)
+        rc = random_bytes(raw, sizeof raw, err);
     if (rc)
         return rc;
     struct bytes hex = {0};

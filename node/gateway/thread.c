@@ -352,11 +352,9 @@ int gateway_thread_open(struct gateway_thread *g, struct err *err)
 {
     if (g->has_loop)
         return 0;
-    int rc = uv_loop_init(&g->loop);
-    if (!rc && (rc = inbox_init(&g->inbox, &g->loop, receive, g)))
-        uv_loop_close(&g->loop);
+    int rc = inbox_open(&g->inbox, &g->loop, receive, g, err);
     if (rc)
-        return err_set(err, ERR_IO, "cannot create an event loop: %s", uv_strerror(rc));
+        return rc;
     open_loop(g);
     return 0;
 }

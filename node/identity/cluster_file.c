@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/json_write.h"
 #include "base/mem.h"
+#include "os/files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,8 +32,7 @@ int small_file_store(int dir_fd, const char *name, unsigned mode, struct slice t
     int fd = openat(dir_fd, temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, (mode_t)mode);
     if (fd < 0)
         return io_error(err, name, "written");
-    bool ok = fchmod(fd, (mode_t)mode) == 0 && write(fd, text.p, text.n) == (ssize_t)text.n &&
-              fsync(fd) == 0;
+    bool ok = fchmod(fd, (mode_t)mode) == 0 && file_write_all(fd, text) && fsync(fd) == 0;
     close(fd);
     if (!ok || renameat(dir_fd, temp, dir_fd, name) < 0)
         return io_error(err, name, "written");
@@ -123,6 +123,7 @@ int epoch_file_store(int dir_fd, uint64_t epoch, struct err *err)
     int fd = openat(dir_fd, EPOCH_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, 0640);
     if (fd < 0)
         return io_error(err, EPOCH_FILE, "written");
+    errno = ENOSPC; /* a short write sets none */
     bool ok = pwrite(fd, text, EPOCH_CHARS, 0) == EPOCH_CHARS && fsync(fd) == 0;
     int saved = errno;
     close(fd);

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "http/http.h"
 #include "identity/secret_file.h"
+#include "threads/inbox.h"
 #include "threads/thread.h"
 
 #include <sodium.h>
@@ -207,6 +208,10 @@ int discovery_start(struct discovery **out, const struct discovery_config *confi
         return rc;
     sodium_memzero(key, sizeof key);
     struct discovery *d = MEM_NEW(struct discovery);
+    if (loop_open(&d->loop, err) != 0) {
+        mem_free(d);
+        return ERR_IO;
+    }
     struct formation *f = &d->formation;
     d->config = *config;
     *f = (struct formation){.self = {.node = config->node, .may_form = config->may_form},
@@ -216,7 +221,6 @@ int discovery_start(struct discovery **out, const struct discovery_config *confi
     randombytes_buf(&f->self.run, sizeof f->self.run);
     randombytes_buf(&d->challenge, sizeof d->challenge);
     pthread_mutex_init(&d->lock, NULL);
-    uv_loop_init(&d->loop);
     uv_async_init(&d->loop, &d->stop, on_stop);
     d->stop.data = d;
     rc = listen_http(d, err);

@@ -48,6 +48,7 @@ static bool run_file_write(int dir_fd, struct run_text t, bool syncs)
     int fd = openat(dir_fd, RUN_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, 0640);
     if (fd < 0)
         return false;
+    errno = ENOSPC; /* a short write sets none */
     bool ok = pwrite(fd, t.text, RUN_CHARS + 1, 0) == RUN_CHARS + 1 && (!syncs || fsync(fd) == 0);
     int saved = errno;
     close(fd);

@@ -9,6 +9,7 @@
 #include "main/conf_key.h"
 #include "main/conf_link.h"
 #include "main/conf_listener.h"
+#include "main/conf_loopback.h"
 #include "main/conf_parts.h"
 #include "main/conf_table.h"
 #include "oidc/oidc.h"
@@ -596,6 +597,7 @@ size_t conf_examine(const char *path, struct bytes *problems, struct bytes *warn
     }
     if (!p.n) {
         conf_warnings(&c, warnings);
+        conf_loopback_warnings(&c, warnings);
         conf_secret_warnings(&c, warnings);
         conf_tier_file_warnings(&c, warnings);
     }

@@ -21,6 +21,7 @@
 #include "main/offline.h"
 #include "main/production/production.h"
 #include "main/serve.h"
+#include "os/owner.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -63,6 +64,7 @@ static int run_serve(int argc, char **argv)
         return complain("serve", &err, EXIT_USAGE);
     if (dev_directory_refuse(config.data, &err))
         return complain("serve", &err, EXIT_REFUSED);
+    owner_adopt(config.data, "node.json");
     return serve(&config);
 }
 

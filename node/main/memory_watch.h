@@ -16,6 +16,7 @@ struct memory_watch {
     int64_t applied_ms, applied_bytes;
     int64_t trimmed_ms, trimmed_bytes;
     int64_t sockets_ms, sockets_bytes; /* the last look at the kernel's buffers, in a container */
+    int64_t container_ms, container_bytes; /* the cgroup's limit as last read; 0: none */
 };
 
 /* Returns the time until the next call, or -1 if none is needed until the edition changes. */

@@ -8,11 +8,13 @@
 #include "identity/discovery.h"
 #include "identity/run_file.h"
 #include "main/conf_host.h"
+#include "main/conf_loopback.h"
 #include "main/conf_parts.h"
 #include "main/listeners.h"
 #include "main/log_file.h"
 #include "main/node.h"
 #include "main/observe.h"
+#include "main/start_failure.h"
 #include "oidc/oidc.h"
 #include "os/resources.h"
 #include "otlp/otlp.h"
@@ -33,7 +35,6 @@
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/statvfs.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -174,6 +175,7 @@ static void log_warnings(const struct config *c)
 {
     struct bytes text = {0};
     conf_warnings(c, &text);
+    conf_loopback_warnings(c, &text);
     for (const char *line = bytes_cstr(&text); *line; line += strcspn(line, "\n") + 1)
         log_event(LOG_WARN, "main", "configuration warning",
                   LOG_S("why", slice_of(line, strcspn(line, "\n"))));
@@ -293,30 +295,19 @@ static struct node *node_new(const struct config *config)
     return n;
 }
 
-/* An address that is in use or not there yet, a name without an answer, a full disk. */
-static bool may_pass(const struct config *c, const struct err *err)
-{
-    struct statvfs v;
-    return err->code == ERR_UNAVAILABLE ||
-           (err->code == ERR_IO && !statvfs(c->data, &v) && (!v.f_bavail || !v.f_favail));
-}
-
-static int exit_status(const struct node *n, const struct err *err)
-{
-    return !*n->end_why && may_pass(&n->config, err) ? EXIT_AGAIN : EXIT_REFUSED;
-}
-
 int serve(const struct config *config)
 {
     struct node *n = node_new(config);
     struct err err = {0};
     enum log_level level = LOG_INFO;
-    int signal_fd = set_process(config);
+    int signal_fd = n->event_fd < 0 ? -1 : set_process(config), signal_error = errno;
     logger_level(config->log_level, &level);
     config = &n->config;
     log_place_make(config);
     log_place_settle(&n->config);
     int rc = logger_open(config->log_file, level, (int32_t)config->node, &err);
+    if (!rc && signal_fd < 0)
+        rc = err_set(&err, ERR_IO, "cannot wait for signals: %s", strerror(signal_error));
     observe_open(n);
     if (!rc) {
         log_warnings(config);
@@ -331,13 +322,14 @@ int serve(const struct config *config)
         leave(n, signal_fd);
     }
     n->stopping = true;
+    int status = 0;
     if (rc) {
+        status = *n->end_why ? EXIT_REFUSED : start_failure_explain(config->data, &err);
         log_event(LOG_ERROR, "main", *n->end_why ? "the node stops" : "the node cannot start",
                   LOG_T("why", err.msg));
         if (isatty(2) || *config->log_file)
             fprintf(stderr, "writ %s: %s\n", config->development ? "dev" : "serve", err.msg);
     }
-    int status = rc ? exit_status(n, &err) : 0;
     observe_flush();
     stop(n);
     if (!rc)

@@ -1,6 +1,7 @@
 #include "main/start_steps.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 
@@ -11,12 +12,17 @@ int check_raft_folder(const struct node *n, struct err *err)
     int fd = openat(n->folder.dir_fd, "raft", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *d = fd < 0 ? NULL : fdopendir(fd);
     bool there = false;
+    if (d)
+        errno = 0;
     for (struct dirent *e; d && (e = readdir(d));)
         there |= !strncmp(e->d_name, "log-", 4);
+    int error = errno;
     if (d)
         closedir(d);
     if (there || !*n->folder.cluster_id)
         return 0;
+    if (error && error != ENOENT && error != ENOTDIR)
+        return err_set(err, ERR_IO, "cannot read %s/raft: %s", n->folder.path, strerror(error));
     return err_set(
         err, ERR_CORRUPT,
         "the raft directory of %s is lost: save its records with writ backup --data. Then empty it "

@@ -192,8 +192,6 @@ static void on_second(uv_timer_t *t)
 
 static void init_loop(struct runtime *rt)
 {
-    uv_loop_init(&rt->loop);
-    inbox_init(&rt->inbox, &rt->loop, runtime_receive, rt);
     uv_prepare_init(&rt->loop, &rt->prepare);
     uv_check_init(&rt->loop, &rt->check);
     uv_idle_init(&rt->loop, &rt->more);
@@ -336,7 +334,10 @@ int runtime_new(struct runtime **out, const struct runtime_config *config, struc
     int rc = tls ? tls_new(&rt->tls, tls->ca_cert_pem, tls->cert_pem, tls->key_pem,
                            config->broker.node_id, err)
                  : 0;
+    if (!rc)
+        rc = inbox_open(&rt->inbox, &rt->loop, runtime_receive, rt, err);
     if (rc) {
+        tls_free(rt->tls);
         mem_free(rt);
         return rc;
     }

@@ -36,6 +36,31 @@ int inbox_init(struct inbox *b, uv_loop_t *loop,
     return rc ? rc : uv_poll_start(&b->wake, UV_READABLE, on_wake);
 }
 
+static int loop_error(int rc, struct err *err)
+{
+    return err_set(err, ERR_IO, "cannot create an event loop: %s", strerror(-rc));
+}
+
+int loop_open(uv_loop_t *loop, struct err *err)
+{
+    int rc = uv_loop_init(loop);
+    return rc ? loop_error(rc, err) : 0;
+}
+
+int inbox_open(struct inbox *b, uv_loop_t *loop,
+               void (*receive)(void *arg, const struct inbox_message *m), void *arg,
+               struct err *err)
+{
+    int rc = loop_open(loop, err);
+    if (rc)
+        return rc;
+    rc = inbox_init(b, loop, receive, arg);
+    if (!rc)
+        return 0;
+    (void)uv_loop_close(loop);
+    return loop_error(rc, err);
+}
+
 void inbox_post(struct inbox *b, const struct inbox_message *m, size_t n)
 {
     pthread_mutex_lock(&b->lock);

@@ -34,6 +34,12 @@ struct inbox {
 /* The loop has been made by the caller. Returns 0 or an error of libuv. */
 int inbox_init(struct inbox *b, uv_loop_t *loop,
                void (*receive)(void *arg, const struct inbox_message *m), void *arg);
+/* Creates the loop too. After a failure, neither needs to be ended. */
+int inbox_open(struct inbox *b, uv_loop_t *loop,
+               void (*receive)(void *arg, const struct inbox_message *m), void *arg,
+               struct err *err);
+/* Creates a loop without an inbox. */
+int loop_open(uv_loop_t *loop, struct err *err);
 void inbox_post(struct inbox *b, const struct inbox_message *m, size_t n); /* any thread */
 void inbox_send(struct inbox *b, int kind, uint64_t id, void *p);          /* one, any thread */
 void inbox_drain(struct inbox *b); /* the loop's thread: delivers what is there now */

@@ -8,6 +8,7 @@
 #include "commands/migrate/resync.h"
 #include "commands/migrate/surplus.h"
 #include "commands/migrate/surplus_recopied.h"
+#include "os/mounts.h"
 #include "policy/attachments.h"
 
 #include <string.h>
@@ -408,10 +409,23 @@ static int save_only_erase(struct save *s, const char *where)
                         : CLI_DONE;
 }
 
+static void warn_if_unmounted(const char *where)
+{
+    struct bytes why = {0};
+    if (strncmp(where, "s3://", strlen("s3://")) != 0 && mounts_find_missing(where, &why))
+        (void)fprintf(stderr,
+                      "Warning: %s, so the backup in %s would be lost with this machine's disk. "
+                      "Mount the volume, and back up again.\n",
+                      bytes_cstr(&why), where);
+    bytes_free(&why);
+}
+
 /* Returns an exit code. */
 static int open_location(struct save *s, const char *where, bool writes)
 {
     struct err err;
+    if (writes && !s->only_erases)
+        warn_if_unmounted(where);
     return save_begin(s, where, writes, &err) == 0
                ? 0
                : cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);

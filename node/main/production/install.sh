@@ -43,6 +43,32 @@ retry() {
 is_configured() { grep -qs "^cluster-id:.*$cluster_id" "$etc/writ.conf"; }
 has_data() { [ -e "$root$data/cluster.json" ]; }
 
+addresses_of() { getent ahosts "$1" | awk '!seen[$1]++ {print $1}'; }
+without_loopback() { grep -Ev '^(127\.|::1$)'; }
+
+# A node listens on the addresses of its name. If these are all loopback addresses while another node
+# is on another machine, they can never connect. Debian and cloud-init write such a line.
+check_own_name() {
+    own=$(addresses_of "$host")
+    [ -n "$own" ] && ! echo "$own" | without_loopback >/dev/null || return 0
+    own=$(echo "$own" | head -n 1)
+    for name in $(echo "$servers" | tr , '\n' | sed -E 's#^.*//##; s#:[0-9]+/?$##' | tr -d '[]'); do
+        other=$(addresses_of "$name" | without_loopback | head -n 1)
+        [ -n "$other" ] || continue
+        address=$(ip route get "$other" 2>/dev/null | sed -n 's/.* src \([^ ]*\).*/\1/p')
+        fail "this name resolves to the loopback address $own here, at which $name cannot reach the node, and nothing was changed." \
+            "In /etc/hosts, give $host the address ${address:-at which the other nodes reach it} instead, and run this script again." \
+            "If cloud-init writes that file, also set manage_etc_hosts: false"
+    done
+}
+
+warn_of_backup_disk() {
+    device=$(stat -Lc %d "$backup")
+    [ "$device" = "$(stat -Lc %d /)" ] || [ "$device" = "$(stat -Lc %d "$data" 2>/dev/null)" ] || return 0
+    say "warning: no separate volume is mounted for $backup, so the backups would be lost with this machine's disk." \
+        "Mount one, list it in /etc/fstab, and let the user writ write to $backup" >&2
+}
+
 put_certificates() {
     stage 644 "$etc/ca.crt" "$authority"
     stage 644 "$etc/tls.crt" "$certificate"
@@ -82,6 +108,7 @@ put_backup_timer() {
         # An existing directory may be a network mount, whose owner root cannot change.
         [ -d "$root$backup" ] || own_directory "$backup"
         here runuser -u writ -- test -w "$backup" || fail "the user writ cannot write to $backup"
+        here warn_of_backup_disk
         mounts="RequiresMountsFor=$backup" writable="ReadWritePaths=$backup"
         ;;
     esac
@@ -126,6 +153,7 @@ WantedBy=timers.target
 }
 
 put_files() {
+    here check_own_name
     directory "$etc"
     put_data_directory
     put_backup_timer

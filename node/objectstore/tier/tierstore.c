@@ -167,11 +167,9 @@ static void *store_main(void *arg)
 
 static int start_thread(struct tierstore *s, struct err *err)
 {
-    int rc = uv_loop_init(&s->loop);
-    if (rc == 0 && (rc = inbox_init(&s->inbox, &s->loop, receive, s)) != 0)
-        (void)uv_loop_close(&s->loop);
+    int rc = inbox_open(&s->inbox, &s->loop, receive, s, err);
     if (rc != 0)
-        return err_set(err, ERR_IO, "cannot create an event loop: %s", uv_strerror(rc));
+        return rc;
     (void)uv_timer_init(&s->loop, &s->timer);
     s->timer.data = s;
     rc = thread_start(&s->thread, "writ-tier", store_main, s, err);

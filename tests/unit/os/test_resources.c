@@ -94,6 +94,13 @@ static void test_version_1(void **state)
                             "sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n",
                             NULL},
            0, 0);
+    /* The limit is on an ancestor that the container cannot see. */
+    expect((const char *[]){"proc/self/cgroup", groups, "sys/fs/cgroup/memory/memory.stat",
+                            "rss 1\nhierarchical_memory_limit 8192\n", NULL},
+           0, 8192);
+    expect((const char *[]){"proc/self/cgroup", groups, "sys/fs/cgroup/memory/memory.stat",
+                            "hierarchical_memory_limit 9223372036854771712\n", NULL},
+           0, 0);
 }
 
 static void test_affinity(void **state)
