@@ -476,6 +476,9 @@ struct view_resolved {
     struct ladder_name parent;   /* borrows from the name or the view */
     const struct view_topic *of; /* as view_parent */
     bool hands_back;             /* it is in a ladder of `of` */
+    /* There is no such topic, and the contract of `parent` has no `retry`. A group may ask for it
+     * as its dead-letter topic or only retry topic, but the name is not reserved. */
+    bool is_offered;
 };
 struct view_resolved view_resolve(const struct view *v, struct slice name);
 

@@ -1,6 +1,7 @@
 /* What a topic is, and how derived topics and their parents find each other. */
 #include "catalogue/access/team_policies.h"
 #include "catalogue/internal.h"
+#include "policy/access/ownership.h"
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/quarantine.h"
 
@@ -34,6 +35,18 @@ const struct view_topic *view_parent(const struct view *v, const struct view_top
     return view_is_derived(t) && !t->kept_until_ms ? with_contract(v, t->parent.topic) : NULL;
 }
 
+/* A deleted ordinary topic keeps its name, and so does a prefix that another team owns. */
+static bool is_offered(const struct view *v, const struct view_topic *of, struct slice name,
+                       int rung)
+{
+    if (rung > 1 || !view_allows(v, FEATURE_GROUP_TOPICS))
+        return false;
+    const struct view_topic *kept = view_topic_kept(v, name);
+    const struct policy *owning = policy_owning(v->policy, v->policies_n, name);
+    return (!kept || view_is_ladder(kept)) && (!owning || owning->prefix.n <= of->name.n ||
+                                               slice_eq(owning->owner, of->contract->team));
+}
+
 /* Names of object stores and fallback names of dead letters are not reserved. */
 static struct view_resolved reserved_for(const struct view *v, struct slice name)
 {
@@ -41,10 +54,16 @@ static struct view_resolved reserved_for(const struct view *v, struct slice name
     const struct view_topic *of = ladder_name_parse(name, &l) ? with_contract(v, l.topic) : NULL;
     if (of && of->contract->retry.n > 0)
         return (struct view_resolved){l.rung == LADDER_DEAD ? TOPIC_DEAD_LETTERS : TOPIC_RETRY, l,
-                                      of, true};
-    of = quarantine_name(name, &l.topic) ? with_contract(v, l.topic) : NULL;
-    return of ? (struct view_resolved){TOPIC_QUARANTINE, {.topic = of->name}, of, false}
-              : (struct view_resolved){0};
+                                      of, true, false};
+    struct slice origin;
+    const struct view_topic *rejecting =
+        quarantine_name(name, &origin) ? with_contract(v, origin) : NULL;
+    if (rejecting)
+        return (struct view_resolved){
+            .kind = TOPIC_QUARANTINE, .parent.topic = rejecting->name, .of = rejecting};
+    if (of && is_offered(v, of, name, l.rung))
+        return (struct view_resolved){.parent = l, .is_offered = true};
+    return (struct view_resolved){0};
 }
 
 struct view_resolved view_resolve(const struct view *v, struct slice name)
@@ -58,7 +77,7 @@ struct view_resolved view_resolve(const struct view *v, struct slice name)
     if (!t)
         return reserved_for(v, name);
     const struct view_topic *of = view_parent(v, t);
-    return (struct view_resolved){t->kind, t->parent, of, of && view_is_ladder(t)};
+    return (struct view_resolved){t->kind, t->parent, of, of && view_is_ladder(t), false};
 }
 
 static const struct view_topic *child_of(const struct view *v, const struct view_topic *t,

@@ -298,6 +298,13 @@ static bool make(struct plan *p, const struct contract *k, const struct ladder_n
     return true;
 }
 
+/* Without `retry`, a group may have only one of its two topics. Exactly one of them counts. */
+static bool stands_for_group(const struct plan *p, const struct view_topic *t)
+{
+    return t->kind == TOPIC_DEAD_LETTERS ||
+           (t->parent.rung == 1 && !view_ladder_topic(p->v, &t->parent, LADDER_DEAD));
+}
+
 /* Is this group new? If so, *groups is the number of other groups that have retry topics. */
 static bool is_first(struct plan *p, const struct view_topic *of, const struct ladder_name *l,
                      size_t *groups)
@@ -309,7 +316,7 @@ static bool is_first(struct plan *p, const struct view_topic *of, const struct l
             continue;
         if (slice_eq(t->parent.group, l->group))
             return false;
-        *groups += t->kind == TOPIC_DEAD_LETTERS;
+        *groups += of->contract->retry.n ? t->kind == TOPIC_DEAD_LETTERS : stands_for_group(p, t);
     }
     return true;
 }
@@ -336,7 +343,9 @@ static bool has_room(struct plan *p, const struct contract *k, size_t groups, si
     return false;
 }
 
-/* Queues have dead-letter topics beyond the limit, which do not use up the reserve. */
+/* Queues have dead-letter topics beyond the limit, which must not use up the reserve. With `retry`,
+ * they are the groups without a retry topic. Without it they cannot be told apart, so no team
+ * counts for more than the limit. */
 static bool may_use_group_reserve(struct plan *p, const struct view_topic *of, struct slice team,
                                   size_t groups)
 {
@@ -345,22 +354,27 @@ static bool may_use_group_reserve(struct plan *p, const struct view_topic *of, s
     if (groups < LADDER_GROUPS_MAX || !team.n)
         return false;
     team_tally_begin(&tally, p, LADDER_GROUPS_MAX);
-    for (const struct view_topic *t; (t = ladder_next(p, of, &at));)
-        if (t->parent.rung == 1)
-            team_tally_add(&tally, view_charged_team(p->v, t), 1);
+    for (const struct view_topic *t; (t = ladder_next(p, of, &at));) {
+        struct slice holder = view_charged_team(p->v, t);
+        if ((of->contract->retry.n ? t->parent.rung == 1 : stands_for_group(p, t)) &&
+            team_tally_held(&tally, holder) < LADDER_GROUPS_MAX)
+            team_tally_add(&tally, holder, 1);
+    }
     return team_tally_end(&tally, team, 1);
 }
 
 /* A new group gets all of its retry topics. Later it gets only those that it names, because a
- * retry topic added to the contract must not receive records before the group reads it. */
+ * retry topic added to the contract must not receive records before the group reads it. Without
+ * `retry`, it always gets only those: many groups never read a retry topic. */
 static void make_wanted(struct plan *p, const struct view_topic *of, const struct ladder_name *l)
 {
     const struct contract *k = of->contract;
     size_t groups;
-    bool all = is_first(p, of, l, &groups);
+    bool is_new = is_first(p, of, l, &groups), all = is_new && k->retry.n > 0;
     int from = all ? LADDER_DEAD : l->rung, to = all ? (int)k->retry.n : l->rung;
     struct slice team = creating_team(p, l);
-    bool is_limited = all && !may_use_group_reserve(p, of, view_retry_team(p->v, l, team), groups);
+    bool is_limited =
+        is_new && !may_use_group_reserve(p, of, view_retry_team(p->v, l, team), groups);
     bool good = has_room(p, k, is_limited ? groups : 0, (size_t)(to - from) + 1);
     for (int rung = from; good && rung <= to; rung++)
         good = make(p, k, l, rung, k->partitions, team);
@@ -424,6 +438,11 @@ bool decide_ladder(struct plan *p)
     if (p->r->topic.partitions == REQUEST_DEAD_LETTERS_ONLY) {
         if (plan_needs(p, FEATURE_QUEUES))
             make_dead_letters(p);
+        return true;
+    }
+    if (p->r->topic.partitions == REQUEST_GROUP_TOPIC && named.is_offered) {
+        make_wanted(p, view_topic_live(p->v, l.topic), &l);
+        p->strict = true;
         return true;
     }
     if (is_restored(p) && ladder_name_parse(p->r->name, &l)) {

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "events/versions.h"
 #include "policy/delivery/dead_letters.h"
+#include "policy/delivery/failure_headers.h"
 #include "policy/frameworks.h"
 #include "policy/masks/hidden_headers.h"
 #include "policy/masks/personal.h"
@@ -78,7 +79,8 @@ static bool is_hidden_header(const struct batch_masker *k, const struct wire_rec
     bool is_own = personal_is_closed(p) && !personal_names_header(p, h->key) &&
                   (is_frame_header(k->m->view, h) ||
                    (view_is_ladder(k->m->topic) &&
-                    (is_retry_header(h->key) || dead_letters_is_own_header(h->key))));
+                    (is_retry_header(h->key) || dead_letters_is_own_header(h->key) ||
+                     failure_header_is_progress(h->key, h->value))));
     return !is_own;
 }
 

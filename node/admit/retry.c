@@ -10,12 +10,16 @@
 #include "admit/written_back.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "policy/delivery/failure_headers.h"
 #include "policy/masks/personal.h"
 #include "wire/error.h"
 
 #include <stdio.h>
 
 enum { COUNT_MAX = 999999999, NUMBER_SIZE = 16, REFUSED_SIZE = 768 };
+enum { FAILURE_HEADER_KEPT_BYTES = 4096 }; /* of each, if the batch is too large with all of it */
+
+#define NO_REASON "the consumer gave no reason"
 
 struct ladder {
     struct admit_job *job;
@@ -25,14 +29,17 @@ struct ladder {
     struct slice next; /* in next_room; SLICE_NULL for the dead-letter topic */
     char next_room[LADDER_NAME_SIZE];
     bool judges;
+    bool is_oversized; /* it has arrived larger than the topic's max.message.bytes */
     struct view_judging judging;
     struct masked_terms masked;           /* if the contract masks */
-    struct wire_batch_builder kept, away; /* away: redriven records that stay dead letters */
+    struct wire_batch_builder kept, away; /* away: see passes_on */
     uint64_t away_set;
     /* The current record. */
     struct wire_record_header *header; /* owned; its headers, plus space for retry headers */
     size_t headers_n, headers_cap;
     struct slice said[LADDER_HEADERS];
+    bool is_of_framework; /* the reason is from Spring's or Connect's headers */
+    char reason_room[FAILURE_REASON_SIZE], origin_room[LADDER_ORIGIN_MAX_BYTES];
 };
 
 /* ---- one record ---- */
@@ -45,8 +52,34 @@ static int header_of(struct slice name)
     return i;
 }
 
+/* Truncates the text, at a character boundary if it is UTF-8. */
+static struct slice cut(struct slice text, size_t most)
+{
+    size_t n = text.n > most ? most : text.n;
+    while (n < text.n && most - n < 3 && (text.p[n] & 0xC0) == 0x80)
+        n--;
+    return slice_of(text.p, n);
+}
+
+/* Takes what the consumer has not said from its framework's headers. is_stale: the reason is that
+ * of an earlier failure. The dead-letter topic needs none, because Connect drops what it rejects.
+ */
+static void complete(struct ladder *l, const struct failure *f, bool is_stale)
+{
+    struct slice reason = failure_reason(f, l->reason_room);
+    l->is_of_framework = reason.p && (is_stale || !l->said[LADDER_REASON].p);
+    if (l->is_of_framework)
+        l->said[LADDER_REASON] = reason;
+    if (!l->said[LADDER_REASON].p && l->name.rung == LADDER_DEAD)
+        l->said[LADDER_REASON] = SLICE_LIT(NO_REASON);
+    if (!l->said[LADDER_ORIGIN].n)
+        l->said[LADDER_ORIGIN] = failure_origin(f, l->origin_room);
+}
+
 /* Separates the retry headers from the record's own. A consumer appends its headers to those
- * that it has read, so the last reason and the first origin apply. */
+ * that it has read, so the last reason and the first origin apply. A reason before the number
+ * of attempts was stored by the cluster. A framework's headers do not count for the record's size.
+ */
 static void take_apart(struct ladder *l, const struct wire_record *in, struct judge_record *out)
 {
     struct admit_scratch *s = l->scratch;
@@ -59,17 +92,28 @@ static void take_apart(struct ladder *l, const struct wire_record *in, struct ju
         s->header = mem_realloc(s->header, (s->headers_cap = room) * sizeof *s->header);
     memset(l->said, 0, sizeof l->said);
     l->headers_n = 0;
+    struct failure failure = {.topic = l->name.topic};
+    bool is_stale = false;
     wire_header_iter_init(&it, in);
     while (wire_header_next(&it, &h)) {
         int i = header_of(h.key);
         if (i == LADDER_HEADERS) {
             s->header[l->headers_n] = (struct sign_header){.name = h.key, .value = h.value};
+            failure_read_header(&failure, h.key, h.value);
+            if (!failure_header_is_known(h.key))
+                size += h.key.n + h.value.n;
+            else if (l->is_oversized)
+                h.value = cut(h.value, FAILURE_HEADER_KEPT_BYTES);
             l->header[l->headers_n++] = h;
-            size += h.key.n + h.value.n;
         } else if (i != LADDER_ORIGIN || !l->said[i].n) {
             l->said[i] = h.value;
         }
+        if (i == LADDER_REASON || i == LADDER_ATTEMPTS)
+            is_stale = i == LADDER_ATTEMPTS && l->said[LADDER_REASON].p;
+        if (i == LADDER_ATTEMPTS && is_stale)
+            failure_forget_exception(&failure);
     }
+    complete(l, &failure, is_stale);
     *out = (struct judge_record){.key = in->key,
                                  .value = in->value,
                                  .headers = s->header,
@@ -88,15 +132,6 @@ static struct slice count_text(int n, char room[NUMBER_SIZE])
 {
     (void)snprintf(room, NUMBER_SIZE, "%d", n < COUNT_MAX ? n : COUNT_MAX);
     return n > 0 ? slice_str(room) : SLICE_NULL;
-}
-
-/* Truncates the text, at a character boundary if it is UTF-8. */
-static struct slice cut(struct slice text, size_t most)
-{
-    size_t n = text.n > most ? most : text.n;
-    while (n < text.n && most - n < 3 && (text.p[n] & 0xC0) == 0x80)
-        n--;
-    return slice_of(text.p, n);
 }
 
 /* verdict is why the contract rejects the record, or NULL if it is valid. */
@@ -146,6 +181,14 @@ static bool is_handed_back(const struct ladder *l, struct verdict *out)
     return false;
 }
 
+/* Does an invalid record go to the dead-letter topic, instead of being rejected? A framework would
+ * send it again for ever. Only a first retry topic can pass records on (broker/partitions). */
+static bool passes_on(const struct ladder *l)
+{
+    return l->job->redrives || (l->is_of_framework && l->name.rung == 1 &&
+                                view_ladder_topic(l->job->view, &l->name, LADDER_DEAD));
+}
+
 static void take_record(struct ladder *l, const struct wire_record *record)
 {
     struct admit_job *job = l->job;
@@ -162,7 +205,7 @@ static void take_record(struct ladder *l, const struct wire_record *record)
         add(l, &l->kept, record, NULL);
     } else if (handed_back && l->name.rung == LADDER_DEAD) {
         add(l, &l->kept, record, &verdict);
-    } else if (handed_back && job->redrives) {
+    } else if (handed_back && passes_on(l)) {
         admit_spare(job, record, &verdict);
         add(l, &l->away, record, &verdict);
         l->away_set = hash_bytes(record->bytes, l->away_set);
@@ -208,6 +251,7 @@ static bool begin(struct ladder *l)
     }
     /* If the topic stores invalid records, its consumers receive them and may retry them. */
     l->judges = of->governed && of->contract->mode != MODE_SHADOW;
+    l->is_oversized = (int64_t)l->batch->bytes.n > job->topic->max_message_bytes;
     l->judging.ctx.handed_back = true;
     l->judging.ctx.principal_granted = true; /* access control decides who may retry */
     if (contract_masks(of->contract))
@@ -231,8 +275,12 @@ static struct buf *finish_batch(struct ladder *l, struct wire_batch_builder *bb)
 {
     struct bytes out = {0};
     bool fits = !wire_batch_builder_finish(bb, &out, NULL) && out.n <= l->job->away_max_bytes;
-    struct buf *buf = fits ? buf_from(out.p, out.n) : NULL;
-    if (!fits)
+    bool stays_oversized = l->is_oversized && (int64_t)out.n > l->job->topic->max_message_bytes;
+    struct buf *buf = fits && !stays_oversized ? buf_from(out.p, out.n) : NULL;
+    if (stays_oversized)
+        admit_fail(l->job, WIRE_E_MESSAGE_TOO_LARGE,
+                   "the batch is larger than the topic's max.message.bytes");
+    else if (!fits)
         fail_large(l);
     bytes_free(&out);
     return buf;

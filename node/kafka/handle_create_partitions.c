@@ -47,6 +47,17 @@ static int16_t grow_check(const struct broker *b, const struct request_row *row,
     return 0;
 }
 
+/* Spring asks for more partitions if its settings name more. It continues only after this error. */
+static int16_t grow_check_group_topic(const struct broker *b, const struct request_row *row,
+                                      struct slice name, const char **message)
+{
+    if (!topic_by_name(b, name) || !topic_is_of_own_group(b, row, name))
+        return 0;
+    *message = "a retry or dead-letter topic follows the contract of its main topic: change "
+               "partitions there and run: writ apply -f FILE";
+    return WIRE_E_INVALID_PARTITIONS;
+}
+
 static void create_partitions_finish(struct broker *b, struct request_row *row)
 {
     const struct wire_create_partitions_request *req = row->request;
@@ -85,6 +96,8 @@ static void create_partitions_begin(struct broker *b, struct request_row *row)
         const char *message = NULL;
         work->item[i].name = req->topics[i].name;
         int16_t error = admin_check_number(req->topics_n, &message);
+        if (!error)
+            error = grow_check_group_topic(b, row, req->topics[i].name, &message);
         if (!error)
             error = access_refused_text(b, row, ACCESS_ALTER, ACCESS_TOPIC, req->topics[i].name,
                                         &message);

@@ -229,6 +229,32 @@ static void create_topics_finish(struct broker *b, struct request_row *row)
     row_answer(b, row, &resp);
 }
 
+static bool is_restored(const struct broker *b, const struct request_row *row, int32_t i)
+{
+    const struct wire_create_topics_request *req = row->request;
+    return view_ladder_returns(b->view, req->topics[i].name) && req->topics[i].configs_n > 0;
+}
+
+/* Spring and Connect create their retry and dead-letter topics before they use them. The contract
+ * decides everything about these, so only the name counts. A restore gives the saved settings. */
+static bool create_for_group(struct broker *b, struct request_row *row, int32_t i)
+{
+    const struct wire_create_topics_request *req = row->request;
+    struct slice name = req->topics[i].name;
+    if (is_restored(b, row, i) || create_is_repeated(req, i) ||
+        !topic_is_of_own_group(b, row, name))
+        return false;
+    if (topic_by_name(b, name)) {
+        admin_settle(row, (uint32_t)i, WIRE_E_TOPIC_ALREADY_EXISTS,
+                     arena_printf(&row->arena, "topic %.*s exists", SLICE_FMT(name)));
+        return true;
+    }
+    struct request *r = topic_request_for_group(b, name);
+    r->dry_run = req->validate_only;
+    admin_ask(b, row, (uint32_t)i, r);
+    return true;
+}
+
 static void create_topics_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_create_topics_request *req = row->request;
@@ -238,6 +264,8 @@ static void create_topics_begin(struct broker *b, struct request_row *row)
         const char *message = NULL;
         work->item[i].name = req->topics[i].name;
         int16_t error = admin_check_number(req->topics_n, &message);
+        if (!error && create_for_group(b, row, i))
+            continue;
         if (!error) {
             error = access_create_refused(b, row, req->topics[i].name);
             message = error ? ACCESS_REFUSED : NULL;

@@ -68,6 +68,14 @@ static bool is_absent_retry_topic(const struct broker *b, const struct request_r
            !view_ladder_is_wanted(b->view, name);
 }
 
+static bool asks_for_offered(const struct broker *b, const struct request_row *row,
+                             struct slice name)
+{
+    const struct wire_metadata_request *req = row->request;
+    return req->allow_auto_topic_creation && view_resolve(b->view, name).is_offered &&
+           topic_is_of_own_group(b, row, name);
+}
+
 static int16_t metadata_refused(const struct broker *b, const struct request_row *row,
                                 struct slice name)
 {
@@ -119,7 +127,8 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     else
         o->error_code = topic_name_valid(in->name) ? WIRE_E_UNKNOWN_TOPIC_OR_PARTITION
                                                    : WIRE_E_INVALID_TOPIC_EXCEPTION;
-    if (work && work->error[i] && in->name.p && view_ladder_is_wanted(b->view, in->name))
+    if (work && work->error[i] && in->name.p &&
+        (view_ladder_is_wanted(b->view, in->name) || asks_for_offered(b, row, in->name)))
         return true; /* it needs no contract of its own; metadata_created logs the real reason */
     if (is_reported && (req->allow_auto_topic_creation || view_topic_kept(b->view, in->name)))
         unknown_topic_tell(b, row, in->name);
@@ -204,6 +213,8 @@ static bool metadata_may_create(const struct broker *b, const struct request_row
     if (named.hands_back)
         return (named.kind == TOPIC_RETRY || req->allow_auto_topic_creation) &&
                may_create_ladder(b, row, name);
+    if (asks_for_offered(b, row, name))
+        return true;
     return b->config.auto_create_topics && req->allow_auto_topic_creation && name.p &&
            !topic_by_name(b, name) && topic_name_valid(name) && !view_name_internal(name) &&
            topic_may_be_created(b, name) && !metadata_refused(b, row, name);
@@ -267,7 +278,9 @@ static void metadata_begin(struct broker *b, struct request_row *row)
         if (!metadata_may_create(b, row, req->topics[i].name))
             continue;
         int16_t refused = 0;
-        if (!view_ladder_is_wanted(b->view, req->topics[i].name))
+        struct slice name = req->topics[i].name;
+        bool is_offered = asks_for_offered(b, row, name);
+        if (!is_offered && !view_ladder_is_wanted(b->view, name))
             refused = access_create_refused(b, row, req->topics[i].name);
         /* Who used a topic that is deleted has rights on its name: it is told that it is gone. */
         if (refused && !view_topic_kept(b->view, req->topics[i].name))
@@ -275,8 +288,9 @@ static void metadata_begin(struct broker *b, struct request_row *row)
         if (refused)
             continue;
         if (site_accepts_writes(&b->view->site) &&
-            catalogue_ask(b, metadata_create_request(b, req->topics[i].name), row, (uint32_t)i,
-                          metadata_created)) {
+            catalogue_ask(
+                b, is_offered ? topic_request_for_group(b, name) : metadata_create_request(b, name),
+                row, (uint32_t)i, metadata_created)) {
             row->left++;
             asked++;
         } else {

@@ -24,7 +24,7 @@ static struct slice team_of(const struct view *v, struct slice topic, bool of_su
 static struct slice origin_of(const struct view *v, struct slice topic, bool *hands_back)
 {
     struct view_resolved r = view_resolve(v, topic);
-    *hands_back = r.hands_back;
+    *hands_back = r.hands_back || r.is_offered;
     return r.parent.topic;
 }
 

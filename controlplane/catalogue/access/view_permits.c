@@ -17,7 +17,8 @@ static bool ladder_permits(const struct ladder_name *l, const struct permit_rule
     char room[LADDER_NAME_SIZE];
     bool writes = need.operation == ACCESS_WRITE;
     bool of_records = writes || need.operation == ACCESS_READ;
-    if (!of_records && need.operation != ACCESS_DESCRIBE)
+    if (!of_records && need.operation != ACCESS_DESCRIBE &&
+        need.operation != ACCESS_DESCRIBE_CONFIGS)
         return r->allows(r->arg, need, name);
     if (!r->allows(r->arg, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, l->topic))
         return !of_records && r->allows(r->arg, need, name);
@@ -92,6 +93,10 @@ bool view_permits(const struct view *v, enum permit_path path, const struct perm
         return !rules->denies(rules->arg, need, name) &&
                ((reads && is_of_own_webhook(v, rules, &topic)) ||
                 ladder_permits(&topic.parent, rules, need, name));
+    /* The name may still become that of an ordinary topic. */
+    if (topic.is_offered && (reads || need.operation == ACCESS_WRITE) &&
+        !rules->denies(rules->arg, need, name) && ladder_permits(&topic.parent, rules, need, name))
+        return true;
     /* Also while access control is off, no subscription by pattern and no mirror gets its chunks.
      */
     if (topic.kind == TOPIC_OBJECT_STORE && topic.of)
@@ -196,9 +201,10 @@ bool view_may_hand_back(const struct view *v, permit_asks *may, void *arg)
 {
     if (!may(arg, (struct access_need){ACCESS_READ, ACCESS_GROUP}, SLICE_NULL))
         return false;
+    bool needs_no_retry = view_allows(v, FEATURE_GROUP_TOPICS);
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
-        if (!t->deleted && t->contract && t->contract->retry.n &&
+        if (!t->deleted && t->contract && (t->contract->retry.n || needs_no_retry) &&
             may(arg, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, t->name))
             return true;
     }

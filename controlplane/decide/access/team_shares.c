@@ -24,6 +24,14 @@ void team_tally_add(struct team_tally *t, struct slice holder, int64_t amount)
     holder_unref(h);
 }
 
+int64_t team_tally_held(struct team_tally *t, struct slice holder)
+{
+    struct holder *h = account_holder(t->account, holder.n ? holder : SLICE_LIT(""));
+    int64_t held = share_held(t->share, h);
+    holder_unref(h);
+    return held;
+}
+
 /* Earlier releases have no room for the reserve. */
 bool team_tally_end(struct team_tally *t, struct slice holder, int64_t amount)
 {

@@ -18,6 +18,7 @@ void team_tally_begin(struct team_tally *t, struct plan *p, int64_t limit);
 struct slice team_tally_holder(struct team_tally *t, struct slice principal);
 /* Add the oldest entries first. */
 void team_tally_add(struct team_tally *t, struct slice holder, int64_t amount);
+int64_t team_tally_held(struct team_tally *t, struct slice holder);
 /* Frees the tally. May the holder add an entry of this size? */
 bool team_tally_end(struct team_tally *t, struct slice holder, int64_t amount);
 

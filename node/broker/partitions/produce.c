@@ -551,8 +551,9 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     const struct view_topic *t = p->topic->view;
     struct err why = {0};
     enum verdict_code code;
-    /* A contract limits records; only a topic without one limits batches. */
-    int64_t max = t->contract ? b->config.max_request_bytes : t->max_message_bytes;
+    /* A contract limits records. A retry topic limits a batch after it has cut stack traces. */
+    int64_t max =
+        t->contract || view_is_ladder(t) ? b->config.max_request_bytes : t->max_message_bytes;
     int16_t version = part->append->forbids_zstd ? ADMIT_ZSTD_VERSION - 1 : ADMIT_ZSTD_VERSION;
     const struct batch_note *note = batch_notes_find(b->notes, records);
     int16_t malformed = admit_begin(records, note, version, max, &part->batch, &why);

@@ -435,6 +435,15 @@ static void deny(struct operation *op, struct slice name)
                  on_denial_reported, op);
 }
 
+/* Is it a group's retry or dead-letter topic that does not exist yet? A record over HTTP never
+ * creates an ordinary topic, so a name that could be one is left alone. */
+static bool is_created_on_use(const struct view *v, struct slice name)
+{
+    return view_ladder_is_wanted(v, name) ||
+           (view_resolve(v, name).is_offered && !view_name_ungoverned(v, name) &&
+            !view_adopting(v, name));
+}
+
 static bool admit(struct operation *op, struct slice name)
 {
     struct sender *s = op->sender;
@@ -443,7 +452,7 @@ static bool admit(struct operation *op, struct slice name)
     if (!site_accepts_writes(&op->in.view->site)) /* on a WebSocket, or since the request began */
         return send_reject(&op->request, 503, "site.standby", "%s",
                            view_site_rejection(op->in.view, &op->request.arena));
-    bool is_wanted = view_ladder_is_wanted(op->in.view, name);
+    bool is_wanted = is_created_on_use(op->in.view, name);
     if (!is_wanted && t && t->deleted)
         s->gateway->io->note_rejected(s->gateway, &op->in, NULL);
     if (is_wanted)

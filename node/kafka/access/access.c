@@ -368,6 +368,16 @@ bool access_would_read(const struct broker *b, const struct request_row *row, st
                         (struct access_need){ACCESS_READ, ACCESS_TOPIC}, topic);
 }
 
+bool access_would_hand_back(const struct broker *b, const struct request_row *row,
+                            const struct ladder_name *l, struct slice topic)
+{
+    char room[LADDER_NAME_SIZE];
+    return access_shows(b, row, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, l->topic) &&
+           access_shows(b, row, (struct access_need){ACCESS_READ, ACCESS_GROUP},
+                        ladder_group(l, room)) &&
+           access_shows(b, row, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC}, topic);
+}
+
 bool access_only_hands_back(const struct broker *b, const struct request_row *row)
 {
     struct asker a = {.b = b, .row = row};

@@ -49,6 +49,10 @@ bool access_may_list(const struct broker *b, const struct request_row *row, bool
 /* Would the permissions allow a Fetch of the topic? Any request may ask, and it is not counted as
  * an attempt. */
 bool access_would_read(const struct broker *b, const struct request_row *row, struct slice topic);
+/* Likewise for a write to `topic`, the retry or dead-letter topic `l`, as a reader of its group. A
+ * permission to write under that name is not enough. */
+bool access_would_hand_back(const struct broker *b, const struct request_row *row,
+                            const struct ladder_name *l, struct slice topic);
 /* True if the client may write to no topic but may hand records back, which needs a producer ID. */
 bool access_only_hands_back(const struct broker *b, const struct request_row *row);
 /* May the client change any permission, not only those on resources that its teams own? */

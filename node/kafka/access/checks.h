@@ -41,6 +41,12 @@ void denied_tell_linked(struct broker *b, const struct request_row *row, struct 
  * valid. */
 /* May a client create this topic, either without a contract or for a policy to adopt? */
 bool topic_may_be_created(const struct broker *b, struct slice name);
+/* Does the client mean a retry or dead-letter topic that it may use, if it asks to create this
+ * name? The topic may exist. */
+bool topic_is_of_own_group(const struct broker *b, const struct request_row *row,
+                           struct slice name);
+/* The request that creates such a topic. The caller owns it. */
+struct request *topic_request_for_group(const struct broker *b, struct slice name);
 /* Is the topic governed, or its name in a governed namespace? If so, Kafka admin changes get
  * error 44, and *message (in the arena) names the `writ` command to use instead. */
 bool topic_admin_refused(const struct broker *b, struct slice name, const char *verb,

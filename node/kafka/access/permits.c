@@ -1,11 +1,45 @@
 /* Decides which topics Kafka requests may create and change. */
 #include "kafka/access/checks.h"
 
+#include "catalogue/schemas/adoption.h"
+#include "kafka/access/access.h"
 #include "policy/policy.h"
 
 bool topic_may_be_created(const struct broker *b, struct slice name)
 {
     return view_name_ungoverned(b->view, name) || view_adopting(b->view, name);
+}
+
+/* A client that can create an ordinary topic under an offered name gets that. The exception is a
+ * team's application under an adopting Policy, unless it has registered a schema for the name:
+ * adoption would wait for one, and reject every failed record. */
+static bool means_ordinary_topic(const struct broker *b, const struct request_row *row,
+                                 struct slice name)
+{
+    const struct view *v = b->view;
+    if (!topic_may_be_created(b, name) ||
+        (!access_shows(b, row, (struct access_need){ACCESS_CREATE, ACCESS_TOPIC}, name) &&
+         !access_shows(b, row, (struct access_need){ACCESS_CREATE, ACCESS_CLUSTER}, SLICE_NULL)))
+        return false;
+    return view_name_ungoverned(v, name) || access_is_administrator(b, row) || !v->access ||
+           adoption_version(v, name, false);
+}
+
+bool topic_is_of_own_group(const struct broker *b, const struct request_row *row, struct slice name)
+{
+    struct view_resolved r = view_resolve(b->view, name);
+    if (r.is_offered ? means_ordinary_topic(b, row, name) : !r.hands_back)
+        return false;
+    return topic_name_valid(name) && access_would_hand_back(b, row, &r.parent, name);
+}
+
+struct request *topic_request_for_group(const struct broker *b, struct slice name)
+{
+    struct request *r = request_new(REQUEST_TOPIC_CREATE);
+    r->name = arena_copy(&r->arena, name);
+    r->topic.partitions = view_resolve(b->view, name).is_offered ? REQUEST_GROUP_TOPIC : 1;
+    r->topic.replicas = 1; /* the contract decides both numbers */
+    return r;
 }
 
 bool topic_admin_refused(const struct broker *b, struct slice name, const char *verb,

@@ -235,7 +235,7 @@ def test_sending_over_http_creates_the_topics() -> None:
             assert reply.status == 200 and reply.json["records"][0]["offset"] == 0, reply
         node.wait(lambda: c.http("GET", "/v1/topics/shop.orders.dead.stock/records")[1].get("items"), 120)
 
-        for topic in "shop.orders.retry-2.mail", "shop.plain.dead.mail", "shop.orders.dead.bill.ing":  # the last collides
+        for topic in "shop.orders.retry-2.mail", "shop.plain.retry-2.mail", "shop.orders.dead.bill.ing":  # the last collides
             assert send(topic, 1).problem == (404, "topic.unknown"), topic
             assert c.http("GET", "/v1/topics/" + topic)[0] == 404, topic
 

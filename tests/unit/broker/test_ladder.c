@@ -252,7 +252,7 @@ static void test_what_is_taken(void **state)
     assert_int_equal(hand_back(&s, RUNG_1, bare), WIRE_E_INVALID_RECORD);
     assert_int_equal(shop_last_code(&s), VERDICT_SIGNATURE_MISSING);
     struct client_producer none = CLIENT_PRODUCER_NONE;
-    assert_int_equal(client_produce(s.w, s.conn, DEAD, 0, &none, &r, 1).error,
+    assert_int_equal(client_produce(s.w, s.conn, RUNG_1, 0, &none, &r, 1).error,
                      WIRE_E_INVALID_RECORD);
     assert_int_equal(shop_last_code(&s), VERDICT_HEADER_MISSING);
     assert_int_equal(hand_back(&s, DEAD, altered), 0);

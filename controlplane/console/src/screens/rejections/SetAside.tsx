@@ -34,7 +34,7 @@ const DEAD_LETTERS: Kind = {
   title: "Dead letters",
   subtitle: "Records that a group could not process. A redrive delivers them to that group alone.",
   marker: ".dead.",
-  advice: "A group gets a dead-letter topic when it first uses the retry delays of a contract.",
+  advice: "A group gets a dead-letter topic when it first uses one, named TOPIC.dead.GROUP.",
 };
 
 async function sourceOf(name: string, kind: Kind, signal: AbortSignal): Promise<Source[]> {
