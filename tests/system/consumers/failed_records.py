@@ -159,9 +159,10 @@ def test_masks_and_erasures_cover_them(n: MemberNode) -> None:
             assert "retry_topic-attempts" in shown[0], "without it, Spring retries for ever"
     apply(n, None, {"kind": "Grant", "name": "cleared", "principals": ["bob"], "topics": ["shop.d"], "personal": True})
     assert len(read(n, "shop.d.dead.billing")) == 3
-    writ(n, "erase", "--subject", "ann@example.com", "--reference", "DSR-1", "--accept", "loses-records")
-    writ(n, "erase", "status", "1", "--wait")
-    assert read(n, "shop.d.dead.billing") == []
+    erase = ("erase", "--subject", "ann@example.com", "--reference", "DSR-1", "--accept", "loses-records")
+    assert "shop.d.dead.billing partition 0: some records cannot be decoded" in writ(n, *erase, code=1)
+    writ(n, *erase, "--accept", "incomplete")
+    wait(lambda: read(n, "shop.d.dead.billing") == [], seen=lambda: read(n, "shop.d.dead.billing"))
 
 
 def test_one_team_cannot_use_up_the_groups(n: MemberNode) -> None:
