@@ -8,6 +8,13 @@
  * SessionWindowedSerializer has appended. Returns false if it does not end in such a window. */
 bool frameworks_strip_window(enum contract_window window, struct slice key, struct slice *inner);
 
+/* Does the key end in a plausible time of a window, after at least `least_bytes` of its own? */
+bool frameworks_looks_windowed(struct slice key, size_t least_bytes);
+enum { FRAMEWORKS_FRAMED_KEY_MIN_BYTES = 6 }; /* Confluent's prefix, and one byte */
+/* Registered schemas do not show a window, so an adopted contract cannot declare one. Does the
+ * contract accept this key if a valid key precedes its window? */
+bool frameworks_infers_window(const struct contract *c, struct slice key);
+
 /* Is it named like the internal topics that Streams' reset tool deletes? */
 bool frameworks_is_streams_internal(struct slice topic);
 

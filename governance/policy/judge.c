@@ -294,21 +294,15 @@ static bool has_window(struct judge *j, enum contract_window window)
            check_key_with(j, window) == PASS;
 }
 
-/* Replaces the verdict on an invalid key if another key.window would accept it. */
-static enum outcome suggest_window(struct judge *j)
+/* The key.window that would accept the key, or NULL. */
+static const char *find_window(const struct judge *j)
 {
     struct verdict unused;
     struct judge trial = *j;
     trial.verdict = &unused;
-    const char *window = has_window(&trial, KEY_WINDOW_SESSION) ? "session"
-                         : has_window(&trial, KEY_WINDOW_TIME)  ? "time"
-                                                                : NULL;
-    if (window == NULL)
-        return FAIL;
-    return fail(j, VERDICT_KEY_INVALID, "key.window", SLICE_NULL,
-                "the key ends in a window, as Kafka Streams writes it for a windowed aggregation: "
-                "set key.window: %s in the contract",
-                window);
+    return has_window(&trial, KEY_WINDOW_SESSION) ? "session"
+           : has_window(&trial, KEY_WINDOW_TIME)  ? "time"
+                                                  : NULL;
 }
 
 static enum outcome rule_key(struct judge *j)
@@ -323,7 +317,16 @@ static enum outcome rule_key(struct judge *j)
                         "a compacted topic requires a key");
         return PASS;
     }
-    return check_key_with(j, c->key.window) == PASS ? PASS : suggest_window(j);
+    if ((frameworks_infers_window(c, j->rec->key) && find_window(j) != NULL) ||
+        check_key_with(j, c->key.window) == PASS)
+        return PASS;
+    const char *window = find_window(j);
+    if (window == NULL)
+        return FAIL;
+    return fail(j, VERDICT_KEY_INVALID, "key.window", SLICE_NULL,
+                "the key ends in a window, as Kafka Streams writes it for a windowed aggregation: "
+                "set key.window: %s in the contract",
+                window);
 }
 
 static enum outcome rule_headers(struct judge *j)

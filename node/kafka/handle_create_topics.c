@@ -6,6 +6,7 @@
 #include "kafka/admin.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"
+#include "kafka/metadata/metadata.h"
 #include "kafka/partition_requests.h"
 
 static bool create_is_repeated(const struct wire_create_topics_request *req, int32_t i)
@@ -269,6 +270,11 @@ static void create_topics_begin(struct broker *b, struct request_row *row)
         if (!error) {
             error = access_create_refused(b, row, req->topics[i].name);
             message = error ? ACCESS_REFUSED : NULL;
+        }
+        if (!error && connect_would_lose_dead_letters(b, row, req->topics[i].name)) {
+            error = WIRE_E_POLICY_VIOLATION;
+            message = connect_dead_letters_refusal(req->topics[i].name, &row->arena);
+            unknown_topic_not_created(b, row, req->topics[i].name, message);
         }
         if (!error)
             error = create_check(b, row, i, &row->arena, &message);

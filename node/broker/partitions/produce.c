@@ -23,6 +23,7 @@
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/produce_site.h"
 #include "broker/partitions/team_storage.h"
+#include "broker/sessions/conn.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/masks/personal.h"
 
@@ -521,6 +522,14 @@ void produce_room(struct broker *b)
 
 /* ---- the door ---- */
 
+/* Kafka Connect and many applications drop a record after a final error, but keep it while the
+ * error is retriable. The wait for adoption is temporary. Writ's own clients report every error. */
+static bool waits_for_adoption(const struct broker *b, const struct produce_part *part)
+{
+    const struct conn *c = idmap_get(&b->sessions.conns, part->append->payer);
+    return c && conn_is_application(c) && view_adopting(b->view, part->partition->topic->name);
+}
+
 /* What can be said without looking at the batch; 0: go on. */
 static int16_t part_check_topic(struct broker *b, struct produce_part *part,
                                 enum verdict_code *code)
@@ -528,7 +537,7 @@ static int16_t part_check_topic(struct broker *b, struct produce_part *part,
     const struct topic_row *t = part->partition->topic;
     if (t->closed && !link_forbids_writes(t->view->link)) {
         *code = VERDICT_TOPIC_UNGOVERNED;
-        return WIRE_E_POLICY_VIOLATION;
+        return waits_for_adoption(b, part) ? WIRE_E_NOT_ENOUGH_REPLICAS : WIRE_E_POLICY_VIOLATION;
     }
     if (t->view->governed && t->view->contract->mode == MODE_ENFORCE && part->acks == 0) {
         *code = VERDICT_ACKS_REQUIRED;

@@ -263,9 +263,12 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
     j.detail = slice_str(verdict_cause(code));
     const char *remedy = verdict_remedy(code);
     if (code == VERDICT_TOPIC_UNGOVERNED) {
-        remedy = view_adopting(b->view, j.topic)
-                     ? "A policy gives it one when a serializer registers the schema of its values."
-                     : arena_printf(&b->fx->arena, "To fix this: %s.", policy_advice(j.topic));
+        remedy =
+            view_adopting(b->view, j.topic)
+                ? "A policy gives it one when a serializer registers the schema of its values. "
+                  "Otherwise apply its contract or, for dead letters, use TOPIC.dead.GROUP or a "
+                  "name in the Producer's \"internal\"."
+                : arena_printf(&b->fx->arena, "To fix this: %s.", policy_advice(j.topic));
         j.detail = slice_str(arena_printf(&b->fx->arena, "%s %s", verdict_cause(code), remedy));
     }
     j.count = part->batch.records_count > 0 ? (uint32_t)part->batch.records_count : 1;

@@ -91,6 +91,30 @@ static bool has_changes(const cJSON *document)
     return is_debezium || strcmp(answer_text(document, "event"), "change") == 0;
 }
 
+/* A record with a windowed key replaces the window's earlier result. An adopted contract accepts
+ * such keys without declaring them. */
+static void note_windows(struct superseded *s, const cJSON *document)
+{
+    const cJSON *key = cJSON_GetObjectItemCaseSensitive(document, "key");
+    const char *window = answer_text(key, "window");
+    bool is_declared = window[0] != '\0' && strcmp(window, "none") != 0;
+    bool is_adopted =
+        cJSON_HasObjectItem(cJSON_GetObjectItemCaseSensitive(document, "tags"), ADOPTION_TAG);
+    if (superseded_applies(s) || (!is_declared && !is_adopted))
+        return;
+    s->of_changes = true;
+    if (!is_declared)
+        s->windowed_from_bytes = strcmp(answer_text(key, "framing"), "confluent") == 0
+                                     ? FRAMEWORKS_FRAMED_KEY_MIN_BYTES
+                                     : 1;
+}
+
+static bool is_compared(const struct superseded *s, struct slice key)
+{
+    return key.p != NULL &&
+           (s->windowed_from_bytes == 0 || frameworks_looks_windowed(key, s->windowed_from_bytes));
+}
+
 int superseded_init(struct superseded *s, const struct cli *c, const char *topic)
 {
     struct bytes path = {0};
@@ -108,6 +132,8 @@ int superseded_init(struct superseded *s, const struct cli *c, const char *topic
                           : INT64_MAX;
     s->compacted = rc == 0 && strstr(cleanup, "compact") != NULL;
     s->of_changes = rc == 0 && has_changes(document);
+    if (rc == 0)
+        note_windows(s, document);
     s->keeps = s->of_changes || cJSON_HasObjectItem(a.json, "keeps_superseded");
     s->memory_ms = duration_at(document, "compaction", "delete_retention", DELETE_RETENTION_MS);
     s->memory_ms = !s->compacted || kept_ms < s->memory_ms ? kept_ms : s->memory_ms;
@@ -257,7 +283,7 @@ static int read_quarantine(struct superseded *s, struct slice quarantine, int64_
     int rc = reader_open(&reader, s->topic.k, quarantine, err);
     while (rc >= 0 && (rc = reader_next(&reader, 0, &r, err)) == 1) {
         struct origin o = origin_of(s, &r->wire);
-        if (r->wire.key.p == NULL || o.partition < 0 || o.partition >= s->topic.partitions_n)
+        if (!is_compared(s, r->wire.key) || o.partition < 0 || o.partition >= s->topic.partitions_n)
             continue;
         int32_t to = destination_of(s, &r->wire, &o);
         (void)track_key(s, o.partition, r->wire.key);
@@ -283,6 +309,7 @@ int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
     struct map_iter it = {0};
     struct superseded fresh = {.compacted = s->compacted,
                                .of_changes = s->of_changes,
+                               .windowed_from_bytes = s->windowed_from_bytes,
                                .keeps = s->keeps,
                                .of_queue = s->of_queue,
                                .memory_ms = s->memory_ms,
@@ -300,6 +327,8 @@ int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
         from[i] = s->topic.partition[i].end;
     progress_start(&progress, "looking for newer values");
     rc = read_quarantine(s, quarantine, from, err);
+    if (s->windowed_from_bytes > 0) /* otherwise the redrive would wait for transactions in vain */
+        s->of_changes = s->keys.n > 0;
     for (struct reader_partition *p = s->topic.partition;
          p < s->topic.partition + s->topic.partitions_n; p++)
         if (from[p->index] > p->next)

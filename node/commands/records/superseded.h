@@ -13,11 +13,12 @@
 
 struct superseded {
     bool compacted;
-    bool of_changes;          /* event: change, or a schema of Debezium's */
-    bool keeps;               /* superseded records stay where they are, and are not discarded */
-    bool of_queue;            /* the records are a queue's dead letters; set before the scan */
-    int64_t memory_ms;        /* minimum retention of a key's last write */
-    struct key_layout layout; /* by which the records return; set before the scan */
+    bool of_changes;            /* event: change, or a schema of Debezium's, or windowed keys */
+    size_t windowed_from_bytes; /* not 0: only for keys that have a window after this many bytes */
+    bool keeps;                 /* superseded records stay where they are, and are not discarded */
+    bool of_queue;              /* the records are a queue's dead letters; set before the scan */
+    int64_t memory_ms;          /* minimum retention of a key's last write */
+    struct key_layout layout;   /* by which the records return; set before the scan */
     /* The number of records whose key is not in the topic, which may have forgotten its deletion.
      */
     uint64_t doubtful;

@@ -71,6 +71,8 @@ static enum listing listing_of_unlisted(const struct request_row *row)
 enum listing listing_of(const struct broker *b, const struct request_row *row,
                         const struct view_topic *t)
 {
+    if (connect_would_lose_dead_letters(b, row, t->name))
+        return LISTING_OMITTED;
     /* Standbys and Writ's commands, of every release, come through the admin listener. */
     if (!view_is_derived(t) || !row->conn || !conn_is_application(row->conn) ||
         is_named_by_client_id(row->header.client_id, t->name))

@@ -31,6 +31,17 @@ bool listing_may_match(const struct broker *b, const struct request_row *row,
 enum listing listing_of(const struct broker *b, const struct request_row *row,
                         const struct view_topic *t);
 
+/* ---- connect_dead_letters.c: A sink of Kafka Connect commits a failed record's offset without
+ * waiting for its dead letter, and only logs an error of that write. It must therefore not start
+ * with a topic that accepts no records. At its start it lists all topics, creates its own if that
+ * is missing, and fails if the creation does. */
+bool connect_prepares_dead_letters(const struct request_row *row);
+/* Is this such a request, and would the topic accept no dead letters? */
+bool connect_would_lose_dead_letters(const struct broker *b, const struct request_row *row,
+                                     struct slice name);
+/* The reason and the remedy, in the arena. */
+const char *connect_dead_letters_refusal(struct slice name, struct arena *a);
+
 /* ---- metadata_all.c: The topics of a Metadata response for all topics. Their encoding is shared
  * between the clients of one view, but permissions are checked for each topic of each request. */
 /* Sets the topics of `out`, which must be encoded before the broker switches views. False: this

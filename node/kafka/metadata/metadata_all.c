@@ -54,7 +54,8 @@ static bool is_told_as_others(const struct broker *b, const struct request_row *
     const struct wire_metadata_request *req = row->request;
     const struct conn *c = row->conn;
     return c && c->node == PEER_CLIENT && !c->administers && conn_leader_epoch(b, c, 0) == 0 &&
-           !conn_is_diverted(b, c) && !req->include_topic_authorized_operations;
+           !conn_is_diverted(b, c) && !req->include_topic_authorized_operations &&
+           !connect_prepares_dead_letters(row);
 }
 
 /* The encoding of a derived topic for this client; empty if it is omitted. */

@@ -85,7 +85,8 @@ def produce(n: node.Node, topic: str, *records: tuple[bytes | None, bytes | None
         r.text()
         r.take("8s")
         responses.append((r.take("h"), r))
-        return responses[-1][0] not in (NOT_LEADER, NOT_ENOUGH_REPLICAS)  # the node is starting, or opening the log
+        is_starting = responses[-1][0] in (NOT_LEADER, NOT_ENOUGH_REPLICAS)  # or it is opening the log
+        return not is_starting or b"topic.ungoverned" in r.data
 
     node.wait(settled)
     code, r = responses[-1]
