@@ -4,6 +4,7 @@
 #include "api/access/self_service.h"
 #include "base/codec.h"
 #include "base/json_write.h"
+#include "catalogue/access/team_policies.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/editions/origin_json.h"
 #include "catalogue/editions/view_defaults.h"
@@ -116,6 +117,11 @@ void api_write_visible(struct json_writer *w, struct viewer *s, const struct vie
     put_head(w, document_kind_name(d->kind), d->name, d->version, d->updated_ms);
     if (partial)
         json_member_bool(w, "partial", true);
+    struct slice team = d->kind == DOCUMENT_POLICY
+                            ? team_policy_team(s->caller.view, &d->document->policy)
+                            : SLICE_NULL;
+    if (team.n)
+        json_member_string(w, "team", team);
     if (d->kind == DOCUMENT_WEBHOOK)
         origin_put_webhook(w, s->caller.view, &d->document->webhook);
     json_name(w, "document");

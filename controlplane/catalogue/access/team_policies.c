@@ -140,6 +140,8 @@ const char *team_policy_refusal(const struct access_question *q, struct slice na
                             "only an administrator may set \"%s\" in a Policy; that of a team has "
                             "only \"prefix\", \"adopt\" and \"proposals\"",
                             field);
+    if (!now->adopt.team.n && now->proposals == PROPOSALS_UNSET)
+        return "a team's Policy needs \"adopt\" or \"proposals\"";
     why = why_not_own(*q, now->prefix, a);
     if (why)
         return why;

@@ -83,6 +83,8 @@ static int compare(const struct cli *c, const char *path, const char *kind, stru
     {
         const cJSON *document = cJSON_GetObjectItemCaseSensitive(item, "document");
         const char *name = answer_text(item, "name"), *team = answer_text(document, "team");
+        if (team[0] == '\0') /* a team's own Policy */
+            team = answer_text(item, "team");
         bool ours = teams == NULL || cJSON_GetObjectItemCaseSensitive(teams, team) != NULL;
         if (!cJSON_IsObject(document) || !ours || has(x, kind, name))
             continue;
@@ -95,6 +97,33 @@ static int compare(const struct cli *c, const char *path, const char *kind, stru
         json_member_cstr(&w, "name", name);
         json_end_object(&w);
     }
+    cJSON_Delete(items);
+    bytes_free(&list);
+    return rc;
+}
+
+/* A directory that has Policies of teams, and none of the administrators', is responsible only for
+ * those of its teams. */
+static int compare_policies(const struct cli *c, struct index *x, struct bytes *out)
+{
+    struct bytes list = {0};
+    int rc = answer_list(c, "/v1/policies", &list);
+    cJSON *items = rc == 0 ? cJSON_ParseWithLength((const char *)list.p, list.n) : NULL;
+    cJSON *teams = cJSON_CreateObject();
+    const cJSON *item;
+    bool has_administrators = false;
+    cJSON_ArrayForEach(item, items)
+    {
+        const char *team = answer_text(item, "team");
+        if (!has(x, "Policy", answer_text(item, "name")))
+            continue;
+        has_administrators |= team[0] == '\0';
+        cJSON_AddTrueToObject(teams, team);
+    }
+    bool is_for_all = has_administrators || teams->child == NULL;
+    if (rc == 0)
+        rc = compare(c, "/v1/policies", "Policy", x, is_for_all ? NULL : teams, out);
+    cJSON_Delete(teams);
     cJSON_Delete(items);
     bytes_free(&list);
     return rc;
@@ -123,7 +152,7 @@ int diff_lacking(const struct cli *c, const struct documents *d, struct bytes *o
     if (rc == 0 && teams->child != NULL)
         rc = compare(c, "/v1/producers", "Producer", &x, teams, out);
     if (rc == 0 && folder && has(&x, "Policy", ""))
-        rc = compare(c, "/v1/policies", "Policy", &x, NULL, out);
+        rc = compare_policies(c, &x, out);
     if (rc == 0 && folder && has(&x, "Grant", ""))
         rc = compare(c, "/v1/grants", "Grant", &x, NULL, out);
     if (rc == 0 && folder && has(&x, "Quota", ""))

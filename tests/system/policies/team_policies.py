@@ -2,6 +2,7 @@
 import contextlib
 import functools
 import json
+import pathlib
 import sys
 from collections.abc import Iterator
 from typing import Any
@@ -118,6 +119,17 @@ def test_a_teams_token_applies_and_prunes(n: Node) -> None:
     assert send(n, job, "DELETE", "/v1/policies/shop.ci.a")[0] == 204
     viewer = writ(n, "token", "add", "looks", "--role", "viewer", "--principal", "sam").stdout.strip()
     assert "access.denied" in refusal(n, viewer, adopting("shop.ci.c."))
+
+
+def test_a_teams_directory_is_compared_with_its_own_policies(n: Node) -> None:
+    directory = pathlib.Path(n.base, "billing")
+    directory.mkdir()
+    own, other = (policy(prefix, adopt={"team": "billing"}) for prefix in ("billing.a.", "billing.b."))
+    (directory / "policy.yaml").write_text(json.dumps(own))
+    for document, code in ((own, 0), (other, 1)):
+        apply(n, "bob", document)
+        compared = writ_as(n, user("bob"), "diff", "-f", str(directory))
+        assert compared.returncode == code and "shop" not in compared.stdout, compared
 
 
 def test_it_ends_with_the_ownership(n: Node) -> None:
