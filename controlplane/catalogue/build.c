@@ -333,7 +333,7 @@ static struct part_documents *build_documents(struct catalogue *c, const struct 
                                               const struct touched *t)
 {
     struct part_documents *p = MEM_NEW(struct part_documents);
-    struct changes by_name = {0}, principals = {0};
+    struct changes by_name = {0}, principals = {0}, internal = {0};
     bool policies = false;
     atomic_init(&p->refs, 1);
     for (size_t k = 0; k < t->names_n; k++) {
@@ -349,10 +349,15 @@ static struct part_documents *build_documents(struct catalogue *c, const struct 
             change(&principals, &was->principal[i], NULL);
         for (size_t i = 0; is && i < is->principals_n; i++)
             change(&principals, NULL, &is->principal[i]);
+        for (size_t i = 0; was && i < was->internals_n; i++)
+            change(&internal, &was->internal[i], NULL);
+        for (size_t i = 0; is && i < is->internals_n; i++)
+            change(&internal, NULL, &is->internal[i]);
     }
     p->by_name = sorted_change(&old->by_name, by_name.item, by_name.n, &kind_document);
     p->by_principal =
         sorted_change(&old->by_principal, principals.item, principals.n, &kind_principal);
+    p->by_internal = sorted_change(&old->by_internal, internal.item, internal.n, &kind_principal);
     if (policies || !old->policy) {
         index_policies(p);
     } else {
@@ -362,6 +367,7 @@ static struct part_documents *build_documents(struct catalogue *c, const struct 
     }
     mem_free(by_name.item);
     mem_free(principals.item);
+    mem_free(internal.item);
     return p;
 }
 

@@ -62,6 +62,7 @@ struct leaf_body {
     struct slice schema_starts;     /* owned (schema_history.h) */
     struct slice skips;             /* owned (skips.h) */
     struct slice retry_team;        /* owned (team_quotas.h) */
+    struct slice internal_team;     /* owned */
     struct view_cut *cut;           /* owned */
     struct view_deferral *deferral; /* owned */
     struct view_config *config;     /* owned, its slices too */
@@ -83,6 +84,8 @@ struct leaf_document {
     size_t keys_n;
     struct leaf_principal *principal;
     size_t principals_n;
+    struct leaf_principal *internal; /* the keys of part_documents.by_internal */
+    size_t internals_n;
 };
 
 /* Shared by the views in which none of the topics differs. */
@@ -96,9 +99,13 @@ struct part_documents {
     _Atomic uint32_t refs;
     struct sorted by_name;      /* by kind, then name; holds the references */
     struct sorted by_principal; /* struct leaf_principal */
+    /* struct leaf_principal: each entry of a Producer's `internal` as it is written, and its team
+     * after INTERNAL_TEAM_KEY */
+    struct sorted by_internal;
     const struct policy **policy;
     size_t policies_n;
 };
+#define INTERNAL_TEAM_KEY "team:" /* no topic name has a colon */
 
 struct part_nodes {
     _Atomic uint32_t refs;

@@ -1,4 +1,5 @@
 #include "catalogue/leaf.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/document_row.h"
 #include "catalogue/history/skips.h"
 
@@ -346,6 +347,7 @@ static void body_unref(struct leaf_body *b)
     mem_free((void *)(uintptr_t)b->schema_starts.p);
     mem_free((void *)(uintptr_t)b->skips.p);
     mem_free((void *)(uintptr_t)b->retry_team.p);
+    mem_free((void *)(uintptr_t)b->internal_team.p);
     for (int32_t i = 0; i < b->history_n; i++)
         mem_free((void *)(uintptr_t)b->history[i].change);
     mem_free(b->history);
@@ -668,6 +670,7 @@ struct leaf_document *leaf_document_make(struct catalogue *c, const struct row *
     if (row->table->id == TABLE_PRODUCER) {
         load_keys(c, leaf->document);
         index_producer(leaf);
+        internal_topics_index(leaf);
     }
     leaf->v.kind = leaf->document->kind;
     leaf->v.name = leaf->document->name;

@@ -31,6 +31,7 @@ void leaf_document_unref(const struct view_document *d)
     document_free(leaf->document);
     mem_free(leaf->key);
     mem_free(leaf->principal);
+    mem_free(leaf->internal);
     mem_free(leaf);
 }
 
@@ -115,6 +116,7 @@ void part_documents_unref(struct part_documents *p)
     if (!p || !released(&p->refs))
         return;
     sorted_free(&p->by_principal, &kind_principal);
+    sorted_free(&p->by_internal, &kind_principal);
     sorted_free(&p->by_name, &kind_document);
     mem_free(p->policy);
     mem_free(p);
@@ -457,9 +459,4 @@ bool view_name_internal(struct slice topic_name)
 enum governance view_governance(const struct view *v, struct slice topic_name)
 {
     return policy_governance(v->policy, v->policies_n, topic_name, v->governance);
-}
-
-bool view_name_ungoverned(const struct view *v, struct slice topic_name)
-{
-    return view_governance(v, topic_name) != GOVERNANCE_ON;
 }

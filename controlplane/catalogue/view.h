@@ -97,6 +97,9 @@ struct view_topic {
     /* NULL when it has none; set also where mode is off. Without schema and examples: see
      * view_topic_document and view_topic_schema. */
     const struct contract *contract;
+    /* The team for which it was an application's internal topic (access/internal_topics.h). It has
+     * no meaning once there is a contract. */
+    struct slice internal_team;
     struct rule_set *rules; /* the contract's and those of Policies; NULL: none */
     int64_t created_ms;     /* tells apart topics of one name; unlike `id`, a restore keeps it */
     int64_t updated_ms;     /* time of the change that made this version */
@@ -304,7 +307,8 @@ struct view {
 
 /* The rules of who may do what, as they are or would be were access on; access_unref. */
 struct access_rules *view_access_rules(const struct view *v);
-/* The team that answers for it: its contract's or, of a quarantine, its topic's. Empty: none. */
+/* The team that answers for it: that of its contract, its parent or its application. Empty: none.
+ */
 struct slice view_topic_team(const struct view *v, const struct view_topic *t);
 
 /* What counts when access is switched on although nobody's right to change it was looked at:

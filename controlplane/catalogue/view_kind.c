@@ -125,6 +125,8 @@ struct slice view_topic_team(const struct view *v, const struct view_topic *t)
     if (view_is_derived(t)) {
         const struct view_topic *live = view_topic_live(v, t->parent.topic);
         t = live ? live : view_topic_kept(v, t->parent.topic);
+    } else if (!t->contract) {
+        return t->internal_team;
     }
     if (!t)
         return SLICE_NULL;

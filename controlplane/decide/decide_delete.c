@@ -1,4 +1,5 @@
 #include "access/rules.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/document_row.h"
 #include "decide/access/access.h"
@@ -43,7 +44,8 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     if (guarded)
         guard_records(p, index, t);
     struct slice team = team_for_deletion(p->v, t, p->r->principal);
-    if (team.n)
+    /* The application, which need not be a member, deletes its own topics through Kafka. */
+    if (team.n && !(view_is_of_application(t) && p->r->kind == REQUEST_TOPIC_DELETE))
         plan_owner(p, index, team);
     personal_check_delete(p, index, t);
     readers_check_delete(p, index, t);
@@ -74,7 +76,7 @@ static void check_team_free(struct plan *p, int index, struct slice team)
     bool hidden = false;
     for (size_t i = 0; i < p->v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
-        if (!t->contract || !slice_eq(t->contract->team, team) ||
+        if (view_is_derived(t) || !slice_eq(view_topic_team(p->v, t), team) ||
             (plan_goes(p, DOCUMENT_TOPIC, t->name) && !soft_delete_time(p, t->name)) ||
             plan_document(p, DOCUMENT_TOPIC, t->name))
             continue;

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "catalogue/config.h"
 #include "decide/access/access.h"
+#include "decide/access/plan_internal.h"
 #include "decide/assign.h"
 #include "decide/decisions.h"
 #include "decide/links/plan_link.h"
@@ -204,6 +205,7 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
         t.cell[TOPIC_SCHEMA_ID].i = VIEW_QUARANTINE_SCHEMA_ID;
     facts_put(&p->facts, &t, 0);
     topic_put_claim(p, name);
+    internal_mark_topic(p, name, t.cell[TOPIC_ID].b);
     topic_put_partitions(p, t.cell[TOPIC_ID].b, NULL, r->topic.partitions, replicas);
     for (size_t i = 0; i < config_n; i++)
         if (config[i].value.p)
@@ -212,11 +214,21 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
                        number_field(p, "/partitions", "null", r->topic.partitions));
 }
 
-void decide_topic_create(struct plan *p)
+/* Decides on the request as it is completed for an internal topic of an application. */
+static void decide_completed(struct plan *p, const struct view_topic *t,
+                             void (*decide)(struct plan *p))
 {
-    p->action = "topic.create";
-    if (decide_ladder(p))
+    const struct request *asked = p->r;
+    struct request completed;
+    if (!internal_complete_request(p, t, &completed))
         return;
+    p->r = &completed;
+    decide(p);
+    p->r = asked;
+}
+
+static void create_topic(struct plan *p)
+{
     struct view_config *config = check_new_topic(p, false) ? read_configs(p) : NULL;
     size_t config_n = p->r->topic.config_n;
     if (!config || !check_min_insync(p, config, 1, p->r->topic.replicas) ||
@@ -227,6 +239,17 @@ void decide_topic_create(struct plan *p)
     struct view_config mark = compaction_mark(p, NULL, config);
     if (mark.name.p)
         put_config(p, arena_copy(&p->arena, slice_of(p->topic_id.bytes, 16)), &mark);
+}
+
+void decide_topic_create(struct plan *p)
+{
+    p->action = "topic.create";
+    if (decide_ladder(p))
+        return;
+    if (view_topic_live(p->v, p->r->name))
+        (void)check_new_topic(p, false);
+    else
+        decide_completed(p, NULL, create_topic);
 }
 
 void decide_topic_delete(struct plan *p)
@@ -420,10 +443,9 @@ static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct 
     return true;
 }
 
-void decide_config_set(struct plan *p)
+static void set_configs(struct plan *p)
 {
     const struct request *r = p->r;
-    p->action = "config.set";
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
     const struct view_config *config = t && ladder_is_not(p, t) ? read_configs(p) : NULL;
     if (!config ||
@@ -455,6 +477,16 @@ void decide_config_set(struct plan *p)
         plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name, bytes_slice(&fields));
     }
     bytes_free(&fields);
+}
+
+void decide_config_set(struct plan *p)
+{
+    const struct view_topic *t = view_topic_live(p->v, p->r->name);
+    p->action = "config.set";
+    if (t)
+        decide_completed(p, t, set_configs);
+    else
+        set_configs(p);
 }
 
 /* --- for links --- */

@@ -5,6 +5,7 @@
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
 #include "decide/access/owners.h"
+#include "decide/access/plan_internal.h"
 #include "decide/key_retirement.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
@@ -329,6 +330,7 @@ void plan_producer(struct plan *p, int index, const struct document *d)
     consent_report_producer(p, was, &now.producer);
     approval_note(p, old ? old->document : NULL, &now);
     former_access_check_document(p, index, d);
+    internal_check_producer(p, index, was, &d->producer);
     if (was)
         lost_grants(p, was, &now.producer);
     if (!old && plan_count(p, DOCUMENT_PRODUCER) > CATALOGUE_PRODUCERS_MAX)
@@ -342,6 +344,7 @@ void plan_producer_delete(struct plan *p, const struct view_document *d)
     const struct producer *was = &d->document->producer;
     retire_keys(p, was, NULL);
     lost_grants(p, was, NULL);
+    internal_check_producer(p, -1, was, NULL);
     if (was->keys_n > 0)
         plan_impact(
             p, IMPACT_KEY_RETIRED, DOCUMENT_PRODUCER, was->name, -1,

@@ -7,6 +7,7 @@
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
+#include "decide/access/plan_internal.h"
 #include "decide/assign.h"
 #include "decide/decide_deferral.h"
 #include "decide/decisions.h"
@@ -406,6 +407,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     if (!old || !old->contract || !slice_eq(old->contract->team, d->topic.team))
         plan_owner(p, index, d->topic.team);
     prefix_check_contract(p, index, &d->topic, old);
+    internal_check_contract(p, index, &d->topic, old);
     team_tokens_check_contract(p, index, &d->topic, old);
     logins_report_opened(p, &d->topic, old);
     approval_note(p, NULL, d);

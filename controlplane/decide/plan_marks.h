@@ -27,6 +27,7 @@ enum plan_mark {
     MARK_READER_TEAM,
     MARK_RULE_REPLACED,
 
+    MARK_INTERNAL,      /* the topics that become internal */
     MARK_RULES_CHECKED, /* topics */
     MARK_READ_CONTRACT, /* topics with declared readers, whose contracts change */
     MARK_ERASURE_NOTE,  /* an enum erasure_note and a key */

@@ -2,6 +2,7 @@
 #include "decide/plan_steps.h"
 
 #include "base/minmax.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_quotas.h"
 
 void team_quota_tell_idle(struct plan *p, const struct quota *q)
@@ -127,6 +128,8 @@ static struct team_partitions *limit_of(const struct partition_count *c, struct 
                                         struct slice topic)
 {
     const struct view *v = c->p->v;
+    if (!team.n)
+        team = view_internal_topic(v, topic).team;
     if (!team.n)
         team = policy_charged_team(v->policy, v->policies_n, v->governance, topic);
     return team.n ? map_get(&c->teams, team) : NULL;

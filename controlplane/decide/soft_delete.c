@@ -161,6 +161,8 @@ bool soft_delete_emptied(struct plan *p)
     }
     if (t->contract || t->is_retained)
         plan_owner(p, -1, t->contract ? t->contract->team : SLICE_NULL);
+    else if (t->internal_team.n > 0)
+        plan_owner(p, -1, t->internal_team);
     q = view_quarantine(p->v, t);
     /* Approval for a topic also covers its quarantine, which may have its own policy. */
     consent_ask_second(p, q && !consent_for_loss(p, p->r->name) ? q : t,

@@ -40,6 +40,11 @@ void access_set_origins(struct access_builder *b, access_origin_of *origin_of)
     b->rules->origin_of = origin_of;
 }
 
+void access_set_internal_topics(struct access_builder *b, access_internal_of *internal_of)
+{
+    b->rules->internal_of = internal_of;
+}
+
 void access_allow_anonymous(struct access_builder *b)
 {
     b->rules->allows_anonymous = true;

@@ -438,6 +438,54 @@ static bool changes_foreign_subject(const struct access_question *q, enum access
              slice_eq(q->rules->team_of(q->view, q->name, true, &known), q->bounds->team));
 }
 
+/* ---- the internal topics of applications ---- */
+
+static struct access_internal internal_of(const struct access_question *q)
+{
+    bool applies = q->need.resource == ACCESS_TOPIC && q->name.n > 0 && q->view && q->rules &&
+                   q->rules->internal_of;
+    return applies ? q->rules->internal_of(q->view, q->name, q->principal)
+                   : (struct access_internal){0};
+}
+
+static bool also_allows(struct access_question q, enum access_operation operation,
+                        enum access_resource resource, struct slice name)
+{
+    q.need = (struct access_need){operation, resource};
+    q.name = name;
+    return access_allows(&q);
+}
+
+/* Administrators keep their permissions. Those who view the cluster and all its topics still
+ * describe an internal topic, because metrics and exports would otherwise be denied to them. */
+static bool oversees(const struct access_question *q)
+{
+    enum access_operation operation = q->need.operation;
+    if (operation != ACCESS_DESCRIBE && operation != ACCESS_DESCRIBE_CONFIGS)
+        return also_allows(*q, ACCESS_ALTER, ACCESS_POLICY, SLICE_NULL);
+    return also_allows(*q, ACCESS_ALTER, ACCESS_POLICY, SLICE_NULL) ||
+           (also_allows(*q, ACCESS_DESCRIBE_CONFIGS, ACCESS_CLUSTER, SLICE_NULL) &&
+            also_allows(*q, operation, ACCESS_TOPIC, SLICE_LIT("")));
+}
+
+/* ---- the decision ---- */
+
+/* What the principal may do, apart from the limits of a token. */
+static void decide_for_principal(const struct access_question *q, enum access_resource asked,
+                                 struct access_internal internal, struct access_answer *out)
+{
+    by_rules(q, asked, out);
+    if (!out->allowed && out->why == ACCESS_BY_GRANT)
+        return;
+    struct slice team = access_login_team(q->rules, q->principal);
+    if (internal.is_member)
+        *out = (struct access_answer){true, ACCESS_BY_TEAM, internal.team};
+    else if (internal.producer.n)
+        *out = (struct access_answer){true, ACCESS_BY_PRODUCER, internal.producer};
+    else if (team.n && out->allowed && !is_within_team(q, asked, team))
+        *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
+}
+
 void access_decide(const struct access_question *question, struct access_answer *out)
 {
     struct access_question q = settled(question);
@@ -448,18 +496,19 @@ void access_decide(const struct access_question *question, struct access_answer 
     *out = (struct access_answer){.why = q.bounds ? ACCESS_BY_TOKEN : ACCESS_BY_NOTHING};
     if (q.bounds && !is_within(q.bounds, &q))
         return;
+    struct access_internal internal = internal_of(&q);
     if (q.rules)
-        by_rules(&q, question->need.resource, out);
-    struct slice team = access_login_team(q.rules, q.principal);
-    if (team.n && out->allowed && !is_within_team(&q, question->need.resource, team))
+        decide_for_principal(&q, question->need.resource, internal, out);
+    if (q.bounds && (out->allowed || out->why != ACCESS_BY_GRANT)) {
+        /* Unlike other tokens, that of a team has no permission that its principal lacks. */
+        bool allowed =
+            !q.bounds->team.n || (out->allowed && team_may(&q, q.bounds->team, ACCESS_AS_TOKEN) &&
+                                  !changes_foreign_subject(&q, question->need.resource));
+        *out = (struct access_answer){.allowed = allowed, .why = ACCESS_BY_TOKEN};
+    }
+    if (out->allowed && internal.team.n && !internal.is_member && !internal.producer.n &&
+        !oversees(&q))
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
-    if (!q.bounds || (!out->allowed && out->why == ACCESS_BY_GRANT))
-        return;
-    /* Unlike other tokens, that of a team has no permission that its principal lacks. */
-    bool allowed =
-        !q.bounds->team.n || (out->allowed && team_may(&q, q.bounds->team, ACCESS_AS_TOKEN) &&
-                              !changes_foreign_subject(&q, question->need.resource));
-    *out = (struct access_answer){.allowed = allowed, .why = ACCESS_BY_TOKEN};
 }
 
 bool access_allows(const struct access_question *q)

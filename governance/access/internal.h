@@ -72,6 +72,7 @@ struct access_rules {
     _Atomic uint32_t refs;
     access_team_of *team_of;
     access_origin_of *origin_of;
+    access_internal_of *internal_of;
     access_team_may *team_may;
     access_is_by_team *is_by_team;
     struct arena arena;

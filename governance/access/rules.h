@@ -7,7 +7,8 @@
  * names. While access control is off, no other caller is rejected. A Grant that denies overrides
  * those that allow; a Producer's principals may write to its topics; the members of a topic's
  * team own it. A deny to read or describe a topic also covers the topics derived from it. A team's
- * deny does not apply to administrators, operators and standbys. */
+ * deny does not apply to administrators, operators and standbys. No allow of a Grant or token
+ * opens an application's internal topic, except to those who oversee the whole cluster. */
 #ifndef ACCESS_RULES_H
 #define ACCESS_RULES_H
 
@@ -51,9 +52,19 @@ typedef bool access_team_may(const struct access_question *q, struct slice team,
 /* Has a team, and not an administrator, written this deny, or requested this Grant? */
 typedef bool access_is_by_team(const struct view *v, struct slice grant);
 
+/* Whether a name is that of an application's internal topic, and whether the caller uses it. */
+struct access_internal {
+    struct slice team;     /* empty: it is not */
+    struct slice producer; /* not empty if the caller is one of its principals, and of the team */
+    bool is_member;
+};
+typedef struct access_internal access_internal_of(const struct view *v, struct slice topic,
+                                                  struct slice principal);
+
 struct access_builder;
 struct access_builder *access_begin(access_team_of *team_of);
 void access_set_origins(struct access_builder *b, access_origin_of *origin_of);
+void access_set_internal_topics(struct access_builder *b, access_internal_of *internal_of);
 /* For writ dev: "anonymous" gets every permission except clearance, despite any deny. */
 void access_allow_anonymous(struct access_builder *b);
 void access_set_team_rights(struct access_builder *b, access_team_may *team_may);

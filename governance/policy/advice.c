@@ -1,13 +1,14 @@
-/* Frameworks create topics for their own state, in formats of their own. These need a Policy and
- * not a contract, and most can be recognized by name. */
+/* Frameworks create topics for their own state, in formats of their own. These need no
+ * contract, and most can be recognized by name. */
 #include "policy/delivery/quarantine.h"
 #include "policy/policy.h"
 
 #include <string.h>
 
 #define OWN_TOPIC(framework)                                                                       \
-    "this looks like an internal topic of " framework ", which needs no contract: apply a Policy " \
-    "with the prefix of these topics and governance: off (writ apply -f FILE)"
+    "this looks like an internal topic of " framework ", which needs no contract: list it in "     \
+    "\"internal\" of the application's Producer, or apply a Policy with the prefix of these "      \
+    "topics and governance: off (writ apply -f FILE)"
 
 static const struct {
     const char *contains, *ends, *advice;
@@ -43,5 +44,7 @@ const char *policy_advice(struct slice topic)
             return known[i].advice;
     }
     return "write a file of kind Topic and run: writ apply -f FILE; if an application creates its "
-           "own topics, apply a Policy for their prefix with adopt.team or with governance: off";
+           "own topics, list those for its state in \"internal\" of its Producer, or apply a "
+           "Policy "
+           "for their prefix with adopt.team or with governance: off";
 }

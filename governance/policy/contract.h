@@ -260,6 +260,7 @@ struct producer {
     struct name_list topics;     /* exact names, or prefixes ending in '*' */
     struct name_list principals; /* who may write unsigned as this producer */
     struct name_list groups;     /* by which the service reads: names or prefixes */
+    struct name_list internal;   /* topics without a contract: names, or a group and "-*" */
     struct producer_reads reads;
     bool deleted; /* only its name, team and topics are left, for its retired keys */
 };

@@ -10,6 +10,7 @@
 #include "policy/deprecation.h"
 #include "policy/foreign_signature.h"
 #include "policy/masks/personal.h"
+#include "policy/name_list.h"
 #include "policy/trace/index.h"
 #include "schema/bundle.h"
 
@@ -313,8 +314,25 @@ static void check_deprecated(struct parse *p, uint32_t node, const struct contra
         parse_invalid(p, "/deprecated/successor", "must be another topic");
 }
 
+static void check_internal(struct parse *p, const struct producer *producer)
+{
+    for (size_t i = 0; i < producer->internal.n; i++) {
+        struct slice name = producer->internal.item[i];
+        char at[POINTER_MAX];
+        pointer_item(at, "/internal", (uint32_t)i);
+        bool is_prefix = name.n > 2 && slice_eq_str(slice_from(name, name.n - 2), "-*");
+        name.n -= is_prefix ? 2 : 0;
+        if (!field_name_valid(name))
+            parse_invalid(p, at, "must be a topic name, or one of the groups followed by -*");
+        else if (is_prefix && !name_list_has(producer->groups, name))
+            parse_invalid(p, at,
+                          "must be one of the groups followed by -*: add that name to groups");
+    }
+}
+
 static void check_producer(struct parse *p, const struct producer *producer)
 {
+    check_internal(p, producer);
     for (size_t i = 0; i < producer->topics.n; i++) {
         struct slice name = producer->topics.item[i];
         char at[POINTER_MAX];

@@ -269,7 +269,9 @@ static void create_topics_begin(struct broker *b, struct request_row *row)
             continue;
         if (!error) {
             error = access_create_refused(b, row, req->topics[i].name);
-            message = error ? ACCESS_REFUSED : NULL;
+            if (error)
+                message =
+                    access_denial_text(b, row, (struct access_need){ACCESS_CREATE, ACCESS_TOPIC});
         }
         if (!error && connect_would_lose_dead_letters(b, row, req->topics[i].name)) {
             error = WIRE_E_POLICY_VIOLATION;

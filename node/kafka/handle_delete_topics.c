@@ -60,7 +60,8 @@ static void delete_one(struct broker *b, struct request_row *row, uint32_t i)
         by_id ? topic_by_id_live(b, item->id.bytes) : topic_by_name(b, item->name);
     int16_t refused = delete_refused(b, row, by_id, t ? t->name : item->name);
     if (refused) {
-        admin_settle(row, i, refused, ACCESS_REFUSED);
+        admin_settle(row, i, refused,
+                     access_denial_text(b, row, (struct access_need){ACCESS_DELETE, ACCESS_TOPIC}));
         return;
     }
     if (!t) {

@@ -146,15 +146,17 @@ static void describe_group(const struct broker *b, struct request_row *row,
 }
 
 static int16_t describe_refused(const struct broker *b, const struct request_row *row,
-                                const struct wire_describe_configs_request_resource *in)
+                                const struct wire_describe_configs_request_resource *in,
+                                const char **message)
 {
     enum access_resource resource = ACCESS_CLUSTER;
     if (in->resource_type == RESOURCE_TOPIC)
         resource = ACCESS_TOPIC;
     else if (in->resource_type == RESOURCE_GROUP)
         resource = ACCESS_GROUP;
-    return access_refused(b, row, ACCESS_DESCRIBE_CONFIGS, resource,
-                          resource == ACCESS_CLUSTER ? SLICE_NULL : in->resource_name);
+    return access_refused_text(b, row, ACCESS_DESCRIBE_CONFIGS, resource,
+                               resource == ACCESS_CLUSTER ? SLICE_NULL : in->resource_name,
+                               message);
 }
 
 static void describe_one(struct broker *b, struct request_row *row,
@@ -165,9 +167,10 @@ static void describe_one(struct broker *b, struct request_row *row,
     o->error_message = SLICE_NULL;
     o->resource_type = in->resource_type;
     o->resource_name = in->resource_name;
-    o->error_code = describe_refused(b, row, in);
+    const char *message = NULL;
+    o->error_code = describe_refused(b, row, in, &message);
     if (o->error_code) {
-        o->error_message = SLICE_LIT(ACCESS_REFUSED);
+        o->error_message = slice_str(message);
         return;
     }
     if (in->resource_type == RESOURCE_TOPIC) {

@@ -83,7 +83,8 @@ static bool has_rights(struct api_ctx *x)
 static bool covers_topics_of(const struct access_bounds *b, const struct document *d)
 {
     if (d->kind == DOCUMENT_PRODUCER)
-        return access_bounds_cover(b, &d->producer.topics);
+        return access_bounds_cover(b, &d->producer.topics) &&
+               access_bounds_cover(b, &d->producer.internal);
     struct slice topic = d->webhook.topic;
     return access_bounds_cover(b, &(struct name_list){&topic, 1});
 }

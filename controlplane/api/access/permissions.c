@@ -12,6 +12,7 @@
 #include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/masks/view_personal.h"
@@ -218,6 +219,28 @@ static const char *put_clearance(struct api_ctx *x, struct json_writer *w, struc
                         grant);
 }
 
+/* The reason for a decision that follows from the topic being an application's, or NULL. */
+static const char *internal_text(struct api_ctx *x, struct viewer *s,
+                                 const struct access_question *q, const struct access_answer *a)
+{
+    bool is_subject = q->need.resource == ACCESS_SUBJECT;
+    if ((q->need.resource != ACCESS_TOPIC && !is_subject) || q->name.n == 0)
+        return NULL;
+    struct slice name = is_subject ? access_topic_of_subject(q->name) : q->name;
+    struct slice team = view_internal_topic(x->view, name).team;
+    if (team.n == 0 || !api_sees_topic(x, name) || is_rule_hidden(s, a))
+        return NULL;
+    if (a->why == ACCESS_BY_PRODUCER)
+        return arena_printf(x->arena, "it is an internal topic of the producer %.*s",
+                            SLICE_FMT(a->rule));
+    return a->why == ACCESS_BY_NOTHING
+               ? arena_printf(x->arena,
+                              "it is an internal topic, which only the members of the team %.*s "
+                              "and its logins in the topic's Producer use, whatever a grant allows",
+                              SLICE_FMT(team))
+               : NULL;
+}
+
 static void put_why(struct api_ctx *x, struct json_writer *w, const struct access_question *q,
                     const struct access_answer *a)
 {
@@ -234,6 +257,11 @@ static void put_why(struct api_ctx *x, struct json_writer *w, const struct acces
         json_put_null(w);
     const char *clearance = a->allowed ? put_clearance(x, w, &viewer, *q) : "";
     struct slice of_login = access_login_team(q->rules, q->principal);
+    const char *internal = internal_text(x, &viewer, q, a);
+    if (internal) {
+        json_member_cstr(w, "why", internal);
+        return;
+    }
     const char *why = a->why == ACCESS_BY_TEAM && slice_eq(a->rule, of_login) &&
                               !view_team_has_member(x->view, of_login, q->principal)
                           ? arena_printf(x->arena, "it is a login of the team %.*s, which owns it",

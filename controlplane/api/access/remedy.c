@@ -5,6 +5,7 @@
 #include "api/access/self_service.h"
 #include "base/crc32c.h"
 #include "base/json_write.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_names.h"
 
 /* A client describes a resource before it uses it, and gets no further if that is denied. */
@@ -72,6 +73,8 @@ static const char *topic_remedy(struct api_ctx *x, const struct access_question 
     const struct view_topic *t = view_topic_by_name(x->view, q->name);
     bool can_request = t && !t->deleted && api_discovers_topic(x, q->name) &&
                        !slice_eq(view_topic_team(x->view, t), team);
+    if (slice_eq(view_internal_topic(x->view, q->name).team, team))
+        return "list this login in the Producer that has the topic in \"internal\"";
     if (q->need.operation == ACCESS_WRITE)
         return to_write;
     const char *to_read =
@@ -95,7 +98,13 @@ const char *api_login_remedy(struct api_ctx *x, const struct access_question *q,
     if (answer->why == ACCESS_BY_GRANT)
         return "ask the author of the Grant that denies it, or an administrator, to change that";
     if (operation == ACCESS_CREATE && q->need.resource == ACCESS_TOPIC)
-        return "create the topic beforehand, by applying a Topic document";
+        return "create the topic beforehand, by applying a Topic document, or list it in "
+               "\"internal\" of the login's Producer if it holds the application's own state";
+    if ((operation == ACCESS_DELETE || operation == ACCESS_ALTER_CONFIGS ||
+         operation == ACCESS_ALTER) &&
+        q->need.resource == ACCESS_TOPIC)
+        return "if the topic holds the application's own state, list it in \"internal\" of the "
+               "login's Producer";
     if (operation != ACCESS_READ && operation != ACCESS_WRITE)
         return NULL;
     if (q->name.n == 0 || pattern_is_prefix(q->name)) /* no Grant can name just this one */

@@ -2,6 +2,7 @@
 #include "access/rules.h"
 #include "api/flows/flows.h"
 #include "base/json_write.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_rights.h"
 #include "policy/access/ownership.h"
@@ -68,6 +69,25 @@ static void put_document(struct json_writer *w, const struct document *d,
         put_rule(w, "Grant", d->name, &d->grant.principals, operations, &d->grant);
 }
 
+/* Of the Grants, only those that deny and those of administrators have an effect. */
+static void put_for_internal(struct json_writer *w, struct api_ctx *x, const struct document *d,
+                             const struct view_topic *t)
+{
+    struct internal_topic of = view_internal_topic(x->view, t->name);
+    if (d->kind == DOCUMENT_PRODUCER && &d->producer == of.producer) {
+        struct name_list all = d->producer.principals,
+                         own = {arena_zalloc(x->arena, all.n + 1, sizeof *own.item), 0};
+        for (size_t i = 0; i < all.n; i++)
+            if (team_includes(x->view, of.team, all.item[i]))
+                own.item[own.n++] = all.item[i];
+        put_rule(w, "Producer", d->name, &own, ACCESS_ALL_OPERATIONS, NULL);
+    } else if (d->kind == DOCUMENT_TEAM ||
+               (d->kind == DOCUMENT_GRANT &&
+                (d->grant.deny || access_makes_administrators(&d->grant)))) {
+        put_document(w, d, t, of.team);
+    }
+}
+
 void api_get_topic_rights(struct api_ctx *x)
 {
     const struct view_topic *t = api_topic_or_404(x);
@@ -77,7 +97,10 @@ void api_get_topic_rights(struct api_ctx *x)
     struct slice team = view_topic_team(x->view, t);
     api_begin_list(x, &w);
     for (size_t i = 0; i < x->view->documents_n; i++)
-        put_document(&w, view_document_at(x->view, i)->document, t, team);
+        if (view_is_of_application(t))
+            put_for_internal(&w, x, view_document_at(x->view, i)->document, t);
+        else
+            put_document(&w, view_document_at(x->view, i)->document, t, team);
     if (team_rights_cover(t->contract) && view_team_logins_n(x->view, team) > 0) {
         struct slice logins =
             slice_str(arena_printf(x->arena, TEAM_LOGIN_PREFIX "%.*s/*", SLICE_FMT(team)));

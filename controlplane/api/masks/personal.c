@@ -3,8 +3,12 @@
 #include "access/rules.h"
 #include "api/internal.h"
 #include "api/visible.h"
+#include "catalogue/access/internal_topics.h"
+#include "catalogue/access/view_permits.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/readers/declared_reads.h"
+#include "catalogue/webhooks/webhooks.h"
 
 static void put_names(struct json_writer *w, const char *member, const struct name_list *list)
 {
@@ -130,13 +134,70 @@ static void put_derived_among(struct api_ctx *x, struct json_writer *w, const st
     }
 }
 
-static void put_derived(struct api_ctx *x, struct json_writer *w, const struct view_topic *t)
+/* The internal topics of all applications, in the order of their names. */
+struct state_topics {
+    struct state_topic {
+        const struct view_topic *topic;
+        struct internal_topic of;
+    } * item;
+    size_t n;
+};
+
+static struct state_topics find_state_topics(struct api_ctx *x)
+{
+    const struct view *v = x->view;
+    struct state_topics all = {arena_zalloc(x->arena, v->topics_all_n + 1, sizeof *all.item), 0};
+    for (size_t i = 0; i < v->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (view_is_of_application(t))
+            all.item[all.n++] = (struct state_topic){t, view_internal_topic(v, view_topic_name(t))};
+    }
+    return all;
+}
+
+/* A Producer need not declare what it reads, so its permissions and its team's count too. */
+static bool application_may_read(const struct view *v, struct internal_topic of, struct slice topic)
+{
+    if (!of.producer)
+        return view_team_may_read(v, of.team, topic);
+    for (size_t i = 0; i < of.producer->principals.n; i++)
+        if (view_permits_api(&(struct access_question){.principal = of.producer->principals.item[i],
+                                                       .need = {ACCESS_READ, ACCESS_TOPIC},
+                                                       .name = topic,
+                                                       .rules = v->access,
+                                                       .view = v}))
+            return true;
+    return producer_read_of(of.producer, topic) || view_team_may_read(v, of.team, topic);
+}
+
+static void put_possible_copies(struct api_ctx *x, struct json_writer *w,
+                                const struct state_topics *all, const struct view_topic *t)
+{
+    bool may_read = false;
+    for (size_t i = 0; i < all->n; i++) {
+        const struct state_topic *s = &all->item[i];
+        struct slice name = view_topic_name(s->topic);
+        if (i == 0 || !s->of.producer || s->of.producer != all->item[i - 1].of.producer)
+            may_read = application_may_read(x->view, s->of, view_topic_name(t));
+        if (!may_read)
+            continue;
+        json_begin_object(w);
+        json_member_text(w, "topic", api_sees_topic(x, name) ? name : SLICE_NULL);
+        json_member_cstr(w, "kind", "internal");
+        put_retention(w, s->topic);
+        json_end_object(w);
+    }
+}
+
+static void put_derived(struct api_ctx *x, struct json_writer *w, const struct state_topics *state,
+                        const struct view_topic *t)
 {
     const struct view *v = x->view;
     json_name(w, "derived");
     json_begin_array(w);
     put_derived_among(x, w, t, view_topic_find(v, view_topic_name(t)), v->topics_n);
     put_derived_among(x, w, t, v->topics_n, v->topics_all_n);
+    put_possible_copies(x, w, state, t);
     json_end_array(w);
 }
 
@@ -221,17 +282,17 @@ static const char *mode_of(const struct view_topic *t)
 }
 
 static void put_topic(struct api_ctx *x, struct json_writer *w, struct viewer *s,
-                      const struct view_topic *t)
+                      const struct state_topics *state, const struct view_topic *t)
 {
     json_begin_object(w);
     json_member_text(w, "topic", view_topic_name(t));
-    json_member_text(w, "team", t->contract ? t->contract->team : SLICE_NULL);
+    json_member_text(w, "team", t->contract ? t->contract->team : t->internal_team);
     json_member_cstr(w, "mode", mode_of(t));
     put_retention(w, t);
     if (contract_has_personal_data(t->contract)) {
         json_member_cstr(w, "access", x->view->access ? "on" : "off");
         put_fields(x->view, w, t);
-        put_derived(x, w, t);
+        put_derived(x, w, state, t);
         put_readers(x, w, s, t);
         put_webhooks(x, w, s, t);
     }
@@ -249,7 +310,7 @@ static bool is_listed(struct api_ctx *x, const struct filter *f, const struct vi
                     (slice_eq_str(f->mode, "marked") && contract_has_personal_data(t->contract));
     return has_mode && !t->internal && !(view_is_derived(t) && view_contract_origin(x->view, t)) &&
            (!f->pattern.n || access_pattern_fits(f->pattern, name)) &&
-           (!f->team.n || (t->contract && slice_eq(f->team, t->contract->team))) &&
+           (!f->team.n || slice_eq(f->team, t->contract ? t->contract->team : t->internal_team)) &&
            api_sees_topic(x, name);
 }
 
@@ -268,6 +329,7 @@ void api_list_personal(struct api_ctx *x)
     if (!api_page(x, &limit, &cursor))
         return;
     struct viewer viewer = api_viewer(x);
+    const struct state_topics state = find_state_topics(x);
     api_begin_list(x, &w);
     for (size_t i = api_page_start(v, 0, v->topics_all_n, stored_name_at, cursor, SLICE_LIT(""));
          i < v->topics_all_n && !next.p; i++) {
@@ -277,7 +339,7 @@ void api_list_personal(struct api_ctx *x)
         if (taken++ == limit)
             next = last;
         else
-            put_topic(x, &w, &viewer, t);
+            put_topic(x, &w, &viewer, &state, t);
         last = t->name;
     }
     json_end_array(&w);

@@ -1,5 +1,6 @@
 #include "catalogue/access/team_rights.h"
 
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/access/team_policies.h"
@@ -36,6 +37,11 @@ static bool runs_any_topic(const struct view *v, struct slice team)
 }
 
 /* ---- members and logins ---- */
+
+static bool runs_clients(const struct view *v, struct slice team)
+{
+    return view_team_has_internal_topics(v, team) || runs_any_topic(v, team);
+}
 
 static bool is_named_after(const struct view *v, struct slice name, struct slice team)
 {
@@ -90,7 +96,7 @@ static bool client_may(const struct access_question *q, struct slice team, bool 
         return !is_login && q->name.n > 0 && pays_for(q, team);
     if (q->need.resource == ACCESS_GROUP && q->need.operation == ACCESS_DELETE)
         return !is_login && q->name.n > 0 && is_named_after(v, q->name, team) &&
-               runs_any_topic(v, team);
+               runs_clients(v, team);
     if (q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_CREATE)
         return is_login && team_login_creates(q, team);
     if (!is_need_of_clients(q->need))
@@ -98,12 +104,12 @@ static bool client_may(const struct access_question *q, struct slice team, bool 
     switch (q->need.resource) {
     case ACCESS_TOPIC: /* members own it in any case */
         return is_login && (q->name.p ? runs_topic(team, view_topic_by_name(v, q->name))
-                                      : runs_any_topic(v, team));
+                                      : runs_clients(v, team));
     case ACCESS_GROUP:
     case ACCESS_TRANSACTIONAL_ID:
-        return (!q->name.p || is_named_after(v, q->name, team)) && runs_any_topic(v, team);
+        return (!q->name.p || is_named_after(v, q->name, team)) && runs_clients(v, team);
     case ACCESS_CLUSTER: /* idempotent writes */
-        return is_login && runs_any_topic(v, team);
+        return is_login && runs_clients(v, team);
     default:
         return false;
     }

@@ -1,12 +1,17 @@
 /* Builds the access rules from the documents of a view. */
 #include "access/rules.h"
 #include "catalogue/access/authors.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/joins.h"
+#include "catalogue/access/team_logins.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
 #include "catalogue/standby/copied.h"
+#include "policy/access/ownership.h"
+#include "policy/name_list.h"
 
 /* Also covers soft-deleted topics, so that their team is told that the topic is deleted rather
  * than that permission is denied. */
@@ -28,6 +33,22 @@ static struct slice origin_of(const struct view *v, struct slice topic, bool *ha
     return r.parent.topic;
 }
 
+/* Anybody can be listed in a Producer, so only the team's own principals count. */
+static struct access_internal internal_of(const struct view *v, struct slice topic,
+                                          struct slice principal)
+{
+    struct internal_topic t = view_internal_topic(v, topic);
+    /* A login has nothing that its own team lacks, even if another Team lists it. */
+    struct slice of_login = team_login_team(principal);
+    if (t.team.n == 0 || (of_login.n > 0 && !slice_eq(of_login, t.team) && view_has_team_logins(v)))
+        return (struct access_internal){.team = t.team};
+    bool is_application = t.producer && name_list_has(t.producer->principals, principal) &&
+                          team_includes(v, t.team, principal);
+    bool is_member = view_team_has_member(v, t.team, principal);
+    return (struct access_internal){t.team, is_application ? t.producer->name : SLICE_NULL,
+                                    is_member};
+}
+
 static bool is_by_team(const struct view *v, struct slice grant)
 {
     return view_is_by_team(v, DOCUMENT_GRANT, grant);
@@ -37,6 +58,7 @@ struct access_builder *view_access_begin(void)
 {
     struct access_builder *b = access_begin(team_of);
     access_set_origins(b, origin_of);
+    access_set_internal_topics(b, internal_of);
     access_set_team_rights(b, team_rights_allow);
     access_set_authors(b, is_by_team);
     return b;

@@ -151,7 +151,9 @@ static enum visibility sees_producer(struct viewer *s, const struct producer *p)
         return VISIBLE_WHOLLY;
     size_t hidden_groups =
         is_member(s, p->team) ? 0 : p->groups.n - count_visible(s, ACCESS_GROUP, &p->groups);
-    size_t reads = count_visible_reads(s, p), others = p->reads.n + hidden_groups;
+    size_t hidden_internal =
+        is_member(s, p->team) ? 0 : p->internal.n - count_visible(s, ACCESS_TOPIC, &p->internal);
+    size_t reads = count_visible_reads(s, p), others = p->reads.n + hidden_groups + hidden_internal;
     if (!p->topics.n) {
         bool is_seen = reads > 0 || viewer_sees_topic(s, p->name);
         return visibility_of(is_seen + reads, 1 + others);
@@ -251,8 +253,10 @@ struct document viewer_visible_part(struct viewer *s, const struct document *d)
         keep_visible(s, ACCESS_TOPIC, &part.producer.topics);
         keep_visible_reads(s, &part.producer.reads);
     }
-    if (d->kind == DOCUMENT_PRODUCER && !is_member(s, d->producer.team))
+    if (d->kind == DOCUMENT_PRODUCER && !is_member(s, d->producer.team)) {
         keep_visible(s, ACCESS_GROUP, &part.producer.groups);
+        keep_visible(s, ACCESS_TOPIC, &part.producer.internal);
+    }
     if (d->kind == DOCUMENT_GRANT) {
         keep_visible(s, ACCESS_TOPIC, &part.grant.topics);
         keep_visible(s, ACCESS_GROUP, &part.grant.groups);

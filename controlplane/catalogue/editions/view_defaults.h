@@ -2,6 +2,7 @@
 #ifndef CATALOGUE_VIEW_DEFAULTS_H
 #define CATALOGUE_VIEW_DEFAULTS_H
 
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/view.h"
 #include "policy/editions/defaults.h"
 
@@ -61,11 +62,11 @@ static inline bool view_has_default(const struct view *v, struct slice topic, co
 }
 
 /* The "partitions" or "replicas" of a topic whose creator leaves them to the cluster. A Policy's
- * default counts if the topic will be adopted. */
+ * default counts if the topic will be adopted, or is an application's. */
 static inline int32_t view_default_count(const struct view *v, struct slice topic, const char *path,
                                          int32_t otherwise)
 {
-    return view_adopting(v, topic)
+    return view_adopting(v, topic) || view_internal_topic(v, topic).team.n > 0
                ? (int32_t)defaults_number(v->policy, v->policies_n, topic, path, otherwise)
                : otherwise;
 }

@@ -13,7 +13,8 @@ void risk_check_policies(const struct policy *const *policies, size_t n, const s
 /* `governance` is what applies to the topic's name. */
 static inline bool risk_lacks_contract(const struct view_topic *t, enum governance governance)
 {
-    return !t->contract && t->kind == TOPIC_PLAIN && governance == GOVERNANCE_ON;
+    return !t->contract && t->kind == TOPIC_PLAIN && t->internal_team.n == 0 &&
+           governance == GOVERNANCE_ON;
 }
 
 /* `nodes` counts those that can receive replicas. */

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "catalogue/access/authors.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_policies.h"
 #include "catalogue/config.h"
 #include "catalogue/editions/view_defaults.h"
@@ -27,7 +28,7 @@ const struct policy *view_adopting(const struct view *v, struct slice name)
     const struct policy *policy = policy_adopting(v->policy, v->policies_n, name, v->governance);
     struct slice origin;
     if (!policy || view_name_internal(name) || quarantine_name(name, &origin) ||
-        view_resolve(v, name).hands_back)
+        view_resolve(v, name).hands_back || view_internal_topic(v, name).team.n > 0)
         return NULL;
     /* A restore can bring back a team's Policy after the team has lost the prefix. */
     if (view_is_by_team(v, DOCUMENT_POLICY, policy->name) &&
@@ -74,6 +75,8 @@ bool adoption_made(const struct view_topic *t)
 
 bool view_topic_is_resettable(const struct view *v, const struct view_topic *t)
 {
+    if (view_is_of_application(t))
+        return true;
     return edition_has(v->edition, EDITION_RESETS_STREAMS) && t && !view_is_derived(t) &&
            frameworks_is_streams_internal(t->name) && (!t->contract || adoption_made(t));
 }

@@ -79,6 +79,8 @@ static void add_derived(const cJSON *topic, struct bytes *text)
     cJSON_ArrayForEach(derived, output_member(topic, "derived"))
     {
         separate(text);
+        if (has(derived, "kind", "internal"))
+            bytes_add_str(text, "possibly in ");
         output_cell(derived, *answer_text(derived, "topic") ? "topic" : "kind", text);
         bytes_add_str(text, " (");
         add_retention(derived, text);

@@ -238,7 +238,7 @@ static bool only_ends_own_access(struct plan *p, const struct document *was,
     for (size_t i = 0; i < old->reads.n; i++)
         has_all = has_all && owners_has_topics(p, old->reads.item[i].topic);
     /* A prune would delete it merely because the requester's files lack it. */
-    return has_all && p->r->kind == REQUEST_DELETE;
+    return has_all && old->internal.n == 0 && p->r->kind == REQUEST_DELETE;
 }
 
 static bool writes_own_topic(const struct plan *p, const struct producer *producer)

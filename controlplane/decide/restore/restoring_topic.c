@@ -216,6 +216,10 @@ static bool put_settings(struct returning *t)
         if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_RETRY_TEAM &&
             !view_allows(t->x->p->v, FEATURE_TEAM_QUOTAS))
             continue;
+        /* Without its mark, Grants would open an internal topic. */
+        if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_INTERNAL_TEAM &&
+            !plan_needs(t->x->p, FEATURE_INTERNAL_TOPICS))
+            return false;
         if (r.cell[CONFIG_NAME].b.n > SETTING_MAX_BYTES ||
             r.cell[CONFIG_VALUE].b.n > SETTING_MAX_BYTES)
             return false;

@@ -48,6 +48,12 @@ static const struct field producer_fields[] = {
      .feature = "PRODUCER_GROUPS", .form = "^[^*]*\\*?$",
      .about = "The groups by which this [service](../how-to/trace-a-request.md#services) "
               "reads: exact names, or prefixes that end in `*`. This grants no permission."},
+    {"internal", FIELD_LIST, AT(producer, internal), .most = POLICY_LIST_MAX,
+     .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true,
+     .feature = "INTERNAL_TOPICS", .form = "^[A-Za-z0-9._-]+(-\\*)?$",
+     .about = "Its [internal topics](../how-to/live-topics.md#internal-topics-of-frameworks), "
+              "which need no contract and which only its team can use: exact names, or one of "
+              "its `groups` followed by `-*`."},
     {"reads", FIELD_READS, AT(producer, reads), .most = POLICY_LIST_MAX, .standard = "",
      .later = true, .feature = "DECLARED_READS",
      .about = "The topics and fields on which the service "

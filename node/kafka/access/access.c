@@ -312,6 +312,11 @@ const char *access_denial_text(const struct broker *b, const struct request_row 
     const struct conn *c = conn_of(b, row);
     if (!c || !b->view->access || access_login_team(b->view->access, conn_principal(c)).n == 0)
         return ACCESS_REFUSED;
+    if (need.resource == ACCESS_TOPIC && need.operation != ACCESS_READ &&
+        need.operation != ACCESS_WRITE && need.operation != ACCESS_DESCRIBE)
+        return ACCESS_REFUSED ": a team's login manages only the topics that its Producer lists in "
+                              "\"internal\", as in internal: [GROUP-*]; other topics need a "
+                              "contract; see writ access preview";
     bool uses_id = (need.resource == ACCESS_GROUP || need.resource == ACCESS_TRANSACTIONAL_ID) &&
                    (need.operation == ACCESS_DESCRIBE || need.operation == ACCESS_READ ||
                     need.operation == ACCESS_WRITE);

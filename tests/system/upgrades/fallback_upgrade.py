@@ -28,9 +28,11 @@ from upgrades.commands_upgrade import (
     run,
 )
 
-# For each release, fields of a contract that need the next one. No field needs a later release than 0.6.0.
+# For each release, fields of a contract that need the next one.
 NEWER = {"0.2.0": {"index": ["/id"]}, "0.3.0": PERSONAL, "0.4.0": {"behaviour": {"decoding": "newest"}},
-         "0.5.0": {"edition": 2027, "key": {"partitioner": "any"}, "timestamp": {"past": "7d"}}}
+         "0.5.0": {"edition": 2027, "key": {"partitioner": "any"}, "timestamp": {"past": "7d"}}, "0.6.0": {}}
+# The same for other documents, where no such field exists.
+NEWER_OTHERS = {"0.6.0": [{"kind": "Producer", "name": "totals", "team": "shop", "internal": ["shop.state"]}]}
 
 
 def upgrade(n: Upgraded) -> None:
@@ -62,7 +64,7 @@ def keeps_a_fallback(release: str) -> None:
         n.produce("shop.people", [CY])
         assert run(MAIN, n, "backup", where).stderr == "" and not os.path.exists(fallback)
 
-        apply(n, {**PEOPLE, **NEWER[release]})
+        apply(n, {**PEOPLE, **NEWER[release]}, *NEWER_OTHERS.get(release, []))
         n.produce("shop.people", ["{}"])
         rejected(release, n, "cannot restore", "backup", where)
         assert fallback in run(MAIN, n, "backup", where).stderr
@@ -108,6 +110,11 @@ def test_0_4_0_keeps_a_fallback() -> None:
 @needs("0.5.0")
 def test_0_5_0_keeps_a_fallback() -> None:
     keeps_a_fallback("0.5.0")
+
+
+@needs("0.6.0")
+def test_0_6_0_keeps_a_fallback() -> None:
+    keeps_a_fallback("0.6.0")
 
 
 @needs("0.6.0")

@@ -11,7 +11,7 @@ from support.releases import CLUSTER_LEVELS, MAIN, Upgraded
 
 import node
 from upgrades.commands_upgrade import PEOPLE, fill, node_of, rejected, run
-from upgrades.fallback_upgrade import NEWER, upgrade
+from upgrades.fallback_upgrade import NEWER, NEWER_OTHERS, upgrade
 
 CASE_DEFAULTS = needs("0.5.0")
 RELEASE = "0.5.0"  # the last one whose checks stop at a newer field
@@ -28,7 +28,7 @@ def write(place: Place, name: str, *documents: dict[str, Any]) -> str:
 def notices(n: Any, *words: str) -> list[str]:
     """Their codes. Standard output has them only as a JSON member."""
     done = run(MAIN, n, *words)
-    codes = re.findall(r"^writ: warning: Topic shop\.\w+: .* \((older\.\w+)\)$", done.stderr, re.MULTILINE)
+    codes = re.findall(r"^writ: warning: (?:Topic shop\.\w+|Producer totals): .* \((older\.\w+)\)$", done.stderr, re.MULTILINE)
     assert len(codes) == len(done.stderr.splitlines()), done.stderr
     if "json" in words:
         assert [notice["code"] for notice in json.loads(done.stdout).get("notices", [])] == codes, done
@@ -82,6 +82,19 @@ def test_a_new_cluster_with_an_older_backup_job() -> None:
         run(MAIN, n, "backup", place / "other")
         assert f"writ backup of release {RELEASE}, which last ran at" in run(MAIN, n, "plan", "-f", write(place, "first.json", FIRST)).stderr
         change_stops_both(n, place, "-o", "json")
+
+
+@needs("0.6.0")
+def test_a_backup_job_of_0_6_0() -> None:
+    """Its checks ignore a newer field."""
+    with Place() as place, Upgraded(1, "0.6.0") as n:
+        fill(n)
+        run("0.6.0", n, "backup", place / "b")
+        upgrade(n)
+        file = write(place, "newer.json", *NEWER_OTHERS["0.6.0"])
+        assert notices(n, "plan", "-f", file) == notices(n, "apply", "-f", file) == ["older.backup"]
+        rejected("0.6.0", n, "cannot restore", "backup", place / "b")
+        assert check_passes("0.6.0", n, place)
 
 
 def test_a_new_cluster_has_no_notices() -> None:

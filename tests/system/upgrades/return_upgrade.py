@@ -26,7 +26,8 @@ POLICY = {"kind": "Policy", "name": "other", "prefix": "other."}
 # For a release, documents that need the next one.
 NEWER_DOCUMENTS = {
     "0.5.0": [{**TOPIC, **NEWER["0.5.0"]}, {**TOPIC, "policy_defaults": {"key.partitioner": "any"}},
-              {**POLICY, "defaults": {"key": {"partitioner": "any"}}}, {**POLICY, "defaults": {"timestamp": {"past": "forever"}}}]}
+              {**POLICY, "defaults": {"key": {"partitioner": "any"}}}, {**POLICY, "defaults": {"timestamp": {"past": "forever"}}}],
+    "0.6.0": [{"kind": "Producer", "name": "other", "team": "other", "internal": ["other.state"]}]}
 
 
 def controller(c: Upgraded, *among: int) -> int:

@@ -23,6 +23,8 @@ if(TARGET writ_schema)
   endforeach()
   writ_test(NAME catalogue_former_access SOURCES access/test_former_access.c help.c USES decide catalogue access sign base
             LIBS libsodium ALONE)
+  writ_test(NAME catalogue_internal_topics SOURCES access/test_internal_topics.c help.c USES decide catalogue access sign base
+            LIBS libsodium ALONE)
   writ_test(NAME catalogue_link_rules SOURCES links/test_link_rules.c cluster.c help.c USES mirror decide catalogue access sign base
             LIBS libsodium ALONE)
   writ_test(NAME catalogue_record_gather SOURCES erasure/test_record_gather.c cluster.c help.c USES api decide catalogue sign base

@@ -1,0 +1,82 @@
+#include "catalogue/access/internal_topics.h"
+
+#include "base/mem.h"
+#include "catalogue/internal.h"
+#include "policy/access/ownership.h"
+#include "policy/limits.h"
+#include "policy/name_list.h"
+
+#include <stdio.h>
+
+void internal_topics_index(struct leaf_document *leaf)
+{
+    const struct producer *p = &leaf->document->producer;
+    if (p->internal.n == 0)
+        return;
+    const char *team =
+        arena_printf(&leaf->document->arena, INTERNAL_TEAM_KEY "%.*s", SLICE_FMT(p->team));
+    leaf->internal = mem_zalloc(p->internal.n + 1, sizeof *leaf->internal);
+    leaf->internal[leaf->internals_n++] = (struct leaf_principal){slice_str(team), p};
+    for (size_t i = 0; i < p->internal.n; i++)
+        if (!name_list_has((struct name_list){p->internal.item, i}, p->internal.item[i]))
+            leaf->internal[leaf->internals_n++] = (struct leaf_principal){p->internal.item[i], p};
+}
+
+static int compare_key(const void *item, const void *key)
+{
+    return slice_cmp(((const struct leaf_principal *)item)->principal, *(const struct slice *)key);
+}
+
+static const struct producer *producer_by_key(const struct view *v, struct slice key)
+{
+    const struct leaf_principal *found =
+        sorted_get(&full_of(v)->parts.documents->by_internal, compare_key, &key);
+    return found ? found->producer : NULL;
+}
+
+/* A prefix ends with a hyphen, so this costs one search for each hyphen in the name. */
+static const struct producer *listing_producer(const struct view *v, struct slice name)
+{
+    uint8_t entry[POLICY_TOPIC_NAME_MAX + 1];
+    if (full_of(v)->parts.documents->by_internal.n == 0 || name.n == 0 ||
+        name.n > POLICY_TOPIC_NAME_MAX || slice_starts(name, SLICE_LIT(INTERNAL_TEAM_KEY)))
+        return NULL;
+    const struct producer *p = producer_by_key(v, name);
+    memcpy(entry, name.p, name.n);
+    for (size_t n = name.n; !p && n > 0; n--) {
+        entry[n] = '*';
+        p = name.p[n - 1] == '-' ? producer_by_key(v, slice_of(entry, n + 1)) : NULL;
+    }
+    return p;
+}
+
+struct internal_topic view_internal_topic(const struct view *v, struct slice name)
+{
+    const struct view_topic *live = view_topic_live(v, name);
+    const struct view_topic *t = live ? live : view_topic_kept(v, name);
+    if (t && !view_is_of_application(t))
+        return (struct internal_topic){0};
+    const struct producer *p = listing_producer(v, name);
+    if (t)
+        return (struct internal_topic){t->internal_team,
+                                       p && slice_eq(p->team, t->internal_team) ? p : NULL};
+    struct view_resolved named = p ? view_resolve(v, name) : (struct view_resolved){0};
+    if (!p || named.kind != TOPIC_PLAIN || named.is_offered)
+        return (struct internal_topic){0};
+    const struct policy *owning = policy_owning(v->policy, v->policies_n, name);
+    return !owning || slice_eq(owning->owner, p->team) ? (struct internal_topic){p->team, p}
+                                                       : (struct internal_topic){0};
+}
+
+bool view_team_has_internal_topics(const struct view *v, struct slice team)
+{
+    char key[sizeof INTERNAL_TEAM_KEY + POLICY_NAME_MAX];
+    (void)snprintf(key, sizeof key, INTERNAL_TEAM_KEY "%.*s", SLICE_FMT(team));
+    return producer_by_key(v, slice_str(key)) != NULL;
+}
+
+bool view_name_ungoverned(const struct view *v, struct slice topic_name)
+{
+    return view_governance(v, topic_name) != GOVERNANCE_ON ||
+           view_internal_topic(v, topic_name).team.n > 0;
+}

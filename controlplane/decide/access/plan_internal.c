@@ -1,0 +1,258 @@
+#include "decide/access/plan_internal.h"
+
+#include "access/rules.h"
+#include "catalogue/access/internal_topics.h"
+#include "catalogue/access/team_names.h"
+#include "decide/access/owners.h"
+#include "decide/placing.h"
+#include "decide/plan_caller.h"
+#include "decide/plan_consent.h"
+#include "decide/plan_waiting.h"
+#include "policy/access/ownership.h"
+#include "policy/name_list.h"
+
+/* One entry of `internal` that is new to its team. */
+struct entry {
+    const struct producer *producer;
+    struct slice pattern;
+    int index; /* of the document */
+    const char *pointer;
+};
+
+static bool is_by_member(const struct plan *p)
+{
+    return p->r->owner_checked && p->v->access;
+}
+
+/* ---- which names may be listed ---- */
+
+/* A Policy that reserves some of the entry's names for another team, or NULL. */
+static const struct policy *rival_policy(struct plan *p, const struct entry *e)
+{
+    struct slice stem = pattern_stem(e->pattern);
+    const struct policy *around = policy_owning(p->policy, p->policies_n, stem);
+    for (size_t i = 0; i < p->policies_n; i++) {
+        const struct policy *policy = p->policy[i];
+        bool is_within = pattern_is_prefix(e->pattern) && slice_starts(policy->prefix, stem);
+        if ((policy == around || is_within) && policy->owner.n > 0 &&
+            !slice_eq(policy->owner, e->producer->team))
+            return policy;
+    }
+    return NULL;
+}
+
+static bool check_owner(struct plan *p, const struct entry *e)
+{
+    const struct policy *rival = rival_policy(p, e);
+    struct slice team = e->producer->team;
+    p->policies_checked = true;
+    if (rival)
+        plan_violation(p, e->index, VIOLATION_OWNER_REQUIRED, e->pointer,
+                       "the policy %.*s reserves the prefix \"%.*s\" for the team %.*s: choose a "
+                       "name under a prefix of the team %.*s",
+                       SLICE_FMT(rival->name), SLICE_FMT(rival->prefix), SLICE_FMT(rival->owner),
+                       SLICE_FMT(team));
+    else if (is_by_member(p) && !policy_owning(p->policy, p->policies_n, pattern_stem(e->pattern)))
+        plan_violation(p, e->index, VIOLATION_OWNER_REQUIRED, e->pointer,
+                       "%.*s is under no prefix that the team %.*s owns: choose a name under its "
+                       "prefix, or ask an administrator for a Policy with \"owner: %.*s\"",
+                       SLICE_FMT(e->pattern), SLICE_FMT(team), SLICE_FMT(team));
+    else
+        return true;
+    return false;
+}
+
+/* Within a team the longest entry decides, as for the applications shop.a and shop.a-v2. */
+static bool conflicts_with(const struct entry *e, const struct producer *other)
+{
+    if (other->internal.n == 0 || slice_eq(other->name, e->producer->name))
+        return false;
+    if (slice_eq(other->team, e->producer->team))
+        return name_list_has(other->internal, e->pattern);
+    for (size_t i = 0; i < other->internal.n; i++)
+        if (access_pattern_fits(other->internal.item[i], pattern_stem(e->pattern)) ||
+            access_pattern_fits(e->pattern, pattern_stem(other->internal.item[i])))
+            return true;
+    return false;
+}
+
+static const struct document *rival_producer(struct plan *p, const struct entry *e)
+{
+    size_t from = 0, n = view_documents_of(p->v, DOCUMENT_PRODUCER, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct document *d = view_document_at(p->v, i)->document;
+        if (conflicts_with(e, &d->producer) && !plan_goes(p, d->kind, d->name) &&
+            !plan_document(p, d->kind, d->name))
+            return d;
+    }
+    for (size_t i = 0; i < p->apply->documents_n; i++) {
+        const struct document *d = p->apply->documents[i].document;
+        if (d->kind == DOCUMENT_PRODUCER && conflicts_with(e, &d->producer))
+            return d;
+    }
+    return NULL;
+}
+
+static bool check_unlisted(struct plan *p, const struct entry *e)
+{
+    const struct document *rival = rival_producer(p, e);
+    if (!rival)
+        return true;
+    bool is_visible = !is_by_member(p) || owners_has_team(p, rival->producer.team);
+    plan_violation(p, e->index, VIOLATION_VALUE_INVALID, e->pointer,
+                   "%s of the team %.*s also lists these topics: remove them from one of the two",
+                   is_visible ? arena_printf(&p->arena, "the Producer %.*s", SLICE_FMT(rival->name))
+                              : "a Producer",
+                   SLICE_FMT(rival->producer.team));
+    return false;
+}
+
+/* ---- what exists already ---- */
+
+static void require_approval(struct plan *p, const struct entry *e, const struct view_topic *t,
+                             const char *what)
+{
+    struct slice name = e->producer->name;
+    const char *head = arena_printf(&p->arena, "Producer %.*s takes over", SLICE_FMT(name));
+    const char *hidden = owners_hidden_name(p, e->pattern, t);
+    plan_impact(p, IMPACT_NEEDS_CONSENT, DOCUMENT_PRODUCER, name, -1,
+                "takes over %s: this change waits for approval", hidden ? hidden : what);
+    waiting_need(
+        p, &(struct need){.kind = DOCUMENT_PRODUCER,
+                          .name = name,
+                          .team = t ? t->internal_team : SLICE_NULL,
+                          .topic = t,
+                          .what = arena_printf(&p->arena, "%s %s", head, what),
+                          .shown = hidden ? arena_printf(&p->arena, "%s %s", head, hidden) : NULL});
+}
+
+/* The team gains the topic's records, and its present users lose them. */
+static void take_over_topic(struct plan *p, const struct entry *e, const struct view_topic *t)
+{
+    struct slice team = e->producer->team, was = t->internal_team;
+    if (is_by_member(p) && !owners_has_team(p, was))
+        require_approval(p, e, t,
+                         arena_printf(&p->arena, "%.*s%s%.*s", SLICE_FMT(t->name),
+                                      was.n ? " of the team " : ", which no team owns",
+                                      SLICE_FMT(was)));
+    else if (was.n == 0) /* an internal topic can be deleted without an approval */
+        consent_ask_second(p, t, "make an internal topic of");
+    if (plan_shows_topic(p, t->name))
+        plan_impact(p, IMPACT_INTERNAL_BEGINS, DOCUMENT_TOPIC, t->name, -1,
+                    "it becomes an internal topic of the Producer %.*s: only the team %.*s and "
+                    "administrators can use it from now on",
+                    SLICE_FMT(e->producer->name), SLICE_FMT(team));
+    placing_state(p, t, TOPIC_STATE_INTERNAL_TEAM, arena_strdup(&p->arena, team));
+    placing_touch(p, t);
+}
+
+static void take_over_topics(struct plan *p, const struct entry *e)
+{
+    size_t at = 0;
+    for (const struct view_topic *t; (t = owners_next_topic(p->v, e->pattern, &at));) {
+        /* Two entries of the team can match one topic. */
+        if (t->contract || t->kind != TOPIC_PLAIN ||
+            slice_eq(t->internal_team, e->producer->team) ||
+            plan_document(p, DOCUMENT_TOPIC, t->name) ||
+            !marks_add(&p->marks, MARK_INTERNAL, t->name))
+            continue;
+        take_over_topic(p, e, t);
+    }
+}
+
+static bool reaches_subjects(struct plan *p, struct slice pattern)
+{
+    if (pattern_is_prefix(pattern))
+        return consent_reaches_subjects(p, pattern_stem(pattern));
+    return consent_reaches_subjects(
+               p, slice_str(arena_printf(&p->arena, "%.*s-key", SLICE_FMT(pattern)))) ||
+           consent_reaches_subjects(
+               p, slice_str(arena_printf(&p->arena, "%.*s-value", SLICE_FMT(pattern))));
+}
+
+static void check_entry(struct plan *p, const struct entry *e)
+{
+    if (!check_owner(p, e) || !check_unlisted(p, e))
+        return;
+    take_over_topics(p, e);
+    if (is_by_member(p) && reaches_subjects(p, e->pattern))
+        require_approval(p, e, NULL,
+                         arena_printf(&p->arena, "the subjects of %.*s, which no team owns",
+                                      SLICE_FMT(e->pattern)));
+}
+
+/* ---- impacts ---- */
+
+static void report_abandoned(struct plan *p, const struct producer *was, struct slice pattern,
+                             const struct producer *now)
+{
+    size_t at = 0;
+    for (const struct view_topic *t; (t = owners_next_topic(p->v, pattern, &at));)
+        if (view_internal_topic(p->v, t->name).producer == was &&
+            !(now && access_patterns_fit(&now->internal, t->name)) && plan_shows_topic(p, t->name))
+            plan_impact(p, IMPACT_INTERNAL_ENDS, DOCUMENT_PRODUCER, was->name, -1,
+                        "may no longer use %.*s, which keeps its records and stays private to the "
+                        "team %.*s; to remove it, run writ delete topic %.*s",
+                        SLICE_FMT(t->name), SLICE_FMT(was->team), SLICE_FMT(t->name));
+}
+
+static bool will_include(struct plan *p, struct slice team, struct slice principal)
+{
+    const struct request_document *d = plan_document(p, DOCUMENT_TEAM, team);
+    return slice_eq(team_login_team(principal), team) ||
+           (d ? team_has_member(&d->document->team, principal)
+              : view_team_has_member(p->v, team, principal));
+}
+
+static void report_foreign_principals(struct plan *p, const struct producer *now)
+{
+    for (size_t i = 0; p->v->access && now->internal.n > 0 && i < now->principals.n; i++) {
+        struct slice who = now->principals.item[i];
+        if (!will_include(p, now->team, who) &&
+            !(p->v->development && slice_eq_str(who, "anonymous")))
+            plan_impact(p, IMPACT_INTERNAL_FOREIGN, DOCUMENT_PRODUCER, now->name, -1,
+                        "%.*s cannot use the internal topics: use a login named team/%.*s/NAME, "
+                        "or add it to the team's members",
+                        SLICE_FMT(who), SLICE_FMT(now->team));
+    }
+}
+
+void internal_check_producer(struct plan *p, int index, const struct producer *was,
+                             const struct producer *now)
+{
+    for (size_t i = 0; was && i < was->internal.n; i++)
+        if (!now || !name_list_has(now->internal, was->internal.item[i]))
+            report_abandoned(p, was, was->internal.item[i], now);
+    if (!now)
+        return;
+    bool keeps_team = was && slice_eq(was->team, now->team);
+    for (size_t i = 0; i < now->internal.n; i++)
+        if (!keeps_team || !name_list_has(was->internal, now->internal.item[i]))
+            check_entry(p, &(struct entry){now, now->internal.item[i], index,
+                                           arena_printf(&p->arena, "/internal/%zu", i)});
+    report_foreign_principals(p, now);
+}
+
+/* ---- topics ---- */
+
+void internal_check_contract(struct plan *p, int index, const struct contract *k,
+                             const struct view_topic *old)
+{
+    if (!view_is_of_application(old))
+        return;
+    if (!slice_eq(old->internal_team, k->team))
+        plan_owner(p, index, old->internal_team);
+    plan_impact(p, IMPACT_INTERNAL_ENDS, DOCUMENT_TOPIC, k->name, -1,
+                "it is no longer an internal topic: Grants apply to all its records, and its "
+                "application can no longer trim or delete it");
+    plan_tell_opened(p, k);
+}
+
+void internal_mark_topic(struct plan *p, struct slice name, struct slice id)
+{
+    struct slice team = view_internal_topic(p->v, name).team;
+    if (team.n == 0)
+        return;
+    struct row r = topic_state_row(id, TOPIC_STATE_INTERNAL_TEAM, arena_copy(&p->arena, team));
+    facts_put_any(&p->facts, &r);
+}
