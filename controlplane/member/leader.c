@@ -425,7 +425,7 @@ static void expire(struct member *m)
     struct leader *l = m->leader;
     if (l->expiring || !m->controller || m->now.boot_ms < l->expire_ms)
         return;
-    bool expires = view_expires(m->view, m->now.time_ms);
+    bool expires = !m->now.is_time_doubted && view_expires(m->view, m->now.time_ms);
     bool finishes =
         view_finished_erasure(m->view) || (!expires && view_erasures_need_archiving(m->view));
     if (!finishes && !expires)

@@ -60,9 +60,10 @@ struct member_raft {
 };
 
 struct member_now {
-    int64_t boot_ms; /* CLOCK_BOOTTIME: leases are compared with it */
-    int64_t time_ms; /* time of day that the node trusts */
-    int64_t wall_ms; /* time of day on the machine's clock */
+    int64_t boot_ms;      /* CLOCK_BOOTTIME: leases are compared with it */
+    int64_t time_ms;      /* time of day that the node trusts */
+    int64_t wall_ms;      /* time of day on the machine's clock */
+    bool is_time_doubted; /* time_ms may be wrong, so nothing expires */
     struct member_raft raft;
     uint32_t data_age_ms, disk_age_ms; /* as in a heartbeat */
     bool full;

@@ -1,6 +1,8 @@
 #include "placement/clock.h"
 
+#include "base/check.h"
 #include "base/codec.h"
+#include "base/minmax.h"
 
 /* The anchor moves by at most a minute per hour. That is far more than a time service's slew
  * (under 0.1%), and soon absorbs a step of a few seconds. */
@@ -16,6 +18,11 @@ static void settle(struct clock *c)
 {
     c->own_ms = c->anchor_ms = c->wall_ms;
     c->jumped = false;
+    if (c->has_gap) {
+        c->has_gap = false;
+        c->continues = true;
+        c->offset_ms = c->own_ms;
+    }
 }
 
 void clock_begin(struct clock *c, int64_t boot_ms, int64_t wall_ms, size_t others)
@@ -23,16 +30,43 @@ void clock_begin(struct clock *c, int64_t boot_ms, int64_t wall_ms, size_t other
     *c = (struct clock){.wall_ms = wall_ms - boot_ms, .look_ms = boot_ms, .told_ms = boot_ms};
     settle(c);
     c->offset_ms = c->own_ms;
-    c->sure = others == 0;
+    c->sure = c->has_basis = others == 0;
 }
 
-void clock_resume(struct clock *c, int64_t own_ms, int64_t jumped_ms, int64_t jumped_to_ms)
+/* Starts the period of doubt, or starts it again if the clock has moved since. */
+static void note_jump(struct clock *c)
 {
-    c->own_ms = c->anchor_ms = c->offset_ms = own_ms;
+    if (c->jumped && near(c->wall_ms, c->jumped_to_ms))
+        return;
     c->jumped = true;
+    c->continues = false;
+    c->jumped_ms = c->look_ms;
+    c->jumped_to_ms = c->wall_ms;
+}
+
+static bool is_ordinary_stop(const struct clock *c)
+{
+    int64_t by_ms = c->wall_ms - c->own_ms;
+    return by_ms >= -CLOCK_JUMP_MS && by_ms <= CLOCK_STOP_MS;
+}
+
+void clock_resume(struct clock *c, int64_t own_ms, bool has_gap, int64_t jumped_ms,
+                  int64_t jumped_to_ms)
+{
+    c->own_ms = c->anchor_ms = own_ms;
+    c->has_basis = true;
+    if (has_gap ? is_ordinary_stop(c) : near(c->wall_ms, own_ms)) {
+        settle(c);
+        c->continues = true;
+        return;
+    }
+    c->has_gap = has_gap;
+    c->offset_ms = has_gap ? max_i64(own_ms, c->wall_ms) : own_ms;
+    c->sure = false;
+    c->jumped = jumped_ms != 0;
     c->jumped_ms = jumped_ms;
     c->jumped_to_ms = jumped_to_ms;
-    c->sure = false;
+    note_jump(c);
 }
 
 static void follow_anchor(struct clock *c, int64_t passed_ms)
@@ -46,17 +80,15 @@ static void look_at_own(struct clock *c, int64_t boot_ms, int64_t wall_ms)
     int64_t passed_ms = boot_ms - c->look_ms;
     c->wall_ms = wall_ms - boot_ms;
     c->look_ms = boot_ms;
-    if (near(c->wall_ms, c->anchor_ms)) {
+    if (!c->has_gap && near(c->wall_ms, c->anchor_ms)) {
         c->jumped = false;
         c->own_ms = c->wall_ms;
         follow_anchor(c, passed_ms);
-    } else if (!c->jumped || !near(c->wall_ms, c->jumped_to_ms)) {
-        c->jumped = true;
-        c->jumped_ms = boot_ms;
-        c->jumped_to_ms = c->wall_ms;
-    } else if (boot_ms - c->jumped_ms >= CLOCK_ALONE_MS) {
-        settle(c);
+        return;
     }
+    note_jump(c);
+    if (boot_ms - c->jumped_ms >= CLOCK_ALONE_MS || (c->has_gap && is_ordinary_stop(c)))
+        settle(c);
 }
 
 static bool counts(const struct clock_vote *v, int64_t boot_ms)
@@ -64,15 +96,26 @@ static bool counts(const struct clock_vote *v, int64_t boot_ms)
     return !v->jumped && boot_ms - v->heard_ms <= CLOCK_FRESH_MS;
 }
 
+/* Has a node recently reported a jump? Then a time adopted from the others is also uncertain. */
+static bool has_jumped_vote(const struct clock *c)
+{
+    for (size_t i = 0; i < c->votes_n; i++)
+        if (c->vote[i].jumped && c->look_ms - c->vote[i].heard_ms <= CLOCK_FRESH_MS)
+            return true;
+    return false;
+}
+
 /* Counts the nodes, including this one, that agree with the offset. *ruled: the controller
- * agrees and is sure. */
+ * agrees and is sure. New nodes have only their machines' clocks, so they cannot end a doubt. */
 static size_t support(const struct clock *c, int64_t offset_ms, int32_t controller, bool *ruled)
 {
     size_t n = near(c->own_ms, offset_ms) && !c->jumped;
+    bool needs_witnesses = !c->sure && !c->continues && (c->jumped || has_jumped_vote(c));
     *ruled = false;
     for (size_t i = 0; i < c->votes_n; i++) {
         const struct clock_vote *v = &c->vote[i];
-        if (!counts(v, c->look_ms) || !near(v->offset_ms, offset_ms))
+        if (!counts(v, c->look_ms) || !near(v->offset_ms, offset_ms) ||
+            (needs_witnesses && !v->is_witness))
             continue;
         n++;
         *ruled |= v->node == controller && v->sure;
@@ -83,8 +126,15 @@ static size_t support(const struct clock *c, int64_t offset_ms, int32_t controll
 static void believe(struct clock *c, int64_t offset_ms, bool wrong)
 {
     c->offset_ms = offset_ms;
-    c->sure = true;
+    c->sure = c->has_basis = true;
+    c->continues = false;
     c->wrong = wrong;
+}
+
+void clock_confirm(struct clock *c)
+{
+    settle(c);
+    believe(c, c->own_ms, false);
 }
 
 /* Do the other nodes confirm this offset? A clock that has jumped votes for the time
@@ -128,15 +178,6 @@ static bool is_contradicted(const struct clock *c)
     return false;
 }
 
-/* Has a node recently reported a jump? Then the time adopted from the others is also uncertain. */
-static bool has_jumped_vote(const struct clock *c)
-{
-    for (size_t i = 0; i < c->votes_n; i++)
-        if (c->vote[i].jumped && c->look_ms - c->vote[i].heard_ms <= CLOCK_FRESH_MS)
-            return true;
-    return false;
-}
-
 static void decide(struct clock *c, size_t others, int32_t controller)
 {
     bool even = !c->jumped && near(c->own_ms, c->offset_ms);
@@ -160,18 +201,47 @@ static void decide(struct clock *c, size_t others, int32_t controller)
     }
 }
 
+/* A witness knows how long this node was down. If its time differs from this node's clock, what
+ * remains is an ordinary jump. The earliest witness is taken, because its time deletes least. */
+static void close_gap(struct clock *c)
+{
+    ASSERT(c->jumped && !c->sure);
+    int64_t known_ms = INT64_MAX;
+    for (size_t i = 0; i < c->votes_n; i++) {
+        const struct clock_vote *v = &c->vote[i];
+        if (counts(v, c->look_ms) && v->is_witness && v->offset_ms >= c->own_ms - CLOCK_JUMP_MS)
+            known_ms = min_i64(known_ms, v->offset_ms);
+    }
+    if (known_ms == INT64_MAX) {
+        c->offset_ms = max_i64(c->own_ms, c->wall_ms);
+    } else if (near(known_ms, c->wall_ms)) {
+        settle(c);
+    } else {
+        c->has_gap = false;
+        c->own_ms = c->anchor_ms = c->offset_ms = known_ms;
+    }
+}
+
 void clock_look(struct clock *c, int64_t boot_ms, int64_t wall_ms, size_t others,
                 int32_t controller)
 {
     look_at_own(c, boot_ms, wall_ms);
     if (others == 0)
         c->votes_n = 0; /* one stale vote would be a majority */
-    decide(c, others, controller);
+    if (c->has_gap)
+        close_gap(c);
+    if (!c->has_gap)
+        decide(c, others, controller);
 }
 
 void clock_heard(struct clock *c, int32_t node, const struct clock_word *word, int64_t boot_ms)
 {
-    struct clock_vote vote = {node, word->jumped, word->sure, word->time_ms - boot_ms, boot_ms};
+    struct clock_vote vote = {.node = node,
+                              .jumped = word->jumped,
+                              .sure = word->sure,
+                              .is_witness = word->sure || word->continues,
+                              .offset_ms = word->time_ms - boot_ms,
+                              .heard_ms = boot_ms};
     size_t at = 0, oldest = 0;
     while (at < c->votes_n && c->vote[at].node != node) {
         if (c->vote[at].heard_ms < c->vote[oldest].heard_ms)
@@ -187,16 +257,17 @@ void clock_heard(struct clock *c, int32_t node, const struct clock_word *word, i
 
 struct clock_word clock_word(const struct clock *c, int64_t boot_ms)
 {
-    return (struct clock_word){boot_ms + c->own_ms, c->jumped, c->sure && !c->wrong};
+    return (struct clock_word){boot_ms + c->own_ms, c->jumped, c->sure && !c->wrong, c->continues};
 }
 
-enum { WORD_VERSION = 1, WORD_BYTES = 1 + 8 + 1, JUMPED = 1, SURE = 2 };
+enum { WORD_VERSION = 1, WORD_BYTES = 1 + 8 + 1, JUMPED = 1, SURE = 2, CONTINUES = 4 };
 
 void clock_word_encode(const struct clock_word *w, struct bytes *out)
 {
     bytes_add_u8(out, WORD_VERSION);
     bytes_add_be64(out, (uint64_t)w->time_ms);
-    bytes_add_u8(out, (uint8_t)((w->jumped ? JUMPED : 0) | (w->sure ? SURE : 0)));
+    bytes_add_u8(out, (uint8_t)((w->jumped ? JUMPED : 0) | (w->sure ? SURE : 0) |
+                                (w->continues ? CONTINUES : 0)));
 }
 
 /* Ignores trailing fields that later versions may add. */
@@ -204,8 +275,14 @@ bool clock_word_decode(struct slice in, struct clock_word *out)
 {
     if (in.n < WORD_BYTES || in.p[0] < WORD_VERSION)
         return false;
-    *out = (struct clock_word){(int64_t)be64_get(in.p + 1), in.p[9] & JUMPED, in.p[9] & SURE};
+    *out = (struct clock_word){(int64_t)be64_get(in.p + 1), in.p[9] & JUMPED, in.p[9] & SURE,
+                               in.p[9] & CONTINUES};
     return true;
+}
+
+int64_t clock_other_ms(const struct clock *c)
+{
+    return c->has_gap ? min_i64(c->own_ms, c->wall_ms) : c->wall_ms;
 }
 
 int64_t clock_ahead_ms(const struct clock *c)

@@ -9,8 +9,15 @@
  *   - With no other node to ask, the clock is trusted after it has run steadily for an hour.
  *   - A clock that a majority contradicts is never used.
  *
- * Downtime is not a jump: a node starts with the clock's current value. Times are in
- * milliseconds; boot_ms is CLOCK_BOOTTIME. */
+ * A node stores the last time that it trusted (clock_note.h). After a reboot it cannot measure how
+ * long it was down, so a clock that is behind that time, or more than CLOCK_STOP_MS ahead of it,
+ * counts as a jump. This state is called a gap. A long stop is likelier than a wrong clock, so the
+ * node runs on the later of the two times, which is uncertain as after any jump.
+ *
+ * A majority is no evidence against a jump, because machines get a wrong time from a common source.
+ * Only a witness is: a node whose clock continues a time that it has trusted.
+ *
+ * Times are in milliseconds; boot_ms is CLOCK_BOOTTIME. */
 #ifndef PLACEMENT_CLOCK_H
 #define PLACEMENT_CLOCK_H
 
@@ -20,6 +27,7 @@
 enum {
     CLOCK_JUMP_MS = 60000,    /* clocks within this distance agree */
     CLOCK_ALONE_MS = 3600000, /* steady run needed to trust a jump without peers */
+    CLOCK_STOP_MS = 1200000,  /* a reboot may advance the time this far without doubt */
     CLOCK_FRESH_MS = 30000,   /* how long another node's report counts */
     CLOCK_VOTES_MAX = 16,
 };
@@ -28,6 +36,7 @@ enum {
 struct clock_word {
     int64_t time_ms; /* by the sender's own clock */
     bool jumped, sure;
+    bool continues; /* as in struct clock; releases before 0.7.0 neither send nor read it */
 };
 void clock_word_encode(const struct clock_word *w, struct bytes *out);
 bool clock_word_decode(struct slice in, struct clock_word *out);
@@ -35,8 +44,9 @@ bool clock_word_decode(struct slice in, struct clock_word *out);
 /* The latest report from another node. */
 struct clock_vote {
     int32_t node;
-    bool jumped;       /* its clock jumped, so the vote does not count */
-    bool sure;         /* trusts its time; decisive if it is the controller */
+    bool jumped; /* its clock jumped, so the vote does not count */
+    bool sure;   /* trusts its time; decisive if it is the controller */
+    bool is_witness;
     int64_t offset_ms; /* its time minus this node's boot_ms */
     int64_t heard_ms;
 };
@@ -48,6 +58,9 @@ struct clock {
     int64_t look_ms;   /* boot_ms of the last reading */
     bool jumped;
     int64_t jumped_ms, jumped_to_ms; /* time of the jump, and the offset after it */
+    bool has_gap;                    /* the jump spans a reboot, so own_ms is only a lower bound */
+    bool continues;                  /* not yet sure, but the clock agrees with the stored time */
+    bool has_basis; /* a time has been trusted, by this process or an earlier one */
 
     int64_t offset_ms; /* the trusted offset: time = boot_ms + offset_ms */
     bool sure;
@@ -59,9 +72,13 @@ struct clock {
 
 /* others: the number of other nodes to ask. If 0, the clock is trusted at once. */
 void clock_begin(struct clock *c, int64_t boot_ms, int64_t wall_ms, size_t others);
-/* Call after clock_begin if the previous process exited during an unresolved jump and the
- * machine has not rebooted since. The arguments are that process's fields of the same names. */
-void clock_resume(struct clock *c, int64_t own_ms, int64_t jumped_ms, int64_t jumped_to_ms);
+/* Call after clock_begin if an earlier process has trusted the time boot_ms + own_ms. has_gap: the
+ * machine has rebooted since, so more time may have passed. jumped_ms, jumped_to_ms: a jump that
+ * the process doubted during this boot; jumped_ms 0: none. */
+void clock_resume(struct clock *c, int64_t own_ms, bool has_gap, int64_t jumped_ms,
+                  int64_t jumped_to_ms);
+/* Ends the doubt about a jump, because the operator has confirmed the machine's clock. */
+void clock_confirm(struct clock *c);
 /* Takes a clock reading and updates the trusted offset. others: the current number of other
  * nodes. controller: the node whose report alone is decisive; -1: none. */
 void clock_look(struct clock *c, int64_t boot_ms, int64_t wall_ms, size_t others,
@@ -71,6 +88,8 @@ void clock_heard(struct clock *c, int32_t node, const struct clock_word *word, i
 /* Returns the report to send to other nodes. */
 struct clock_word clock_word(const struct clock *c, int64_t boot_ms);
 
+/* The offset of the other time that may be right while the clock is in doubt. */
+int64_t clock_other_ms(const struct clock *c);
 /* How far the wall clock is ahead of the trusted time. */
 int64_t clock_ahead_ms(const struct clock *c);
 /* The time left until the clock is trusted without confirmation from other nodes; 0: none. */

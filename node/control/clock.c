@@ -4,38 +4,19 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
-#define CLOCK_FILE "clock"
-#define NO_BOOT_ID "-"
+#include "control/clock_file.h"
 
 enum {
     ASK_MS = 5000, /* between requests to the voters */
     ASK_SOON_MS = 500,
     CALL_MS = 2000,
-    NOTE_AGAIN_MS = 10000,   /* after the note could not be written */
-    NOTE_UPTIME_MS = 600000, /* without a boot ID, the uptime is saved this often */
 };
 
 enum { MUTE_MAX = 8 };
 
-/* The clock's state in the data directory. The first three fields mirror struct clock. */
-struct note {
-    int64_t own_ms, jumped_ms, jumped_to_ms; /* jumped_ms 0: it has not jumped */
-    int64_t uptime_ms;                       /* when the note was written */
-};
-
 struct telling {
     int64_t ask_ms; /* when to query the voters' clocks again */
-    char boot_id[THREAD_BOOT_ID_CHARS + 1];
-    bool has_note;
-    struct note note;
-    int64_t note_again_ms;  /* 0: the last write succeeded */
+    struct clock_file *file;
     int32_t mute[MUTE_MAX]; /* nodes of an older release, without LINK_CLOCK */
 };
 
@@ -122,124 +103,11 @@ void clock_answered(struct control *c, int32_t controller, int64_t time_ms)
                     thread_boot_ms());
 }
 
-/* ---- persistence across restarts ---- */
-
-/* A node that has no other voter to ask would begin by trusting its clock. Its data directory
- * therefore records how the clock relates to the machine's uptime, and any jump that is in doubt.
- * That is valid until the machine reboots. */
-static void read_boot_id(struct telling *t)
-{
-    if (thread_boot_id(t->boot_id))
-        return;
-    strcpy(t->boot_id, NO_BOOT_ID);
-    log_event(LOG_WARN, "main", "the boot id cannot be read, which weakens the clock guard",
-              LOG_T("file", THREAD_BOOT_ID_FILE),
-              LOG_T("then", "a reboot can be mistaken for a jump of the clock, after which nothing "
-                            "is deleted by time for an hour"),
-              LOG_T("do", "remove ProcSubset=pid from the systemd unit, or mount all of /proc"));
-}
-
-static bool knows_boot(const struct telling *t)
-{
-    return strcmp(t->boot_id, NO_BOOT_ID) != 0;
-}
-
 enum control_clock_guard clock_guard(const struct control *c)
 {
-    if (c->telling->note_again_ms)
+    if (clock_file_has_failed(c->telling->file))
         return CONTROL_GUARD_NOT_WRITTEN;
-    return knows_boot(c->telling) ? CONTROL_GUARD_WORKS : CONTROL_GUARD_NO_BOOT_ID;
-}
-
-static bool is_current(const struct telling *t, const struct note *now)
-{
-    return t->has_note && t->note.jumped_ms == now->jumped_ms &&
-           llabs(t->note.own_ms - now->own_ms) < CLOCK_JUMP_MS / 2 &&
-           (knows_boot(t) || now->uptime_ms - t->note.uptime_ms < NOTE_UPTIME_MS);
-}
-
-static void write_note(struct control *c, const struct note *now)
-{
-    struct telling *t = c->telling;
-    char text[160];
-    struct err err;
-    int n = snprintf(text, sizeof text, "%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 "\n",
-                     t->boot_id, now->own_ms, now->jumped_ms, now->jumped_to_ms, now->uptime_ms);
-    if (!small_file_store(c->config.dir_fd, CLOCK_FILE, 0640, slice_of(text, (size_t)n), &err)) {
-        t->has_note = true;
-        t->note = *now;
-        t->note_again_ms = 0;
-        return;
-    }
-    if (!t->note_again_ms)
-        log_event(LOG_WARN, "main", "the clock's jump is not noted", LOG_T("why", err.msg));
-    t->note_again_ms = now->uptime_ms + NOTE_AGAIN_MS;
-}
-
-static void note(struct control *c, int64_t now_ms)
-{
-    const struct clock *k = &c->clock;
-    struct telling *t = c->telling;
-    bool doubted = k->jumped && !k->sure;
-    struct note now = {k->own_ms, doubted ? k->jumped_ms : 0, k->jumped_to_ms, now_ms};
-    if (!doubted && others(c) > 0) {
-        t->note_again_ms = 0;
-        if (t->has_note && member_view(c->member)->version) {
-            unlinkat(c->config.dir_fd, CLOCK_FILE, 0);
-            t->has_note = false;
-        }
-    } else if (is_current(t, &now)) {
-        t->note_again_ms = 0;
-    } else if (now_ms >= t->note_again_ms) {
-        write_note(c, &now);
-    }
-}
-
-/* Returns false if the text is not a note, or the machine has rebooted since. If either boot ID
- * is missing, only a lower uptime proves a reboot. Release 0.2.0 wrote no uptime. */
-static bool read_note(const struct telling *t, const char *text, int64_t now_ms, struct note *out)
-{
-    int64_t *number[] = {&out->own_ms, &out->jumped_ms, &out->jumped_to_ms, &out->uptime_ms};
-    struct slice id = slice_of(text, strcspn(text, " "));
-    const char *at = text + id.n;
-    for (size_t i = 0; i < 4; i++) {
-        char *end;
-        *number[i] = strtoll(at, &end, 10);
-        if ((end == at && i < 3) || *number[i] > INT64_MAX / 4 || *number[i] < INT64_MIN / 4)
-            return false;
-        at = end;
-    }
-    if (knows_boot(t) && !slice_eq_str(id, NO_BOOT_ID))
-        return slice_eq_str(id, t->boot_id);
-    return now_ms >= out->uptime_ms && now_ms >= out->jumped_ms;
-}
-
-/* A jump while the process was stopped is treated like one that it observed. */
-static void resume(struct control *c, int64_t now_ms)
-{
-    struct telling *t = c->telling;
-    struct bytes text = {0};
-    struct err err;
-    struct note noted;
-    bool found = false;
-    if (small_file_load(c->config.dir_fd, CLOCK_FILE, &text, &found, &err) || !found ||
-        !read_note(t, bytes_cstr(&text), now_ms, &noted)) {
-        if (found)
-            unlinkat(c->config.dir_fd, CLOCK_FILE, 0);
-        bytes_free(&text);
-        return;
-    }
-    bytes_free(&text);
-    t->has_note = true;
-    t->note = noted;
-    int64_t by_ms = c->clock.wall_ms - noted.own_ms;
-    if (noted.jumped_ms) {
-        clock_resume(&c->clock, noted.own_ms, noted.jumped_ms, noted.jumped_to_ms);
-    } else if (llabs(by_ms) > CLOCK_JUMP_MS) {
-        clock_resume(&c->clock, noted.own_ms, now_ms, c->clock.wall_ms);
-        log_event(LOG_WARN, "main", "the clock has jumped", LOG_I("by_s", by_ms / 1000),
-                  LOG_T("when", "while the node was stopped"));
-    }
+    return clock_file_knows_boot(c->telling->file) ? CONTROL_GUARD_WORKS : CONTROL_GUARD_NO_BOOT_ID;
 }
 
 /* ---- reporting ---- */
@@ -262,11 +130,12 @@ static void tell_people(const struct clock *before, const struct clock *now)
 
 static void tell_threads(const struct control *c)
 {
-    thread_set_time(c->clock.offset_ms, c->clock.wall_ms, !c->clock.sure);
+    thread_set_time(c->clock.offset_ms, clock_other_ms(&c->clock), !c->clock.sure);
 }
 
 void clock_free(struct control *c)
 {
+    clock_file_free(c->telling->file);
     mem_free(c->telling);
 }
 
@@ -274,8 +143,15 @@ void clock_open(struct control *c)
 {
     c->telling = MEM_NEW(struct telling);
     clock_begin(&c->clock, thread_boot_ms(), thread_wall_ms(), *c->config.peer_listen != 0);
-    read_boot_id(c->telling);
-    resume(c, thread_boot_ms());
+    c->telling->file = clock_file_open(c->config.dir_fd, &c->clock);
+    if (c->clock.jumped)
+        log_event(LOG_WARN, "main", "the clock has jumped",
+                  LOG_I("by_s", (c->clock.wall_ms - c->clock.own_ms) / 1000),
+                  LOG_T("when", "while the node was stopped"),
+                  LOG_T("then", "nothing is deleted by time until a node that has kept the time "
+                                "agrees with it, or it has run steadily for an hour"),
+                  LOG_T("do", "correct the clock if it is wrong; if it is right, wait, or delete "
+                              "the file \"clock\" in the data directory while the node runs"));
     tell_threads(c);
 }
 
@@ -285,9 +161,11 @@ void clock_tick(struct control *c, int64_t now_ms)
     int32_t controller = member_controller(c->member);
     bool here = controller == control_self(c);
     clock_look(&c->clock, now_ms, thread_wall_ms(), others(c), here ? -1 : controller);
+    if (c->clock.jumped && !c->clock.sure && clock_file_was_deleted(c->telling->file))
+        clock_confirm(&c->clock);
     tell_threads(c);
     tell_people(&before, &c->clock);
-    note(c, now_ms);
+    clock_file_update(c->telling->file, &c->clock);
     if (!c->link || c->stopping || now_ms < c->telling->ask_ms)
         return;
     c->telling->ask_ms = now_ms + (c->clock.sure ? ASK_MS : ASK_SOON_MS);

@@ -51,6 +51,7 @@ static void look(struct control *c, struct member_now *now)
     *now = (struct member_now){.boot_ms = thread_boot_ms(),
                                .time_ms = thread_time_ms(),
                                .wall_ms = thread_wall_ms(),
+                               .is_time_doubted = !c->clock.sure,
                                .raft = c->raft_seen};
     now->raft.open = c->raft != NULL;
     fitness_look(c, now);

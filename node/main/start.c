@@ -622,6 +622,9 @@ int node_start(struct node *n, struct err *err)
 {
     n->started_ms = thread_wall_ms();
     n->started_ns = thread_clock_ns();
+    /* Threads that start before the control thread has checked the clock delete nothing by it. */
+    int64_t offset_ms = n->started_ms - thread_boot_ms();
+    thread_set_time(offset_ms, offset_ms, true);
     int rc = install_resume(n->config.data, err);
     if (!rc)
         rc = start_identity(n, err);

@@ -294,6 +294,14 @@ static long long seconds(int64_t ms)
     return (ms < 0 ? -ms : ms) / 1000;
 }
 
+/* After a reboot the node runs on a clock that is ahead, and its other time is the stored one. */
+static int64_t clock_jump_ms(const struct control_facts *f)
+{
+    int64_t time_ms, other_ms;
+    thread_time_at(thread_boot_ms(), &time_ms, &other_ms);
+    return f->clock.off_ms || !other_ms ? f->clock.off_ms : time_ms - other_ms;
+}
+
 /* Whose clock is believed: placement/clock.h. */
 static void alarm_clock(struct alarms *out, const struct control_facts *f, int32_t node)
 {
@@ -306,7 +314,7 @@ static void alarm_clock(struct alarms *out, const struct control_facts *f, int32
     if (f->clock.sure && (f->clock.wrong || f->clock.jumped))
         ALARM_RAISE(CLOCK_WRONG, out, seconds(off_ms), ahead_or_behind(off_ms), whose);
     else if (f->clock.jumped)
-        ALARM_RAISE(CLOCK_JUMPED, out, off_ms < 0 ? "back" : "ahead", seconds(off_ms),
+        ALARM_RAISE(CLOCK_JUMPED, out, off_ms < 0 ? "back" : "ahead", seconds(clock_jump_ms(f)),
                     (long long)f->clock.left_ms / 60000 + 1);
     else if (apart)
         ALARM_RAISE(CLOCK_APART, out, seconds(apart_ms), ahead_or_behind(apart_ms), whose,

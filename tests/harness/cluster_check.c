@@ -155,8 +155,7 @@ static void check_log(struct cluster *c, struct sim_node *n, int partition, stru
                           (long long)c->delete_told);
     /* 14: in the world's minute nothing is too old, whatever clocks say that were set on the way.
      */
-    if (partition != DELETED && !c->options.retention_bytes && !c->misled &&
-        tiered_log_start(c, p->log) > 0)
+    if (partition != DELETED && !c->options.retention_bytes && tiered_log_start(c, p->log) > 0)
         cluster_violation(c, "partition %d: node %d has deleted all below %lld", partition,
                           n->at + 1, (long long)plog_start_offset(p->log));
     if (seen->checked < plog_start_offset(p->log))

@@ -2,6 +2,8 @@
  * and what the nodes make of it (placement/clock.h). */
 #include "harness/cluster_impl.h"
 
+#include "placement/clock_note.h"
+
 #include <stdlib.h>
 
 /* Clocks of nodes drift apart; CLOCK_BOOTTIME goes on while a process is stopped. */
@@ -34,11 +36,11 @@ int64_t node_time_ms(const struct cluster *c, const struct sim_node *n)
 void clock_tell(const struct cluster *c, const struct sim_node *n, struct event *ev)
 {
     ev->time.ms = node_time_ms(c, n);
-    ev->time.or_ms = n->clock.sure ? 0 : ev->boot_ms + n->clock.wall_ms;
+    ev->time.or_ms = n->clock.sure ? 0 : ev->boot_ms + clock_other_ms(&n->clock);
 }
 
-/* Machines that were switched off and begin with the same wrong clock cannot know: for them so much
- * time has passed. */
+/* Machines that were switched off and begin with the same wrong clock run on it, although they
+ * delete nothing by it. */
 static bool is_misled(const struct cluster *c, const struct sim_node *n)
 {
     int same = 0;
@@ -51,7 +53,13 @@ void clock_start(struct cluster *c, struct sim_node *n)
 {
     n->began_off_ms = n->clock_off_ms;
     c->misled = c->misled || is_misled(c, n);
+    /* One node of three or more always loses its note, and every other start is a reboot. */
+    struct clock_note note;
+    bool has_note = clock_note_make(&n->clock, &note) &&
+                    (c->nodes < 3 || c->options.seed % (uint64_t)c->nodes != (uint64_t)n->at);
     clock_begin(&n->clock, node_boot_ms(c, n), node_wall_ms(c, n), (size_t)c->nodes - 1);
+    if (has_note)
+        clock_note_apply(&note, (c->options.seed + (uint64_t)n->life) % 2 == 0, &n->clock);
 }
 
 void clock_play(struct cluster *c, struct sim_node *n)

@@ -4,10 +4,14 @@
 #include "base/log.h"
 #include "policy/delivery/dead_letters.h"
 
-/* Records appended by this time are due. While the clock is uncertain, the earlier time is used. */
+/* Records appended by this time are due. While the clock is uncertain, the earlier time is used,
+ * unless the time has kept pace with the steady clock, which began at it. Otherwise the doubt after
+ * a long stop would hold all retries for an hour. */
 static int64_t due_until_ms(const struct broker *b, const struct partition *p)
 {
-    return b->early_ms - view_ladder_delay_ms(p->topic->view);
+    int64_t set_ms = b->time_ms - b->now_ms;
+    bool has_kept_pace = set_ms >= -GROUP_TIME_SET_MS && set_ms <= GROUP_TIME_SET_MS;
+    return (has_kept_pace ? b->time_ms : b->early_ms) - view_ladder_delay_ms(p->topic->view);
 }
 
 static bool still_waits(const struct partition *p, int64_t until_ms)

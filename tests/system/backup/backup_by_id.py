@@ -157,8 +157,15 @@ def test_deleted_topics_expire_under_the_edition_by_the_clusters_clock() -> None
     def advance(days: int) -> None:
         n.call("term", "all")
         clock.write_bytes((days * DAY).to_bytes(8, "little"))
-        Path(n.data, "clock").unlink()  # or the node would doubt its clock for an hour
         n.call("start", "all", "--wait")
+
+        def is_trusted() -> bool:
+            if n.http("GET", "/v1/status?scope=node")[1]["clock"]["sure"]:
+                return True
+            Path(n.data, "clock").unlink(missing_ok=True)  # or the node would doubt its clock for an hour
+            return False
+
+        node.wait(is_trusted)
 
     with Place() as place, n:
         where, periods = place / "b", {"shop.day": "1d", "shop.again": "1d", "shop.year": "365d", "shop.lost": "1d"}

@@ -1,4 +1,4 @@
-"""A single node that is restarted with a wrong clock deletes nothing."""
+"""Nodes that are restarted or rebooted with a wrong clock delete nothing."""
 import sys
 from pathlib import Path
 
@@ -34,17 +34,48 @@ def test_the_unit_shows_the_boot_id() -> None:
     assert not [x for x in lines if x.startswith(("ProcSubset=", "InaccessiblePaths=", "TemporaryFileSystem="))]
 
 
+def reboot(n: Clocks, ahead_s: int, damage: str | None = None) -> None:
+    """A power cut of all machines. `damage` replaces the stored time."""
+    notes = [Path(one["data"], "clock") for one in n.status["nodes"]]
+    node.wait(lambda: all(note.exists() for note in notes))
+    n.call("kill", "all")
+    for note in notes:
+        text = note.read_text("utf-8").replace(Path(BOOT_ID).read_text("utf-8").strip(), "earlier")
+        note.write_text(text if damage is None else damage, "utf-8")
+    n.set(ahead_s, *n.nodes)
+    n.call("start", "all", "--wait")
+
+
+def assert_doubted(n: Clocks) -> None:
+    node.wait(lambda: ["clock has jumped ahead by 259" in a for a in alarms(n)] == [True] * len(n.nodes))
+    started = n.http("GET", "/v1/status")[1]["uptime_s"]
+    node.wait(lambda: n.http("GET", "/v1/status")[1]["uptime_s"] > started + 1)
+    assert n.consume("t") == SENT
+
+
 def test_a_jump_while_stopped_and_a_reboot() -> None:
     with Clocks() as n:
         n.produce("t", SENT)
         restart_ahead(n, jump_while_running=False)
         assert not alarms(n), alarms(n)
-        n.call("term", "1")
-        note = Path(n.data, "clock")
-        note.write_text(note.read_text("utf-8").replace(Path(BOOT_ID).read_text("utf-8").strip(), "earlier"), "utf-8")
-        n.set(8 * DAY, 1)
-        n.start()
-        node.wait(lambda: n.consume("t") == [])  # the machine was off for 8 days
+        reboot(n, 600)  # an ordinary stop
+        assert n.metric("writ_clock_doubted") == 0 and not alarms(n)
+        reboot(n, 30 * DAY + 900, damage="\0\0")
+        assert_doubted(n)
+        reboot(n, 30 * DAY + 900)
+        assert_doubted(n)
+        Path(n.data, "clock").unlink()  # the machine really was off for a month
+        node.wait(lambda: n.consume("t") == [] and not alarms(n))
+
+
+def test_all_machines_boot_with_a_wrong_clock() -> None:
+    with Clocks(nodes=3) as n:
+        n.produce("t", SENT)
+        reboot(n, 30 * DAY)
+        assert_doubted(n)
+        n.set(0, *n.nodes)
+        node.wait(lambda: not alarms(n) and n.metric("writ_clock_doubted") == 0)
+        assert n.consume("t") == SENT
 
 
 def test_without_the_boot_id() -> None:

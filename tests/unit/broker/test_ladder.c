@@ -230,6 +230,8 @@ static void test_delays(void **state)
     s.conn = consumer;
     world_doubt_time(s.w, 3600000, 0); /* a clock that has jumped makes nothing due */
     assert_int_equal(shown(&s, RUNG_1), 1);
+    world_doubt_time(s.w, 0, -86400000); /* a long stop holds nothing back */
+    assert_int_equal(shown(&s, RUNG_1), 1);
     world_set_time(s.w, 0);
     shop_apply(&s, "," CONTRACT(100, ",\"retry\":[\"1m\",\"1s\"]"));
     assert_int_equal(shown(&s, RUNG_1), 0);

@@ -1,8 +1,9 @@
 /* Whose clock is believed: what jumps, by any amount and in both directions, and is set right. */
-#include "placement/clock.h"
+#include "placement/clock_note.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -14,8 +15,9 @@ enum { NODES = 5 };
 /* Nodes that look at their clocks each second and hear each other. */
 struct play {
     struct clock clock[NODES];
-    int64_t off_ms[NODES]; /* of the machine's clock */
-    bool silent[NODES];    /* cut off from the others */
+    int64_t off_ms[NODES];    /* of the machine's clock */
+    bool silent[NODES];       /* cut off from the others */
+    int64_t booted_ms[NODES]; /* subtracted from the uptime */
     int n;
     int32_t controller;
     int64_t true_ms;
@@ -23,7 +25,7 @@ struct play {
 
 static int64_t boot_ms(const struct play *p, int i)
 {
-    return p->true_ms - 1000000000000 + INT64_C(777777) * (i + 1);
+    return p->true_ms - 1000000000000 + INT64_C(777777) * (i + 1) - p->booted_ms[i];
 }
 
 static int64_t time_ms(const struct play *p, int i)
@@ -203,7 +205,7 @@ static void test_restart_in_doubt(void **state)
         struct clock before = p.clock[0];
         p.true_ms += 60 * SECOND;
         start(&p);
-        clock_resume(&p.clock[0], before.own_ms, before.jumped_ms, before.jumped_to_ms);
+        clock_resume(&p.clock[0], before.own_ms, false, before.jumped_ms, before.jumped_to_ms);
         p.off_ms[0] = right ? 0 : p.off_ms[0];
         pass(&p, SECOND);
         assert_true(time_ms(&p, 0) == p.true_ms && p.clock[0].sure == right);
@@ -320,6 +322,155 @@ static void test_small_steps(void **state)
     }
 }
 
+/* Starts a node again from the text that it has stored. */
+static void restart(struct play *p, int i, bool reboots)
+{
+    struct clock_note note;
+    char text[CLOCK_NOTE_BYTES + 1] = {0};
+    assert_true(clock_note_make(&p->clock[i], &note));
+    clock_note_encode(&note, "a", text);
+    if (reboots)
+        p->booted_ms[i] += boot_ms(p, i) - 5 * SECOND;
+    assert_int_equal(clock_note_decode(text, reboots ? "b" : "a", boot_ms(p, i), &note),
+                     reboots ? CLOCK_NOTE_EARLIER_BOOT : CLOCK_NOTE_THIS_BOOT);
+    clock_begin(&p->clock[i], boot_ms(p, i), p->true_ms + p->off_ms[i], (size_t)p->n - 1);
+    clock_note_apply(&note, reboots, &p->clock[i]);
+}
+
+/* A running cluster whose first `stopped` nodes are down for a time and come back with a clock. */
+static struct play after_stop(int n, int stopped, int64_t down_ms, int64_t off_ms, bool reboots)
+{
+    struct play p = begin(n);
+    start(&p);
+    pass(&p, 5 * SECOND);
+    p.true_ms += down_ms;
+    for (int i = 0; i < stopped; i++) {
+        p.off_ms[i] = off_ms;
+        restart(&p, i, reboots);
+    }
+    return p;
+}
+
+/* No node trusts a wrong time, or would store one. */
+static void pass_unharmed(struct play *p, int64_t ms)
+{
+    for (int64_t end_ms = p->true_ms + ms; p->true_ms < end_ms; pass(p, SECOND))
+        for (int i = 0; i < p->n; i++) {
+            struct clock_note note;
+            assert_true(!p->clock[i].sure || is_right(p, i));
+            if (clock_note_make(&p->clock[i], &note))
+                assert_in_range(p->true_ms - note.own_ms - note.uptime_ms, 0, HOUR);
+        }
+}
+
+static void assert_all_right(struct play *p)
+{
+    pass(p, 3 * SECOND);
+    for (int i = 0; i < p->n; i++)
+        assert_true(is_right(p, i) && !p->clock[i].jumped && !p->clock[i].wrong);
+}
+
+static void test_any_number_starts_with_a_wrong_clock(void **state)
+{
+    (void)state;
+    static const int64_t off_ms[] = {HOUR, 30 * DAY, 1LL << 40, -HOUR, -1600000000000};
+    for (size_t k = 0; k < 2 * sizeof off_ms / sizeof *off_ms; k++)
+        for (int n = 1; n <= NODES; n++)
+            for (int stopped = 1; stopped <= n; stopped++) {
+                struct play p = after_stop(n, stopped, 100 * SECOND, off_ms[k / 2], k % 2);
+                pass_unharmed(&p, 120 * SECOND);
+                memset(p.off_ms, 0, sizeof p.off_ms);
+                assert_all_right(&p);
+            }
+}
+
+static void test_restarts_and_reboots_do_not_end_the_doubt(void **state)
+{
+    (void)state;
+    for (int n = 1; n <= 3; n += 2) {
+        struct play p = after_stop(n, n, SECOND, 30 * DAY, true);
+        for (int round = 0; round < 6; round++) {
+            pass_unharmed(&p, HOUR / 3);
+            for (int i = 0; i < n; i++)
+                restart(&p, i, round % 2);
+        }
+        memset(p.off_ms, 0, sizeof p.off_ms);
+        assert_all_right(&p);
+    }
+}
+
+static void test_new_nodes_are_no_witnesses(void **state)
+{
+    (void)state;
+    for (int k = 0; k < 4; k++) {
+        struct play p = after_stop(3, 3, SECOND, 30 * DAY, k % 2);
+        for (int i = 1 + k / 2; i < 3; i++)
+            clock_begin(&p.clock[i], boot_ms(&p, i), p.true_ms + 30 * DAY, 2);
+        pass_unharmed(&p, HOUR - 10 * SECOND);
+    }
+}
+
+static void test_a_short_stop_raises_no_doubt(void **state)
+{
+    (void)state;
+    for (int n = 1; n <= 3; n++) {
+        struct play p = after_stop(n, n, CLOCK_STOP_MS, 0, true);
+        assert_false(p.clock[0].jumped);
+        assert_all_right(&p);
+        p = after_stop(n, n, 30 * DAY, 0, false); /* the machines have kept the time */
+        assert_all_right(&p);
+    }
+}
+
+/* The nodes run on the right time, and delete by it after an hour, despite a restart. */
+static void test_a_long_stop_of_all(void **state)
+{
+    (void)state;
+    for (int n = 1; n <= 3; n++) {
+        struct play p = after_stop(n, n, 3 * DAY, 0, true);
+        pass(&p, HOUR / 2);
+        restart(&p, 0, false);
+        pass(&p, HOUR / 2 - 5 * SECOND);
+        for (int i = 0; i < n; i++) {
+            assert_true(!p.clock[i].sure && time_ms(&p, i) == p.true_ms);
+            assert_int_equal(p.clock[i].offset_ms - clock_other_ms(&p.clock[i]), 3 * DAY);
+        }
+        pass(&p, 5 * SECOND);
+        assert_all_right(&p);
+    }
+}
+
+static void test_a_witness_or_the_operator_ends_the_doubt(void **state)
+{
+    (void)state;
+    struct play p = after_stop(3, 2, 30 * DAY, 0, true);
+    assert_all_right(&p);
+    p = after_stop(3, 3, 30 * DAY, 0, true);
+    pass(&p, 5 * SECOND);
+    clock_confirm(&p.clock[2]);
+    assert_all_right(&p);
+}
+
+static void test_damaged_and_earlier_notes(void **state)
+{
+    (void)state;
+    const struct clock_note note = {1700000000000, 5, 1800000000000, 77777, true};
+    struct clock_note back;
+    char text[CLOCK_NOTE_BYTES + 1] = {0};
+    for (size_t i = 1; i < CLOCK_NOTE_BYTES; i++)
+        for (int bit = 0; bit < 8; bit++) {
+            clock_note_encode(&note, "a", text);
+            text[i] = (char)(text[i] ^ (1 << bit));
+            if (clock_note_decode(text, "b", 1, &back) != CLOCK_NOTE_DAMAGED)
+                assert_true(back.own_ms == note.own_ms && back.uptime_ms == note.uptime_ms);
+        }
+    assert_int_equal(clock_note_decode("", "a", 9, &back), CLOCK_NOTE_DAMAGED);
+    assert_int_equal(clock_note_decode("a 1 0 0\n", "a", 9, &back), CLOCK_NOTE_THIS_BOOT);
+    assert_int_equal(clock_note_decode("a 1 0 0 8\n", "a", 9, &back), CLOCK_NOTE_THIS_BOOT);
+    assert_int_equal(clock_note_decode("a 1 0 0 8\n", "b", 9, &back), CLOCK_NOTE_OUTDATED);
+    assert_int_equal(clock_note_decode("- 1 0 0 8\n", "b", 7, &back), CLOCK_NOTE_OUTDATED);
+}
+
 static void test_word(void **state)
 {
     (void)state;
@@ -350,6 +501,13 @@ int main(void)
         cmocka_unit_test(test_a_wrong_majority_is_set_right),
         cmocka_unit_test(test_two),
         cmocka_unit_test(test_small_steps),
+        cmocka_unit_test(test_any_number_starts_with_a_wrong_clock),
+        cmocka_unit_test(test_restarts_and_reboots_do_not_end_the_doubt),
+        cmocka_unit_test(test_new_nodes_are_no_witnesses),
+        cmocka_unit_test(test_a_short_stop_raises_no_doubt),
+        cmocka_unit_test(test_a_long_stop_of_all),
+        cmocka_unit_test(test_a_witness_or_the_operator_ends_the_doubt),
+        cmocka_unit_test(test_damaged_and_earlier_notes),
         cmocka_unit_test(test_word),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -111,7 +111,7 @@ int64_t cuts_kept_from(const struct broker *b, const struct partition *p)
 {
     int64_t lowest = INT64_MAX;
     struct search s = {p, partition_failover(p), note_lowest_cut, &lowest};
-    if (p->outcomes && s.failover && b->time_ms - s.failover->time_ms < CUTS_KEPT_MS)
+    if (p->outcomes && s.failover && b->early_ms - s.failover->time_ms < CUTS_KEPT_MS)
         each_of_last_failover(&s, s.failover->offset + 1);
     return lowest;
 }
