@@ -96,13 +96,16 @@ static bool counts(const struct clock_vote *v, int64_t boot_ms)
     return !v->jumped && boot_ms - v->heard_ms <= CLOCK_FRESH_MS;
 }
 
-/* Has a node recently reported a jump? Then a time adopted from the others is also uncertain. */
-static bool has_jumped_vote(const struct clock *c)
+/* Has a node's clock jumped away from a trusted time other than this one? */
+static bool is_disputed(const struct clock *c, int64_t offset_ms)
 {
-    for (size_t i = 0; i < c->votes_n; i++)
-        if (c->vote[i].jumped && c->look_ms - c->vote[i].heard_ms <= CLOCK_FRESH_MS)
+    for (size_t i = 0; i < c->votes_n; i++) {
+        const struct clock_vote *v = &c->vote[i];
+        if (v->jumped && v->has_basis && c->look_ms - v->heard_ms <= CLOCK_FRESH_MS &&
+            !near(v->offset_ms, offset_ms))
             return true;
-    return false;
+    }
+    return c->jumped && c->has_basis && !near(c->own_ms, offset_ms);
 }
 
 /* Counts the nodes, including this one, that agree with the offset. *ruled: the controller
@@ -110,7 +113,7 @@ static bool has_jumped_vote(const struct clock *c)
 static size_t support(const struct clock *c, int64_t offset_ms, int32_t controller, bool *ruled)
 {
     size_t n = near(c->own_ms, offset_ms) && !c->jumped;
-    bool needs_witnesses = !c->sure && !c->continues && (c->jumped || has_jumped_vote(c));
+    bool needs_witnesses = !c->sure && !c->continues && is_disputed(c, offset_ms);
     *ruled = false;
     for (size_t i = 0; i < c->votes_n; i++) {
         const struct clock_vote *v = &c->vote[i];
@@ -178,6 +181,15 @@ static bool is_contradicted(const struct clock *c)
     return false;
 }
 
+/* Has a node recently reported a jump? Then the time adopted from the others is also uncertain. */
+static bool has_jumped_vote(const struct clock *c)
+{
+    for (size_t i = 0; i < c->votes_n; i++)
+        if (c->vote[i].jumped && c->look_ms - c->vote[i].heard_ms <= CLOCK_FRESH_MS)
+            return true;
+    return false;
+}
+
 static void decide(struct clock *c, size_t others, int32_t controller)
 {
     bool even = !c->jumped && near(c->own_ms, c->offset_ms);
@@ -239,6 +251,7 @@ void clock_heard(struct clock *c, int32_t node, const struct clock_word *word, i
     struct clock_vote vote = {.node = node,
                               .jumped = word->jumped,
                               .sure = word->sure,
+                              .has_basis = word->has_basis,
                               .is_witness = word->sure || word->continues,
                               .offset_ms = word->time_ms - boot_ms,
                               .heard_ms = boot_ms};
@@ -257,17 +270,25 @@ void clock_heard(struct clock *c, int32_t node, const struct clock_word *word, i
 
 struct clock_word clock_word(const struct clock *c, int64_t boot_ms)
 {
-    return (struct clock_word){boot_ms + c->own_ms, c->jumped, c->sure && !c->wrong, c->continues};
+    return (struct clock_word){boot_ms + c->own_ms, c->jumped, c->sure && !c->wrong, c->continues,
+                               c->has_basis};
 }
 
-enum { WORD_VERSION = 1, WORD_BYTES = 1 + 8 + 1, JUMPED = 1, SURE = 2, CONTINUES = 4 };
+enum {
+    WORD_VERSION = 1,
+    WORD_BYTES = 1 + 8 + 1,
+    JUMPED = 1,
+    SURE = 2,
+    CONTINUES = 4,
+    HAS_BASIS = 8
+};
 
 void clock_word_encode(const struct clock_word *w, struct bytes *out)
 {
     bytes_add_u8(out, WORD_VERSION);
     bytes_add_be64(out, (uint64_t)w->time_ms);
     bytes_add_u8(out, (uint8_t)((w->jumped ? JUMPED : 0) | (w->sure ? SURE : 0) |
-                                (w->continues ? CONTINUES : 0)));
+                                (w->continues ? CONTINUES : 0) | (w->has_basis ? HAS_BASIS : 0)));
 }
 
 /* Ignores trailing fields that later versions may add. */
@@ -276,7 +297,7 @@ bool clock_word_decode(struct slice in, struct clock_word *out)
     if (in.n < WORD_BYTES || in.p[0] < WORD_VERSION)
         return false;
     *out = (struct clock_word){(int64_t)be64_get(in.p + 1), in.p[9] & JUMPED, in.p[9] & SURE,
-                               in.p[9] & CONTINUES};
+                               in.p[9] & CONTINUES, in.p[9] & HAS_BASIS};
     return true;
 }
 

@@ -36,7 +36,7 @@ enum {
 struct clock_word {
     int64_t time_ms; /* by the sender's own clock */
     bool jumped, sure;
-    bool continues; /* as in struct clock; releases before 0.7.0 neither send nor read it */
+    bool continues, has_basis; /* as in struct clock; releases before 0.7.0 ignore them */
 };
 void clock_word_encode(const struct clock_word *w, struct bytes *out);
 bool clock_word_decode(struct slice in, struct clock_word *out);
@@ -46,7 +46,7 @@ struct clock_vote {
     int32_t node;
     bool jumped; /* its clock jumped, so the vote does not count */
     bool sure;   /* trusts its time; decisive if it is the controller */
-    bool is_witness;
+    bool is_witness, has_basis;
     int64_t offset_ms; /* its time minus this node's boot_ms */
     int64_t heard_ms;
 };

@@ -3,6 +3,7 @@ import os
 import subprocess
 import sys
 import time
+from pathlib import Path
 
 from suites import suite
 
@@ -94,6 +95,8 @@ def test_clocks_that_differ():
     with Faulty("--nodes", "3") as n:
         assert not alarms(n)
         n.call("term", "all")
+        for one in n.status["nodes"]:
+            Path(one["data"], "clock").unlink(missing_ok=True)  # or each node would report a jump instead
         n.env["DEV_CLUSTER_WRAP"] += " FAULT_CLOCK=%i00"
         n.call("start", "all", "--wait")
         node.wait(lambda: len(alarms(n)) == 2)

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from faults import DAY, Clocks, alarms
 from suites import suite
+from support.command_line import apply, writ
 
 import node
 
@@ -71,11 +72,15 @@ def test_a_jump_while_stopped_and_a_reboot() -> None:
 def test_all_machines_boot_with_a_wrong_clock() -> None:
     with Clocks(nodes=3) as n:
         n.produce("t", SENT)
+        apply(n, {"kind": "Policy", "name": "all", "prefix": "", "deletion": {"grace": "7d"}})
+        n.produce("deleted", ["kept"])
+        writ(n, "delete", "topic", "deleted", "--accept", "loses-records")
         reboot(n, 30 * DAY)
         assert_doubted(n)
         n.set(0, *n.nodes)
         node.wait(lambda: not alarms(n) and n.metric("writ_clock_doubted") == 0)
         assert n.consume("t") == SENT
+        writ(n, "topic", "undelete", "deleted")
 
 
 def test_without_the_boot_id() -> None:

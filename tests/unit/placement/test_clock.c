@@ -410,6 +410,22 @@ static void test_new_nodes_are_no_witnesses(void **state)
     }
 }
 
+/* One node is started first, and its clock is corrected or goes wrong before the others come. */
+static void test_a_jump_while_the_cluster_forms(void **state)
+{
+    (void)state;
+    for (int is_corrected = 0; is_corrected < 2; is_corrected++) {
+        struct play p = begin(3);
+        p.off_ms[0] = is_corrected ? DAY : 0;
+        start(&p);
+        p.clock[0].has_basis = !is_corrected;
+        p.off_ms[0] = is_corrected ? 0 : DAY;
+        pass(&p, 3 * SECOND);
+        for (int i = 0; i < 3; i++)
+            assert_true(is_right(&p, i));
+    }
+}
+
 static void test_a_short_stop_raises_no_doubt(void **state)
 {
     (void)state;
@@ -504,6 +520,7 @@ int main(void)
         cmocka_unit_test(test_any_number_starts_with_a_wrong_clock),
         cmocka_unit_test(test_restarts_and_reboots_do_not_end_the_doubt),
         cmocka_unit_test(test_new_nodes_are_no_witnesses),
+        cmocka_unit_test(test_a_jump_while_the_cluster_forms),
         cmocka_unit_test(test_a_short_stop_raises_no_doubt),
         cmocka_unit_test(test_a_long_stop_of_all),
         cmocka_unit_test(test_a_witness_or_the_operator_ends_the_doubt),
