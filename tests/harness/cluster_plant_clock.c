@@ -11,6 +11,7 @@ WRAPPED(void, clock_look, struct clock *c, int64_t boot_ms, int64_t wall_ms, siz
     __real_clock_look(c, boot_ms, wall_ms, others, controller);
     if (!cluster_planted(PLANT_CLOCK_BELIEVED) && !cluster_planted(PLANT_WAITS_BY_THE_DAY))
         return;
+    c->has_gap = false;
     c->offset_ms = c->wall_ms;
     c->sure = cluster_planted(PLANT_CLOCK_BELIEVED);
 }
