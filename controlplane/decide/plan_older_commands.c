@@ -80,7 +80,8 @@ static void tell(struct plan *p, const struct commands *c, struct feature_use us
     if (use.level <= works)
         return;
     tell_backups(p, c, works, use);
-    tell_checks(p, works, use);
+    if (c->oldest < VIEW_LEVEL_SIXTH)
+        tell_checks(p, works, use);
 }
 
 void plan_tell_older_commands(struct plan *p, struct feature_use use)

@@ -92,7 +92,8 @@ def test_a_backup_job_of_0_6_0() -> None:
         run("0.6.0", n, "backup", place / "b")
         upgrade(n)
         file = write(place, "newer.json", *NEWER_OTHERS["0.6.0"])
-        assert notices(n, "plan", "-f", file) == notices(n, "apply", "-f", file) == ["older.backup"]
+        codes = notices(n, "plan", "-f", file)
+        assert codes == notices(n, "apply", "-f", file) == ["older.backup"], codes
         rejected("0.6.0", n, "cannot restore", "backup", place / "b")
         assert check_passes("0.6.0", n, place)
 
