@@ -85,10 +85,15 @@ static bool store_is_denied(const struct view *v, const struct permit_rules *rul
 bool view_permits(const struct view *v, enum permit_path path, const struct permit_rules *rules,
                   struct access_need need, struct slice name)
 {
-    if (need.resource != ACCESS_TOPIC || path == PERMIT_API)
+    bool reads = need.operation == ACCESS_READ || need.operation == ACCESS_DESCRIBE;
+    if (need.resource != ACCESS_TOPIC || (path == PERMIT_API && !reads))
         return rules->allows(rules->arg, need, name);
     struct view_resolved topic = view_resolve(v, name);
-    bool reads = need.operation == ACCESS_READ || need.operation == ACCESS_DESCRIBE;
+    /* A group's readers also find its failed records in the console and in traces. */
+    if (path == PERMIT_API)
+        return (topic.hands_back && !rules->denies(rules->arg, need, name) &&
+                ladder_permits(&topic.parent, rules, need, name)) ||
+               rules->allows(rules->arg, need, name);
     if (topic.hands_back)
         return !rules->denies(rules->arg, need, name) &&
                ((reads && is_of_own_webhook(v, rules, &topic)) ||

@@ -12,7 +12,7 @@ from suites import suite
 from support.command_line import writ
 from support.kafka_messages import Connection
 from support.team_member import MemberNode
-from support.teams import admins, apply, set_up, team, topic
+from support.teams import admins, apply, send, set_up, team, topic
 from support.users import PASSWORD, user
 
 from node import Node, main, wait
@@ -29,7 +29,7 @@ def shared() -> Iterator[tuple[MemberNode]]:
     with MemberNode("--governance", "on") as n:
         readers = [{"kind": "Grant", "name": name, "principals": [f"team:{name}"], "role": "consumer", "topics": ["shop.*"],
                     "groups": [name + "*"]} for name in ("billing", "mail")]
-        set_up(n, "ada sam bob mia eve", admins("ada"), team("shop", "sam"), team("billing", "bob"), team("mail", "mia"), *readers,
+        set_up(n, "ada sam bob mia eve uma", admins("ada"), team("shop", "sam"), team("billing", "bob"), team("mail", "mia"), *readers,
                {"kind": "Policy", "name": "shop", "prefix": "shop.", "owner": "shop"})
         yield (n,)
 
@@ -130,6 +130,17 @@ def test_the_frameworks_give_the_reason_and_the_origin(n: MemberNode) -> None:
         assert [bob.send(retry, headers, b"[]") for headers in (stored, spring("kafka_", "shop.b", 7))] == [INVALID_RECORD, 0]
     assert [(r["writ-retry-origin"], "payload.invalid" in r["writ-retry-refused"]) for r in read(n, dead)] == [("shop.b/0/7", True)]
     assert len(read(n, retry)) == len(cases) + 1
+
+
+def test_a_reader_finds_its_dead_letters_in_the_console_and_in_traces(n: MemberNode) -> None:
+    contract(n, "shop.g", index=["/n"])
+    apply(n, None, {"kind": "Grant", "name": "one", "principals": ["uma"], "role": "consumer", "topics": ["shop.g"], "groups": ["u"]})
+    with Client(n, "uma") as uma, Client(n, "bob") as bob:
+        assert uma.send("shop.g.dead.u", connect("shop.g", 0)) == bob.send("shop.g.dead.billing", []) == 0
+    assert [t["name"] for t in send(n, "uma", "GET", "/v1/activity/topics?search=.dead.")[1]["items"]] == ["shop.g.dead.u"]
+    assert [send(n, "uma", "GET", f"/v1/topics/shop.g.dead.{group}/partitions")[0] for group in ("u", "billing")] == [200, 403]
+    traced = writ(n, "trace", "1", by=user("uma"))
+    assert "attempt 1: DataException: not Avro" in traced and "billing" not in traced, traced
 
 
 def test_a_stack_trace_does_not_make_a_record_too_large(n: MemberNode) -> None:

@@ -109,8 +109,8 @@ static void test_permissions(void **state)
     /* Reading and writing by PERMIT_CLIENT, PERMIT_OWN and PERMIT_API. */
     static const char *const cases[][3] = {
         {"member", "a", "r- r- r-"},
-        {"member", "a.retry-1.g", "rw rw --"},
-        {"member", "a.dead.g", "rw rw --"},
+        {"member", "a.retry-1.g", "rw rw r-"},
+        {"member", "a.dead.g", "rw rw r-"},
         {"member", "a.retry-1.new", "-- -- --"},
         {"member", "a.quarantine", "-- -- --"},
         {"member", "a.objects", "-- r- --"},
@@ -126,7 +126,7 @@ static void test_permissions(void **state)
         {"denied", "b.quarantine", "rw rw rw"},
         {"denied", "b.objects", "rw rw rw"},
         {"denied", "b.dead.g", "rw rw rw"},
-        {"barred", "a.retry-1.g", "rw rw --"},
+        {"barred", "a.retry-1.g", "rw rw r-"},
         {"barred", "a.dead.g", "-w -w --"},
         {"ada", "a.objects", "-- rw rw"},
     };
