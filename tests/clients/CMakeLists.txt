@@ -57,6 +57,11 @@ add_test(NAME clients_spark
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/spark/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
 set_tests_properties(clients_spark PROPERTIES TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
 
+# The sample of docs/how-to/spring.md on a production cluster.
+add_test(NAME clients_spring
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/spring/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+set_tests_properties(clients_spring PROPERTIES TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
+
 # Four clients recover from each temporary error that the manual lists.
 add_test(NAME clients_temporary
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/temporary/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
