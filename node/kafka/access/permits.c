@@ -4,6 +4,7 @@
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/schemas/adoption.h"
 #include "kafka/access/access.h"
+#include "kafka/metadata/metadata.h"
 #include "policy/policy.h"
 
 bool topic_may_be_created(const struct broker *b, struct slice name)
@@ -11,14 +12,14 @@ bool topic_may_be_created(const struct broker *b, struct slice name)
     return view_name_ungoverned(b->view, name) || view_adopting(b->view, name);
 }
 
-/* A client that can create an ordinary topic under an offered name gets that. The exception is a
- * team's application under an adopting Policy, unless it has registered a schema for the name:
+/* A client that can create an ordinary topic under an offered name gets that. The exception is
+ * Connect or a team's application under an adopting Policy, unless the name has a schema:
  * adoption would wait for one, and reject every failed record. */
 static bool means_ordinary_topic(const struct broker *b, const struct request_row *row,
                                  struct slice name)
 {
     const struct view *v = b->view;
-    if (!topic_may_be_created(b, name) ||
+    if (!topic_may_be_created(b, name) || connect_would_lose_dead_letters(b, row, name) ||
         (!access_shows(b, row, (struct access_need){ACCESS_CREATE, ACCESS_TOPIC}, name) &&
          !access_shows(b, row, (struct access_need){ACCESS_CREATE, ACCESS_CLUSTER}, SLICE_NULL)))
         return false;

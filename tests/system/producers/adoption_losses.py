@@ -64,6 +64,8 @@ def test_a_sink_does_not_start_without_a_place_for_dead_letters() -> None:
         assert prepare("app.free").endswith(b"\0\0\xff\xff") and prepare("app.free") == b""
         apply(n, {"kind": "Topic", "name": "app.existing", "team": "data", "value": {"format": "bytes"}})
         assert prepare("app.existing") == b""
+        assert prepare("app.existing.dead.sink").endswith(b"\0\0\xff\xff")
+        assert n.http("GET", "/v1/topics/app.existing.dead.sink")[1]["ladder"]["group"] == "sink"
 
 
 def test_windowed_keys() -> None:
