@@ -68,7 +68,7 @@ static bool is_absent_retry_topic(const struct broker *b, const struct request_r
            !view_ladder_is_wanted(b->view, name);
 }
 
-static bool asks_for_offered(const struct broker *b, const struct request_row *row,
+static bool requests_offered(const struct broker *b, const struct request_row *row,
                              struct slice name)
 {
     const struct wire_metadata_request *req = row->request;
@@ -128,7 +128,7 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
         o->error_code = topic_name_valid(in->name) ? WIRE_E_UNKNOWN_TOPIC_OR_PARTITION
                                                    : WIRE_E_INVALID_TOPIC_EXCEPTION;
     if (work && work->error[i] && in->name.p &&
-        (view_ladder_is_wanted(b->view, in->name) || asks_for_offered(b, row, in->name)))
+        (view_ladder_is_wanted(b->view, in->name) || requests_offered(b, row, in->name)))
         return true; /* it needs no contract of its own; metadata_created logs the real reason */
     if (is_reported && (req->allow_auto_topic_creation || view_topic_kept(b->view, in->name)))
         unknown_topic_tell(b, row, in->name);
@@ -213,7 +213,7 @@ static bool metadata_may_create(const struct broker *b, const struct request_row
     if (named.hands_back)
         return (named.kind == TOPIC_RETRY || req->allow_auto_topic_creation) &&
                may_create_ladder(b, row, name);
-    if (asks_for_offered(b, row, name))
+    if (requests_offered(b, row, name))
         return true;
     return b->config.auto_create_topics && req->allow_auto_topic_creation && name.p &&
            !topic_by_name(b, name) && topic_name_valid(name) && !view_name_internal(name) &&
@@ -279,7 +279,7 @@ static void metadata_begin(struct broker *b, struct request_row *row)
             continue;
         int16_t refused = 0;
         struct slice name = req->topics[i].name;
-        bool is_offered = asks_for_offered(b, row, name);
+        bool is_offered = requests_offered(b, row, name);
         if (!is_offered && !view_ladder_is_wanted(b->view, name))
             refused = access_create_refused(b, row, req->topics[i].name);
         /* Who used a topic that is deleted has rights on its name: it is told that it is gone. */
