@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/json_read.h"
+#include "base/poison.h"
 
 const struct body_row *body_resolve(const struct body_row *row)
 {
@@ -21,9 +22,12 @@ void *body_list_add(struct body_list *list, size_t item_bytes, struct arena *a)
 {
     ASSERT(list->json.n == 0);
     if (list->n >= list->cap) {
+        void *grown = arena_zalloc(a, 2 * list->n + 1, item_bytes);
+        if (list->n > 0)
+            memcpy(grown, list->item, list->n * item_bytes);
+        poison_region(list->item, list->cap * item_bytes);
+        list->item = grown;
         list->cap = 2 * list->n + 1;
-        void *grown = arena_zalloc(a, list->cap, item_bytes);
-        list->item = list->n > 0 ? memcpy(grown, list->item, list->n * item_bytes) : grown;
     }
     return (char *)list->item + list->n++ * item_bytes;
 }

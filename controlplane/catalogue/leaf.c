@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/poison.h"
 #include "catalogue/config.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/masks/view_mask.h"
@@ -54,6 +55,7 @@ static void lay(struct laying *l, const struct view_partition *p, uint64_t rev)
         l->partition = mem_realloc(l->partition, l->cap * sizeof *l->partition);
         l->rev = mem_realloc(l->rev, l->cap * sizeof *l->rev);
     }
+    POISON_MOVE(l->partition, l->cap);
     l->partition[l->n] = *p;
     l->rev[l->n++] = rev;
 }

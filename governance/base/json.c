@@ -6,6 +6,7 @@
 #include "base/json_scan.h"
 #include "base/json_text.h"
 #include "base/mem.h"
+#include "base/poison.h"
 
 enum { NODES_FIRST = 32 };
 
@@ -263,6 +264,12 @@ static bool more_nodes(struct parser *ps)
         doc->cap = cap;
     }
     ps->room = ps->max_nodes != 0 && ps->max_nodes < doc->cap ? ps->max_nodes : doc->cap;
+#ifdef WRIT_POISON
+    if (doc->n < POISON_SMALL_ITEMS) {
+        POISON_MOVE(doc->node, doc->cap);
+        ps->room = doc->n + 1;
+    }
+#endif
     return true;
 }
 

@@ -3,12 +3,17 @@
 #include "json/compile.h"
 
 #include "base/mem.h"
+#include "base/poison.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
 void *compile_grow(void *list, uint32_t n, uint32_t *cap, size_t size)
 {
+#ifdef WRIT_POISON
+    if (n < *cap && *cap <= 4 * POISON_SMALL_ITEMS)
+        return poison_move(list, *cap * size);
+#endif
     if (n < *cap)
         return list;
     *cap = *cap ? *cap * 2 : 32;

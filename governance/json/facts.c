@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/poison.h"
 
 uint8_t types_of(uint8_t types)
 {
@@ -22,6 +23,7 @@ struct facts *facts_new(struct compare *v, const struct facts *like)
         v->spare[v->spare_cap++] = MEM_NEW(struct facts);
     }
     struct facts *f = v->spare[v->spare_n++];
+    unpoison_region(f, sizeof *f);
     if (like)
         facts_copy(f, like);
     else
@@ -33,6 +35,7 @@ void facts_done(struct compare *v, struct facts *f)
 {
     ASSERT(v->spare_n > 0 && v->spare[v->spare_n - 1] == f);
     v->spare_n--;
+    poison_region(f, sizeof *f);
 }
 
 bool facts_have(const struct compare *v, const struct facts *f, struct part p)

@@ -2,6 +2,7 @@
 #include "json/run.h"
 
 #include "base/mem.h"
+#include "base/poison.h"
 
 static uint32_t new_marks(struct run *v, uint32_t node)
 {
@@ -12,6 +13,7 @@ static uint32_t new_marks(struct run *v, uint32_t node)
         s->words_cap = (start + n) * 2;
         s->words = mem_realloc(s->words, s->words_cap * sizeof *s->words);
     }
+    POISON_MOVE(s->words, s->words_cap);
     memset(s->words + start, 0, n * sizeof *s->words);
     s->words_n += n;
     run_charge(v, n);
@@ -27,6 +29,7 @@ void run_push(struct run *v, uint32_t rule, uint32_t node, bool explain, bool in
         s->frames_cap = s->frames_cap ? s->frames_cap * 2 : 64;
         s->frames = mem_realloc(s->frames, s->frames_cap * sizeof *s->frames);
     }
+    POISON_MOVE(s->frames, s->frames_cap);
     uint8_t type = v->nodes[node].type;
     bool marks = v->rules[rule].unevaluated ||
                  (in_place && s->frames_n > 0 && s->frames[s->frames_n - 1].marks != MARKS_NONE);

@@ -4,6 +4,7 @@
 #include "base/ascii.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/poison.h"
 
 struct proto_scratch {
     struct frame frame[PROTO_VALUE_DEPTH_MAX + 1];
@@ -34,6 +35,7 @@ static bool open_frame(struct run *v, const struct proto_message *m, const struc
             s->bits_cap = 2 * (bits + words);
             s->bits = mem_realloc(s->bits, s->bits_cap * sizeof *s->bits);
         }
+        POISON_MOVE(s->bits, s->bits_cap);
         memset(s->bits + bits, 0, words * sizeof *s->bits);
     }
     v->frame[v->frames_n++] = (struct frame){.message = m,

@@ -1,5 +1,6 @@
 /* The write cycle: records wait in batches, batches go to the log, and when the high watermark has
  * passed one, what its records say becomes true. Who waits for one stands in a queue: cycle.c. */
+#include "base/poison.h"
 #include "group/internal.h"
 #include "group/pieces.h"
 
@@ -14,6 +15,7 @@ static struct write_batch *batch_new(struct store *st)
 {
     struct write_batch *b = st->spare;
     if (b) {
+        unpoison_region(b, sizeof *b);
         st->spare = b->next;
         st->spares_n--;
     } else {
@@ -60,6 +62,7 @@ static void batch_drop_first(struct store *st)
     b->next = st->spare;
     st->spare = b;
     st->spares_n++;
+    poison_region(b, sizeof *b);
 }
 
 bool write_has_room(const struct store *st, uint64_t bytes, uint64_t max_bytes)
@@ -261,6 +264,7 @@ static void wait_push(struct group_shard *s, struct write_wait w)
         st->waits_first = 0;
         st->waits_cap = cap;
     }
+    POISON_MOVE(st->wait, st->waits_cap);
     w.seq = st->next_seq - 1;
     w.deadline_ms = s->now_ms + s->config.write_timeout_ms;
     st->wait[(st->waits_first + st->waits_n++) % st->waits_cap] = w;
@@ -420,6 +424,7 @@ void write_free(struct group_shard *s)
         batch_free(st, b);
     }
     for (struct write_batch *b = st->spare, *next; b; b = next) {
+        unpoison_region(b, sizeof *b);
         next = b->next;
         batch_free(st, b);
     }

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/poison.h"
 
 const uint8_t log_zeros[16384] = {0};
 
@@ -26,6 +27,7 @@ struct log_entry *log_entry_push(struct store *s, enum log_record_kind kind, str
         s->entries_head = 0;
         s->entries_cap = cap;
     }
+    POISON_MOVE(s->entry, s->entries_cap);
     struct log_entry *e = log_entry_at(s, s->entries_n++);
     *e = (struct log_entry){.kind = kind, .plog = p, .serial = ++s->entry_serial};
     p->holds++;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/poison.h"
 
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -175,6 +176,7 @@ void conn_push(struct conn *c, struct out_part part)
         c->out_cap = cap;
         c->out_first = 0;
     }
+    POISON_MOVE(c->out, c->out_cap);
     if (!c->out_n)
         c->progress_ms = uv_now(c->net->loop);
     *conn_out(c, c->out_n++) = part;

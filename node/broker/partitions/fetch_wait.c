@@ -5,6 +5,7 @@
 #include "broker/partitions/start.h"
 
 #include "base/log.h"
+#include "base/poison.h"
 #include "log/clean.h"
 #include "log/repair.h"
 
@@ -63,6 +64,7 @@ static void fetch_grow(struct fetch_work *work, uint32_t cap)
         memcpy(withheld, work->withheld, work->parts_n * sizeof *withheld);
         work->withheld = withheld;
     }
+    poison_region(work->part, work->parts_n * sizeof *part);
     work->part = part;
     work->parts_cap = cap;
 }

@@ -4,6 +4,7 @@
 #include "base/calendar.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/poison.h"
 
 #define BROKEN_STRING "a string with invalid UTF-8, a control character or an invalid escape"
 
@@ -113,6 +114,7 @@ struct send_record *send_add_record(struct send_parser *p)
         q->records_cap = q->records_cap ? 4 * q->records_cap : 1;
         q->record = mem_realloc(q->record, q->records_cap * sizeof *q->record);
     }
+    POISON_MOVE(q->record, q->records_cap);
     q->record[q->records_n] = p->defaults;
     return &q->record[q->records_n++];
 }

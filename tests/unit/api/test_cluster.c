@@ -141,6 +141,7 @@ static void take(struct world *w, struct api_response *r)
 {
     bytes_clear(&w->text);
     bytes_add_slice(&w->text, bytes_slice(&r->body));
+    (void)bytes_cstr(&w->text); /* may move the text, so before the document refers to it */
     if (r->status != 204 && json_parse(&w->doc, bytes_slice(&w->text), NULL, NULL))
         fail_msg("no JSON: %s", bytes_cstr(&w->text));
     w->out.response.status = r->status;

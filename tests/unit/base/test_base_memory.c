@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/poison.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -54,8 +55,9 @@ static void arena_reuses(void **state)
         arena_alloc(&a, 100);
     struct arena_chunk *chunk = a.first;
     arena_reset(&a);
-    assert_ptr_equal(a.first, chunk);
-    assert_ptr_equal(arena_alloc(&a, 100), first);
+    assert_non_null(a.first);
+    assert_int_equal(a.first == chunk, !POISONING); /* which moves the chunks on purpose */
+    assert_int_equal(arena_alloc(&a, 100) == first, !POISONING);
     assert_int_equal(a.used_bytes, 112);
     arena_free(&a);
 }
