@@ -144,6 +144,7 @@ void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n)
 void catalogue_set_without_history(struct catalogue *c, bool without)
 {
     c->without_history = without;
+    c->is_offline |= without;
 }
 
 void catalogue_set_topics_may_exist(struct catalogue *c, bool may_exist)

@@ -272,6 +272,7 @@ struct catalogue {
     struct schema_scratch *schema_scratch; /* for examples; made when needed */
     bool without_history;                  /* catalogue_set_without_history */
     bool topics_may_exist;                 /* catalogue_set_topics_may_exist */
+    bool is_offline;                       /* of writ check; stays set when a history is loaded */
     struct site_journal *journal;          /* owned, or NULL */
     struct site_copy *copy; /* likewise: the pages that a standby's controller has so far */
     bool lacks_tier_store;  /* catalogue_set_tier_store */

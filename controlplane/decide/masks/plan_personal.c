@@ -108,7 +108,7 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
     struct schema *shared = (struct schema *)(uintptr_t)schema; /* only its references change */
     struct view_mask *mask = NULL;
     /* writ check has no cluster, and cannot know. */
-    if (view_would_not_mask(p->v, k) && !masked && !p->c->without_history)
+    if (view_would_not_mask(p->v, k) && !masked && !p->c->is_offline)
         plan_violation(p, index, VIOLATION_PERSONAL_NEEDS_ACCESS, "/personal/mode",
                        "masks need access control, which is off: run writ access on first, or use "
                        "mode: label");

@@ -89,6 +89,21 @@ def test_a_baseline_of_a_later_release():
         assert check([own], f"{as_yaml}---\n{json.dumps({'kind': 'Policy', 'name': 'p', 'retention': {'max': '7 dayz'}})}\n")[0] == 1
 
 
+def test_masks_against_an_export_with_older_versions():
+    """An export does not say whether access control is on."""
+    topic = {"kind": "Topic", "name": "shop.people", "team": "orders", "personal": {"mode": "mask", "fields": ["/name"]},
+             "value": {"format": "json", "compatibility": "FULL_TRANSITIVE", "schema": {"properties": {"name": {"type": "string"}}}}}
+    with tempfile.TemporaryDirectory() as folder, Node() as n:
+        assert run("access", "on", "--accept", "no-administrator", "--data", n.data)[0] == 0
+        n.change("POST", "/v1/apply", {"documents": [TEAM, topic]})
+        exported = run("export", "--data", n.data)[1]
+        assert "# Older versions" in exported, exported
+        write(folder, "export.yaml", exported)
+        write(folder, "new.json", json.dumps([topic, {**topic, "name": "shop.others"}]))
+        status, output = run("check", "-f", f"{folder}/new.json", "--against", f"{folder}/export.yaml")
+        assert status == 0, output
+
+
 def test_thirty_contracts():
     """One typo, one breaking change, one harmless one; a node says the same."""
     with tempfile.TemporaryDirectory() as before, tempfile.TemporaryDirectory() as now, Node() as n:
