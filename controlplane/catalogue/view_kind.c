@@ -1,9 +1,10 @@
 /* What a topic is, and how derived topics and their parents find each other. */
-#include "catalogue/access/team_policies.h"
+#include "catalogue/access/authors.h"
 #include "catalogue/internal.h"
 #include "policy/access/ownership.h"
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/quarantine.h"
+#include "policy/policy.h"
 
 enum topic_kind topic_kind_parse(struct slice name, int64_t mark, struct ladder_name *parent)
 {
@@ -120,12 +121,23 @@ bool view_ladder_returns(const struct view *v, struct slice name)
            !view_topic_live(v, name);
 }
 
+/* The team whose own Policy will give this topic the contract that it waits for, or empty. */
+static struct slice team_awaiting_topic(const struct view *v, const struct view_topic *t)
+{
+    const struct slice name = view_topic_name(t);
+    const struct policy *policy = policy_adopting(v->policy, v->policies_n, name, v->governance);
+    bool waits = policy && !t->link && !t->internal && !view_is_derived(t) &&
+                 view_is_by_team(v, DOCUMENT_POLICY, policy->name) &&
+                 policy_owning(v->policy, v->policies_n, name) && !view_name_ungoverned(v, name);
+    return waits ? policy->adopt.team : SLICE_NULL;
+}
+
 struct slice view_topic_team(const struct view *v, const struct view_topic *t)
 {
     if (view_is_derived(t)) {
         const struct view_topic *live = view_topic_live(v, t->parent.topic);
         t = live ? live : view_topic_kept(v, t->parent.topic);
-    } else if (!t->contract) {
+    } else if (!t->contract && t->internal_team.n > 0) {
         return t->internal_team;
     }
     if (!t)

@@ -1,6 +1,5 @@
 #include "policy/frameworks.h"
 
-#include "policy/masks/personal.h"
 #include "policy/name_list.h"
 
 #include <string.h>
@@ -21,25 +20,10 @@ bool frameworks_strip_window(enum contract_window window, struct slice key, stru
 }
 
 /* The first two bytes of a time are zero until the year 10889. */
-bool frameworks_looks_windowed(struct slice key, size_t least_bytes)
+bool frameworks_ends_in_window(struct slice key, size_t least_bytes)
 {
     return key.n >= least_bytes + WINDOW_TIME_BYTES && key.p[key.n - WINDOW_TIME_BYTES] == 0 &&
            key.p[key.n - WINDOW_TIME_BYTES + 1] == 0;
-}
-
-/* Masks and erasures read a key as the contract declares it. */
-static bool personal_reads_key(const struct personal *p)
-{
-    return p->subject.n > 0 ||
-           (!personal_drops_key(p) && (personal_masks_key(p) || personal_marks_key(p)));
-}
-
-bool frameworks_infers_window(const struct contract *c, struct slice key)
-{
-    bool is_framed = c->key.framing == FRAMING_CONFLUENT;
-    return c->key.format != KEY_ANY && c->key.window == KEY_WINDOW_NONE &&
-           frameworks_looks_windowed(key, is_framed ? FRAMEWORKS_FRAMED_KEY_MIN_BYTES : 1) &&
-           contract_is_adopted(c) && !personal_reads_key(&c->personal);
 }
 
 bool frameworks_is_streams_internal(struct slice topic)

@@ -9,7 +9,7 @@
 bool frameworks_strip_window(enum contract_window window, struct slice key, struct slice *inner);
 
 /* Does the key end in a plausible time of a window, after at least `least_bytes` of its own? */
-bool frameworks_looks_windowed(struct slice key, size_t least_bytes);
+bool frameworks_ends_in_window(struct slice key, size_t least_bytes);
 enum { FRAMEWORKS_FRAMED_KEY_MIN_BYTES = 6 }; /* Confluent's prefix, and one byte */
 /* Registered schemas do not show a window, so an adopted contract cannot declare one. Does the
  * contract accept this key if a valid key precedes its window? */

@@ -7,6 +7,7 @@
 #include "catalogue/access/team_names.h"
 #include "catalogue/features.h"
 #include "policy/access/ownership.h"
+#include "policy/delivery/quarantine.h"
 #include "policy/name_list.h"
 #include "policy/policy.h"
 
@@ -163,19 +164,16 @@ bool team_adopts_topics(const struct view *v, struct slice team)
     return false;
 }
 
-struct slice team_awaiting_topic(const struct view *v, const struct view_topic *t)
-{
-    struct slice name = view_topic_name(t);
-    const struct policy *policy = t->contract || t->link ? NULL : view_adopting(v, name);
-    return policy && is_by_team(v, policy) && !view_name_ungoverned(v, name) ? policy->adopt.team
-                                                                             : SLICE_NULL;
-}
-
 bool team_login_creates(const struct access_question *q, struct slice team)
 {
     const struct view *v = q->view;
-    const struct policy *policy = q->name.n ? view_adopting(v, q->name) : NULL;
+    const struct policy *policy =
+        q->name.n ? policy_adopting(v->policy, v->policies_n, q->name, v->governance) : NULL;
+    struct slice origin;
     if (!policy || !slice_eq(policy->adopt.team, team) || !view_allows(v, FEATURE_AUTHORS))
+        return false;
+    if (quarantine_name(q->name, &origin) || view_resolve(v, q->name).hands_back ||
+        (is_by_team(v, policy) && !owner_of(v, policy->prefix).n))
         return false;
     size_t from = 0, n = view_documents_of(v, DOCUMENT_PRODUCER, &from);
     for (size_t i = from; i < from + n; i++) {

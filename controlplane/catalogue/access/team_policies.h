@@ -18,8 +18,6 @@ const char *team_policy_refusal(const struct access_question *q, struct slice na
 
 /* Has the team turned on adoption under one of its prefixes? */
 bool team_adopts_topics(const struct view *v, struct slice team);
-/* The team whose own Policy will give this topic the contract that it waits for, or empty. */
-struct slice team_awaiting_topic(const struct view *v, const struct view_topic *t);
 /* May this login create the topic? It must be adopted for the login's team, and a Producer of that
  * team must let the login write to it. */
 bool team_login_creates(const struct access_question *q, struct slice team);

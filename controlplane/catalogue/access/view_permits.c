@@ -5,6 +5,7 @@
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/groups/view_groups.h"
+#include "catalogue/schemas/adoption.h"
 #include "policy/editions/edition.h"
 #include "policy/policy.h"
 #include "policy/webhooks/webhook_group.h"
@@ -200,6 +201,12 @@ bool view_redrive_keeps(const struct view *v, const struct view_topic *t)
     return edition_has(v->edition, EDITION_REDRIVE_KEEPS) && t->contract &&
            t->contract->retention.cleanup != CLEANUP_DELETE &&
            (needs_approval(v, t) || needs_approval(v, view_quarantine(v, t)));
+}
+
+bool view_new_topic_would_wait(const struct view *v, struct slice name)
+{
+    return view_adopting(v, name) && !view_name_ungoverned(v, name) &&
+           !adoption_version(v, name, false);
 }
 
 bool view_may_hand_back(const struct view *v, permit_asks *may, void *arg)

@@ -72,5 +72,7 @@ struct permission_use {
  * an object store has the permissions of its parent. `t` may be NULL. */
 struct permission_use view_permission_use(const struct view *v, const struct view_topic *t,
                                           bool writes);
+/* Would a topic that a client creates now accept no records until its schema is registered? */
+bool view_new_topic_would_wait(const struct view *v, struct slice name);
 
 #endif

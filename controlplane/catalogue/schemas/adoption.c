@@ -3,11 +3,11 @@
 #include "base/codec.h"
 #include "catalogue/access/authors.h"
 #include "catalogue/access/internal_topics.h"
-#include "catalogue/access/team_policies.h"
 #include "catalogue/config.h"
 #include "catalogue/editions/view_defaults.h"
 #include "catalogue/internal.h"
 #include "catalogue/partition.h"
+#include "policy/access/ownership.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/editions/edition.h"
 #include "policy/frameworks.h"
@@ -32,7 +32,7 @@ const struct policy *view_adopting(const struct view *v, struct slice name)
         return NULL;
     /* A restore can bring back a team's Policy after the team has lost the prefix. */
     if (view_is_by_team(v, DOCUMENT_POLICY, policy->name) &&
-        !slice_eq(team_policy_team(v, policy), policy->adopt.team))
+        !policy_owning(v->policy, v->policies_n, name))
         return NULL;
     return policy;
 }

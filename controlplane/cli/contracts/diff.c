@@ -3,6 +3,8 @@
  * any. Other teams' documents are not differences. A single file is responsible for the teams
  * that it defines, or otherwise only for its own documents. */
 #include "base/arena.h"
+#include "base/json_read.h"
+#include "base/json_value.h"
 #include "base/map.h"
 #include "cli/contracts/load.h"
 #include "cli/internal.h"
@@ -104,27 +106,27 @@ static int compare(const struct cli *c, const char *path, const char *kind, stru
 
 /* A directory that has Policies of teams, and none of the administrators', is responsible only for
  * those of its teams. */
-static int compare_policies(const struct cli *c, struct index *x, struct bytes *out)
+static int compare_policies(const struct cli *c, struct index *x, const cJSON *teams,
+                            struct bytes *out)
 {
+    static const struct json_limits limits = {.max_depth = 128};
     struct bytes list = {0};
+    struct json_doc doc = {0};
+    bool has_teams = false, has_administrators = false;
     int rc = answer_list(c, "/v1/policies", &list);
-    cJSON *items = rc == 0 ? cJSON_ParseWithLength((const char *)list.p, list.n) : NULL;
-    cJSON *teams = cJSON_CreateObject();
-    const cJSON *item;
-    bool has_administrators = false;
-    cJSON_ArrayForEach(item, items)
-    {
-        const char *team = answer_text(item, "team");
-        if (!has(x, "Policy", answer_text(item, "name")))
-            continue;
-        has_administrators |= team[0] == '\0';
-        cJSON_AddTrueToObject(teams, team);
+    if (rc == 0 && json_parse(&doc, bytes_slice(&list), &limits, NULL) == 0) {
+        JSON_EACH (i, &doc, 0) {
+            struct slice team = json_string_or_null(&doc, json_get(&doc, i, "team"), &x->arena);
+            bool is_in_input =
+                has(x, "Policy", json_cstr(&doc, json_get(&doc, i, "name"), &x->arena));
+            has_teams |= is_in_input && team.n > 0;
+            has_administrators |= is_in_input && team.n == 0;
+        }
     }
-    bool is_for_all = has_administrators || teams->child == NULL;
     if (rc == 0)
-        rc = compare(c, "/v1/policies", "Policy", x, is_for_all ? NULL : teams, out);
-    cJSON_Delete(teams);
-    cJSON_Delete(items);
+        rc = compare(c, "/v1/policies", "Policy", x,
+                     has_teams && !has_administrators ? teams : NULL, out);
+    json_free(&doc);
     bytes_free(&list);
     return rc;
 }
@@ -152,7 +154,7 @@ int diff_lacking(const struct cli *c, const struct documents *d, struct bytes *o
     if (rc == 0 && teams->child != NULL)
         rc = compare(c, "/v1/producers", "Producer", &x, teams, out);
     if (rc == 0 && folder && has(&x, "Policy", ""))
-        rc = compare_policies(c, &x, out);
+        rc = compare_policies(c, &x, teams, out);
     if (rc == 0 && folder && has(&x, "Grant", ""))
         rc = compare(c, "/v1/grants", "Grant", &x, NULL, out);
     if (rc == 0 && folder && has(&x, "Quota", ""))

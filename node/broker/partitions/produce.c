@@ -23,7 +23,6 @@
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/produce_site.h"
 #include "broker/partitions/team_storage.h"
-#include "broker/sessions/conn.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/masks/personal.h"
 
@@ -526,8 +525,7 @@ void produce_room(struct broker *b)
  * error is retriable. The wait for adoption is temporary. Writ's own clients report every error. */
 static bool waits_for_adoption(const struct broker *b, const struct produce_part *part)
 {
-    const struct conn *c = idmap_get(&b->sessions.conns, part->append->payer);
-    return c && conn_is_application(c) && view_adopting(b->view, part->partition->topic->name);
+    return part->append->is_of_application && view_adopting(b->view, part->partition->topic->name);
 }
 
 /* What can be said without looking at the batch; 0: go on. */

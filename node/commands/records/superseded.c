@@ -1,6 +1,7 @@
 #include "commands/records/superseded.h"
 
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "base/mem.h"
 #include "commands/client/records.h"
 #include "commands/records/redrive_parts.h"
@@ -91,28 +92,36 @@ static bool has_changes(const cJSON *document)
     return is_debezium || strcmp(answer_text(document, "event"), "change") == 0;
 }
 
+static struct slice text_at(const struct json_doc *doc, const char *pointer, struct arena *a)
+{
+    return json_string_or_null(doc, json_at(doc, 0, slice_str(pointer)), a);
+}
+
 /* A record with a windowed key replaces the window's earlier result. An adopted contract accepts
  * such keys without declaring them. */
-static void note_windows(struct superseded *s, const cJSON *document)
+static void note_windows(struct superseded *s, struct answer *a)
 {
-    const cJSON *key = cJSON_GetObjectItemCaseSensitive(document, "key");
-    const char *window = answer_text(key, "window");
-    bool is_declared = window[0] != '\0' && strcmp(window, "none") != 0;
-    bool is_adopted =
-        cJSON_HasObjectItem(cJSON_GetObjectItemCaseSensitive(document, "tags"), ADOPTION_TAG);
+    static const struct json_limits limits = {.max_depth = 128};
+    struct json_doc doc = {0};
+    bool is_declared = false, is_adopted = false, is_framed = false;
+    if (json_parse(&doc, bytes_slice(&a->body), &limits, NULL) == 0) {
+        struct slice window = text_at(&doc, "/document/key/window", &a->arena);
+        is_declared = window.n > 0 && !slice_eq_str(window, "none");
+        is_adopted = text_at(&doc, "/document/tags/" ADOPTION_TAG, &a->arena).p != NULL;
+        is_framed = slice_eq_str(text_at(&doc, "/document/key/framing", &a->arena), "confluent");
+    }
+    json_free(&doc);
     if (superseded_applies(s) || (!is_declared && !is_adopted))
         return;
     s->of_changes = true;
     if (!is_declared)
-        s->windowed_from_bytes = strcmp(answer_text(key, "framing"), "confluent") == 0
-                                     ? FRAMEWORKS_FRAMED_KEY_MIN_BYTES
-                                     : 1;
+        s->windowed_from_bytes = is_framed ? FRAMEWORKS_FRAMED_KEY_MIN_BYTES : 1;
 }
 
 static bool is_compared(const struct superseded *s, struct slice key)
 {
     return key.p != NULL &&
-           (s->windowed_from_bytes == 0 || frameworks_looks_windowed(key, s->windowed_from_bytes));
+           (s->windowed_from_bytes == 0 || frameworks_ends_in_window(key, s->windowed_from_bytes));
 }
 
 int superseded_init(struct superseded *s, const struct cli *c, const char *topic)
@@ -133,7 +142,7 @@ int superseded_init(struct superseded *s, const struct cli *c, const char *topic
     s->compacted = rc == 0 && strstr(cleanup, "compact") != NULL;
     s->of_changes = rc == 0 && has_changes(document);
     if (rc == 0)
-        note_windows(s, document);
+        note_windows(s, &a);
     s->keeps = s->of_changes || cJSON_HasObjectItem(a.json, "keeps_superseded");
     s->memory_ms = duration_at(document, "compaction", "delete_retention", DELETE_RETENTION_MS);
     s->memory_ms = !s->compacted || kept_ms < s->memory_ms ? kept_ms : s->memory_ms;

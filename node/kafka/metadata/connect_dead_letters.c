@@ -1,6 +1,6 @@
 #include "kafka/metadata/metadata.h"
 
-#include "catalogue/schemas/adoption.h"
+#include "catalogue/access/view_permits.h"
 #include "kafka/access/checks.h"
 
 bool connect_prepares_dead_letters(const struct request_row *row)
@@ -14,10 +14,7 @@ bool connect_would_lose_dead_letters(const struct broker *b, const struct reques
     if (!connect_prepares_dead_letters(row))
         return false;
     const struct topic_row *t = topic_by_name(b, name);
-    if (t)
-        return t->closed;
-    return view_adopting(b->view, name) && !view_name_ungoverned(b->view, name) &&
-           !adoption_version(b->view, name, false);
+    return t ? t->closed : view_new_topic_would_wait(b->view, name);
 }
 
 const char *connect_dead_letters_refusal(struct slice name, struct arena *a)

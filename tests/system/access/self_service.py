@@ -11,6 +11,11 @@ from support.teams import (
     accept,
     admins,
     apply,
+    can,
+    grant,
+    policy,
+    producer,
+    refusal,
     request,
     send,
     set_up,
@@ -25,28 +30,6 @@ from node import Node, main, port_stem, wait
 CASE_DEFAULTS = suite("gate")
 POLICY_VIOLATION = 44
 SCHEMA = {"format": "json", "schema": {"type": "object"}}
-
-
-def policy(prefix: str, **fields: Any) -> dict[str, Any]:
-    return {"kind": "Policy", "name": prefix.strip(".") or "all", "prefix": prefix, **fields}
-
-
-def grant(name: str, who: str, **fields: Any) -> dict[str, Any]:
-    return {"kind": "Grant", "name": name, "principals": [who], **fields}
-
-
-def producer(name: str, owner: str, who: str, *topics: str) -> dict[str, Any]:
-    return {"kind": "Producer", "name": name, "team": owner, "principals": [who], "topics": list(topics)}
-
-
-def refusal(n: Any, who: str | None, *documents: dict[str, Any]) -> str:
-    status, body = send(n, who, "POST", "/v1/apply", {"documents": documents})
-    assert status in (403, 422), body
-    return json.dumps(body)
-
-
-def can(n: Any, who: str, operation: str, name: str, resource: str = "topic") -> bool:
-    return bool(n.http("GET", f"/v1/access/can?principal={who}&operation={operation}&resource={resource}&name={name}")[1]["allowed"])
 
 
 def ask_access(n: Any, who: str, name: str, **more: str) -> tuple[int, Any]:

@@ -3,14 +3,28 @@ import contextlib
 import functools
 import json
 import pathlib
+import re
 import sys
 from collections.abc import Iterator
 from typing import Any
 
-from access.self_service import can, grant, policy, producer, refusal
 from suites import suite
 from support.framework_requests import ID, NOTE, record
-from support.teams import accept, admins, apply, request, send, set_up, team, topic
+from support.teams import (
+    accept,
+    admins,
+    apply,
+    can,
+    grant,
+    policy,
+    producer,
+    refusal,
+    request,
+    send,
+    set_up,
+    team,
+    topic,
+)
 from support.users import PASSWORD, user, writ, writ_as
 
 from node import Node, main, port_stem, wait
@@ -126,10 +140,11 @@ def test_a_teams_directory_is_compared_with_its_own_policies(n: Node) -> None:
     directory.mkdir()
     own, other = (policy(prefix, adopt={"team": "billing"}) for prefix in ("billing.a.", "billing.b."))
     (directory / "policy.yaml").write_text(json.dumps(own))
-    for document, code in ((own, 0), (other, 1)):
+    (directory / "team.yaml").write_text(json.dumps(team("billing", "bob")))
+    for document, missing in ((own, []), (other, ["billing.b"])):
         apply(n, "bob", document)
         compared = writ_as(n, user("bob"), "diff", "-f", str(directory))
-        assert compared.returncode == code and "shop" not in compared.stdout, compared
+        assert compared.returncode <= 1 and re.findall(r"Policy (\S+)", compared.stdout) == missing, compared
 
 
 def test_it_ends_with_the_ownership(n: Node) -> None:

@@ -1,4 +1,5 @@
 """Teams with their administrators, and changes that need their approval."""
+import json
 import re
 from typing import Any
 
@@ -59,6 +60,28 @@ def token(n: Any, who: str | None, name: str, role: str, principal: str) -> str:
     status, body = send(n, who, "POST", "/v1/tokens", {"name": name, "role": role, "principal": principal})
     assert status == 201, body
     return body["token"]
+
+
+def policy(prefix: str, **fields: Any) -> dict[str, Any]:
+    return {"kind": "Policy", "name": prefix.strip(".") or "all", "prefix": prefix, **fields}
+
+
+def grant(name: str, who: str, **fields: Any) -> dict[str, Any]:
+    return {"kind": "Grant", "name": name, "principals": [who], **fields}
+
+
+def producer(name: str, owner: str, who: str, *topics: str) -> dict[str, Any]:
+    return {"kind": "Producer", "name": name, "team": owner, "principals": [who], "topics": list(topics)}
+
+
+def refusal(n: Any, who: str | None, *documents: dict[str, Any]) -> str:
+    status, body = send(n, who, "POST", "/v1/apply", {"documents": documents})
+    assert status in (403, 422), body
+    return json.dumps(body)
+
+
+def can(n: Any, who: str, operation: str, name: str, resource: str = "topic") -> bool:
+    return bool(n.http("GET", f"/v1/access/can?principal={who}&operation={operation}&resource={resource}&name={name}")[1]["allowed"])
 
 
 WRITER = {"kind": "Producer", "name": "writer", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]}
