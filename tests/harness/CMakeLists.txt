@@ -185,7 +185,7 @@ set_tests_properties(cluster_sim_careless PROPERTIES TIMEOUT 600 LABELS "unit;sl
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # some of them once more with sanitizers. The others are divided so that they run side by side.
 set(first_seeds --count 4 --twice)
-if(WRIT_SANITIZE)
+if(WRIT_SANITIZE OR WRIT_AS_SANITIZED)
   set(first_seeds --count 2)
 endif()
 add_test(NAME cluster_sim COMMAND cluster_sim --mix ${first_seeds} --quiet)

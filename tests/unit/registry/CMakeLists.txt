@@ -1,1 +1,1 @@
-writ_test(NAME registry SOURCES test_registry.c USES api registry decide catalogue policy schema sign base)
+writ_test(NAME registry SOURCES test_registry.c calls.c USES api registry decide catalogue policy schema sign base)

@@ -1,8 +1,7 @@
 /* The schema registry as clients see it: calls at the API over the real catalogue, without HTTP. */
-#include "api/api.h"
 #include "base/mem.h"
 #include "catalogue/schemas/subject.h"
-#include "decide/decide.h"
+#include "steps.h"
 
 #include "../../lib/speed.h"
 
@@ -12,19 +11,8 @@
 
 #include <cmocka.h>
 
-#include <openssl/sha.h>
 #include <stdio.h>
 #include <time.h>
-
-struct world {
-    struct catalogue *catalogue;
-    struct api *api;
-    uint64_t index;
-    uint8_t random;
-    int64_t later_ms;
-    struct bytes text; /* of the last answer */
-    bool was_lookup;   /* it came from API_STAGE_LOOKUP */
-};
 
 #define RECORD(fields)                                                                             \
     "{\\\"type\\\":\\\"record\\\",\\\"name\\\":\\\"Order\\\",\\\"fields\\\":[" fields "]}"
@@ -35,162 +23,6 @@ static const char one[] = SCHEMA(RECORD(FIELD("a")));
 static const char two[] = SCHEMA(RECORD(FIELD("a") "," DEFAULT("b")));
 static const char three[] = SCHEMA(RECORD(FIELD("a") "," DEFAULT("b") "," DEFAULT("c")));
 static const char breaks[] = SCHEMA(RECORD(FIELD("a") "," FIELD("c") "," FIELD("d")));
-
-static void settle(struct world *w, struct request *r, struct result *result)
-{
-    struct bytes facts = {0}, audit = {0};
-    r->now_ms = 1790000000000 + w->later_ms;
-    memset(r->random, ++w->random, sizeof r->random);
-    if (!r->principal.p)
-        r->principal = SLICE_LIT("node");
-    decide_request(w->catalogue, r, &facts, result);
-    if (facts.n) {
-        result_free(result);
-        memset(result, 0, sizeof *result);
-        catalogue_apply(w->catalogue, ++w->index, bytes_slice(&facts), r, result, &audit);
-    }
-    catalogue_check_invariants(w->catalogue);
-    bytes_free(&facts);
-    bytes_free(&audit);
-}
-
-static void must(struct world *w, struct request *r)
-{
-    struct result result = {0};
-    settle(w, r, &result);
-    assert_int_equal(result.code, 0);
-    result_free(&result);
-    request_free(r);
-}
-
-static int setup(void **state)
-{
-    struct world *w = MEM_NEW(struct world);
-    struct api_config config = {.token_required = true, .node_id = 1};
-    SHA256((const uint8_t *)"secret", 6, config.token_sha256);
-    assert_int_equal(catalogue_open(&w->catalogue, NULL), 0);
-    must(w, request_new(REQUEST_BOOTSTRAP));
-    struct request *r = request_new(REQUEST_NODE_REGISTER);
-    r->registration.node = (struct view_node){.id = 1,
-                                              .kafka_host = SLICE_LIT("127.0.0.1"),
-                                              .kafka_port = 9092,
-                                              .admin_url = SLICE_LIT("http://127.0.0.1:8080"),
-                                              .role = SLICE_LIT("voter"),
-                                              .state = SLICE_LIT("active")};
-    must(w, r);
-    catalogue_allow_levels_to(w->catalogue, VIEW_LEVEL_ONCE, NULL, 0);
-    w->api = api_new(&config);
-    *state = w;
-    return 0;
-}
-
-static int teardown(void **state)
-{
-    struct world *w = *state;
-    bytes_free(&w->text);
-    api_free(w->api);
-    catalogue_close(w->catalogue);
-    mem_free(w);
-    return 0;
-}
-
-/* The other nodes are of this release: they say on /healthz what this one says. */
-static void gather(struct world *w, const struct view *v, struct api_outcome *out,
-                   struct api_outcome *next)
-{
-    struct bytes again = {0};
-    struct api_response r;
-    struct api_field field[API_PASSED_FIELDS];
-    struct api_call health = {.method = SLICE_LIT("GET"), .path = SLICE_LIT("/healthz")}, call;
-    for (size_t i = 0; i < out->parts_n; i++) {
-        struct api_outcome told;
-        api_call(w->api, v, &health, &told);
-        out->part[i].status = told.response.status;
-        out->part[i].body = told.response.body;
-    }
-    api_gathered(w->api, v, out->pending, &r, &again);
-    assert_true(api_call_decode(bytes_slice(&again), &call, field));
-    call.controller = 1;
-    call.now_ms = 1790000000000;
-    api_call(w->api, v, &call, next);
-    bytes_free(&again);
-}
-
-/* "GET /subjects?deleted=true"; with a star before it: with the token. Its status; the answer's
- * text is in w->text. */
-static int ask(struct world *w, const char *line, const char *body)
-{
-    static const struct api_field field[] = {
-        {SLICE_LIT("authorization"), SLICE_LIT("Basic YW55OnNlY3JldA==")}, /* any:secret */
-        {SLICE_LIT("content-type"), SLICE_LIT("application/json")},
-        {SLICE_LIT("idempotency-key"),
-         SLICE_LIT("1")}}; /* clients have the same: it says nothing */
-    bool trusted = *line == '*';
-    const char *path = strchr(line, ' ') + 1, *query = strchr(path, '?');
-    struct api_call call = {.method = slice_of(line + trusted, (size_t)(path - 1 - line) - trusted),
-                            .path =
-                                query ? slice_of(path, (size_t)(query - path)) : slice_str(path),
-                            .query = query ? slice_str(query + 1) : SLICE_NULL,
-                            .body = body ? slice_str(body) : SLICE_NULL,
-                            .field = trusted ? field : field + 1,
-                            .fields_n = 2,
-                            .now_ms = 1790000000000,
-                            .controller = 1};
-    struct api_outcome out;
-    struct api_response r;
-    const struct view *v = catalogue_view(w->catalogue);
-    call.stage = api_is_lookup(&call) ? API_STAGE_LOOKUP : API_STAGE_WHOLE;
-    api_call(w->api, v, &call, &out);
-    w->was_lookup = call.stage == API_STAGE_LOOKUP && !out.needs_worker;
-    assert_true(!w->was_lookup || out.next == API_ANSWERED);
-    if (out.needs_worker) {
-        call.stage = API_STAGE_REST;
-        api_call(w->api, v, &call, &out);
-    }
-    if (out.next == API_GATHER) {
-        struct api_outcome gathered = out;
-        gather(w, v, &gathered, &out);
-    }
-    r = out.response;
-    struct request *next = out.next == API_CATALOGUE ? out.request : NULL;
-    assert_true(next || out.next == API_ANSWERED);
-    while (next) {
-        struct result result = {0};
-        settle(w, next, &result);
-        request_free(next);
-        view_unref(v);
-        v = catalogue_view(w->catalogue);
-        next = api_result(w->api, v, out.pending, &result, &r);
-        result_free(&result);
-    }
-    view_unref(v);
-    api_shape(call.path, &r);
-    bytes_clear(&w->text);
-    bytes_add_slice(&w->text, bytes_slice(&r.body));
-    api_response_free(&r);
-    return r.status;
-}
-
-static void expect(struct world *w, const char *line, const char *body, int status,
-                   const char *part)
-{
-    int got = ask(w, line, body);
-    if (got != status || !strstr(bytes_cstr(&w->text), part))
-        fail_msg("%s: %d %s, and not %d %s", line, got, bytes_cstr(&w->text), status, part);
-}
-
-struct step {
-    const char *line, *body;
-    int status;
-    const char *part;
-};
-
-static void play(struct world *w, const struct step *step, size_t n)
-{
-    for (size_t i = 0; i < n; i++)
-        expect(w, step[i].line, step[i].body, step[i].status, step[i].part);
-}
-#define PLAY(w, steps) play(w, steps, sizeof(steps) / sizeof(*(steps)))
 
 static void test_registers(void **state)
 {
@@ -544,13 +376,13 @@ static void test_costs(void **state)
     for (int i = 0; i < 30000; i++)
         bytes_printf(&body, "%s\\\"S%d\\\"", i ? "," : "", i);
     bytes_add_str(&body, "]}\"}");
-    assert_int_equal(ask(*state, "POST /subjects/large/versions", bytes_cstr(&body)), 200);
+    assert_int_equal(calls_send(*state, "POST /subjects/large/versions", bytes_cstr(&body)), 200);
     clock_t once = clock() - begin;
     for (int i = 0; i < 300; i++) {
         char small[100];
         (void)snprintf(small, sizeof small, "{\"schema\":\"\\\"int\\\"\",\"metadata\":{\"n\":%d}}",
                        i);
-        assert_int_equal(ask(*state, "POST /subjects/m/versions", small), 200);
+        assert_int_equal(calls_send(*state, "POST /subjects/m/versions", small), 200);
     }
     begin = clock();
     expect(*state, "POST /subjects/m", bytes_cstr(&body), 404, "40403");
@@ -590,10 +422,10 @@ static void test_large(void **state)
     for (int i = 0; i < 17; i++) {
         char line[60];
         (void)snprintf(line, sizeof line, "POST /subjects/s%d/versions", i);
-        assert_int_equal(ask(*state, line, bytes_cstr(&body)), 200);
+        assert_int_equal(calls_send(*state, line, bytes_cstr(&body)), 200);
     }
     expect(*state, "GET /schemas", NULL, 422, "request fewer at once");
-    assert_int_equal(ask(*state, "GET /schemas?offset=10&limit=2", NULL), 200);
+    assert_int_equal(calls_send(*state, "GET /schemas?offset=10&limit=2", NULL), 200);
     bytes_free(&body);
 }
 
@@ -601,7 +433,7 @@ static void test_large(void **state)
  * kept, or a few hundred small calls would fill the memory. */
 static void test_keeps_nothing(void **state)
 {
-    struct world *w = *state;
+    struct calls *w = *state;
     const struct step steps[] = {{"POST /subjects/o/versions", one, 200, "\"id\":1"},
                                  {"POST /subjects/o/versions", two, 200, "\"id\":2"},
                                  {"POST /subjects/o/versions", three, 200, "\"id\":3"}};
@@ -625,13 +457,6 @@ static void test_keeps_nothing(void **state)
     "\"value\":{\"format\":\"avro\",\"compatibility\":\"BACKWARD_TRANSITIVE\",\"schema\":"         \
     "\"" RECORD(fields) "\"}}]}"
 
-static void raise_level(struct world *w, enum view_level level)
-{
-    w->later_ms += 1000;
-    catalogue_allow_levels_to(w->catalogue, level, NULL, 0);
-    must(w, request_new(REQUEST_LEVEL));
-}
-
 /* What was stored at the level of release 0.2.0 is legacy, and what came later is not. */
 static void test_legacy_versions(void **state)
 {
@@ -644,12 +469,12 @@ static void test_legacy_versions(void **state)
         {"POST /subjects/new/versions", PROTO(DOC), 200, "\"version\":2,\"id\":4"},
         {"*POST /v1/apply", CONTRACT_OF(AT(TIME("micros"))), 422, "breaks-schema"},
         {"*POST /v1/apply", CONTRACT_OF(AT(TIME("millis")) "," DEFAULT("b")), 200, ""}};
-    struct world *w = *state;
-    raise_level(w, VIEW_LEVEL_ONCE);
+    struct calls *w = *state;
+    calls_raise_level(w, VIEW_LEVEL_ONCE);
     PLAY(w, first);
-    raise_level(w, VIEW_LEVEL_THIRD);
+    calls_raise_level(w, VIEW_LEVEL_THIRD);
     expect(w, "POST /subjects/new/versions", PROTO(""), 200, "\"version\":1,\"id\":1");
-    raise_level(w, VIEW_LEVEL_LAST);
+    calls_raise_level(w, VIEW_LEVEL_LAST);
     PLAY(w, last);
     const struct view *v = catalogue_view(w->catalogue);
     const struct view_subject *s = view_subject_by_name(v, SLICE_NULL, SLICE_LIT("o-value"));
@@ -676,7 +501,7 @@ static void test_lookups(void **state)
         {{"GET /schemas", NULL, 200, "Order"}, false},
         {{"*GET /v1/topics", NULL, 200, "items"}, false},
     };
-    struct world *w = *state;
+    struct calls *w = *state;
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         play(w, &steps[i].step, 1);
         if (w->was_lookup != steps[i].is_lookup)
@@ -686,7 +511,6 @@ static void test_lookups(void **state)
 
 int main(void)
 {
-#define REGISTRY_TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
         REGISTRY_TEST(test_registers),       REGISTRY_TEST(test_lookups),
         REGISTRY_TEST(test_refuses),         REGISTRY_TEST(test_deletes),

@@ -1,0 +1,2 @@
+writ_fuzzer(NAME documents SOURCES fuzz_documents.c USES documents base
+            WRAP access file_read lstat realpath scandir stat)

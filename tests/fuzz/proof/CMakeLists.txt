@@ -1,0 +1,1 @@
+writ_fuzzer(NAME proof SOURCES fuzz_proof.c USES proof base)

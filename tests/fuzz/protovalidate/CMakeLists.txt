@@ -1,0 +1,1 @@
+writ_fuzzer(NAME protovalidate SOURCES fuzz_protovalidate.c USES protovalidate)

@@ -1,0 +1,151 @@
+#include "calls.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+
+#include <openssl/sha.h>
+
+static void settle(struct calls *w, struct request *r, struct result *result)
+{
+    struct bytes facts = {0}, audit = {0};
+    r->now_ms = 1790000000000 + w->later_ms;
+    memset(r->random, ++w->random, sizeof r->random);
+    if (!r->principal.p)
+        r->principal = SLICE_LIT("node");
+    decide_request(w->catalogue, r, &facts, result);
+    if (facts.n) {
+        result_free(result);
+        memset(result, 0, sizeof *result);
+        catalogue_apply(w->catalogue, ++w->index, bytes_slice(&facts), r, result, &audit);
+    }
+    catalogue_check_invariants(w->catalogue);
+    bytes_free(&facts);
+    bytes_free(&audit);
+}
+
+static void must(struct calls *w, struct request *r)
+{
+    struct result result = {0};
+    settle(w, r, &result);
+    ASSERT(result.code == 0);
+    result_free(&result);
+    request_free(r);
+}
+
+struct calls *calls_new(void)
+{
+    struct calls *w = MEM_NEW(struct calls);
+    struct api_config config = {.token_required = true, .node_id = 1};
+    SHA256((const uint8_t *)"secret", 6, config.token_sha256);
+    ASSERT(catalogue_open(&w->catalogue, NULL) == 0);
+    must(w, request_new(REQUEST_BOOTSTRAP));
+    struct request *r = request_new(REQUEST_NODE_REGISTER);
+    r->registration.node = (struct view_node){.id = 1,
+                                              .kafka_host = SLICE_LIT("127.0.0.1"),
+                                              .kafka_port = 9092,
+                                              .admin_url = SLICE_LIT("http://127.0.0.1:8080"),
+                                              .role = SLICE_LIT("voter"),
+                                              .state = SLICE_LIT("active")};
+    must(w, r);
+    catalogue_allow_levels_to(w->catalogue, VIEW_LEVEL_ONCE, NULL, 0);
+    w->api = api_new(&config);
+    return w;
+}
+
+void calls_free(struct calls *w)
+{
+    bytes_free(&w->text);
+    api_free(w->api);
+    catalogue_close(w->catalogue);
+    mem_free(w);
+}
+
+/* The other nodes run this release, so each responds as this one does on /healthz. */
+static void gather(struct calls *w, const struct view *v, struct api_outcome *out,
+                   struct api_outcome *next)
+{
+    struct bytes again = {0};
+    struct api_response r;
+    struct api_field field[API_PASSED_FIELDS];
+    struct api_call health = {.method = SLICE_LIT("GET"), .path = SLICE_LIT("/healthz")}, call;
+    for (size_t i = 0; i < out->parts_n; i++) {
+        struct api_outcome response;
+        api_call(w->api, v, &health, &response);
+        out->part[i].status = response.response.status;
+        out->part[i].body = response.response.body;
+    }
+    api_gathered(w->api, v, out->pending, &r, &again);
+    if (again.n == 0) {
+        *next = (struct api_outcome){.next = API_ANSWERED, .response = r};
+        return;
+    }
+    ASSERT(api_call_decode(bytes_slice(&again), &call, field));
+    call.controller = 1;
+    call.now_ms = 1790000000000;
+    api_call(w->api, v, &call, next);
+    bytes_free(&again);
+}
+
+int calls_send(struct calls *w, const char *line, const char *body)
+{
+    static const struct api_field field[] = {
+        {SLICE_LIT("authorization"), SLICE_LIT("Basic YW55OnNlY3JldA==")}, /* any:secret */
+        {SLICE_LIT("content-type"), SLICE_LIT("application/json")},
+        {SLICE_LIT("idempotency-key"), SLICE_LIT("1")}}; /* all clients send the same one */
+    bool trusted = *line == '*';
+    const char *path = strchr(line, ' ') + 1, *query = strchr(path, '?');
+    struct api_call call = {.method = slice_of(line + trusted, (size_t)(path - 1 - line) - trusted),
+                            .path =
+                                query ? slice_of(path, (size_t)(query - path)) : slice_str(path),
+                            .query = query ? slice_str(query + 1) : SLICE_NULL,
+                            .body = body ? slice_str(body) : SLICE_NULL,
+                            .field = trusted ? field : field + 1,
+                            .fields_n = 2,
+                            .now_ms = 1790000000000,
+                            .controller = 1};
+    struct api_outcome out;
+    struct api_response r;
+    const struct view *v = catalogue_view(w->catalogue);
+    call.stage = api_is_lookup(&call) ? API_STAGE_LOOKUP : API_STAGE_WHOLE;
+    api_call(w->api, v, &call, &out);
+    w->was_lookup = call.stage == API_STAGE_LOOKUP && !out.needs_worker;
+    ASSERT(!w->was_lookup || out.next == API_ANSWERED);
+    if (out.needs_worker) {
+        call.stage = API_STAGE_REST;
+        api_call(w->api, v, &call, &out);
+    }
+    if (out.next == API_GATHER) {
+        struct api_outcome gathered = out;
+        gather(w, v, &gathered, &out);
+    }
+    r = out.response;
+    struct request *next = out.next == API_CATALOGUE ? out.request : NULL;
+    if (next == NULL && out.next != API_ANSWERED) {
+        if (out.pending != NULL)
+            api_pending_free(out.pending);
+        view_unref(v);
+        return 0;
+    }
+    while (next) {
+        struct result result = {0};
+        settle(w, next, &result);
+        request_free(next);
+        view_unref(v);
+        v = catalogue_view(w->catalogue);
+        next = api_result(w->api, v, out.pending, &result, &r);
+        result_free(&result);
+    }
+    view_unref(v);
+    api_shape(call.path, &r);
+    bytes_clear(&w->text);
+    bytes_add_slice(&w->text, bytes_slice(&r.body));
+    api_response_free(&r);
+    return r.status;
+}
+
+void calls_raise_level(struct calls *w, enum view_level level)
+{
+    w->later_ms += 1000;
+    catalogue_allow_levels_to(w->catalogue, level, NULL, 0);
+    must(w, request_new(REQUEST_LEVEL));
+}

@@ -1,0 +1,25 @@
+/* Calls of the admin API and the registry over the real catalogue of one node, without HTTP. */
+#ifndef TESTS_REGISTRY_CALLS_H
+#define TESTS_REGISTRY_CALLS_H
+
+#include "api/api.h"
+#include "decide/decide.h"
+
+struct calls {
+    struct catalogue *catalogue;
+    struct api *api;
+    uint64_t index;
+    uint8_t random;
+    int64_t later_ms;
+    struct bytes text; /* of the last response */
+    bool was_lookup;   /* it came from API_STAGE_LOOKUP */
+};
+
+struct calls *calls_new(void);
+void calls_free(struct calls *w);
+void calls_raise_level(struct calls *w, enum view_level level);
+/* `line` is like "GET /subjects?deleted=true". If a star precedes it, the call has the admin token.
+ * Returns the status, or 0 if the call needs a running node. The response is in w->text. */
+int calls_send(struct calls *w, const char *line, const char *body);
+
+#endif
