@@ -289,6 +289,9 @@ static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answ
     struct document d = *view_topic_document(answer->accept, x->arena);
     struct request *r = api_request_new(x, REQUEST_APPLY);
     r->principal = SLICE_LIT("policy");
+    /* The caller's key does not identify this change: keys are kept by principal, which is the same
+     * for all callers here, and one registration can change several contracts. */
+    r->idempotency_key = SLICE_NULL;
     r->owner_checked = false;       /* the team has approved through the policy */
     r->apply.keeps_versions = true; /* running producers must keep working */
     if (d.topic.value.accept == ACCEPT_LATEST)

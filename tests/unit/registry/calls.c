@@ -86,7 +86,7 @@ static void gather(struct calls *w, const struct view *v, struct api_outcome *ou
     bytes_free(&again);
 }
 
-int calls_send(struct calls *w, const char *line, const char *body)
+static int send_once(struct calls *w, const char *line, const char *body, bool *has_moved)
 {
     static const struct api_field field[] = {
         {SLICE_LIT("authorization"), SLICE_LIT("Basic YW55OnNlY3JldA==")}, /* any:secret */
@@ -129,6 +129,7 @@ int calls_send(struct calls *w, const char *line, const char *body)
     while (next) {
         struct result result = {0};
         settle(w, next, &result);
+        *has_moved = result.code != 0 && strcmp(result.reason, "subject.moved") == 0;
         request_free(next);
         view_unref(v);
         v = catalogue_view(w->catalogue);
@@ -141,6 +142,18 @@ int calls_send(struct calls *w, const char *line, const char *body)
     bytes_add_slice(&w->text, bytes_slice(&r.body));
     api_response_free(&r);
     return r.status;
+}
+
+/* Like node/admin, it starts a call again if its subject has changed. */
+int calls_send(struct calls *w, const char *line, const char *body)
+{
+    enum { ATTEMPTS_MAX = 8 };
+    for (int attempt = 1;; attempt++) {
+        bool has_moved = false;
+        int status = send_once(w, line, body, &has_moved);
+        if (!has_moved || attempt == ATTEMPTS_MAX)
+            return status;
+    }
 }
 
 void calls_raise_level(struct calls *w, enum view_level level)
