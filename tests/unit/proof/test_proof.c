@@ -30,6 +30,8 @@ struct variant {
     bool is_unsigned, is_unconfirmed;
     const char *loss; /* the action of an audit entry at loss_ms, relative to the record */
     int64_t loss_ms;
+    const char *catalogue_members;      /* each preceded by a comma */
+    const char *site_audited;           /* the contract that another site's log has for version 2 */
     const struct slice *schema_headers; /* two, of an unsigned record with the value {} */
 };
 
@@ -94,6 +96,32 @@ static void add_rotation(struct proof_evidence *e, struct audit_head *head, uint
     bytes_free(&detail);
 }
 
+static void put_digest(struct slice contract, struct bytes *detail)
+{
+    uint8_t digest[32];
+    crypto_generichash(digest, sizeof digest, contract.p, contract.n, NULL, 0);
+    bytes_add_str(detail, "{\"contracts\":{\"t\":\"");
+    hex_add(detail, slice_of(digest, sizeof digest));
+    bytes_add_str(detail, "\"}}");
+}
+
+/* The site has its own catalogue versions, so only the time identifies the entry. */
+static void add_site(struct proof_evidence *e, const char *contract)
+{
+    struct audit_entry entry = {.action = SLICE_LIT("apply"), .catalogue_version = 77};
+    struct bytes detail = {0}, line = {0};
+    struct audit_head head = {0};
+    assert_true(time_parse(SLICE_LIT("2025-12-01T00:00:00Z"), &entry.time_ms));
+    put_digest(slice_str(contract), &detail);
+    entry.detail_json = bytes_slice(&detail);
+    audit_append(&head, &entry, &line);
+    proof_evidence_begin_site(e, "east");
+    assert_int_equal(proof_evidence_add(e, bytes_slice(&line), NULL), 0);
+    assert_int_equal(proof_evidence_end_site(e, &head, NULL), 0);
+    bytes_free(&detail);
+    bytes_free(&line);
+}
+
 static struct bytes make_proof(struct variant v)
 {
     const struct proof_subject subject = {SLICE_LIT("t"), slice_str(v.is_unsigned ? "" : "p/k"),
@@ -101,7 +129,7 @@ static struct bytes make_proof(struct variant v)
     struct bytes record = {0}, evidence = {0}, catalogue = {0}, text = {0}, file = {0};
     struct slice audited = slice_str(v.audited ? v.audited : CONTRACT);
     struct audit_head head = {0};
-    uint8_t public_key[32], digest[32];
+    uint8_t public_key[32];
     make_record(v, public_key, &record);
     bytes_printf(&catalogue, "{\"key\":{%s\"producer\":\"%s\",\"public_key\":\"",
                  v.key_members ? v.key_members : "", v.is_unsigned ? "" : "p");
@@ -113,14 +141,14 @@ static struct bytes make_proof(struct variant v)
         "{\"version\":2,\"catalogue_version\":1,\"time\":\"2025-12-01T00:00:00Z\","
         "\"contract\":" CONTRACT "},"
         "{\"version\":1,\"catalogue_version\":0,\"time\":\"2025-11-01T00:00:00Z\",\"contract\":{}}]"
-        "%s}",
+        "%s%s}",
         v.next_time ? v.next_time : "2026-02-01T00:00:00Z",
-        v.next_contract ? v.next_contract : "{}", v.is_unconfirmed ? ",\"unconfirmed\":true" : "");
+        v.next_contract ? v.next_contract : "{}", v.is_unconfirmed ? ",\"unconfirmed\":true" : "",
+        v.catalogue_members ? v.catalogue_members : "");
     struct proof_evidence *e = proof_evidence_new(&subject, bytes_slice(&catalogue));
-    crypto_generichash(digest, sizeof digest, audited.p, audited.n, NULL, 0);
-    bytes_add_str(&text, "{\"contracts\":{\"t\":\"");
-    hex_add(&text, slice_of(digest, sizeof digest));
-    bytes_add_str(&text, "\"}}");
+    if (v.site_audited != NULL)
+        add_site(e, v.site_audited);
+    put_digest(audited, &text);
     add_entry(e, &head, bytes_cstr(&text));
     add_entry(e, &head, "{\"kind\":\"Producer\",\"name\":\"private\"}");
     add_entry(e, &head, "{\"kind\":\"Producer\",\"name\":\"p\"}");
@@ -342,6 +370,55 @@ static void test_a_lost_change_of_the_contract(void **state)
     }
 }
 
+#define POLICY(from_ms, until, policy)                                                             \
+    ",\"policies\":[{\"from_ms\":" #from_ms until ",\"policy\":" policy "}]"
+#define WITH_RULE(expression)                                                                      \
+    "{\"kind\":\"Policy\",\"name\":\"root\",\"rules\":[{\"name\":\"r\",\"expression\":"            \
+    "\"" expression "\"}]}"
+
+static void test_policies_and_sites(void **state)
+{
+    static const struct {
+        struct variant variant;
+        const char *proven, *unproven;
+    } cases[] = {
+        {{.catalogue_members = POLICY(1, "", WITH_RULE("size(headers) > 0"))},
+         "meets the rule",
+         ""},
+        {{.catalogue_members = POLICY(1, "", WITH_RULE("size(headers) > 9"))},
+         "violates the rule",
+         ""},
+        {{.catalogue_members = POLICY(1, "", "{\"kind\":\"Team\"}")}, "", "cannot read a Policy"},
+        {{.catalogue_members = POLICY(1767225600001, "", WITH_RULE("false"))},
+         "",
+         "a Policy changed at"},
+        {{.catalogue_members = POLICY(1, ",\"until_ms\":1767225599999", WITH_RULE("false"))},
+         "",
+         "a Policy changed at"},
+        {{.catalogue_members = ",\"policies\":[],\"policies_from_ms\":1767225600001"},
+         "",
+         "keeps them only from"},
+        {{.catalogue_members = ",\"standby\":true"}, "", "this site is not the primary"},
+        {{.site_audited = CONTRACT}, "Audit entry 1 of site east: apply (contract version 2)", ""},
+    };
+    struct proof_report r;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes file = make_proof(cases[i].variant);
+        assert_int_equal(verify(bytes_slice(&file), secret, &r), 0);
+        const char *proven = bytes_cstr(&r.proven), *unproven = bytes_cstr(&r.unproven);
+        if (!strstr(proven, cases[i].proven) || !strstr(unproven, cases[i].unproven) ||
+            (cases[i].unproven[0] != '\0' && strstr(proven, "the rule")))
+            fail_msg("case %zu: %s--\n%s", i, proven, unproven);
+        proof_report_free(&r);
+        bytes_free(&file);
+    }
+    struct bytes file = make_proof((struct variant){.site_audited = SHADOW_CONTRACT});
+    assert_int_equal(verify(bytes_slice(&file), secret, &r), ERR_CORRUPT);
+    proof_report_free(&r);
+    bytes_free(&file);
+}
+
 static void test_earlier_keys_vouch(void **state)
 {
     struct bytes file = make_proof((struct variant){.rotated = true});
@@ -381,6 +458,7 @@ int main(void)
         cmocka_unit_test(test_a_version_that_rejects_the_record),
         cmocka_unit_test(test_two_schema_headers),
         cmocka_unit_test(test_a_lost_change_of_the_contract),
+        cmocka_unit_test(test_policies_and_sites),
         cmocka_unit_test(test_earlier_keys_vouch),
         cmocka_unit_test(test_proof_of_release_0_3_0),
         cmocka_unit_test(test_every_byte_matters),
