@@ -187,6 +187,8 @@ set_tests_properties(cluster_sim_careless PROPERTIES TIMEOUT 600 LABELS "unit;sl
 set(first_seeds --count 4 --twice)
 if(WRIT_SANITIZE OR WRIT_AS_SANITIZED)
   set(first_seeds --count 2)
+  add_test(NAME cluster_sim_gateway COMMAND cluster_sim --senders --streams --uploads --workers --count 1 --quiet)
+  set_tests_properties(cluster_sim_gateway PROPERTIES TIMEOUT 1500 LABELS "unit" COST 50)
 endif()
 add_test(NAME cluster_sim COMMAND cluster_sim --mix ${first_seeds} --quiet)
 set_tests_properties(cluster_sim PROPERTIES TIMEOUT 1500 LABELS "unit" COST 50)
