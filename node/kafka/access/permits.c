@@ -2,7 +2,7 @@
 #include "kafka/access/checks.h"
 
 #include "catalogue/access/internal_topics.h"
-#include "catalogue/schemas/adoption.h"
+#include "catalogue/access/view_permits.h"
 #include "kafka/access/access.h"
 #include "kafka/metadata/metadata.h"
 #include "policy/policy.h"
@@ -23,8 +23,7 @@ static bool means_ordinary_topic(const struct broker *b, const struct request_ro
         (!access_shows(b, row, (struct access_need){ACCESS_CREATE, ACCESS_TOPIC}, name) &&
          !access_shows(b, row, (struct access_need){ACCESS_CREATE, ACCESS_CLUSTER}, SLICE_NULL)))
         return false;
-    return view_name_ungoverned(v, name) || access_is_administrator(b, row) || !v->access ||
-           adoption_version(v, name, false);
+    return !view_new_topic_would_wait(v, name) || access_is_administrator(b, row) || !v->access;
 }
 
 bool topic_is_of_own_group(const struct broker *b, const struct request_row *row, struct slice name)
