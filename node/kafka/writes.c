@@ -17,7 +17,6 @@ struct append writes_new_append(struct request_row *row, const struct conn *c)
         .holder = row->writer,
         .payer = row->conn_id,
         .acks = -1,
-        .is_of_application = c && conn_is_application(c),
         .source.leader_epoch = -1,
     };
 }

@@ -7,5 +7,9 @@
 #define WIRE_CLIENT_GROUP_RESET "writ-group-reset"
 /* A Link at its source. It gets unlisted topics marked as internal (kafka/metadata/listing.c). */
 #define WIRE_CLIENT_LINK "writ-link"
+/* Prefixes of the clients with which a sink of Kafka Connect creates and writes its dead letters.
+ */
+#define WIRE_CLIENT_CONNECT_DLQ_ADMIN    "connector-dlq-adminclient-"
+#define WIRE_CLIENT_CONNECT_DLQ_PRODUCER "connector-dlq-producer-"
 
 #endif

@@ -49,7 +49,6 @@ struct append {
     struct slice transactional_id; /* NULL: none */
     uint64_t payer;                /* the sender's connection, which pays for validation; 0: none */
     int16_t acks;                  /* 0, 1 or -1 (all) */
-    bool is_of_application;        /* the sender is none of Writ's own clients */
     bool forbids_zstd;             /* the sender predates KIP-110 */
     int32_t timeout_ms;            /* how long an appended batch waits for other replicas */
     uint64_t catalogue_version;    /* by which the sender has encoded the records; 0: unknown */

@@ -25,6 +25,7 @@
 #include "broker/partitions/team_storage.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/masks/personal.h"
+#include "wire/client_ids.h"
 
 #include <stdio.h>
 
@@ -521,11 +522,12 @@ void produce_room(struct broker *b)
 
 /* ---- the door ---- */
 
-/* Kafka Connect and many applications drop a record after a final error, but keep it while the
- * error is retriable. The wait for adoption is temporary. Writ's own clients report every error. */
+/* Kafka Connect silently drops a dead letter after a final error, but keeps it while the error is
+ * retriable. Other producers report the final error, and with it the remedy. */
 static bool waits_for_adoption(const struct broker *b, const struct produce_part *part)
 {
-    return part->append->is_of_application && view_adopting(b->view, part->partition->topic->name);
+    return slice_starts(part->append->client_id, SLICE_LIT(WIRE_CLIENT_CONNECT_DLQ_PRODUCER)) &&
+           view_adopting(b->view, part->partition->topic->name);
 }
 
 /* What can be said without looking at the batch; 0: go on. */

@@ -2,10 +2,11 @@
 
 #include "catalogue/access/view_permits.h"
 #include "kafka/access/checks.h"
+#include "wire/client_ids.h"
 
 bool connect_prepares_dead_letters(const struct request_row *row)
 {
-    return slice_starts(row->header.client_id, SLICE_LIT("connector-dlq-adminclient-"));
+    return slice_starts(row->header.client_id, SLICE_LIT(WIRE_CLIENT_CONNECT_DLQ_ADMIN));
 }
 
 bool connect_would_lose_dead_letters(const struct broker *b, const struct request_row *row,

@@ -25,20 +25,22 @@ import node
 
 CASE_DEFAULTS = suite("gate")
 START, END = struct.pack(">q", 1_800_000_000_000), struct.pack(">q", 1_800_000_060_000)
+REPORTER = "connector-dlq-producer-files-0"
 ADOPTS = policy("app.", adopt={"team": "data", "mode": "quarantine"})
 
 
-def test_a_producer_keeps_its_records_until_the_adoption() -> None:
+def test_a_running_sink_keeps_its_dead_letters_until_the_adoption() -> None:
     with node.Node(*GOVERNED) as n:
         apply(n, ADOPTS)
         assert create(n, "app.late")[0] == 0
-        code, message, _ = produce(n, "app.late", (None, b"x"))
+        assert produce(n, "app.late", (None, b"x"))[0] == POLICY_VIOLATION
+        code, message, _ = produce(n, "app.late", (None, b"x"), client=REPORTER)
         assert code == NOT_ENOUGH_REPLICAS and str(message).endswith('TOPIC.dead.GROUP or a name in the Producer\'s "internal".'), (code, message)
         node.wait(lambda: "app.late" in writ(n, "status").stdout)
         assert send(n, "app.late", register(n, "app.late-value", record(ID)) + b"\2") == ""
         assert create(n, "app.never")[0] == 0
         apply(n, policy("app.never", governance="on"))
-        assert produce(n, "app.never", (None, b"x"))[0] == POLICY_VIOLATION
+        assert produce(n, "app.never", (None, b"x"), client=REPORTER)[0] == POLICY_VIOLATION
 
 
 def test_a_sink_does_not_start_without_a_place_for_dead_letters() -> None:
