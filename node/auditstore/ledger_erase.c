@@ -190,7 +190,7 @@ static void erasure_note(struct erase_pass *pass, const struct view_erasure *e)
         person->erasure = e;
         person->next = map_put(&pass->subjects, slice_of(&key, sizeof key), person);
     }
-    for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++) {
+    for (const struct erasure_topic *t = e->topic; t != NULL && t < e->topic + e->topics_n; t++) {
         const struct view_topic *origin =
             view_contract_origin(pass->view, view_topic_by_id(pass->view, &t->id));
         if (!e->has_digest) {
@@ -309,7 +309,8 @@ int64_t ledger_erase(void *eraser, const struct replica_list *list)
     map_init(&pass->subjects, list->store_id);
     map_init(&pass->covered, list->store_id);
     map_init(&pass->targeted, list->store_id);
-    for (const struct listed_replica *r = list->replica; r < list->replica + list->n; r++) {
+    for (const struct listed_replica *r = list->replica; r != NULL && r < list->replica + list->n;
+         r++) {
         int64_t *start = arena_alloc(&pass->arena, sizeof *start);
         *start = r->has_tiered ? view_tier(r->topic, r->log.id.partition).start : r->log.start;
         map_put(&pass->starts, slice_of(&r->log.id, sizeof r->log.id), start);

@@ -163,10 +163,10 @@ static bool ask_for_copies(const struct view *v, struct record_search *s)
     struct map with_records;
     bool any = false;
     map_init(&with_records, 0);
-    for (struct search_place *p = s->place; p < s->place + s->places_n; p++)
+    for (struct search_place *p = s->place; p != NULL && p < s->place + s->places_n; p++)
         if (p->found.ranges.n)
             map_put(&with_records, slice_of(&p->topic, sizeof p->topic), p);
-    for (struct search_place *p = s->place; p < s->place + s->places_n; p++) {
+    for (struct search_place *p = s->place; p != NULL && p < s->place + s->places_n; p++) {
         const struct view_topic *t = view_topic_by_id(v, &p->topic);
         const struct view_topic *origin =
             t && view_is_ladder(t) ? view_contract_origin(v, t) : NULL;
@@ -182,7 +182,7 @@ static bool ask_for_copies(const struct view *v, struct record_search *s)
 static void conclude(struct api_ctx *x, struct erase_call *c)
 {
     struct record_search *s = &c->search;
-    for (struct search_place *p = s->place; p < s->place + s->places_n; p++) {
+    for (struct search_place *p = s->place; p != NULL && p < s->place + s->places_n; p++) {
         const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
         if (t && s->query->kind[0] != '\0' && search_lacks_clearance(x, t))
             p->found.unreadable.n = 0; /* they tell which masked records have the person's ID */

@@ -85,7 +85,7 @@ static struct record_search ends_search(const struct record_search *s)
     struct record_search ends = {0};
     memcpy(ends.key, s->key, sizeof ends.key);
     record_search_add_query(&ends, &(struct search_query){0});
-    for (const struct search_place *p = s->place; p < s->place + s->places_n; p++)
+    for (const struct search_place *p = s->place; p != NULL && p < s->place + s->places_n; p++)
         (void)record_search_add_place(&ends, 0, &p->topic, p->partition);
     return ends;
 }
@@ -126,7 +126,7 @@ static void read_ends(struct api_ctx *x, struct erase_call *c)
 static void add_found(struct api_ctx *x, struct body_erase_result *out,
                       const struct record_search *s)
 {
-    for (const struct search_place *p = s->place; p < s->place + s->places_n; p++) {
+    for (const struct search_place *p = s->place; p != NULL && p < s->place + s->places_n; p++) {
         const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
         struct search_ranges shown = p->found.ranges;
         struct bytes offsets = {0};
@@ -159,7 +159,7 @@ static void add_kind(struct api_ctx *x, struct body_erase_result *out,
         return;
     out->has_kind = true;
     out->kind = s->query->kind;
-    for (const struct search_place *p = s->place; p < s->place + s->places_n; p++) {
+    for (const struct search_place *p = s->place; p != NULL && p < s->place + s->places_n; p++) {
         const struct view_topic *t =
             p->partition == 0 ? view_topic_by_id(x->view, &p->topic) : NULL;
         if (t && t->contract && t->contract->personal.subject.n > 0)

@@ -273,7 +273,7 @@ static void put_extensions(struct api_ctx *x, struct record_search *s, bool acce
     bool is_stuck = false;
     for (size_t i = 0; i < s->queries_n; i++)
         result[i].room = ERASURE_STEP_RANGES_MAX;
-    for (struct search_place *p = s->place; p < s->place + s->places_n; p++) {
+    for (struct search_place *p = s->place; p != NULL && p < s->place + s->places_n; p++) {
         const struct view_erasure *e = view_erasure_by_id(x->view, s->query[p->query].erasure);
         if (e)
             weigh_place(x, e, p, accepts_tier_gaps, &result[p->query]);

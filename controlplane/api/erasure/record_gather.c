@@ -76,7 +76,8 @@ static void prefer_replica(struct search_finding *to, struct search_finding *fro
 static void merge_report(const struct view *v, const struct record_search *s, int32_t node,
                          struct search_report *report, struct gathered *g)
 {
-    for (struct search_reported *r = report->item; r < report->item + report->n; r++) {
+    for (size_t i = 0; i < report->n; i++) {
+        struct search_reported *r = &report->item[i];
         const struct view_partition *p = partition_of_place(v, &s->place[r->place]);
         struct search_finding *to = &g->found[r->place];
         bool is_current =

@@ -167,7 +167,8 @@ static size_t ranges_by_name(const struct view *v, struct slice name, int32_t pa
     size_t n = 0;
     for (size_t i = 0; i < view_erasures_n(v); i++) {
         const struct view_erasure *e = view_erasure_at(v, i);
-        for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++) {
+        for (const struct erasure_topic *t = e->topic; t != NULL && t < e->topic + e->topics_n;
+             t++) {
             const struct erasure_partition *p =
                 slice_eq(t->name, name) ? erasure_partition_of(t, partition) : NULL;
             for (size_t k = 0; p && k < p->range_n; k++) {

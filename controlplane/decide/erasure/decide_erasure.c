@@ -399,7 +399,8 @@ static bool adds_something(const struct view_erasure *e, const struct erasure_st
     for (size_t i = 0; i < step->gaps_n; i++)
         if (!has_gap(e, &step->gap[i]))
             return true;
-    for (const struct erasure_topic *t = step->topic; t < step->topic + step->topics_n; t++)
+    for (const struct erasure_topic *t = step->topic; t != NULL && t < step->topic + step->topics_n;
+         t++)
         for (size_t k = 0; k < t->partitions_n; k++) {
             const struct erasure_partition *now = &t->partition[k];
             const struct erasure_partition *known =

@@ -81,7 +81,8 @@ static struct erasure_step bind_step(struct merging *x, const struct erasure_ste
     struct plan *p = x->p;
     struct erasure_topic *topic = arena_zalloc(&p->arena, from->topics_n + 1, sizeof *topic);
     struct erasure_step step = {.time_ms = from->time_ms, .topic = topic};
-    for (const struct erasure_topic *f = from->topic; f < from->topic + from->topics_n; f++) {
+    for (const struct erasure_topic *f = from->topic; f != NULL && f < from->topic + from->topics_n;
+         f++) {
         const struct view_topic *t = relative_of(x, f);
         if (!t || (known && erasure_topic_by_id(known, &t->id)))
             continue;
