@@ -138,6 +138,8 @@ static void report_opened_topic(const struct opening *o, struct slice pattern,
 {
     struct plan *p = o->p;
     struct slice team = view_topic_team(p->v, t);
+    if (!o->denies && view_is_of_application(t)) /* only a deny has an effect on it */
+        return;
     if (!team.n || slice_eq(team, o->team) || covered(o->was, t->name))
         return;
     const char *hidden = owners_hidden_name(p, pattern, t);

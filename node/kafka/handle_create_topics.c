@@ -1,6 +1,7 @@
 /* CreateTopics (19): topics without contract, where governance is off. Elsewhere the answer is 44
  * with the command that registers a contract. */
 #include "broker/sessions/nodes.h"
+#include "catalogue/access/internal_replicas.h"
 #include "catalogue/editions/view_defaults.h"
 #include "kafka/access/checks.h"
 #include "kafka/admin.h"
@@ -96,9 +97,10 @@ static int32_t create_replicas_wanted(const struct broker *b,
 {
     if (t->assignments_n > 0)
         return t->assignments[0].broker_ids_n;
-    return t->replication_factor > 0
-               ? t->replication_factor
-               : view_default_count(b->view, t->name, "replicas", default_replicas(b));
+    int32_t asked = t->replication_factor > 0
+                        ? t->replication_factor
+                        : view_default_count(b->view, t->name, "replicas", default_replicas(b));
+    return view_replicas_for(b->view, t->name, asked);
 }
 
 /* What the catalogue is asked for partition `index`. */

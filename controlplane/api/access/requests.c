@@ -10,6 +10,7 @@
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_names.h"
 #include "policy/access/ownership.h"
 
@@ -213,6 +214,11 @@ static bool may_request(struct api_ctx *x, const struct view_topic *t, struct sl
                     "%.*s is an internal or derived topic: request access to the topic that it "
                     "belongs to",
                     SLICE_FMT(t->name));
+    else if (view_is_of_application(t))
+        api_problem(x, 409, "request.derived",
+                    "%.*s is an internal topic of the team %.*s, which no Grant opens: ask that "
+                    "team for a topic with a contract",
+                    SLICE_FMT(t->name), SLICE_FMT(t->internal_team));
     else if (of_token)
         api_problem(x, 403, "access.denied", "%s", of_token);
     else if (!caller_has_entered(&x->caller) || access_login_team(x->view->access, x->principal).n)

@@ -1,6 +1,9 @@
 #include "catalogue/access/internal_topics.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
+#include "catalogue/access/internal_replicas.h"
+#include "catalogue/editions/view_defaults.h"
 #include "catalogue/internal.h"
 #include "policy/access/ownership.h"
 #include "policy/limits.h"
@@ -79,4 +82,17 @@ bool view_name_ungoverned(const struct view *v, struct slice topic_name)
 {
     return view_governance(v, topic_name) != GOVERNANCE_ON ||
            view_internal_topic(v, topic_name).team.n > 0;
+}
+
+int32_t view_replicas_for(const struct view *v, struct slice name, int32_t asked)
+{
+    if (view_internal_topic(v, name).team.n == 0)
+        return asked;
+    int32_t nodes = view_awaited_nodes(v, name);
+    for (size_t i = 0; i < v->nodes_n; i++)
+        nodes += view_node_takes_replicas(&v->node[i]);
+    int64_t usual = defaults_number(v->policy, v->policies_n, name, "replicas",
+                                    min_i64(nodes, INTERNAL_DURABLE_REPLICAS));
+    int64_t least = policy_resolve(v->policy, v->policies_n, name).replicas_min;
+    return (int32_t)max_i64(asked, max_i64(usual, least));
 }

@@ -27,6 +27,18 @@ static struct slice text_at(struct archive *a, const struct json_doc *d, uint32_
     return slice_str(json_type(d, i) == JSON_STRING ? json_cstr(d, i, &a->arena) : "");
 }
 
+/* Empty unless it is an application's internal topic. */
+static struct slice internal_team_of(struct archive *a, const struct unit *u)
+{
+    uint32_t list = json_get(u->doc, u->node, table_of(TABLE_CONFIG)->name);
+    struct row r;
+    for (uint32_t i = cell_at(u->doc, list, 0); i != JSON_NONE; i = json_sibling(u->doc, list, i))
+        if (saved_row_read(u->doc, i, TABLE_CONFIG, &a->arena, &r) &&
+            topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_INTERNAL_TEAM)
+            return r.cell[CONFIG_VALUE].b;
+    return SLICE_LIT("");
+}
+
 static void describe_topic(struct archive *a, struct unit *u, uint32_t cells)
 {
     uint32_t document = cell_at(u->doc, cells, TOPIC_DOCUMENT);
@@ -35,6 +47,8 @@ static void describe_topic(struct archive *a, struct unit *u, uint32_t cells)
     int64_t mark = 0;
     u->team = text_at(a, u->doc, cells, TOPIC_TEAM);
     u->has_contract = document != JSON_NONE && json_raw(u->doc, document).n > 0;
+    if (!u->has_contract && u->team.n == 0)
+        u->team = internal_team_of(a, u);
     if (number == JSON_NONE || !json_int64(u->doc, number, &mark) || mark >= 0)
         return;
     (void)topic_kind_parse(u->name, mark, &l);

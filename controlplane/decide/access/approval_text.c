@@ -3,6 +3,7 @@
 
 #include "base/json_write.h"
 #include "base/name_summary.h"
+#include "catalogue/access/internal_topics.h"
 #include "decide/plan_caller.h"
 
 enum { ACCESS_ITEMS_MAX = 100 };
@@ -77,8 +78,17 @@ static bool may_see_rule(struct plan *p, enum document_kind kind, struct slice n
     return !d || viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_WHOLLY;
 }
 
+static bool names_internal_topic(struct plan *p, const struct access_shift *s)
+{
+    return s->cause == CAUSE_ALLOW && s->direction == SHIFT_GAINS && s->resource == ACCESS_TOPIC &&
+           view_is_of_application(view_topic_live(p->v, s->name)) &&
+           !plan_document(p, DOCUMENT_TOPIC, s->name) && plan_shows_topic(p, s->name);
+}
+
 static const char *reason_text(struct plan *p, const struct access_shift *s)
 {
+    if (names_internal_topic(p, s))
+        return ", but only once this internal topic has a contract";
     struct slice rule = s->cause == CAUSE_OWNERSHIP && s->rule ? s->rule->name : s->other;
     if (rule.n > 0 && s->holder_kind != HOLDER_KEYS)
         return may_see_rule(p, s->rule->kind, rule)

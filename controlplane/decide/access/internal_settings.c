@@ -4,13 +4,14 @@
 #include "decide/access/plan_internal.h"
 
 #include "base/minmax.h"
+#include "catalogue/access/internal_replicas.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/config.h"
 #include "catalogue/editions/view_defaults.h"
 #include "decide/placing.h"
 #include "policy/frameworks.h"
 
-enum { DURABLE_REPLICAS = 3, DURABLE_MIN_INSYNC = 2, SUPPLIED_SETTINGS = 2 };
+enum { DURABLE_MIN_INSYNC = 2, SUPPLIED_SETTINGS = 2 };
 
 struct completion {
     struct plan *p;
@@ -23,16 +24,6 @@ struct completion {
 static int64_t default_of(const struct completion *c, const char *path, int64_t otherwise)
 {
     return defaults_number(c->p->policy, c->p->policies_n, c->r->name, path, otherwise);
-}
-
-static int32_t durable_replicas(const struct completion *c)
-{
-    const struct view *v = c->p->v;
-    int32_t nodes = view_awaited_nodes(v, c->r->name);
-    for (size_t i = 0; i < v->nodes_n; i++)
-        nodes += view_node_takes_replicas(&v->node[i]);
-    int64_t usual = default_of(c, "replicas", min_i64(nodes, DURABLE_REPLICAS));
-    return (int32_t)max_i64(usual, c->limits.replicas_min);
 }
 
 /* The setting as the topic will state it; its value is NULL if the topic will not. */
@@ -76,7 +67,7 @@ static struct view_topic settings_after(const struct completion *c)
 
 static void supply_settings(struct completion *c, int32_t replicas)
 {
-    int64_t usual = replicas >= DURABLE_REPLICAS ? DURABLE_MIN_INSYNC : 1;
+    int64_t usual = replicas >= INTERNAL_DURABLE_REPLICAS ? DURABLE_MIN_INSYNC : 1;
     int64_t min_insync = max_i64(min_i64(default_of(c, "min_insync_replicas", usual), replicas),
                                  c->limits.min_insync_min);
     /* An existing topic that has never had the setting keeps its behaviour. */
@@ -144,9 +135,8 @@ bool internal_complete_request(struct plan *p, const struct view_topic *t, struc
         c.config[i] = out->topic.config[i];
     out->topic.config = c.config;
     p->policies_checked = true;
-    /* One replica is the default of many tools, and not a choice. An assignment is a choice. */
     if (!t && out->topic.assignments_n == 0 && out->topic.replicas > 0)
-        out->topic.replicas = (int32_t)max_i64(out->topic.replicas, durable_replicas(&c));
+        out->topic.replicas = view_replicas_for(p->v, out->name, out->topic.replicas);
     supply_settings(&c, t ? placing_replicas_of(p, t) : out->topic.replicas);
     const char *why = forbidden_setting(&c);
     if (why)

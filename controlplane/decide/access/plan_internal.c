@@ -120,7 +120,7 @@ static void require_approval(struct plan *p, const struct entry *e, const struct
     waiting_need(
         p, &(struct need){.kind = DOCUMENT_PRODUCER,
                           .name = name,
-                          .team = t ? t->internal_team : SLICE_NULL,
+                          .team = t ? view_topic_team(p->v, t) : SLICE_NULL,
                           .topic = t,
                           .what = arena_printf(&p->arena, "%s %s", head, what),
                           .shown = hidden ? arena_printf(&p->arena, "%s %s", head, hidden) : NULL});
@@ -129,13 +129,13 @@ static void require_approval(struct plan *p, const struct entry *e, const struct
 /* The team gains the topic's records, and its present users lose them. */
 static void take_over_topic(struct plan *p, const struct entry *e, const struct view_topic *t)
 {
-    struct slice team = e->producer->team, was = t->internal_team;
+    struct slice team = e->producer->team, was = view_topic_team(p->v, t);
     if (is_by_member(p) && !owners_has_team(p, was))
         require_approval(p, e, t,
                          arena_printf(&p->arena, "%.*s%s%.*s", SLICE_FMT(t->name),
                                       was.n ? " of the team " : ", which no team owns",
                                       SLICE_FMT(was)));
-    else if (was.n == 0) /* an internal topic can be deleted without an approval */
+    else if (t->internal_team.n == 0) /* an internal topic can be deleted without an approval */
         consent_ask_second(p, t, "make an internal topic of");
     if (plan_shows_topic(p, t->name))
         plan_impact(p, IMPACT_INTERNAL_BEGINS, DOCUMENT_TOPIC, t->name, -1,
@@ -160,14 +160,19 @@ static void take_over_topics(struct plan *p, const struct entry *e)
     }
 }
 
+/* Would the team gain a subject? Those of an existing topic go with that topic. */
 static bool reaches_subjects(struct plan *p, struct slice pattern)
 {
-    if (pattern_is_prefix(pattern))
-        return consent_reaches_subjects(p, pattern_stem(pattern));
-    return consent_reaches_subjects(
-               p, slice_str(arena_printf(&p->arena, "%.*s-key", SLICE_FMT(pattern)))) ||
-           consent_reaches_subjects(
-               p, slice_str(arena_printf(&p->arena, "%.*s-value", SLICE_FMT(pattern))));
+    for (size_t i = 0; i < view_subjects_n(p->v); i++) {
+        const struct view_subject *s = view_subject_at(p->v, i);
+        struct slice topic = access_topic_of_subject(s->name);
+        if (s->living_n > 0 && access_pattern_fits(pattern, topic) &&
+            !view_topic_live(p->v, topic) &&
+            !viewer_may(plan_viewer(p), (struct access_need){ACCESS_DELETE, ACCESS_SUBJECT},
+                        s->name))
+            return true;
+    }
+    return false;
 }
 
 static void check_entry(struct plan *p, const struct entry *e)

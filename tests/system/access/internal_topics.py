@@ -22,7 +22,7 @@ from support.users import writ
 
 from access.self_service import can, grant, policy, refusal
 from access.team_rights import add_login, consume, run
-from node import main, wait
+from node import Node, main, wait
 
 CASE_DEFAULTS = needs("confluent")
 SCHEMA = {"schema": '"string"'}
@@ -94,6 +94,10 @@ def test_a_topic_stays_private_until_it_gets_a_contract(n: Any) -> None:
     apply(n, "sam", producer)
     assert not create(n, app, name)
     assert '"internal":["maps.app-*"]' in json.dumps(send(n, "sam", "GET", "/v1/producers/maps.app")[1], separators=(",", ":"))
+    share = grant("maps-share", "bob", operations=["read"], topics=[name])
+    assert "opens" not in impacts(n, share) and "closes" in impacts(n, {**share, "effect": "deny"})
+    assert "only once" in send(n, "sam", "POST", "/v1/plan", {"documents": [share]})[1]["access"][0]["text"]
+    assert "no Grant opens" in send(n, "ada", "POST", f"/v1/topics/{name}/access-requests", {"reason": "x"})[1]["detail"]
     assert impacts(n, {**producer, "internal": []}) == ["internal.ends"]
     assert impacts(n, {**producer, "principals": [app, "bob"]}) == ["internal.foreign"]
     apply(n, "sam", {**producer, "internal": []})
@@ -112,6 +116,17 @@ def test_taking_over_needs_an_administrator(n: Any) -> None:
     assert can(n, app, "read", "old.app-state") and not can(n, "bob", "read", "old.app-state")
     assert send(n, "ada", "POST", "/subjects/old.state-value/versions", SCHEMA)[0] == 200
     request(n, "sam", {**producer, "internal": ["old.app-*", "old.state"]})
+    assert send(n, "ada", "POST", "/subjects/old.Order/versions", SCHEMA)[0] == 200  # named after a record type
+    request(n, "sam", {**producer, "internal": ["old.app-*", "old.Order"]})
+
+
+def test_a_team_lists_a_topic_that_waits_for_its_own_adoption(n: Any) -> None:
+    app, producer = found(n, "sink")
+    writer = {**producer, "topics": ["sink.*"], "internal": []}
+    apply(n, "sam", {**policy("sink.", adopt={"team": "sink"}), "name": "sink.adopt"}, writer)
+    assert not create(n, app, "sink.failed") and can(n, "sam", "delete", "sink.failed")
+    apply(n, "sam", {**writer, "internal": ["sink.failed"]})
+    n.kcat_as(app, "-P", "-t", "sink.failed", stdin="x\n")
 
 
 def test_quotas_and_personal_data(n: Any) -> None:
@@ -134,6 +149,9 @@ def test_backup_and_restore(n: Any) -> None:
     run(n, "sam", "delete", "producer", "bank.app")
     run(n, "ada", "restore", where, "--beside", "--topic", "bank.app-state")
     assert [can(n, who, "read", "bank.app-state") for who in ("sam", "bob")] == [True, False]
+    with Node() as other:
+        writ(other, "restore", where, "--beside", "--topic", "bank.app-state")
+        assert other.http("GET", "/v1/teams/bank")[0] == 200
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 /* The internal topics of applications: who uses them after any history, and their settings. */
 #include "../help.h"
 #include "access/rules.h"
+#include "catalogue/access/internal_replicas.h"
 #include "catalogue/access/internal_topics.h"
 
 #include <setjmp.h>
@@ -275,6 +276,8 @@ static void test_durability_and_limits(void **state)
     const struct view *v = catalogue_view(w.a);
     const struct view_topic *t = view_topic_by_name(v, SLICE_LIT("s.a-changelog"));
     assert_int_equal(t->partition[0].replicas_n, 3);
+    assert_int_equal(view_replicas_for(v, SLICE_LIT("s.a-new"), 1), 3);
+    assert_int_equal(view_replicas_for(v, SLICE_LIT("s.other"), 1), 1);
     assert_int_equal(t->min_insync_replicas, 2);
     assert_int_equal(t->retention_ms, 86400000);
     view_unref(v);
