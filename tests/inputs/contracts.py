@@ -24,7 +24,7 @@ def schema_tree(s: Session, form: str) -> None:
         contract["framing"] = r.choice(("confluent", "header"))
     s.write_yaml("topic.yaml", {"kind": "Topic", "name": name, "team": s.name, "value": contract,
                                 "rules": rules.rules(r, root, probe, count, 4 if s.scale == 1 else 12)})
-    limit = r"(more than|at most) 256 \w+" if len(records) > REFERENCES_MAX else ""
+    limit = r"\b256 (references|files)" if len(records) > REFERENCES_MAX else ""
     s.writ("check", "-f", "topic.yaml", limit=limit)
     s.writ("apply", "-f", "topic.yaml")
 
