@@ -355,7 +355,7 @@ static bool is_within_team(const struct access_question *q, enum access_resource
         is_given_to(*q, team, ""))
         return true;
     if (resource != ACCESS_TOPIC)
-        return is_named_after(q->rules, q->name, team);
+        return is_named_after(q->rules, q->name, team) || team_may(q, team, ACCESS_AS_LOGIN);
     if (q->need.operation == ACCESS_CREATE && team_may(q, team, ACCESS_AS_LOGIN))
         return true;
     return is_given_to(*q, team, TEAM_PRODUCERS_MARK) ||

@@ -48,6 +48,15 @@ static bool is_named_after(const struct view *v, struct slice name, struct slice
     return slice_starts(name, team) && slice_eq(team_named_by(v, name), team);
 }
 
+/* The leader of Kafka Connect's workers derives its transactional ID from their group, and no
+ * setting changes that. An ID that is named after a team stays that team's alone. */
+static bool is_of_connect_group(const struct access_question *q, struct slice team)
+{
+    struct slice group = q->name;
+    return q->need.resource == ACCESS_TRANSACTIONAL_ID && slice_take(&group, "connect-cluster-") &&
+           is_named_after(q->view, group, team) && team_named_by(q->view, q->name).n == 0;
+}
+
 /* The team for which the principal may delete a retry or dead-letter topic, or empty. The group's
  * name proves nothing, and even the row can come from it, so the principal must be a reader. */
 static struct slice paying_team(struct access_question q, const struct view_topic *t)
@@ -107,7 +116,8 @@ static bool client_may(const struct access_question *q, struct slice team, bool 
                                       : runs_clients(v, team));
     case ACCESS_GROUP:
     case ACCESS_TRANSACTIONAL_ID:
-        return (!q->name.p || is_named_after(v, q->name, team)) && runs_clients(v, team);
+        return (!q->name.p || is_named_after(v, q->name, team) || is_of_connect_group(q, team)) &&
+               runs_clients(v, team);
     case ACCESS_CLUSTER: /* idempotent writes */
         return is_login && runs_clients(v, team);
     default:

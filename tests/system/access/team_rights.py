@@ -102,6 +102,15 @@ def test_reading_and_writing(n: Any) -> None:
     apply(n, None, topic("shop.a", "shop"))
 
 
+def test_the_transactional_id_of_a_connect_cluster(n: Any) -> None:
+    found(n, "cdc", topic("cdc.a", "cdc"), team("cdc-two"), team("connect-cluster-cdc.taken"))
+    worker = add_login(n, "sam", "team/cdc/connect")
+    assert can(n, worker, "write", "connect-cluster-cdc.connect", "transactional_id")
+    assert not can(n, worker, "read", "connect-cluster-cdc.connect", "group")
+    for group in "", "cdcx", "cdc-two", "billing", "cdc.taken":
+        assert not can(n, worker, "write", "connect-cluster-" + group, "transactional_id"), group
+
+
 def test_the_plan_names_who_gains_access(n: Any) -> None:
     def opened(who: str, document: dict[str, Any]) -> str:
         plan = json.loads(writ_as(n, user(who), "plan", "-f", file_of(n, document), "-o", "json").stdout)
