@@ -283,19 +283,25 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
     produce_refuse(b, part, error, message);
 }
 
+static bool has_part(struct slice client_id, const char *part)
+{
+    return client_id.n && memmem(client_id.p, client_id.n, part, strlen(part));
+}
+
 /* Recognizes the producers that lose nothing if a valid record fails as an invalid one: Kafka
  * Connect treats all such errors alike, and Flink's transactional sink fails as a whole. Kafka
- * Streams is not among them, because its exception handlers skip records by the error's type. */
+ * Streams is not among them, because its exception handlers skip records by the error's type.
+ * Flink's client ID is made of its transactional ID, which may begin with a team's name. */
 static bool is_framework(struct slice client_id)
 {
     return slice_starts(client_id, SLICE_LIT("connector-producer-")) ||
-           slice_starts(client_id, SLICE_LIT("producer-flink"));
+           slice_starts(client_id, SLICE_LIT("producer-flink")) ||
+           (slice_starts(client_id, SLICE_LIT("producer-")) && has_part(client_id, ".flink"));
 }
 
 static bool is_streams(struct slice client_id)
 {
-    static const char part[] = "-StreamThread-";
-    return client_id.n && memmem(client_id.p, client_id.n, part, sizeof part - 1);
+    return has_part(client_id, "-StreamThread-");
 }
 
 /* For a record that the response does not list, Java's producer reports a fixed text without the

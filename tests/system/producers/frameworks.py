@@ -410,21 +410,21 @@ def test_neighbours() -> None:
         apply(n, contract("rows", record(ID), framing="none"))
         records = [(None, b"\2")] * 7 + [(None, b"")] + [(None, b"\2")] * 2
         # Java gives every listed record the type of an invalid one, which these clients may skip.
-        for client in ("app", "flink-feeder"):
+        for client in ("app", "flink-feeder", "shop.flink-feeder"):
             code, message, errors = produce(n, "rows", *records, client=client)
             assert code == INVALID_RECORD and errors == {7: message}, errors
         verdict = str(message)
         code, message, errors = produce(n, "rows", *records, client="app-1f-StreamThread-1-producer")
         assert code == 44 and not errors and verdict in str(message), (code, message)  # POLICY_VIOLATION
-        for client in ("connector-producer-shop-0", "producer-flink-job-0-1"):
+        for client in ("connector-producer-shop-0", "producer-flink-job-0-1", "producer-shop.flink-job-0-1"):
             code, message, errors = produce(n, "rows", *records, client=client)
             assert errors == {**dict.fromkeys(range(10)), 7: verdict}, errors
             assert code == INVALID_RECORD and "another of the 10 records" in str(message) and verdict in str(message)
         produce(n, "rows", *records, (None, b""))
-        node.wait(lambda: len(n.http("GET", "/v1/rejections")[1]["items"]) >= 7)
+        node.wait(lambda: len(n.http("GET", "/v1/rejections")[1]["items"]) >= 9)
         entries = n.http("GET", "/v1/rejections?order=asc")[1]["items"]
-        assert [e["neighbours"] for e in entries] == [9, 9, 9, 9, 9, 9, 0], entries
-        assert "shared a batch with these: 54" in writ(n, "rejections").stderr
+        assert [e["neighbours"] for e in entries] == [9] * 8 + [0], entries
+        assert "shared a batch with these: 72" in writ(n, "rejections").stderr
 
 
 def test_version_numbers_agree() -> None:
