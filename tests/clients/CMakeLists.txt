@@ -100,7 +100,12 @@ foreach(tool python go opentofu)
 endforeach()
 add_test(NAME iceberg_sink
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/iceberg/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
-set_tests_properties(iceberg_sink PROPERTIES TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
+set(frameworks ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/frameworks/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+add_test(NAME frameworks_connect COMMAND ${frameworks} debezium sink)
+add_test(NAME frameworks_streams COMMAND ${frameworks} streams)
+add_test(NAME frameworks_flink COMMAND ${frameworks} flink)
+set_tests_properties(iceberg_sink frameworks_connect frameworks_streams frameworks_flink
+                     PROPERTIES RESOURCE_LOCK frameworks TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
 
 # The signing helpers, installed as their users do it: needs the languages' registries.
 foreach(language python javascript c java go rust)

@@ -1,18 +1,13 @@
-# Flink jobs that write to topics named reports.*. See docs/how-to/frameworks.md.
-kind: Team
-name: reporting
+# Flink jobs of the team shop that write to topics named shop.reports.*. See docs/how-to/frameworks.md.
+kind: Producer
+name: shop.flink
+team: shop
+principals: [team/shop/flink]
+topics: [shop.reports.*]
 ---
 # Each sink's topic gets its contract from the schema that Flink derives from the table.
 kind: Policy
-name: reports
-prefix: reports.
-governance: on
-adopt: { team: reporting, compatibility: BACKWARD, mode: quarantine, accept: compatible }
-defaults: { derived_topics: unlisted }
+name: shop.reports
+prefix: shop.reports.
+adopt: { team: shop, compatibility: BACKWARD, mode: quarantine }
 proposals: compatible
----
-kind: Producer
-name: flink
-team: reporting
-topics: [reports.*]
-principals: [anonymous]   # or the user that the jobs log in as

@@ -1,17 +1,12 @@
-# Two topics for Iceberg's Kafka Connect sink. See docs/how-to/frameworks.md.
-kind: Team
-name: sales
----
+# Topics of the team shop for Iceberg's Kafka Connect sink. See docs/how-to/frameworks.md.
 kind: Topic
-name: sales.orders
-team: sales
-derived_topics: unlisted   # the sink's pattern must not match the quarantine
+name: shop.orders
+team: shop
 mode: quarantine
 partitions: 3
-replicas: 3
-min_insync_replicas: 2
 value:
   format: json
+  compatibility: BACKWARD  # so that fields can be added
   formats: assert          # so placed_at is certain to be a time
   schema:
     type: object
@@ -31,13 +26,10 @@ value:
             count: { type: integer }
 ---
 kind: Topic
-name: sales.payments
-team: sales
-derived_topics: unlisted
+name: shop.payments
+team: shop
 mode: quarantine
 partitions: 3
-replicas: 3
-min_insync_replicas: 2
 value:
   format: avro
   framing: confluent       # the converter finds each record's schema by its ID
@@ -51,30 +43,9 @@ value:
       - { name: amount, type: { type: bytes, logicalType: decimal, precision: 12, scale: 2 } }
       - { name: paid_at, type: { type: long, logicalType: timestamp-millis } }
 ---
-kind: Producer
-name: sales
-team: sales
-topics: [sales.*]
-principals: [anonymous, admin]
----
-# Connect's topics for offsets, configurations and status have no contracts.
-kind: Policy
-name: connect
-prefix: connect-
-governance: off
----
 # The sink's tasks coordinate their commits through this topic.
 kind: Topic
-name: control-iceberg
-team: sales
-derived_topics: unlisted
+name: shop.iceberg-control
+team: shop
 partitions: 1
-replicas: 3
-min_insync_replicas: 2
 value: { format: bytes }
----
-kind: Producer
-name: iceberg-sink
-team: sales
-topics: [control-iceberg]
-principals: [anonymous]    # or the user that Connect logs in as

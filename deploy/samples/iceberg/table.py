@@ -1,17 +1,15 @@
 #!/usr/bin/env python3
 """Creates an Iceberg table from a topic's contract, or adds the columns that the table lacks.
 
-It reads the contract from WRIT_SERVER with WRIT_TOKEN, and finds the catalog in PyIceberg's configuration.
+It reads the contract with the command `writ`, and finds the catalog in PyIceberg's configuration.
 See docs/how-to/frameworks.md.
 """
 import argparse
 import itertools
 import json
-import os
+import subprocess
 import sys
-import urllib.error
 import urllib.parse
-import urllib.request
 from collections.abc import Iterator
 from decimal import Decimal
 from typing import Any
@@ -186,18 +184,13 @@ def conflicts(table: Schema, wanted: Schema) -> Iterator[str]:
 
 
 def contract_of(topic: str) -> Any:
-    server, token = os.environ.get("WRIT_SERVER", "").split(",")[0].rstrip("/"), os.environ.get("WRIT_TOKEN")
-    if not server.startswith(("http://", "https://")):
-        sys.exit("set WRIT_SERVER to the URL of a node's admin API")
-    request = urllib.request.Request(f"{server}/v1/topics/{urllib.parse.quote(topic, safe='')}",
-                                     headers={"Authorization": f"Bearer {token}"} if token else {})
     try:
-        with urllib.request.urlopen(request, timeout=60) as response:
-            return json.load(response)["document"] or sys.exit(f"{topic} has no contract")
-    except urllib.error.HTTPError as error:
-        sys.exit(f"{request.full_url}: {error.read().decode()}")
+        done = subprocess.run(["writ", "get", "topic", topic, "-o", "json"], stdout=subprocess.PIPE, check=False)
     except OSError as error:
-        sys.exit(f"{request.full_url}: {error}")
+        sys.exit(f"cannot run writ: {error}")
+    if done.returncode:
+        sys.exit(done.returncode)
+    return json.loads(done.stdout)["document"] or sys.exit(f"{topic} has no contract")
 
 
 def decimal_option(text: str) -> tuple[str, int]:

@@ -24,6 +24,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "system"))
 import governed
 from governed import PATIENCE_S, ROOT
 from membership.production import Machines
+
 from node import BINARY
 
 NODES = (1, 2, 3)

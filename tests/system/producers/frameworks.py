@@ -5,14 +5,18 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import re
 import struct
 import sys
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import cluster
+from access.self_service import can
+from manual.pages_operations import typed
 from suites import suite
 from support import raw_client
+from support.examples import example
 from support.framework_requests import (
     GOVERNED,
     ID,
@@ -32,11 +36,11 @@ from support.framework_requests import (
     send,
     writ,
 )
+from support.team_member import MemberNode
 
 import node
 
 CASE_DEFAULTS = suite("gate")
-SAMPLES = os.path.join(node.ROOT, "deploy", "samples", "frameworks")
 INVALID_TRANSACTION_TIMEOUT, INVALID_RECORD = 50, 87
 SIZE = {"name": "size", "type": "int", "default": 0}
 
@@ -105,10 +109,24 @@ def test_status_shows_quarantines() -> None:
         node.wait(lambda: "rows.quarantine" not in status())
 
 
+def test_a_member_applies_the_samples() -> None:
+    with MemberNode() as n:
+        shell = n.admit("shop")
+        n.change("POST", "/v1/apply", {"documents": [policy("shop.", name="shop", owner="shop", team_logins=True)]})
+        for name in "connect", "streams", "flink":
+            commands = re.sub(r".*client-config.*\n", "", example("docs/how-to/frameworks.md", name))
+            typed(commands.replace("deploy/", node.ROOT + "/deploy/"), n.base, **shell)
+        for login, topics in {"connect": ("connect-offsets", "connect-heartbeat.shop.cdc", "cdc.public.orders"),
+                              "totals": ("totals-sums-changelog", "totals.hourly"), "flink": ("reports.orders",)}.items():
+            assert all(can(n, f"team/shop/{login}", "create", f"shop.{name}") for name in topics), login
+
+
 def test_schema_before_topic() -> None:
     """The order of Kafka Connect."""
     with node.Node(*GOVERNED) as n:
-        writ(n, "apply", "-f", SAMPLES)
+        adopt = {"team": "data", "compatibility": "BACKWARD", "mode": "quarantine"}
+        apply(n, policy("cdc.", name="cdc", adopt={**adopt, "event": "change"}, proposals="compatible"), policy("totals.", adopt=adopt),
+              *(policy(prefix, governance="off") for prefix in ("connect-", "__debezium-heartbeat.", "totals-")))
         key = register(n, "cdc.a-key", record(ID, name="Key"))
         value = register(n, "cdc.a-value", record(ID))
         assert n.http("GET", "/v1/topics/cdc.a")[0] == 404

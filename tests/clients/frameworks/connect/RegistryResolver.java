@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.CachedSchemaRegistryClient;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.rest.RestService;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.rest.exceptions.RestClientException;
 import org.apache.kafka.common.errors.SerializationException;
@@ -28,6 +29,7 @@ public final class RegistryResolver<S, T> implements SchemaResolver<S, T> {
     public void configure(Map<String, ?> settings, SchemaParser<S, T> parser) {
         this.parser = parser;
         registry = new RestService(String.valueOf(settings.get("schema.registry.url")));
+        new CachedSchemaRegistryClient(registry, 1, settings); // applies the settings for TLS and the login
     }
 
     @Override

@@ -14,7 +14,7 @@ public final class Sql {
     private Sql() {}
 
     public static void main(String[] words) throws Exception {
-        String[] statements = Files.readString(Path.of(words[0])).strip().split(";\\s*");
+        String[] statements = Files.readString(Path.of(words[0])).strip().split("(?m);$\\s*");
         Map<String, String> settings = new HashMap<>();
         for (String statement : statements) {
             Matcher set = SET.matcher(statement);
