@@ -2,7 +2,6 @@
 
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "catalogue/access/internal_replicas.h"
 #include "catalogue/editions/view_defaults.h"
 #include "catalogue/internal.h"
 #include "policy/access/ownership.h"

@@ -74,4 +74,11 @@ static inline int32_t view_default_count(const struct view *v, struct slice topi
 /* May the reset tool of Kafka Streams delete the topic permanently? `t` may be NULL. */
 bool view_topic_is_resettable(const struct view *v, const struct view_topic *t);
 
+enum { INTERNAL_DURABLE_REPLICAS = 3 };
+
+/* The replicas of a new topic for which a client asks for `asked`, without an assignment. One
+ * replica is the default of many tools, and not a choice, so an application's internal topic gets
+ * at least those of a contract. */
+int32_t view_replicas_for(const struct view *v, struct slice name, int32_t asked);
+
 #endif

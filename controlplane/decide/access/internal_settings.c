@@ -4,7 +4,6 @@
 #include "decide/access/plan_internal.h"
 
 #include "base/minmax.h"
-#include "catalogue/access/internal_replicas.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/config.h"
 #include "catalogue/editions/view_defaults.h"

@@ -1,8 +1,8 @@
 /* The internal topics of applications: who uses them after any history, and their settings. */
 #include "../help.h"
 #include "access/rules.h"
-#include "catalogue/access/internal_replicas.h"
 #include "catalogue/access/internal_topics.h"
+#include "catalogue/editions/view_defaults.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
