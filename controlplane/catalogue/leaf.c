@@ -1,5 +1,4 @@
 #include "catalogue/leaf.h"
-#include "catalogue/access/internal_topics.h"
 #include "catalogue/document_row.h"
 #include "catalogue/history/skips.h"
 
@@ -13,6 +12,7 @@
 #include "catalogue/proofs/retired_keys.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/tier/tier_rows.h"
+#include "policy/name_list.h"
 #include "policy/rules/rule_set.h"
 #include "schema/cursor.h"
 
@@ -663,6 +663,20 @@ static void index_producer(struct leaf_document *leaf)
     }
 }
 
+static void index_internal_topics(struct leaf_document *leaf)
+{
+    const struct producer *p = &leaf->document->producer;
+    if (p->internal.n == 0)
+        return;
+    const char *team =
+        arena_printf(&leaf->document->arena, INTERNAL_TEAM_KEY "%.*s", SLICE_FMT(p->team));
+    leaf->internal = mem_zalloc(p->internal.n + 1, sizeof *leaf->internal);
+    leaf->internal[leaf->internals_n++] = (struct leaf_principal){slice_str(team), p};
+    for (size_t i = 0; i < p->internal.n; i++)
+        if (!name_list_has((struct name_list){p->internal.item, i}, p->internal.item[i]))
+            leaf->internal[leaf->internals_n++] = (struct leaf_principal){p->internal.item[i], p};
+}
+
 struct leaf_document *leaf_document_make(struct catalogue *c, const struct row *row)
 {
     struct row r = *row;
@@ -672,7 +686,7 @@ struct leaf_document *leaf_document_make(struct catalogue *c, const struct row *
     if (row->table->id == TABLE_PRODUCER) {
         load_keys(c, leaf->document);
         index_producer(leaf);
-        internal_topics_index(leaf);
+        index_internal_topics(leaf);
     }
     leaf->v.kind = leaf->document->kind;
     leaf->v.name = leaf->document->name;

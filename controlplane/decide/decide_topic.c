@@ -1,6 +1,7 @@
 /* Contracts: a Topic document against the topic that stands under its name. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/findings/risks.h"
 #include "catalogue/schemas/conditions.h"
@@ -424,10 +425,10 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         topic_tell_nobody(p, &d->topic);
         former_access_check_contract(p, index, &d->topic, old);
     }
-    if (!old) {
+    if (!old || view_is_of_application(old)) /* Grants did not apply to an internal topic */
         plan_tell_opened(p, &d->topic);
+    if (!old)
         consent_ask_subjects(p, d->name);
-    }
     tell_replicas(p, &d->topic, old);
     plan_once(p, &d->topic, old);
     deferral_plan(p, &d->topic, old);

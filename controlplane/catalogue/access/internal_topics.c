@@ -1,28 +1,12 @@
 #include "catalogue/access/internal_topics.h"
 
-#include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/editions/view_defaults.h"
 #include "catalogue/internal.h"
 #include "policy/access/ownership.h"
 #include "policy/limits.h"
-#include "policy/name_list.h"
 
 #include <stdio.h>
-
-void internal_topics_index(struct leaf_document *leaf)
-{
-    const struct producer *p = &leaf->document->producer;
-    if (p->internal.n == 0)
-        return;
-    const char *team =
-        arena_printf(&leaf->document->arena, INTERNAL_TEAM_KEY "%.*s", SLICE_FMT(p->team));
-    leaf->internal = mem_zalloc(p->internal.n + 1, sizeof *leaf->internal);
-    leaf->internal[leaf->internals_n++] = (struct leaf_principal){slice_str(team), p};
-    for (size_t i = 0; i < p->internal.n; i++)
-        if (!name_list_has((struct name_list){p->internal.item, i}, p->internal.item[i]))
-            leaf->internal[leaf->internals_n++] = (struct leaf_principal){p->internal.item[i], p};
-}
 
 static int compare_key(const void *item, const void *key)
 {

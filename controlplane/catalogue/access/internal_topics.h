@@ -26,8 +26,4 @@ static inline bool view_is_of_application(const struct view_topic *t)
 /* Does a Producer of the team list internal topics? */
 bool view_team_has_internal_topics(const struct view *v, struct slice team);
 
-/* Fills leaf->internal for a Producer. */
-struct leaf_document;
-void internal_topics_index(struct leaf_document *leaf);
-
 #endif

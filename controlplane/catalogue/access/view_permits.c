@@ -1,6 +1,7 @@
 #include "catalogue/access/view_permits.h"
 
 #include "access/rules.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/tokens.h"
@@ -207,6 +208,12 @@ bool view_new_topic_would_wait(const struct view *v, struct slice name)
 {
     return view_adopting(v, name) && !view_name_ungoverned(v, name) &&
            !adoption_version(v, name, false);
+}
+
+bool view_deletion_needs_approval(const struct view *v, struct slice name)
+{
+    return policy_resolve(v->policy, v->policies_n, name).deletion_approval > 0 &&
+           view_internal_topic(v, name).team.n == 0;
 }
 
 bool view_may_hand_back(const struct view *v, permit_asks *may, void *arg)

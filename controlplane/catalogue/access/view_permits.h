@@ -74,5 +74,8 @@ struct permission_use view_permission_use(const struct view *v, const struct vie
                                           bool writes);
 /* Would a topic that a client creates now accept no records until its schema is registered? */
 bool view_new_topic_would_wait(const struct view *v, struct slice name);
+/* Does a Policy require an approval to delete this topic? An application's internal topics are
+ * exempt. */
+bool view_deletion_needs_approval(const struct view *v, struct slice name);
 
 #endif

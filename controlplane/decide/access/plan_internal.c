@@ -250,7 +250,6 @@ void internal_check_contract(struct plan *p, int index, const struct contract *k
     plan_impact(p, IMPACT_INTERNAL_ENDS, DOCUMENT_TOPIC, k->name, -1,
                 "it is no longer an internal topic: Grants apply to all its records, and its "
                 "application can no longer trim or delete it");
-    plan_tell_opened(p, k);
 }
 
 void internal_mark_topic(struct plan *p, struct slice name, struct slice id)

@@ -1,7 +1,6 @@
 /* Decides which topics Kafka requests may create and change. */
 #include "kafka/access/checks.h"
 
-#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/view_permits.h"
 #include "kafka/access/access.h"
 #include "kafka/metadata/metadata.h"
@@ -64,8 +63,7 @@ bool topic_admin_refused(const struct broker *b, struct slice name, const char *
 
 bool topic_needs_second(const struct broker *b, struct slice name)
 {
-    return policy_resolve(b->view->policy, b->view->policies_n, name).deletion_approval > 0 &&
-           view_internal_topic(b->view, name).team.n == 0;
+    return view_deletion_needs_approval(b->view, name);
 }
 
 bool topic_name_valid(struct slice name)

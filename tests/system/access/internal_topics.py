@@ -17,11 +17,25 @@ from confluent_kafka.admin import (
 )
 from suites import needs
 from support.team_member import MemberNode, kafka_login
-from support.teams import accept, admins, apply, request, send, set_up, team, topic
+from support.teams import (
+    accept,
+    add_login,
+    admins,
+    apply,
+    can,
+    consume,
+    grant,
+    policy,
+    refusal,
+    request,
+    run,
+    send,
+    set_up,
+    team,
+    topic,
+)
 from support.users import writ
 
-from access.self_service import can, grant, policy, refusal
-from access.team_rights import add_login, consume, run
 from node import Node, main, wait
 
 CASE_DEFAULTS = needs("confluent")

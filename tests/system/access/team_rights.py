@@ -7,23 +7,25 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from typing import Any
-from urllib.parse import quote
 
 from suites import suite
 from support.events_node import EventsNode
 from support.team_member import MemberNode, kafka_login
 from support.teams import (
     accept,
+    add_login,
     admins,
     apply,
+    consume,
     delete,
     request,
+    run,
     send,
     set_up,
     team,
     topic,
 )
-from support.users import BINARY, PASSWORD, user, writ, writ_as
+from support.users import BINARY, user, writ, writ_as
 
 from access.self_service import ask_access, can, grant, policy, producer, refusal
 from node import main, wait
@@ -48,23 +50,8 @@ def found(n: Any, name: str, *documents: dict[str, Any], **fields: Any) -> None:
     apply(n, None, team(name, "sam", "eve"), policy(f"{name}.", owner=name, team_logins=True, **fields), *documents)
 
 
-def add_login(n: Any, who: str, name: str) -> str:
-    assert send(n, who, "PUT", "/v1/users/" + quote(name, safe=""), {"password": PASSWORD})[0] == 200
-    return name
-
-
-def run(n: Any, who: str, *words: str, code: int = 0) -> str:
-    done = writ_as(n, who if who.startswith("writ_") else user(who), *words)
-    assert done.returncode == code, done
-    return done.stdout + done.stderr
-
-
 def post(n: Any, who: str, name: str) -> int:
     return send(n, who, "POST", f"/v1/topics/{name}/records", {"n": 1})[0]
-
-
-def consume(n: Any, who: str, group: str, name: str) -> str:
-    return str(n.kcat_as(who, "-G", group, "-X", "auto.offset.reset=earliest", "-c", "1", "-q", name).stdout)
 
 
 def file_of(n: Any, *documents: dict[str, Any]) -> str:

@@ -2,8 +2,9 @@
 import json
 import re
 from typing import Any
+from urllib.parse import quote
 
-from support.users import PASSWORD, ask, user, writ
+from support.users import PASSWORD, ask, user, writ, writ_as
 
 
 def team(name: str, *members: str) -> dict[str, Any]:
@@ -85,3 +86,18 @@ def can(n: Any, who: str, operation: str, name: str, resource: str = "topic") ->
 
 
 WRITER = {"kind": "Producer", "name": "writer", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]}
+
+
+def add_login(n: Any, who: str, name: str) -> str:
+    assert send(n, who, "PUT", "/v1/users/" + quote(name, safe=""), {"password": PASSWORD})[0] == 200
+    return name
+
+
+def run(n: Any, who: str, *words: str, code: int = 0) -> str:
+    done = writ_as(n, who if who.startswith("writ_") else user(who), *words)
+    assert done.returncode == code, done
+    return done.stdout + done.stderr
+
+
+def consume(n: Any, who: str, group: str, name: str) -> str:
+    return str(n.kcat_as(who, "-G", group, "-X", "auto.offset.reset=earliest", "-c", "1", "-q", name).stdout)

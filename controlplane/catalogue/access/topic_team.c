@@ -1,0 +1,29 @@
+/* Which team answers for a topic. */
+#include "catalogue/access/authors.h"
+#include "catalogue/internal.h"
+#include "policy/access/ownership.h"
+#include "policy/policy.h"
+
+/* The team whose own Policy will give this topic the contract that it waits for, or empty. */
+static struct slice team_awaiting_topic(const struct view *v, const struct view_topic *t)
+{
+    const struct slice name = view_topic_name(t);
+    const struct policy *policy = policy_adopting(v->policy, v->policies_n, name, v->governance);
+    bool waits = policy && !t->link && !t->internal && !view_is_derived(t) &&
+                 view_is_by_team(v, DOCUMENT_POLICY, policy->name) &&
+                 policy_owning(v->policy, v->policies_n, name) && !view_name_ungoverned(v, name);
+    return waits ? policy->adopt.team : SLICE_NULL;
+}
+
+struct slice view_topic_team(const struct view *v, const struct view_topic *t)
+{
+    if (view_is_derived(t)) {
+        const struct view_topic *live = view_topic_live(v, t->parent.topic);
+        t = live ? live : view_topic_kept(v, t->parent.topic);
+    } else if (!t->contract && t->internal_team.n > 0) {
+        return t->internal_team;
+    }
+    if (!t)
+        return SLICE_NULL;
+    return t->contract ? t->contract->team : team_awaiting_topic(v, t);
+}
