@@ -1,4 +1,7 @@
 # A Kafka Streams application with application.id=totals. See docs/how-to/frameworks.md.
+kind: Team
+name: analytics
+---
 kind: Producer
 name: totals
 team: analytics
