@@ -187,13 +187,22 @@ bool team_login_creates(const struct access_question *q, struct slice team)
 
 enum proposals view_proposals_rule(const struct view *v, const struct contract *k)
 {
-    const struct policy *of = NULL;
+    const struct policy *of_administrators = NULL, *of_team = NULL;
     for (size_t i = 0; i < v->policies_n; i++) {
         const struct policy *policy = v->policy[i];
-        if (policy->proposals != PROPOSALS_UNSET && slice_starts(k->name, policy->prefix) &&
-            policy_precedes(policy, of) &&
-            (!is_by_team(v, policy) || slice_eq(owner_of(v, policy->prefix), k->team)))
-            of = policy;
+        if (policy->proposals == PROPOSALS_UNSET || !slice_starts(k->name, policy->prefix))
+            continue;
+        if (!is_by_team(v, policy)) {
+            if (policy_precedes(policy, of_administrators))
+                of_administrators = policy;
+        } else if (slice_eq(owner_of(v, policy->prefix), k->team) &&
+                   policy_precedes(policy, of_team)) {
+            of_team = policy;
+        }
     }
-    return of ? of->proposals : PROPOSALS_UNSET;
+    if (of_administrators && of_administrators->proposals == PROPOSALS_REVIEW)
+        return PROPOSALS_REVIEW;
+    if (of_team && policy_precedes(of_team, of_administrators))
+        return of_team->proposals;
+    return of_administrators ? of_administrators->proposals : PROPOSALS_UNSET;
 }

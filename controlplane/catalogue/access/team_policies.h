@@ -21,7 +21,8 @@ bool team_adopts_topics(const struct view *v, struct slice team);
 /* May this login create the topic? It must be adopted for the login's team, and a Producer of that
  * team must let the login write to it. */
 bool team_login_creates(const struct access_question *q, struct slice team);
-/* `proposals` for a contract. A team's Policy decides only for that team's topics. */
+/* `proposals` for a contract. A team's Policy decides only for that team's topics, and cannot waive
+ * a review that the administrators require. */
 enum proposals view_proposals_rule(const struct view *v, const struct contract *k);
 
 #endif

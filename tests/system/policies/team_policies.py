@@ -87,6 +87,13 @@ def test_a_login_creates_the_first_topic(n: Node) -> None:
     assert register(n, LOGIN, "shop.cdc.rows-value", ID, NOTE) == 200
     assert send(n, "sam", "GET", "/subjects/shop.cdc.rows-value/versions")[1] == [1, 2]
 
+    apply(n, None, policy("shop.c", name="reviewed", proposals="review"))
+    apply(n, "sam", adopting("shop.cdc.r", proposals="compatible"))
+    register(n, LOGIN, "shop.cdc.rows-value", ID, NOTE, NOTE | {"name": "more"})
+    assert send(n, "sam", "GET", "/subjects/shop.cdc.rows-value/versions")[1] == [1, 2]
+    writ(n, "delete", "policy", "reviewed")
+    assert writ_as(n, user("sam"), "delete", "policy", "shop.cdc.r").returncode == 0
+
     apply(n, "sam", adopting("shop.cdc.lax", adopt={"team": "shop", "mode": "shadow"}))
     create_as_login(n, "shop.cdc.lax")
     assert send(n, None, "GET", "/v1/topics/shop.cdc.lax")[0] == 404
