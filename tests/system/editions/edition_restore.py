@@ -5,10 +5,19 @@ import sys
 import time
 from typing import Any
 
-from access.self_service import grant, producer
 from suites import suite
 from support.events_node import EventsNode
-from support.teams import admins, apply, send, set_up, team, token, topic
+from support.teams import (
+    admins,
+    apply,
+    grant,
+    producer,
+    send,
+    set_up,
+    team,
+    token,
+    topic,
+)
 from support.users import user, writ, writ_as
 
 from editions.edition_records import DAY_MS, log_start, produce

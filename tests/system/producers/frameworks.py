@@ -12,7 +12,6 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import cluster
-from access.self_service import can
 from manual.pages_operations import typed
 from suites import suite
 from support import raw_client
@@ -37,6 +36,7 @@ from support.framework_requests import (
     writ,
 )
 from support.team_member import MemberNode
+from support.teams import can
 
 import node
 
