@@ -7,6 +7,7 @@ import collections
 import itertools
 import json
 import pathlib
+import signal
 import subprocess
 import sys
 import threading
@@ -14,7 +15,13 @@ import time
 from collections.abc import Callable
 from typing import Any, Self
 
-from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka import (
+    Consumer,
+    KafkaError,
+    KafkaException,
+    Producer,
+    TopicPartition,
+)
 
 DOCUMENTS = """
 {kind: Team, name: shop, members: [shop]}
@@ -34,7 +41,7 @@ value: {format: json, schema: {type: object, required: [n]}}
 TOPICS = {"transactions": "shop.transfers", "commits": "shop.visits", "compaction": "shop.stock"}
 PARTITIONS = {"transactions": 3, "commits": 1, "compaction": 1}
 ABORT_EVERY, KEYS, KEYS_AT_ONCE, DELETE_EVERY = 4, 500, 50, 7
-CALL_S, READ_S, PAUSE_S = 120, 900, 0.2
+CALL_S, READ_S, PAUSE_S, LONGEST_PAUSE_S = 120, 900, 0.2, 5
 Record = tuple[str | None, str | None]  # key and value
 Log = dict[tuple[int, int], Record]  # by partition and offset
 
@@ -101,13 +108,15 @@ def run_client(configuration: pathlib.Path, kind: str, first: int) -> None:
     client = None
     for n in itertools.count(first):
         print(json.dumps({"event": "begun", "n": n}), flush=True)
+        signal.alarm(CALL_S + 2 * LONGEST_PAUSE_S)  # send_offsets_to_transaction can hang for ten minutes after a cut
+        began = time.monotonic()
         try:
             client = client or Client(configuration, kind)
             getattr(client, kind)(n)
         except KafkaException as e:
             print(f"{kind} {n}: {e}", file=sys.stderr)
             client = None
-        time.sleep(PAUSE_S)
+        time.sleep(min(PAUSE_S + time.monotonic() - began, LONGEST_PAUSE_S))  # slow machines get less load
 
 
 # ---- Their history ----
@@ -122,25 +131,37 @@ class History:
         self.on_event: Callable[[dict[str, Any]], None] = lambda event: None
 
     def __enter__(self) -> Self:
-        first = max(self.numbers("begun"), default=0) + 1
-        self.process = subprocess.Popen([sys.executable, "-B", __file__, self.configuration, self.kind, str(first)],
-                                        cwd=self.path.parent, stdout=subprocess.PIPE, text=True)
+        self.lock, self.is_wanted = threading.Lock(), True
+        self.start()
         self.listener = threading.Thread(target=self.listen)
         self.listener.start()
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.process.kill()
+        with self.lock:
+            self.is_wanted = False
+            self.process.kill()
         self.listener.join()
-        self.process.wait()
+
+    def start(self) -> None:
+        first = max(self.numbers("begun"), default=0) + 1
+        self.process = subprocess.Popen([sys.executable, "-B", __file__, self.configuration, self.kind, str(first)],
+                                        cwd=self.path.parent, stdout=subprocess.PIPE, text=True)
 
     def listen(self) -> None:
-        assert self.process.stdout
-        with self.path.open("a") as saved:
-            for line in self.process.stdout:
-                saved.write(line)
-                self.events.append(json.loads(line))
-                self.on_event(self.events[-1])
+        while True:
+            assert self.process.stdout
+            with self.path.open("a", buffering=1) as saved:
+                for line in self.process.stdout:
+                    saved.write(line)
+                    self.events.append(json.loads(line))
+                    self.on_event(self.events[-1])
+            status = self.process.wait()
+            with self.lock:
+                if not self.is_wanted or status != -signal.SIGALRM:
+                    return
+                print(f"the client of {self.kind} hung, and is started again", flush=True)
+                self.start()
 
     def numbers(self, event: str) -> set[int]:
         return {e["n"] for e in list(self.events) if e["event"] == event}

@@ -17,7 +17,19 @@ from typing import Any
 
 from load import DOCUMENTS, TOPICS, History
 from support.examples import example, examples
-from virtual_machines import NUMBERS, PATIENCE_S, VOLUME, VOLUME_MIB, Machine, call, cut_power, hosts_file, make_network, on_each, say
+from virtual_machines import (
+    NUMBERS,
+    PATIENCE_S,
+    VOLUME,
+    VOLUME_MIB,
+    Machine,
+    call,
+    cut_power,
+    hosts_file,
+    make_network,
+    on_each,
+    say,
+)
 
 import node
 
@@ -177,6 +189,16 @@ def cut_while_compacting(site: Site) -> None:
     cut_power(site.machines)
 
 
+def cut_controller(site: Site) -> None:
+    with site.load() as histories:
+        machine = site.machines[site.status(site.machines[0])["controller"] - 1]
+        cut_power([machine])
+        wait_for_progress(histories)
+        machine.boot()
+        site.wait_until_whole()
+    site.check("the controller's machine lost power")
+
+
 def power(site: Site) -> None:
     on_each(site.machines, Machine.boot)
     site.wait_until_whole()
@@ -186,13 +208,7 @@ def power(site: Site) -> None:
                 cut_while_compacting(site) if kind == "compaction" else cut_while_committing(site, histories[kind])))
         on_each(site.machines, Machine.boot)
         site.check(f"all machines lost power during {kind}")
-    with site.load() as histories:
-        machine = site.machines[site.status(site.machines[0])["controller"] - 1]
-        cut_power([machine])
-        wait_for_progress(histories)
-        machine.boot()
-        site.wait_until_whole()
-    site.check("the controller's machine lost power")
+    cut_controller(site)
     site.type("ssh broker-1 sudo systemctl start writ-backup")
     site.wait_for("writ status --check")
 
