@@ -221,11 +221,12 @@ def upgrade(site: Site) -> None:
     old = site.type("writ version")
     with site.load() as histories:
         site.hand_out(site.packages, "/tmp")
-        site.type(example("docs/how-to/upgrade.md", "upgrade").splitlines()[-1])
+        site.type(example("docs/how-to/upgrade.md", "upgrade").splitlines()[-1] + f" --timeout {PATIENCE_S}s")
         wait_for_progress(histories)
     new = site.type("writ version")
     for machine in site.machines:
         assert machine.run("sudo /proc/$(systemctl show -P MainPID writ)/exe version") == new != old
+        assert machine.run("systemctl show -P NeedDaemonReload writ") == "no\n", "the node runs under the old unit"
     site.check(f"the upgrade from {old.splitlines()[0]}")
     site.wait_for("writ audit --all --action cluster.level | grep cluster.level")
     site.type("ssh broker-1 sudo systemctl start writ-backup")
