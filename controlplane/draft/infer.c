@@ -14,6 +14,10 @@ enum {
     INFER_ID_RUN_MIN = 5,      /* or so many in a row */
     INFER_MAP_OBJECTS_MIN = 3, /* so many objects that share no name are a map */
     INFER_PERSONAL_MAX_BYTES = 600,
+    /* For the records of a topic: */
+    INFER_EVIDENCE_MIN = 5,  /* fewer objects cannot show that a name recurs */
+    INFER_RARE_ONE_IN = 20,  /* a name in fewer of the objects is left out */
+    INFER_OPTIONAL_BASE = 8, /* optional fields that an object may have, besides 2 for each other */
 };
 
 static const char *const inferred_formats[] = {"date-time", "date", "uuid", "email"};
@@ -33,7 +37,7 @@ struct sample_member {
 
 struct inference {
     const struct json_doc *doc;
-    bool is_table;
+    bool is_table, is_topic;
     struct json_writer w;
     struct bytes pointer, *personal;
     struct schema *format[INFERRED_FORMATS_N];
@@ -136,6 +140,65 @@ static void describe_contents(struct inference *x, const char *keyword,
     mem_free(all.item);
 }
 
+/* Do nine in ten of the members' values have one type, as those of most maps do? */
+static bool have_one_type(const struct inference *x, const struct sample_member *m)
+{
+    size_t n[JSON_OBJECT + 1] = {0}, most = 0, total = 0;
+    for (; m; m = m->next)
+        for (size_t i = 0; i < m->values.n; i++) {
+            enum json_type type = json_type(x->doc, m->values.item[i]);
+            n[type == JSON_FALSE ? JSON_TRUE : type]++;
+        }
+    for (size_t type = JSON_TRUE; type <= JSON_OBJECT; type++) {
+        most = n[type] > most ? n[type] : most;
+        total += n[type];
+    }
+    return most * 10 >= total * 9;
+}
+
+/* Is it spelt as programs name their fields, and not as a code, a host or a person is? */
+static bool is_identifier(struct slice name)
+{
+    size_t lower = 0, digits = 0, others = 0;
+    for (size_t i = 0; i < name.n; i++) {
+        uint8_t c = name.p[i];
+        lower += c >= 'a' && c <= 'z';
+        digits += c >= '0' && c <= '9';
+        others += (c >= 'A' && c <= 'Z') || c == '_';
+    }
+    return lower > 0 && digits <= 2 && lower + digits + others == name.n;
+}
+
+/* Removes the members whose names may be data, and returns false if the objects may be maps. A name
+ * is steady if nine in ten of the objects that are not empty have it. */
+static bool keep_recurring_members(struct inference *x, struct sample_member **first, size_t filled,
+                                   bool has_data)
+{
+    size_t steady = 0, others = 0, rare = 0;
+    for (const struct sample_member *m = *first; m; m = m->next) {
+        steady += m->values.n * 10 >= filled * 9;
+        others += m->values.n * 10 < filled * 9;
+        rare += m->values.n * INFER_RARE_ONE_IN < filled;
+        has_data |= !is_identifier(m->name);
+    }
+    bool is_root = x->pointer.n == 0;
+    bool is_uniform = !is_root && have_one_type(x, *first);
+    if (steady == 0 || (is_uniform && (filled < INFER_EVIDENCE_MIN || others > steady || has_data)))
+        return false;
+    bool keeps_others = others <= INFER_OPTIONAL_BASE + 2 * steady && rare <= INFER_OPTIONAL_BASE;
+    for (struct sample_member **at = first, *m; (m = *at) != NULL;) {
+        if (m->values.n * 10 >= filled * 9 ||
+            (keeps_others && is_identifier(m->name) && m->values.n >= INFER_EVIDENCE_MIN &&
+             m->values.n * INFER_RARE_ONE_IN >= filled)) {
+            at = &m->next;
+        } else {
+            *at = m->next;
+            mem_free(m->values.item);
+        }
+    }
+    return true;
+}
+
 /* Returns false if the objects are maps. Names that look like data are left out. The caller frees
  * the members' values in either case. */
 static bool collect_members(struct inference *x, const struct nodes *objects,
@@ -170,6 +233,8 @@ static bool collect_members(struct inference *x, const struct nodes *objects,
     bool is_map = with_data * 2 >= total || by_name.n > INFER_MEMBERS_MAX ||
                   (shares_no_name && x->pointer.n > 0);
     map_free(&by_name);
+    if (x->is_topic && !is_map)
+        return keep_recurring_members(x, first, filled, with_data > 0);
     return x->is_table || !is_map;
 }
 
@@ -256,10 +321,8 @@ static void describe_values(struct inference *x, const struct nodes *values, uns
         mem_free(by_type[type].item);
 }
 
-void infer_schema(const struct json_doc *samples, bool is_table, struct bytes *schema,
-                  struct bytes *personal)
+static void describe_samples(struct inference x, struct bytes *schema)
 {
-    struct inference x = {.doc = samples, .is_table = is_table, .personal = personal};
     struct nodes all = {0};
     x.scratch = schema_scratch_new();
     for (size_t f = 0; f < INFERRED_FORMATS_N; f++) {
@@ -269,7 +332,7 @@ void infer_schema(const struct json_doc *samples, bool is_table, struct bytes *s
                                 &(struct schema_problem){0}, &(struct err){0});
         ASSERT(rc == 0);
     }
-    JSON_EACH (sample, samples, 0)
+    JSON_EACH (sample, x.doc, 0)
         nodes_add(&all, sample);
     json_writer_init(&x.w, schema);
     describe_values(&x, &all, 0);
@@ -279,4 +342,19 @@ void infer_schema(const struct json_doc *samples, bool is_table, struct bytes *s
     schema_scratch_free(x.scratch);
     bytes_free(&x.pointer);
     arena_free(&x.arena);
+}
+
+void infer_schema(const struct json_doc *samples, bool is_table, struct bytes *schema,
+                  struct bytes *personal)
+{
+    describe_samples((struct inference){.doc = samples, .is_table = is_table, .personal = personal},
+                     schema);
+}
+
+void infer_schema_of_topic(const struct json_doc *samples, struct bytes *schema)
+{
+    struct bytes personal = {0};
+    describe_samples((struct inference){.doc = samples, .is_topic = true, .personal = &personal},
+                     schema);
+    bytes_free(&personal);
 }

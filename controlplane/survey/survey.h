@@ -110,6 +110,10 @@ void survey_write_summary(struct survey *s, struct bytes *out);
 void survey_write_json(struct survey *s, struct bytes *out);
 void survey_write_page(struct survey *s, struct bytes *out); /* report.html */
 
+/* Among the drafts: the versions that their records name, as a JSON array of registrations with
+ * `subject`, `id` and perhaps `guid`. Those of a subject are in order. `writ dev` imports them. */
+#define SURVEY_SCHEMAS_FILE "source-schemas.json"
+
 /* Calls `put` for each file of the directory `contracts`. `name` has no directory, and is safe as
  * the name of a file. Stops and returns false as soon as `put` does. */
 bool survey_write_contracts(struct survey *s,

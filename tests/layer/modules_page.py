@@ -93,6 +93,7 @@ PURPOSES = {
     "sasl": "SASL logins",
     "schema": "One interface to the schemas of all formats",
     "sign": "Record signatures",
+    "survey": "The findings, drafts and reports of `writ survey`",
     "usage": "The fair division of limits that clients share, and of the memory total",
 }
 

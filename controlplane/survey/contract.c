@@ -1,0 +1,201 @@
+/* Drafts the contract of a topic. It declines each default that would reject a valid record. */
+#include "policy/contract.h"
+#include "base/check.h"
+#include "base/codec.h"
+#include "base/minmax.h"
+#include "base/yaml.h"
+#include "policy/limits.h"
+#include "survey/internal.h"
+
+enum {
+    INLINE_DEPTH_MAX = 56, /* a deeper schema is written as text */
+    RECORD_DEFAULT_BYTES = 1 << 20,
+    RETENTION_MIN_MS = 1000,
+};
+
+/* What the sample needs of a contract. */
+struct needs {
+    bool has_tombstones, has_null_keys, has_future, has_append_time;
+    size_t largest_bytes;
+};
+
+static struct needs needs_of(const struct exam *x)
+{
+    struct needs n = {0};
+    for (size_t i = 0; i < x->records_n; i++) {
+        const struct survey_record *r = &x->record[i];
+        size_t size = r->key.n + r->value.n;
+        for (size_t k = 0; k < r->headers_n; k++)
+            size += r->header[k].name.n + r->header[k].value.n;
+        n.largest_bytes = max_u64(n.largest_bytes, size);
+        n.has_tombstones |= r->value.p == NULL;
+        n.has_null_keys |= r->key.p == NULL;
+    }
+    n.has_future = x->finding[FOUND_FUTURE].count > 0;
+    n.has_append_time = slice_eq_str(exam_setting(x, "message.timestamp.type"), "LogAppendTime");
+    return n;
+}
+
+static bool has_cleanup(const struct exam *x, const char *word)
+{
+    struct slice policy = exam_setting(x, "cleanup.policy");
+    return policy.n > 0 && memmem(policy.p, policy.n, word, strlen(word)) != NULL;
+}
+
+static void begin_group(struct json_writer *w, const char *name)
+{
+    json_name(w, name);
+    json_begin_object(w);
+}
+
+static void put_retention(const struct exam *x, const struct needs *n, struct json_writer *w)
+{
+    struct slice time = exam_setting(x, "retention.ms");
+    int64_t time_ms = slice_to_int(time, INT64_C(100) * 365 * 86400000);
+    int64_t size_bytes = slice_to_int(exam_setting(x, "retention.bytes"), INT64_C(1) << 50);
+    bool compacts = has_cleanup(x, "compact"), deletes = has_cleanup(x, "delete") || !compacts;
+    char text[TIME_TEXT_SIZE] = "forever";
+    if (time.n == 0 && !compacts)
+        return;
+    begin_group(w, "retention");
+    if (compacts && !n->has_null_keys)
+        json_member_cstr(w, "cleanup", deletes ? "compact,delete" : "compact");
+    if (deletes && time_ms >= 0)
+        duration_text(max_i64(time_ms, RETENTION_MIN_MS), text);
+    if (deletes || n->has_null_keys)
+        json_member_cstr(w, "time", text);
+    if (deletes && size_bytes >= RECORD_DEFAULT_BYTES) {
+        size_text(size_bytes, text);
+        json_member_cstr(w, "bytes", text);
+    }
+    json_end_object(w);
+}
+
+static void put_limits(const struct exam *x, const struct needs *n, struct json_writer *w)
+{
+    /* Kafka limits compressed batches, so a record can be larger than the setting. */
+    int64_t allowed = slice_to_int(exam_setting(x, "max.message.bytes"), INT32_MAX);
+    int64_t units = max_i64(allowed / RECORD_DEFAULT_BYTES,
+                            ((int64_t)n->largest_bytes - 1) / RECORD_DEFAULT_BYTES + 1);
+    char text[TIME_TEXT_SIZE];
+    if (units <= 1)
+        return;
+    size_text(min_i64(units * RECORD_DEFAULT_BYTES, POLICY_RECORD_MAX_BYTES), text);
+    begin_group(w, "limits");
+    json_member_cstr(w, "record", text);
+    json_end_object(w);
+}
+
+static void put_schema(struct exam *x, struct slice text, struct json_writer *w)
+{
+    static const struct json_limits limits = {.max_depth = INLINE_DEPTH_MAX};
+    struct json_doc doc = {0};
+    json_name(w, "schema");
+    if (json_parse(&doc, text, &limits, NULL) == 0 && json_type(&doc, 0) >= JSON_ARRAY)
+        json_put_raw(w, text);
+    else if (text.p[0] == '/') /* a comment; a single line would be taken for a path */
+        json_put_cstr(w, arena_printf(&x->arena, "\n%.*s", SLICE_FMT(text)));
+    else
+        json_put_string(w, text);
+    json_free(&doc);
+}
+
+static void put_value(struct exam *x, const struct needs *n, const struct contract_choice *c,
+                      struct json_writer *w)
+{
+    begin_group(w, "value");
+    json_member_cstr(w, "format", schema_format_name(c->format));
+    if (n->has_tombstones)
+        json_member_cstr(w, "tombstones", "allow");
+    if (c->format != SCHEMA_BYTES && x->framing != FRAMING_NONE) {
+        json_member_cstr(w, "framing", x->framing == FRAMING_HEADER ? "header" : "confluent");
+        if (c->lists_types)
+            json_member_cstr(w, "subjects", "record");
+        json_member_cstr(w, "accept", "compatible");
+        json_member_cstr(w, "compatibility", "NONE");
+    }
+    if (c->format == SCHEMA_JSON)
+        json_member_cstr(w, "formats", "annotate");
+    if (c->format == SCHEMA_PROTOBUF)
+        json_member_cstr(w, "protovalidate", "ignore");
+    if (c->format != SCHEMA_BYTES)
+        put_schema(x, c->text, w);
+    json_end_object(w);
+}
+
+static void put_contract(struct exam *x, const struct needs *n, const struct contract_choice *c,
+                         struct bytes *out)
+{
+    struct json_writer w;
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    json_member_cstr(&w, "kind", "Topic");
+    json_member_cstr(&w, "name", x->topic->name);
+    json_member_cstr(&w, "team", SURVEY_TEAM);
+    json_member_int(&w, "edition", 2027);
+    json_member_cstr(&w, "mode", "shadow");
+    json_member_int(&w, "partitions",
+                    min_i64(max_i64(x->topic->partitions, 1), POLICY_PARTITIONS_MAX));
+    put_retention(x, n, &w);
+    put_limits(x, n, &w);
+    begin_group(&w, "timestamp");
+    if (n->has_append_time)
+        json_member_cstr(&w, "source", "append");
+    else
+        json_member_cstr(&w, "past", "forever");
+    if (n->has_future && !n->has_append_time)
+        json_member_cstr(&w, "future", "forever");
+    json_end_object(&w);
+    begin_group(&w, "key");
+    json_member_cstr(&w, "partitioner", "any");
+    json_end_object(&w);
+    put_value(x, n, c, &w);
+    json_end_object(&w);
+}
+
+/* Returns false if a node would not accept the document. */
+static bool write_draft(struct exam *x, const struct contract_choice *c,
+                        struct survey_result *result)
+{
+    const struct needs n = needs_of(x);
+    struct bytes json = {0}, yaml = {0};
+    struct json_doc doc = {0};
+    struct document_errors errors = {0};
+    put_contract(x, &n, c, &json);
+    int rc = json_parse(&doc, bytes_slice(&json), NULL, NULL);
+    ASSERT(rc == 0);
+    struct document *parsed = document_parse(&doc, 0, &errors);
+    bool is_accepted = parsed != NULL;
+    if (is_accepted) {
+        bytes_printf(&yaml, "# A draft from writ survey, for the topic's owner to review.\n%s",
+                     c->comment);
+        if (has_cleanup(x, "compact") && n.has_null_keys)
+            bytes_add_str(&yaml, "# TODO: The source is compacted, but has records without a key, "
+                                 "which compaction rejects.\n");
+        if (!x->topic->has_settings)
+            bytes_add_str(&yaml, "# TODO: The source's settings were not seen. Set retention, "
+                                 "which is 7 days without compaction.\n");
+        yaml_write(&doc, 0, &yaml);
+        result->draft = arena_copy(&x->survey->arena, bytes_slice(&yaml));
+        document_free(parsed);
+    }
+    document_errors_free(&errors);
+    json_free(&doc);
+    bytes_free(&json);
+    bytes_free(&yaml);
+    return is_accepted;
+}
+
+void contract_draft(struct exam *x, struct survey_result *result)
+{
+    bool is_unseen = x->topic->access != SURVEY_READ && x->records_n == 0;
+    if (is_unseen || strcmp(x->topic->name, "__consumer_offsets") == 0)
+        return;
+    struct contract_choice c = contract_choose_schema(x, result);
+    if (write_draft(x, &c, result))
+        return;
+    result->versions_n = 0;
+    c = (struct contract_choice){.format = SCHEMA_BYTES,
+                                 .comment = "# TODO: The schema is too large for a contract.\n"};
+    (void)write_draft(x, &c, result);
+}

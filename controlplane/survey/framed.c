@@ -1,0 +1,344 @@
+/* Examines values and keys that name a registered schema.
+ *
+ * Much binary data begins with a zero byte, as Confluent's prefix does. A record is therefore
+ * accused only after the topic as a whole has shown that its records name schemas. */
+#include "base/minmax.h"
+#include "policy/frameworks.h"
+#include "schema/record_types.h"
+#include "survey/internal.h"
+
+enum {
+    NUMBER_BYTES = 8, /* of Kafka's serializers for longs and doubles */
+    IDS_FEW_MAX = 32,
+};
+
+enum outcome { UNNAMED, UNKNOWN, UNCHECKED, MALFORMED, INVALID, VALID, OUTCOMES };
+
+struct reading {
+    enum outcome outcome;
+    enum framing framing;
+    struct frame frame;
+    struct writer *writer;
+};
+
+/* What the values, or the keys, of a topic look like. */
+struct profile {
+    size_t n, named_n, header_n;
+    size_t json_n; /* with a prefix and then JSON */
+    size_t outcome_n[OUTCOMES];
+    int32_t id[IDS_FEW_MAX];
+    size_t ids_n;
+    bool has_many_ids, has_one_size;
+    bool are_numbers;
+};
+
+static struct slice header_of(const struct survey_record *r, bool is_key)
+{
+    for (size_t i = r->headers_n; i-- > 0;)
+        if (slice_eq_str(r->header[i].name, is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER))
+            return r->header[i].value;
+    return SLICE_NULL;
+}
+
+static enum schema_verdict validate(struct exam *x, const struct reading *r,
+                                    struct schema_problem *problem)
+{
+    struct frame frame = r->frame;
+    return schema_validate_indexed(r->writer->compiled, SLICE_NULL, frame_index(&frame),
+                                   &frame.payload, x->survey->scratch, problem);
+}
+
+static struct reading read_as(struct exam *x, struct slice header, struct slice data)
+{
+    struct reading r = {.outcome = UNNAMED};
+    r.framing = frame_choose(FRAMING_HEADER, header, data, &r.frame);
+    if (r.framing == FRAMING_NONE)
+        return r;
+    r.writer = writers_find(x, &r.frame.name);
+    if (r.writer == NULL || r.writer->compiled == NULL) {
+        bool is_unknown = r.writer != NULL && r.writer->source->status == SURVEY_SCHEMA_UNKNOWN;
+        r.outcome = is_unknown ? UNKNOWN : UNCHECKED;
+        return r;
+    }
+    enum schema_verdict verdict = validate(x, &r, NULL);
+    r.outcome = verdict == SCHEMA_VALID ? VALID : verdict == SCHEMA_INVALID ? INVALID : MALFORMED;
+    return r;
+}
+
+/* A stream processor may forward the header of the record that it has read, so a record with a
+ * header and a prefix gets the better of the two readings. */
+static struct reading read_data(struct exam *x, struct slice header, struct slice data)
+{
+    struct reading first = read_as(x, header, data);
+    if (header.p == NULL || first.outcome == VALID)
+        return first;
+    struct reading second = read_as(x, SLICE_NULL, data);
+    if (second.outcome == VALID && first.outcome >= MALFORMED && first.writer != second.writer)
+        x->mixes_framings = true;
+    return second.outcome == VALID || first.outcome == UNNAMED ? second : first;
+}
+
+static void count_id(struct profile *c, int32_t id)
+{
+    for (size_t i = 0; i < c->ids_n; i++)
+        if (c->id[i] == id)
+            return;
+    if (c->ids_n == IDS_FEW_MAX)
+        c->has_many_ids = true;
+    else
+        c->id[c->ids_n++] = id;
+}
+
+static struct profile take_profile(const struct exam *x, bool is_key)
+{
+    struct profile c = {.has_one_size = true};
+    struct json_doc doc = {0};
+    size_t size = 0;
+    for (size_t i = 0; i < x->records_n; i++) {
+        struct slice data = is_key ? x->record[i].key : x->record[i].value;
+        struct frame frame;
+        if (data.p == NULL)
+            continue;
+        c.has_one_size &= c.n++ == 0 || data.n == size;
+        size = data.n;
+        enum framing framing =
+            frame_choose(FRAMING_CONFLUENT, header_of(&x->record[i], is_key), data, &frame);
+        c.named_n += framing != FRAMING_NONE;
+        c.header_n += framing == FRAMING_HEADER;
+        if (framing == FRAMING_CONFLUENT) {
+            count_id(&c, frame.name.id);
+            c.json_n += plain_is_json(&doc, frame.payload);
+        }
+    }
+    c.has_many_ids |= c.ids_n > 2 + c.named_n / 4;
+    c.are_numbers = c.has_one_size && size == NUMBER_BYTES && c.header_n == 0;
+    json_free(&doc);
+    return c;
+}
+
+/* ---- Values ---- */
+
+static bool names_schemas(const struct exam *x, const struct profile *c)
+{
+    size_t valid_n = c->outcome_n[VALID];
+    size_t decoded_n = valid_n + c->outcome_n[INVALID] + c->outcome_n[MALFORMED];
+    if (x->is_internal) /* Streams wraps the values of some topics in its own formats */
+        return valid_n == c->n;
+    if (c->are_numbers)
+        return x->latest != NULL && valid_n * 2 > c->n;
+    if (valid_n * 2 > c->n || c->json_n * 2 > c->n)
+        return true;
+    /* Headers alone prove nothing, because a stream processor may have forwarded them. */
+    if (x->latest != NULL)
+        return valid_n * 10 >= c->n || (c->named_n * 2 > c->n && !c->has_many_ids);
+    return valid_n * 10 >= c->n && valid_n * 2 > decoded_n;
+}
+
+static struct written_type type_of(const struct reading *r)
+{
+    struct frame frame = r->frame;
+    return (struct written_type){r->writer,
+                                 schema_value_type(r->writer->compiled, *frame_index(&frame))};
+}
+
+static void note_emails(struct exam *x, size_t i, const struct reading *r)
+{
+    struct frame frame = r->frame;
+    const struct written_type type = type_of(r);
+    struct bytes text = {0}, pointer = {0}, place = {0};
+    struct json_doc doc = {0};
+    bool is_printed = schema_print_readable(r->writer->compiled, frame_index(&frame),
+                                            &frame.payload, x->survey->scratch, &text);
+    if (json_parse(&doc, is_printed ? bytes_slice(&text) : r->frame.payload, NULL, NULL) != 0)
+        doc.n = 0;
+    for (uint32_t k = 0, found_n = 0; k < doc.n && found_n <= SURVEY_DETAILS_MAX; k++) {
+        if (json_type(&doc, k) != JSON_STRING || doc.node[k].is_name ||
+            !exam_is_email(x, json_verbatim(&doc, k)))
+            continue;
+        found_n++;
+        bytes_clear(&pointer);
+        bytes_clear(&place);
+        json_pointer(&doc, k, &pointer);
+        writer_put_pointer(&type, slice_str(bytes_cstr(&pointer)), &place);
+        exam_note_email(x, &x->record[i], bytes_cstr(&place));
+    }
+    json_free(&doc);
+    bytes_free(&text);
+    bytes_free(&pointer);
+    bytes_free(&place);
+}
+
+static void note_type(struct exam *x, const struct reading *r)
+{
+    struct slice name = type_of(r).name;
+    bool is_new = true;
+    for (size_t i = 0; i < x->types_n; i++) {
+        bool is_same = slice_eq(x->type[i].name, name);
+        if (is_same && x->type[i].writer == r->writer)
+            return;
+        is_new &= !is_same;
+    }
+    if (x->types_n < SURVEY_WRITERS_MAX)
+        x->type[x->types_n++] = (struct written_type){r->writer, name};
+    if (is_new && name.n > 0 && x->types_n < SURVEY_WRITERS_MAX) {
+        exam_count(x, FOUND_TYPES, NULL);
+        exam_detail(x, FOUND_TYPES, arena_strdup(&x->arena, name));
+    }
+}
+
+static void accept_value(struct exam *x, size_t i, const struct reading *r)
+{
+    r->writer->valid_n++;
+    r->writer->newest_ms = max_i64(r->writer->newest_ms, x->record[i].timestamp_ms);
+    x->mixes_framings |= x->types_n > 0 && x->framing != r->framing;
+    if (x->types_n == 0) {
+        x->framing = r->framing;
+        x->format = schema_format_name(r->writer->source->format);
+    }
+    note_type(x, r);
+    if (slice_find(r->frame.payload, '@'))
+        note_emails(x, i, r);
+}
+
+static void accuse(struct exam *x, size_t i, const struct reading *r, enum survey_code code)
+{
+    struct bytes detail = {0};
+    struct schema_problem problem = {0};
+    if (r->outcome == UNNAMED) {
+        bytes_add_str(&detail, "no schema ID");
+    } else if (r->outcome == UNKNOWN && r->frame.name.id == 0) {
+        bytes_add_str(&detail, "a GUID in a header");
+    } else if (r->outcome == UNKNOWN) {
+        bytes_printf(&detail, "schema %d", r->frame.name.id);
+    } else if (validate(x, r, &problem) == SCHEMA_MALFORMED) {
+        bytes_printf(&detail, "malformed %s", schema_format_name(r->writer->source->format));
+    } else {
+        const struct written_type type = type_of(r);
+        writer_describe(&type, &problem, &detail);
+    }
+    exam_mark(x, i, code);
+    exam_detail(x, code, bytes_cstr(&detail));
+    bytes_free(&detail);
+}
+
+static void record_outcomes(struct exam *x, const struct reading *reading)
+{
+    static const enum survey_code codes[OUTCOMES] = {[UNNAMED] = FOUND_UNDECODABLE,
+                                                     [UNKNOWN] = FOUND_UNKNOWN_SCHEMA,
+                                                     [MALFORMED] = FOUND_UNDECODABLE,
+                                                     [INVALID] = FOUND_INVALID};
+    for (size_t i = 0; i < x->records_n; i++) {
+        const struct reading *r = &reading[i];
+        if (x->record[i].value.p == NULL)
+            continue;
+        if (r->outcome >= MALFORMED && x->types_n == 0)
+            x->format = schema_format_name(r->writer->source->format);
+        if (r->outcome == VALID)
+            accept_value(x, i, r);
+        else if (r->outcome == UNCHECKED)
+            x->state[i] = RECORD_UNCHECKED;
+        else
+            accuse(x, i, r, codes[r->outcome]);
+    }
+}
+
+/* Without their schemas, values can only be compared with each other. */
+static bool compare_values(struct exam *x, const struct profile *c, const struct reading *reading)
+{
+    bool is_json = c->json_n * 2 > c->n;
+    bool is_certain = is_json || c->header_n * 2 > c->n;
+    if (x->is_internal || c->are_numbers || c->named_n * 2 <= c->n ||
+        (!is_certain && (c->has_many_ids || c->named_n * 10 < c->n * 9)))
+        return false;
+    bool accuses =
+        is_great_majority(c->named_n, c->n - c->named_n) && (is_json || !c->has_one_size);
+    x->format = is_json ? "json" : "unknown";
+    for (size_t i = 0; i < x->records_n; i++) {
+        if (x->record[i].value.p == NULL)
+            continue;
+        x->state[i] = RECORD_UNCHECKED;
+        if (accuses && reading[i].outcome == UNNAMED) {
+            exam_mark(x, i, FOUND_UNUSUAL_FORMAT);
+            exam_detail(x, FOUND_UNUSUAL_FORMAT, "no schema ID");
+        }
+    }
+    if (is_json)
+        plain_examine_json(x, FRAME_PREFIX_BYTES);
+    return true;
+}
+
+/* A topic without values is what its subject says. */
+static bool follow_subject(struct exam *x)
+{
+    if (x->latest == NULL || x->is_internal)
+        return false;
+    x->format = schema_format_name(x->latest->source->format);
+    x->framing = FRAMING_CONFLUENT;
+    return true;
+}
+
+bool framed_examine_values(struct exam *x)
+{
+    struct profile c = take_profile(x, false);
+    if (c.n == 0 || c.named_n > 0)
+        writers_find_latest(x);
+    if (c.n == 0)
+        return follow_subject(x);
+    if (c.named_n * 10 < c.n || (c.are_numbers && x->latest == NULL))
+        return false;
+    struct reading *reading = arena_zalloc(&x->arena, x->records_n, sizeof *reading);
+    for (size_t i = 0; i < x->records_n; i++) {
+        if (x->record[i].value.p == NULL)
+            continue;
+        reading[i] = read_data(x, header_of(&x->record[i], false), x->record[i].value);
+        c.outcome_n[reading[i].outcome]++;
+    }
+    x->framing = c.header_n * 2 > c.named_n ? FRAMING_HEADER : FRAMING_CONFLUENT;
+    if (c.outcome_n[UNCHECKED] == c.named_n) {
+        if (compare_values(x, &c, reading))
+            return true;
+    } else if (names_schemas(x, &c)) {
+        x->format = c.json_n * 2 > c.n ? "json" : "unknown";
+        record_outcomes(x, reading);
+        return true;
+    } else if (!x->is_internal && !c.are_numbers && !c.has_many_ids && c.header_n == 0 &&
+               c.outcome_n[UNCHECKED] == 0 && c.named_n == c.n && !c.has_one_size) {
+        x->finding[FOUND_PREFIX].count = c.n - c.outcome_n[VALID];
+    }
+    x->framing = FRAMING_NONE;
+    return false;
+}
+
+/* ---- Keys ---- */
+
+static struct reading read_key(struct exam *x, const struct survey_record *r)
+{
+    struct slice header = header_of(r, true), inner;
+    struct reading whole = read_data(x, header, r->key);
+    for (enum contract_window w = KEY_WINDOW_TIME; w <= KEY_WINDOW_SESSION; w++)
+        if ((whole.outcome == MALFORMED || whole.outcome == INVALID) &&
+            frameworks_strip_window(w, r->key, &inner) &&
+            read_data(x, header, inner).outcome == VALID)
+            whole.outcome = VALID;
+    return whole;
+}
+
+void framed_examine_keys(struct exam *x)
+{
+    struct profile c = take_profile(x, true);
+    bool mixes_framings = x->mixes_framings; /* drafts say nothing about keys */
+    if (x->is_internal || c.are_numbers || c.has_many_ids || c.named_n * 2 <= c.n)
+        return;
+    struct reading *reading = arena_zalloc(&x->arena, x->records_n, sizeof *reading);
+    for (size_t i = 0; i < x->records_n; i++) {
+        if (x->record[i].key.p == NULL)
+            continue;
+        reading[i] = read_key(x, &x->record[i]);
+        c.outcome_n[reading[i].outcome]++;
+    }
+    for (size_t i = 0; i < x->records_n && c.outcome_n[VALID] * 2 > c.n; i++)
+        if (x->record[i].key.p != NULL && reading[i].outcome != VALID &&
+            reading[i].outcome != UNCHECKED)
+            accuse(x, i, &reading[i], FOUND_KEY_INVALID);
+    x->mixes_framings = mixes_framings;
+}

@@ -1,0 +1,219 @@
+/* The state of a survey, and of the examination of one topic. Internal to the module. */
+#ifndef SURVEY_INTERNAL_H
+#define SURVEY_INTERNAL_H
+
+#include "base/json.h"
+#include "base/map.h"
+#include "schema/frame.h"
+#include "survey/survey.h"
+
+enum {
+    SURVEY_POSITIONS_MAX = 20, /* of one finding */
+    SURVEY_DETAILS_MAX = 5,    /* likewise */
+    SURVEY_DETAIL_MAX_BYTES = 300,
+    SURVEY_GUID_SIZE = 37,
+    SURVEY_WRITERS_MAX = 256, /* schemas that are looked up for one topic */
+    SURVEY_MISSES_MAX = 32,   /* of these, without a result, unless the topic has a subject */
+    SURVEY_MAJORITY_MIN = 19, /* a smaller majority says too little about what is usual */
+};
+
+/* The worst first. Those before LEVEL_UNSEEN are faults. */
+enum survey_level {
+    SURVEY_LEVEL_INVALID,
+    SURVEY_LEVEL_UNUSUAL,
+    SURVEY_LEVEL_TIME,
+    SURVEY_LEVEL_SETTING,
+    SURVEY_LEVEL_UNSEEN,
+    SURVEY_LEVEL_NOTE,
+    SURVEY_LEVEL_NONE,
+};
+
+enum survey_code {
+#define SURVEY_CODE(symbol, ...) FOUND_##symbol,
+#include "survey/codes.def"
+#undef SURVEY_CODE
+    SURVEY_CODES
+};
+
+struct survey_code_row {
+    const char *code;
+    enum survey_level level;
+    const char *unit, *title, *consequence;
+};
+extern const struct survey_code_row survey_codes[SURVEY_CODES];
+
+struct survey_finding {
+    enum survey_code code;
+    size_t count;
+    struct survey_position {
+        int32_t partition;
+        int64_t offset;
+    } at[SURVEY_POSITIONS_MAX];
+    size_t at_n;
+    const char *detail[SURVEY_DETAILS_MAX]; /* distinct, printable UTF-8 */
+    size_t details_n;
+    bool has_more_details;
+};
+
+/* A schema of the source's registry. */
+struct source_schema {
+    enum survey_lookup status;
+    struct frame_name name; /* has the ID, the GUID, or both */
+    bool has_guid;
+    enum schema_format format;
+    struct slice text; /* with its references embedded */
+};
+
+/* A version that a subject needs, so that a draft accepts the records that name it. */
+struct source_version {
+    const char *subject;
+    struct source_schema *schema;
+};
+
+struct survey_result {
+    const char *name, *format;
+    enum framing framing;
+    size_t sampled_n, invalid_n, unusual_n;
+    size_t unchecked_n; /* records whose schema was not available */
+    size_t uncompared_n;
+    bool has_settings;
+    struct survey_finding *finding; /* in the order of the codes */
+    size_t findings_n;
+    struct slice draft; /* YAML; empty: there is none */
+    struct source_version *version;
+    size_t versions_n;
+};
+
+struct survey {
+    struct survey_source source;
+    struct survey_result *result;
+    size_t results_n, results_cap;
+    const char **unseen;
+    size_t unseen_n, unseen_cap;
+    struct map schemas; /* struct frame_name -> struct source_schema */
+    int32_t highest_id;
+    struct schema *email; /* accepts a JSON string that is an address */
+    struct schema_scratch *scratch;
+    struct arena arena; /* owns all that the results point to */
+};
+
+/* A schema that records of the topic name. */
+struct writer {
+    struct source_schema *source;
+    struct schema *compiled; /* NULL: it was not found, or does not compile */
+    struct map types;        /* struct schema_types by message, made on first use */
+    size_t valid_n;          /* of values */
+    int64_t newest_ms;       /* of these */
+};
+
+/* A message type in one version. */
+struct written_type {
+    struct writer *writer;
+    struct slice name; /* empty: it has none */
+};
+
+enum record_state { RECORD_VALID, RECORD_INVALID, RECORD_UNUSUAL, RECORD_UNCHECKED };
+
+struct exam {
+    struct survey *survey;
+    const struct survey_topic *topic;
+    struct survey_record *record; /* by partition and offset */
+    enum record_state *state;     /* parallel */
+    bool *has_email;              /* likewise */
+    size_t records_n;
+    bool is_internal; /* a framework chooses its encodings, so none is a fault */
+    const char *format;
+    enum framing framing;
+    bool mixes_framings;
+    struct survey_finding finding[SURVEY_CODES];
+    const struct survey_record *counted[SURVEY_CODES]; /* the last one */
+    uint64_t detail_digest[SURVEY_CODES][SURVEY_DETAILS_MAX];
+
+    struct writer *latest; /* of the subject TOPIC-value; NULL: none is known */
+    bool lacks_subject;    /* the registry says that there is none */
+    struct writer writer[SURVEY_WRITERS_MAX];
+    size_t writers_n, misses_n;
+    struct written_type type[SURVEY_WRITERS_MAX]; /* of the valid values */
+    size_t types_n;
+    size_t uncompared_n;   /* JSON values for which there was no room */
+    struct bytes inferred; /* a JSON Schema of the valid values, if they are plain JSON */
+    struct arena arena;
+};
+
+/* The rule for every finding that no schema decides. */
+static inline bool is_great_majority(size_t usual_n, size_t others_n)
+{
+    return usual_n >= SURVEY_MAJORITY_MIN && usual_n >= 9 * others_n;
+}
+
+/* ---- exam.c ---- */
+/* Counts one occurrence. `r` may be NULL, and counts once if it is given twice in a row. */
+void exam_count(struct exam *x, enum survey_code code, const struct survey_record *r);
+/* The text must not come from a record. */
+void exam_detail(struct exam *x, enum survey_code code, const char *text);
+void exam_mark(struct exam *x, size_t i, enum survey_code code);   /* counts, and sets the state */
+struct slice exam_setting(const struct exam *x, const char *name); /* SLICE_NULL: unknown */
+bool exam_is_email(struct exam *x, struct slice json_string);
+void exam_note_email(struct exam *x, const struct survey_record *r, const char *place);
+/* Copies text into the survey, with "?" for control characters and malformed UTF-8. */
+const char *survey_keep_text(struct survey *s, struct slice text);
+
+/* ---- writers.c ---- */
+void writers_find_latest(struct exam *x);
+struct writer *writers_find(struct exam *x, const struct frame_name *name); /* NULL: too many */
+/* Where and how a payload violates the schema, without anything that comes from the payload. */
+void writer_describe(const struct written_type *of, const struct schema_problem *problem,
+                     struct bytes *out);
+/* Appends the pointer, with an asterisk for each step that the schema does not declare. */
+void writer_put_pointer(const struct written_type *of, struct slice pointer, struct bytes *out);
+void writer_guid_text(const struct frame_name *name, char out[SURVEY_GUID_SIZE]);
+void writers_free(struct exam *x);
+
+/* ---- metadata.c: everything but the values ---- */
+bool metadata_is_internal(const struct exam *x);
+void metadata_examine(struct exam *x); /* after the values, as it counts their addresses too */
+
+/* ---- framed.c ---- */
+bool framed_examine_values(struct exam *x); /* false: the values name no schemas */
+void framed_examine_keys(struct exam *x);
+
+/* ---- plain.c ---- */
+void plain_examine_values(struct exam *x);
+/* Compares JSON values with each other, after the first `skip_bytes` of each. */
+void plain_examine_json(struct exam *x, size_t skip_bytes);
+bool plain_is_json(struct json_doc *doc, struct slice value); /* an object or an array */
+
+/* ---- contract_schema.c ---- */
+struct contract_choice {
+    enum schema_format format;
+    struct slice text; /* in the exam's arena */
+    bool lists_types;
+    const char *comment; /* lines of YAML for the draft's reader */
+};
+/* Chooses a schema that accepts all valid records, and sets the versions that it needs. */
+struct contract_choice contract_choose_schema(struct exam *x, struct survey_result *result);
+
+/* ---- contract.c ---- */
+#define SURVEY_TEAM "survey"
+void contract_draft(struct exam *x, struct survey_result *result);
+
+/* ---- report.c ---- */
+struct survey_totals {
+    size_t topics_n[SURVEY_CODES], count[SURVEY_CODES];
+    size_t faulty_n, read_n;                /* topics */
+    size_t sampled_n, invalid_n, unusual_n; /* records */
+    const char *verdict, *note;             /* sentences; the note may be NULL */
+    const char **unseen;                    /* sentences */
+    size_t unseen_n;
+    struct arena arena;
+};
+/* Also sorts the results, the worst first. Free the arena afterwards. */
+struct survey_totals report_total(struct survey *s);
+enum survey_level report_level(const struct survey_result *r);
+/* "1,234", and "1,234 records". */
+const char *report_number(struct arena *a, size_t n);
+const char *report_count(struct arena *a, size_t n, const char *unit);
+void report_put_details(const struct survey_finding *f, struct bytes *out);
+void report_put_positions(const struct survey_finding *f, size_t most, struct bytes *out);
+
+#endif

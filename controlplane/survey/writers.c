@@ -1,0 +1,213 @@
+/* The schemas that records name. Their texts are kept for the whole survey, and their compiled
+ * forms for one topic. */
+#include "base/field_path.h"
+#include "base/minmax.h"
+#include "policy/masks/redact.h"
+#include "schema/bundle.h"
+#include "schema/cursor.h"
+#include "survey/internal.h"
+
+#include <stdio.h>
+
+static struct slice keep_whole_text(struct exam *x, const struct survey_schema *found)
+{
+    struct schema_reference *refs = arena_zalloc(&x->arena, found->refs_n + 1, sizeof *refs);
+    struct slice text = found->text;
+    struct bytes whole = {0};
+    for (size_t i = 0; i < found->refs_n; i++)
+        refs[i] = found->refs[i];
+    schema_make_readable(found->format, &text, refs, found->refs_n, &x->arena);
+    if (found->refs_n > 0 && schema_bundle(found->format, text, refs, found->refs_n, &whole))
+        text = bytes_slice(&whole);
+    text = arena_copy(&x->survey->arena, text);
+    bytes_free(&whole);
+    return text;
+}
+
+static struct slice key_of(const struct frame_name *name)
+{
+    return name->id ? slice_of(&name->id, sizeof name->id)
+                    : slice_of(name->guid, sizeof name->guid);
+}
+
+static struct source_schema *keep_source(struct exam *x, const struct frame_name *name,
+                                         enum survey_lookup status,
+                                         const struct survey_schema *found)
+{
+    struct survey *s = x->survey;
+    struct source_schema *source = arena_zalloc(&s->arena, 1, sizeof *source);
+    source->status = status;
+    if (status == SURVEY_SCHEMA_FOUND) {
+        source->name.id = name != NULL && name->id ? name->id : found->id;
+        source->format = found->format;
+        source->text = keep_whole_text(x, found);
+        s->highest_id = (int32_t)max_i64(s->highest_id, source->name.id);
+    }
+    if (name != NULL)
+        map_put(&s->schemas, key_of(name), source);
+    return source;
+}
+
+static struct source_schema *source_with_id(const struct exam *x, int32_t id)
+{
+    struct source_schema *known = map_get(&x->survey->schemas, slice_of(&id, sizeof id));
+    return known != NULL && known->status == SURVEY_SCHEMA_FOUND ? known : NULL;
+}
+
+/* One schema has one source_schema, whether it is found by its ID, its GUID or its subject. */
+static struct source_schema *share_source(struct exam *x, const struct survey_schema *found)
+{
+    struct source_schema *known = source_with_id(x, found->id);
+    const struct frame_name name = {.id = found->id};
+    return known ? known : keep_source(x, found->id > 0 ? &name : NULL, SURVEY_SCHEMA_FOUND, found);
+}
+
+static struct source_schema *request_by_guid(struct exam *x, const struct frame_name *name)
+{
+    const struct survey_registry *registry = &x->survey->source.registry;
+    struct survey_schema found = {0};
+    char text[SURVEY_GUID_SIZE];
+    writer_guid_text(name, text);
+    enum survey_lookup status =
+        registry->by_guid ? registry->by_guid(registry->arg, text, &found) : SURVEY_SCHEMA_NOT_SEEN;
+    if (status != SURVEY_SCHEMA_FOUND)
+        return keep_source(x, name, status, NULL);
+    struct source_schema *source = share_source(x, &found);
+    memcpy(source->name.guid, name->guid, sizeof name->guid);
+    source->has_guid = true;
+    map_put(&x->survey->schemas, key_of(name), source);
+    return source;
+}
+
+static struct source_schema *request_schema(struct exam *x, const struct frame_name *name)
+{
+    const struct survey_registry *registry = &x->survey->source.registry;
+    struct survey_schema found = {0};
+    if (name->id == 0)
+        return request_by_guid(x, name);
+    enum survey_lookup status =
+        registry->by_id ? registry->by_id(registry->arg, name->id, &found) : SURVEY_SCHEMA_NOT_SEEN;
+    return keep_source(x, name, status, &found);
+}
+
+void writer_guid_text(const struct frame_name *name, char out[SURVEY_GUID_SIZE])
+{
+    size_t n = 0;
+    for (size_t i = 0; i < sizeof name->guid; i++)
+        n += (size_t)snprintf(out + n, SURVEY_GUID_SIZE - n, "%s%02x",
+                              i >= 4 && i <= 10 && i % 2 == 0 ? "-" : "", name->guid[i]);
+}
+
+static struct writer *writer_of(struct exam *x, struct source_schema *source)
+{
+    for (size_t i = 0; i < x->writers_n; i++)
+        if (x->writer[i].source == source)
+            return &x->writer[i];
+    if (x->writers_n == SURVEY_WRITERS_MAX)
+        return NULL;
+    struct writer *w = &x->writer[x->writers_n++];
+    w->source = source;
+    /* JSON Schema's `format` is an annotation by its specification, so it accuses nobody. */
+    const struct schema_options options = {.bounded = true, .lenient = true};
+    if (source->status != SURVEY_SCHEMA_FOUND)
+        x->misses_n++;
+    else if (schema_compile(source->format, source->text, NULL, 0, &options, &w->compiled,
+                            &(struct schema_problem){0}, &(struct err){0}) != 0)
+        w->compiled = NULL;
+    return w;
+}
+
+struct writer *writers_find(struct exam *x, const struct frame_name *name)
+{
+    struct source_schema *source = map_get(&x->survey->schemas, key_of(name));
+    bool may_request =
+        x->writers_n < SURVEY_WRITERS_MAX && (x->latest != NULL || x->misses_n < SURVEY_MISSES_MAX);
+    if (source == NULL && !may_request)
+        return NULL;
+    return writer_of(x, source ? source : request_schema(x, name));
+}
+
+void writers_find_latest(struct exam *x)
+{
+    const struct survey_registry *registry = &x->survey->source.registry;
+    const char *subject = arena_printf(&x->arena, "%s-value", x->topic->name);
+    struct survey_schema found = {0};
+    enum survey_lookup status = registry->latest ? registry->latest(registry->arg, subject, &found)
+                                                 : SURVEY_SCHEMA_NOT_SEEN;
+    x->lacks_subject = status == SURVEY_SCHEMA_UNKNOWN;
+    if (status == SURVEY_SCHEMA_FOUND)
+        x->latest = writer_of(x, share_source(x, &found));
+}
+
+/* The declared fields of a message type; NULL if they are not known. */
+static const struct cel_type *fields_of(const struct written_type *t)
+{
+    struct writer *w = t->writer;
+    struct slice name = w->source->format == SCHEMA_PROTOBUF ? t->name : SLICE_NULL;
+    struct schema_types *types = map_get(&w->types, name);
+    struct schema *message = NULL;
+    if (types != NULL)
+        return schema_types_root(types);
+    if (name.n > 0 && schema_compile(SCHEMA_PROTOBUF, w->source->text, NULL, 0,
+                                     &(struct schema_options){.type = name}, &message,
+                                     &(struct schema_problem){0}, &(struct err){0}) != 0)
+        message = NULL;
+    types = schema_types_new(message ? message : w->compiled, false);
+    schema_unref(message);
+    map_put(&w->types, name, types);
+    return schema_types_root(types);
+}
+
+/* Avro's JSON wraps the value of a union in the name of its branch. */
+static bool is_avro_branch(const struct cel_type *t, struct slice name)
+{
+    return t != NULL && (t->kind == CEL_MESSAGE ? t->name && slice_eq_str(name, t->name)
+                         : t->kind == CEL_LIST  ? slice_eq_str(name, "array")
+                         : t->kind == CEL_MAP   ? slice_eq_str(name, "map")
+                                                : slice_eq_str(name, "string"));
+}
+
+void writer_put_pointer(const struct written_type *of, struct slice pointer, struct bytes *out)
+{
+    const struct cel_type *t = fields_of(of);
+    size_t before = out->n;
+    for (struct slice step; pointer.n > 0; pointer = slice_from(pointer, step.n)) {
+        const char *ambiguity;
+        step = field_path_step(pointer);
+        struct slice name = slice_from(step, 1);
+        const struct cel_field *f =
+            t && t->kind == CEL_MESSAGE ? cel_type_visible_field(t, name, &ambiguity) : NULL;
+        if (f == NULL && of->writer->source->format == SCHEMA_AVRO && is_avro_branch(t, name))
+            continue;
+        bytes_printf(out, "/%.*s", SLICE_FMT(f ? f->name : SLICE_LIT("*")));
+        t = f ? f->type : t && (t->kind == CEL_LIST || t->kind == CEL_MAP) ? t->element : NULL;
+    }
+    bytes_add_str(out, out->n == before ? "the value" : "");
+}
+
+void writer_describe(const struct written_type *of, const struct schema_problem *problem,
+                     struct bytes *out)
+{
+    struct verdict v = {.code = VERDICT_PAYLOAD_INVALID};
+    writer_put_pointer(of, slice_str(problem->path), out);
+    /* Other messages quote the schema's constants, which are the values of other records. */
+    if (of->writer->source->format != SCHEMA_JSON ||
+        (strcmp(problem->rule, "type") != 0 && strcmp(problem->rule, "required") != 0)) {
+        bytes_printf(out, " fails the check \"%s\"", problem->rule);
+        return;
+    }
+    (void)snprintf(v.rule, sizeof v.rule, "value.schema#%s", problem->rule);
+    (void)snprintf(v.detail, sizeof v.detail, "%s", problem->message);
+    verdict_redact(&v, SCHEMA_JSON, NULL);
+    bytes_printf(out, " %s", v.detail);
+}
+
+void writers_free(struct exam *x)
+{
+    for (size_t i = 0; i < x->writers_n; i++) {
+        for (struct map_iter it = {0}; map_next(&x->writer[i].types, &it);)
+            schema_types_free(it.value);
+        map_free(&x->writer[i].types);
+        schema_unref(x->writer[i].compiled);
+    }
+}

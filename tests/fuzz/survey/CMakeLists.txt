@@ -1,0 +1,1 @@
+writ_fuzzer(NAME survey SOURCES fuzz_survey.c USES survey base)
