@@ -5,6 +5,7 @@
 #include "main/dev/apply.h"
 #include "main/dev/process.h"
 #include "main/dev/rejections.h"
+#include "main/dev/schemas.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -155,6 +156,7 @@ static int prepare(struct dev *d)
     int rc = status ? connect_node(d) : 0;
     if (!rc && status) {
         dev_rejections_follow(d->c, &d->cursor, NULL);
+        dev_schemas_import(d->c, &d->files.documents);
         if (cli_value(d->c, "file") && dev_apply(&d->applier, &d->files, true) != DEV_APPLIED)
             rc = CLI_REFUSED;
         else
