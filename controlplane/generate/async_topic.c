@@ -146,7 +146,7 @@ static void declare_messages(struct topic_module *t, struct topic_part *p, struc
     struct proto_request r = {.text = p->schema.n ? p->schema : SLICE_LIT(""), .name = module_name};
     struct proto_classes classes;
     struct proto_text_error error = {0};
-    struct bytes type = {0};
+    struct bytes type = {0}, places = {0};
     if (strcmp(p->group, "key") == 0) {
         r.name = slice_str(arena_printf(a, "%.*s_key", SLICE_FMT(module_name)));
     } else {
@@ -163,6 +163,9 @@ static void declare_messages(struct topic_module *t, struct topic_part *p, struc
     for (size_t i = 0; i < classes.values_n; i++) {
         const char *name = use_proto_class(t, &classes.value[i]);
         bytes_printf(&type, "%s%s", i ? " | " : "", name);
+        bytes_printf(&places, "%s%s: (", i ? ", " : "", name);
+        python_string(classes.value[i].full_name, &places);
+        bytes_printf(&places, ", %zu)", classes.value[i].position);
         if (strcmp(p->group, "value") == 0)
             messages_bind(&t->messages, classes.value[i].full_name, exported_name(t, name));
         if (!r.lists_types || !classes.value[i].imported.n)
@@ -172,8 +175,8 @@ static void declare_messages(struct topic_module *t, struct topic_part *p, struc
         has_imported = true;
     }
     bytes_add_str(&p->arguments, has_imported ? "},\n" : "");
-    if (classes.prefix[0])
-        put_text_argument(&p->arguments, "prefix", slice_str(classes.prefix));
+    bytes_printf(&p->arguments, "    declared={%s},\n", bytes_cstr(&places));
+    bytes_free(&places);
     p->codec_class = "_format_protobuf.Protobuf";
     p->type = arena_strdup(a, bytes_slice(&type));
     bytes_free(&type);
@@ -248,7 +251,8 @@ static void put_standard_imports(const struct module *m, struct bytes *out)
 static void put_imports(const struct topic_module *t, struct bytes *out)
 {
     struct slice about = json_get_text(t->doc, t->contract, "description", t->m.arena);
-    bytes_add_str(out, t->proto_imports.n ? "# ruff: noqa: I001, RUF100\n" : "");
+    if (t->m.has_shared || t->proto_imports.n)
+        bytes_printf(out, "# ruff: noqa: %sI001, RUF100\n", t->m.has_shared ? "F401, " : "");
     bytes_add_str(out, "\"\"\"Topic ");
     python_sentence(t->name, TOPIC_DESCRIPTION_BYTES_MAX, out);
     bytes_add_str(out, about.n ? ": " : "");
@@ -262,6 +266,7 @@ static void put_imports(const struct topic_module *t, struct bytes *out)
             bytes_printf(out, "_format_%s, ", format_names[i]);
     bytes_add_str(out, t->declared ? "_messages, " : "");
     bytes_add_str(out, t->m.runtime ? "_models, _topic\n" : "_topic\n");
+    bytes_add_slice(out, bytes_slice(&t->m.imports));
     bytes_add_slice(out, bytes_slice(&t->proto_imports));
 }
 
@@ -308,7 +313,8 @@ const char *async_topic_write(struct async_topics *all, const struct json_doc *d
                              .m = {.arena = all->arena,
                                    .models = true,
                                    .keeps_0_5 = all->keeps_0_5,
-                                   .is_exact = all->is_exact},
+                                   .is_exact = all->is_exact,
+                                   .shared = all->shared},
                              .doc = doc,
                              .contract = contract,
                              .name = json_get_text(doc, contract, "name", all->arena)};
@@ -317,7 +323,7 @@ const char *async_topic_write(struct async_topics *all, const struct json_doc *d
     messages_open(&t.messages, &t.m, doc, contract);
     const char *type = declare_part(&t, "value", "_VALUE", module_name);
     (void)declare_part(&t, "key", "_KEY", module_name);
-    t.declared = t.error ? NULL : messages_declare(&t.messages);
+    t.declared = t.error ? NULL : messages_declare(&t.messages, module_name);
     if (allows_tombstones(&t) && strcmp(type_or_none(type, &t.m), "Any") != 0)
         type = type_or_none(type, &t.m);
     put_imports(&t, out);
@@ -335,6 +341,7 @@ const char *async_topic_write(struct async_topics *all, const struct json_doc *d
     all->notes = messages_finish(&t.messages, out);
     names_free(&t.m.classes);
     bytes_free(&t.m.text);
+    bytes_free(&t.m.imports);
     bytes_free(&t.proto_imports);
     bytes_free(&t.aliases);
     bytes_free(&t.codecs);

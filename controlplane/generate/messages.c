@@ -2,6 +2,7 @@
 
 #include "base/json_value.h"
 #include "base/mem.h"
+#include "generate/sharing.h"
 
 enum { MESSAGE_REFERENCES_MAX = 16 };
 
@@ -278,14 +279,6 @@ static bool has_name(const struct names *scope, struct slice name)
     return false;
 }
 
-static struct slice spelt_as_class(struct slice text, struct arena *a)
-{
-    struct names none = {0};
-    struct slice name = name_choose(&none, NAME_CLASS, text, a);
-    names_free(&none);
-    return name;
-}
-
 /* "com.example.OrderPlaced" and "order.placed" both give OrderPlaced. */
 static struct slice wanted_name(const struct messages *ms, const struct message *x)
 {
@@ -293,7 +286,7 @@ static struct slice wanted_name(const struct messages *ms, const struct message 
     bool suffices = last.n > 0 && last.p[0] >= 'A' && last.p[0] <= 'Z';
     for (size_t i = 0; i < ms->n; i++)
         suffices &= &ms->item[i] == x || !slice_eq(after_last(ms->item[i].name, '.'), last);
-    return spelt_as_class(suffices ? last : x->name, ms->m->arena);
+    return name_of_class(suffices ? last : x->name, ms->m->arena);
 }
 
 static bool is_shared(const struct messages *ms, const struct message *x)
@@ -372,7 +365,7 @@ static void name_nested(struct messages *ms, const struct nested_class *c, struc
             (!is_shared(ms, x) || !has_name(&ms->m->classes, slice_str(x->type))))
             prefix = x->own;
     }
-    struct slice wanted = spelt_as_class(
+    struct slice wanted = name_of_class(
         slice_str(arena_printf(a, "%.*s%.*s", SLICE_FMT(prefix), SLICE_FMT(c->path))), a);
     if (!prefix.n || slice_eq(wanted, c->former))
         return;
@@ -383,12 +376,30 @@ static void name_nested(struct messages *ms, const struct nested_class *c, struc
         bytes_printf(&ms->aliases, "%.*s = %.*s\n", SLICE_FMT(name), SLICE_FMT(c->former));
 }
 
-const char *messages_declare(struct messages *ms)
+/* A class that is about to get its message's name is equal only to classes of that name. */
+static void identify_classes(const struct messages *ms)
+{
+    for (size_t i = 0; i < ms->n; i++) {
+        const struct message *x = &ms->item[i];
+        if (!x->type || is_shared(ms, x))
+            continue;
+        for (struct module_class *c = ms->m->made; c; c = c->next) {
+            if (slice_eq_str(c->name, x->type)) {
+                c->identity = wanted_name(ms, x);
+                c->parent = NULL;
+            }
+        }
+    }
+}
+
+const char *messages_declare(struct messages *ms, struct slice module_name)
 {
     struct arena *a = ms->m->arena;
     struct names scope = {0};
     struct bytes text = {0};
     bool is_needed = ms->is_json && (ms->n > 1 || ms->subtypes.n > 0);
+    identify_classes(ms);
+    sharing_apply(ms->m, module_name);
     for (size_t i = 0; i < ms->m->classes.n; i++) {
         MEM_ROOM(scope.item, scope.n, scope.cap, 16);
         scope.item[scope.n++] = ms->m->classes.item[i];

@@ -43,9 +43,10 @@ const char *messages_type_of(struct messages *ms, const struct json_doc *schema,
                              struct slice hint);
 /* Says that the module has the Protobuf message `full_name` as `class_name`. */
 void messages_bind(struct messages *ms, struct slice full_name, struct slice class_name);
-/* Call it when the module has all its other classes. Chooses the names and adds subclasses. Returns
- * the expression for python/messages.py, or NULL if the type alone identifies each message. */
-const char *messages_declare(struct messages *ms);
+/* Call it when the module has all its other classes. Shares them (sharing.h), chooses the names and
+ * adds subclasses. Returns the expression for python/messages.py, or NULL if the type alone
+ * identifies each message. */
+const char *messages_declare(struct messages *ms, struct slice module_name);
 /* Renames the classes in the module's whole text, appends the aliases, and frees `ms`. Returns
  * lines for the user, in the module's arena. */
 struct slice messages_finish(struct messages *ms, struct bytes *text);

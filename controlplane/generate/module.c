@@ -64,20 +64,31 @@ static bool is_word_byte(char c)
            (uint8_t)c >= 0x80;
 }
 
-/* Does the word occur in the type, outside its string literals? */
-static bool has_word(const char *type, const char *word)
+bool type_next_word(struct slice *rest, struct slice *word)
 {
-    bool quoted = false, inside = false; /* in a string; in another word */
-    size_t n = strlen(word);
-    for (const char *p = type; *p; p++) {
-        if (!quoted && !inside && strncmp(p, word, n) == 0 && !is_word_byte(p[n]))
-            return true;
-        inside = is_word_byte(*p);
-        if (*p == '"')
+    size_t from = 0;
+    for (bool quoted = false; from < rest->n && (quoted || !is_word_byte((char)rest->p[from]));
+         from++) {
+        if (rest->p[from] == '"')
             quoted = !quoted;
-        else if (quoted && *p == '\\')
-            p++;
+        else if (quoted && rest->p[from] == '\\')
+            from++;
     }
+    if (from >= rest->n)
+        return false;
+    size_t end = from;
+    while (end < rest->n && is_word_byte((char)rest->p[end]))
+        end++;
+    *word = slice_of(rest->p + from, end - from);
+    *rest = slice_from(*rest, end);
+    return true;
+}
+
+static bool has_word(const char *type, const char *wanted)
+{
+    for (struct slice rest = slice_str(type), word; type_next_word(&rest, &word);)
+        if (slice_eq_str(word, wanted))
+            return true;
     return false;
 }
 
@@ -92,14 +103,26 @@ void module_use(struct module *m, const char *type)
     m->uuid |= has_word(type, "UUID");
 }
 
-struct slice class_name_choose(struct module *m, uint32_t node, struct slice hint,
-                               struct slice full_name)
+struct module_class *class_open(struct module *m, uint32_t node, struct slice hint,
+                                struct slice full_name)
 {
     struct module_class *c = arena_alloc(m->arena, sizeof *c);
-    *c = (struct module_class){node, name_choose(&m->classes, NAME_CLASS, hint, m->arena),
-                               full_name, m->made};
+    *c = (struct module_class){.node = node,
+                               .name = name_choose(&m->classes, NAME_CLASS, hint, m->arena),
+                               .full_name = full_name,
+                               .next = m->made};
     m->made = c;
-    return c->name;
+    return c;
+}
+
+void class_close(struct module *m, struct module_class *c, struct bytes *text, struct bytes *types)
+{
+    c->start = m->text.n;
+    bytes_add_slice(&m->text, bytes_slice(text));
+    c->end = m->text.n;
+    c->types = arena_copy(m->arena, bytes_slice(types));
+    bytes_free(text);
+    bytes_free(types);
 }
 
 void class_begin(struct module *m, struct bytes *out, struct slice name, const char *base,

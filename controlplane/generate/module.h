@@ -3,20 +3,27 @@
 #define GENERATE_MODULE_H
 
 #include "base/json.h"
+#include "base/map.h"
 #include "generate/names.h"
 
 /* A class that was generated for a node of a schema. */
 struct module_class {
     uint32_t node;
     struct slice name, full_name; /* the latter is Avro's */
-    const struct module_class *next;
+    struct module_class *next;
+    size_t start, end; /* in the module's text */
+    /* By these, sharing.h compares it. */
+    struct slice identity;             /* the name of its type */
+    const struct module_class *parent; /* NULL if that name is its own, and not a member's */
+    uint64_t shape;
+    struct slice types; /* of its fields */
 };
 
 struct module {
     struct arena *arena;
     struct names classes;
-    const struct module_class *made; /* the latest first */
-    struct bytes text;               /* source of the classes */
+    struct module_class *made; /* the latest first */
+    struct bytes text;         /* source of the classes */
     /* The imports that it needs. */
     bool any, literal, class_var, date, datetime, decimal, field, runtime, uuid;
     /* As in release 0.5.0: values without a type are dicts, optional constants have no default, and
@@ -28,6 +35,10 @@ struct module {
     bool has_narrowed; /* a member has a constant in place of its envelope's type */
     bool models;       /* pydantic models (models.h) instead of dataclasses */
     const char *codec; /* with models: the variable that has the schema's codec */
+    /* With behaviour 0.7, the package's classes (sharing.h); otherwise NULL. */
+    struct map *shared;
+    struct bytes imports; /* of the modules that declare some of its classes */
+    bool has_shared;      /* some of the standard imports may then be unused */
 };
 
 /* Builds a union type annotation such as "str | None". Zero-initialize. */
@@ -42,12 +53,16 @@ const char *choices_type(struct choices *c, struct module *m);
 /* Returns the union of the type and None. */
 const char *type_or_none(const char *type, struct module *m);
 
+/* Takes the next name that is outside the string literals of a type. */
+bool type_next_word(struct slice *rest, struct slice *word);
 /* Adds the imports that an annotation needs. */
 void module_use(struct module *m, const char *type);
 
 /* Chooses the name of a new class, and adds it to m->made. */
-struct slice class_name_choose(struct module *m, uint32_t node, struct slice hint,
-                               struct slice full_name);
+struct module_class *class_open(struct module *m, uint32_t node, struct slice hint,
+                                struct slice full_name);
+/* Adds the class's finished text to the module's. Frees the text and the types of its fields. */
+void class_close(struct module *m, struct module_class *c, struct bytes *text, struct bytes *types);
 /* Writes the start of a class. base: the class that it extends, or NULL. */
 void class_begin(struct module *m, struct bytes *out, struct slice name, const char *base,
                  struct slice about);

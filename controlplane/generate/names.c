@@ -141,6 +141,14 @@ struct slice name_choose(struct names *scope, enum name_kind kind, struct slice 
     return name;
 }
 
+struct slice name_of_class(struct slice text, struct arena *a)
+{
+    struct names none = {0};
+    struct slice name = name_choose(&none, NAME_CLASS, text, a);
+    names_free(&none);
+    return name;
+}
+
 void names_free(struct names *scope)
 {
     mem_free(scope->item);

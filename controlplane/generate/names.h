@@ -21,6 +21,8 @@ struct names {
  * the scope. */
 struct slice name_choose(struct names *scope, enum name_kind kind, struct slice text,
                          struct arena *a);
+/* Returns the name of a class that is alone in its scope. */
+struct slice name_of_class(struct slice text, struct arena *a);
 void names_free(struct names *scope);
 
 /* Appends text as a Python string literal, including the quotes. */

@@ -1,9 +1,11 @@
 /* Collects the Protobuf files of all topics as the input of protoc.
  *
  * Each file is renamed to PACKAGE/proto/MODULE.proto, so that the generated modules import one
- * another within the package. Python keeps all types of a process in one pool. Identical files are
- * therefore shared, and a schema that defines a name differently from an earlier one gets a prefix
- * before its Protobuf packages. Files below google/ come from Google's Python packages. */
+ * another within the package. python/aio/_proto_pool.py registers it under its import path.
+ * Python keeps all types of a process in one pool. Identical files are therefore shared, and a
+ * schema that defines a name again gets a prefix before its Protobuf packages. With `shares_types`,
+ * a file instead imports the types that an earlier one has in the same form, and only a file with a
+ * different type gets the prefix. Files below google/ come from Google's Python packages. */
 #ifndef GENERATE_PROTO_FILES_H
 #define GENERATE_PROTO_FILES_H
 
@@ -17,13 +19,16 @@ struct proto_files {
     struct names modules;           /* of the files that protoc must generate, without "_pb2" */
     struct map by_content, by_name; /* the files in `set`; the top-level names that they define */
     struct bytes set;               /* a FileDescriptorSet */
-    bool needs_google_apis;
+    struct map by_signature;        /* with shares_types: the top-level types in `set` */
+    struct bytes paths;             /* the items of a Python dict from new to original names */
+    bool shares_types, needs_google_apis;
 };
 
 struct proto_class {
     struct slice module, path; /* "money", "Outer.Inner" */
     struct slice full_name;    /* as in the schema */
     struct slice imported;     /* the name of its file, unless that is the schema's own */
+    size_t position;           /* of its outermost message in that file */
 };
 
 struct proto_classes {
@@ -31,7 +36,6 @@ struct proto_classes {
     size_t values_n;
     struct proto_class *declared; /* the top-level messages and enums of the schema's own file */
     size_t declared_n;
-    const char *prefix; /* of its Protobuf packages, with the dot; usually empty */
 };
 
 struct proto_request {
@@ -41,7 +45,8 @@ struct proto_request {
     bool lists_types;  /* value.subjects: record */
 };
 
-void proto_files_init(struct proto_files *p, struct slice package, struct arena *a);
+void proto_files_init(struct proto_files *p, struct slice package, bool shares_types,
+                      struct arena *a);
 /* Returns false with the reason in *error if the schema is not valid or has no message. */
 bool proto_files_add(struct proto_files *p, const struct proto_request *r,
                      struct proto_classes *out, struct proto_text_error *error);

@@ -54,6 +54,7 @@ struct package {
     struct slice name;
     struct names modules;
     enum python_behaviour behaviour;
+    struct map shared; /* as in struct module */
     bool avro, framed;
 };
 
@@ -171,6 +172,7 @@ static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, s
 static void put_head(const struct module *m, struct slice topic, struct slice about,
                      bool has_messages, struct bytes *out)
 {
+    bytes_add_str(out, m->has_shared ? "# ruff: noqa: F401, I001, RUF100\n" : "");
     bytes_printf(out, "\"\"\"Topic %.*s", SLICE_FMT(topic));
     bytes_add_str(out, about.n ? ": " : "");
     python_sentence(about, 1000, out);
@@ -199,6 +201,7 @@ static void put_head(const struct module *m, struct slice topic, struct slice ab
         bytes_printf(out, "from . import %s%s%s\n", has_messages ? "_messages" : "",
                      has_messages && m->runtime ? ", " : "", m->runtime ? "_writ" : "");
     bytes_add_str(out, "from ._writ import Topic\n");
+    bytes_add_slice(out, bytes_slice(&m->imports));
 }
 
 /* "com.example.shop.OrderPlaced" -> OrderPlaced. Falls back to the topic's name. */
@@ -283,7 +286,9 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
     struct arena *a = &p->out->arena;
     struct module m = {.arena = a,
                        .keeps_0_5 = p->behaviour < PYTHON_BEHAVIOUR_0_6,
-                       .is_exact = python_behaviour_is_exact(p->behaviour)};
+                       .is_exact = python_behaviour_is_exact(p->behaviour),
+                       .shared = p->behaviour >= PYTHON_BEHAVIOUR_0_7 ? &p->shared : NULL};
+    struct slice name = name_choose(&p->modules, NAME_MODULE, topic, a);
     struct bytes text = {0};
     struct coding value = coding_of(doc, k, "value", a), key = coding_of(doc, k, "key", a);
     struct messages messages;
@@ -291,7 +296,7 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
     find_type(p, &m, &value, root_name(json_get_string(doc, k, "type", a), topic), &messages);
     if (key.schema.n)
         find_type(p, &m, &key, SLICE_LIT("Key"), NULL);
-    const char *declared = messages_declare(&messages);
+    const char *declared = messages_declare(&messages, name);
     put_head(&m, topic, json_get_string(doc, k, "description", a), declared != NULL, &text);
     bytes_add_slice(&text, bytes_slice(&m.text));
     bytes_printf(&text, "%sTOPIC: Topic[%s] = Topic(\n", m.text.n ? "\n\n" : "\n", value.type);
@@ -306,10 +311,10 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
         bytes_printf(&text, "    messages=%s,\n", declared);
     bytes_add_str(&text, ")\n");
     generated_note(p->out, topic, messages_finish(&messages, &text));
-    struct slice name = name_choose(&p->modules, NAME_MODULE, topic, a);
     add_file(p, arena_printf(a, "%.*s.py", SLICE_FMT(name)), arena_copy(a, bytes_slice(&text)));
     names_free(&m.classes);
     bytes_free(&m.text);
+    bytes_free(&m.imports);
     bytes_free(&text);
 }
 
@@ -363,7 +368,8 @@ static const char behaviour_text[] =
 
 const char *python_behaviour_name(enum python_behaviour behaviour)
 {
-    static const char *const names[PYTHON_BEHAVIOURS] = {"0.4.0", "0.4", "0.5.0", "0.5", "0.6"};
+    static const char *const names[PYTHON_BEHAVIOURS] = {"0.4.0", "0.4", "0.5.0",
+                                                         "0.5",   "0.6", "0.7"};
     return names[behaviour];
 }
 
@@ -430,6 +436,8 @@ static enum python_behaviour stated_behaviour(struct slice text)
         return is_exact ? PYTHON_BEHAVIOUR_0_4_0 : PYTHON_BEHAVIOUR_0_4;
     if (has_text(text, "0.5"))
         return is_exact ? PYTHON_BEHAVIOUR_0_5_0 : PYTHON_BEHAVIOUR_0_5;
+    if (has_text(text, "0.7"))
+        return PYTHON_BEHAVIOUR_0_7;
     return PYTHON_BEHAVIOUR_DEFAULT; /* it says 0.6, or there is no package */
 }
 
@@ -471,6 +479,7 @@ void generate_python(const struct json_doc *documents, struct slice package,
     put_rest(&p);
     names_free(&scope);
     names_free(&p.modules);
+    map_free(&p.shared);
 }
 
 void generated_free(struct generated *g)

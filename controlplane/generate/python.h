@@ -20,7 +20,8 @@ struct generated {
 };
 
 /* Releases 0.2.0 to 0.4.0 and later ones differ in the names that pydantic writes, and in whether
- * the Consumer confirms the last record of a loop. For 0.6, see module.keeps_0_5.
+ * the Consumer confirms the last record of a loop. For 0.6, see module.keeps_0_5. 0.7 declares
+ * equal types once (sharing.h).
  *
  * 0.4.0 and 0.5.0 are exact: they give the results of those releases. 0.4 and 0.5 are what release
  * 0.6.0 generated for them, which also has most of that release's additions (module.is_exact). */
@@ -30,6 +31,7 @@ enum python_behaviour {
     PYTHON_BEHAVIOUR_0_5_0,
     PYTHON_BEHAVIOUR_0_5,
     PYTHON_BEHAVIOUR_0_6,
+    PYTHON_BEHAVIOUR_0_7,
     PYTHON_BEHAVIOURS
 };
 

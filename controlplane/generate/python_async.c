@@ -22,7 +22,7 @@ static const struct {
 } format_needs[ASYNC_FORMATS] = {
     [ASYNC_AVRO] = {"_format_avro.py", NULL},
     [ASYNC_MSGPACK] = {"_format_msgpack.py", "msgpack>=1.0"},
-    [ASYNC_PROTOBUF] = {"_format_protobuf.py", "protobuf>=5.26"},
+    [ASYNC_PROTOBUF] = {"_format_protobuf.py", "protobuf>=" GENERATED_PROTOBUF_VERSION_MIN},
 };
 
 /* Adds a file that has the mark and then `text`. */
@@ -50,6 +50,8 @@ static void add_runtime(struct generated *g, struct slice package, const struct 
         for (size_t k = 0; k < ASYNC_FORMATS; k++)
             if (format_needs[k].file && strcmp(f->name, format_needs[k].file) == 0)
                 is_needed = all->uses[k];
+        if (strcmp(f->name, "_proto_pool.py") == 0)
+            is_needed = all->uses[ASYNC_PROTOBUF];
         if (strcmp(f->name, "_sign.py") == 0) /* it also supports older versions of Python */
             bytes_add_str(&text, "# ruff: noqa\n");
         bytes_add(&text, f->text, f->size_bytes);
@@ -110,15 +112,23 @@ static void add_protos(struct generated_async *out, struct slice package,
     for (size_t i = 0; i < out->protos_n; i++)
         out->proto[i] = arena_printf(&g->arena, "%.*s/proto/%.*s", SLICE_FMT(package),
                                      SLICE_FMT(protos->modules.item[i]));
-    add_marked_file(g, path_in(g, package, "proto/__init__.py"),
-                    SLICE_LIT("\"\"\"The modules that protoc has generated.\"\"\"\n"));
+    struct bytes text = {0};
+    bytes_printf(
+        &text,
+        "\"\"\"The modules that protoc has generated, and the paths by which schemas import "
+        "their files.\"\"\"\nPATHS: dict[str, str] = {\n%.*s}\n",
+        SLICE_FMT(bytes_slice(&protos->paths)));
+    add_marked_file(g, path_in(g, package, "proto/__init__.py"), bytes_slice(&text));
+    bytes_free(&text);
 }
 
 void generate_python_async(const struct json_doc *documents, struct slice package,
                            enum python_behaviour behaviour, struct generated_async *out)
 {
     struct generated *g = &out->package;
+    struct map shared = {0};
     struct async_topics all = {.arena = &g->arena,
+                               .shared = behaviour >= PYTHON_BEHAVIOUR_0_7 ? &shared : NULL,
                                .keeps_0_5 = behaviour < PYTHON_BEHAVIOUR_0_6,
                                .is_exact = python_behaviour_is_exact(behaviour)};
     struct names packages = {0}, modules = {0};
@@ -129,7 +139,7 @@ void generate_python_async(const struct json_doc *documents, struct slice packag
     package = name_choose(&packages, NAME_MODULE, package, &g->arena);
     add_marked_file(g, path_in(g, package, "_behaviour.py"),
                     python_behaviour_file(behaviour, &g->arena));
-    proto_files_init(&all.protos, package, &g->arena);
+    proto_files_init(&all.protos, package, all.shared != NULL, &g->arena);
     (void)name_choose(&modules, NAME_MODULE, SLICE_LIT("faststream"), &g->arena);
     (void)name_choose(&modules, NAME_MODULE, SLICE_LIT("proto"), &g->arena);
     for (uint32_t i = json_first(documents, 0); i != JSON_NONE && !out->error;
@@ -153,6 +163,7 @@ void generate_python_async(const struct json_doc *documents, struct slice packag
     add_protos(out, package, &all.protos);
     add_project(g, package, &all);
     proto_files_free(&all.protos);
+    map_free(&shared);
     names_free(&packages);
     names_free(&modules);
 }

@@ -9,6 +9,7 @@ enum { DEPTH_MAX = 60 };
 struct named {
     struct slice name; /* with its namespace */
     const char *type;
+    uint64_t shape; /* of a record only its name, because its class has the rest */
 };
 
 struct typing {
@@ -17,6 +18,7 @@ struct typing {
     struct named *named; /* owned */
     size_t n, cap;
     unsigned depth;
+    uint64_t shape; /* a hash of what has been read of the innermost record */
 };
 
 static const char *type_of(struct typing *t, uint32_t node, struct slice space, struct slice hint);
@@ -41,10 +43,40 @@ static struct slice last_word(struct slice name)
     return slice_of(name.p + from, name.n - from);
 }
 
-static void remember(struct typing *t, struct slice name, const char *type)
+/* Returns the hash of a definition's members, apart from those that name or contain types. */
+static uint64_t shape_of_details(const struct typing *t, uint32_t node, struct slice name)
+{
+    static const char *const words[] = {"logicalType", "precision", "scale",  "size",
+                                        "symbols",     "default",   "aliases"};
+    struct bytes text = {0};
+    bytes_add_slice(&text, name);
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        if (json_get(t->doc, node, words[i]) == JSON_NONE)
+            continue;
+        bytes_printf(&text, " %s ", words[i]);
+        json_canonical(t->doc, json_get(t->doc, node, words[i]), &text);
+    }
+    uint64_t shape = hash_bytes(bytes_slice(&text), 0);
+    bytes_free(&text);
+    return shape;
+}
+
+static void add_shape(struct typing *t, uint64_t shape)
+{
+    t->shape = hash_bytes(slice_of(&shape, sizeof shape), t->shape);
+}
+
+static const char *use_named(struct typing *t, const struct named *named)
+{
+    add_shape(t, named->shape);
+    return named->type;
+}
+
+static void remember(struct typing *t, uint32_t node, struct slice name, const char *type)
 {
     MEM_ROOM(t->named, t->n, t->cap, 16);
-    t->named[t->n++] = (struct named){name, type};
+    t->named[t->n++] = (struct named){name, type, shape_of_details(t, node, name)};
+    (void)use_named(t, &t->named[t->n - 1]);
 }
 
 static const char *type_by_name(struct typing *t, struct slice name, struct slice space)
@@ -56,13 +88,13 @@ static const char *type_by_name(struct typing *t, struct slice name, struct slic
     struct slice full = full_name(t, name, space);
     for (size_t i = 0; i < sizeof primitives / sizeof primitives[0]; i++)
         if (slice_eq_str(name, primitives[i][0]))
-            return primitives[i][1];
+            return use_named(t, &(struct named){name, primitives[i][1], hash_bytes(name, 0)});
     for (size_t i = 0; i < t->n; i++)
         if (slice_eq(t->named[i].name, full))
-            return t->named[i].type;
+            return use_named(t, &t->named[i]);
     for (size_t i = 0; i < t->n; i++)
         if (slice_eq(t->named[i].name, name))
-            return t->named[i].type;
+            return use_named(t, &t->named[i]);
     return "Any";
 }
 
@@ -139,11 +171,14 @@ static const char *type_of_record(struct typing *t, uint32_t node, struct slice 
 {
     struct module *m = t->m;
     struct names scope = {0};
-    struct bytes text = {0};
-    struct slice name = class_name_choose(m, node, last_word(full), full);
+    struct bytes text = {0}, types = {0};
+    struct module_class *c = class_open(m, node, last_word(full), full);
+    struct slice name = c->name;
     const char *type = arena_strdup(m->arena, name);
     uint32_t fields = json_get(t->doc, node, "fields");
-    remember(t, full, type);
+    remember(t, node, full, type);
+    uint64_t outer = t->shape;
+    t->shape = shape_of_details(t, node, full);
     if (m->models)
         model_begin(m, &text, name, "AvroRecord", text_at(t, node, "doc"));
     else
@@ -156,6 +191,8 @@ static const char *type_of_record(struct typing *t, uint32_t node, struct slice 
          i = json_sibling(t->doc, fields, i)) {
         struct slice field = text_at(t, i, "name");
         const char *of = type_of(t, json_get(t->doc, i, "type"), space, field);
+        bytes_printf(&types, "%s ", of);
+        add_shape(t, shape_of_details(t, i, field));
         struct model_field f = {field,  text_at(t, i, "doc"),           of,
                                 t->doc, json_get(t->doc, i, "default"), JSON_NONE};
         if (m->models)
@@ -163,8 +200,10 @@ static const char *type_of_record(struct typing *t, uint32_t node, struct slice 
         else
             class_field(m, &text, &scope, field, of, standard_of(t, f.standard, of), f.about);
     }
-    bytes_add_slice(&m->text, bytes_slice(&text));
-    bytes_free(&text);
+    c->identity = name_of_class(last_word(full), m->arena);
+    c->shape = t->shape;
+    t->shape = outer;
+    class_close(m, c, &text, &types);
     names_free(&scope);
     return type;
 }
@@ -182,7 +221,7 @@ static const char *type_of_enum(struct typing *t, uint32_t node, struct slice fu
     bytes_add_str(&text, "]");
     const char *type = arena_strdup(t->m->arena, bytes_slice(&text));
     bytes_free(&text);
-    remember(t, full, type);
+    remember(t, node, full, type);
     return type;
 }
 
@@ -194,8 +233,11 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
     const char *logical = type_logical(t, node, kind);
     if (!kind.p) /* {"type": {...}} */
         return type_of(t, json_get(t->doc, node, "type"), space, hint);
+    if (!name.n && json_get(t->doc, node, "logicalType") != JSON_NONE)
+        add_shape(t, shape_of_details(t, node, kind));
     if (slice_eq_str(kind, "array") || slice_eq_str(kind, "map")) {
         bool list = slice_eq_str(kind, "array");
+        add_shape(t, hash_bytes(kind, 0));
         const char *part =
             type_of(t, json_get(t->doc, node, list ? "items" : "values"), space, hint);
         return arena_printf(t->m->arena, list ? "list[%s]" : "dict[str, %s]", part);
@@ -208,7 +250,7 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
     if (slice_eq_str(kind, "enum"))
         return type_of_enum(t, node, full);
     if (slice_eq_str(kind, "fixed")) {
-        remember(t, full, logical ? logical : "bytes");
+        remember(t, node, full, logical ? logical : "bytes");
         return logical ? logical : "bytes";
     }
     return type_of_record(t, node, full, space);
@@ -227,6 +269,7 @@ static const char *type_of(struct typing *t, uint32_t node, struct slice space, 
         for (uint32_t i = json_first(t->doc, node); i != JSON_NONE;
              i = json_sibling(t->doc, node, i))
             choices_add(&c, type_of(t, i, space, hint));
+        add_shape(t, t->doc->node[node].count);
         type = choices_type(&c, t->m);
     } else if (json_type(t->doc, node) == JSON_OBJECT) {
         type = type_of_object(t, node, space, hint);

@@ -5,6 +5,7 @@
 #include "base/json_value.h"
 #include "base/mem.h"
 #include "base/uri.h"
+#include "generate/json_shape.h"
 
 enum { DEPTH_MAX = 60, SOURCES_MAX = 64 };
 
@@ -13,6 +14,9 @@ struct typing {
     const struct json_doc *doc;
     const char **known; /* types by node, resolved or in progress */
     unsigned depth;
+    struct json_shapes shapes;
+    const struct module_class *open; /* the class whose fields are being typed */
+    bool is_named;                   /* the hint is a definition's name, and not a member's */
 };
 
 static uint32_t get(const struct typing *t, uint32_t node, const char *name)
@@ -30,6 +34,8 @@ static struct slice text_at(struct typing *t, uint32_t node, const char *name)
 static uint32_t refers_to(struct typing *t, uint32_t node, struct slice *last)
 {
     struct slice to = text_at(t, node, "$ref"), pointer;
+    if (t->m->shared)
+        return json_shape_target(&t->shapes, node, last);
     if (!to.n || to.p[0] != '#' || !uri_decode(slice_of(to.p + 1, to.n - 1), t->m->arena, &pointer))
         return JSON_NONE;
     size_t from = pointer.n;
@@ -274,7 +280,8 @@ static const char *literal_of(struct typing *t, uint32_t value)
     return literal;
 }
 
-static void put_fields(struct typing *t, const struct sources *s, struct bytes *out)
+static void put_fields(struct typing *t, const struct sources *s, struct module_class *c,
+                       struct bytes *out, struct bytes *types)
 {
     struct names scope = {0};
     for (size_t k = 0; k < s->n; k++) {
@@ -284,9 +291,13 @@ static void put_fields(struct typing *t, const struct sources *s, struct bytes *
             struct slice name = json_string(t->doc, i, t->m->arena);
             if (json_type(t->doc, value) != JSON_FALSE && !is_known(t, s, k, name)) {
                 bool required = is_required(t, s, name);
+                t->open = c;
+                t->is_named = false;
                 const char *type = type_of_member(t, s, k, name);
                 struct slice about = text_at(t, value, "description");
                 uint32_t constant = constant_of(t, s, name);
+                bytes_printf(types, "%s ", type);
+                c->shape += constant != JSON_NONE ? hash_bytes(name, 0) : 0;
                 if (t->m->models)
                     model_json_field(t->m, out, &scope,
                                      &(struct model_field){name, about, type, t->doc,
@@ -327,17 +338,24 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
         const char *type = typed && !has_fields(t, &s, false) ? type_of(t, others, hint) : "Any";
         return arena_printf(t->m->arena, "dict[str, %s]", type);
     }
-    struct bytes text = {0};
-    struct slice name = class_name_choose(t->m, node, hint, SLICE_NULL);
-    struct slice about = text_at(t, node, "description");
+    struct bytes text = {0}, types = {0};
+    const struct module_class *outer = t->open;
+    struct slice title = text_at(t, node, "title");
+    struct module_class *c = class_open(t->m, node, hint, SLICE_NULL);
+    struct slice name = c->name, about = text_at(t, node, "description");
+    bool is_named = t->is_named;
+    c->identity = name_of_class(is_named || !title.n ? hint : title, t->m->arena);
+    c->parent = is_named || title.n ? NULL : outer;
+    c->shape = t->m->shared ? json_shape_of(&t->shapes, node) : 0;
     t->known[node] = arena_strdup(t->m->arena, name);
     if (t->m->models)
-        model_begin(t->m, &text, name, "Object", about.n ? about : text_at(t, node, "title"));
+        model_begin(t->m, &text, name, "Object", about.n ? about : title);
     else
-        class_begin(t->m, &text, name, "_writ.Object", about.n ? about : text_at(t, node, "title"));
-    put_fields(t, &s, &text);
-    bytes_add_slice(&t->m->text, bytes_slice(&text));
-    bytes_free(&text);
+        class_begin(t->m, &text, name, "_writ.Object", about.n ? about : title);
+    put_fields(t, &s, c, &text, &types);
+    class_close(t->m, c, &text, &types);
+    t->open = outer;
+    t->is_named = is_named;
     return t->known[node];
 }
 
@@ -431,8 +449,13 @@ static const char *type_found(struct typing *t, uint32_t node, struct slice hint
     struct slice last = hint;
     uint32_t type = get(t, node, "type"), to = refers_to(t, node, &last);
     if (to != JSON_NONE && get(t, node, "properties") == JSON_NONE &&
-        get(t, node, "allOf") == JSON_NONE)
-        return type_of(t, to, last);
+        get(t, node, "allOf") == JSON_NONE) {
+        bool was_named = t->is_named;
+        t->is_named = true;
+        const char *found = type_of(t, to, last);
+        t->is_named = was_named;
+        return found;
+    }
     if (take_literals(t, node, &c))
         return choices_type(&c, t->m);
     c = (struct choices){.n = 0};
@@ -466,7 +489,8 @@ static const char *type_of(struct typing *t, uint32_t node, struct slice hint)
 const char *types_of_json(struct module *m, const struct json_doc *schema, struct slice hint,
                           const char **known)
 {
-    struct typing t = {.m = m, .doc = schema, .known = known};
+    struct typing t = {
+        .m = m, .doc = schema, .known = known, .shapes = {schema, m->arena}, .is_named = true};
     return type_of(&t, 0, hint);
 }
 

@@ -203,7 +203,7 @@ static int take_behaviour(struct cli *c, enum python_behaviour existing, enum py
     while (asked < PYTHON_BEHAVIOURS && strcmp(name, python_behaviour_name(asked)) != 0)
         asked++;
     if (asked == PYTHON_BEHAVIOURS)
-        return cli_usage(c, "--behaviour must be 0.4.0, 0.4, 0.5.0, 0.5 or 0.6");
+        return cli_usage(c, "--behaviour must be 0.4.0, 0.4, 0.5.0, 0.5, 0.6 or 0.7");
     if (asked <= PYTHON_BEHAVIOUR_0_4 && cli_flag(c, "asyncio"))
         return cli_usage(c, "a package for asyncio cannot have --behaviour %s", name);
     /* Whoever gives 0.5 for a package of 0.5.0 wants to keep its results. */

@@ -73,7 +73,8 @@ static const struct cli_option generate_options[] = {
     {"package", 0, "NAME", "name of the Python package (default: the directory name)"},
     {"asyncio", 0, NULL, "generate pydantic models, and a producer and a consumer for asyncio"},
     {"behaviour", 0, "RELEASE",
-     "one of 0.4.0, 0.4, 0.5.0, 0.5 and 0.6 (default: that of the package in DIR, or else 0.6)"},
+     "0.7, which declares equal types once, or one of 0.4.0, 0.4, 0.5.0, 0.5 and 0.6 (default: "
+     "that of the package in DIR, or else 0.6)"},
     PARAMETER_OPTION,
     END_OF_OPTIONS,
 };

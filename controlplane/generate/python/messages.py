@@ -179,7 +179,7 @@ class Messages:
         """Whether the discriminator of a decoded value names none of the messages, and neither a header nor a member is
         particular to its class."""
         own = self._by_class.get(type(value))
-        if BEHAVIOUR != "0.6" or not own or not own.selector or own.headers or not _is_class(own.kind):
+        if BEHAVIOUR in ("0.4", "0.5") or not own or not own.selector or own.headers or not _is_class(own.kind):
             return False
         member = next((member for member in _members(own.kind) if member.name == own.selector[0]), None)
         given = getattr(value, member.attribute) if member else None

@@ -108,6 +108,7 @@ def test_a_directory_keeps_its_behaviour():
         assert "cannot keep" in generate(directory, "--asyncio") and not generate(directory, "--asyncio")
         assert outcome() == ("0.5", False)
         assert outcome("--asyncio", "--behaviour", "0.6") == outcome("--asyncio") == outcome() == ("0.6", False)
+        assert outcome("--behaviour", "0.7") == outcome("--asyncio") == outcome() == ("0.7", False)
         outcome("--asyncio")
         (package / "_behaviour.py").unlink()  # as in a package of 0.5.0
         assert outcome("--asyncio") == outcome("--asyncio") == ("0.5.0", True)

@@ -11,6 +11,7 @@ from ._errors import Rejected, unknown_message
 from ._models import AvroRecord
 from ._own import is_own
 from ._own_avro import to_avro
+from ._own_branches import has_named_choice
 from ._topic import Codec, Framing
 from ._values import Invalid
 
@@ -25,6 +26,8 @@ class Avro(Codec):
                  records: Sequence[type[AvroRecord]] = (), resolvable: bool = False) -> None:
         super().__init__(annotation, framing=framing, schema=schema)
         self._records, self._codec = records, AvroCodec(schema, records, uuids=True, resolvable=resolvable)
+        if any(map(has_named_choice, (self._codec._type, *(part for t in self._codec._named.values() for part in t.parts)))):
+            self.type_with_unions = self._codec._type
 
     def event_classes(self) -> list[type]:
         return [kind for kind in self._records if kind in self.alternatives]

@@ -21,13 +21,12 @@ def _read_index(data: io.BytesIO) -> list[int]:
 
 
 @functools.cache
-def _index_of(descriptor: Any) -> bytes:
+def _index_of(descriptor: Any, outermost: int) -> bytes:
     path: list[int] = []
     while descriptor.containing_type:
         path.insert(0, list(descriptor.containing_type.nested_types).index(descriptor))
         descriptor = descriptor.containing_type
-    file = descriptor_pb2.FileDescriptorProto.FromString(descriptor.file.serialized_pb)
-    path.insert(0, [declared.name for declared in file.message_type].index(descriptor.name))
+    path.insert(0, outermost)
     return b"\0" if path == [0] else b"".join(varint(n << 1) for n in (len(path), *path))
 
 
@@ -55,15 +54,16 @@ class Payload:
 
 
 class Protobuf(Codec):
-    """`imported` has the text of the file of each type that the schema lists but does not declare. `prefix` is what
-    the generator has put in front of the schema's packages."""
+    """`imported` has the text of the file of each type that the schema lists but does not declare. `declared` has each
+    type's name in the schema, and the position of its outermost message in its file. Its descriptor can have others."""
 
     schema_type = "PROTOBUF"
 
-    def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "", prefix: str = "",
+    def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "", declared: dict[type, tuple[str, int]],
                  imported: dict[type, str] | None = None) -> None:
         super().__init__(annotation, framing=framing, schema=schema)
-        self._names = {kind: kind.DESCRIPTOR.full_name.removeprefix(prefix) for kind in self.alternatives}
+        self._names = {kind: name for kind, (name, _) in declared.items()}
+        self._positions = {kind: position for kind, (_, position) in declared.items()}
         self._classes = {name: kind for kind, name in self._names.items()}
         self._imported = imported or {}
         self.needs_writer_schema = len(self.alternatives) > 1
@@ -81,7 +81,7 @@ class Protobuf(Codec):
         return found
 
     def message_index(self, value: Any) -> bytes:
-        return _index_of(value.DESCRIPTOR)
+        return _index_of(value.DESCRIPTOR, self._positions[type(value)])
 
     def index_size(self, data: bytes) -> int:
         stream = io.BytesIO(data)

@@ -10,15 +10,17 @@ import logging
 import operator
 import types
 import typing
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from decimal import Decimal
-from typing import Annotated, Any, ClassVar, Protocol, Self
+from typing import Any, ClassVar, Protocol, Self
 
 from pydantic import BaseModel, RootModel, TypeAdapter
 
 from ._behaviour import BEHAVIOUR, IS_EXACT
 from ._errors import Undecodable
+from ._hints import _alternatives, field_names
 from ._models import Model
+from ._own_branches import Correction
 from ._topic import Codec, Topic
 from ._values import _plain
 
@@ -34,30 +36,6 @@ class OwnModel(Protocol):
 
 def is_own(kind: Any) -> bool:
     return isinstance(kind, type) and issubclass(kind, BaseModel) and kind is not BaseModel and not issubclass(kind, Model)
-
-
-@functools.cache
-def field_names(kind: Any) -> dict[str, tuple[str, list[str]]]:
-    """Returns the attribute and all names of each field, by the name under which the model writes it."""
-    found = {}
-    for attribute, field in kind.model_fields.items():
-        read = getattr(field.validation_alias, "choices", [field.validation_alias])
-        names = [name for name in (field.serialization_alias, *read, attribute) if isinstance(name, str)]
-        found[field.serialization_alias or attribute] = attribute, names
-    for attribute, computed in kind.model_computed_fields.items():
-        found[computed.alias or attribute] = attribute, [computed.alias or attribute]
-    return found
-
-
-def _alternatives(hint: Any) -> Iterator[Any]:
-    origin = typing.get_origin(hint)
-    if origin in (typing.Union, types.UnionType, Annotated):
-        for part in typing.get_args(hint)[:1 if origin is Annotated else None]:
-            yield from _alternatives(part)
-    elif type(hint).__name__ == "TypeAliasType":
-        yield from _alternatives(hint.__value__)
-    else:
-        yield hint
 
 
 def _models_in(hint: Any, found: list[Any]) -> list[Any]:
@@ -136,6 +114,8 @@ class _Converter:
         if rest := [kind for kind in kinds if is_own(kind) and kind not in targets.values()]:
             targets[""] = hint if len(rest) == len(kinds) else functools.reduce(operator.or_, rest)
         self._targets = {name: (target, TypeAdapter(target)) for name, target in targets.items()}
+        self._adapter_of = functools.cache(TypeAdapter)
+        self._avro_type = codec.type_with_unions
         self._generated = tuple(kind for kind in kinds if isinstance(kind, type) and issubclass(kind, Model))
         self._renames = any(map(_unread_names, _models_in(hint, [])))
         self._is_avro = codec.schema_type == "AVRO"
@@ -158,11 +138,23 @@ class _Converter:
             raise Undecodable(f"the handler's annotation has no model for {type(event).__name__}")
         hint, adapter = target
         data = _plain(event, (bytes, datetime.date) if self._is_avro else (bytes,))
+        got = self._validate(hint, data, adapter)
+        if self._avro_type and not hasattr(event, "_is_unknown"):
+            correction = Correction(functools.partial(self._validate, is_json=False))
+            data = correction.apply(self._avro_type, [hint], event, data, got)
+            if correction.is_needed:
+                return self._validate(hint, data, adapter, is_json=False)
+        return got
+
+    def _validate(self, hint: Any, data: Any, adapter: Any = None, *, is_json: bool = True) -> Any:
+        adapter = adapter or self._adapter_of(hint)
         data = _readable(hint, data) if self._renames else data
         try:
             try:
-                text = json.dumps(data, allow_nan=False)
+                text = json.dumps(data, allow_nan=False) if is_json else ""
             except (TypeError, ValueError):  # pydantic's parser of JSON would round the numbers, or has no such values
+                text = ""
+            if not text:
                 return adapter.validate_python(data if self._is_avro else _with_numbers(data), strict=False, by_name=True)
             return adapter.validate_json(text, by_name=True)
         except Exception as error:  # a validator of the model can raise anything

@@ -8,7 +8,7 @@ from typing import Any
 
 from pydantic import BaseModel, RootModel, Secret, SecretBytes, SecretStr
 
-from ._own import field_names
+from ._hints import field_names
 from ._shapes import Schema, Shape
 from ._values import _DIGITS_MAX, Invalid
 

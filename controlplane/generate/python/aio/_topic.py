@@ -28,6 +28,7 @@ class Codec(abc.ABC):
 
     schema_type = ""  # the format's name in the schema registry
     needs_writer_schema = False  # whether a framed record can be read only with the schema that it names
+    type_with_unions: Any = None  # the parsed Avro schema, if a reader has to choose among named types
     messages: Messages | None = None  # the topic's, for its values
 
     def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "") -> None:
