@@ -1,5 +1,5 @@
 writ_room(NAME httpclient
-  SOURCES authority.c https.c keyfile.c libcurl.c outgoing.c proxy.c response.c signature.c stream.c
+  SOURCES authority.c https.c keyfile.c libcurl.c outgoing.c proxy.c response.c signature.c stream.c tls_settings.c
           transfer.c transfer_options.c transfer_result.c url.c
   USES os base LIBS libssl libcrypto libuv)
 

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "httpclient/tls_settings.h"
 #include "httpclient/url.h"
 #include "os/clock.h"
 
@@ -172,6 +173,11 @@ int https_new(const char *url, const char *authorities, struct https **out, stru
     web_url_told(&u, h->told);
     *out = h;
     return 0;
+}
+
+void https_set_tls(struct https *h, const struct tls_settings *settings)
+{
+    outgoing_set_tls(h->client, settings);
 }
 
 void https_patience(struct https *h, int call_ms, int step_ms)

@@ -23,7 +23,8 @@ struct reading {
     enum keyfile_part wanted;
     const struct keyfile_password *source;
     struct bytes password;
-    bool password_asked;
+    const char *password_setting; /* not NULL: the password was given as text, if at all */
+    bool has_password_text, password_asked;
     char other[64]; /* the label of the first PEM block */
     struct keyfile *out;
     struct err *err;
@@ -82,7 +83,7 @@ static const char *reason(void)
 
 static bool has_password(const struct reading *r)
 {
-    return r->source && r->source->file && *r->source->file;
+    return r->has_password_text || (r->source && r->source->file && *r->source->file);
 }
 
 static int give_password(char *out, int size, int writes, void *arg)
@@ -98,6 +99,9 @@ static int give_password(char *out, int size, int writes, void *arg)
 
 static int locked(const struct reading *r, const char *what)
 {
+    if (r->password_setting)
+        return err_set(r->err, ERR_INVALID, "%s, and %s %s", what, r->password_setting,
+                       has_password(r) ? "does not open it" : "is not set");
     if (has_password(r))
         return err_set(r->err, ERR_INVALID, "%s, and the password in %s does not open it", what,
                        r->source->file);
@@ -296,12 +300,17 @@ static int check_part(const struct reading *r, bool empty)
     return err_set(r->err, ERR_INVALID, "it contains no %s in PEM, DER or PKCS#12 format", name);
 }
 
+static bool is_java_store(struct slice contents)
+{
+    return slice_starts(contents, SLICE_LIT("\xFE\xED\xFE\xED")) ||
+           slice_starts(contents, SLICE_LIT("\xCE\xCE\xCE\xCE"));
+}
+
 static int read_contents(struct reading *r, struct bytes *contents)
 {
     struct slice all = bytes_slice(contents);
     static const char begin[] = "-----BEGIN";
-    if (slice_starts(all, SLICE_LIT("\xFE\xED\xFE\xED")) ||
-        slice_starts(all, SLICE_LIT("\xCE\xCE\xCE\xCE")))
+    if (is_java_store(all))
         return err_set(r->err, ERR_INVALID,
                        "it is a Java key store (JKS): convert it to PKCS#12 with keytool "
                        "-importkeystore -srckeystore FILE -destkeystore FILE.p12 -deststoretype "
@@ -329,6 +338,28 @@ int keyfile_read(const char *path, enum keyfile_part wanted,
     wipe(&all);
     wipe(&r.password);
     return rc ? err_wrap(err, "%s", path) : 0;
+}
+
+int keyfile_parse(struct slice contents, enum keyfile_part wanted, struct slice password,
+                  const char *setting, struct keyfile *out, struct err *err)
+{
+    struct reading r = {.wanted = wanted,
+                        .password_setting = setting,
+                        .has_password_text = password.p != NULL,
+                        .out = out,
+                        .err = err};
+    struct bytes all = {0};
+    *out = (struct keyfile){.certificates = sk_X509_new_null(), .lists = sk_X509_CRL_new_null()};
+    if (is_java_store(contents))
+        return err_set(err, ERR_UNSUPPORTED, "it is a Java key store (JKS)");
+    bytes_add_slice(&all, contents);
+    bytes_add_slice(&r.password, password);
+    ERR_clear_error();
+    int rc = read_contents(&r, &all);
+    ERR_clear_error();
+    wipe(&all);
+    wipe(&r.password);
+    return rc;
 }
 
 void keyfile_free(struct keyfile *f)

@@ -27,6 +27,10 @@ enum keyfile_part { KEYFILE_CERTIFICATES, KEYFILE_KEY, KEYFILE_LISTS };
 /* Fails if the file lacks the wanted part. Call keyfile_free in either case. */
 int keyfile_read(const char *path, enum keyfile_part wanted,
                  const struct keyfile_password *password, struct keyfile *out, struct err *err);
+/* The same for the contents of a file, with a password that `setting` gives (SLICE_NULL: none). The
+ * message has no path. ERR_UNSUPPORTED: it is a Java key store, which must be converted. */
+int keyfile_parse(struct slice contents, enum keyfile_part wanted, struct slice password,
+                  const char *setting, struct keyfile *out, struct err *err);
 void keyfile_free(struct keyfile *f);
 
 /* The first line of a password or token file, without a byte order mark or line ending. */

@@ -18,7 +18,8 @@ struct outgoing {
     LIST_HEAD(, transfer) transfers;
     size_t transfers_n, max_requests;
     LIST_HEAD(, watch) watches;
-    char *authorities_file; /* owned; "": the system's */
+    char *authorities_file;         /* owned; "": the system's */
+    const struct tls_settings *tls; /* replaces that file; may be NULL */
     X509_STORE *authorities;
     int64_t authorities_read_ms;
 };
@@ -200,7 +201,8 @@ static int share_authorities(struct outgoing *o, struct transfer *t, struct err 
     if (o->authorities == NULL || now_ms - o->authorities_read_ms > OUTGOING_AUTHORITIES_KEPT_MS) {
         X509_STORE *store = X509_STORE_new();
         ASSERT(store != NULL);
-        int rc = keyfile_trust_path(store, o->authorities_file, err);
+        int rc = o->tls != NULL ? tls_settings_trust(o->tls, store, err)
+                                : keyfile_trust_path(store, o->authorities_file, err);
         if (rc != 0) {
             X509_STORE_free(store);
             return rc;
@@ -233,7 +235,7 @@ int outgoing_start(struct outgoing *o, const struct outgoing_request *r, struct 
     if (rc != 0 || (rc = open_multi(o, err)) != 0)
         return rc;
     struct transfer *t = MEM_NEW(struct transfer);
-    *t = (struct transfer){.curl = o->curl, .r = *r, .url = url};
+    *t = (struct transfer){.curl = o->curl, .tls = o->tls, .r = *r, .url = url};
     web_url_told(&url, t->host);
     rc = transfer_prepare(t, err);
     if (rc == 0 && needs_authorities(t))
@@ -262,6 +264,11 @@ struct outgoing *outgoing_new(const struct outgoing_config *config)
         (void)uv_timer_init(o->loop, &o->timer);
     o->timer.data = o;
     return o;
+}
+
+void outgoing_set_tls(struct outgoing *o, const struct tls_settings *settings)
+{
+    o->tls = settings;
 }
 
 void outgoing_free(struct outgoing *o)

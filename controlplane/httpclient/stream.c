@@ -1,7 +1,7 @@
 #include "httpclient/stream.h"
 
 #include "base/mem.h"
-#include "httpclient/keyfile.h"
+#include "httpclient/tls_settings.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,6 +26,7 @@ struct stream {
     int fd;
     SSL *ssl; /* NULL: plaintext */
     BIO_METHOD *method;
+    bool accepts_any_name;
     bool ended;      /* the server has closed its side */
     const char *why; /* the last TLS error; NULL: none */
     bool (*stopped)(void *arg);
@@ -167,12 +168,22 @@ static int verify(X509_STORE_CTX *store, void *arg)
     return X509_verify_cert(store) == 1;
 }
 
-static SSL_CTX *new_context(const struct stream_to *to, struct err *err)
+static bool load_certificates(SSL_CTX *ctx, const struct stream_to *to,
+                              const struct tls_settings *settings, struct err *err)
+{
+    if (settings == NULL)
+        return trust(ctx, to, err) == 0 && present(ctx, to, err) == 0;
+    return tls_settings_trust(settings, SSL_CTX_get_cert_store(ctx), err) == 0 &&
+           tls_settings_present(settings, ctx, err) == 0;
+}
+
+static SSL_CTX *new_context(const struct stream_to *to, const struct tls_settings *settings,
+                            struct err *err)
 {
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
     if (ctx == NULL || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1) {
         (void)err_set(err, ERR_IO, "OpenSSL cannot be set up");
-    } else if (trust(ctx, to, err) == 0 && present(ctx, to, err) == 0) {
+    } else if (load_certificates(ctx, to, settings, err)) {
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
         if (to->pins_n > 0) {
             SSL_CTX_set_cert_verify_callback(ctx, verify, (void *)(uintptr_t)to);
@@ -201,6 +212,10 @@ static int shake_hands(struct stream *s, const char *name, bool *lacks_tls, int6
     int rc;
     if (!put_below(s) || !expect_name(s->ssl, name))
         return err_set(err, ERR_INVALID, "%s cannot be the name in a certificate", name);
+    if (s->accepts_any_name) { /* the name is still sent, because proxies route by it */
+        (void)SSL_set1_host(s->ssl, NULL);
+        (void)X509_VERIFY_PARAM_set1_ip(SSL_get0_param(s->ssl), NULL, 0);
+    }
     do {
         ERR_clear_error();
         errno = 0;
@@ -289,10 +304,17 @@ static int dial_any(struct stream *s, const struct stream_to *to, struct err *er
 
 int stream_open(const struct stream_to *to, struct stream **out, struct err *err)
 {
+    return stream_open_with(to, NULL, out, err);
+}
+
+int stream_open_with(const struct stream_to *to, const struct tls_settings *settings,
+                     struct stream **out, struct err *err)
+{
     const char *name = to->name != NULL && *to->name != '\0' ? to->name : to->host;
     struct stream *s = MEM_NEW(struct stream);
     *s = (struct stream){.fd = -1, .stopped = to->stopped, .arg = to->arg};
-    SSL_CTX *ctx = to->tls ? new_context(to, err) : NULL;
+    s->accepts_any_name = settings != NULL && settings->accepts_any_name;
+    SSL_CTX *ctx = to->tls ? new_context(to, settings, err) : NULL;
     int rc = to->tls && ctx == NULL ? (int)err->code : dial_any(s, to, err);
     if (rc == 0 && to->tls) {
         s->ssl = SSL_new(ctx);

@@ -140,7 +140,9 @@ CURLcode transfer_on_tls(CURL *easy, void *context, void *arg)
     /* Many servers close without close_notify; HTTP lengths reveal any truncation. */
     SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);
     bool ok = t->authorities == NULL || SSL_CTX_set1_verify_cert_store(ctx, t->authorities) == 1;
-    if (ok && t->checks_name)
+    if (ok && t->tls != NULL)
+        ok = tls_settings_present(t->tls, ctx, NULL) == 0;
+    if (ok && t->checks_name && (t->tls == NULL || !t->tls->accepts_any_name))
         ok = X509_VERIFY_PARAM_set1_ip_asc(param, t->url.host) == 1 ||
              X509_VERIFY_PARAM_set1_host(param, t->url.host, 0) == 1;
     ERR_clear_error();

@@ -4,6 +4,7 @@
 
 #include "httpclient/libcurl.h"
 #include "httpclient/outgoing.h"
+#include "httpclient/tls_settings.h"
 #include "httpclient/url.h"
 
 #include <openssl/x509.h>
@@ -15,13 +16,14 @@ struct transfer {
     CURL *easy;
     CURLU *location;
     struct curl_slist *headers;
-    X509_STORE *authorities;      /* a reference; NULL: libcurl has the request's own */
-    struct outgoing_request r;    /* after transfer_prepare, its strings are not valid */
-    struct web_url url;           /* without its path */
-    char host[WEB_TOLD_BYTES];    /* for messages */
-    char proxy[WEB_TOLD_BYTES];   /* for messages */
-    char denied[64];              /* the last address that `allows` rejected */
-    char detail[CURL_ERROR_SIZE]; /* libcurl's message */
+    X509_STORE *authorities;        /* a reference; NULL: libcurl has the request's own */
+    const struct tls_settings *tls; /* may be NULL */
+    struct outgoing_request r;      /* after transfer_prepare, its strings are not valid */
+    struct web_url url;             /* without its path */
+    char host[WEB_TOLD_BYTES];      /* for messages */
+    char proxy[WEB_TOLD_BYTES];     /* for messages */
+    char denied[64];                /* the last address that `allows` rejected */
+    char detail[CURL_ERROR_SIZE];   /* libcurl's message */
     bool proxied;
     bool checks_name; /* OpenSSL checks the certificate's name, in place of libcurl */
     bool bad_option;  /* libcurl has rejected an option */

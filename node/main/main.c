@@ -12,6 +12,7 @@
 #include "commands/records/send.h"
 #include "commands/records/sizes.h"
 #include "commands/recover/recover.h"
+#include "commands/survey/command.h"
 #include "main/check.h"
 #include "main/conf.h"
 #include "main/conf_parts.h"
@@ -219,6 +220,7 @@ int main(int argc, char **argv)
                                             {"read", run_read},
                                             {"send", send_run},
                                             {"recover", recover_run},
+                                            {"survey", survey_run},
                                             {"link failover", link_failover_run},
                                             {"link promote", link_promote_run},
                                             {"link resync", link_resync_run},

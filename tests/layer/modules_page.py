@@ -39,6 +39,7 @@ PURPOSES = {
     "replica": "The rules of replication: in-sync replicas, high watermark and divergence",
     "runtime": "The data thread, which runs the broker, and the validation pool",
     "s3": "Credentials, signatures and responses of S3",
+    "surveyor": "`writ survey`, which samples the topics of any Kafka cluster",
     "threads": "Worker threads, inboxes and the output of log lines",
     "tier": "The formats and operations of tiered storage",
     "tierstore": "The threads that perform the operations of tiered storage on a directory or a bucket",

@@ -89,6 +89,7 @@ ROOMS = {
                                "admit", "attachments", "tier", "tierstore"]),
     "commands": ("node", False, ["base", "bodies", "schema", "sign", "policy", "catalogue", "cli", "wire", "events", "kafkaclient", "os", "apiclient",
                                  "documents", "csv"]),
+    "surveyor": ("node", False, ["base", "schema", "sasl", "os", "httpclient", "apiclient", "cli", "survey", "wire", "mirror", "kafkaclient", "backup"]),
     "identity": ("node", False, ["base", "address", "formation", "link", "http", "os", "apiclient", "threads", "disk", "runtime"]),
     "recover": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "decide", "member", "raft", "link",
                                 "os", "httpclient", "apiclient", "cli", "log", "threads", "disk", "runtime", "identity", "tier", "tierstore"]),
@@ -104,7 +105,7 @@ ROOMS = {
                                 "runtime", "auditstore", "admin", "webhook", "mirror", "httpclient", "events", "os", "usage"]),
     "main": ("node", False, ["alarm", "doctor", "survey", "httpclient", "base", "otlp", "diagnostics", "decide", "schema", "sign", "policy", "audit", "catalogue", "placement",
                              "raft", "address", "link", "http", "api", "os", "apiclient", "documents", "cli", "wire", "log", "broker",
-                             "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "commands", "recover", "identity", "auditstore", "control", "admin",
+                             "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "commands", "surveyor", "recover", "identity", "auditstore", "control", "admin",
                              "clientconfig", "httpclient", "events", "formation", "gateway", "tracer", "tier", "tierstore", "usage"]),
 }
 
@@ -114,6 +115,7 @@ DIRECTORIES = {
     "commands": ["commands/records"],
     "kafkaclient": ["commands/client"],
     "recover": ["commands/recover"],
+    "surveyor": ["commands/survey"],
     "s3": ["objectstore/s3"],
     "tierstore": ["objectstore/tier"],
     "tracer": ["trace/thread"],

@@ -106,6 +106,14 @@ static const struct cli_option registry_import_options[] = {
     {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source registry"},
     END_OF_OPTIONS,
 };
+static const struct cli_option survey_options[] = {
+    {"command-config", 0, "FILE", "properties file with TLS and the login, as for Kafka's tools"},
+    {"registry", 0, "URL", "the schema registry (default: schema.registry.url of that file)"},
+    {"topic", 0, "NAME", "only this topic, or those of PREFIX*; may be repeated"},
+    {"sample", 0, "N", "newest records to read of each topic (default: 1000)"},
+    {"out", 0, "DIR", "write report.html and drafts of contracts into this directory"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option adopt_options[] = {
     {"team", 0, "TEAM", "owner of the topics (default: adopt.team of their policy)"},
     {"mode", 0, "MODE", "mode of the contracts (default: adopt.mode of their policy, or enforce)"},
@@ -304,6 +312,15 @@ static const struct cli_command commands[] = {
      "  writ proposal accept 17\n"},
     {"proposal refuse", "ID", 1, 1, NULL, true, true, cli_proposal_refuse, "reject a proposal",
      "  writ proposal refuse 17\n"},
+    {"survey", "HOST:PORT[,...]", 1, 1, survey_options, false, true, NULL,
+     "find bad data in a Kafka cluster",
+     "Samples the topics of any Kafka cluster, and reports records that violate their schema or "
+     "differ from the others, and settings that can lose records. It only reads, and needs no Writ "
+     "cluster. No output contains a key or value of a record. The exit code is 0 if the survey "
+     "ran, "
+     "whatever it found.\n\n"
+     "  writ survey localhost:9092 --topic 'shop.*'\n"
+     "  writ survey kafka-1:9093 --command-config client.properties --out survey/\n"},
     {"registry import", "URL", 1, 1, registry_import_options, true, false, NULL,
      "import schemas from another registry",
      "Imports subjects, schema ids, settings and modes. Ids are preserved and reserved, so "

@@ -14,6 +14,7 @@ enum {
     CALL_TIMEOUT_MS = 60000,
     TROUBLE_MAX_MS = 120000, /* long enough for a restart or a controller change */
     PAUSE_MS = 200,
+    BOOTSTRAP_MAX = KAFKA_NODES_MAX / 2,
     METADATA_VERSION = 12, /* includes topic IDs */
     FIND_COORDINATOR_VERSION = 3,
     LIST_OFFSETS_VERSION = 7,
@@ -82,6 +83,43 @@ int kafka_open(struct kafka *k, struct client_cluster cluster)
     return learn_nodes(k);
 }
 
+void kafka_open_foreign(struct kafka *k, const char *caller, struct kafka_foreign foreign)
+{
+    *k = (struct kafka){.foreign = foreign, .accepts_masked = true};
+    (void)snprintf(k->client_id, sizeof k->client_id, "writ-%s", caller);
+    arena_init(&k->arena, 0);
+    arena_init(&k->places, 0);
+}
+
+bool kafka_add_bootstrap(struct kafka *k, const char *host, const char *port)
+{
+    if (k->nodes_n == BOOTSTRAP_MAX)
+        return false;
+    struct kafka_node *n = &k->node[k->nodes_n++];
+    *n = (struct kafka_node){.id = -1 - (int32_t)k->nodes_n, .is_given = true};
+    (void)snprintf(n->target.host, sizeof n->target.host, "%s", host);
+    (void)snprintf(n->target.port, sizeof n->target.port, "%s", port);
+    return true;
+}
+
+/* Takes a foreign broker's address from the metadata. In a full table, it replaces the last one. */
+static struct kafka_node *learn_broker(struct kafka *k, int32_t id)
+{
+    struct kafka_node *n = find_node(k, id);
+    for (int32_t i = 0; k->metadata != NULL && i < k->metadata->brokers_n; i++) {
+        const struct wire_metadata_response_broker *b = &k->metadata->brokers[i];
+        if (b->node_id != id)
+            continue;
+        if (n == NULL && k->nodes_n == KAFKA_NODES_MAX)
+            kafka_hang_up(&k->node[--k->nodes_n]);
+        if (n == NULL)
+            *(n = &k->node[k->nodes_n++]) = (struct kafka_node){.id = id};
+        (void)snprintf(n->target.host, sizeof n->target.host, "%.*s", SLICE_FMT(b->host));
+        (void)snprintf(n->target.port, sizeof n->target.port, "%d", b->port);
+    }
+    return n;
+}
+
 int kafka_know_releases(struct kafka *k, struct err *err)
 {
     for (size_t i = 0; i < k->nodes_n; i++) {
@@ -125,16 +163,32 @@ const char *kafka_no_route(struct kafka *k, int32_t node)
     return n != NULL && n->no_route[0] != '\0' ? n->no_route : NULL;
 }
 
+static int prepare_foreign(struct kafka *k, struct kafka_node *n, int16_t api, int16_t *version,
+                           struct err *err)
+{
+    int rc = n->stream != NULL ? 0 : k->foreign.connect(k->foreign.arg, n, err);
+    if (rc == 0 && n->newest_version[WIRE_SLOT(api)] < *version)
+        *version = n->newest_version[WIRE_SLOT(api)];
+    if (rc == 0 && !wire_api_codec_has(api, *version))
+        return err_set(err, ERR_UNSUPPORTED, "broker %d offers no usable version of %s", n->id,
+                       wire_api_find(api)->name);
+    return rc;
+}
+
 int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, const void *request,
                void **response, struct err *err)
 {
-    struct kafka_node *n = find_node(k, node);
+    bool is_foreign = k->foreign.connect != NULL;
+    struct kafka_node *n = is_foreign ? learn_broker(k, node) : find_node(k, node);
     struct bytes text = {0};
-    if (n == NULL && learn_nodes(k) == 0) /* it may have joined since */
+    k->timed_out = false;
+    if (n == NULL && !is_foreign && learn_nodes(k) == 0) /* it may have joined since */
         n = find_node(k, node);
     if (n == NULL)
         return err_set(err, ERR_UNAVAILABLE, "node %d is not known", node);
-    int rc = n->stream != NULL ? 0 : route_connect(k, n, err);
+    int rc = is_foreign          ? prepare_foreign(k, n, api, &version, err)
+             : n->stream != NULL ? 0
+                                 : route_connect(k, n, err);
     if (rc != 0)
         return rc;
     struct wire_request_header h = {.api_key = api,
@@ -148,9 +202,12 @@ int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, cons
     int32_t correlation_id;
     struct slice body;
     arena_reset(&k->arena);
-    if (!route_exchange(n->stream, bytes_slice(&text), CALL_TIMEOUT_MS, &k->frame))
+    if (!route_exchange(n->stream, bytes_slice(&text),
+                        is_foreign ? k->foreign.timeout_ms : CALL_TIMEOUT_MS, &k->frame)) {
+        k->timed_out = errno == ETIMEDOUT;
         rc = err_set(err, ERR_UNAVAILABLE, "node %d: the connection broke%s%s", node,
                      errno ? ": " : "", errno ? strerror(errno) : "");
+    }
     if (rc == 0)
         rc = wire_decode_response_header(bytes_slice(&k->frame), api, version, &correlation_id,
                                          &body, err);

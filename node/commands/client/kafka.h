@@ -1,6 +1,7 @@
 /* Kafka protocol client for the command line. Each connection starts on a node's admin listener,
  * where it presents the token (POST /v1/kafka), and has the caller's permissions. Calls block
- * until their responses have arrived. */
+ * until their responses have arrived. kafka_open_foreign uses the Kafka listeners of any cluster
+ * instead. */
 #ifndef KAFKACLIENT_KAFKA_H
 #define KAFKACLIENT_KAFKA_H
 
@@ -19,13 +20,23 @@ struct kafka_node {
     struct client_target target; /* its admin address */
     struct stream *stream;       /* NULL: not connected */
     int32_t correlation_id;
-    bool knows_apis, has_append; /* of this connection */
-    bool is_given;               /* `target` is a server that the command was given */
-    char no_route[512];          /* see kafka_no_route */
+    bool knows_apis, has_append;            /* of this connection */
+    bool is_given;                          /* `target` is a server that the command was given */
+    char no_route[512];                     /* see kafka_no_route */
+    int16_t newest_version[WIRE_API_SLOTS]; /* that a foreign broker offers; -1: none */
+};
+
+/* How the client reaches a cluster that need not be Writ. */
+struct kafka_foreign {
+    /* Connects to the host and port of n->target and logs in. Sets n->stream and newest_version. */
+    int (*connect)(void *arg, struct kafka_node *n, struct err *err);
+    void *arg;
+    int64_t timeout_ms; /* of each request */
 };
 
 struct kafka {
     struct client_cluster cluster;
+    struct kafka_foreign foreign;      /* all zero after kafka_open */
     char client_id[32];                /* "writ-" and the command, for the nodes' logs */
     bool backs_up;                     /* read everything; for cluster administrators */
     bool accepts_masked;               /* else reading a masked topic needs clearance */
@@ -42,11 +53,18 @@ struct kafka {
     const struct wire_metadata_response *metadata;
     int64_t controller_asked_ms, no_controller_since_ms; /* kafka_lacks_controller */
     int64_t purged_offset; /* from the last records_fetch: tombstones below may be missing */
+    int32_t throttle_ms;   /* from the last Fetch: how long a quota makes the client wait */
+    bool timed_out;        /* the last request was sent, and got no response in time */
 };
 
 /* Discovers the cluster's nodes. Its target is tried first. Returns 0, or the result of the
  * cluster's function that has reported the failure. */
 int kafka_open(struct kafka *k, struct client_cluster cluster);
+/* Prepares a client that learns the brokers from Metadata, and lowers the version of a request to
+ * what its broker offers. The functions that ask the admin API must not be used with it. */
+void kafka_open_foreign(struct kafka *k, const char *caller, struct kafka_foreign foreign);
+/* Adds an address to ask for Metadata. Returns false if there are too many. */
+bool kafka_add_bootstrap(struct kafka *k, const char *host, const char *port);
 void kafka_close(struct kafka *k);
 void kafka_hang_up(struct kafka_node *n); /* the next request connects again */
 /* Reconnects with backs_up set. False: the caller may not make a backup, or no node responds. */

@@ -70,6 +70,7 @@ int records_fetch_many(struct kafka *k, int32_t node, bool committed, struct rec
     req.max_bytes = n == 1 ? wanted->max_bytes : RECORDS_FETCH_BYTES;
     req.needs_real = !k->accepts_masked;
     int rc = kafka_call(k, node, WIRE_FETCH, FETCH_VERSION, &req, &response, err);
+    k->throttle_ms = rc == 0 ? ((const struct wire_fetch_response *)response)->throttle_time_ms : 0;
     return rc != 0 ? rc : match_response(response, node, wanted, n, err);
 }
 

@@ -610,20 +610,10 @@ static int add_credentials(struct import *m)
     return 0;
 }
 
-/* Splits a URL such as "http://host:8080/apis/ccompat/v7" into the server and the base path. */
 static int open_source(struct import *m)
 {
-    const char *url = m->url, *host = strstr(url, "://");
     struct err err = {0};
-    char server[512];
-    host = host ? host + 3 : url;
-    size_t n = (size_t)(host - url) + strcspn(host, "/");
-    (void)snprintf(server, sizeof server, "%.*s", (int)n, url);
-    (void)snprintf(m->source.base, sizeof m->source.base, "%s", url + n);
-    size_t base_n = strlen(m->source.base);
-    while (base_n > 0 && m->source.base[base_n - 1] == '/')
-        m->source.base[--base_n] = '\0';
-    if (https_new(server, NULL, &m->source.server, &err) != 0)
+    if (registry_source_open(&m->source, m->url, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     int rc = add_credentials(m);
     m->source.fields = bytes_slice(&m->fields);

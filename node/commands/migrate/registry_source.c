@@ -20,6 +20,20 @@ struct response {
     struct err err;
 };
 
+int registry_source_open(struct registry_source *s, const char *url, struct err *err)
+{
+    const char *host = strstr(url, "://");
+    char server[512];
+    host = host ? host + 3 : url;
+    size_t n = (size_t)(host - url) + strcspn(host, "/");
+    (void)snprintf(server, sizeof server, "%.*s", (int)n, url);
+    (void)snprintf(s->base, sizeof s->base, "%s", url + n);
+    size_t base_n = strlen(s->base);
+    while (base_n > 0 && s->base[base_n - 1] == '/')
+        s->base[--base_n] = '\0';
+    return https_new(server, NULL, &s->server, err);
+}
+
 static int attempts_for(const struct registry_source *s, int status)
 {
     if (s->given_up || !s->responded)
@@ -56,6 +70,19 @@ static void request(struct registry_source *s, const char *path, bool optional, 
         }
         wait_before_retry(s, r->status, attempt);
     }
+}
+
+int registry_source_read(struct registry_source *s, const char *path, struct bytes *body,
+                         struct err *err)
+{
+    struct bytes whole = {0};
+    struct response r = {.body = *body};
+    bytes_printf(&whole, "%s%s", s->base, path);
+    request(s, bytes_cstr(&whole), false, &r);
+    bytes_free(&whole);
+    *body = r.body;
+    *err = r.err;
+    return r.status;
 }
 
 static void tell_failure(const struct registry_source *s, const char *path,

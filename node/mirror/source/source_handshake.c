@@ -35,6 +35,22 @@ static const struct version_range spoken[WIRE_API_SLOTS] = {
 
 #define FAIL(h, ...) (mirror_problem_set(&(h)->problem, __VA_ARGS__), HANDSHAKE_FAILED)
 
+static struct handshake_terms terms_of(const struct handshake *h)
+{
+    if (h->terms)
+        return *h->terms;
+    return (struct handshake_terms){.client_id = WIRE_CLIENT_LINK,
+                                    .client = "a link",
+                                    .check_address =
+                                        "check the address, and that every node can reach it",
+                                    .check_login = "check source.login and the link's secret",
+                                    .add_login = "set source.login",
+                                    .remove_login = "remove source.login",
+                                    .change_mechanism = "change source.login.mechanism",
+                                    .tls = "remove `tls: off`",
+                                    .certificate = "source.tls.certificate"};
+}
+
 static bool has_slot(int16_t api_key)
 {
     return (api_key >= 0 && api_key < WIRE_PRIVATE_SLOT) || api_key == WIRE_SITE;
@@ -51,16 +67,16 @@ bool handshake_encode(struct handshake *h, int16_t api_key, int16_t max_version,
     int16_t version = (int16_t)min_i64(own.last, offered.last);
     if (version < own.first || version < offered.first) {
         mirror_problem_set(&h->problem, "link.protocol",
-                           "it does not offer %s in versions %d to %d; a link needs a broker's "
+                           "it does not offer %s in versions %d to %d; %s needs a broker's "
                            "client listener, of Kafka 2.8 or later",
-                           name, own.first, own.last);
+                           name, own.first, own.last, terms_of(h).client);
         return false;
     }
     h->request =
         (struct wire_request_header){.api_key = api_key,
                                      .api_version = version,
                                      .correlation_id = h->request.correlation_id % INT32_MAX + 1,
-                                     .client_id = SLICE_LIT(WIRE_CLIENT_LINK)};
+                                     .client_id = slice_str(terms_of(h).client_id)};
     size_t start = wire_begin_request(out, &h->request);
     if (wire_encode_request(api_key, version, body, out) != 0) {
         mirror_problem_set(&h->problem, "link.protocol", "a name is too long for %s", name);
@@ -137,14 +153,14 @@ static enum handshake_next take_mechanisms(struct handshake *h,
 {
     struct bytes text = {0}, message = {0};
     if (r->error_code == WIRE_E_ILLEGAL_SASL_STATE || (r->error_code != 0 && r->mechanisms_n <= 0))
-        return FAIL(h, "link.login",
-                    "this listener has no SASL login; remove source.login, or use another port");
+        return FAIL(h, "link.login", "this listener has no SASL login; %s, or use another port",
+                    terms_of(h).remove_login);
     if (r->error_code != 0) {
         for (int32_t i = 0; i < r->mechanisms_n && text.n < QUOTED_MAX_BYTES; i++)
             bytes_printf(&text, "%s%.*s", i > 0 ? ", " : "", SLICE_FMT(r->mechanisms[i]));
-        mirror_problem_set(&h->problem, "link.login",
-                           "it does not offer %s, but %s; change source.login.mechanism",
-                           sasl_mechanism_name(h->credential->mechanism), bytes_cstr(&text));
+        mirror_problem_set(&h->problem, "link.login", "it does not offer %s, but %s; %s",
+                           sasl_mechanism_name(h->credential->mechanism), bytes_cstr(&text),
+                           terms_of(h).change_mechanism);
         bytes_free(&text);
         return HANDSHAKE_FAILED;
     }
@@ -162,9 +178,8 @@ static enum handshake_next fail_login(struct handshake *h, struct slice why)
     why.n = why.n < QUOTED_MAX_BYTES ? why.n : QUOTED_MAX_BYTES;
     if (h->credential->mechanism == SASL_OAUTHBEARER)
         return FAIL(h, "link.login", "the login with a token failed (%.*s)", SLICE_FMT(why));
-    return FAIL(h, "link.login",
-                "the login of %.*s failed (%.*s); check source.login and the link's secret",
-                SLICE_FMT(h->credential->user), SLICE_FMT(why));
+    return FAIL(h, "link.login", "the login of %.*s failed (%.*s); %s",
+                SLICE_FMT(h->credential->user), SLICE_FMT(why), terms_of(h).check_login);
 }
 
 static enum handshake_next
@@ -207,23 +222,23 @@ enum handshake_next handshake_take(struct handshake *h, struct slice frame, stru
 void handshake_explain_failure(struct handshake *h, const char *why)
 {
     struct mirror_problem *p = &h->problem;
+    const struct handshake_terms terms = terms_of(h);
     int16_t step = h->request.api_key;
     if (h->is_site && h->request.correlation_id != 0)
         mirror_problem_set(p, "link.unreachable", "%s; the node may be down", why);
     else if (h->request.correlation_id == 0)
-        mirror_problem_set(p, "link.unreachable",
-                           "%s; check the address, and that every node can reach it", why);
+        mirror_problem_set(p, "link.unreachable", "%s; %s", why, terms.check_address);
     else if (step == WIRE_API_VERSIONS)
-        mirror_problem_set(p, "link.protocol",
-                           "%s; check that this is a Kafka listener, and whether it requires %s",
-                           why,
-                           h->uses_tls ? "a client certificate (source.tls.certificate)"
-                                       : "TLS (remove `tls: off`)");
+        mirror_problem_set(
+            p, "link.protocol",
+            "%s; check that this is a Kafka listener, and whether it requires %s (%s)", why,
+            h->uses_tls ? "a client certificate" : "TLS",
+            h->uses_tls ? terms.certificate : terms.tls);
     else if (step != WIRE_METADATA)
         (void)fail_login(h, slice_str(why));
     else if (!h->credential)
-        mirror_problem_set(p, "link.login",
-                           "%s; the listener probably requires a login, so set source.login", why);
+        mirror_problem_set(p, "link.login", "%s; the listener probably requires a login, so %s",
+                           why, terms.add_login);
     else
         mirror_problem_set(p, "link.unreachable", "%s", why);
 }

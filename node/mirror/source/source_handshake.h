@@ -11,9 +11,17 @@
 
 enum { HANDSHAKE_NONCE_BYTES = 24 };
 
+/* The client's ID, and the advice in problems, which names the client's own settings. */
+struct handshake_terms {
+    const char *client_id, *client;
+    const char *check_address, *check_login, *add_login, *remove_login, *change_mechanism;
+    const char *tls, *certificate;
+};
+
 struct handshake {
     /* Set by the caller, who zeroes the rest. */
-    struct sasl_credential *credential; /* NULL: no login */
+    struct sasl_credential *credential;  /* NULL: no login */
+    const struct handshake_terms *terms; /* NULL: those of a link */
     bool uses_tls;
     bool is_site; /* the connection was upgraded from HTTP */
     uint8_t nonce[HANDSHAKE_NONCE_BYTES];

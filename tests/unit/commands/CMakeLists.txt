@@ -5,5 +5,6 @@ writ_test(NAME backup_overlap SOURCES backup/test_overlap.c USES backup wire bas
 writ_test(NAME backup_kept SOURCES backup/test_kept.c USES backup cli wire base)
 writ_test(NAME commands_send_input SOURCES records/test_send_input.c USES commands)
 writ_test(NAME commands_sample_text SOURCES records/test_sample_text.c USES commands base)
+writ_test(NAME survey_properties SOURCES survey/test_properties.c USES surveyor base)
 writ_test(NAME backup_place SOURCES backup/location/test_adapter.c ../../harness/sim_store.c USES backup tier base)
 target_include_directories(unit_commands PRIVATE ${PROJECT_SOURCE_DIR}/tests)

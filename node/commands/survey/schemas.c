@@ -1,0 +1,237 @@
+#include "commands/survey/schemas.h"
+
+#include "apiclient/answer.h"
+#include "base/json_value.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "commands/migrate/registry_source.h"
+
+#include <stdio.h>
+
+enum {
+    REFERENCES_MAX = 256,
+    REFERENCE_DEPTH_MAX = 32,
+    CACHE_MAX_BYTES = 16 << 20,
+    UNANSWERED_MAX = 2, /* in a row; then the next URL is used */
+    /* The registry's error codes. A 404 without one of them may come from any web server. */
+    SUBJECT_NOT_FOUND = 40401,
+    VERSION_NOT_FOUND = 40402,
+    SCHEMA_NOT_FOUND = 40403,
+};
+
+struct schemas {
+    struct registry_source source[SURVEY_REGISTRY_URLS_MAX];
+    size_t sources_n, current;
+    int unanswered_n;
+    struct map referenced; /* responses by path, in `cache` */
+    struct arena cache;
+    struct arena arena; /* for the last lookup */
+    struct schema_reference ref[REFERENCES_MAX];
+    size_t refs_n;
+    char failure[768];
+};
+
+static enum survey_lookup note_unseen(struct schemas *s, const char *why)
+{
+    if (s->failure[0] == '\0')
+        (void)snprintf(s->failure, sizeof s->failure,
+                       "Some schemas could not be read from the registry: %s.", why);
+    return SURVEY_SCHEMA_NOT_SEEN;
+}
+
+static int ask_registry(struct schemas *s, const char *path, struct bytes *body, struct err *err)
+{
+    (void)err_set(err, ERR_UNAVAILABLE, "it does not respond");
+    while (s->current < s->sources_n) {
+        int status = registry_source_read(&s->source[s->current], path, body, err);
+        s->unanswered_n = status != 0 ? 0 : s->unanswered_n + 1;
+        if (status != 0)
+            return status;
+        if (s->unanswered_n == UNANSWERED_MAX) {
+            s->current++;
+            s->unanswered_n = 0;
+        }
+    }
+    return 0;
+}
+
+static enum survey_lookup read_response(struct schemas *s, const char *path, struct json_doc *doc)
+{
+    struct bytes body = {0};
+    struct err err;
+    int64_t code = 0;
+    int status = ask_registry(s, path, &body, &err);
+    bool is_object = json_parse(doc, arena_copy(&s->arena, bytes_slice(&body)), NULL, NULL) == 0 &&
+                     json_type(doc, 0) == JSON_OBJECT;
+    bytes_free(&body);
+    if (is_object && status == 200 && json_type(doc, json_get(doc, 0, "schema")) == JSON_STRING)
+        return SURVEY_SCHEMA_FOUND;
+    if (is_object && status == 404 && json_int64(doc, json_get(doc, 0, "error_code"), &code) &&
+        (code == SUBJECT_NOT_FOUND || code == VERSION_NOT_FOUND || code == SCHEMA_NOT_FOUND))
+        return SURVEY_SCHEMA_UNKNOWN;
+    if (status == 0)
+        return note_unseen(s, err.msg);
+    const char *advice = status == 401                   ? "; check basic.auth.user.info"
+                         : status == 403                 ? "; the user may not read that"
+                         : status == 404 || status < 400 ? " and no schema; check its URL"
+                                                         : "";
+    return note_unseen(
+        s, arena_printf(&s->arena, "it responds to %s with %d%s", path, status, advice));
+}
+
+static const char *version_path(struct schemas *s, const char *subject, int64_t version)
+{
+    struct bytes path = {0};
+    bytes_add_str(&path, "/subjects");
+    path_add(&path, subject);
+    if (version > 0)
+        bytes_printf(&path, "/versions/%lld?deleted=true", (long long)version);
+    else
+        bytes_add_str(&path, "/versions/latest");
+    const char *kept = arena_strdup(&s->arena, bytes_slice(&path));
+    bytes_free(&path);
+    return kept;
+}
+
+static bool read_referenced(struct schemas *s, const char *path, struct json_doc *doc)
+{
+    const char *cached = map_get(&s->referenced, slice_str(path));
+    if (cached != NULL)
+        return json_parse(doc, slice_str(cached), NULL, NULL) == 0;
+    if (read_response(s, path, doc) != SURVEY_SCHEMA_FOUND)
+        return false;
+    if (s->cache.used_bytes < CACHE_MAX_BYTES)
+        (void)map_put(&s->referenced, slice_str(path), arena_strdup(&s->cache, doc->text));
+    return true;
+}
+
+static bool has_reference(const struct schemas *s, struct slice name)
+{
+    for (size_t i = 0; i < s->refs_n; i++)
+        if (slice_eq(s->ref[i].name, name))
+            return true;
+    return false;
+}
+
+/* Adds each referenced schema after those that it refers to. The depth limits the recursion. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static bool add_references(struct schemas *s, const struct json_doc *doc, int depth)
+{
+    uint32_t list = json_get(doc, 0, "references");
+    bool ok = true;
+    for (uint32_t i = json_first_item(doc, list); ok && i != JSON_NONE;
+         i = json_sibling(doc, list, i)) {
+        if (json_type(doc, i) != JSON_OBJECT || depth == REFERENCE_DEPTH_MAX)
+            return false;
+        struct slice name = arena_copy(&s->arena, json_get_text(doc, i, "name", &s->arena));
+        const char *subject = arena_strdup(&s->arena, json_get_text(doc, i, "subject", &s->arena));
+        struct json_doc referenced = {0};
+        int64_t version = 0;
+        if (has_reference(s, name))
+            continue;
+        ok = json_int64(doc, json_get(doc, i, "version"), &version) &&
+             read_referenced(s, version_path(s, subject, version), &referenced) &&
+             add_references(s, &referenced, depth + 1) && s->refs_n < REFERENCES_MAX;
+        if (ok)
+            s->ref[s->refs_n++] =
+                (struct schema_reference){name, json_get_text(&referenced, 0, "schema", &s->arena)};
+        json_free(&referenced);
+    }
+    return ok;
+}
+
+static enum survey_lookup take_schema(struct schemas *s, const struct json_doc *doc,
+                                      struct survey_schema *out)
+{
+    struct slice type = json_get_text(doc, 0, "schemaType", &s->arena);
+    int64_t id = 0;
+    s->refs_n = 0;
+    if (!add_references(s, doc, 0))
+        return note_unseen(s, "the references of a schema are missing or too many");
+    (void)json_int64(doc, json_get(doc, 0, "id"), &id);
+    *out = (struct survey_schema){.id = id > 0 && id <= INT32_MAX ? (int32_t)id : 0,
+                                  .format = SCHEMA_AVRO,
+                                  .text = json_get_text(doc, 0, "schema", &s->arena),
+                                  .refs = s->ref,
+                                  .refs_n = s->refs_n};
+    for (enum schema_format f = SCHEMA_JSON; f <= SCHEMA_MSGPACK && type.n > 0; f++) {
+        out->format = f;
+        type.n = slice_eq_nocase(type, slice_str(schema_format_name(f))) ? 0 : type.n;
+    }
+    return type.n == 0 ? SURVEY_SCHEMA_FOUND : note_unseen(s, "a schema has an unknown type");
+}
+
+static enum survey_lookup look_up(struct schemas *s, const char *path, struct survey_schema *out)
+{
+    struct json_doc doc = {0};
+    enum survey_lookup result = read_response(s, path, &doc);
+    if (result == SURVEY_SCHEMA_FOUND)
+        result = take_schema(s, &doc, out);
+    json_free(&doc);
+    return result;
+}
+
+static enum survey_lookup look_up_id(void *arg, int32_t id, struct survey_schema *out)
+{
+    struct schemas *s = arg;
+    arena_reset(&s->arena);
+    return look_up(s, arena_printf(&s->arena, "/schemas/ids/%d", id), out);
+}
+
+static enum survey_lookup look_up_guid(void *arg, const char *guid, struct survey_schema *out)
+{
+    struct schemas *s = arg;
+    arena_reset(&s->arena);
+    return look_up(s, arena_printf(&s->arena, "/schemas/guids/%s", guid), out);
+}
+
+static enum survey_lookup look_up_latest(void *arg, const char *subject, struct survey_schema *out)
+{
+    struct schemas *s = arg;
+    arena_reset(&s->arena);
+    return look_up(s, version_path(s, subject, 0), out);
+}
+
+int schemas_open(const struct survey_settings *settings, struct schemas **out, struct err *err)
+{
+    *out = NULL;
+    if (settings->registry_urls_n == 0)
+        return 0;
+    struct schemas *s = *out = mem_zalloc(1, sizeof *s);
+    arena_init(&s->arena, 0);
+    arena_init(&s->cache, 0);
+    for (; s->sources_n < settings->registry_urls_n; s->sources_n++) {
+        struct registry_source *source = &s->source[s->sources_n];
+        if (registry_source_open(source, settings->registry_url[s->sources_n], err) != 0)
+            return err_wrap(err, "the registry");
+        source->fields = slice_str(settings->registry_fields);
+        https_set_tls(source->server, &settings->registry_tls);
+        https_patience(source->server, settings->timeout_ms, settings->timeout_ms);
+    }
+    return 0;
+}
+
+void schemas_close(struct schemas *s)
+{
+    if (s == NULL)
+        return;
+    for (size_t i = 0; i < s->sources_n; i++)
+        https_free(s->source[i].server);
+    map_free(&s->referenced);
+    arena_free(&s->cache);
+    arena_free(&s->arena);
+    mem_free(s);
+}
+
+struct survey_registry schemas_registry(struct schemas *s)
+{
+    if (s == NULL)
+        return (struct survey_registry){0};
+    return (struct survey_registry){
+        .by_id = look_up_id, .by_guid = look_up_guid, .latest = look_up_latest, .arg = s};
+}
+
+const char *schemas_failure(const struct schemas *s)
+{
+    return s != NULL && s->failure[0] != '\0' ? s->failure : NULL;
+}

@@ -1,0 +1,1 @@
+writ_fuzzer(NAME survey_properties SOURCES fuzz_properties.c USES surveyor base)

@@ -1,0 +1,204 @@
+"""How `writ survey` connects, samples and writes its files. A node without governance stands for Kafka."""
+import contextlib
+import json
+import pathlib
+import shlex
+import socket
+import socketserver
+import struct
+import subprocess
+import sys
+import tempfile
+import threading
+import types
+
+from cryptography import x509
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.serialization import pkcs12
+from suites import suite
+from support.issuer import Issuer
+from support.link_node import LinkNode
+from support.raw_client import Client, Transactions
+from support.tls_door import Authority, Door
+
+import node
+
+CASE_DEFAULTS = suite("gate")
+FETCH, LIST_OFFSETS, METADATA, API_VERSIONS, DESCRIBE_CONFIGS = 1, 2, 3, 18, 32
+PASSWORD = 'se"cret; \\horse'
+UNKNOWN_SCHEMA = b"\0\0\0\x30\x39\2a"
+
+
+class Relay(socketserver.StreamRequestHandler):
+    """Notes the kinds of requests. A Fetch of the topic `*.breaks` ends the connection, and one of `*.hangs` gets no response."""
+
+    def handle(self):
+        with socket.create_connection(self.server.target) as inside, inside.makefile("rb") as responses:
+            while len(size := self.rfile.read(4)) == 4:
+                request = self.rfile.read(int.from_bytes(size, "big"))
+                key = int.from_bytes(request[:2], "big")
+                self.server.keys.add(key)
+                if key == FETCH and b".breaks" in request:
+                    return
+                if key != FETCH or b".hangs" not in request:
+                    inside.sendall(size + request)
+                    size = responses.read(4)
+                    self.wfile.write(size + responses.read(int.from_bytes(size, "big")))
+
+
+@contextlib.contextmanager
+def shared():
+    with (Issuer("EdDSA") as issuer, tempfile.TemporaryDirectory() as directory,
+          socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay) as relay):
+        ca, stem = Authority(directory), node.port_stem()
+        s = types.SimpleNamespace(issuer=issuer, files=pathlib.Path(directory), ca=ca, relay=relay, login=f"127.0.0.1:{stem}1",
+                                  mutual=f"127.0.0.1:{stem}2", relayed=f"127.0.0.1:{relay.server_address[1]}")
+        relay.target, relay.keys, relay.daemon_threads = ("127.0.0.1", int(f"{stem}3")), set(), True
+        certificate = ca.issue("broker", "broker.example")
+        settings = [f"oauth-issuer={issuer.url}", "oauth-audience=writ", f"tls-certificate={certificate}", f"tls-key={certificate}",
+                    f"tls-client-ca={ca.path}"]
+        listeners = (f"login={s.login} tls=on login=plain,scram-sha-512,oauthbearer", f"mutual={s.mutual} tls=on certificates=required",
+                     f"relayed=127.0.0.1:{stem}3 advertise={s.relayed}")
+        env = {"DEV_CLUSTER_WRAP": shlex.join(["env", "WRIT_LISTENER=" + ";".join(listeners)])}
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        with LinkNode(*(f"--set={setting}" for setting in settings), env=env) as s.n:
+            yield s
+        relay.shutdown()
+
+
+def run(s, server, *words, config="", code=0):
+    (s.files / "client.properties").write_text(config, newline="\r\n")
+    done = subprocess.run([node.BINARY, "survey", server, "--command-config", s.files / "client.properties", *words],
+                          capture_output=True, text=True, timeout=300, check=False)
+    assert done.returncode == code and "cret" not in done.stdout + done.stderr.replace("Secret", ""), done
+    return done
+
+
+def counts(s, server, *words, config=""):
+    topics = json.loads(run(s, server, "-o", "json", *words, config=config).stdout)["topics"]
+    return {topic["name"]: (topic["sampled"], topic["invalid"]) for topic in topics}
+
+
+def fill(s, topic, *partitions):
+    s.n.new_topic(topic, len(partitions))
+    with Client(s.n) as client:
+        for index, values in enumerate(partitions):
+            if values:
+                client.produce(topic, index, [(None, value) for value in values])
+
+
+def framed(s, topic):
+    """A valid value for the topic, whose schema has a reference."""
+    s.n.change("POST", f"/subjects/{topic}.part/versions", {"schema": '{"type": "enum", "name": "Part", "symbols": ["A"]}'})
+    schema = json.dumps({"type": "record", "name": "Whole", "fields": [{"name": "part", "type": "Part"}]})
+    body = {"schema": schema, "references": [{"name": "Part", "subject": f"{topic}.part", "version": 1}]}
+    return struct.pack(">bib", 0, s.n.change("POST", f"/subjects/{topic}-value/versions", body)["id"], 0)
+
+
+def registry(s):
+    return f"schema.registry.url={s.n.me['admin']}\nbearer.auth.token={s.n.status['token']}\n"
+
+
+def test_the_newest_committed_records_are_spread_over_the_partitions(s):
+    good, bad = framed(s, "new.skewed"), UNKNOWN_SCHEMA
+    fill(s, "new.skewed", [bad] * 50 + [good] * 8 + [bad], [], [good, bad], [bad] * 9 + [good] * 9)
+    fill(s, "new.empty", [])
+    fill(s, "new.transactions", [bad] * 3 + [good] * 17)
+    with Client(s.n) as client:
+        producer = Transactions(client, "survey")
+        for value, commits in [(good, True)] * 3 + [(bad, False)] * 15:
+            producer.produce("new.transactions", value)
+            producer.end(commits)
+        producer.produce("new.transactions", bad)
+        node.wait(lambda: len(s.n.records("new.transactions", "%o")) == 23)
+        found = counts(s, s.n.kafka, "--topic", "new.*", "--sample", "20", config=registry(s))
+    assert found == {"new.skewed": (20, 2), "new.empty": (0, 0), "new.transactions": (20, 0)}, found
+
+
+def test_a_topic_that_fails_does_not_end_the_survey_which_only_reads(s):
+    for name in ("a", "breaks", "z"):
+        fill(s, "fail." + name, [b"text"])
+    found = counts(s, s.relayed, "--topic", "fail.*", "--topic", "absent")
+    assert found == {"fail.a": (1, 0), "fail.breaks": (0, 0), "fail.z": (1, 0)}, found
+    assert s.relay.keys == {FETCH, LIST_OFFSETS, METADATA, API_VERSIONS, DESCRIBE_CONFIGS}
+    assert "absent" not in s.n.admin("list_topics")
+
+
+@suite("soak")
+def test_hanging_topics_and_large_records():
+    with shared() as s:
+        for name in ("a", "hangs", "z"):
+            fill(s, "slow." + name, [b"text"])
+        found = counts(s, s.relayed, "--topic", "slow.*", config="request.timeout.ms=3000")
+        assert found == {"slow.a": (1, 0), "slow.hangs": (0, 0), "slow.z": (1, 0)}, found
+        s.n.new_topic("large")
+        s.n.produce("large", ["x" * 900_000] * 100)
+        assert "The sample of large has only 46 records" in run(s, s.n.kafka, "--topic", "large").stdout
+
+
+def test_logins(s):
+    fill(s, "login", [b"text"])
+    s.n.command("user", "add", "ann", "--password-file", "-", stdin=PASSWORD)
+    tls = f"security.protocol=SASL_SSL\nssl.truststore.location={s.ca.path}\nssl.endpoint.identification.algorithm=\n"
+    jaas = 'sasl.jaas.config=a.Module required \\\n  username="ann" password="se\\\\"cret; \\\\\\\\horse";\n'
+    (s.files / "token").write_text(s.issuer.token("ann"))
+    oauth = "sasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url="
+    for login in ("sasl.mechanism=SCRAM-SHA-512\n" + jaas, f"sasl.mechanisms=PLAIN\nsasl.username=ann\nsasl.password={PASSWORD}\n",
+                  f"{oauth}file://{s.files}/token", f"{oauth}{s.issuer.url}/token\nsasl.jaas.config=m required clientId=ann clientSecret=secret;"):
+        assert counts(s, s.login, "--topic", "login", config=tls + login) == {"login": (1, 0)}, login
+    plain = tls + "sasl.mechanism=PLAIN\n" + jaas
+    for change, code, words in [("ssl.endpoint.identification.algorithm=https", 3, "mismatch"),
+                                ("ssl.truststore.location=" + Authority(str(s.files), "other").path, 3, "check ssl.truststore.location"),
+                                ("sasl.jaas.config=m required username=ann password=secret;", 3, "the login of ann failed"),
+                                ("sasl.mechanism=SCRAM-SHA-256", 3, "change sasl.mechanism"), ("sasl.mechanism=GSSAPI", 2, "must be PLAIN"),
+                                ("security.protocol=SSL", 3, "requires a login")]:
+        assert words in run(s, s.login, config=plain + change, code=code).stderr, change
+
+
+def test_stores_and_client_certificates(s):
+    fill(s, "stores", [framed(s, "stores"), UNKNOWN_SCHEMA])
+    pem = pathlib.Path(s.ca.issue("ann")).read_bytes()
+    certificate, key = x509.load_pem_x509_certificate(pem), serialization.load_pem_private_key(pem, None)
+    encryption = serialization.BestAvailableEncryption(b"secret")
+    (s.files / "ann.p12").write_bytes(pkcs12.serialize_key_and_certificates(b"ann", key, certificate, None, encryption))
+    (s.files / "my.jks").write_bytes(b"\xfe\xed\xfe\xed\0\0\0\2")
+
+    def inline(name, text):
+        return f"ssl.{name}=" + " \\\n  ".join(text.decode().splitlines()) + "\n"
+
+    tls = "security.protocol=SSL\nssl.endpoint.identification.algorithm=\n"
+    trust = inline("truststore.certificates", pathlib.Path(s.ca.path).read_bytes())
+    store = f"ssl.keystore.location={s.files}/ann.p12\nssl.keystore.password=secret\n"
+    texts = (inline("keystore.certificate.chain", certificate.public_bytes(serialization.Encoding.PEM)) + "ssl.key.password=secret\n" +
+             inline("keystore.key", key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, encryption)))
+    with Door(s.n.me["admin"].removeprefix("http://"), s.ca.issue("registry", "127.0.0.1"), s.ca.path) as door:
+        words, own = ("--topic", "stores", "--registry", door.url), store.replace("ssl.", "schema.registry.ssl.")
+        assert counts(s, s.mutual, *words, config=tls + trust + store + registry(s) + own) == {"stores": (2, 1)}
+        # A registry that refuses the survey, or that is none, accuses no record.
+        assert counts(s, s.mutual, *words, config=tls + trust + texts + registry(s)) == {"stores": (2, 0)}
+    assert counts(s, s.n.kafka, "--topic", "stores", "--registry", s.n.me["admin"] + "/wrong", config=registry(s)) == {"stores": (2, 0)}
+    assert "ssl.keystore.password does not open it" in run(s, s.mutual, config=tls + trust + store + "ssl.keystore.password=x", code=2).stderr
+    said = run(s, s.mutual, config=f"{tls}ssl.truststore.location={s.files}/my.jks\nssl.truststore.password=secret", code=2).stderr
+    assert f"keytool -importkeystore -srckeystore {s.files}/my.jks -destkeystore {s.files}/my.jks.p12 -deststoretype pkcs12" in said, said
+
+
+def test_another_survey_replaces_only_its_own_files(s):
+    out = s.files / "new" / "out"
+    for name in ("edited", "stale", "stays"):
+        fill(s, "out." + name, [b'{"a": 1}'])
+    run(s, s.n.kafka, "--topic", "out.*", "--out", out)
+    subprocess.run([node.BINARY, "check", "-f", out / "contracts"], capture_output=True, timeout=120, check=True)
+    edited, = (out / "contracts").glob("out.edited*.yaml")
+    edited.write_text(text := edited.read_text().replace("shadow", "enforce"))
+    (out / "contracts" / "mine.txt").write_text("mine")
+    assert f"{edited} is kept" in run(s, s.n.kafka, "--topic", "out.stays", "--topic", "out.edited", "--out", out).stderr
+    names = " ".join(path.name for path in (out / "contracts").iterdir())
+    assert "mine" in names and "stays" in names and "stale" not in names and edited.read_text() == text, names
+    assert "out.stale" not in (out / "report.html").read_text()
+    (out / "report.html").write_text("mine")
+    run(s, s.n.kafka, "--out", out, code=2)
+    assert (out / "report.html").read_text() == "mine"
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
