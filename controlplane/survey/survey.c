@@ -17,7 +17,7 @@ struct survey *survey_new(const struct survey_source *source)
     return s;
 }
 
-void survey_free(struct survey *s)
+void survey_delete(struct survey *s)
 {
     if (s == NULL)
         return;

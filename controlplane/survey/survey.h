@@ -98,7 +98,7 @@ struct survey_outcome {
 struct survey; /* opaque */
 
 struct survey *survey_new(const struct survey_source *source);
-void survey_free(struct survey *s);
+void survey_delete(struct survey *s);
 /* Examines a topic, and keeps its findings and its draft, but no record. */
 struct survey_outcome survey_add(struct survey *s, const struct survey_topic *topic);
 /* Records something that the survey as a whole could not see, such as a selected topic that the

@@ -60,7 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     survey_write_page(s, &out);
     ASSERT(utf8_valid(bytes_slice(&out)));
     ASSERT(survey_write_contracts(s, count_file, &drafts_n) && drafts_n == 1);
-    survey_free(s);
+    survey_delete(s);
     json_free(&doc);
     bytes_free(&out);
     return 0;

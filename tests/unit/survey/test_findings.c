@@ -233,7 +233,7 @@ static const char *run(void)
         document_free(d);
     json_free(&doc);
     bytes_free(&summary);
-    survey_free(s);
+    survey_delete(s);
     return result;
 }
 
