@@ -121,7 +121,7 @@ void api_write_visible(struct json_writer *w, struct viewer *s, const struct vie
                             ? team_policy_team(s->caller.view, &d->document->policy)
                             : SLICE_NULL;
     if (team.n)
-        json_member_string(w, "team", team);
+        json_member_string(w, "author_team", team);
     if (d->kind == DOCUMENT_WEBHOOK)
         origin_put_webhook(w, s->caller.view, &d->document->webhook);
     json_name(w, "document");

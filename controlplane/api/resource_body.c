@@ -11,6 +11,7 @@ static const char *const members[] = {
     "document",
     "behaviour",
     "partial",
+    "author_team",
     "topic_id",
     "mode",
     "partitions",

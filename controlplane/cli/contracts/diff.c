@@ -86,7 +86,7 @@ static int compare(const struct cli *c, const char *path, const char *kind, stru
         const cJSON *document = cJSON_GetObjectItemCaseSensitive(item, "document");
         const char *name = answer_text(item, "name"), *team = answer_text(document, "team");
         if (team[0] == '\0') /* a team's own Policy */
-            team = answer_text(item, "team");
+            team = answer_text(item, "author_team");
         bool ours = teams == NULL || cJSON_GetObjectItemCaseSensitive(teams, team) != NULL;
         if (!cJSON_IsObject(document) || !ours || has(x, kind, name))
             continue;
@@ -116,7 +116,8 @@ static int compare_policies(const struct cli *c, struct index *x, const cJSON *t
     int rc = answer_list(c, "/v1/policies", &list);
     if (rc == 0 && json_parse(&doc, bytes_slice(&list), &limits, NULL) == 0) {
         JSON_EACH (i, &doc, 0) {
-            struct slice team = json_string_or_null(&doc, json_get(&doc, i, "team"), &x->arena);
+            struct slice team =
+                json_string_or_null(&doc, json_get(&doc, i, "author_team"), &x->arena);
             bool is_in_input =
                 has(x, "Policy", json_cstr(&doc, json_get(&doc, i, "name"), &x->arena));
             has_teams |= is_in_input && team.n > 0;
