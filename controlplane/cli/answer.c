@@ -1,6 +1,7 @@
 /* Calls of the admin API and what they say. Answers are read with cJSON where people look at them;
  * what programs get (-o json, yaml) stays the node's own text, so 64-bit numbers stay exact. */
 #include "cli/context.h"
+#include "cli/development.h"
 #include "cli/internal.h"
 
 #include "base/codec.h"
@@ -204,4 +205,16 @@ struct client_cluster cli_nodes(const struct cli *c)
                                    .list_nodes = list_nodes,
                                    .reject = reject_nodes,
                                    .arg = c};
+}
+
+int cli_is_development(const struct cli *c, bool *is_development)
+{
+    struct answer session = {0};
+    struct json_doc doc = {0};
+    int rc = answer_any(c, "GET", "/v1/session", NULL, &session);
+    *is_development = json_parse(&doc, bytes_slice(&session.body), NULL, NULL) == 0 &&
+                      json_type(&doc, json_get(&doc, 0, "development")) == JSON_TRUE;
+    json_free(&doc);
+    answer_free(&session);
+    return rc;
 }

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "cli/applications/client_files.h"
 #include "cli/commands.h"
+#include "cli/development.h"
 #include "clientconfig/formats.h"
 #include "policy/editions/edition.h"
 
@@ -173,9 +174,21 @@ static void print_listener(const struct connect_listener *l)
     (void)fputc('\n', stderr);
 }
 
+/* The listener of writ dev is described as open, but also accepts passwords. */
+static void add_development_logins(struct client_job *j)
+{
+    struct connect_description *d = &j->cluster;
+    bool is_development = false;
+    if (d->listeners_n == 1 && (j->wish.mechanisms & CONNECT_WITH_PASSWORD) &&
+        !connect_choose(d, &j->wish) && cli_is_development(j->cli, &is_development) == 0 &&
+        is_development)
+        d->listener[0].security.mechanisms = CONNECT_WITH_PASSWORD;
+}
+
 static int choose_listener(struct client_job *j)
 {
     const struct connect_description *d = &j->cluster;
+    add_development_logins(j);
     const struct connect_listener *l = j->client.listener = connect_choose(d, &j->wish);
     if (!l) {
         const char *named = j->wish.listener;

@@ -32,6 +32,9 @@ struct send_writer {
 /* Returns 0, or an exit code after printing a message. Call send_writer_close in either case. */
 int send_writer_open(struct send_writer *w, const struct cli *c);
 void send_writer_close(struct send_writer *w);
+/* Adds a header to each record, unless the command line has one of that name. Both slices are
+ * borrowed. Returns 0, or an exit code after printing a message. */
+int send_writer_default_header(struct send_writer *w, struct slice name, struct slice value);
 /* Replaces the JSON in r->value by the bytes that are stored, and sets r->key to those of
  * record_key. They are valid until the next conversion. False: see *why. */
 bool send_writer_convert(struct send_writer *w, struct sign_record *r, struct verdict *why);

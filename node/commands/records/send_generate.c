@@ -3,6 +3,7 @@
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "base/random.h"
+#include "cli/development.h"
 #include "commands/records/policy_list.h"
 #include "commands/records/send_repair.h"
 #include "policy/judge.h"
@@ -11,6 +12,7 @@
 #include "schema/plain.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <unistd.h>
 
 enum {
@@ -20,6 +22,7 @@ enum {
     REPAIRED_MAX = 300,     /* candidates for one record */
     REPAIRS_MAX = 24,       /* of one candidate */
     OBSTACLES_MAX = 16,
+    ONCE_ID_BYTES = 16,
 };
 
 /* A check that candidates for the next record have failed. */
@@ -35,6 +38,7 @@ struct send_generator {
     struct schema *schema; /* a reference: the contract's type in its schema */
     struct generated_record value, key;
     struct bytes key_text;
+    char once_id[2 * ONCE_ID_BYTES + 1]; /* of the current record, in hexadecimal */
     struct json_doc doc;
     struct contract contract; /* a shallow copy that requires no signature */
     struct policy_list policies;
@@ -68,14 +72,9 @@ int send_generator_check_options(const struct cli *c)
 
 static int confirm_generating(const struct cli *c, int64_t count)
 {
-    struct answer session = {0};
-    struct json_doc doc = {0};
     char said[8] = "";
-    int rc = answer_any(c, "GET", "/v1/session", NULL, &session);
-    bool is_development = json_parse(&doc, bytes_slice(&session.body), NULL, NULL) == 0 &&
-                          json_type(&doc, json_get(&doc, 0, "development")) == JSON_TRUE;
-    json_free(&doc);
-    answer_free(&session);
+    bool is_development;
+    int rc = cli_is_development(c, &is_development);
     if (rc != 0 || is_development)
         return rc;
     (void)fprintf(stderr,
@@ -105,6 +104,25 @@ static bool find_no_signer(void *arg, struct slice kid, struct judge_key *out)
 {
     (void)arg, (void)kid, (void)out;
     return false;
+}
+
+/* The ID does not depend on the seed, or a second run would store nothing. */
+static void renew_once_id(struct send_generator *g)
+{
+    uint8_t id[ONCE_ID_BYTES];
+    randombytes_buf(id, sizeof id);
+    (void)sodium_bin2hex(g->once_id, sizeof g->once_id, id, sizeof id);
+}
+
+static int add_once_headers(struct send_generator *g)
+{
+    struct slice id = slice_of(g->once_id, sizeof g->once_id - 1);
+    if (g->contract.once.id == ONCE_HEADER)
+        return send_writer_default_header(g->writer, g->contract.once.header, id);
+    if (g->contract.once.id != ONCE_CLOUDEVENT)
+        return 0;
+    int rc = send_writer_default_header(g->writer, SLICE_LIT("ce_source"), SLICE_LIT("writ"));
+    return rc != 0 ? rc : send_writer_default_header(g->writer, SLICE_LIT("ce_id"), id);
 }
 
 int send_generator_open(struct send_generator **out, struct send_writer *w)
@@ -137,6 +155,8 @@ int send_generator_open(struct send_generator **out, struct send_writer *w)
                                .seen = &g->seen,
                                .rules = rule_set_new(&g->contract, g->policies.item, g->policies.n),
                                .writer_unknown = true};
+    if (rc == 0)
+        rc = add_once_headers(g);
     return rc != 0 ? rc : confirm_generating(c, g->wanted);
 }
 
@@ -338,6 +358,7 @@ int send_generator_next(struct send_generator *g, struct slice *value)
     g->obstacles_n = 0;
     if (g->made == g->wanted)
         return 0;
+    renew_once_id(g);
     for (int misses = 0; candidates < CANDIDATES_MAX && misses < MISSES_MAX;) {
         uint64_t index = g->index++;
         if (!schema_generate(g->schema, (uint64_t)g->seed, index, g->writer->values.scratch,

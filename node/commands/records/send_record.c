@@ -98,6 +98,18 @@ static int open_converter(struct send_writer *w, bool is_key)
         w->cli->argument[0], is_key ? "key" : "value");
 }
 
+static int cover_header(struct send_writer *w, struct slice name)
+{
+    size_t k = 0;
+    while (k < w->covered_n && !slice_eq(w->covered[k], name))
+        k++;
+    if (k == SIGN_SH_MAX)
+        return cli_usage(w->cli, "a signature covers at most %d headers", SIGN_SH_MAX);
+    w->covered[k] = name;
+    w->covered_n += k == w->covered_n;
+    return 0;
+}
+
 static int take_signer(struct send_writer *w, const char *path)
 {
     const struct cli *c = w->cli;
@@ -111,16 +123,23 @@ static int take_signer(struct send_writer *w, const char *path)
     if (!strchr(w->kid, '/'))
         return cli_usage(
             c, "specify the key with --kid PRODUCER/KEY, as named in the Producer document");
-    for (size_t i = 0; i < w->given.r.headers_n; i++) {
-        size_t k = 0;
-        while (k < w->covered_n && !slice_eq(w->covered[k], w->given.header[i].name))
-            k++;
-        if (k == SIGN_SH_MAX)
-            return cli_usage(c, "a signature covers at most %d headers", SIGN_SH_MAX);
-        w->covered[k] = w->given.header[i].name;
-        w->covered_n += k == w->covered_n;
-    }
-    return 0;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < w->given.r.headers_n; i++)
+        rc = cover_header(w, w->given.header[i].name);
+    return rc;
+}
+
+int send_writer_default_header(struct send_writer *w, struct slice name, struct slice value)
+{
+    struct sign_record *r = &w->given.r;
+    for (size_t i = 0; i < r->headers_n; i++)
+        if (slice_eq(w->given.header[i].name, name))
+            return 0;
+    if (r->headers_n == CLI_HEADERS_MAX)
+        return cli_usage(w->cli, "a record can have at most %d headers", CLI_HEADERS_MAX);
+    w->given.header[r->headers_n++] = (struct sign_header){name, value};
+    r->headers = w->given.header;
+    return w->kid ? cover_header(w, name) : 0;
 }
 
 int send_writer_open(struct send_writer *w, const struct cli *c)

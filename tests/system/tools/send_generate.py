@@ -46,6 +46,8 @@ def test_generated_records() -> None:
             topic("avro", "avro", AVRO, "header", rules=[POSITIVE], key={"format": "avro", "schema": {"type": "long"}, "framing": "confluent"}),
             topic("protobuf", "protobuf", PROTO, "confluent", rules=[POSITIVE], type="Row"),
             topic("compacted", "json", OBJECT, retention={"cleanup": "compact"}),
+            topic("once", "json", OBJECT, once={"header": "id"}),
+            topic("events", "json", OBJECT, once={"id": "cloudevent"}),
             topic("never", "json", OBJECT, rules=[POSITIVE, {"name": "magic", "expression": "value.count * 2 == 7"}]),
             {"kind": "Topic", "name": "bytes", "team": "data", "value": {"format": "bytes"}}]})
         for reply in ("", "n\n"):
@@ -55,6 +57,8 @@ def test_generated_records() -> None:
             records = generate(n, name, 30)
             assert all(r["value"]["count"] > 0 for r in records), records
             assert all((r["key"] is not None) == (name in ("msgpack", "avro")) for r in records), records
+        for name in ("once", "events", "once"):
+            assert len(generate(n, name, 5)) == 5
         assert len({r["key"] for r in generate(n, "compacted", 5)} - {None}) == 5
         first, same, other = ([r["value"] for r in generate(n, "ruled.json", 20, "--seed", seed)] for seed in "778")
         assert first == same != other
