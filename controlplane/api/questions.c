@@ -166,6 +166,19 @@ static void ask_one(struct api_ctx *x, api_reply_fn reply)
     api_ask(x, p);
 }
 
+static void on_reset_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+{
+    (void)p;
+    (void)r;
+    x->resp->status = 204;
+}
+
+/* The broker refuses unless the node is writ dev. */
+void api_reset_node(struct api_ctx *x)
+{
+    ask_one(x, on_reset_reply);
+}
+
 void api_verify_audit(struct api_ctx *x)
 {
     if (!audit_here(x))

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "catalogue/view.h"
 #include "policy/webhooks/destination.h"
 
@@ -17,7 +18,8 @@ static const char *const salted_hex[] = {
 
 void development_init(struct development *d, enum governance governance, bool outbound)
 {
-    *d = (struct development){.governance = governance, .outbound = outbound};
+    *d = (struct development){
+        .governance = governance, .outbound = outbound, .retry_delay_max_ms = -1};
     for (size_t i = 0; i < 2; i++) {
         struct view_credential *k = &d->credential[i];
         k->rev = 1;
@@ -51,6 +53,11 @@ bool development_enter(const struct view *v, struct caller *c)
         return false;
     c->credential = (struct caller_credential){.rev = k->rev, .hash = SCRAM_SHA_256};
     return true;
+}
+
+int64_t development_retry_delay_ms(const struct development *d, int64_t delay_ms)
+{
+    return d && d->retry_delay_max_ms >= 0 ? min_i64(delay_ms, d->retry_delay_max_ms) : delay_ms;
 }
 
 static bool is_local_host(struct slice host)

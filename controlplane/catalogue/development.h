@@ -5,7 +5,9 @@
  * - Any name that is not a user's logs in with DEVELOPMENT_PASSWORD.
  * - A topic gets one replica, whatever its contract says.
  * - Root needs no approvals, and may replace keys and prune without a scope.
- * - Links and webhooks to other hosts do not run, unless `outbound` is set. */
+ * - Links and webhooks to other hosts do not run, unless `outbound` is set.
+ * - Retries wait for at most `retry_delay_max_ms`.
+ * - The node can be emptied (broker/reset.h). */
 #ifndef CATALOGUE_DEVELOPMENT_H
 #define CATALOGUE_DEVELOPMENT_H
 
@@ -21,6 +23,7 @@ struct view;
 struct development {
     enum governance governance; /* replaces the cluster's */
     bool outbound;
+    int64_t retry_delay_max_ms;           /* -1: no limit */
     struct view_credential credential[2]; /* for SHA-256 and SHA-512 */
 };
 
@@ -33,6 +36,9 @@ const struct view_credential *view_login_credential(const struct view *v, struct
                                                     enum scram_hash hash);
 /* Logs the caller in as "anonymous" if this is a node of `writ dev`. */
 bool development_enter(const struct view *v, struct caller *c);
+
+/* How long a retry with this delay really waits. `d` may be NULL. */
+int64_t development_retry_delay_ms(const struct development *d, int64_t delay_ms);
 
 /* May the webhook or link run? Always true if `d` is NULL. */
 bool development_runs_webhook(const struct development *d, const struct webhook *w);

@@ -72,3 +72,22 @@ void answer_group_delete(struct ask *a)
 {
     runtime_delete_groups(a->config->runtime, a->question->name, NULL, with_deleted, a);
 }
+
+/* On the data thread. */
+static void with_reset(void *arg, int16_t error, const struct broker_unused *unused)
+{
+    struct err err = {0};
+    (void)unused;
+    if (error == WIRE_E_POLICY_VIOLATION)
+        err_set(&err, ERR_NOT_FOUND, "only a node of writ dev can be reset");
+    else if (error == WIRE_E_REQUEST_TIMED_OUT)
+        err_set(&err, ERR_UNAVAILABLE, "the reset has not finished in time: check the disk");
+    else if (error)
+        err_set(&err, ERR_UNAVAILABLE, "another reset is in progress: try again");
+    ask_done(arg, error ? &err : NULL);
+}
+
+void request_reset(struct ask *a)
+{
+    runtime_reset(a->config->runtime, with_reset, a);
+}

@@ -37,6 +37,7 @@
 #include "broker/partitions/waiters.h"
 #include "broker/queues/acknowledge.h"
 #include "broker/queues/queues.h"
+#include "broker/reset.h"
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/nodes.h"
@@ -389,6 +390,9 @@ static void broker_route(struct broker *b, const struct event *ev)
             unused_scan_begin(b, ev->id, ev->unused);
         else
             groups_delete(b, ev->id, ev->group);
+        break;
+    case EVENT_RESET:
+        reset_begin(b, ev->id);
         break;
     case EVENT_LEASE:
         b->lease_until_ms = ev->lease_until_ms;

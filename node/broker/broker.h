@@ -101,6 +101,7 @@ enum event_kind {
     EVENT_EPOCH,        /* id: the broker epoch of this life's registration */
     EVENT_GROUP_DELETE, /* group: an operator deletes it; id, below 2^63, comes back with the effect
                          */
+    EVENT_RESET,        /* empties a node of writ dev (reset.h); id as for GROUP_DELETE */
     EVENT_STOP,         /* the node is stopping: what is stored late is stored now */
     EVENT_TIER_DONE,    /* tier_op, with its result */
     EVENT_ISOLATION,    /* id: 1 if the node has no lease and reaches no majority, else 0 */

@@ -160,7 +160,7 @@ static int64_t waiting_since_ms(struct broker *b, struct partition *p, int64_t o
     int64_t time_ms;
     if (plog_time_at(b->store, p->log, offset, &time_ms, NULL))
         return -1;
-    return time_ms + view_ladder_delay_ms(p->topic->view);
+    return time_ms + retry_wait_ms(b, p);
 }
 
 /* Without a committed offset no result is remembered, so only such partitions are searched. */

@@ -102,6 +102,12 @@ struct broker {
     struct idmap catalogue;            /* request id -> struct catalogue_wait */
     struct catalogue_wait *view_waits; /* answered, waiting for the view */
     uint64_t next_catalogue_id;
+    struct {
+        bool is_running;
+        uint64_t id;
+        int64_t until_ms;
+        struct broker_timer timer;
+    } reset; /* reset.h */
 
     /* This node among others. */
     uint64_t broker_epoch;  /* 0: nobody else could tell */

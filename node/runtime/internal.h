@@ -37,9 +37,10 @@ struct runtime_stats {
     uint64_t turns, steps, longest_step_ns;
 };
 
-/* A group that an operator deletes. */
+/* A group that an operator deletes, or a reset. */
 struct group_delete {
     struct group_delete *next;
+    bool is_reset;
     uint64_t id;
     struct bytes group;
     struct broker_unused *unused; /* owned; may be NULL */

@@ -606,6 +606,13 @@ void runtime_delete_groups(struct runtime *rt, struct slice group_id, struct bro
     post(rt, MESSAGE_GROUP_DELETE, 0, d);
 }
 
+void runtime_reset(struct runtime *rt, runtime_groups_done *done, void *arg)
+{
+    struct group_delete *d = MEM_NEW(struct group_delete);
+    *d = (struct group_delete){.is_reset = true, .done = done, .arg = arg};
+    post(rt, MESSAGE_GROUP_DELETE, 0, d);
+}
+
 void group_delete_free(struct group_delete *d)
 {
     bytes_free(&d->group);

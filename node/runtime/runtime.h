@@ -135,6 +135,8 @@ void runtime_renew(struct runtime *rt, const struct runtime_tls *tls);
 typedef void runtime_groups_done(void *arg, int16_t error, const struct broker_unused *unused);
 void runtime_delete_groups(struct runtime *rt, struct slice group_id, struct broker_unused *unused,
                            runtime_groups_done *done, void *arg);
+/* Likewise, empties a node of writ dev (broker/reset.h). */
+void runtime_reset(struct runtime *rt, runtime_groups_done *done, void *arg);
 
 /* Stops in order within grace_ms. Nothing acknowledged is lost either way. Answers and views that
  * still come are thrown away. */

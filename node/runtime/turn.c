@@ -51,7 +51,7 @@ static void give_broker(struct broker *b, const struct inbox_message *m)
 
 static void begin_delete(struct runtime *rt, struct group_delete *d)
 {
-    struct event ev = {.kind = EVENT_GROUP_DELETE,
+    struct event ev = {.kind = d->is_reset ? EVENT_RESET : EVENT_GROUP_DELETE,
                        .id = ++rt->deletes_n,
                        .group = bytes_slice(&d->group),
                        .unused = d->unused};

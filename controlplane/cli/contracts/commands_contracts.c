@@ -49,6 +49,7 @@ static const struct cli_option dev_options[] = {
     {"port", 0, "N",
      "port for Kafka; HTTP uses N+100 and N+400 (default: 9092; 0 selects free ports)"},
     {"outbound", 0, NULL, "also run the Links and Webhooks that connect to other hosts"},
+    {"max-retry-delay", 0, "DURATION", "shorten longer retry delays to this time, such as 10ms"},
     TEAM_OPTION,
     PARAMETER_OPTION,
     END_OF_OPTIONS,

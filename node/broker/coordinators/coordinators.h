@@ -32,5 +32,7 @@ struct broker;
 /* Ends with EFFECT_GROUP_DONE for this ID. */
 void unused_scan_begin(struct broker *b, uint64_t id, struct broker_unused *request);
 void unused_scans_free(struct broker *b); /* does not touch their requests */
+/* Deletes anyone's groups without members. Call it again in later steps until it returns true. */
+bool unused_delete_all_groups(struct broker *b);
 
 #endif

@@ -81,27 +81,39 @@ static void count_queue(void *arg, const struct queue_progress *q)
     ++*(size_t *)arg;
 }
 
+/* A webhook would send its records again if its group were deleted. */
+static bool is_unused(struct broker *b, const struct coordinator *c, const struct group_fact *g,
+                      int64_t for_ms)
+{
+    return !(group_fact_is_share(g) && groups_webhook(b, g->id)) &&
+           group_unused_ms(c->shard, g->id) >= for_ms;
+}
+
+/* Returns the number of its queues. */
+static size_t delete_group(struct broker *b, struct coordinator *c, struct slice id, bool is_share)
+{
+    size_t queues_n = 0;
+    if (is_share) {
+        queue_offsets_each(c, id, count_queue, &queues_n);
+        queue_offsets_forget(b, c, id);
+        group_origins_deleted(b, id);
+    }
+    group_delete_unused(c->shard, id, b->now_ms);
+    return queues_n;
+}
+
 /* Examines the group s->after. Returns the work that this took beyond that of any group. */
 static size_t examine_group(struct broker *b, struct coordinator *c, struct unused_scan *s,
                             const struct group_fact *g)
 {
     struct slice id = bytes_slice(&s->after);
-    bool is_share = group_fact_is_share(g);
     size_t rows = g->offsets_n;
     if (!is_meant(s->request, g->holder, g->team))
         return 0;
-    if ((is_share && groups_webhook(b, id)) || group_unused_ms(c->shard, id) < s->request->for_ms)
+    if (!is_unused(b, c, g, s->request->for_ms))
         return rows;
     note_found(&s->request->groups, id);
-    if (!s->request->deletes)
-        return rows;
-    if (is_share) {
-        queue_offsets_each(c, id, count_queue, &rows);
-        queue_offsets_forget(b, c, id);
-        group_origins_deleted(b, id);
-    }
-    group_delete_unused(c->shard, id, b->now_ms);
-    return rows;
+    return s->request->deletes ? rows + delete_group(b, c, id, group_fact_is_share(g)) : rows;
 }
 
 static void step_groups(struct broker *b, struct coordinator *c, struct unused_scan *s)
@@ -203,4 +215,39 @@ void unused_scan_begin(struct broker *b, uint64_t id, struct broker_unused *requ
                               .wait.done = scan_stored};
     b->coordinators.scans = s;
     broker_timer_set(b, &s->timer, 0);
+}
+
+/* ---- for a reset ---- */
+
+/* Returns true if the coordinator has nothing left to delete. A group exists until its deletion is
+ * stored, so nothing is examined while a write is pending. */
+static bool delete_all_at(struct broker *b, struct coordinator *c)
+{
+    struct bytes id = {0};
+    struct group_fact g;
+    size_t rows = 0;
+    if (!c || c->state != COORDINATOR_SERVES ||
+        group_shard_stored(c->shard) < group_shard_written(c->shard))
+        return false;
+    for (bool is_first = true;
+         rows < STEP_ROWS && group_next_fact(c->shard, bytes_slice(&id), is_first, &g);
+         is_first = false) {
+        bytes_clear(&id);
+        bytes_add_slice(&id, g.id);
+        if (is_unused(b, c, &g, 0))
+            rows += GROUP_ROWS + delete_group(b, c, bytes_slice(&id), group_fact_is_share(&g));
+    }
+    bytes_free(&id);
+    if (rows > 0)
+        groups_called(b, c);
+    return rows == 0;
+}
+
+bool unused_delete_all_groups(struct broker *b)
+{
+    const struct topic_row *t = topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC));
+    bool is_done = true;
+    for (int32_t i = 0; t && i < t->partitions_n; i++)
+        is_done &= !t->partition[i] || delete_all_at(b, t->partition[i]->coordinator);
+    return is_done;
 }

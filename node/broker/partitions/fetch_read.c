@@ -82,6 +82,10 @@ void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool f
     part->seen_bytes = limit == plog_end_offset(p->log) ? plog_size_bytes(p->log) : UINT64_MAX;
     part->room = max < room ? max : room;
     part->is_first = first;
+    /* A consumer that stays connected across a reset of writ dev continues at the start. Its
+     * auto.offset.reset could skip the next test's records, or fail. */
+    if (part->offset < start && start <= p->emptied_offset && work->hides_gaps)
+        part->offset = part->from = start;
     /* The offset is below a log start that may not be reported to consumers yet, so wait. */
     if (part->offset < start && work->follower < 0 && (!p->lead || start_for_clients(p) < 0)) {
         part->from = part->offset;

@@ -350,6 +350,13 @@ struct partition {
      * Cut: likewise at a standby. */
     struct delete_part *deletes;
 
+    /* Resets of writ dev.
+     * Owner: emptying.c
+     * New leader: no change.
+     * Cut: no change. */
+    int64_t emptied_offset; /* the log's end at the last reset; 0: there was none */
+    bool is_emptying;       /* the records below it are not yet deleted and forgotten */
+
     /* A cache of the next retry that is due.
      * Owner: retry_delay.c
      * New leader: its version is outdated.

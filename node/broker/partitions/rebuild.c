@@ -381,8 +381,12 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
     }
     rebuild_note(b, p);
     once_memory_truncated(b, p);
-    if (signatures_gone)
-        return;
+    if (!signatures_gone)
+        rebuild_replay_anew(b, p);
+}
+
+void rebuild_replay_anew(struct broker *b, struct partition *p)
+{
     /* Under a new name the old entries are found no more, and expire. */
     p->replay_id = ++b->partitions.next_replay_id;
     rebuild_replay_again(b, p);

@@ -13,6 +13,8 @@ void rebuild_mark_incomplete(struct partition *p); /* until the next rebuild_pro
 void rebuild_replay(struct broker *b, struct partition *p);
 void rebuild_replay_again(struct broker *b,
                           struct partition *p); /* even if the window is the same */
+/* Forgets the signatures of records that are no longer in the log. */
+void rebuild_replay_anew(struct broker *b, struct partition *p);
 /* Refills the replay memory after the wall clock was set back, because expired signatures count
  * again. */
 void rebuild_replays(struct broker *b);

@@ -2,7 +2,13 @@
 #include "broker/partitions/unread.h"
 
 #include "base/log.h"
+#include "catalogue/development.h"
 #include "policy/delivery/dead_letters.h"
+
+int64_t retry_wait_ms(const struct broker *b, const struct partition *p)
+{
+    return development_retry_delay_ms(b->view->development, view_ladder_delay_ms(p->topic->view));
+}
 
 /* Records appended by this time are due. While the clock is uncertain, the earlier time is used,
  * unless the time has kept pace with the steady clock, which began at it. Otherwise the doubt after
@@ -11,7 +17,7 @@ static int64_t due_until_ms(const struct broker *b, const struct partition *p)
 {
     int64_t set_ms = b->time_ms - b->now_ms;
     bool has_kept_pace = set_ms >= -GROUP_TIME_SET_MS && set_ms <= GROUP_TIME_SET_MS;
-    return (has_kept_pace ? b->time_ms : b->early_ms) - view_ladder_delay_ms(p->topic->view);
+    return (has_kept_pace ? b->time_ms : b->early_ms) - retry_wait_ms(b, p);
 }
 
 static bool still_waits(const struct partition *p, int64_t until_ms)

@@ -6,6 +6,8 @@
 
 #include "broker/partitions/partition.h"
 
+/* How long each record of this partition is held back; 0 unless it belongs to a retry topic. */
+int64_t retry_wait_ms(const struct broker *b, const struct partition *p);
 /* Returns `bound`, or the first offset below it that is not yet due. Operators, who inspect and
  * back up records, see all of them (`skips_delay`). */
 int64_t ladder_bound(const struct broker *b, struct partition *p, bool skips_delay, int64_t bound);

@@ -7,6 +7,7 @@
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
 #include "broker/site.h"
+#include "catalogue/development.h"
 
 #include "base/codec.h"
 #include "base/log.h"
@@ -54,7 +55,8 @@ const struct queue_policy *led_queue_policy(const struct broker *b, struct led_q
         policy->dead_letters = k && contract_has_dead_letters(&own);
         policy->delays_n = (int32_t)own.retry.n;
         for (int32_t i = 0; i < policy->delays_n; i++)
-            policy->delay_ms[i] = ladder_delay_ms(&own, i + 1);
+            policy->delay_ms[i] =
+                development_retry_delay_ms(b->view->development, ladder_delay_ms(&own, i + 1));
     }
     policy->attempts = policy->delays_n ? policy->delays_n + 1 : QUEUE_ATTEMPTS;
     if (q->settings.attempts > 0)
@@ -100,7 +102,9 @@ void led_queue_trim(struct broker *b, struct led_queue *q)
     if (queue_stats(q->core).start >= start) /* a held record stays until its attempt ends */
         return;
     int64_t unreached = max_i64(0, start - queue_front(q->core));
-    report_loss(b, q, unreached + queue_skip(q->core, 0, start - 1));
+    int64_t skipped = queue_skip(q->core, 0, start - 1);
+    if (start > q->partition->emptied_offset) /* a reset is no loss */
+        report_loss(b, q, unreached + skipped);
 }
 
 /* Unless compaction or an erasure has emptied the batch, its records were skipped as damaged. */

@@ -1,5 +1,6 @@
 #include "main/dev/command.h"
 
+#include "base/codec.h"
 #include "base/minmax.h"
 #include "cli/terminal.h"
 #include "main/dev/apply.h"
@@ -223,6 +224,10 @@ int dev_run(struct cli *c)
     int64_t port = given ? slice_to_int(slice_str(given), PORT_MAX) : DEV_PORT;
     if (port < 0)
         return cli_usage(c, "--port must be a number from 0 to %d", PORT_MAX);
+    const char *delay = cli_value(c, "max-retry-delay");
+    int64_t delay_max_ms = -1;
+    if (delay && !duration_parse(slice_str(delay), &delay_max_ms))
+        return cli_usage(c, "--max-retry-delay must be a duration such as 10ms, not %s", delay);
     struct dev d = {.c = c, .directory.mark_fd = -1};
     d.applier = (struct dev_applier){.c = c,
                                      .directory = &d.directory,
@@ -233,6 +238,7 @@ int dev_run(struct cli *c)
     catch_signals();
     development_init(&d.development, cli_value(c, "file") ? GOVERNANCE_ON : GOVERNANCE_OPTIONAL,
                      cli_flag(c, "outbound"));
+    d.development.retry_delay_max_ms = delay_max_ms;
     dev_files_read(c, &d.files);
     int rc = 0;
     if (d.files.err.code) {

@@ -141,6 +141,13 @@ void once_memory_bypassed(struct partition *p)
         p->keys->led_epoch = -1;
 }
 
+void once_memory_restart(struct broker *b, struct partition *p)
+{
+    memory_free(b, &p->keys);
+    if (p->once)
+        memory_begin_anew(b, p->once);
+}
+
 void once_memory_reload(struct broker *b)
 {
     for (struct once_memory *m = LIST_FIRST(&b->partitions.once.all); m; m = LIST_NEXT(m, link))

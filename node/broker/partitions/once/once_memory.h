@@ -32,6 +32,8 @@ int64_t once_memory_window_start(struct broker *b, const struct once_memory *m);
 void once_memory_truncated(struct broker *b, struct partition *p);
 /* Call when the leader appends records without adding their IDs. */
 void once_memory_bypassed(struct partition *p);
+/* Forgets the IDs and keys of records that are no longer in the log. */
+void once_memory_restart(struct broker *b, struct partition *p);
 /* Call when the wall clock was set back, because expired IDs may count again. */
 void once_memory_reload(struct broker *b);
 
