@@ -128,6 +128,7 @@ class Topic(Generic[T]):
 # ---- Records ----
 
 def _registry(settings: RegistrySettings | None, kafka: Mapping[str, Any]) -> Any:
+    settings = settings or getattr(kafka, "schema_registry", None)  # the pytest fixture's writ.config() has it
     return importlib.import_module("._registry", __package__).Registry(settings, kafka) if settings else None
 
 
@@ -286,10 +287,10 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
 
     def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T], *,
                  registry: RegistrySettings | None = None) -> None:
-        if not registry and topic.framing != "none" and topic.format == "avro":
-            raise _needs_registry(topic)
         own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
         self._registry = _registry(registry, own)
+        if not self._registry and topic.framing != "none" and topic.format == "avro":
+            raise _needs_registry(topic)
         self._client = confluent_kafka.Consumer({"auto.offset.reset": "earliest", **own, "group.id": group,
                                                  "enable.auto.offset.store": False})
         self._client.subscribe([topic.name])

@@ -15,6 +15,7 @@ from . import _http
 
 METADATA_AGE_MS = 30_000
 TOKEN_LIFETIME_USED = 0.8
+SASL_KEYS = "sasl.mechanism", "sasl.username", "sasl.password"
 
 
 class _Tokens(AbstractTokenProvider):  # type: ignore[misc,unused-ignore]
@@ -38,16 +39,28 @@ class _Tokens(AbstractTokenProvider):  # type: ignore[misc,unused-ignore]
         return self._token
 
 
+def _of_librdkafka(source: Mapping[str, Any]) -> dict[str, Any]:
+    """Converts the settings that the pytest fixture's writ.config() returns."""
+    if others := sorted(source.keys() - {"bootstrap.servers", "security.protocol", *SASL_KEYS}):
+        raise ValueError(f"librdkafka's {', '.join(others)} cannot be used here; create the settings with "
+                         "`writ client-config json`")
+    return {"bootstrap_servers": source["bootstrap.servers"].split(","),
+            "security_protocol": source.get("security.protocol", "").upper(),
+            "sasl": {key.removeprefix("sasl."): source[key] for key in SASL_KEYS if key in source},
+            "schema_registry": getattr(source, "schema_registry", None)}
+
+
 class Config:
     """How to reach a cluster.
 
     `source` is the file that `writ client-config json` writes, or its parsed content. In tests, it can also be the
-    pytest fixture `writ`, or the status that `writ-dev-cluster up` prints.
+    pytest fixture `writ`, its `writ.config(SERVICE)`, or the status that `writ-dev-cluster up` prints.
     """
 
     def __init__(self, source: str | os.PathLike[str] | Mapping[str, Any]) -> None:
         if isinstance(source, Mapping):
-            settings = dict(source)
+            is_librdkafka = "bootstrap.servers" in source and "bootstrap_servers" not in source
+            settings = _of_librdkafka(source) if is_librdkafka else dict(source)
         else:
             with open(source, encoding="utf-8") as file:
                 settings = json.load(file)
