@@ -128,7 +128,9 @@ static void answered(struct broker *b, struct request_row *row, uint32_t part,
     (void)part;
     all->is_sent = false;
     all->has_ready = all->is_due = true;
-    all->commit_again_ms = b->now_ms + (r->code ? TIER_TICK_MS : TIER_COMMIT_PAUSE_MS);
+    /* In writ dev, the pause would delay the next reset. */
+    int64_t pause_ms = b->view->development ? 0 : TIER_COMMIT_PAUSE_MS;
+    all->commit_again_ms = b->now_ms + (r->code ? TIER_TICK_MS : pause_ms);
     for (struct tier_leader *l = TAILQ_FIRST(&all->leaders); l; l = TAILQ_NEXT(l, link)) {
         if (l->proposal.state != PROPOSAL_SENT)
             continue;
