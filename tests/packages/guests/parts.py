@@ -74,7 +74,7 @@ class Site:
     def renew(self, packages: pathlib.Path) -> None:
         """Boots new machines, of which the first has a volume for backups."""
         cut_power(self.machines)
-        for path in [*self.work.glob("broker-*/*"), *self.home.glob("*"), *self.home.glob(".*")]:
+        for path in [*self.work.glob("broker-*/*"), *self.home.glob("*")]:
             shutil.rmtree(path) if path.is_dir() else path.unlink()
         self.home.mkdir(exist_ok=True)
         on_each(self.machines, Machine.boot)
