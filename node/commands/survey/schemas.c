@@ -23,6 +23,7 @@ struct schemas {
     struct registry_source source[SURVEY_REGISTRY_URLS_MAX];
     size_t sources_n, current;
     int unanswered_n;
+    bool has_accepted; /* the credentials */
     struct map referenced; /* responses by path, in `cache` */
     struct arena cache;
     struct arena arena; /* for the last lookup */
@@ -45,6 +46,9 @@ static int ask_registry(struct schemas *s, const char *path, struct bytes *body,
     while (s->current < s->sources_n) {
         int status = registry_source_read(&s->source[s->current], path, body, err);
         s->unanswered_n = status != 0 ? 0 : s->unanswered_n + 1;
+        s->has_accepted |= status == 200;
+        if (status == 401 && !s->has_accepted) /* more attempts could lock the account */
+            s->current = s->sources_n;
         if (status != 0)
             return status;
         if (s->unanswered_n == UNANSWERED_MAX) {

@@ -97,9 +97,14 @@ static int explain_conversion(const struct config *c, const struct property *loc
     shell_add_word(&command, slice_str(path));
     bytes_add_str(&command, " -destkeystore ");
     shell_add_word(&command, slice_str(converted));
+    bytes_add_str(&command, " -deststoretype pkcs12");
+    const char *key_password = text_of(c, "ssl.key.password", NULL);
+    if (strstr(location->name, "keystore") != NULL && *key_password != '\0' &&
+        strcmp(key_password, text_of(c, key_names.password, NULL)) != 0)
+        bytes_add_str(&command, " -destkeypass STORE_PASSWORD"); /* PKCS#12 has only one */
     (void)err_set(err, ERR_UNSUPPORTED,
                   "%s is a JKS store. Convert it with the same password, and set this property to "
-                  "the new file:\n  %s -deststoretype pkcs12",
+                  "the new file:\n  %s",
                   location->name, bytes_cstr(&command));
     bytes_free(&command);
     return ERR_UNSUPPORTED;
