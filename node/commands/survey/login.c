@@ -121,12 +121,13 @@ static int open_stream(struct survey_settings *s, struct kafka_node *n, struct e
     if (lacks_tls)
         return err_set(err, rc, "this listener has no TLS; change security.protocol");
     if (rc == ERR_DENIED)
-        return err_set(err, rc, "%s; check %s", err->msg,
-                       strstr(err->msg, "mismatch") != NULL
-                           ? "the host name, or set ssl.endpoint.identification.algorithm="
-                           : "ssl.truststore.location");
-    if (rc != 0 && s->uses_tls && strstr(err->msg, "TLS") != NULL)
-        return err_set(err, rc, "%s; check security.protocol and ssl.keystore.location", err->msg);
+        return err_set(err, rc,
+                       "%s; check ssl.truststore.location and the host name, or accept any name "
+                       "with ssl.endpoint.identification.algorithm=",
+                       err->msg);
+    if (rc != 0)
+        return err_set(err, rc, "%s; check the address%s", err->msg,
+                       s->uses_tls ? ", security.protocol and any client certificate" : "");
     return rc;
 }
 

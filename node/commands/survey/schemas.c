@@ -23,7 +23,7 @@ struct schemas {
     struct registry_source source[SURVEY_REGISTRY_URLS_MAX];
     size_t sources_n, current;
     int unanswered_n;
-    bool has_accepted; /* the credentials */
+    bool has_accepted;     /* the credentials */
     struct map referenced; /* responses by path, in `cache` */
     struct arena cache;
     struct arena arena; /* for the last lookup */
@@ -40,7 +40,8 @@ static enum survey_lookup note_unseen(struct schemas *s, const char *why)
     return SURVEY_SCHEMA_NOT_SEEN;
 }
 
-static int ask_registry(struct schemas *s, const char *path, struct bytes *body, struct err *err)
+static int request_registry(struct schemas *s, const char *path, struct bytes *body,
+                            struct err *err)
 {
     (void)err_set(err, ERR_UNAVAILABLE, "it does not respond");
     while (s->current < s->sources_n) {
@@ -64,7 +65,7 @@ static enum survey_lookup read_response(struct schemas *s, const char *path, str
     struct bytes body = {0};
     struct err err;
     int64_t code = 0;
-    int status = ask_registry(s, path, &body, &err);
+    int status = request_registry(s, path, &body, &err);
     bool is_object = json_parse(doc, arena_copy(&s->arena, bytes_slice(&body)), NULL, NULL) == 0 &&
                      json_type(doc, 0) == JSON_OBJECT;
     bytes_free(&body);
@@ -165,7 +166,7 @@ static enum survey_lookup take_schema(struct schemas *s, const struct json_doc *
     return type.n == 0 ? SURVEY_SCHEMA_FOUND : note_unseen(s, "a schema has an unknown type");
 }
 
-static enum survey_lookup look_up(struct schemas *s, const char *path, struct survey_schema *out)
+static enum survey_lookup find_at(struct schemas *s, const char *path, struct survey_schema *out)
 {
     struct json_doc doc = {0};
     enum survey_lookup result = read_response(s, path, &doc);
@@ -175,25 +176,25 @@ static enum survey_lookup look_up(struct schemas *s, const char *path, struct su
     return result;
 }
 
-static enum survey_lookup look_up_id(void *arg, int32_t id, struct survey_schema *out)
+static enum survey_lookup find_by_id(void *arg, int32_t id, struct survey_schema *out)
 {
     struct schemas *s = arg;
     arena_reset(&s->arena);
-    return look_up(s, arena_printf(&s->arena, "/schemas/ids/%d", id), out);
+    return find_at(s, arena_printf(&s->arena, "/schemas/ids/%d", id), out);
 }
 
-static enum survey_lookup look_up_guid(void *arg, const char *guid, struct survey_schema *out)
+static enum survey_lookup find_by_guid(void *arg, const char *guid, struct survey_schema *out)
 {
     struct schemas *s = arg;
     arena_reset(&s->arena);
-    return look_up(s, arena_printf(&s->arena, "/schemas/guids/%s", guid), out);
+    return find_at(s, arena_printf(&s->arena, "/schemas/guids/%s", guid), out);
 }
 
-static enum survey_lookup look_up_latest(void *arg, const char *subject, struct survey_schema *out)
+static enum survey_lookup find_latest(void *arg, const char *subject, struct survey_schema *out)
 {
     struct schemas *s = arg;
     arena_reset(&s->arena);
-    return look_up(s, version_path(s, subject, 0), out);
+    return find_at(s, version_path(s, subject, 0), out);
 }
 
 int schemas_open(const struct survey_settings *settings, struct schemas **out, struct err *err)
@@ -232,7 +233,7 @@ struct survey_registry schemas_registry(struct schemas *s)
     if (s == NULL)
         return (struct survey_registry){0};
     return (struct survey_registry){
-        .by_id = look_up_id, .by_guid = look_up_guid, .latest = look_up_latest, .arg = s};
+        .by_id = find_by_id, .by_guid = find_by_guid, .latest = find_latest, .arg = s};
 }
 
 const char *schemas_failure(const struct schemas *s)

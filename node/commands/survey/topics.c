@@ -84,7 +84,7 @@ static void take_settings(struct pass *p, const struct wire_describe_configs_res
     t->given.settings_n = n;
 }
 
-static void ask_settings(struct pass *p)
+static void request_settings(struct pass *p)
 {
     struct wire_describe_configs_request_resource resource[GROUP_TOPICS_MAX];
     struct wire_describe_configs_request request = {.resources = resource,
@@ -125,7 +125,7 @@ static void take_offsets(struct pass *p, const struct wire_list_offsets_response
 }
 
 /* Asks a leader for one end of all its partitions in the group. Returns false if that fails. */
-static bool ask_offsets(struct pass *p, int32_t leader, int64_t time)
+static bool request_offsets(struct pass *p, int32_t leader, int64_t time)
 {
     struct wire_list_offsets_request_topic topic[GROUP_TOPICS_MAX];
     struct wire_list_offsets_request request = wire_list_offsets_request_default;
@@ -241,10 +241,10 @@ static size_t run_pass(struct pass *p, const char **name, size_t n)
         arena_reset(&p->arena);
         for (size_t i = 0; i < p->group_n; i++)
             take_metadata(p, name[at + i], &p->group[i]);
-        ask_settings(p);
+        request_settings(p);
         for (int32_t i = 0; metadata != NULL && i < metadata->brokers_n; i++)
-            if (ask_offsets(p, metadata->brokers[i].node_id, OFFSET_EARLIEST))
-                (void)ask_offsets(p, metadata->brokers[i].node_id, OFFSET_LATEST);
+            if (request_offsets(p, metadata->brokers[i].node_id, OFFSET_EARLIEST))
+                (void)request_offsets(p, metadata->brokers[i].node_id, OFFSET_LATEST);
         for (size_t i = 0; i < p->group_n; i++)
             if (!read_topic(p, &p->group[i]))
                 name[put_off_n++] = p->group[i].given.name;
