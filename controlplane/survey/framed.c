@@ -125,7 +125,7 @@ static bool names_schemas(const struct exam *x, const struct profile *c)
     if (x->is_internal) /* Streams wraps the values of some topics in its own formats */
         return valid_n == c->n;
     if (c->are_numbers)
-        return x->latest != NULL && valid_n * 2 > c->n;
+        return valid_n * 2 > c->n;
     if (valid_n * 2 > c->n || c->json_n * 2 > c->n)
         return true;
     /* Headers alone prove nothing, because a stream processor may have forwarded them. */
@@ -284,7 +284,7 @@ bool framed_examine_values(struct exam *x)
         writers_find_latest(x);
     if (c.n == 0)
         return follow_subject(x);
-    if (c.named_n * 10 < c.n || (c.are_numbers && x->latest == NULL))
+    if (c.named_n * 10 < c.n || (c.are_numbers && c.has_many_ids))
         return false;
     struct reading *reading = arena_zalloc(&x->arena, x->records_n, sizeof *reading);
     for (size_t i = 0; i < x->records_n; i++) {
