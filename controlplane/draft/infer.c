@@ -183,7 +183,8 @@ static bool keep_recurring_members(struct inference *x, struct sample_member **f
     }
     bool is_root = x->pointer.n == 0;
     bool is_uniform = !is_root && have_one_type(x, *first);
-    if (steady == 0 || (is_uniform && (filled < INFER_EVIDENCE_MIN || others > steady || has_data)))
+    if (steady == 0 || (!is_root && filled < INFER_EVIDENCE_MIN) ||
+        (is_uniform && (others > steady || has_data)))
         return false;
     bool keeps_others = others <= INFER_OPTIONAL_BASE + 2 * steady && rare <= INFER_OPTIONAL_BASE;
     for (struct sample_member **at = first, *m; (m = *at) != NULL;) {

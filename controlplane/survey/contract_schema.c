@@ -240,6 +240,9 @@ static struct contract_choice choose_registered(struct exam *x, struct survey_re
         struct contract_choice c = {.lists_types = x->lacks_subject != (attempt == 1),
                                     .comment = IDS_COMMENT};
         if (find_schema(x, &c)) {
+            if (x->latest != NULL && !slice_eq(x->latest->source->text, c.text))
+                c.comment = IDS_COMMENT "# This is not the subject's latest schema, which does not "
+                                        "accept all versions in use.\n";
             list_versions(x, &c, result);
             return c;
         }

@@ -131,7 +131,7 @@ static bool names_schemas(const struct exam *x, const struct profile *c)
     /* Headers alone prove nothing, because a stream processor may have forwarded them. */
     if (x->latest != NULL)
         return valid_n * 10 >= c->n || (c->named_n * 2 > c->n && !c->has_many_ids);
-    return valid_n * 10 >= c->n && valid_n * 2 > decoded_n;
+    return c->named_n * 2 > c->n && valid_n * 10 >= c->n && valid_n * 2 > decoded_n;
 }
 
 static struct written_type type_of(const struct reading *r)
@@ -250,18 +250,23 @@ static bool compare_values(struct exam *x, const struct profile *c, const struct
     if (x->is_internal || c->are_numbers || c->named_n * 2 <= c->n ||
         (!is_certain && (c->has_many_ids || c->named_n * 10 < c->n * 9)))
         return false;
-    bool accuses =
-        is_great_majority(c->named_n, c->n - c->named_n) && (is_json || !c->has_one_size);
+    size_t usual_n = is_json ? c->json_n : c->named_n;
+    bool accuses = is_great_majority(usual_n, c->n - usual_n) && (is_json || !c->has_one_size);
+    struct json_doc doc = {0};
     x->format = is_json ? "json" : "unknown";
     for (size_t i = 0; i < x->records_n; i++) {
+        bool is_unnamed = reading[i].outcome == UNNAMED;
         if (x->record[i].value.p == NULL)
             continue;
         x->state[i] = RECORD_UNCHECKED;
-        if (accuses && reading[i].outcome == UNNAMED) {
+        if (accuses &&
+            (is_unnamed || (is_json && !plain_is_json(&doc, reading[i].frame.payload)))) {
             exam_mark(x, i, FOUND_UNUSUAL_FORMAT);
-            exam_detail(x, FOUND_UNUSUAL_FORMAT, "no schema ID");
+            exam_detail(x, FOUND_UNUSUAL_FORMAT,
+                        is_unnamed ? "no schema ID" : "not a JSON object or array");
         }
     }
+    json_free(&doc);
     if (is_json)
         plain_examine_json(x, FRAME_PREFIX_BYTES);
     return true;

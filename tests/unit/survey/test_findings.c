@@ -295,7 +295,7 @@ static void test_json_schema(void **state)
     EXPECT("json record.invalid=3 record.undecodable=1");
     EXPECT_IN(json, "/by/* must be");
     w.source.registry = (struct survey_registry){0};
-    EXPECT("json unusual.type=1 note.message-types=2");
+    EXPECT("json unusual.format=1 unusual.type=1 note.message-types=2");
     EXPECT_IN(json, "\"invalid\":0");
     EXPECT_IN(json, "No registry was given");
 }
@@ -366,7 +366,7 @@ static void test_maps_and_message_types(void **state)
     EXPECT("json unusual.type=1 note.email=200");
     EXPECT_IN(json, "/users/*/age is a string");
     w.topic.records_n = 1;
-    w.record[0].value = SLICE_LIT("{\"by\":{\"SECRET\":1}}");
+    w.record[0].value = SLICE_LIT("{\"by\":{\"aSECRET\":1,\"bSECRET\":\"\"}}");
     EXPECT("json");
     w.topic.records_n = N;
     EACH(i)
