@@ -104,7 +104,6 @@ static void begin(const char *name, int32_t latest_id)
 }
 
 #define TEXT(...) slice_str(arena_printf(&w.arena, __VA_ARGS__))
-#define EACH(i)   for (int i = 0; (i) < N; (i)++)
 
 static struct slice number_and(uint64_t number, size_t size, struct slice rest)
 {
@@ -248,8 +247,8 @@ static void test_avro(void **state)
 {
     (void)state;
     begin("orders", ORDER_2);
-    EACH(i)
-    w.record[i].value = i % 10 ? order(i) : SLICE_NULL;
+    for (int i = 0; i < N; i++)
+        w.record[i].value = i % 10 ? order(i) : SLICE_NULL;
     EXPECT("avro");
     EXPECT_IN(draft, "framing: confluent");
     assert_in_range(w.requests_n, 1, 3);
@@ -263,8 +262,8 @@ static void test_avro(void **state)
     w.is_registry_down = true;
     EXPECT("unknown unusual.format=2");
     w.is_registry_down = false;
-    EACH(i)
-    w.record[i].value = framed(NO_SUCH, TEXT("SECRET%d", i));
+    for (int i = 0; i < N; i++)
+        w.record[i].value = framed(NO_SUCH, TEXT("SECRET%d", i));
     EXPECT("unknown record.unknown-schema=200");
     w.latest = 0;
     EXPECT("bytes note.schema-prefix=200");
@@ -274,8 +273,8 @@ static void test_record_types(void **state)
 {
     (void)state;
     begin("events", 0);
-    EACH(i)
-    w.record[i].value = i % 4 ? order(i) : framed(PAID, SLICE_LIT("\002\026SECRET@a.eu"));
+    for (int i = 0; i < N; i++)
+        w.record[i].value = i % 4 ? order(i) : framed(PAID, SLICE_LIT("\002\026SECRET@a.eu"));
     EXPECT("avro note.message-types=2 note.email=50");
     EXPECT_IN(json, ": /mail.");
     EXPECT_IN(draft, "subjects: record");
@@ -285,8 +284,8 @@ static void test_json_schema(void **state)
 {
     (void)state;
     begin("clicks", JSON);
-    EACH(i)
-    w.record[i].value = framed(JSON, SLICE_LIT("{\"id\":\"SECRET\",\"by\":{\"SECRET\":1}}"));
+    for (int i = 0; i < N; i++)
+        w.record[i].value = framed(JSON, SLICE_LIT("{\"id\":\"SECRET\",\"by\":{\"SECRET\":1}}"));
     EXPECT("json");
     w.record[1].value = framed(JSON, SLICE_LIT("{\"id\":7}"));
     w.record[2].value = framed(JSON, SLICE_LIT("{\"id\":\"\",\"by\":{\"SECRET\":\"SECRET\"}}"));
@@ -306,16 +305,15 @@ static void test_protobuf(void **state)
                                          SLICE_LIT("\001aaaabbccddeeeeee\000")};
     (void)state;
     begin("trips", PROTO);
-    EACH(i)
-    w.record[i].value = framed(PROTO, i % 2 ? SLICE_LIT("\000\n\006SECRET")
-                                            : SLICE_LIT("\002\002\n\013SECRET@a.eu"));
+    for (int i = 0; i < N; i++)
+        w.record[i].value = framed(PROTO, i % 2 ? SLICE_LIT("\000\n\006SECRET")
+                                                : SLICE_LIT("\002\002\n\013SECRET@a.eu"));
     EXPECT("protobuf note.message-types=2 note.email=100");
     EXPECT_IN(json, ": /mail_to.");
     w.record[1].value = framed(PROTO, SLICE_LIT("\000\n\077SECRET"));
     w.record[3].value = framed(PROTO, SLICE_LIT("\002\012\n\006SECRET"));
     EXPECT("protobuf record.invalid=1 record.undecodable=1 note.message-types=2 note.email=100");
-    EACH(i)
-    {
+    for (int i = 0; i < N; i++) {
         w.record[i].value = i % 2 ? SLICE_LIT("\n\006SECRET") : SLICE_LIT("");
         w.record[i].header = &header;
         w.record[i].headers_n = 1;
@@ -324,8 +322,8 @@ static void test_protobuf(void **state)
     EXPECT("protobuf record.undecodable=1");
     EXPECT_IN(draft, "framing: header");
     w.latest = 0; /* a stream processor has forwarded the headers */
-    EACH(i)
-    w.record[i].value = SLICE_LIT("{\"id\":\"SECRET\"}");
+    for (int i = 0; i < N; i++)
+        w.record[i].value = SLICE_LIT("{\"id\":\"SECRET\"}");
     EXPECT("json");
 }
 
@@ -333,11 +331,11 @@ static void test_plain_json(void **state)
 {
     (void)state;
     begin("payments", 0);
-    EACH(i)
-    w.record[i].value =
-        TEXT("{\"amount\":%s,\"note\":%s,\"id\":%s,\"<b>\\u001b\":true%s,\"tags\":[%s]}",
-             i % 50 ? "1.5" : "2", i % 60 ? "\"SECRET\"" : "null", i % 3 ? "1" : "\"SECRET\"",
-             i % 25 ? ",\"coupon\":\"SECRET\"" : "", i % 2 ? "\"SECRET\"" : "");
+    for (int i = 0; i < N; i++)
+        w.record[i].value =
+            TEXT("{\"amount\":%s,\"note\":%s,\"id\":%s,\"<b>\\u001b\":true%s,\"tags\":[%s]}",
+                 i % 50 ? "1.5" : "2", i % 60 ? "\"SECRET\"" : "null", i % 3 ? "1" : "\"SECRET\"",
+                 i % 25 ? ",\"coupon\":\"SECRET\"" : "", i % 2 ? "\"SECRET\"" : "");
     w.record[11].value = w.record[12].key = SLICE_NULL;
     EXPECT("json");
     EXPECT_IN(draft, "coupon:");
@@ -356,26 +354,26 @@ static void test_maps_and_message_types(void **state)
 {
     (void)state;
     begin("scores", 0);
-    EACH(i)
-    w.record[i].value =
-        TEXT("{\"by\":{\"SECRET%c\":%s},\"few\":{\"SECRET%c\":1,\"SECRET%c\":2},\"users\":{"
-             "\"SECRET%c\":{\"mail\":\"SECRET@a.eu\",\"age\":%s}},\"mixed\":{\"total\":1,"
-             "\"SECRET%c%c\":\"\"}}",
-             'a' + i % 26, i % 40 ? "1" : "\"SECRET\"", 'a' + i % 2, 'c' + i % 2, 'a' + i % 3,
-             i == 5 ? "\"SECRET\"" : "1", 'a' + i % 26, 'a' + i % 3);
+    for (int i = 0; i < N; i++)
+        w.record[i].value =
+            TEXT("{\"by\":{\"SECRET%c\":%s},\"few\":{\"SECRET%c\":1,\"SECRET%c\":2},\"users\":{"
+                 "\"SECRET%c\":{\"mail\":\"SECRET@a.eu\",\"age\":%s}},\"mixed\":{\"total\":1,"
+                 "\"SECRET%c%c\":\"\"}}",
+                 'a' + i % 26, i % 40 ? "1" : "\"SECRET\"", 'a' + i % 2, 'c' + i % 2, 'a' + i % 3,
+                 i == 5 ? "\"SECRET\"" : "1", 'a' + i % 26, 'a' + i % 3);
     EXPECT("json unusual.type=1 note.email=200");
     EXPECT_IN(json, "/users/*/age is a string");
     w.topic.records_n = 1;
     w.record[0].value = SLICE_LIT("{\"by\":{\"aSECRET\":1,\"bSECRET\":\"\"}}");
     EXPECT("json");
     w.topic.records_n = N;
-    EACH(i)
-    w.record[i].value = i % 40 ? SLICE_LIT("{\"type\":\"SECRET\",\"id\":1,\"sum\":2}")
-                               : SLICE_LIT("{\"type\":\"SECRET2\",\"id\":\"SECRET\"}");
+    for (int i = 0; i < N; i++)
+        w.record[i].value = i % 40 ? SLICE_LIT("{\"type\":\"SECRET\",\"id\":1,\"sum\":2}")
+                                   : SLICE_LIT("{\"type\":\"SECRET2\",\"id\":\"SECRET\"}");
     EXPECT("json note.message-types=2");
-    EACH(i)
-    w.record[i].value =
-        i % 40 ? SLICE_LIT("{\"id\":1,\"sum\":2}") : SLICE_LIT("{\"id\":\"SECRET\",\"why\":2}");
+    for (int i = 0; i < N; i++)
+        w.record[i].value =
+            i % 40 ? SLICE_LIT("{\"id\":1,\"sum\":2}") : SLICE_LIT("{\"id\":\"SECRET\",\"why\":2}");
     EXPECT("json note.message-types=2");
 }
 
@@ -383,19 +381,19 @@ static void test_text_and_binary_data(void **state)
 {
     (void)state;
     begin("lines", 0);
-    EACH(i)
-    w.record[i].value = i % 30 ? TEXT("%d", i) : i % 60 ? TEXT("SECRET") : TEXT("[%d]", i);
+    for (int i = 0; i < N; i++)
+        w.record[i].value = i % 30 ? TEXT("%d", i) : i % 60 ? TEXT("SECRET") : TEXT("[%d]", i);
     EXPECT("text");
     w.record[1].value = SLICE_LIT("SECRET\xff");
     EXPECT("text unusual.format=1");
     for (w.latest = 0; w.latest <= ORDER_1; w.latest++) {
-        EACH(i) /* a count, which begins like schema 1 */
-        w.record[i].value = number_and((UINT64_C(1) << 24) + (uint64_t)i * 999, 8, SLICE_NULL);
+        for (int i = 0; i < N; i++) /* a count, which begins like schema 1 */
+            w.record[i].value = number_and((UINT64_C(1) << 24) + (uint64_t)i * 999, 8, SLICE_NULL);
         EXPECT("bytes");
     }
     begin("blobs", 0);
-    EACH(i) /* a length, and then data */
-    w.record[i].value = number_and((uint64_t)i, 4, TEXT("SECRET%d", i));
+    for (int i = 0; i < N; i++) /* a length, and then data */
+        w.record[i].value = number_and((uint64_t)i, 4, TEXT("SECRET%d", i));
     EXPECT("bytes");
     assert_in_range(w.requests_n, 1, 40);
 }
@@ -404,19 +402,17 @@ static void test_frameworks(void **state)
 {
     (void)state;
     begin("app-store-repartition", ORDER_2);
-    EACH(i) /* with the flag that Streams appends to a change */
-    w.record[i].value = framed(ORDER_1, SLICE_LIT("\014SECRET\001"));
+    for (int i = 0; i < N; i++) /* with the flag that Streams appends to a change */
+        w.record[i].value = framed(ORDER_1, SLICE_LIT("\014SECRET\001"));
     EXPECT("bytes");
     begin("my-configs", 0);
-    EACH(i)
-    {
+    for (int i = 0; i < N; i++) {
         w.record[i].key = TEXT("connector-SECRET%d", i);
         w.record[i].value = i % 50 ? SLICE_LIT("{\"a\":1}") : SLICE_LIT("{\"a\":\"SECRET\"}");
     }
     EXPECT("json");
     begin("counts-by-hour", 0);
-    EACH(i)
-    {
+    for (int i = 0; i < N; i++) {
         struct slice window = number_and(NOW_MS, 8, SLICE_NULL);
         w.record[i].key =
             framed(ORDER_1, number_and(i % 2 ? 0x0273 : 0x0274, 2, i % 20 ? window : SLICE_NULL));
@@ -436,8 +432,8 @@ static void test_metadata(void **state)
         {SLICE_LIT("unclean.leader.election.enable"), SLICE_LIT("true")}};
     (void)state;
     begin(".Odd.schema", 0);
-    EACH(i)
-    w.record[i].value = SLICE_LIT("SECRET");
+    for (int i = 0; i < N; i++)
+        w.record[i].value = SLICE_LIT("SECRET");
     w.record[1].timestamp_ms = NOW_MS / 1000;
     w.record[2].timestamp_ms = NOW_MS * 1000;
     w.record[3].timestamp_ms = -1;
