@@ -189,10 +189,11 @@ void writer_describe(const struct written_type *of, const struct schema_problem 
                      struct bytes *out)
 {
     struct verdict v = {.code = VERDICT_PAYLOAD_INVALID};
+    struct slice rule = slice_str(problem->rule);
     writer_put_pointer(of, slice_str(problem->path), out);
     /* Other messages quote the schema's constants, which are the values of other records. */
     if (of->writer->source->format != SCHEMA_JSON ||
-        (strcmp(problem->rule, "type") != 0 && strcmp(problem->rule, "required") != 0)) {
+        (!slice_eq_str(rule, "type") && !slice_eq_str(rule, "required"))) {
         bytes_printf(out, " fails the check \"%s\"", problem->rule);
         return;
     }
