@@ -8,8 +8,6 @@
 #include "base/json_write.h"
 #include "policy/rules/rule_json.h"
 
-#define SHARED_SCHEMA "x-writ-schema"
-
 struct channel {
     const struct view *view;
     const struct view_topic *topic;
@@ -71,8 +69,7 @@ static void put_shared_schema(struct channel *c)
         json_put_string(c->w, k->value.schema_text);
         return;
     }
-    const char *place =
-        arena_printf(&c->arena, "/channels/%.*s/" SHARED_SCHEMA, SLICE_FMT(k->name));
+    const char *place = asyncapi_schema_place(k, &c->listed, &c->arena);
     (void)asyncapi_embed(k->value.schema_text, slice_str(place), &text);
     json_put_raw(c->w, bytes_slice(&text));
     bytes_free(&text);
@@ -117,8 +114,7 @@ static void put_payload(struct channel *c)
         json_put_string(c->w, k->value.schema_text);
     } else {
         struct bytes text = {0};
-        const char *place = arena_printf(&c->arena, "/channels/%.*s/messages/%.*s/payload/schema",
-                                         SLICE_FMT(k->name), SLICE_FMT(c->message->key));
+        const char *place = asyncapi_schema_place(k, &c->listed, &c->arena);
         c->schema_exact = asyncapi_embed(k->value.schema_text, slice_str(place), &text);
         json_put_raw(c->w, bytes_slice(&text));
         bytes_free(&text);

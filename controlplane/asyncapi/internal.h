@@ -3,10 +3,13 @@
 #define ASYNCAPI_INTERNAL_H
 
 #include "asyncapi/write.h"
+#include "base/map.h"
 #include "schema/messages.h"
 
 /* For mapping between a topic's records, its contract and the AsyncAPI document: */
 #define ASYNCAPI_SIGNATURE "x-jws-signature" /* the header required by signing.required */
+
+#define SHARED_SCHEMA "x-writ-schema" /* of a channel with several messages */
 
 enum { ASYNCAPI_DEPTH_MAX = 512 }; /* more than any schema or example may have */
 
@@ -27,8 +30,21 @@ struct asyncapi_listed {
 };
 /* The caller frees out->doc. */
 void asyncapi_list_messages(const struct contract *k, struct arena *a, struct asyncapi_listed *out);
+/* The JSON Pointer of the topic's whole schema in the document. */
+const char *asyncapi_schema_place(const struct contract *k, const struct asyncapi_listed *listed,
+                                  struct arena *a);
 /* Writes the record with this full name as a self-contained schema, or else the whole schema. */
 void asyncapi_put_avro_record(struct json_writer *w, struct slice schema, struct slice name);
+
+/* named_types.c: the member "schemas" of "components". Set `w`, and zero-initialize the rest. */
+struct asyncapi_names {
+    struct json_writer *w;
+    struct map by_name;
+    bool has_begun;
+};
+void asyncapi_names_add(struct asyncapi_names *names, const struct view_topic *t);
+/* Frees the names. Returns whether the member was written. */
+bool asyncapi_names_finish(struct asyncapi_names *names);
 
 /* Writes the "tags" of a topic's channel or operation, which generated documentation displays. */
 void asyncapi_put_tags(struct json_writer *w, const struct view *v, const struct contract *k);

@@ -80,6 +80,14 @@ void asyncapi_list_messages(const struct contract *k, struct arena *a, struct as
         out->message[out->n++] = (struct asyncapi_message){.key = k->name, .headers = JSON_NONE};
 }
 
+const char *asyncapi_schema_place(const struct contract *k, const struct asyncapi_listed *listed,
+                                  struct arena *a)
+{
+    return listed->n > 1 ? arena_printf(a, "/channels/%.*s/" SHARED_SCHEMA, SLICE_FMT(k->name))
+                         : arena_printf(a, "/channels/%.*s/messages/%.*s/payload/schema",
+                                        SLICE_FMT(k->name), SLICE_FMT(listed->message[0].key));
+}
+
 /* The import already knows how to complete a type with definitions from around it. */
 void asyncapi_put_avro_record(struct json_writer *w, struct slice schema, struct slice name)
 {

@@ -163,7 +163,6 @@ void asyncapi_put_components(struct json_writer *w, const struct connect_descrip
     /* With oauth-jwks, the issuer can be any name, but this scheme needs a URL. */
     bool has_discovery = slice_starts(slice_str(d->issuer), SLICE_LIT("https://")) ||
                          slice_starts(slice_str(d->issuer), SLICE_LIT("http://"));
-    json_begin_object(w);
     json_name(w, "securitySchemes");
     json_begin_object(w);
     for (unsigned i = 0; i < SCHEMES; i++) {
@@ -180,6 +179,5 @@ void asyncapi_put_components(struct json_writer *w, const struct connect_descrip
         json_member_cstr(w, "description", schemes_table[i].description);
         json_end_object(w);
     }
-    json_end_object(w);
     json_end_object(w);
 }

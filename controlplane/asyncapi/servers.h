@@ -9,7 +9,7 @@
  * set of security schemes that the servers refer to. */
 unsigned asyncapi_put_servers(struct json_writer *w, const struct connect_description *d,
                               bool admin_serves_events);
-/* Writes the value of "components", with these schemes. */
+/* Writes the member of "components" that has these schemes. */
 void asyncapi_put_components(struct json_writer *w, const struct connect_description *d,
                              unsigned schemes);
 

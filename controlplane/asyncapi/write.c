@@ -112,21 +112,30 @@ static void put_head(struct document_writer *d, const struct view *v, int64_t ch
     put_text(d, "defaultContentType", "application/json");
 }
 
-static void put_servers(struct document_writer *d, const struct view *v, struct slice connection)
+static void put_servers_and_components(struct document_writer *d, const struct view *v,
+                                       const struct asyncapi_scope *scope)
 {
     struct connect_description cluster;
     struct json_writer w;
     struct arena a;
     arena_init(&a, 0);
-    (void)connect_read(connection, &a, &cluster);
+    (void)connect_read(scope->connection, &a, &cluster);
     json_writer_init(&w, &d->part);
     unsigned schemes = asyncapi_put_servers(&w, &cluster, view_allows(v, FEATURE_HTTP_FORWARDING));
     put_part(d, 0, SLICE_LIT("servers"));
-    if (schemes) {
-        json_writer_init(&w, &d->part);
+    json_writer_init(&w, &d->part);
+    json_begin_object(&w);
+    if (schemes)
         asyncapi_put_components(&w, &cluster, schemes);
+    struct asyncapi_names names = {.w = &w};
+    for (size_t i = 0; i < v->topics_n; i++)
+        if (asyncapi_includes(scope, view_topic_at(v, i)))
+            asyncapi_names_add(&names, view_topic_at(v, i));
+    bool has_names = asyncapi_names_finish(&names);
+    json_end_object(&w);
+    if (schemes || has_names)
         put_part(d, 0, SLICE_LIT("components"));
-    }
+    bytes_clear(&d->part);
     arena_free(&a);
 }
 
@@ -252,7 +261,7 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
     struct document_writer d = {.form = form, .out = out, .first = true};
     bytes_add_str(out, form == ASYNCAPI_JSON ? "{" : "");
     put_head(&d, v, last_change(v, scope));
-    put_servers(&d, v, scope->connection);
+    put_servers_and_components(&d, v, scope);
     struct json_doc deprecations = {0};
     bool has_users =
         scope->deprecations.n && !json_parse(&deprecations, scope->deprecations, NULL, NULL);

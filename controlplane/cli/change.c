@@ -452,6 +452,10 @@ static int export_for_team(struct cli *c)
 int cli_export(struct cli *c)
 {
     struct answer a;
+    if (cli_value(c, "schemas"))
+        return export_schemas(c);
+    if (cli_value(c, "file") || cli_value(c, "parameter"))
+        return cli_usage(c, "-f and --parameter require --schemas");
     if (cli_flag(c, "asyncapi") && cli_flag(c, "behaviour"))
         return cli_usage(c, "--behaviour cannot be combined with --asyncapi");
     if (cli_flag(c, "asyncapi"))
@@ -461,8 +465,8 @@ int cli_export(struct cli *c)
     if (cli_flag(c, "services"))
         return cli_usage(c, "--services requires --asyncapi");
     if (cli_value(c, "topic"))
-        return cli_usage(c, "--topic requires --asyncapi; to print part of the catalogue, use "
-                            "--team, or writ get topic NAME -o yaml");
+        return cli_usage(c, "--topic requires --asyncapi or --schemas; to print part of the "
+                            "catalogue, use --team, or writ get topic NAME -o yaml");
     if (cli_value(c, "team") && cli_flag(c, "behaviour"))
         return cli_usage(c, "--behaviour cannot be combined with --team");
     if (cli_value(c, "team"))

@@ -92,6 +92,13 @@ endforeach()
 set_tests_properties(python_async_runtime python_async_tutorial PROPERTIES TIMEOUT 900 LABELS ci)
 set_tests_properties(python_async_features python_async_services python_async_kills PROPERTIES TIMEOUT 1800 LABELS soak)
 
+# The commands and programs of docs/how-to/other-languages.md, and Modelina.
+foreach(tool typescript java go modelina)
+  add_test(NAME other_languages_${tool}
+           COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/other-languages/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients ${tool})
+  set_tests_properties(other_languages_${tool} PROPERTIES TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
+endforeach()
+
 # The programs of docs/how-to/contracts-in-git.md and docs/how-to/frameworks.md.
 foreach(tool python go opentofu)
   add_test(NAME admin_client_${tool}

@@ -169,7 +169,7 @@ ROOM_CALLS = {
     "msgpack": r"_ZSt8to_charsPcS_[df]",  # shortest decimals
     # libprotobuf reads texts behind one function of its arguments (protobuf/text.h).
     "protobuf": r"proto_text_read",
-    "generate": r"proto_text_read",
+    "generate": r"proto_text_read proto_standard_file",
     "registry": r"proto_text_read",
     "schema": r"proto_text_read proto_standard_file",  # and a table in the same library
     "sign": r"crypto_\w+ sodium_\w+ SHA256\w* EVP_\w+ CRYPTO_\w+",

@@ -119,25 +119,10 @@ static void remove_old(const char *folder, const struct generated *g, const char
     bytes_free(&path);
 }
 
-/* Also creates the parents. A failure to create a parent is reported by the final mkdir. */
-static int make_package_directory(const char *folder)
-{
-    struct bytes path = {0};
-    for (const char *at = folder; *at != '\0'; at++) {
-        if (*at == '/' && path.n > 0)
-            (void)mkdir(bytes_cstr(&path), 0777);
-        bytes_add_u8(&path, (uint8_t)*at);
-    }
-    bytes_free(&path);
-    if (mkdir(folder, 0777) != 0 && errno != EEXIST)
-        return cli_fail(CLI_REFUSED, "%s: %s", folder, strerror(errno));
-    return 0;
-}
-
 static int write_all(const char *folder, const struct generated_async *all)
 {
     const struct generated *g = &all->package;
-    int made = make_package_directory(folder);
+    int made = cli_make_directory(folder);
     if (made != 0)
         return made;
     for (size_t i = 0; i < g->files_n; i++) {

@@ -56,9 +56,15 @@ static const struct cli_option dev_options[] = {
 };
 static const struct cli_option export_options[] = {
     {"asyncapi", 0, NULL, "export the topics that have contracts as an AsyncAPI 3.0 document"},
+    {"schemas", 0, "DIR", "write the topics' schemas into DIR, as files for code generators"},
     {"team", 0, "TEAM",
-     "only topics of this team; without --asyncapi, the output is meant for writ check --against"},
-    {"topic", 't', "TOPIC", "with --asyncapi: only this topic, or a pattern such as 'shop.*'"},
+     "only topics of this team; by itself, the output is meant for writ check --against"},
+    {"topic", 't', "TOPIC",
+     "with --asyncapi or --schemas: only this topic, or a pattern such as 'shop.*'"},
+    {"file", 'f', "PATH",
+     "with --schemas: read contracts or an AsyncAPI document from PATH instead of the cluster; "
+     "can be repeated"},
+    PARAMETER_OPTION,
     {"no-observed", 0, NULL,
      "with --asyncapi: leave out the writers and readers that the nodes have seen"},
     {"services", 0, NULL, "with --asyncapi: name the services of those writers and readers"},
@@ -258,7 +264,8 @@ static const struct cli_command commands[] = {
      "schemas for writ check --against.\n\n"
      "  writ export > backup.yaml && writ apply -f backup.yaml\n"
      "  writ export --team shop > baseline.yaml\n"
-     "  writ export --asyncapi --topic 'shop.*' > shop.asyncapi.yaml\n"},
+     "  writ export --asyncapi --topic 'shop.*' > shop.asyncapi.yaml\n"
+     "  writ export --schemas schemas/ -f contracts/\n"},
     {"generate python", "DIR", 1, 1, generate_options, true, false, cli_generate_python,
      "generate a typed Python package",
      "Writes a producer, a consumer, and one module for each topic with a class for its values. "

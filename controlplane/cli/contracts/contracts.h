@@ -14,6 +14,18 @@
 /* For the response that describes a topic, a webhook or a group. */
 void cli_tell_behaviour(struct slice response);
 
+/* ---- export_schemas.c: writ export --schemas. */
+int export_schemas(struct cli *c);
+
+/* ---- export_directory.c: Brings a directory up to date with exported files. It changes and
+ * removes only what an earlier export wrote and nobody has edited, and follows no symbolic link
+ * below the directory. */
+struct schema_export;
+
+/* Returns 0, or the exit code after a message. */
+int export_directory_update(const char *directory, const struct schema_export *e,
+                            size_t *removed_n);
+
 /* ---- export_team.c: The baseline for writ check --against that a team can get with its own
  * permissions. */
 struct cli;
