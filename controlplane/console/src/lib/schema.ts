@@ -2,7 +2,7 @@
 import type { SchemaField } from "./bodies";
 
 /** In a path, it stands for every item of an array or map. */
-const ANY = "*";
+export const ANY = "*";
 
 function pointerSegments(pointer: string): string[] {
   return pointer
@@ -12,7 +12,7 @@ function pointerSegments(pointer: string): string[] {
 }
 
 // Protobuf's JSON mapping writes on_hand as onHand.
-function matches(name: string, segment?: string): boolean {
+export function matches(name: string, segment?: string): boolean {
   return (
     segment !== undefined &&
     (name === ANY || name === segment || name.replace(/_(.)/g, (_, next: string) => next.toUpperCase()) === segment)

@@ -20,6 +20,8 @@ export interface Column<T> {
   /** Hidden at a tablet's width. */
   optional?: boolean;
   width?: string;
+  /** The number of columns that the cell of this row covers. It is 0 if an earlier cell covers it. */
+  span?: (row: T) => number;
 }
 
 export interface Sort {
@@ -136,11 +138,13 @@ export function Table<T>({
                     className={onRowClick && "clickable"}
                     onClick={onRowClick && ((event) => isPlainClick(event) && onRowClick(row))}
                   >
-                    {columns.map((column) => (
-                      <td key={column.id} className={cellClass(column)}>
-                        {column.cell(row)}
-                      </td>
-                    ))}
+                    {columns
+                      .filter((column) => column.span?.(row) !== 0)
+                      .map((column) => (
+                        <td key={column.id} className={cellClass(column)} colSpan={column.span?.(row)}>
+                          {column.cell(row)}
+                        </td>
+                      ))}
                   </tr>
                   {below && (
                     <tr className="detail">

@@ -2,35 +2,13 @@ import type { ReactNode } from "react";
 import { useParam } from "../../app/router";
 import { readBinary } from "../../lib/binary";
 import { localTime, zoneName } from "../../lib/format";
-import { visible } from "../../lib/text";
-import { Badge, Highlighted, Table, Text, type Column } from "../../ui";
+import { Badge, Table, Text, type Column } from "../../ui";
 import { Expander } from "../shared/Names";
 import type { StoredRecord } from "../shared/types";
-import { partText, recordId, setAsideReason } from "./record";
+import type { FieldPath } from "./fieldColumns";
+import { isMasked, MASKED_NOTE, partText, recordId, setAsideReason } from "./record";
 import { RecordDetail, RecordSigner } from "./RecordDetail";
-
-const PREVIEW_LENGTH = 240;
-
-function DecodingWarning({ text }: { text?: string }) {
-  if (!text) return null;
-  return (
-    <Badge tone="warning" title={text}>
-      {text.split(":")[0]}
-    </Badge>
-  );
-}
-
-export function ValuePreview({ record }: { record: StoredRecord }) {
-  const text = partText(record, "value", false, PREVIEW_LENGTH);
-  if (text === null) return <Badge>tombstone</Badge>;
-  const start = visible(text.slice(0, PREVIEW_LENGTH));
-  return (
-    <bdi dir="ltr" className="text clip mono">
-      <DecodingWarning text={record.value_warning} />
-      {typeof record.value === "object" ? <Highlighted text={start} /> : start}
-    </bdi>
-  );
-}
+import { DecodingWarning, PREVIEW_LENGTH, useValueColumns } from "./ValueColumns";
 
 /** Today's date is left out, which leaves more room for the value. */
 function RecordTime({ time }: { time: string }) {
@@ -45,12 +23,14 @@ function RecordTime({ time }: { time: string }) {
 
 interface RecordTableProps {
   records: readonly StoredRecord[];
+  fields: readonly FieldPath[];
   empty: ReactNode;
   onResend: (record: StoredRecord) => void;
 }
 
-export function RecordTable({ records, empty, onResend }: RecordTableProps) {
+export function RecordTable({ records, fields, empty, onResend }: RecordTableProps) {
   const [open, setOpen] = useParam("open");
+  const valueColumns = useValueColumns(records, fields);
   const toggle = (record: StoredRecord) => setOpen(open === recordId(record) ? "" : recordId(record));
   const columns: (Column<StoredRecord> | false)[] = [
     {
@@ -74,12 +54,18 @@ export function RecordTable({ records, empty, onResend }: RecordTableProps) {
         </span>
       ),
     },
-    { id: "value", label: "Value", cell: (r) => <ValuePreview record={r} /> },
     records.some(setAsideReason) && {
       id: "reason",
       label: "Reason",
       width: "20%",
       cell: (r) => <Text clip>{setAsideReason(r)}</Text>,
+    },
+    ...valueColumns,
+    records.some(isMasked) && {
+      id: "masked",
+      label: "",
+      width: "1%",
+      cell: (r) => isMasked(r) && <Badge title={MASKED_NOTE}>masked</Badge>,
     },
     { id: "signer", label: "Signer", width: "1%", cell: (r) => <RecordSigner record={r} /> },
   ];

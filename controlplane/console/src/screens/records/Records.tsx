@@ -18,6 +18,7 @@ import { useSelection, type Selection } from "./selection";
 import { SendDialog } from "./SendDialog";
 import { TopicChooser } from "./TopicChooser";
 import { selectionPages, useRecords, type Reading } from "./useRecords";
+import { useFieldPaths } from "./ValueColumns";
 
 const GAPS: Record<string, string> = {
   retention: "were deleted by retention",
@@ -122,6 +123,7 @@ function NoRecords({ selection, more }: { selection: Selection; more: boolean })
 
 function TopicRecords({ name }: { name: string }) {
   const topic = useApi<TopicItem>(topicPath(name)).data;
+  const fields = useFieldPaths(topic);
   const selection = useSelection(name);
   const { live } = selection;
   const [open] = useParam("open");
@@ -170,6 +172,7 @@ function TopicRecords({ name }: { name: string }) {
               {!held && !selection.searching && !selection.start.from && <AbsentRecord topic={name} open={open} />}
               <RecordTable
                 records={reading.items}
+                fields={fields}
                 onResend={setOriginal}
                 empty={<NoRecords selection={selection} more={reading.more} />}
               />

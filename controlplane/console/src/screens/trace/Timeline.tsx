@@ -5,7 +5,7 @@ import { duration, localTime } from "../../lib/format";
 import { urls } from "../../lib/urls";
 import { Badge, Icon, JsonView, Loaded, Text, type Tone } from "../../ui";
 import { RecordDetail, useRecord } from "../records/RecordDetail";
-import { ValuePreview } from "../records/RecordTable";
+import { ValuePreview } from "../records/ValueColumns";
 import { MarkedRule } from "../rejections/MarkedRule";
 import { Expander, GroupLink, Signer } from "../shared/Names";
 import { textAt } from "../shared/types";
