@@ -1,6 +1,11 @@
 /* What the routes under /v1/activity have in common. */
 #include "api/activity.h"
 
+#include "base/codec.h"
+#include "base/compare.h"
+
+#include <stdlib.h>
+
 enum { SEARCH_MAX_BYTES = 256, CURSOR_MAX_DIGITS = 9 };
 
 static bool read_sort(struct api_ctx *x, enum parameter_id sorts, size_t *out)
@@ -14,19 +19,25 @@ static bool read_sort(struct api_ctx *x, enum parameter_id sorts, size_t *out)
     return index >= 0;
 }
 
+bool listing_read_page(struct api_ctx *x, struct listing *out)
+{
+    struct slice cursor;
+    int32_t limit;
+    if (!api_page(x, &limit, &cursor))
+        return false;
+    out->limit = (size_t)limit;
+    out->skip = cursor.n ? (size_t)slice_take_digits(&cursor, CURSOR_MAX_DIGITS) : 0;
+    return cursor.n == 0 || api_reject_cursor(x);
+}
+
 bool listing_read(struct api_ctx *x, enum parameter_id sorts, size_t texts_n, struct arena *a,
                   struct listing *out)
 {
-    struct slice cursor, order = api_query(x, "order");
-    int32_t limit;
+    struct slice order = api_query(x, "order");
     *out = (struct listing){.search = arena_copy(a, api_query(x, "search"))};
-    if (!api_page(x, &limit, &cursor) || !read_sort(x, sorts, &out->sort))
+    if (!listing_read_page(x, out) || !read_sort(x, sorts, &out->sort))
         return false;
-    out->limit = (size_t)limit;
     out->descending = order.n ? slice_eq_str(order, "desc") : out->sort >= texts_n;
-    out->skip = cursor.n ? (size_t)slice_take_digits(&cursor, CURSOR_MAX_DIGITS) : 0;
-    if (cursor.n)
-        return api_reject_cursor(x);
     if (out->search.n > SEARCH_MAX_BYTES)
         api_problem(x, 400, "query.invalid", "search must have at most %d bytes", SEARCH_MAX_BYTES);
     return out->search.n <= SEARCH_MAX_BYTES;
@@ -54,6 +65,34 @@ void listing_end(const struct listing *l, struct json_writer *w, size_t total,
     api_put_missing(w, part, parts_n);
     json_end_object(w);
     bytes_free(&next);
+}
+
+bool activity_read_names(struct api_ctx *x, struct arena *a, struct activity_names *out)
+{
+    struct slice text = x->call->query;
+    const struct slice topic = SLICE_LIT("topic="), group = SLICE_LIT("group=");
+    size_t n = 0;
+    for (size_t from = 0, to; from < text.n; from = to + 1) {
+        for (to = from; to < text.n && text.p[to] != '&';)
+            to++;
+        struct slice pair = slice_of(text.p + from, to - from);
+        bool is_group = slice_starts(pair, group);
+        if (!is_group && !slice_starts(pair, topic))
+            continue;
+        if (n == ACTIVITY_NAMES_MAX || (n > 0 && is_group != out->of_groups)) {
+            api_problem(x, 400, "query.invalid", "name at most %d topics, or at most %d groups",
+                        ACTIVITY_NAMES_MAX, ACTIVITY_NAMES_MAX);
+            return false;
+        }
+        size_t skip = is_group ? group.n : topic.n;
+        out->of_groups = is_group;
+        out->name[n++] = percent_decode(slice_of(pair.p + skip, pair.n - skip), true, a);
+    }
+    qsort(out->name, n, sizeof *out->name, compare_as_slices);
+    for (size_t i = 0; i < n; i++)
+        if (i == 0 || !slice_eq(out->name[i], out->name[out->n - 1]))
+            out->name[out->n++] = out->name[i];
+    return true;
 }
 
 bool activity_is_part(struct api_ctx *x)

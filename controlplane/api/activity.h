@@ -18,10 +18,22 @@ struct listing {
  * arena. Returns false after responding with a problem. */
 bool listing_read(struct api_ctx *x, enum parameter_id sorts, size_t texts_n, struct arena *a,
                   struct listing *out);
+/* The same for a list that has only one order. */
+bool listing_read_page(struct api_ctx *x, struct listing *out);
 bool listing_finds(const struct listing *l, struct slice text);
 /* Closes the array of api_begin_list, and writes the remaining members. */
 void listing_end(const struct listing *l, struct json_writer *w, size_t total,
                  const struct api_part *part, size_t parts_n);
+
+/* The repeated parameter `topic` or `group`: sorted, and each name once. */
+enum { ACTIVITY_NAMES_MAX = 100 };
+struct activity_names {
+    struct slice name[ACTIVITY_NAMES_MAX];
+    size_t n;
+    bool of_groups;
+};
+/* *out must be zeroed. Returns false after responding with a problem. */
+bool activity_read_names(struct api_ctx *x, struct arena *a, struct activity_names *out);
 
 /* Is this the part of a request that a node sends to every node? */
 bool activity_is_part(struct api_ctx *x);

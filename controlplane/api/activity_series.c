@@ -8,7 +8,6 @@
 
 #include <stdlib.h>
 
-enum { NAMES_MAX = 100 };
 enum { LAG = ACTIVITY_COUNTS, LAG_MS, CURVES };
 
 /* A lag is stored plus 1, as in struct flow_minute; 0 is not measured. */
@@ -19,9 +18,7 @@ struct series {
 enum { SERIES_BYTES = 8 * (ACTIVITY_COUNTS + CURVES * FLOW_MINUTES) };
 
 struct query {
-    bool of_groups;
-    struct slice name[NAMES_MAX]; /* sorted and distinct */
-    size_t names_n;               /* 0: one series for the whole cluster */
+    struct activity_names names; /* none: one series for the whole cluster */
     int64_t now_ms;
     const struct api_ctx *asker;
     struct series *series;
@@ -29,7 +26,7 @@ struct query {
 
 static size_t series_n(const struct query *q)
 {
-    return q->names_n ? q->names_n : 1;
+    return q->names.n ? q->names.n : 1;
 }
 
 static int64_t first_minute(const struct query *q)
@@ -46,7 +43,7 @@ static void raise_to(int64_t *value, int64_t other)
 
 static bool is_visible(const struct query *q, const struct flow *f, bool sees_all_topics)
 {
-    if (q->names_n) { /* it may be of an earlier topic with the same name */
+    if (q->names.n) { /* it may be of an earlier topic with the same name */
         const struct view_topic *t = view_topic_by_name(q->asker->view, f->id.topic);
         if (!t || memcmp(t->id.bytes, f->id.topic_id, FLOW_TOPIC_ID_BYTES) != 0)
             return false;
@@ -57,7 +54,7 @@ static bool is_visible(const struct query *q, const struct flow *f, bool sees_al
 
 static void add_flow(const struct query *q, const struct flow *f, struct series *s)
 {
-    bool counts = q->of_groups || f->id.kind == FLOW_PRODUCER;
+    bool counts = q->names.of_groups || f->id.kind == FLOW_PRODUCER;
     if (counts)
         activity_add_rates(f, q->now_ms, s->rate);
     for (int64_t i = 0, first = first_minute(q); i < FLOW_MINUTES; i++) {
@@ -69,8 +66,8 @@ static void add_flow(const struct query *q, const struct flow *f, struct series 
             *bytes = activity_sum(*bytes, (int64_t)(m.bytes & INT64_MAX));
         }
         /* A group's lag is the sum over its topics; a topic's is the largest of its groups. */
-        raise_to(lag,
-                 q->of_groups && *lag && m.lag_records ? *lag + m.lag_records - 1 : m.lag_records);
+        raise_to(lag, q->names.of_groups && *lag && m.lag_records ? *lag + m.lag_records - 1
+                                                                  : m.lag_records);
         raise_to(&s->curve[LAG_MS][i], m.lag_ms);
     }
 }
@@ -82,14 +79,14 @@ static void scan_flows(const void *arg, const struct flows *table, struct bytes 
     for (size_t i = 0, n = flows_size(table); i < n; i++) {
         const struct flow *f = flows_at(table, i);
         if (!f->history ||
-            (f->id.kind != FLOW_GROUP && (q->of_groups || f->id.kind != FLOW_PRODUCER)))
+            (f->id.kind != FLOW_GROUP && (q->names.of_groups || f->id.kind != FLOW_PRODUCER)))
             continue;
-        const struct slice *name = q->names_n
-                                       ? bsearch(q->of_groups ? &f->id.name : &f->id.topic, q->name,
-                                                 q->names_n, sizeof *name, compare_as_slices)
-                                       : q->name;
+        const struct slice *name =
+            q->names.n ? bsearch(q->names.of_groups ? &f->id.name : &f->id.topic, q->names.name,
+                                 q->names.n, sizeof *name, compare_as_slices)
+                       : q->names.name;
         if (name && is_visible(q, f, sees_all_topics))
-            add_flow(q, f, &q->series[name - q->name]);
+            add_flow(q, f, &q->series[name - q->names.name]);
     }
     for (const struct series *s = q->series; s < q->series + series_n(q); s++) {
         for (size_t i = 0; i < ACTIVITY_COUNTS; i++)
@@ -148,7 +145,7 @@ static void on_series(struct api_ctx *x, struct api_pending *p, const struct api
         for (size_t i = 0; i < n; i++)
             if (part[i].status == 200 && part[i].body.n == series_n(q) * SERIES_BYTES)
                 merge(&q->series[k], part[i].body.p + k * SERIES_BYTES);
-        put_series(&w, q->names_n ? &q->name[k] : NULL, &q->series[k]);
+        put_series(&w, q->names.n ? &q->names.name[k] : NULL, &q->series[k]);
     }
     json_end_array(&w);
     json_member_cstr(&w, "next", NULL);
@@ -158,40 +155,12 @@ static void on_series(struct api_ctx *x, struct api_pending *p, const struct api
     json_end_object(&w);
 }
 
-/* Returns false if there are too many names, or those of both topics and groups. */
-static bool read_names(struct api_ctx *x, struct arena *a, struct query *q)
-{
-    struct slice text = x->call->query;
-    const struct slice topic = SLICE_LIT("topic="), group = SLICE_LIT("group=");
-    size_t n = 0;
-    for (size_t from = 0, to; from < text.n; from = to + 1) {
-        for (to = from; to < text.n && text.p[to] != '&';)
-            to++;
-        struct slice pair = slice_of(text.p + from, to - from);
-        bool is_group = slice_starts(pair, group);
-        if (!is_group && !slice_starts(pair, topic))
-            continue;
-        if (n == NAMES_MAX || (n > 0 && is_group != q->of_groups))
-            return false;
-        size_t skip = is_group ? group.n : topic.n;
-        q->of_groups = is_group;
-        q->name[n++] = percent_decode(slice_of(pair.p + skip, pair.n - skip), true, a);
-    }
-    qsort(q->name, n, sizeof *q->name, compare_as_slices);
-    for (size_t i = 0; i < n; i++)
-        if (i == 0 || !slice_eq(q->name[i], q->name[q->names_n - 1]))
-            q->name[q->names_n++] = q->name[i];
-    return true;
-}
-
 void api_get_activity(struct api_ctx *x)
 {
     struct api_pending *p = api_pending_new(x);
     struct query *q = p->state = arena_zalloc(&p->arena, 1, sizeof *q);
     struct slice query = x->call->query;
-    if (!read_names(x, &p->arena, q)) {
-        api_problem(x, 400, "query.invalid", "name at most %d topics, or at most %d groups",
-                    NAMES_MAX, NAMES_MAX);
+    if (!activity_read_names(x, &p->arena, &q->names)) {
         api_pending_free(p);
         return;
     }

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "cli/access/access.h"
 #include "cli/contracts/contracts.h"
+#include "cli/dead_letters.h"
 #include "cli/display.h"
 #include "cli/links/link.h"
 #include "cli/table.h"
@@ -400,11 +401,29 @@ static int describe_mode(struct cli *c, const char *name)
     return rc;
 }
 
+static int describe_as_value(struct cli *c, const struct kind *k, const char *name)
+{
+    struct bytes path = {0};
+    struct answer a;
+    kind_path(&path, k->many, name);
+    int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
+    if (rc == 0) {
+        dead_letters_add_member(c, k->one, name, &a.body);
+        rc = output_value(c, bytes_slice(&a.body));
+    }
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
 /* The first part of describe. A pipe gets YAML; a terminal gets a summary of a topic or node. */
 static int describe_object(struct cli *c, const struct kind *k, const char *name)
 {
     bool topic = strcmp(k->one, "topic") == 0;
-    if (c->format != CLI_TABLE || strcmp(k->one, "group") == 0)
+    bool group = strcmp(k->one, "group") == 0;
+    if (c->format != CLI_TABLE && (topic || group))
+        return describe_as_value(c, k, name);
+    if (c->format != CLI_TABLE || group)
         return get_one(c, k, name);
     if (display_columns() == 0 || (!topic && strcmp(k->one, "node") != 0)) {
         c->format = CLI_YAML;
@@ -497,6 +516,8 @@ int cli_describe(struct cli *c)
         (void)putchar('\n');
         return cli_describe_link(c, name);
     }
+    if (rc == 0 && c->format == CLI_TABLE && strcmp(k->one, "group") == 0)
+        dead_letters_print(c, k->one, name);
     if (rc != 0 || c->format != CLI_TABLE || strcmp(k->one, "topic") != 0)
         return rc;
     rc = describe_rules(c, name);
@@ -515,6 +536,8 @@ int cli_describe(struct cli *c)
     if (rc == 0)
         rc = describe_list(c, "Last refusals (writ rejections --topic NAME has more)", name,
                            "rejections?limit=5", COLUMNS(refused));
+    if (rc == 0)
+        dead_letters_print(c, k->one, name);
     return rc == 0 ? cli_describe_flows(c, name) : rc;
 }
 

@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "cli/terminal.h"
 #include "main/dev/apply.h"
+#include "main/dev/dead_letters.h"
 #include "main/dev/process.h"
 #include "main/dev/rejections.h"
 #include "main/dev/schemas.h"
@@ -30,6 +31,7 @@ struct dev {
     struct dev_directory directory;
     struct dev_process node;
     struct dev_applier applier;
+    struct dev_dead_letters dead_letters;
     struct bytes cursor;    /* of the rejections */
     struct dev_files files; /* as last read */
     int64_t changed_ms, read_due_ms;
@@ -158,6 +160,7 @@ static int prepare(struct dev *d)
     if (!rc && status) {
         dev_rejections_follow(d->c, &d->cursor, NULL);
         dev_schemas_import(d->c, &d->files.documents);
+        d->dead_letters.since_ms = clock_now_ms();
         if (cli_value(d->c, "file") && dev_apply(&d->applier, &d->files, true) != DEV_APPLIED)
             rc = CLI_REFUSED;
         else
@@ -200,11 +203,14 @@ static int follow(struct dev *d)
         if (!dev_process_runs(&d->node))
             return report_exit(d);
         dev_rejections_follow(d->c, &d->cursor, d->applier.out);
+        dev_dead_letters_follow(d->c, &d->dead_letters, d->applier.out);
         if (cli_value(d->c, "file"))
             follow_files(d);
     }
     d->c->target->stopped = NULL;
     dev_rejections_follow(d->c, &d->cursor, d->applier.out);
+    d->dead_letters.due_ms = 0;
+    dev_dead_letters_follow(d->c, &d->dead_letters, d->applier.out);
     return 0;
 }
 
@@ -254,5 +260,6 @@ int dev_run(struct cli *c)
     dev_files_free(&d.files);
     bytes_free(&d.applier.off);
     bytes_free(&d.cursor);
+    dev_dead_letters_free(&d.dead_letters);
     return rc;
 }

@@ -172,6 +172,28 @@ def test_verdicts_and_logins():
             assert dev.call("/v1/topics/shop.orders/records", headers=headers)[0] in (401, 403)
 
 
+def test_each_dead_letter_is_printed_once():
+    def give_up_in(dev, reason):
+        subprocess.run(["kcat", "-P", "-b", dev.at["bootstrap"], "-t", "shop.jobs.dead.billing", "-H", "writ-retry-reason=" + reason,
+                        "-H", "writ-retry-origin=shop.jobs/0/7"], input=b"1", timeout=60, check=True)
+        line = "dead letter shop.jobs/0/7: " + reason.split("\n")[0]
+        wait(lambda: line in dev.output(), seen=dev.output)
+
+    with project() as root:
+        (root / "contracts/jobs.yaml").write_text("{kind: Topic, name: shop.jobs, team: shop, value: {format: bytes}, retry: [1h]}")
+        with Dev(root, "-f", "contracts", "--data", "data") as dev:
+            give_up_in(dev, "first")
+            give_up_in(dev, "second\nforged")
+            dev.process.terminate()
+            assert dev.process.stdout.read() == b""
+        assert dev.output().count("first (group billing)") == 1 and "\nforged" not in dev.output(), dev.output()
+        with Dev(root, "-f", "contracts", "--data", "data") as dev:
+            give_up_in(dev, "third")
+            assert dev.call("/v1/development/reset", {})[0] < 300
+            give_up_in(dev, "fourth")
+            assert dev.output().count("dead letter") == 2, dev.output()
+
+
 def test_one_teams_files():
     """Production also has the platform's Policies and the Grants of other teams."""
     with project() as root:

@@ -12,6 +12,26 @@ export interface AccessChange {
   needs_approval: boolean;
 }
 
+export interface DeadLetters {
+  name: string;
+  topic: string;
+  group: string;
+  webhook?: string;
+  records: Num;
+  accuracy: "exact" | "at-least" | "at-most" | "estimate";
+  revision: string;
+  reasons: "readable" | "masked" | "denied";
+}
+
+export interface DeadLettersList {
+  items: DeadLetters[];
+  next: string | null;
+  total: number;
+  records: Num;
+  accuracy: "exact" | "at-least" | "at-most" | "estimate";
+  missing: number[];
+}
+
 export interface ErasureSummary {
   id: Num;
   reference: string | null;

@@ -1,4 +1,5 @@
 // The texts and styles of nodes and edges, on the screen and in exported files.
+import { tallyPhrase } from "../deadLetters";
 import { count, duration, plural, rate } from "../format";
 import type { MapEdge, MapNode } from "./graph";
 
@@ -38,7 +39,8 @@ export function notesOf(node: MapNode): string[] {
     principal: ["Principal"],
     client: ["Unverified client ID"],
   }[node.kind];
-  return (node.parts ? service : other).flatMap((note) => (note ? [note] : []));
+  const deadLetters = node.deadLetters && tallyPhrase(node.deadLetters);
+  return [deadLetters, ...(node.parts ? service : other)].flatMap((note) => (note ? [note] : []));
 }
 
 /** Breaks a long name once, at the separator that is nearest to its middle. */

@@ -1,5 +1,6 @@
 // Folds a graph until it can be read: first each team, then names with a common prefix, then alphabetical ranges.
 // The result depends on names only, so that nothing moves while the rates change.
+import { sumTallies } from "../deadLetters";
 import { digest } from "../digest";
 import { COLUMNS, groupBy, mergeEdges, type Graph, type MapEdge, type MapNode } from "./graph";
 
@@ -31,7 +32,10 @@ function foldOf(members: MapNode[], name: string, id?: string): MapNode[] {
   const { column, team } = first;
   const lagSeconds = members.reduce((most, member) => Math.max(most, member.lagSeconds ?? 0), 0);
   const rate = members.reduce((sum, member) => sum + (member.rate ?? 0), 0);
-  return [{ id: id ?? digest(team, column, name), kind: "fold", column, team, name, members, lagSeconds, rate }];
+  const deadLetters = sumTallies(members.map((member) => member.deadLetters));
+  return [
+    { id: id ?? digest(team, column, name), kind: "fold", column, team, name, members, lagSeconds, rate, deadLetters },
+  ];
 }
 
 /** Divides nodes, which are sorted by name, into at most SIBLINGS_MAX nodes and folds. */

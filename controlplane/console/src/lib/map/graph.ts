@@ -1,4 +1,6 @@
 // The flows as a graph of writers, topics and readers. Those of one service can be joined into one node.
+import type { DeadLetters } from "../bodies";
+import { sumTallies, type Tally } from "../deadLetters";
 import { readersWithoutGroup, type Flow, type TopicFlows } from "../flows";
 
 export const COLUMNS = ["writer", "topic", "reader"] as const;
@@ -20,6 +22,8 @@ export interface MapNode {
   rate?: number;
   /** The largest lag among the flows that the API reports as behind. */
   lagSeconds?: number;
+  /** Those of a topic, or those that a reader has given up. */
+  deadLetters?: Tally;
   /** The number of topics that are folded into it because it owns them. */
   derived?: number;
   /** For a fold: the nodes that it stands for. */
@@ -200,6 +204,17 @@ export function buildGraph(all: readonly TopicFlows[], keep?: string, joined = f
     if (owner) owner.derived = (owner.derived ?? 0) + 1;
   }
   return { nodes: [...builder.nodes.values()], edges: mergeEdges(builder.edges) };
+}
+
+/** Adds the counts to the topics, and to the groups or the services that read by them. */
+export function withDeadLetters(graph: Graph, items: readonly DeadLetters[]): Graph {
+  const ofTopic = groupBy(items, ({ topic }) => nodeId("topic", "topic", topic));
+  const ofGroup = groupBy(items, ({ group }) => nodeId("reader", "group", group));
+  const nodes = graph.nodes.map((node) => {
+    const own = [...(node.parts?.keys() ?? [node.id])].flatMap((id) => ofTopic.get(id) ?? ofGroup.get(id) ?? []);
+    return own.length ? { ...node, deadLetters: sumTallies(own) } : node;
+  });
+  return { ...graph, nodes };
 }
 
 /** Keeps the edges of some layers, all topics, and the writers and readers that still have an edge. */

@@ -6,6 +6,7 @@ import { toneOf } from "../../lib/health";
 import { withOperand } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Card, Chart, Empty, Loaded, Notice, Stat, Table, Text, Time, View, type Column } from "../../ui";
+import { DeadLettersCard } from "../rejections/DeadLetters";
 import { ActionButton } from "../shared/ActionButton";
 import { TopicLink } from "../shared/Names";
 import { IncompleteCurves } from "../topics/activity";
@@ -149,6 +150,7 @@ function Details({ group, activity }: { group: Group; activity?: Activity }) {
           <Stat label="Members" value={group.members.length} note="over the Kafka protocol" />
         )}
       </div>
+      <DeadLettersCard query={{ group: group.name }} />
       <IncompleteCurves nodes={activity?.missing} />
       {activity && <Curves activity={activity} behind={group.behind} />}
       <Card flush title="Partitions">

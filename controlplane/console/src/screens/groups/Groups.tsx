@@ -16,6 +16,7 @@ import {
   View,
   type Column,
 } from "../../ui";
+import { useDeadLettersColumn } from "../rejections/DeadLetters";
 import { useTextFilter } from "../shared/filter";
 import { GroupLink } from "../shared/Names";
 import { activityPath, measured, type Activity, type GroupSummary } from "./group";
@@ -38,6 +39,10 @@ function useColumns(rows: readonly Row[]): Column<Row>[] {
     pollMs: 3 * POLL_MS,
     keep: true,
   }).data;
+  const deadLetters = useDeadLettersColumn(
+    "group",
+    rows.map((row) => row.name),
+  );
   const of = (row: Row) => activity?.items.find((item) => item.name === row.name);
   const curve = (row: Row) => [...measured(of(row)?.lag), row.lag === null ? null : Number(row.lag)];
   return [
@@ -65,6 +70,7 @@ function useColumns(rows: readonly Row[]): Column<Row>[] {
       cell: (row) =>
         row.behind ? <strong className="toned warning">{duration(row.lag_seconds)}</strong> : duration(row.lag_seconds),
     },
+    ...deadLetters,
   ];
 }
 

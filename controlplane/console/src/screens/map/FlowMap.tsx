@@ -1,6 +1,8 @@
 // Who writes and reads which topic.
 import { useMemo } from "react";
+import { POLL_MS, useApi } from "../../app/hooks";
 import { setQuery, useLocation, useParam } from "../../app/router";
+import type { DeadLettersList } from "../../lib/bodies";
 import type { TopicFlows } from "../../lib/flows";
 import { count } from "../../lib/format";
 import { groupsOf } from "../../lib/map/captions";
@@ -12,6 +14,7 @@ import {
   LAYERS,
   nodeId,
   standsFor,
+  withDeadLetters,
   withLayers,
   type Graph,
   type MapNode,
@@ -32,6 +35,7 @@ import {
   Text,
   View,
 } from "../../ui";
+import { DEAD_LETTERS_MAX, DEAD_LETTERS_PATH, DeadLettersCard } from "../rejections/DeadLetters";
 import { Chain, Diagram, layOutTeams } from "./Diagram";
 import { Export } from "./Export";
 import { Differences, EdgeTable, HiddenGroups } from "./Tables";
@@ -145,8 +149,10 @@ function useSelection(items: readonly TopicFlows[], topic?: string, focus?: stri
   const [team] = useParam("team");
   const [direction] = useParam("direction");
   const wide = useLocation().query.has("wide");
-  const whole = useMemo(() => buildGraph(items, topic, true), [items, topic]);
-  const wholeSplit = useMemo(() => buildGraph(items, topic), [items, topic]);
+  const dead = useApi<DeadLettersList>(`${DEAD_LETTERS_PATH}?limit=${DEAD_LETTERS_MAX}`, { pollMs: 3 * POLL_MS }).data
+    ?.items;
+  const whole = useMemo(() => withDeadLetters(buildGraph(items, topic, true), dead ?? []), [items, topic, dead]);
+  const wholeSplit = useMemo(() => withDeadLetters(buildGraph(items, topic), dead ?? []), [items, topic, dead]);
   return useMemo(() => {
     const chosen = LAYERS.filter((layer) => layers.includes(layer));
     const [joined, split] = [withLayers(whole, chosen), withLayers(wholeSplit, chosen)];
@@ -242,6 +248,7 @@ export function FlowMap() {
           }
         </Loaded>
       </Card>
+      <DeadLettersCard query={{ topic, team }} />
       <Differences topics={items.filter((item) => shown.has(nodeId("topic", "topic", item.topic)))} />
     </View>
   );

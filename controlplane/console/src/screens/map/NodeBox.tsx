@@ -72,7 +72,7 @@ export function NodeBox({ box, colour, focused, dimmed, onPoint, onUnfold }: Nod
           </Text>
         ))}
         {notes.map((note, i) => (
-          <small key={i} className={node.unread || node.lagSeconds ? "toned warning" : "muted"}>
+          <small key={i} className={node.unread || node.lagSeconds || node.deadLetters ? "toned warning" : "muted"}>
             {visible(note) || "Select to unfold"}
           </small>
         ))}

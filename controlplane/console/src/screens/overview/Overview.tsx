@@ -8,6 +8,7 @@ import { bytes, count, duration, plural, rate, UNKNOWN } from "../../lib/format"
 import { urls, withQuery } from "../../lib/urls";
 import { Card, LinkButton, Loaded, MissingNodes, Notice, Sparkline, Stat, Tabs, View } from "../../ui";
 import { measured, type GroupSummary } from "../groups/group";
+import { DeadLettersCard } from "../rejections/DeadLetters";
 import { ThroughputChart } from "../topics/activity";
 import { Findings } from "./Findings";
 import { Health } from "./Health";
@@ -101,6 +102,7 @@ function ClusterOverview() {
       <Waiting />
       <MissingNodes nodes={activity.data?.missing} effect="the figures and lists below are incomplete" />
       <Figures activity={activity.error ? undefined : activity.data} topics={busiest} groups={slowest} />
+      <DeadLettersCard />
       <div className="columns overview">
         <Card title="Throughput">
           <Loaded resource={activity} what="the throughput">

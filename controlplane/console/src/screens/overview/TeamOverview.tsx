@@ -9,6 +9,7 @@ import { Card, Empty, LinkButton, Loaded, MissingNodes, Table, type Column } fro
 import { PROPOSAL_COLUMNS, WAITING_COLUMNS } from "../changes/Changes";
 import type { Proposal } from "../changes/ProposalView";
 import type { WaitingChange } from "../changes/WaitingView";
+import { DeadLettersCard } from "../rejections/DeadLetters";
 import { GroupsCell, LagCell, RateCell, useCurves } from "../topics/activity";
 import { DeniedLogins } from "./DeniedLogins";
 import { MostRejected, nameColumn, useRanking, type Ranking } from "./Rankings";
@@ -82,6 +83,7 @@ export function TeamOverview({ team }: { team: string }) {
         <OwnTopics team={team} topics={topics} />
         <MostRejected topics={rejected} />
       </div>
+      <DeadLettersCard query={{ team }} />
       <DeniedLogins team={team} />
       <Decisions />
     </>

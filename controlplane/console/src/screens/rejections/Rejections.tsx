@@ -2,6 +2,7 @@ import { useLocation, useParam } from "../../app/router";
 import { urls } from "../../lib/urls";
 import { Tabs, View } from "../../ui";
 import { Causes } from "./Causes";
+import { DeadLettersCard } from "./DeadLetters";
 import "./rejections.css";
 import { SetAside } from "./SetAside";
 
@@ -25,6 +26,7 @@ export function Rejections() {
     >
       <Tabs label="Kinds of rejection" tabs={tabs} current={tab} />
       {tab === "causes" ? <Causes /> : <SetAside />}
+      {tab === "causes" && <DeadLettersCard query={{ topic }} />}
     </View>
   );
 }

@@ -8,41 +8,14 @@ import type { Num } from "../../lib/json";
 import { topicPath, urls, withQuery } from "../../lib/urls";
 import { Card, Empty, Loaded, Pager, Table, type Column } from "../../ui";
 import { ActionLink, ActionButton } from "../shared/ActionButton";
-import { GroupLink, TopicLink } from "../shared/Names";
+import { TopicLink } from "../shared/Names";
 import { TopicPicker } from "../shared/TopicPicker";
-import type { TopicItem } from "../shared/types";
+import { DeadLettersCard } from "./DeadLetters";
 import { RedriveDialog, type Source } from "./RedriveDialog";
 
 const PAGE_SIZE = 15;
 
-interface Kind {
-  title: string;
-  subtitle: string;
-  /** What the names of these topics contain. */
-  marker: string;
-  advice: string;
-}
-
-const QUARANTINES: Kind = {
-  title: "Quarantine",
-  subtitle: "Invalid records that were kept. Correct the contract, and then redrive them.",
-  marker: ".quarantine",
-  advice: "Set mode: quarantine in a contract to keep its invalid records instead of rejecting them.",
-};
-
-const DEAD_LETTERS: Kind = {
-  title: "Dead letters",
-  subtitle: "Records that a group could not process. A redrive delivers them to that group alone.",
-  marker: ".dead.",
-  advice: "A group gets a dead-letter topic when it first uses one, named TOPIC.dead.GROUP.",
-};
-
-async function sourceOf(name: string, kind: Kind, signal: AbortSignal): Promise<Source[]> {
-  if (kind === QUARANTINES)
-    return name.endsWith(kind.marker) ? [{ name, topic: name.slice(0, -kind.marker.length) }] : [];
-  const { ladder } = await get<TopicItem>(topicPath(name), { signal });
-  return ladder?.rung === 0 ? [{ name, topic: ladder.topic, group: ladder.group }] : [];
-}
+const MARKER = ".quarantine";
 
 async function sizeOf(name: string, signal: AbortSignal) {
   const { items } = await get<Page<{ start: Num | null; high_watermark: Num | null }>>(topicPath(name, "/partitions"), {
@@ -60,16 +33,14 @@ function Size({ name }: { name: string }) {
   return <span className="toned warning">{records && !error ? `at least ${count(records)}` : "unknown"}</span>;
 }
 
-function Sources({ kind, topic }: { kind: Kind; topic: string }) {
+function Quarantines({ topic }: { topic: string }) {
   const cursor = useCursor(topic);
   const [redriving, setRedriving] = useState<Source>();
   const read = async (at: string | undefined, signal: AbortSignal) => {
-    const path = withQuery("/v1/activity/topics", { search: topic + kind.marker, limit: PAGE_SIZE, cursor: at });
+    const path = withQuery("/v1/activity/topics", { search: topic + MARKER, limit: PAGE_SIZE, cursor: at });
     const { items, next } = await get<Page<{ name: string; derived: boolean }>>(path, { signal });
-    const found = await Promise.all(
-      items.filter((item) => item.derived).map(({ name }) => sourceOf(name, kind, signal)),
-    );
-    return { items: found.flat(), next };
+    const found = items.filter(({ name, derived }) => derived && name.endsWith(MARKER));
+    return { items: found.map(({ name }): Source => ({ name, topic: name.slice(0, -MARKER.length) })), next };
   };
   const sources = useLoad(`${topic} ${cursor.cursor ?? ""}`, (signal) => read(cursor.cursor, signal));
   const download = async (at: string | undefined, signal: AbortSignal) => {
@@ -79,9 +50,6 @@ function Sources({ kind, topic }: { kind: Kind; topic: string }) {
   };
   const columns: Column<Source>[] = [
     { id: "topic", label: "Topic", width: "32%", cell: (source) => <TopicLink name={source.topic} /> },
-    ...(kind === DEAD_LETTERS
-      ? [{ id: "group", label: "Group", cell: ({ group = "" }: Source) => <GroupLink name={group} /> }]
-      : []),
     { id: "records", label: "Records", numeric: true, cell: (source) => <Size name={source.name} /> },
     {
       id: "actions",
@@ -94,11 +62,7 @@ function Sources({ kind, topic }: { kind: Kind; topic: string }) {
             Read
           </ActionLink>
           <ActionButton
-            need={
-              source.group === undefined
-                ? ["topic.redrive", source.topic]
-                : ["group.redrive", source.group, source.topic]
-            }
+            need={["topic.redrive", source.topic]}
             small
             icon="refresh"
             onClick={() => setRedriving(source)}
@@ -111,16 +75,20 @@ function Sources({ kind, topic }: { kind: Kind; topic: string }) {
   ];
   const empty = (
     <Empty icon="ok" title="There are none">
-      {kind.advice}
+      Set mode: quarantine in a contract to keep its invalid records instead of rejecting them.
     </Empty>
   );
   return (
-    <Card flush title={kind.title} subtitle={kind.subtitle}>
+    <Card
+      flush
+      title="Quarantine"
+      subtitle="Invalid records that were kept. Correct the contract, and then redrive them."
+    >
       <Loaded resource={sources} what="the topics">
         {({ items, next }) => (
           <>
             <Table
-              label={kind.title}
+              label="Quarantine"
               columns={columns}
               rows={items}
               download={download}
@@ -143,8 +111,16 @@ export function SetAside() {
       <div className="toolbar">
         <TopicPicker value={topic} onChange={setTopic} placeholder="All topics" />
       </div>
-      <Sources kind={QUARANTINES} topic={topic} />
-      <Sources kind={DEAD_LETTERS} topic={topic} />
+      <Quarantines topic={topic} />
+      <DeadLettersCard
+        query={{ topic }}
+        pageSize={PAGE_SIZE}
+        empty={
+          <Empty icon="ok" title="There are none">
+            A group gets a dead-letter topic when it first uses one, named TOPIC.dead.GROUP.
+          </Empty>
+        }
+      />
     </>
   );
 }

@@ -29,6 +29,7 @@ import {
   type Column,
   type Sort,
 } from "../../ui";
+import { useDeadLettersColumn } from "../rejections/DeadLetters";
 import { ActionButton } from "../shared/ActionButton";
 import { GroupsCell, LagCell, RateCell, RejectedCell, useCurves } from "./activity";
 import { CreateTopic } from "./CreateTopic";
@@ -60,7 +61,7 @@ function Tags({ tags }: Pick<Row, "tags">) {
   );
 }
 
-function columns(stale: boolean, activity?: Activity): Column<Row>[] {
+function columns(stale: boolean, deadLetters: Column<Row>[], activity?: Activity): Column<Row>[] {
   return [
     {
       id: "name",
@@ -116,6 +117,7 @@ function columns(stale: boolean, activity?: Activity): Column<Row>[] {
       numeric: true,
       cell: (row) => <RejectedCell topic={row.name} records={row.rejected_last_hour} />,
     },
+    ...deadLetters,
     { id: "groups", label: "Groups", numeric: true, optional: true, cell: (row) => <GroupsCell topic={row} /> },
     {
       id: "lag_seconds",
@@ -173,6 +175,7 @@ export function TopicList() {
   });
   const names = topics.data?.items.map((topic) => topic.name);
   const activity = useCurves("topic", names).data;
+  const deadLetters = useDeadLettersColumn("topic", names);
   const known = useApi<Page<{ name: string }>>("/v1/teams?limit=1000").data?.items.map(({ name }) => name);
   const teams = [...new Set([...(known ?? topics.data?.items.map((topic) => topic.team ?? "") ?? []), team])].filter(
     Boolean,
@@ -221,7 +224,7 @@ export function TopicList() {
             <div className="topic-list">
               <Table
                 label="Topics"
-                columns={columns(Boolean(topics.error), activity)}
+                columns={columns(Boolean(topics.error), deadLetters, activity)}
                 rows={items}
                 download={path}
                 rowKey={(topic) => topic.name}

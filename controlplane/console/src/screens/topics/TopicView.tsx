@@ -3,6 +3,7 @@ import { useApi } from "../../app/hooks";
 import type { Topic } from "../../lib/contract";
 import { topicPath, urls } from "../../lib/urls";
 import { Badge, LinkButton, Loaded, Tabs, View } from "../../ui";
+import { DeadLettersCard } from "../rejections/DeadLetters";
 import { ActionLink } from "../shared/ActionButton";
 import { Connect } from "./Connect";
 import { DeprecatedBadge, DeprecatedNotice } from "./Deprecated";
@@ -87,6 +88,7 @@ export function TopicView({ name, tab }: { name: string; tab: string }) {
               )}
             </div>
             {loaded.document?.deprecated && <DeprecatedNotice topic={name} deprecated={loaded.document.deprecated} />}
+            {["", "usage"].includes(current.id) && !loaded.discovered && <DeadLettersCard query={{ topic: name }} />}
             <current.content topic={loaded} />
           </>
         )}

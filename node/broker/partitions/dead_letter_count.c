@@ -1,0 +1,80 @@
+#include "broker/dead_letter_count.h"
+#include "broker/partitions/transactions/stable.h"
+
+#include "base/minmax.h"
+#include "catalogue/erasure/erasures.h"
+
+enum { BATCH_COST_BYTES = 512 }; /* in addition to its size, so that small ones are limited too */
+
+struct letter_scan {
+    const struct partition *p;
+    int64_t at, end; /* the offsets that are left */
+    int64_t records, budget_bytes;
+    bool is_stopped;
+};
+
+/* The log can start within a batch. */
+static int64_t count_letters_from(struct slice bytes, int64_t from)
+{
+    struct admit_scratch *scratch = admit_scratch_new();
+    struct admit_cursor c;
+    int64_t n = 0;
+    if (admit_cursor_open(&c, scratch, 0, bytes))
+        while (wire_record_next(&c.it, &c.record, NULL) == 1)
+            n += wire_record_offset(&c.batch, &c.record) >= from;
+    admit_scratch_free(scratch);
+    return n;
+}
+
+static bool count_letter_batch(void *arg, int64_t base_offset, struct slice bytes)
+{
+    struct letter_scan *s = arg;
+    struct wire_batch batch;
+    if (base_offset >= s->end)
+        return false;
+    s->is_stopped = s->budget_bytes <= 0 || wire_batch_parse(bytes, &batch, NULL);
+    if (s->is_stopped)
+        return false;
+    bool is_aborted = batch.attributes & WIRE_BATCH_TRANSACTIONAL &&
+                      partition_is_aborted(s->p, batch.producer_id, base_offset);
+    if (!is_aborted && !(batch.attributes & WIRE_BATCH_CONTROL))
+        s->records += base_offset < s->at ? count_letters_from(bytes, s->at) : batch.records_count;
+    s->at = max_i64(s->at, base_offset + wire_batch_offsets(&batch));
+    s->budget_bytes -= (int64_t)bytes.n + BATCH_COST_BYTES;
+    return true;
+}
+
+static void count_partition_letters(const struct broker *b, struct partition *p,
+                                    int64_t *budget_bytes, struct dead_letter_count *sum)
+{
+    struct letter_scan s = {.p = p,
+                            .at = plog_start_offset(p->log),
+                            .end = partition_stable_offset(p),
+                            .budget_bytes = *budget_bytes};
+    sum->partitions++;
+    sum->bounds += s.at + s.end;
+    if (s.at >= s.end)
+        return;
+    if (!p->outcomes && erasures_count(view_erased(p->topic->view, p->index), s.at, s.end) == 0) {
+        sum->records += s.end - s.at;
+        return;
+    }
+    if (s.budget_bytes <= 0 || plog_scan(b->store, p->log, s.at, count_letter_batch, &s, NULL) ||
+        s.is_stopped) {
+        s.records += max_i64(s.end - s.at, 0);
+        sum->is_upper_bound |= s.at < s.end;
+    }
+    sum->records += s.records;
+    *budget_bytes = s.budget_bytes;
+}
+
+struct dead_letter_count broker_count_dead_letters(const struct broker *b, struct slice topic,
+                                                   int64_t *budget_bytes)
+{
+    const struct topic_row *t = topic_by_name(b, topic);
+    struct dead_letter_count sum = {0};
+    for (int32_t i = 0; t && i < t->partitions_n; i++)
+        if (t->partition[i] && t->partition[i]->lead)
+            count_partition_letters(b, t->partition[i], budget_bytes, &sum);
+    return sum;
+}
