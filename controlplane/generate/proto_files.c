@@ -224,7 +224,9 @@ static void split_set(struct source *s, struct slice set)
 /* ---- Equal types ---- */
 
 struct type_list {
-    struct source_type **item; /* owned */
+    struct type_use {
+        struct source_type *type;
+    } * item; /* owned */
     size_t n, cap;
 };
 
@@ -233,7 +235,7 @@ static void list_named(const struct source *s, struct slice name, struct type_li
     struct source_type *type = type_named(s, name);
     MEM_ROOM(out->item, out->n, out->cap, 16);
     if (type)
-        out->item[out->n++] = type;
+        out->item[out->n++].type = type;
 }
 
 static void list_used_by_field(const struct source *s, struct slice field, struct type_list *out)
@@ -260,14 +262,14 @@ static uint64_t type_signature(const struct source *s, struct source_type *type)
     uint64_t sum = 0;
     list_named(s, type->full_name, &pending);
     while (pending.n > 0) {
-        struct source_type *next = pending.item[--pending.n];
+        struct source_type *next = pending.item[--pending.n].type;
         if (next->reached_from == type)
             continue;
         next->reached_from = type;
         sum += next->own;
         list_used_by_message(s, next->descriptor, &pending);
     }
-    mem_free((void *)pending.item);
+    mem_free(pending.item);
     return hash_bytes(slice_of(&sum, sizeof sum), type->own);
 }
 
@@ -369,20 +371,20 @@ static bool put_home_imports(const struct source *s, const struct source_file *f
         }
     }
     for (size_t i = 0; i < used.n; i++) {
-        const struct source_file *home = used.item[i]->home;
+        const struct source_file *home = used.item[i].type->home;
         struct slice name = file_name_of(s, home), imported;
         bool is_imported = false;
         has_prefix |= home->prefix[0] != '\0';
         for (size_t k = 0; k < s->n; k++) /* directly, or by `import public` */
             is_imported |=
-                slice_eq(s->file[k].module, home->module) && used.item[i]->file == &s->file[k];
+                slice_eq(s->file[k].module, home->module) && used.item[i].type->file == &s->file[k];
         for (struct slice rest = bytes_slice(out);
              !is_imported && next_numbered(&rest, FILE_DEPENDENCY, &imported);)
             is_imported = slice_eq(imported, name);
         if (!is_imported)
             put_item(out, FILE_DEPENDENCY, name);
     }
-    mem_free((void *)used.item);
+    mem_free(used.item);
     return has_prefix;
 }
 

@@ -16,7 +16,7 @@ struct class_node {
 
 struct class_graph {
     struct class_node *node; /* in the order of the module's text */
-    struct class_node **pending;
+    size_t *pending;         /* indexes of nodes */
     struct map by_name;
     size_t n;
 };
@@ -39,7 +39,7 @@ static int compare_places(const void *a, const void *b)
 static void graph_build(struct class_graph *g, const struct module *m)
 {
     g->node = arena_zalloc(m->arena, m->classes.n, sizeof *g->node);
-    g->pending = (struct class_node **)arena_zalloc(m->arena, m->classes.n, sizeof *g->pending);
+    g->pending = arena_zalloc(m->arena, m->classes.n, sizeof *g->pending);
     for (const struct module_class *c = m->made; c; c = c->next)
         g->node[g->n++] = (struct class_node){
             .c = c, .own = hash_bytes(slice_of(&c->shape, sizeof c->shape), name_hash(c))};
@@ -53,16 +53,16 @@ static uint64_t class_signature(struct class_graph *g, size_t index)
 {
     uint64_t sum = 0;
     size_t pending_n = 0;
-    g->pending[pending_n++] = &g->node[index];
+    g->pending[pending_n++] = index;
     g->node[index].reached_from = index + 1;
     while (pending_n > 0) {
-        const struct class_node *node = g->pending[--pending_n];
+        const struct class_node *node = &g->node[g->pending[--pending_n]];
         sum += node->own;
         for (struct slice rest = node->c->types, word; type_next_word(&rest, &word);) {
             struct class_node *used = map_get(&g->by_name, word);
             if (used && used->reached_from != index + 1) {
                 used->reached_from = index + 1;
-                g->pending[pending_n++] = used;
+                g->pending[pending_n++] = (size_t)(used - g->node);
             }
         }
     }
