@@ -212,6 +212,12 @@ void draft_check(struct draft *d)
         check_schema(d, parsed, &errors);
     }
     add_violations(d, &errors);
+    if (d->source->unchecked)
+        draft_add_todo(d, "value.schema", "",
+                       arena_printf(&d->arena,
+                                    "JSON Schema cannot check these limits of the model, so add a "
+                                    "rule for each that matters: %s",
+                                    d->source->unchecked));
     if (d->source->doubts & (1U << CELL_SHORTENED))
         draft_add_todo(d, "value.schema", "",
                        "a column has numbers such as 4.00638E+12, whose digits a spreadsheet has "

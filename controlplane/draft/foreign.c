@@ -166,48 +166,18 @@ static bool begins_as_python(struct slice text)
     return false;
 }
 
-/* Appends the name by which Python imports the file from the current directory. */
-static bool put_module_name(struct slice path, struct bytes *out)
-{
-    (void)slice_take(&path, "./");
-    for (size_t n; (n = identifier_length(path)) > 0; bytes_add_u8(out, '.')) {
-        bytes_add(out, path.p, n);
-        path = slice_from(path, n);
-        if (!slice_take(&path, "/"))
-            return slice_eq_str(path, ".py");
-    }
-    return false;
-}
-
-static void put_python_import(struct slice path, struct bytes *out)
-{
-    struct bytes module = {0};
-    size_t name_at = path.n;
-    while (name_at > 0 && path.p[name_at - 1] != '/')
-        name_at--;
-    bool is_found = put_module_name(path, &module);
-    if (!is_found && name_at > 0) {
-        bytes_clear(&module);
-        is_found = put_module_name(slice_from(path, name_at), &module);
-        bytes_add_str(out, "PYTHONPATH=");
-        shell_add_word(out, slice_of(path.p, name_at));
-        bytes_add_u8(out, ' ');
-    }
-    bytes_printf(out, "python -c 'import json; from %s import ",
-                 is_found ? bytes_cstr(&module) : "MODULE");
-    bytes_free(&module);
-}
-
 static void explain_python(struct slice path, struct slice model, const char *topic,
                            struct bytes *out)
 {
-    model = model.n > 0 ? model : SLICE_LIT("MODEL");
-    bytes_add_str(out, "is Python source, not a sample record. For a pydantic model, draft the "
-                       "contract from the model's JSON Schema:\n  ");
-    put_python_import(path, out);
-    bytes_printf(out, "%.*s; print(json.dumps(%.*s.model_json_schema(mode=\"serialization\")))' | ",
-                 SLICE_FMT(model), SLICE_FMT(model));
-    put_draft_command(topic, "-", out);
+    struct bytes from = {0};
+    path = draft_has_ending(path, ".py") ? path : SLICE_LIT("FILE.py");
+    model = model.n > 0 ? model : SLICE_LIT("CLASS");
+    bytes_printf(&from, "%.*s:%.*s", SLICE_FMT(path), SLICE_FMT(model));
+    bytes_add_str(out, "is Python source, not a sample record. For a pydantic model, name its "
+                       "class. The command then imports the file:\n  ");
+    put_draft_command(topic, "", out);
+    shell_add_word(out, bytes_slice(&from));
+    bytes_free(&from);
 }
 
 bool draft_foreign_explain(struct slice path, struct slice text, const char *topic,

@@ -77,8 +77,9 @@ static void put_introduction(struct draft *d, struct bytes *out)
                                         [SOURCE_PROTOBUF] = "Protobuf schema"};
     const struct draft_source *s = d->source;
     uint32_t n = s->samples.n > 0 ? s->doc.node[0].count : 0;
-    const char *from = n > 0 ? arena_printf(&d->arena, "%u sample record%s", n, n == 1 ? "" : "s")
-                             : arena_printf(&d->arena, "the %s", kinds[s->kind]);
+    const char *from =
+        n > 0 ? arena_printf(&d->arena, "%u sample record%s", n, n == 1 ? "" : "s")
+              : arena_printf(&d->arena, "the %s", s->is_model ? "pydantic model" : kinds[s->kind]);
     put_comment(0,
                 arena_printf(&d->arena, "The contract of %s, made from %s in %s.", d->name, from,
                              strcmp(d->file, "-") == 0 ? "standard input" : d->file),

@@ -4,6 +4,7 @@
 #include "base/json_read.h"
 #include "csv/sheet.h"
 #include "draft/infer.h"
+#include "draft/pydantic.h"
 #include "protobuf/outline.h"
 #include "schema/gaps.h"
 
@@ -372,8 +373,10 @@ static bool read_schema(struct draft_source *s, struct slice text, struct bytes 
                      schema_format_name(s->format), err.msg);
         return false;
     }
-    if (s->kind == SOURCE_JSON_SCHEMA)
+    if (s->kind == SOURCE_JSON_SCHEMA) {
         repair_root(s, compiled);
+        draft_pydantic_repair(s);
+    }
     if (s->kind == SOURCE_PROTOBUF)
         choose_message(s);
     schema_unref(compiled);

@@ -129,7 +129,7 @@ static const struct cli_option adopt_options[] = {
     END_OF_OPTIONS,
 };
 static const struct cli_option new_topic_options[] = {
-    {"from", 0, "FILE", "sample records or a schema; - for standard input"},
+    {"from", 0, "FILE", "sample records, a schema, or FILE.py:CLASS; - for standard input"},
     {"as", 0, "KIND",
      "what FILE contains: records, csv, json-schema, avro or protobuf (default: by its name and "
      "contents)"},
@@ -202,7 +202,8 @@ static const struct cli_command commands[] = {
      "print a first contract from samples or a schema",
      "FILE contains sample records (JSON lines, a JSON array, one JSON value, or CSV) or a schema "
      "(JSON Schema, Avro or Protobuf). Only the names and types of fields are taken from samples, "
-     "never their values.\n\n"
+     "never their values. With FILE.py:CLASS, python3 imports the file, and the schema is that of "
+     "the pydantic model.\n\n"
      "The contract satisfies the cluster's Policies as far as that needs no decision from you. The "
      "fields that you must decide are marked with TODO, and listed on standard error. Without a "
      "cluster, no Policies are considered, and the contract says so. Nothing is changed.\n\n"

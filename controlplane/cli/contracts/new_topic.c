@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "cli/contracts/edition_choice.h"
 #include "cli/contracts/new_topic_cluster.h"
+#include "cli/contracts/new_topic_model.h"
 #include "cli/records/csv_options.h"
 #include "documents/bundle.h"
 #include "documents/text.h"
@@ -82,6 +83,21 @@ static int read_source(const struct cli *c, char separator, struct draft_source 
     return rc;
 }
 
+static int read_model(const struct cli *c, struct draft_source *out)
+{
+    struct bytes text = {0}, why = {0};
+    int rc = cli_read_model(cli_value(c, "from"), &text);
+    out->is_model = true;
+    if (rc == 0 && !draft_source_read(out, SOURCE_JSON_SCHEMA, bytes_slice(&text), 0,
+                                      cli_value(c, "type"), &why)) {
+        cli_tell_input_problems(cli_value(c, "from"), bytes_slice(&why));
+        rc = cli_fail(CLI_USAGE, "the model's JSON Schema cannot be used");
+    }
+    bytes_free(&text);
+    bytes_free(&why);
+    return rc;
+}
+
 static void print_draft(struct draft *d)
 {
     struct bytes text = {0};
@@ -92,6 +108,10 @@ static void print_draft(struct draft *d)
     if (d->cluster.why_no_policies)
         (void)fprintf(stderr, "The contract was made without the cluster's Policies, because %s.\n",
                       d->cluster.why_no_policies);
+    if (d->source->is_pydantics)
+        (void)fputs("note: pydantic's schema omits limits of Decimals, datetimes and keys. To get "
+                    "them all, use --from FILE.py:CLASS\n",
+                    stderr);
     for (size_t i = 0; i < d->todos_n; i++)
         (void)fprintf(stderr, "TODO: %s\n", d->todo[i].text);
     if (d->has_producer == FACT_NO)
@@ -110,7 +130,8 @@ int cli_new_topic(struct cli *c)
     if (rc == 0)
         rc = cli_csv_notation(c, &notation);
     if (rc == 0)
-        rc = read_source(c, notation.separator, &source);
+        rc = cli_names_model(cli_value(c, "from")) ? read_model(c, &source)
+                                                   : read_source(c, notation.separator, &source);
     struct draft *d = MEM_NEW(struct draft);
     d->name = c->argument[0];
     d->file = cli_value(c, "from");

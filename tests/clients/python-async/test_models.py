@@ -35,8 +35,8 @@ def writ(*words, **options):
 @pytest.fixture(scope="module")
 def m(tmp_path_factory):
     directory = tmp_path_factory.mktemp("models")
-    documents = [writ("new", "topic", mode, "--from", "-", "--team", "t", "--offline",  # a TODO would ask for the replacement
-                      input=json.dumps(Order.model_json_schema(mode=mode)).replace("uuid4", "uuid")) for mode in MODES]
+    documents = [writ("new", "topic", mode, "--from", "-", "--team", "t", "--offline",
+                      input=json.dumps(Order.model_json_schema(mode=mode))) for mode in MODES]
     documents += [json.dumps({"kind": "Topic", "name": name, "team": "t", "value": {"format": "json", "schema": schema}})
                   for name, schema in (("price", PRICE), ("placed", PLACED))]
     assert "TODO" not in "".join(documents), documents

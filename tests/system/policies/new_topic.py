@@ -150,7 +150,7 @@ def test_descriptions_of_records_are_not_taken_for_records():
     foreign = [("a.json", json.dumps(api), "writ apply -f a.json"), ("a.yml", json.dumps(api), "AsyncAPI"),
                ("-", "asyncapi: '2.6.0'\r\ninfo:\r\n  title: A\r\n", "AsyncAPI"), ("-", odcs, "ODCS"),
                ("a.yaml", odcs + "extra: !own tag\n", "ODCS"), ("a.json", '{"kind": "DataContract", "schema": []}', "ODCS"),
-               ("models.py", python, "from models import Order;"), ("a.py", "x\n", "model_json_schema"), ("-", python, "Python"),
+               ("models.py", python, "--from 'models.py:Order'"), ("a.py", "x\n", "a.py:CLASS"), ("-", python, "Python"),
                ("a.yaml", "kind: Topic\nname: t\nteam: data\nvalue: {format: json}\n", "already a contract")]
     records = [("a.json", '{"asyncapi": "3.0.0", "downloads": 7}'), ("a.yaml", "kind: DataContract\nid: 7\nstatus: signed\n"),
                ("a.json", json.dumps({"document": api})), ("-", f"{json.dumps(api)}\n" * 2), ("a.jsonl", json.dumps(api)),

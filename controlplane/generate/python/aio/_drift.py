@@ -10,7 +10,10 @@ from pydantic.json_schema import GenerateJsonSchema
 
 from ._shapes import Schema, Shape
 
-_DECIMAL = "x-decimal"
+_DECIMAL = "x-decimal"  # with its limits
+_DRAFTED = "x-drafted"  # the kind of string that `writ new topic` has expressed in patterns, and its limits
+_OWN_WORDS = {"minimum": "ge", "exclusiveMinimum": "gt", "maximum": "le", "exclusiveMaximum": "lt", "multipleOf": "multiple_of"}
+_DECIMAL_LIMITS = (*_OWN_WORDS.values(), "max_digits", "decimal_places")
 # The keywords that decide which values are valid, other than those that contain further schemas.
 _LIMITS = ("format", "pattern", "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf", "minLength",
            "maxLength", "minItems", "maxItems", "uniqueItems", "minProperties", "maxProperties", "dependentRequired", "$ref")
@@ -19,7 +22,31 @@ _CONDITIONS = ("if", "not", "contains", "dependentSchemas")
 
 class _MarkingDecimals(GenerateJsonSchema):  # type: ignore[misc,unused-ignore]
     def decimal_schema(self, schema: Any) -> dict[str, Any]:
-        return {**super().decimal_schema(schema), _DECIMAL: True}
+        return {**super().decimal_schema(schema), _DECIMAL: {word: str(schema[word]) for word in _DECIMAL_LIMITS if word in schema}}
+
+
+def _without_patterns(node: dict[str, Any]) -> Any:
+    """Replaces the patterns of a drafted contract with what their comment says."""
+    comment = node.get("$comment")
+    if "oneOf" in node and isinstance(node.get("discriminator"), dict) and node.get("required") == [node["discriminator"].get("propertyName")]:
+        del node["required"]
+    if not isinstance(comment, str) or not comment.startswith("pydantic: "):
+        return node
+    kind, *limits = comment.removeprefix("pydantic: ").split(", ")
+    kept = {word: value for word, value in node.items() if word not in ("format", "pattern", "allOf", "anyOf", "if", "else")}
+    return kind != "float" and kept | {_DRAFTED: (kind, dict(limit.partition("=")[::2] for limit in limits))}
+
+
+def _drafted_limits(ours: Shape, kind: str, limits: dict[str, str]) -> Iterator[str]:
+    own = "decimal" if _DECIMAL in ours else ours.get("format", "absent")
+    if own != kind:
+        yield f"format is {own} in the model, and {kind} in the contract"
+    for word in _DECIMAL_LIMITS if own == kind == "decimal" else ():
+        first, second = ours.get(word, ours[_DECIMAL].get(word)), limits.get(word)
+        if second is None and word not in _OWN_WORDS.values():
+            continue  # pydantic's own schema has no digits
+        if (None if first is None else float(first)) != (None if second is None else float(second)):
+            yield f"{word} is {'absent' if first is None else first} in the model, and {second or 'absent'} in the contract"
 
 
 def _show(value: Any) -> str:
@@ -95,7 +122,12 @@ class _Comparison:
             if shape.get("additionalProperties") is False and other.get("additionalProperties") is not False:
                 yield f"only the {side} forbids other fields"
             yield from (f"only the {side} has the condition `{word}`" for word in _CONDITIONS if word in shape and word not in other)
-        for word in (*_LIMITS, "default"):
+        if _DRAFTED in theirs:
+            yield from _drafted_limits(ours, *theirs[_DRAFTED])
+        ours = {word: ours[own] for word, own in _OWN_WORDS.items() if own in ours and word in theirs} | ours
+        is_binary = ours.get("format") in ("binary", "base64url")
+        replaced = ("format", "pattern", *(("minLength", "maxLength") if is_binary else ())) if _DRAFTED in theirs else ()
+        for word in (word for word in (*_LIMITS, "default") if word not in replaced):
             # A default_factory has no default in the schema, and a contract need not spell out what a decimal is.
             may_lack = word == "default" or (_DECIMAL in ours and word in ("pattern", "multipleOf", "format"))
             # JSON Schema has only one format for pydantic's uuid4 and its like.
@@ -117,6 +149,8 @@ class _Comparison:
                 yield f"{place}: only the {'model' if is_required else 'contract'} requires this field"
             yield from self.places(place, fields[name], listed[name], is_optional=is_optional)
         for word in ("items", "additionalProperties", "propertyNames"):
+            if word == "propertyNames" and isinstance(theirs.get(word), dict) and _DRAFTED in theirs[word]:
+                continue  # pydantic's own schema does not describe such keys
             if ours.get(word) is not False and theirs.get(word) is not False and (word in ours or word in theirs):
                 yield from self.places(f"{path}/*", ours.get(word, True), theirs.get(word, True))
         patterns, others = ours.get("patternProperties", {}), theirs.get("patternProperties", {})
@@ -130,7 +164,7 @@ class _Comparison:
 def differences(model: Any, schema_text: str) -> list[str]:
     """Returns a line for each difference. pydantic has two schemas for a model, and the contract may follow either."""
     adapter: TypeAdapter[Any] = TypeAdapter(model)
-    contract = Schema.parse(schema_text)
+    contract = Schema(json.loads(schema_text or "true", object_hook=_without_patterns))
     modes: tuple[Literal["serialization", "validation"], ...] = ("serialization", "validation")
     found: list[list[str]] = []
     for mode in modes:
