@@ -62,6 +62,11 @@ add_test(NAME clients_spring
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/spring/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
 set_tests_properties(clients_spring PROPERTIES TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
 
+# writ survey against Apache Kafka.
+add_test(NAME clients_survey
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/survey/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+set_tests_properties(clients_survey PROPERTIES TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
+
 # Four clients recover from each temporary error that the manual lists.
 add_test(NAME clients_temporary
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/temporary/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
