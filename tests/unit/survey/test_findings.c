@@ -313,6 +313,9 @@ static void test_protobuf(void **state)
     w.record[1].value = framed(PROTO, SLICE_LIT("\000\n\077SECRET"));
     w.record[3].value = framed(PROTO, SLICE_LIT("\002\012\n\006SECRET"));
     EXPECT("protobuf record.invalid=1 record.undecodable=1 note.message-types=2 note.email=100");
+    w.record[1].value = framed(PROTO, SLICE_LIT("\000\170\001"));
+    EXPECT("protobuf record.invalid=2 note.message-types=2 note.email=100");
+    EXPECT_IN(json, "the value has a field that its schema does not declare");
     for (int i = 0; i < N; i++) {
         w.record[i].value = i % 2 ? SLICE_LIT("\n\006SECRET") : SLICE_LIT("");
         w.record[i].header = &header;
