@@ -225,8 +225,20 @@ static void list_versions(struct exam *x, const struct contract_choice *c,
         add_version(x, c, &(struct written_type){.writer = x->latest}, result);
 }
 
+static bool reuses_ids(const struct exam *x)
+{
+    for (size_t i = 0; i < x->types_n; i++)
+        if (x->type[i].writer->source->reuses_id)
+            return true;
+    return x->latest != NULL && x->latest->source->reuses_id;
+}
+
 static struct contract_choice choose_registered(struct exam *x, struct survey_result *result)
 {
+    if (reuses_ids(x))
+        return no_schema(
+            "# TODO: Other topics name other schemas by the same IDs, as in another context of\n"
+            "# the registry. All contracts share one set of IDs.\n");
     if (x->mixes_framings)
         return no_schema(
             "# TODO: Some records name their schema in a prefix, and some in a header.\n"

@@ -285,6 +285,7 @@ static bool follow_subject(struct exam *x)
 bool framed_examine_values(struct exam *x)
 {
     struct profile c = take_profile(x, false);
+    writers_begin(x, "value");
     if (c.n == 0 || c.named_n > 0)
         writers_find_latest(x);
     if (c.n == 0)
@@ -334,6 +335,7 @@ void framed_examine_keys(struct exam *x)
     bool mixes_framings = x->mixes_framings; /* drafts say nothing about keys */
     if (x->is_internal || c.are_numbers || c.has_many_ids || c.named_n * 2 <= c.n)
         return;
+    writers_begin(x, "key");
     struct reading *reading = arena_zalloc(&x->arena, x->records_n, sizeof *reading);
     for (size_t i = 0; i < x->records_n; i++) {
         if (x->record[i].key.p == NULL)

@@ -60,6 +60,7 @@ struct source_schema {
     enum survey_lookup status;
     struct frame_name name; /* has the ID, the GUID, or both */
     bool has_guid;
+    bool reuses_id; /* an earlier topic has named another schema by this ID */
     enum schema_format format;
     struct slice text; /* with its references embedded */
 };
@@ -90,7 +91,7 @@ struct survey {
     size_t results_n, results_cap;
     const char **unseen;
     size_t unseen_n, unseen_cap;
-    struct map schemas; /* struct frame_name -> struct source_schema */
+    struct map schemas; /* GUID, or ID of a schema that was found -> struct source_schema */
     int32_t highest_id;
     struct schema *email; /* accepts a JSON string that is an address */
     struct schema_scratch *scratch;
@@ -131,6 +132,8 @@ struct exam {
 
     struct writer *latest; /* of the subject TOPIC-value; NULL: none is known */
     bool lacks_subject;    /* the registry says that there is none */
+    const char *subject;   /* of the values or the keys, whichever are being examined */
+    struct map by_id;      /* what the registry has said for that subject: struct source_schema */
     struct writer writer[SURVEY_WRITERS_MAX];
     size_t writers_n, misses_n;
     struct written_type type[SURVEY_WRITERS_MAX]; /* of the valid values */
@@ -159,6 +162,8 @@ void exam_note_email(struct exam *x, const struct survey_record *r, const char *
 const char *survey_keep_text(struct survey *s, struct slice text);
 
 /* ---- writers.c ---- */
+/* Call before the lookups for values, and before those for keys. `part` is "value" or "key". */
+void writers_begin(struct exam *x, const char *part);
 void writers_find_latest(struct exam *x);
 struct writer *writers_find(struct exam *x, const struct frame_name *name); /* NULL: too many */
 /* Where and how a payload violates the schema, without anything that comes from the payload. */

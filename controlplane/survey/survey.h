@@ -26,10 +26,12 @@ struct survey_schema {
     size_t refs_n;
 };
 
-/* Without a registry, all callbacks are NULL. The survey caches the results by ID and by GUID, and
- * limits the number of requests for a topic. */
+/* Without a registry, all callbacks are NULL. The survey caches the results, and limits the
+ * number of requests for a topic. */
 struct survey_registry {
-    enum survey_lookup (*by_id)(void *arg, int32_t id, struct survey_schema *out);
+    /* Each context of a registry has its own IDs. The registry finds the context by `subject`. */
+    enum survey_lookup (*by_id)(void *arg, int32_t id, const char *subject,
+                                struct survey_schema *out);
     /* For schemas that a header names. `guid` is a UUID as text: GET /schemas/guids/{guid}. */
     enum survey_lookup (*by_guid)(void *arg, const char *guid, struct survey_schema *out);
     enum survey_lookup (*latest)(void *arg, const char *subject, struct survey_schema *out);

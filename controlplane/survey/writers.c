@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-static struct slice keep_whole_text(struct exam *x, const struct survey_schema *found)
+static struct slice whole_text(struct exam *x, const struct survey_schema *found)
 {
     struct schema_reference *refs = arena_zalloc(&x->arena, found->refs_n + 1, sizeof *refs);
     struct slice text = found->text;
@@ -19,7 +19,7 @@ static struct slice keep_whole_text(struct exam *x, const struct survey_schema *
     schema_make_readable(found->format, &text, refs, found->refs_n, &x->arena);
     if (found->refs_n > 0 && schema_bundle(found->format, text, refs, found->refs_n, &whole))
         text = bytes_slice(&whole);
-    text = arena_copy(&x->survey->arena, text);
+    text = arena_copy(&x->arena, text);
     bytes_free(&whole);
     return text;
 }
@@ -30,36 +30,32 @@ static struct slice key_of(const struct frame_name *name)
                     : slice_of(name->guid, sizeof name->guid);
 }
 
-static struct source_schema *keep_source(struct exam *x, const struct frame_name *name,
-                                         enum survey_lookup status,
-                                         const struct survey_schema *found)
+static struct source_schema *missing_source(struct arena *a, enum survey_lookup status)
 {
-    struct survey *s = x->survey;
-    struct source_schema *source = arena_zalloc(&s->arena, 1, sizeof *source);
+    struct source_schema *source = arena_zalloc(a, 1, sizeof *source);
     source->status = status;
-    if (status == SURVEY_SCHEMA_FOUND) {
-        source->name.id = name != NULL && name->id ? name->id : found->id;
-        source->format = found->format;
-        source->text = keep_whole_text(x, found);
-        s->highest_id = (int32_t)max_i64(s->highest_id, source->name.id);
-    }
-    if (name != NULL)
-        map_put(&s->schemas, key_of(name), source);
     return source;
 }
 
-static struct source_schema *source_with_id(const struct exam *x, int32_t id)
-{
-    struct source_schema *known = map_get(&x->survey->schemas, slice_of(&id, sizeof id));
-    return known != NULL && known->status == SURVEY_SCHEMA_FOUND ? known : NULL;
-}
-
-/* One schema has one source_schema, whether it is found by its ID, its GUID or its subject. */
+/* Topics share the source_schema of an ID, whether they find it by that, its GUID or its subject.
+ * Only another text, as in another context of the registry, gets its own. */
 static struct source_schema *share_source(struct exam *x, const struct survey_schema *found)
 {
-    struct source_schema *known = source_with_id(x, found->id);
-    const struct frame_name name = {.id = found->id};
-    return known ? known : keep_source(x, found->id > 0 ? &name : NULL, SURVEY_SCHEMA_FOUND, found);
+    struct survey *s = x->survey;
+    struct slice key = slice_of(&found->id, sizeof found->id), text = whole_text(x, found);
+    struct source_schema *known = map_get(&s->schemas, key);
+    if (known != NULL && known->format == found->format && slice_eq(known->text, text))
+        return known;
+    struct source_schema *source = arena_zalloc(&s->arena, 1, sizeof *source);
+    *source = (struct source_schema){.status = SURVEY_SCHEMA_FOUND,
+                                     .name.id = found->id,
+                                     .reuses_id = known != NULL,
+                                     .format = found->format,
+                                     .text = arena_copy(&s->arena, text)};
+    s->highest_id = (int32_t)max_i64(s->highest_id, found->id);
+    if (known == NULL && found->id > 0)
+        map_put(&s->schemas, key, source);
+    return source;
 }
 
 static struct source_schema *request_by_guid(struct exam *x, const struct frame_name *name)
@@ -70,9 +66,9 @@ static struct source_schema *request_by_guid(struct exam *x, const struct frame_
     writer_guid_text(name, text);
     enum survey_lookup status =
         registry->by_guid ? registry->by_guid(registry->arg, text, &found) : SURVEY_SCHEMA_NOT_SEEN;
-    if (status != SURVEY_SCHEMA_FOUND)
-        return keep_source(x, name, status, NULL);
-    struct source_schema *source = share_source(x, &found);
+    struct source_schema *source = status == SURVEY_SCHEMA_FOUND
+                                       ? share_source(x, &found)
+                                       : missing_source(&x->survey->arena, status);
     memcpy(source->name.guid, name->guid, sizeof name->guid);
     source->has_guid = true;
     map_put(&x->survey->schemas, key_of(name), source);
@@ -85,9 +81,14 @@ static struct source_schema *request_schema(struct exam *x, const struct frame_n
     struct survey_schema found = {0};
     if (name->id == 0)
         return request_by_guid(x, name);
-    enum survey_lookup status =
-        registry->by_id ? registry->by_id(registry->arg, name->id, &found) : SURVEY_SCHEMA_NOT_SEEN;
-    return keep_source(x, name, status, &found);
+    enum survey_lookup status = registry->by_id
+                                    ? registry->by_id(registry->arg, name->id, x->subject, &found)
+                                    : SURVEY_SCHEMA_NOT_SEEN;
+    found.id = name->id;
+    struct source_schema *source =
+        status == SURVEY_SCHEMA_FOUND ? share_source(x, &found) : missing_source(&x->arena, status);
+    map_put(&x->by_id, key_of(name), source);
+    return source;
 }
 
 void writer_guid_text(const struct frame_name *name, char out[SURVEY_GUID_SIZE])
@@ -119,7 +120,8 @@ static struct writer *writer_of(struct exam *x, struct source_schema *source)
 
 struct writer *writers_find(struct exam *x, const struct frame_name *name)
 {
-    struct source_schema *source = map_get(&x->survey->schemas, key_of(name));
+    struct source_schema *source =
+        map_get(name->id ? &x->by_id : &x->survey->schemas, key_of(name));
     bool may_request =
         x->writers_n < SURVEY_WRITERS_MAX && (x->latest != NULL || x->misses_n < SURVEY_MISSES_MAX);
     if (source == NULL && !may_request)
@@ -127,16 +129,26 @@ struct writer *writers_find(struct exam *x, const struct frame_name *name)
     return writer_of(x, source ? source : request_schema(x, name));
 }
 
+void writers_begin(struct exam *x, const char *part)
+{
+    x->subject = arena_printf(&x->arena, "%s-%s", x->topic->name, part);
+    map_free(&x->by_id);
+    x->by_id = (struct map){0};
+}
+
 void writers_find_latest(struct exam *x)
 {
     const struct survey_registry *registry = &x->survey->source.registry;
-    const char *subject = arena_printf(&x->arena, "%s-value", x->topic->name);
     struct survey_schema found = {0};
-    enum survey_lookup status = registry->latest ? registry->latest(registry->arg, subject, &found)
-                                                 : SURVEY_SCHEMA_NOT_SEEN;
+    enum survey_lookup status = registry->latest
+                                    ? registry->latest(registry->arg, x->subject, &found)
+                                    : SURVEY_SCHEMA_NOT_SEEN;
     x->lacks_subject = status == SURVEY_SCHEMA_UNKNOWN;
-    if (status == SURVEY_SCHEMA_FOUND)
-        x->latest = writer_of(x, share_source(x, &found));
+    if (status != SURVEY_SCHEMA_FOUND)
+        return;
+    struct source_schema *source = share_source(x, &found);
+    map_put(&x->by_id, slice_of(&found.id, sizeof found.id), source);
+    x->latest = writer_of(x, source);
 }
 
 /* The declared fields of a message type; NULL if they are not known. */
@@ -209,6 +221,7 @@ void writer_describe(const struct written_type *of, const struct schema_problem 
 
 void writers_free(struct exam *x)
 {
+    map_free(&x->by_id);
     for (size_t i = 0; i < x->writers_n; i++) {
         for (struct map_iter it = {0}; map_next(&x->writer[i].types, &it);)
             schema_types_free(it.value);

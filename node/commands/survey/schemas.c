@@ -176,11 +176,28 @@ static enum survey_lookup find_at(struct schemas *s, const char *path, struct su
     return result;
 }
 
-static enum survey_lookup find_by_id(void *arg, int32_t id, struct survey_schema *out)
+/* It asks with the subject, as deserializers do. Some registries then find only that subject's
+ * schemas, but a topic's subjects can have other names. */
+static enum survey_lookup find_by_id(void *arg, int32_t id, const char *subject,
+                                     struct survey_schema *out)
 {
     struct schemas *s = arg;
+    struct bytes path = {0};
+    bool had_failed = s->failure[0] != '\0';
     arena_reset(&s->arena);
-    return find_at(s, arena_printf(&s->arena, "/schemas/ids/%d", id), out);
+    bytes_printf(&path, "/schemas/ids/%d", id);
+    const char *plain_path = arena_strdup(&s->arena, bytes_slice(&path));
+    query_add(&path, "subject", subject);
+    enum survey_lookup first = find_at(s, bytes_cstr(&path), out);
+    bytes_free(&path);
+    if (first == SURVEY_SCHEMA_FOUND)
+        return first;
+    enum survey_lookup second = find_at(s, plain_path, out);
+    if (second != SURVEY_SCHEMA_FOUND)
+        return first == second ? first : SURVEY_SCHEMA_NOT_SEEN;
+    if (!had_failed)
+        s->failure[0] = '\0';
+    return SURVEY_SCHEMA_FOUND;
 }
 
 static enum survey_lookup find_by_guid(void *arg, const char *guid, struct survey_schema *out)

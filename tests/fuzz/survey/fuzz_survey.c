@@ -8,8 +8,10 @@
 enum { REPEATS = 30, RECORDS_MAX = 60 };
 
 /* IDs 1 to 3 are fixed schemas, and 4 to 6 come from the input. */
-static enum survey_lookup by_id(void *arg, int32_t id, struct survey_schema *out)
+static enum survey_lookup by_id(void *arg, int32_t id, const char *subject,
+                                struct survey_schema *out)
 {
+    (void)subject;
     static const enum schema_format formats[] = {SCHEMA_JSON, SCHEMA_AVRO, SCHEMA_PROTOBUF};
     static const char *const texts[] = {
         "{\"title\":\"A\",\"additionalProperties\":{\"type\":\"string\"}}",
@@ -24,8 +26,7 @@ static enum survey_lookup by_id(void *arg, int32_t id, struct survey_schema *out
 
 static enum survey_lookup latest(void *arg, const char *subject, struct survey_schema *out)
 {
-    (void)subject;
-    return by_id(arg, (int32_t)(((const struct slice *)arg)->n % 8), out);
+    return by_id(arg, (int32_t)(((const struct slice *)arg)->n % 8), subject, out);
 }
 
 static bool count_file(void *arg, const char *name, struct slice text)

@@ -49,9 +49,11 @@ static struct world {
     struct arena arena;
 } w;
 
-static enum survey_lookup by_id(void *arg, int32_t id, struct survey_schema *out)
+static enum survey_lookup by_id(void *arg, int32_t id, const char *subject, struct survey_schema *out)
 {
     (void)arg;
+    if (strcmp(subject, "in-context-value") == 0) /* whose first schema is JSON */
+        id += JSON - ORDER_1;
     w.requests_n++;
     if (w.is_registry_down)
         return SURVEY_SCHEMA_NOT_SEEN;
@@ -65,7 +67,7 @@ static enum survey_lookup by_id(void *arg, int32_t id, struct survey_schema *out
 static enum survey_lookup by_guid(void *arg, const char *guid, struct survey_schema *out)
 {
     bool is_known = strcmp(guid, "61616161-6262-6363-6464-656565656565") == 0;
-    enum survey_lookup status = by_id(arg, is_known ? PROTO : NO_SUCH, out);
+    enum survey_lookup status = by_id(arg, is_known ? PROTO : NO_SUCH, "", out);
     out->id = 0;
     return status;
 }
@@ -73,7 +75,7 @@ static enum survey_lookup by_guid(void *arg, const char *guid, struct survey_sch
 static enum survey_lookup latest(void *arg, const char *subject, struct survey_schema *out)
 {
     (void)subject;
-    return by_id(arg, w.latest, out);
+    return by_id(arg, w.latest, "", out);
 }
 
 static int end(void **state)
@@ -280,6 +282,25 @@ static void test_record_types(void **state)
     EXPECT_IN(draft, "subjects: record");
 }
 
+static void test_an_id_of_another_context(void **state)
+{
+    (void)state;
+    begin("orders", 0);
+    struct survey *s = survey_new(&w.source);
+    for (int i = 0; i < N; i++)
+        w.record[i].value = order(i);
+    assert_string_equal(survey_add(s, &w.topic).format, "avro");
+    w.topic.name = "in-context";
+    for (int i = 0; i < N; i++)
+        w.record[i].value = framed(ORDER_1, SLICE_LIT("{\"id\":\"SECRET\"}"));
+    struct survey_outcome outcome = survey_add(s, &w.topic);
+    assert_string_equal(outcome.format, "json");
+    assert_int_equal(outcome.faults_n, 0);
+    assert_true(survey_write_contracts(s, take_file, NULL));
+    EXPECT_IN(draft, "by the same IDs");
+    survey_delete(s);
+}
+
 static void test_json_schema(void **state)
 {
     (void)state;
@@ -467,6 +488,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_avro),
         cmocka_unit_test(test_record_types),
+        cmocka_unit_test(test_an_id_of_another_context),
         cmocka_unit_test(test_json_schema),
         cmocka_unit_test(test_protobuf),
         cmocka_unit_test(test_plain_json),
