@@ -144,6 +144,8 @@ void clock_open(struct control *c)
     c->telling = MEM_NEW(struct telling);
     clock_begin(&c->clock, thread_boot_ms(), thread_wall_ms(), *c->config.peer_listen != 0);
     c->telling->file = clock_file_open(c->config.dir_fd, &c->clock);
+    if (c->config.development && c->clock.has_gap) /* a laptop is off every night */
+        clock_confirm(&c->clock);
     if (c->clock.jumped)
         log_event(LOG_WARN, "main", "the clock has jumped",
                   LOG_I("by_s", (c->clock.wall_ms - c->clock.own_ms) / 1000),

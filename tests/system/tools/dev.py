@@ -194,6 +194,19 @@ def test_each_dead_letter_is_printed_once():
             assert dev.output().count("dead letter") == 2, dev.output()
 
 
+def test_the_clock_is_trusted_after_a_long_stop():
+    with project() as root:
+        with Dev(root, "--data", "data"):
+            pass
+        for note in root.rglob("clock"):  # the times of the files stand in for it
+            note.unlink()
+        for path in (root / "data").rglob("*"):
+            os.utime(path, (path.stat().st_mtime - 86400,) * 2)
+        with Dev(root, "--data", "data") as dev:
+            status = dev.call("/v1/status")[1]
+            assert '"sure": true' in json.dumps(status) and "jumped" not in json.dumps(status["alarms"]), status
+
+
 def test_one_teams_files():
     """Production also has the platform's Policies and the Grants of other teams."""
     with project() as root:
