@@ -18,6 +18,9 @@ enum {
     INFER_EVIDENCE_MIN = 5,  /* fewer objects cannot show that a name recurs */
     INFER_RARE_ONE_IN = 20,  /* a name in fewer of the objects is left out */
     INFER_OPTIONAL_BASE = 8, /* optional fields that an object may have, besides 2 for each other */
+    INFER_NUMBERED_MIN = 4,  /* so many names with digits can be IDs */
+    INFER_ONE_SIZE_MIN = 8,  /* and so many of one length */
+    INFER_UNIFORM_MIN = 20,  /* so many members of one type make an inner object a map */
 };
 
 static const char *const inferred_formats[] = {"date-time", "date", "uuid", "email"};
@@ -169,6 +172,22 @@ static bool is_identifier(struct slice name)
     return lower > 0 && digits <= 2 && lower + digits + others == name.n;
 }
 
+/* Even names that every object has are keys if they form a series, as cust_01 and cust_02 do. A
+ * whole record can be a wide row of one type, but an inner object seldom is. */
+static bool form_series(const struct sample_member *first, bool is_root)
+{
+    size_t n = 0, numbered = 0, same_size = 0;
+    for (const struct sample_member *m = first; m; m = m->next, n++) {
+        bool has_digit = false;
+        for (size_t i = 0; i < m->name.n; i++)
+            has_digit |= m->name.p[i] >= '0' && m->name.p[i] <= '9';
+        numbered += has_digit;
+        same_size += m->name.n == first->name.n;
+    }
+    return (numbered >= INFER_NUMBERED_MIN && numbered * 2 > n) ||
+           (n >= INFER_ONE_SIZE_MIN && same_size == n) || (!is_root && n >= INFER_UNIFORM_MIN);
+}
+
 /* Removes the members whose names may be data, and returns false if the objects may be maps. A name
  * is steady if nine in ten of the objects that are not empty have it. */
 static bool keep_recurring_members(struct inference *x, struct sample_member **first, size_t filled,
@@ -182,9 +201,10 @@ static bool keep_recurring_members(struct inference *x, struct sample_member **f
         has_data |= !is_identifier(m->name);
     }
     bool is_root = x->pointer.n == 0;
-    bool is_uniform = !is_root && have_one_type(x, *first);
+    bool is_uniform = have_one_type(x, *first);
     if (steady == 0 || (!is_root && filled < INFER_EVIDENCE_MIN) ||
-        (is_uniform && (others > steady || has_data)))
+        (is_uniform && !is_root && (others > steady || has_data)) ||
+        (is_uniform && form_series(*first, is_root)))
         return false;
     bool keeps_others = others <= INFER_OPTIONAL_BASE + 2 * steady && rare <= INFER_OPTIONAL_BASE;
     for (struct sample_member **at = first, *m; (m = *at) != NULL;) {

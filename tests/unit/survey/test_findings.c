@@ -49,7 +49,8 @@ static struct world {
     struct arena arena;
 } w;
 
-static enum survey_lookup by_id(void *arg, int32_t id, const char *subject, struct survey_schema *out)
+static enum survey_lookup by_id(void *arg, int32_t id, const char *subject,
+                                struct survey_schema *out)
 {
     (void)arg;
     if (strcmp(subject, "in-context-value") == 0) /* whose first schema is JSON */
@@ -401,6 +402,26 @@ static void test_maps_and_message_types(void **state)
     EXPECT("json note.message-types=2");
 }
 
+/* Every record has all keys of the map, as the whole value or as a field. */
+static void test_maps_with_constant_keys(void **state)
+{
+    static const char *const ends[] = {"@a.eu", "-e89b-12d3-a456-426614174000", "_7", "-7", "x"};
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof ends / sizeof *ends; i++) {
+        const char *map = "";
+        for (int k = 0; k < 24; k++)
+            map = arena_printf(&w.arena, "%s%c\"SECRET%c%s\":1", map, k ? ',' : '{', 'a' + k,
+                               ends[i / 2]);
+        char value[2048];
+        (void)snprintf(value, sizeof value, "%s%s}%s", i % 2 ? "{\"id\":\"\",\"by\":" : "", map,
+                       i % 2 ? "}" : "");
+        begin("balances", 0);
+        for (int k = 0; k < N; k++)
+            w.record[k].value = slice_str(value);
+        EXPECT("json");
+    }
+}
+
 static void test_text_and_binary_data(void **state)
 {
     (void)state;
@@ -493,6 +514,7 @@ int main(void)
         cmocka_unit_test(test_protobuf),
         cmocka_unit_test(test_plain_json),
         cmocka_unit_test(test_maps_and_message_types),
+        cmocka_unit_test(test_maps_with_constant_keys),
         cmocka_unit_test(test_text_and_binary_data),
         cmocka_unit_test(test_frameworks),
         cmocka_unit_test(test_metadata),
