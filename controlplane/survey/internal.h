@@ -77,7 +77,7 @@ struct survey_result {
     size_t sampled_n, invalid_n, unusual_n;
     size_t unchecked_n; /* records whose schema was not available */
     size_t uncompared_n;
-    bool has_settings;
+    bool has_settings, has_open_transaction;
     struct survey_finding *finding; /* in the order of the codes */
     size_t findings_n;
     struct slice draft; /* YAML; empty: there is none */

@@ -49,23 +49,28 @@ static bool has_finding(const struct survey_result *r, enum survey_code code)
     return false;
 }
 
-enum gap { GAP_DENIED, GAP_FAILED, GAP_SCHEMAS, GAP_SIZE, GAP_SETTINGS, GAPS };
+enum gap { GAP_DENIED, GAP_FAILED, GAP_SCHEMAS, GAP_SIZE, GAP_SETTINGS, GAP_OPEN, GAPS };
 
 static void add_gap(const struct survey *s, enum gap gap, struct survey_totals *t)
 {
     const char *const starts[GAPS] = {
-        "The login may not read", "The survey could not completely read",
+        "The login may not read",
+        "The survey could not completely read",
         s->source.registry.by_id ? "Schemas could not be fetched or compiled for records of"
                                  : "No registry was given, so schemas were not checked in",
         "Only a part of the sample was compared, because of its size, in",
-        "The survey could not read the settings of"};
+        "The survey could not read the settings of",
+        "An open transaction hides the newest records of"};
     struct bytes names = {0};
     size_t n = 0;
     for (size_t i = 0; i < s->results_n; i++) {
         const struct survey_result *r = &s->result[i];
-        const bool has[GAPS] = {has_finding(r, FOUND_DENIED), has_finding(r, FOUND_FAILED),
-                                r->unchecked_n > 0, r->uncompared_n > 0,
-                                !r->has_settings && !has_finding(r, FOUND_DENIED)};
+        const bool has[GAPS] = {has_finding(r, FOUND_DENIED),
+                                has_finding(r, FOUND_FAILED),
+                                r->unchecked_n > 0,
+                                r->uncompared_n > 0,
+                                !r->has_settings && !has_finding(r, FOUND_DENIED),
+                                r->has_open_transaction};
         if (has[gap] && n++ < NAMES_MAX)
             bytes_printf(&names, "%s%s", n > 1 ? ", " : "", r->name);
     }

@@ -75,7 +75,8 @@ static struct survey_result result_of(struct exam *x)
                               .framing = x->framing,
                               .sampled_n = x->records_n,
                               .uncompared_n = x->uncompared_n,
-                              .has_settings = x->topic->has_settings};
+                              .has_settings = x->topic->has_settings,
+                              .has_open_transaction = x->topic->has_open_transaction};
     size_t found_n = 0;
     for (size_t i = 0; i < x->records_n; i++) {
         r.invalid_n += x->state[i] == RECORD_INVALID;

@@ -86,7 +86,8 @@ struct survey_topic {
     size_t settings_n;
     const struct survey_record *record; /* in any order */
     size_t records_n;
-    int64_t now_ms; /* when the last record had been read */
+    bool has_open_transaction; /* the records from its first one on cannot be read yet */
+    int64_t now_ms;            /* when the last record had been read */
 };
 
 /* ---- Results ---- */

@@ -9,6 +9,7 @@
 struct sample_range {
     int32_t partition, leader;
     int64_t start, end; /* `end` is the last stable offset; equal if the offsets are not known */
+    int64_t high_watermark; /* read before `end`, so only an open transaction puts it ahead */
 };
 
 struct sample {

@@ -21,6 +21,8 @@ enum {
     OFFSET_LATEST = -1,
 };
 
+enum bound { BOUND_START, BOUND_HIGH_WATERMARK, BOUND_END, BOUNDS };
+
 struct topic {
     struct survey_topic given;
     struct sample_range *range; /* by partition */
@@ -109,7 +111,7 @@ static void request_settings(struct pass *p)
 }
 
 static void take_offsets(struct pass *p, const struct wire_list_offsets_response_topic *r,
-                         int64_t time)
+                         enum bound bound)
 {
     struct topic *t = find_in_group(p, r->name);
     for (int32_t i = 0; t != NULL && i < r->partitions_n; i++) {
@@ -117,22 +119,23 @@ static void take_offsets(struct pass *p, const struct wire_list_offsets_response
         if (got->partition_index < 0 || got->partition_index >= t->given.partitions)
             continue;
         struct sample_range *range = &t->range[got->partition_index];
+        int64_t *offset[BOUNDS] = {&range->start, &range->high_watermark, &range->end};
         if (got->error_code != 0)
             sample_note_error(&t->failure, got->error_code, got->partition_index);
         else
-            *(time == OFFSET_LATEST ? &range->end : &range->start) = got->offset;
+            *offset[bound] = got->offset;
     }
 }
 
-/* Asks a leader for one end of all its partitions in the group. Returns false if that fails. */
-static bool request_offsets(struct pass *p, int32_t leader, int64_t time)
+/* Asks a leader for one bound of all its partitions in the group. Returns false if that fails. */
+static bool request_offsets(struct pass *p, int32_t leader, enum bound bound)
 {
     struct wire_list_offsets_request_topic topic[GROUP_TOPICS_MAX];
     struct wire_list_offsets_request request = wire_list_offsets_request_default;
     struct kafka *k = &p->brokers->k;
     struct err err;
     void *response = NULL;
-    request.isolation_level = 1;
+    request.isolation_level = bound == BOUND_HIGH_WATERMARK ? 0 : 1;
     request.topics = topic;
     for (const struct topic *t = p->group; t < p->group + p->group_n; t++) {
         struct wire_list_offsets_request_partition *part = NULL;
@@ -149,7 +152,7 @@ static bool request_offsets(struct pass *p, int32_t leader, int64_t time)
                 continue;
             *part = wire_list_offsets_request_partition_default;
             part->partition_index = i;
-            part++->timestamp = time;
+            part++->timestamp = bound == BOUND_START ? OFFSET_EARLIEST : OFFSET_LATEST;
         }
     }
     if (request.topics_n == 0)
@@ -158,7 +161,7 @@ static bool request_offsets(struct pass *p, int32_t leader, int64_t time)
     if (brokers_account(p->brokers, leader, WIRE_LIST_OFFSETS, rc, &err) == 0) {
         const struct wire_list_offsets_response *r = response;
         for (int32_t i = 0; i < r->topics_n; i++)
-            take_offsets(p, &r->topics[i], time);
+            take_offsets(p, &r->topics[i], bound);
         return true;
     }
     for (int32_t i = 0; i < request.topics_n; i++) {
@@ -176,8 +179,9 @@ static void check_ranges(struct topic *t)
         struct sample_range *range = &t->range[i];
         if (range->start < 0 || range->end < 0) {
             sample_note_error(&t->failure, WIRE_E_LEADER_NOT_AVAILABLE, i);
-            range->start = range->end = 0;
+            range->start = range->end = range->high_watermark = 0;
         }
+        t->given.has_open_transaction |= range->high_watermark > range->end;
     }
 }
 
@@ -243,8 +247,9 @@ static size_t run_pass(struct pass *p, const char **name, size_t n)
             take_metadata(p, name[at + i], &p->group[i]);
         request_settings(p);
         for (int32_t i = 0; metadata != NULL && i < metadata->brokers_n; i++)
-            if (request_offsets(p, metadata->brokers[i].node_id, OFFSET_EARLIEST))
-                (void)request_offsets(p, metadata->brokers[i].node_id, OFFSET_LATEST);
+            for (enum bound bound = 0; bound < BOUNDS; bound++)
+                if (!request_offsets(p, metadata->brokers[i].node_id, bound))
+                    break;
         for (size_t i = 0; i < p->group_n; i++)
             if (!read_topic(p, &p->group[i]))
                 name[put_off_n++] = p->group[i].given.name;

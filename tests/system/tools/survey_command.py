@@ -112,6 +112,8 @@ def test_the_newest_committed_records_are_spread_over_the_partitions(s):
         producer.produce("new.transactions", bad)
         node.wait(lambda: len(s.n.records("new.transactions", "%o")) == 23)
         found = counts(s, s.n.kafka, "--topic", "new.*", "--sample", "20", config=registry(s))
+        summary = run(s, s.n.kafka, "--topic", "new.*", "--sample", "1").stdout
+    assert "An open transaction hides the newest records of 1 topic: new.transactions." in summary, summary
     assert found == {"new.skewed": (20, 2), "new.empty": (0, 0), "new.transactions": (20, 0)}, found
 
 
