@@ -132,7 +132,7 @@ static void put_contract(struct exam *x, const struct needs *n, const struct con
     json_member_cstr(&w, "kind", "Topic");
     json_member_cstr(&w, "name", x->topic->name);
     json_member_cstr(&w, "team", SURVEY_TEAM);
-    json_member_int(&w, "edition", 2027);
+    json_member_int(&w, "edition", EDITION_LAST);
     json_member_cstr(&w, "mode", "shadow");
     json_member_int(&w, "partitions",
                     min_i64(max_i64(x->topic->partitions, 1), POLICY_PARTITIONS_MAX));
