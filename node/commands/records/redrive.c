@@ -58,6 +58,7 @@ struct redrive {
     size_t reasons_n;
     struct progress progress;
     struct bytes batch; /* the batch being submitted */
+    bool is_cut;        /* its first records have been deleted */
 };
 
 static volatile sig_atomic_t stopped;
@@ -240,8 +241,8 @@ static int submit(struct redrive *r, int32_t from, const struct wire_batch *b, i
         while (write_again(r, &rc, &since_ms, err));
     }
     /* An interrupted redrive already stored this batch, at a time when fewer of its records were
-     * superseded. */
-    if (rc == ERR_CONFLICT && left_out > 0 && answer != NULL &&
+     * superseded or deleted. */
+    if (rc == ERR_CONFLICT && (left_out > 0 || r->is_cut) && answer != NULL &&
         answer->error_code == WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER)
         return 0;
     if (rc == ERR_CONFLICT && keeps && left_out > 0 &&
@@ -338,6 +339,18 @@ struct fetched {
     struct records_aborted aborted;
 };
 
+static int hand_over_from(struct redrive *r, int32_t partition, struct wire_batch b, int64_t start,
+                          bool *waits, struct err *err)
+{
+    struct bytes room = {0};
+    r->is_cut = b.base_offset < start;
+    int rc = redrive_drop_deleted(&b, start, &room, err);
+    if (rc == 0 && b.records_count > 0)
+        rc = hand_over(r, partition, &b, waits, err);
+    bytes_free(&room);
+    return rc;
+}
+
 /* Moves *next to the end if the rest has to wait. */
 static int redrive_batches(struct redrive *r, int32_t partition, struct fetched *f, int64_t *next,
                            int64_t end, struct err *err)
@@ -349,7 +362,7 @@ static int redrive_batches(struct redrive *r, int32_t partition, struct fetched 
         bool waits = false;
         rc = wire_batch_parse(records, &b, err);
         if (rc == 0 && !records_are_void(&f->aborted, &b) && b.records_count > 0)
-            rc = hand_over(r, partition, &b, &waits, err);
+            rc = hand_over_from(r, partition, b, *next, &waits, err);
         if (rc == 0 && waits) {
             r->undecided += (uint64_t)(end - *next);
             *next = end;

@@ -133,3 +133,32 @@ void redrive_parts_free(struct redrive_parts *parts)
     mem_free(parts->part);
     *parts = (struct redrive_parts){0};
 }
+
+int redrive_drop_deleted(struct wire_batch *b, int64_t start, struct bytes *room, struct err *err)
+{
+    struct wire_batch whole = *b, rest = {0};
+    struct bytes plain = {0};
+    struct wire_record_iter it;
+    struct wire_record record;
+    struct wire_batch_builder builder;
+    if (b->base_offset >= start)
+        return 0;
+    whole.attributes &= ~WIRE_BATCH_LOG_APPEND_TIME; /* so that the records keep their own times */
+    int rc = wire_record_iter_open(&it, &whole, REDRIVE_RECORDS_MAX_BYTES, NULL, &plain, err);
+    wire_batch_builder_init(&builder, wire_batch_codec(b));
+    while (rc >= 0 && (rc = wire_record_next(&it, &record, err)) == 1)
+        if (wire_record_offset(&whole, &record) >= start)
+            wire_batch_builder_copy(&builder, &whole, &record, NULL, 0);
+    bytes_clear(room);
+    if (rc == 0 && builder.records_count > 0)
+        rc = wire_batch_builder_finish(&builder, room, err);
+    if (rc == 0 && room->n > 0)
+        rc = wire_batch_parse(bytes_slice(room), &rest, err);
+    b->base_timestamp = rest.base_timestamp;
+    b->records_count = rest.records_count;
+    b->records = rest.records;
+    b->bytes = rest.bytes;
+    wire_batch_builder_free(&builder);
+    bytes_free(&plain);
+    return rc;
+}

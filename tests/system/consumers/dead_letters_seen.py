@@ -134,12 +134,12 @@ def test_counts_and_descriptions() -> None:
             [described] = json.loads(writ_as(n, root, "describe", kind, name, "-o", "json").stdout)["dead_letters"]
             assert (described["records"], [letter["reason"] for letter in described["newest"]]) == (5, ["no stock"] * 5), described
         with Client(n) as client:
-            for offset, left in (1, 4), (2, 3):  # within a batch, and at a marker
+            for offset, left in (1, 4), (2, 3), (4, 2):  # within a batch, at a marker, and within the next batch
                 cut = {"topics": [{"name": dead, "partitions": [{"offset": offset}]}], "timeout_ms": 60000}
                 assert client.call("DeleteRecords", cut)["topics"][0]["partitions"][0]["error_code"] == 0
                 await_listed(n, "", ("billing", left, "exact"))
         redriven = writ_as(n, root, "redrive", "shop.a", "--group", "billing")
-        assert "3 records went" in redriven.stdout, redriven
+        assert "2 records went" in redriven.stdout, redriven
         await_listed(n, "")
         give_up(n, dead, 12, "-X", "transactional.id=billing", size=500_000)
         wait(lambda: listed(n, "", None, "accuracy") == [("at-most",)] and listed(n)[0][1] >= 12, seen=lambda: listed(n))

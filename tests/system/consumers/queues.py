@@ -215,6 +215,18 @@ def test_a_redrive_leaves_out_dead_letters_whose_key_has_changed_since() -> None
             assert mail.process({2: ACCEPT}) == {2: 1} and dead_letters(n) == []
 
 
+def test_a_redrive_leaves_out_the_deleted_letters_of_a_batch() -> None:
+    with node.Node(*FLAGS) as n:
+        declare(n, retry=["1d"])
+        with Worker(n, JOBS, "mail") as mail:
+            n.produce(JOBS, ["a", "b", "c"])
+            assert len(mail.process({0: REJECT, 1: REJECT, 2: REJECT})) == 3
+            node.wait(lambda: dead_letters(n) == ["a", "b", "c"])
+            writ(n, "topic", "cut", DEAD, "--before", "1", "--accept", "loses-records")
+            assert "2 records went" in writ(n, "redrive", JOBS, "--group", "mail") and dead_letters(n) == []
+            assert mail.process({1: ACCEPT, 2: ACCEPT}) == {1: 1, 2: 1}
+
+
 def test_a_redrive_keeps_the_dead_letters_that_cannot_return() -> None:
     def redrive(*flags: str) -> Any:
         return json.loads(writ(n, "redrive", JOBS, "--group", "mail", "-o", "json", *flags))

@@ -158,6 +158,17 @@ def test_deletions_that_are_forgotten() -> None:
         assert redrive(n, "--accept", "restores-deleted-keys") == {"accepted": 1}
 
 
+def test_deleted_records_of_a_batch_stay_deleted() -> None:
+    for more in {}, COMPACT:
+        with node.Node() as n:
+            contract(n, 0, **more)
+            send(n, [(key, -1, NOW + i) for i, key in enumerate("abcd")] + [("e", -9)], [("f", -1)], compression_type="gzip")
+            writ(n, "topic", "cut", "state.quarantine", "--before", "2", "--accept", "loses-records")
+            contract(n, -1, **more)
+            assert redrive(n, "--dry-run") == redrive(n) == {"accepted": 3, "refused": 1}
+            assert state(n) == dict.fromkeys("cdf", -1)
+
+
 def test_repeats_are_counted() -> None:
     once = {"once": {"header": "id", "window": "1d"}}
     with node.Node() as n:
