@@ -32,7 +32,7 @@ static struct queue_request *request_begin(struct exchange *x)
     const struct view_topic *t = view_topic_by_name(v, x->param[0]);
     struct slice group = x->param[1];
     struct read_problem problem;
-    if (!read_is_allowed(x, x->param[0], t, &problem)) {
+    if (!read_is_allowed(x, NULL, x->param[0], t, &problem)) {
         read_problem_respond(x, &problem);
     } else if (group.n > READ_GROUP_MAX_BYTES || !utf8_valid(group) ||
                slice_find(group, '\0') != NULL) {

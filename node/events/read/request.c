@@ -49,8 +49,15 @@ bool read_is_masked(const struct exchange *x, const struct view_topic *t)
     return disclose(x, t, PURPOSE_COMPARE, VIEW_LEASE_VALID) != DISCLOSURE_REAL;
 }
 
-bool read_is_allowed(struct exchange *x, struct slice name, const struct view_topic *t,
-                     struct read_problem *problem)
+bool read_is_of_reasons(const struct read_query *q, const struct view_topic *t)
+{
+    const struct filter_term *term = q != NULL && q->group.n == 0 ? q->filter.first : NULL;
+    return t != NULL && t->kind == TOPIC_DEAD_LETTERS && term != NULL && term->next == NULL &&
+           term->kind == FILTER_FIELD && slice_eq_str(term->name, "/-");
+}
+
+bool read_is_allowed(struct exchange *x, const struct read_query *q, struct slice name,
+                     const struct view_topic *t, struct read_problem *problem)
 {
     const struct view *v = gateway_view(x->gateway);
     bool entered = caller_has_entered(&x->caller);
@@ -84,7 +91,8 @@ bool read_is_allowed(struct exchange *x, struct slice name, const struct view_to
         read_problem_set(problem, 503, "catalogue.unconfirmed", "%s",
                          view_unconfirmed_reason(v, gateway_lease(x->gateway)));
     else {
-        read_flows_note_use(x->gateway, &x->caller, t, false);
+        if (!read_is_of_reasons(q, t))
+            read_flows_note_use(x->gateway, &x->caller, t, false);
         return true;
     }
     return false;
@@ -117,7 +125,7 @@ static bool add_topic(struct read_request *r, struct exchange *x, struct slice n
     if (r->ticket != NULL &&
         (t == NULL || memcmp(t->id.bytes, r->ticket->topic_id, sizeof t->id.bytes) != 0))
         return fail(problem, 403, "ticket.scope", "the ticket is for another topic");
-    if (!read_is_allowed(x, name, t, problem))
+    if (!read_is_allowed(x, &r->query, name, t, problem))
         return false;
     read_seen_note(x->gateway, &x->caller, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, name);
     exchange_audit_read(x, name);

@@ -34,8 +34,11 @@ bool read_request_parse(struct read_request *r, struct exchange *x, bool paged,
 
 /* Whether the caller gets the topic's records masked. t may be NULL. */
 bool read_is_masked(const struct exchange *x, const struct view_topic *t);
-/* Whether the caller may read the topic now. t may be NULL. */
-bool read_is_allowed(struct exchange *x, struct slice name, const struct view_topic *t,
-                     struct read_problem *problem);
+/* Whether the query asks for dead letters without their values, as writ describe does for their
+ * reasons. That does not make the caller a reader of the topic. q and t may be NULL. */
+bool read_is_of_reasons(const struct read_query *q, const struct view_topic *t);
+/* Whether the caller may read the topic now. q and t may be NULL. */
+bool read_is_allowed(struct exchange *x, const struct read_query *q, struct slice name,
+                     const struct view_topic *t, struct read_problem *problem);
 
 #endif

@@ -253,7 +253,7 @@ static void next_request(void *arg)
         const struct view_topic *t =
             view_topic_by_id(gateway_view(s->gateway), &s->request->id[s->topic]);
         struct read_problem p;
-        if (!read_is_allowed(s->group.exchange, s->request->name[s->topic],
+        if (!read_is_allowed(s->group.exchange, &s->request->query, s->request->name[s->topic],
                              t && !t->kept_until_ms ? t : NULL, &p)) {
             finish(s, &p);
             return;

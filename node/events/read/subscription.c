@@ -478,7 +478,8 @@ static bool check_topics(struct subscription *s)
     struct read_problem p;
     s->must_check = false;
     for (size_t i = 0; i < s->request.topics_n; i++) {
-        if (!read_is_allowed(s->exchange, s->request.name[i], s->topic[i]->topic, &p)) {
+        if (!read_is_allowed(s->exchange, &s->request.query, s->request.name[i], s->topic[i]->topic,
+                             &p)) {
             s->sink->ended(s->arg, &p);
             return false;
         }
@@ -500,8 +501,10 @@ static void announce(struct subscription *s)
 static void count_flows(struct subscription *s, struct gateway *g, const struct caller *c)
 {
     for (size_t i = 0; i < s->request.topics_n; i++) {
-        if (s->topic[i]->topic != NULL && (s->uncounted[i].records > 0 || !s->counted))
-            read_flows_count(g, c, s->topic[i]->topic, s->uncounted[i]);
+        const struct view_topic *t = s->topic[i]->topic;
+        if (t != NULL && (s->uncounted[i].records > 0 || !s->counted) &&
+            !read_is_of_reasons(&s->request.query, t))
+            read_flows_count(g, c, t, s->uncounted[i]);
         s->uncounted[i] = (struct flow_counts){0};
     }
     s->counted = true;

@@ -114,6 +114,20 @@ def test_a_reason_of_a_masked_topic_needs_clearance(n: MemberNode) -> None:
     assert "cannot mail ann@example.com" in on_terminal(n, user("bob"), *words)
 
 
+def test_a_description_makes_no_reader(n: MemberNode) -> None:
+    def readers() -> list[str]:
+        return [r["principal"] for item in send(n, None, "GET", "/v1/flows?topic=" + dead)[1]["items"] for r in item["http_readers"]]
+
+    dead = "shop.r.dead.billing"
+    contract(n, "shop.r")
+    with Client(n, "bob") as bob:
+        assert bob.send(dead, connect("shop.r", 0)) == 0
+    assert "not Avro" in on_terminal(n, user("sam"), "describe", "topic", "shop.r")
+    assert send(n, "bob", "GET", f"/v1/topics/{dead}/records?fields=/n")[1]["items"]
+    wait(lambda: "bob" in readers(), seen=readers)
+    assert readers() == ["bob"]
+
+
 def test_counts_and_descriptions() -> None:
     with Node("--governance", "optional") as n, Receiver() as r:
         apply(n, None, team("shop"))
