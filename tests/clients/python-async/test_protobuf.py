@@ -66,7 +66,9 @@ def test_other_versions_of_a_file(base, tmp_path):
     later = compile_own(tmp_path / "later", money="message First {} " + MONEY.replace("enum", "string note = 3; enum"))
     assert not python(source, base / "old", base / "new", later)
     assert not python(source, base / "old", base / "new", compile_own(tmp_path / "unrelated", money="message Coin {}"))
-    assert "Money.whole_cents differs" in python(source, base / "old", base / "new", compile_own(tmp_path / "other", money=MONEY.replace("int64", "string")))
+    paths = base / "old", base / "new", compile_own(tmp_path / "other", money=MONEY.replace("int64", "string"))
+    assert "Money.whole_cents differs" in python(f"import acme.v1.money_pb2; {source}", *paths)
+    assert not python("import old.fare; old.fare.Fare().price.whole_cents = 1", *paths), "a module that is not used does no harm"
 
 
 def test_equal_types_are_one_class(base):

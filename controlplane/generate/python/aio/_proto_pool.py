@@ -4,6 +4,7 @@ An application may have its own modules for the same files. They are imported fi
 have the same classes. Any other file is registered as protoc would register it, under its import path."""
 from __future__ import annotations
 
+import ast
 import contextlib
 import importlib
 import pathlib
@@ -34,8 +35,18 @@ def _own_modules(file: Any, path: str) -> Iterator[str]:
         for module in found:
             with contextlib.suppress(OSError):
                 text = module.read_text(errors="replace")
-                if path or (file.package in text and re.search(rf"\b_({names})\b", text)):
+                if (path or (file.package in text and re.search(rf"\b_({names})\b", text))) and not _would_conflict(file, text):
                     yield ".".join(module.relative_to(root).with_suffix("").parts)
+
+
+def _would_conflict(file: Any, module_text: str) -> bool:
+    """Importing such a module would make the package fail, although the process may never use the module."""
+    literal = re.search(r"AddSerializedFile\((b'.*')\)$", module_text, re.MULTILINE)
+    if not literal:
+        return False
+    theirs = descriptor_pb2.FileDescriptorProto.FromString(ast.literal_eval(literal[1]))
+    own_names, their_names = ({kind.name for kind in (*one.message_type, *one.enum_type)} for one in (file, theirs))
+    return theirs.package == file.package and bool(own_names & their_names) and any(_conflicts(file, theirs, "message_type"))
 
 
 def _find_file(file: Any) -> Any:
