@@ -167,10 +167,12 @@ static bool is_decimal_string(struct model_repair *r, uint32_t node, struct unio
         return has_decimal_pattern(r, node);
     if (find_limits(r, node, outside_union, limit))
         return true;
-    bool follows_number =
-        r->doc->node[node].count == 1 && member_is(r->doc, at.before, "type", "number");
-    r->has_guessed |= follows_number;
-    return follows_number;
+    /* Without a limit, this is also the schema of `float | str`, whose text must stay valid. */
+    bool follows_limited_number = r->doc->node[node].count == 1 &&
+                                  member_is(r->doc, at.before, "type", "number") &&
+                                  find_limits(r, node, at, limit);
+    r->has_guessed |= follows_limited_number;
+    return follows_limited_number;
 }
 
 static void note_unchecked(struct model_repair *r, uint32_t node, struct slice what)
@@ -428,8 +430,8 @@ void draft_pydantic_repair(struct draft_source *s)
     if (r.is_changed && !s->is_model)
         s->repair = arena_printf(
             &s->arena, "pydantic's schema was corrected where it differs from the model.%s",
-            r.has_guessed ? " Each `number or string` was taken for a Decimal. If one is a float | "
-                            "str, remove its patterns."
+            r.has_guessed ? " Each `number or string` with a limit was taken for a Decimal. If one "
+                            "is a float | str, remove its patterns."
                           : "");
     bytes_free(&r.unchecked);
     bytes_free(&text);

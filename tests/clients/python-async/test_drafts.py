@@ -64,7 +64,7 @@ URLS = ["https://example.com/a|b?q=[1]#c", "ftp://example.com/", "mailto:a@examp
 IDS = [str(UUID(int=1, version=4)), str(UUID(int=1, version=1)), "7"]
 # The type, the drafts that must accept what it writes, those that must reject what it rejects, and values for both.
 CASES = [
-    (Decimal, ALL, BOUNDED, DECIMALS),
+    (Decimal, ALL, MODEL, DECIMALS),
     *((limited(Decimal, **{word: Decimal(bound)}), ALL, BOUNDED, DECIMALS)
       for word in ("ge", "gt", "le", "lt") for bound in ("0", "0.01", "100", "-12.5", "1.5E-7")),
     *((limited(Decimal, multiple_of=Decimal(step)), ALL, BOUNDED, DECIMALS) for step in ("1", "0.01", "0.05", "0.25")),
@@ -92,6 +92,7 @@ CASES = [
     (dict[Decimal, int], ALL, MODEL, [{"1.5": 1}, {"a": 1}]),
     (limited(Cat | Dog, discriminator="kind"), ALL, ALL, [{"kind": "cat", "petName": "a"}, {"kind": "cat", "petName": "a", "age": 1}, {"age": 1},
                                                          {"kind": "dog", "age": 1}, {"kind": "cow"}]),
+    (float | str, ALL, ALL, [1.5, "free", None]),
     (Gauge, MODEL, MODEL, [{"level": "Infinity"}, {"level": "-Infinity"}, {"raw": "YQ=="}, {"raw": "YWJjZA=="}, {"raw": "YWJjZGU="}])]
 Everything = create_model("Everything", **{f"field_{n}": (kind, Field(default_factory=list)) for n, (kind, *_) in enumerate(CASES)})
 
@@ -155,6 +156,6 @@ def test_what_cannot_be_checked_is_a_todo():
 
 
 def test_other_schemas_are_kept():
-    assert "pattern:" not in draft("model", "Reading").stdout and "taken for a" in draft("validation", "Reading").stdout
+    assert all("pattern:" not in draft(way, "Reading").stdout for way in ALL)
     schema = {"type": "object", "properties": {"wait": {"type": "string", "format": "duration"}, "a": {"anyOf": [{"type": "number"}, {"type": "string"}]}}}
     assert "pattern:" not in run("new", "topic", "t", "--from", "-", "--offline", input=json.dumps(schema))
