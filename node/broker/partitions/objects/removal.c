@@ -55,7 +55,7 @@ struct object_host object_keeper_host(struct object_keeper *k)
     const struct broker *b = k->broker;
     return (struct object_host){.now_ms = b->now_ms,
                                 .time_ms = b->time_ms,
-                                .time_doubted = b->early_ms != b->late_ms,
+                                .time_doubted = b->group_time.doubted,
                                 .committed = k->partition->high_watermark,
                                 .append = append_record,
                                 .arg = k};
