@@ -84,7 +84,7 @@ void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool f
     part->is_first = first;
     /* A consumer that stays connected across a reset of writ dev continues at the start. Its
      * auto.offset.reset could skip the next test's records, or fail. */
-    if (part->offset < start && start <= p->emptied_offset && work->hides_gaps)
+    if (part->offset >= 0 && part->offset < start && start <= p->emptied_offset && work->hides_gaps)
         part->offset = part->from = start;
     /* The offset is below a log start that may not be reported to consumers yet, so wait. */
     if (part->offset < start && work->follower < 0 && (!p->lead || start_for_clients(p) < 0)) {
