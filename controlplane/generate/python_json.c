@@ -489,8 +489,11 @@ static const char *type_of(struct typing *t, uint32_t node, struct slice hint)
 const char *types_of_json(struct module *m, const struct json_doc *schema, struct slice hint,
                           const char **known)
 {
-    struct typing t = {
-        .m = m, .doc = schema, .known = known, .shapes = {schema, m->arena}, .is_named = true};
+    struct typing t = {.m = m,
+                       .doc = schema,
+                       .known = known,
+                       .shapes = {.doc = schema, .arena = m->arena},
+                       .is_named = true};
     return type_of(&t, 0, hint);
 }
 
