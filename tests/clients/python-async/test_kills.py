@@ -84,7 +84,7 @@ def place(port, number):
 def test_exactly_the_stored_orders_are_confirmed_and_handled(way, tmp_path):
     model, contract, package, service = (example(PAGE, name) for name in ("model", "contract", "package", "service"))
     contract = model.replace("/tmp/shop-app", "/tmp/").replace("pip install fastapi uvicorn\n", "") + contract
-    contract += "sed -i 's/^partitions: 1$/partitions: 3\\nreplicas: 3\\nmin_insync_replicas: 2/' orders.yaml\nwrit apply -f orders.yaml\n"
+    contract += "sed -i 's/^partitions: 1$/partitions: 3\\nreplicas: 3\\nmin_insync_replicas: 2/' orders.yaml\nwrit apply -f orders.yaml -f team.yaml\n"
     contract += "sed -i 's/Field(ge=0)/Field()/' shop.py\n"  # so that it is the cluster that rejects an order
     with Cluster("--set", "group-initial-rebalance-delay=0s") as c, contextlib.ExitStack() as stack:
         server = f"export WRIT_SERVER={c.me['admin']} WRIT_TOKEN={c.status['token']}"
