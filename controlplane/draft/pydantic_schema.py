@@ -43,7 +43,7 @@ def stated(schema: Any, *words: str) -> list[str]:
     return [word for word in words if schema.get(word) is not None]
 
 
-class Complete(GenerateJsonSchema):
+class Complete(GenerateJsonSchema):  # type: ignore[misc,unused-ignore]
     def decimal_schema(self, schema: Any) -> Schema:
         if schema.get("allow_inf_nan"):
             return {"type": "string", "$comment": "pydantic: decimal", "pattern": r"^-?([0-9]+(\.[0-9]+)?(E[+-][0-9]+)?|Infinity|s?NaN)$"} | {
@@ -52,7 +52,7 @@ class Complete(GenerateJsonSchema):
         return {"type": "string", "format": "decimal"} | {word: str(schema[word]) for word in limits}
 
     def float_schema(self, schema: Any) -> Schema:
-        found = super().float_schema(schema)
+        found: Schema = super().float_schema(schema)
         if self._config.ser_json_inf_nan != "strings" or not schema.get("allow_inf_nan", self._config.allow_inf_nan):
             return found
         low, high = (any(math.isfinite(schema[word]) for word in stated(schema, *words)) for words in (BOUNDS[:2], BOUNDS[2:]))
@@ -61,7 +61,8 @@ class Complete(GenerateJsonSchema):
 
     def bytes_schema(self, schema: Any) -> Schema:
         """The limits count bytes, and those of JSON Schema count characters."""
-        found, encoding = super().bytes_schema(schema), self._config.ser_json_bytes
+        found: Schema = super().bytes_schema(schema)
+        encoding = self._config.ser_json_bytes
         if not stated(schema, "min_length", "max_length"):
             return found
         low, high = found.pop("minLength", 0), found.pop("maxLength", None)
@@ -95,7 +96,7 @@ class Complete(GenerateJsonSchema):
         return {word: value for word, value in found.items() if not (zone and word == "format")}
 
     def timedelta_schema(self, schema: Any) -> Schema:
-        found = super().timedelta_schema(schema)
+        found: Schema = super().timedelta_schema(schema)
         if found["type"] == "number":
             return found | {word: schema[word].total_seconds() for word in stated(schema, *BOUNDS)}
         signs = {"ge": {"not": {"pattern": "^-.*[1-9]"}}, "gt": {"pattern": "^P.*[1-9]"}, "le": {"not": {"pattern": "^P.*[1-9]"}}, "lt": {"pattern": "^-.*[1-9]"}}
@@ -118,7 +119,8 @@ class Complete(GenerateJsonSchema):
 
     def dict_schema(self, schema: Any) -> Schema:
         """JSON has a key of any type as a string."""
-        found, keys = super().dict_schema(schema), schema.get("keys_schema", {})
+        found: Schema = super().dict_schema(schema)
+        keys = schema.get("keys_schema", {})
         kind = keys.get("type")
         if kind == "decimal":
             return found | {"propertyNames": self.decimal_schema(keys)}

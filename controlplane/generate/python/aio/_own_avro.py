@@ -26,7 +26,8 @@ def to_avro(value: BaseModel, t: _Type, generated_name: str | None) -> Any:
 
 def _member(held: Any, name: str) -> Any:
     if isinstance(held, BaseModel):
-        return getattr(held, field_names(type(held)).get(name, (name,))[0], None)
+        model: Any = type(held)
+        return getattr(held, field_names(model).get(name, (name,))[0], None)
     return held.get(name) if isinstance(held, Mapping) else getattr(held, name, None)
 
 

@@ -51,8 +51,9 @@ def _kinds_in(hints: Sequence[Any]) -> list[Any]:
 def _field_of(kind: Any, name: str) -> tuple[str, Any] | None:
     """Returns the attribute and the annotation of the field that the schema calls `name`."""
     if isinstance(kind, type) and issubclass(kind, BaseModel):
-        return next(((attribute, kind.model_fields[attribute].annotation) for attribute, names in field_names(kind).values()
-                     if name in names and attribute in kind.model_fields), None)
+        fields = typing.cast("Any", kind).model_fields
+        return next(((attribute, fields[attribute].annotation) for attribute, names in field_names(kind).values()
+                     if name in names and attribute in fields), None)
     if dataclasses.is_dataclass(kind) or typing.is_typeddict(kind):
         try:
             return name, typing.get_type_hints(kind)[name]
