@@ -24,7 +24,7 @@ EXEMPT_KINDS = {
     "They exist only while a standby or the store has work to do.": "ERASURE_SURPLUS TIER_PURGE",
 }
 EXEMPT_COMMANDS = {
-    "They change nothing in a cluster.": """dev, new topic, new schema,
+    "They change nothing in a cluster.": """dev, survey, new topic, new schema,
         check, plan, diff, adopt, get, describe, export, generate python, topic list, change list, change show,
         proposal list, proposal show, explain, rejections, sign, verify, key new, key list, flows, transaction list, access status, access preview,
         can, user list, token list, audit, audit verify, audit key, verify-proof, personal list, erase status, erase list, erase export, init,
