@@ -122,10 +122,11 @@ static bool overwrite(int dir_fd, const char text[CLOCK_NOTE_BYTES])
     return is_synced;
 }
 
+/* The event's name is a released one, for which operators may have alerts. */
 static void report_failure(struct clock_file *f, const struct err *err)
 {
     if (!atomic_exchange(&f->has_failed, true))
-        log_event(LOG_WARN, "main", "the trusted time cannot be stored", LOG_T("why", err->msg));
+        log_event(LOG_WARN, "main", "the clock's jump is not noted", LOG_T("why", err->msg));
 }
 
 static void write_note(struct clock_file *f, const struct clock_note *note)
