@@ -149,6 +149,8 @@ def test_coordinator_is_killed_and_topics_come() -> None:
         g.flow("orders.eu", 6)
         c.call("start", str(told["coordinator"]), "--wait")
         before = dict(g.owner)
+        # A member that closes before it has found the new coordinator cannot release its instance ID.
+        g.members["b"].committed(g.members["b"].assignment(), timeout=60)
         g.leave("b")
         g.join("b", r"^orders\..*", {**NEW, "group.instance.id": "b"})
         g.share(6)
