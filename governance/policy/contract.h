@@ -9,6 +9,7 @@
 #include "base/json.h"
 #include "policy/access/access.h"
 #include "policy/editions/years.h"
+#include "policy/replies/reply.h"
 #include "schema/frame.h"
 #include "schema/schema.h"
 
@@ -262,6 +263,7 @@ struct producer {
     struct name_list groups;     /* by which the service reads: names or prefixes */
     struct name_list internal;   /* topics without a contract: names, or a group and "-*" */
     struct producer_reads reads;
+    struct producer_replies replies;
     bool deleted; /* only its name, team and topics are left, for its retired keys */
 };
 

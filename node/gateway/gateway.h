@@ -18,6 +18,7 @@
 
 struct gateway_threads;
 struct json_writer;
+struct overdue_query;
 struct request;
 struct result;
 
@@ -62,6 +63,9 @@ void gateway_relay(struct gateway_threads *g,
                    const struct relayed_client *client); /* see relay.c */
 void gateway_inspect_source(struct gateway_threads *g, const struct inspect_request *request);
 void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_question *q);
+void gateway_ask_overdue(struct gateway_threads *g, const struct overdue_query *q); /* copies */
+/* Call it when a reset has emptied the topics: checking then begins again with their next records. */
+void gateway_reset_relations(struct gateway_threads *g);
 void gateway_set_view(struct gateway_threads *g, const struct view *v); /* takes the reference */
 void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms);
 /* Lowers the memory for request bodies, and the other budgets in proportion. */

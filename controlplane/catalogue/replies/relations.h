@@ -1,0 +1,59 @@
+/* A *relation* is one item of a Producer's `replies`. One node checks it (node/replies), and saves
+ * its progress in the catalogue so that another can continue. */
+#ifndef CATALOGUE_RELATIONS_H
+#define CATALOGUE_RELATIONS_H
+
+#include "catalogue/view.h"
+#include "policy/replies/reply.h"
+
+enum { RELATION_CHECKPOINT_MAX_BYTES = 128 << 10 };
+
+struct relation_place {
+    struct topic_id topic;
+    int32_t partition;
+    int64_t offset;
+};
+
+/* Valid as long as the view. */
+struct view_relation {
+    const struct producer *service;
+    const struct reply *reply;
+    /* A digest of the service's name and of the reply, apart from `within` and the order of `with`.
+     */
+    uint64_t key;
+
+    /* The rest is stored. It is zero after a restore or a failover, which do not copy it. */
+    uint64_t serial; /* changes with each declaration and each save, and never repeats */
+    int64_t declared_ms;
+    /* The high watermarks at the declaration, of all its topics, as far as leaders reported them.
+     * The first save removes them. */
+    const struct relation_place *start;
+    size_t starts_n;
+    struct slice checkpoint; /* node/replies/checkpoint.h; empty before the first save */
+    /* Records of `to` that the team has dismissed, and that no save has accounted for yet. */
+    const struct relation_place *dismissed;
+    size_t dismissed_n;
+};
+
+/* Sorted by the service's name, and then as declared. */
+size_t view_relations_count(const struct view *v);
+const struct view_relation *view_relation_at(const struct view *v, size_t i);
+const struct view_relation *view_relation_by_key(const struct view *v, uint64_t key); /* or NULL */
+
+/* Fails, with the reason and the remedy, if the relation must not be checked: a topic is missing, or
+ * the service lacks the permission or the clearance to read it. */
+int view_relation_check(const struct view *v, const struct view_relation *r, struct err *err);
+/* The node that checks it, on which all nodes with this view agree; -1: none. */
+int32_t view_relation_node(const struct view *v, const struct view_relation *r);
+
+struct relation_save {
+    uint64_t key;
+    uint64_t serial; /* the save is rejected unless this is still the relation's */
+    struct slice checkpoint;
+    const struct relation_place *accounted; /* these are removed from `dismissed` */
+    size_t accounted_n;
+};
+/* A node's request to store a checkpoint. It copies its argument. */
+struct request *relation_save_request(const struct relation_save *save);
+
+#endif
