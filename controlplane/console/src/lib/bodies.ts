@@ -367,3 +367,64 @@ export interface StoredLink {
   name: string;
   document: LinkDocument;
 }
+
+export interface OverdueVerdict {
+  topic: string;
+  code: string;
+  path: string;
+  detail: string;
+}
+
+export interface OverdueItem {
+  service: string;
+  team: string;
+  topic: string;
+  partition: number;
+  offset: Num;
+  id: string | null;
+  due: string;
+  cause: "unread" | "retrying" | "dead-letter" | "reply-rejected" | "no-reply";
+  certain: boolean;
+  reason: string | null;
+  group: string | null;
+  verdict: OverdueVerdict | null;
+  trace_id: string | null;
+}
+
+export interface OverdueRelation {
+  service: string;
+  team: string;
+  to: string;
+  with: string[];
+  within_ms: number;
+  node: number | null;
+  state: "checking" | "starting" | "waiting" | "stopped" | "unavailable";
+  why: string | null;
+  since: string | null;
+  began: "declared" | "restored" | "history" | "reset" | null;
+  checked: string | null;
+  overdue: number | null;
+  unknown: number | null;
+  pending: number | null;
+  without_id: number | null;
+}
+
+export interface OverdueList {
+  items: OverdueItem[];
+  next: string | null;
+  overdue: number;
+  unknown: number;
+  pending: number;
+  without_id: number;
+  complete: boolean;
+  hidden: string[];
+  relations: OverdueRelation[];
+}
+
+export interface OverdueDismissal {
+  service: string;
+  topic: string;
+  partition: number;
+  offset: Num;
+  reason: string;
+}
