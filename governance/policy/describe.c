@@ -92,7 +92,8 @@ static void put_quantity(struct json_writer *w, const struct field *f)
     json_put_cstr(w, "string");
     if (size)
         json_put_cstr(w, "integer");
-    json_put_cstr(w, "null");
+    if (may_be_null(f))
+        json_put_cstr(w, "null");
     json_end_array(w);
     struct bytes form = {0};
     bytes_printf(&form, "^[0-9]+(\\.[0-9]{1,6})?%s$",
@@ -155,10 +156,30 @@ static void put_objects(struct json_writer *w, const struct field *f)
     json_name(w, "items");
     json_begin_object(w);
     put_fields(w,
-               f->type == FIELD_KEYS    ? field_table_keys()
-               : f->type == FIELD_READS ? field_table_reads()
-                                        : field_table_rules(),
+               f->type == FIELD_KEYS      ? field_table_keys()
+               : f->type == FIELD_READS   ? field_table_reads()
+               : f->type == FIELD_REPLIES ? &reply_table
+                                          : field_table_rules(),
                false);
+    json_end_object(w);
+}
+
+static void put_field(struct json_writer *w, const struct field *f);
+
+static void put_reply_topics(struct json_writer *w, const struct field *f)
+{
+    put_type(w, f, "array");
+    json_member_int(w, "minItems", f->least);
+    json_member_int(w, "maxItems", f->most);
+    json_name(w, "items");
+    json_begin_object(w);
+    json_name(w, "anyOf");
+    json_begin_array(w);
+    put_field(w, &reply_topic_table.field[0]);
+    json_begin_object(w);
+    put_fields(w, &reply_topic_table, false);
+    json_end_object(w);
+    json_end_array(w);
     json_end_object(w);
 }
 
@@ -232,7 +253,11 @@ static void put_field(struct json_writer *w, const struct field *f)
     case FIELD_KEYS:
     case FIELD_RULES:
     case FIELD_READS:
+    case FIELD_REPLIES:
         put_objects(w, f);
+        break;
+    case FIELD_WITH:
+        put_reply_topics(w, f);
         break;
     case FIELD_MAP:
         put_map(w, f);

@@ -448,7 +448,7 @@ static const struct field topic_fields[] = {
      .about = "What queues do with a record that they give up. Default: `keep` with `retry`."},
     {"index", FIELD_LIST, AT(contract, index), .most = INDEX_ITEMS_MAX,
      .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true, .feature = "INDEX",
-     .form = "^(header:.|(key|(key)?(/([^~/]|~[01])*)+)$)",
+     .form = INDEX_ITEM_FORM,
      .about = "Further IDs by which [`writ trace`](../how-to/trace-a-request.md) finds a record: "
               "`key`, `header:NAME`, or a JSON Pointer such as `/order/id`. More than 8 need "
               "`personal.subjects`."},

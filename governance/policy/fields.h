@@ -31,6 +31,8 @@ enum field_type {
     FIELD_KEYS,        /* struct producer_key *, count at offset2 */
     FIELD_RULES,       /* struct rule_list */
     FIELD_READS,       /* struct producer_reads */
+    FIELD_REPLIES,     /* struct producer_replies */
+    FIELD_WITH,        /* struct reply_topics: each a name, or a map */
     FIELD_MAP,         /* the fields of `members`, whose offsets are in the same struct */
     FIELD_NOT_BUILT,   /* has a name already, refused by it */
 };
@@ -82,6 +84,7 @@ const struct field_table *field_table_of(enum document_kind kind);
 extern const struct field_table team_table, producer_table;
 extern const struct field_table grant_table, quota_table, webhook_table, link_table;
 extern const struct field_table link_tls_table, link_login_table;
+extern const struct field_table reply_table, reply_topic_table;
 const struct field_table *field_table_keys(void); /* an element of a Producer's keys */
 const struct field_table *field_table_rules(void);
 const struct field_table *field_table_reads(void); /* an element of a Producer's reads */
@@ -90,7 +93,8 @@ const struct field_table *field_table_reads(void); /* an element of a Producer's
 static inline bool field_table_has_kind(const struct field_table *t)
 {
     return t != field_table_keys() && t != field_table_rules() && t != field_table_reads() &&
-           t != &link_tls_table && t != &link_login_table;
+           t != &link_tls_table && t != &link_login_table && t != &reply_table &&
+           t != &reply_topic_table;
 }
 
 #endif

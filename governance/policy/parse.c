@@ -333,6 +333,7 @@ static void check_internal(struct parse *p, const struct producer *producer)
 static void check_producer(struct parse *p, const struct producer *producer)
 {
     check_internal(p, producer);
+    check_replies(p, &producer->replies);
     for (size_t i = 0; i < producer->topics.n; i++) {
         struct slice name = producer->topics.item[i];
         char at[POINTER_MAX];

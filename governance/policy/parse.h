@@ -53,6 +53,8 @@ void defaults_check_stored(struct parse *p, struct contract *c);
 /* grant_check.c */
 void check_grant(struct parse *p, struct grant *g); /* sets operations */
 void check_quota(struct parse *p, const struct quota *q);
+/* reply_check.c */
+void check_replies(struct parse *p, const struct producer_replies *replies);
 /* webhook_check.c */
 void check_webhook(struct parse *p, const struct webhook *w);
 void check_destinations(struct parse *p, const struct destination_rules *rules);

@@ -52,6 +52,10 @@ static const char *type_text(const struct field *f)
         return "list of rules";
     case FIELD_READS:
         return "list of reads";
+    case FIELD_REPLIES:
+        return "list of replies";
+    case FIELD_WITH:
+        return "list of topics";
     case FIELD_MAP:
         return f->may_be_off ? "map, `on`, `off`" : "map";
     default:
@@ -94,6 +98,8 @@ static void put_limit(struct bytes *out, const struct field *f)
     case FIELD_KEYS:
     case FIELD_RULES:
     case FIELD_READS:
+    case FIELD_REPLIES:
+    case FIELD_WITH:
         bytes_printf(out, " At most %lld", (long long)f->most);
         if (f->item_most > 0)
             bytes_printf(out, ", each up to %u bytes", f->item_most);
@@ -228,6 +234,7 @@ static void put_contracts(struct bytes *out)
         if (k == DOCUMENT_PRODUCER) {
             put_table(out, field_table_keys());
             put_table(out, field_table_reads());
+            put_table(out, &reply_table);
         }
         if (k == DOCUMENT_LINK) {
             put_table(out, &link_tls_table);

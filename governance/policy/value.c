@@ -79,7 +79,7 @@ static void set_number(struct parse *p, const struct field *f, void *base, const
 {
     /* -1 is "forever" or "unlimited", which a field knows whose default is not "unset". */
     bool unbounded =
-        v == -1 && f->type != FIELD_INT && strcmp(f->standard, "null") != 0 && f->most == INT64_MAX;
+        v == -1 && f->type != FIELD_INT && f->most == INT64_MAX && strcmp(f->standard, "null") != 0;
     if (v == -1 && f->type == FIELD_DURATION && f->in_edition)
         v = CONTRACT_PAST_FOREVER;
     if (!unbounded && (v < f->least || v > f->most)) {
@@ -216,6 +216,7 @@ void parse_set_default(struct parse *p, const struct field *f, void *base)
     case FIELD_KEYS:
     case FIELD_RULES:
     case FIELD_READS:
+    case FIELD_REPLIES:
     case FIELD_MAP:
         return; /* zero is empty */
     case FIELD_BOOL:
@@ -446,6 +447,61 @@ static void set_reads(struct parse *p, const struct field *f, void *base, const 
     PUT(struct producer_reads, base, f->offset) = list;
 }
 
+/* Returns room for the items of a list of maps, or NULL after an error. */
+static void *new_items(struct parse *p, const struct field *f, const char *pointer, uint32_t node,
+                       size_t item_bytes)
+{
+    if (json_type(p->doc, node) != JSON_ARRAY) {
+        parse_invalid(p, pointer, "must be a list");
+        return NULL;
+    }
+    uint32_t count = p->doc->node[node].count;
+    if (count < f->least)
+        parse_invalid(p, pointer, "must not be empty");
+    else if (count > f->most)
+        document_errors_add(p->errors, VIOLATION_LIMIT, pointer, "has %u entries; at most %lld",
+                            count, (long long)f->most);
+    else
+        return arena_zalloc(p->arena, count + 1, item_bytes);
+    return NULL;
+}
+
+static void set_replies(struct parse *p, const struct field *f, void *base, const char *pointer,
+                        uint32_t node)
+{
+    struct producer_replies list = {new_items(p, f, pointer, node, sizeof *list.item), 0};
+    for (uint32_t i = list.item ? json_first(p->doc, node) : JSON_NONE; i != JSON_NONE;
+         i = json_sibling(p->doc, node, i)) {
+        char at[POINTER_MAX];
+        pointer_item(at, pointer, (uint32_t)list.n);
+        struct reply *reply = &list.item[list.n++];
+        if (json_type(p->doc, i) == JSON_OBJECT)
+            parse_fields(p, &reply_table, reply, i, at);
+        else
+            parse_invalid(p, at, "must be a map with to, with, id and within");
+    }
+    PUT(struct producer_replies, base, f->offset) = list;
+}
+
+static void set_reply_topics(struct parse *p, const struct field *f, void *base,
+                             const char *pointer, uint32_t node)
+{
+    struct reply_topics list = {new_items(p, f, pointer, node, sizeof *list.item), 0};
+    for (uint32_t i = list.item ? json_first(p->doc, node) : JSON_NONE; i != JSON_NONE;
+         i = json_sibling(p->doc, node, i)) {
+        char at[POINTER_MAX];
+        pointer_item(at, pointer, (uint32_t)list.n);
+        struct reply_topic *topic = &list.item[list.n++];
+        if (json_type(p->doc, i) == JSON_OBJECT)
+            parse_fields(p, &reply_topic_table, topic, i, at);
+        else if (json_type(p->doc, i) == JSON_STRING)
+            set_words(p, &reply_topic_table.field[0], topic, at, node_text(p, i));
+        else
+            parse_invalid(p, at, "must be a topic's name, or a map with topic and id");
+    }
+    PUT(struct reply_topics, base, f->offset) = list;
+}
+
 static void set_map(struct parse *p, const struct field *f, void *base, const char *pointer,
                     uint32_t node)
 {
@@ -541,6 +597,12 @@ void parse_set_field(struct parse *p, const struct field *f, void *base, const c
         return;
     case FIELD_READS:
         set_reads(p, f, base, pointer, node);
+        return;
+    case FIELD_REPLIES:
+        set_replies(p, f, base, pointer, node);
+        return;
+    case FIELD_WITH:
+        set_reply_topics(p, f, base, pointer, node);
         return;
     case FIELD_MAP:
         set_map(p, f, base, pointer, node);

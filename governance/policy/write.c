@@ -84,35 +84,33 @@ static void write_public_key(struct json_writer *w, const uint8_t *key)
 
 static void write_fields(struct json_writer *w, const struct field_table *t, const void *base);
 
-static void write_keys(struct json_writer *w, const struct producer_key *keys, size_t n)
+static void write_object(struct json_writer *w, const struct field_table *t, const void *base)
+{
+    json_begin_object(w);
+    write_fields(w, t, base);
+    json_end_object(w);
+}
+
+static void write_objects(struct json_writer *w, const struct field_table *t, const void *items,
+                          size_t n, size_t item_bytes)
 {
     json_begin_array(w);
-    for (size_t i = 0; i < n; i++) {
-        json_begin_object(w);
-        write_fields(w, field_table_keys(), &keys[i]);
-        json_end_object(w);
-    }
+    for (size_t i = 0; i < n; i++)
+        write_object(w, t, (const char *)items + i * item_bytes);
     json_end_array(w);
 }
 
-static void write_rules(struct json_writer *w, struct rule_list rules)
-{
-    json_begin_array(w);
-    for (size_t i = 0; i < rules.n; i++) {
-        json_begin_object(w);
-        write_fields(w, field_table_rules(), &rules.item[i]);
-        json_end_object(w);
-    }
-    json_end_array(w);
-}
+#define WRITE_OBJECTS(w, table, list)                                                              \
+    write_objects(w, table, (list).item, (list).n, sizeof *(list).item)
 
-static void write_reads(struct json_writer *w, struct producer_reads reads)
+static void write_reply_topics(struct json_writer *w, struct reply_topics topics)
 {
     json_begin_array(w);
-    for (size_t i = 0; i < reads.n; i++) {
-        json_begin_object(w);
-        write_fields(w, field_table_reads(), &reads.item[i]);
-        json_end_object(w);
+    for (const struct reply_topic *t = topics.item; t < topics.item + topics.n; t++) {
+        if (t->id.n > 0)
+            write_object(w, &reply_topic_table, t);
+        else
+            json_put_string(w, t->topic);
     }
     json_end_array(w);
 }
@@ -125,9 +123,7 @@ static void write_map(struct json_writer *w, const struct field *f, const void *
     } else if (strcmp(f->standard, "null") == 0 && !GET(int, base, f->members->field[0].offset)) {
         json_put_null(w);
     } else {
-        json_begin_object(w);
-        write_fields(w, f->members, base);
-        json_end_object(w);
+        write_object(w, f->members, base);
     }
 }
 
@@ -222,13 +218,20 @@ static void write_value(struct json_writer *w, const struct field *f, const void
         write_public_key(w, (const uint8_t *)base + f->offset);
         return;
     case FIELD_KEYS:
-        write_keys(w, GET(struct producer_key *, base, f->offset), GET(size_t, base, f->offset2));
+        write_objects(w, field_table_keys(), GET(struct producer_key *, base, f->offset),
+                      GET(size_t, base, f->offset2), sizeof(struct producer_key));
         return;
     case FIELD_RULES:
-        write_rules(w, GET(struct rule_list, base, f->offset));
+        WRITE_OBJECTS(w, field_table_rules(), GET(struct rule_list, base, f->offset));
         return;
     case FIELD_READS:
-        write_reads(w, GET(struct producer_reads, base, f->offset));
+        WRITE_OBJECTS(w, field_table_reads(), GET(struct producer_reads, base, f->offset));
+        return;
+    case FIELD_REPLIES:
+        WRITE_OBJECTS(w, &reply_table, GET(struct producer_replies, base, f->offset));
+        return;
+    case FIELD_WITH:
+        write_reply_topics(w, GET(struct reply_topics, base, f->offset));
         return;
     case FIELD_MAP:
         write_map(w, f, base);
@@ -277,6 +280,8 @@ static bool is_unwritten(const struct field *f, const void *base)
         return GET(struct rule_list, base, f->offset).n == 0;
     case FIELD_READS:
         return GET(struct producer_reads, base, f->offset).n == 0;
+    case FIELD_REPLIES:
+        return GET(struct producer_replies, base, f->offset).n == 0;
     case FIELD_TIME:
         return GET(int64_t, base, f->offset) == 0;
     case FIELD_DURATION:

@@ -1,6 +1,7 @@
 /* The field tables of Team and Producer. */
 #include "policy/fields.h"
 #include "policy/limits.h"
+#include "policy/trace/index.h"
 
 #define COUNT(a)          (sizeof(a) / sizeof((a)[0]))
 #define AT(type, member)  .offset = (uint16_t)offsetof(struct type, member)
@@ -59,6 +60,35 @@ static const struct field producer_fields[] = {
      .about = "The topics and fields on which the service "
               "[relies](../how-to/change-a-schema.md#declare-the-fields-that-a-service-reads); "
               "see below. This grants no permission."},
+    {"replies", FIELD_REPLIES, AT(producer, replies), .most = POLICY_REPLIES_MAX, .standard = "",
+     .later = true, .feature = "REPLIES",
+     .about = "The records that the service promises to answer; see below. `writ overdue` lists "
+              "those without a reply. This grants no permission."},
+};
+
+static const struct field reply_fields[] = {
+    {"to", FIELD_NAME, AT(reply, to), .least = 1, .most = POLICY_TOPIC_NAME_MAX,
+     .about = "The topic whose records need a reply."},
+    {"with", FIELD_WITH, AT(reply, with), .least = 1, .most = POLICY_REPLY_TOPICS_MAX,
+     .about = "The topics of the replies. Each is a name, or `{topic: NAME, id: PLACE}` if the ID "
+              "has another place there."},
+    {"id", FIELD_TEXT, AT(reply, id), .least = 1, .most = INDEX_ITEM_MAX_BYTES,
+     .form = INDEX_ITEM_FORM,
+     .about = "The place of the ID that a record and its reply share, as in a Topic's `index`."},
+    {"within", FIELD_DURATION, AT(reply, within_ms), .least = 100, .most = INT64_C(3650) * 86400000,
+     .about = "The time for a reply, from when the record became readable."},
+    {"when", FIELD_TEXT, AT(reply, when), .most = POLICY_RULE_EXPRESSION_MAX, .standard = "",
+     .later = true,
+     .about =
+         "A CEL expression, as in a rule. Only the records for which it is true need a reply."},
+};
+
+static const struct field reply_topic_fields[] = {
+    {"topic", FIELD_NAME, AT(reply_topic, topic), .least = 1, .most = POLICY_TOPIC_NAME_MAX,
+     .about = "The topic's name."},
+    {"id", FIELD_TEXT, AT(reply_topic, id), .least = 1, .most = INDEX_ITEM_MAX_BYTES,
+     .standard = "null", .form = INDEX_ITEM_FORM,
+     .about = "The place of the ID in this topic. Default: the same as in `to`."},
 };
 
 static const struct field read_fields[] = {
@@ -91,6 +121,11 @@ const struct field_table team_table = {"Team", "The owner of topics and producer
                                        COUNT(team_fields)};
 const struct field_table producer_table = {"Producer", "An application that writes records.",
                                            producer_fields, COUNT(producer_fields)};
+const struct field_table reply_table = {"Reply of a Producer",
+                                        "A promise to answer the records of one topic.",
+                                        reply_fields, COUNT(reply_fields)};
+const struct field_table reply_topic_table = {"Topic of a reply", "A topic that holds replies.",
+                                              reply_topic_fields, COUNT(reply_topic_fields)};
 
 const struct field_table *field_table_reads(void)
 {

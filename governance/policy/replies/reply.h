@@ -33,4 +33,16 @@ static inline struct slice reply_id_in(const struct reply *r, const struct reply
     return t->id.n ? t->id : r->id;
 }
 
+/* The topics of a reply, with the place of the ID in each: 0 is `to`, and 1 to with.n are `with`.
+ */
+static inline struct reply_topic reply_topic_at(const struct reply *r, size_t i)
+{
+    return i == 0 ? (struct reply_topic){r->to, r->id}
+                  : (struct reply_topic){r->with.item[i - 1].topic,
+                                         reply_id_in(r, &r->with.item[i - 1])};
+}
+
+/* Are they equal apart from `within` and the order of `with`? */
+bool reply_is_same(const struct reply *a, const struct reply *b);
+
 #endif

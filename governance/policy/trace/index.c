@@ -29,9 +29,7 @@ void index_items_check(struct document_errors *errors, const struct contract *c)
         struct slice detail;
         (void)snprintf(pointer, sizeof pointer, "/index/%zu", i);
         if (index_item_parse(c->index.item[i], &detail) == INDEX_INVALID)
-            document_errors_add(errors, VIOLATION_VALUE_INVALID, pointer,
-                                "must be key, header:NAME, or a JSON Pointer into the value or "
-                                "the key, such as /order/id or key/id");
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, pointer, INDEX_ITEM_RULE);
     }
 }
 

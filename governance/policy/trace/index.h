@@ -10,6 +10,12 @@ enum {
     INDEX_ITEM_MAX_BYTES = 256,
 };
 
+/* The items that index_item_parse accepts, as a pattern of JSON Schema. */
+#define INDEX_ITEM_FORM "^(header:.|(key|(key)?(/([^~/]|~[01])*)+)$)"
+#define INDEX_ITEM_RULE                                                                            \
+    "must be key, header:NAME, or a JSON Pointer into the value or the key, such as /order/id "    \
+    "or key/id"
+
 enum index_source { INDEX_INVALID, INDEX_KEY, INDEX_VALUE, INDEX_HEADER };
 
 /* Parses "key", "key/POINTER", "/POINTER" or "header:NAME". *detail receives the JSON Pointer or

@@ -10,6 +10,7 @@ writ_test(NAME policy_pseudonym SOURCES test_pseudonym.c USES policy base)
 writ_test(NAME policy_partitioner SOURCES test_partitioner.c USES policy base)
 writ_test(NAME policy_weakness SOURCES test_weakness.c USES policy schema sign base)
 writ_test(NAME policy_redact SOURCES test_redact.c USES policy schema sign base)
+writ_test(NAME policy_replies SOURCES test_replies.c policy_help.c USES policy schema sign base)
 
 add_executable(policy_lower_address lower_address.c)
 target_link_libraries(policy_lower_address PRIVATE writ_policy)

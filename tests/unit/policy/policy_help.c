@@ -9,11 +9,15 @@
 /* What a JSON Schema cannot say: it compares fields, counts bytes, or computes. */
 static bool beyond_schema(const struct document_error *e)
 {
-    static const char *const details[] = {
-        "more than the",      "min is longer",   "later than not_before",        "no meaning with",
-        "is reserved",        "has the same id", "not a safe Ed25519",           "must be at ",
-        "regular expression", "leave it out",    "requires min_insync_replicas", "bytes long",
-        "\"kind\" is",        "no kind",         "must be a map with kind"};
+    static const char *const details[] = {"answer itself",     "of this list twice",
+                                          "the same to, with", "more than the",
+                                          "min is longer",     "later than not_before",
+                                          "no meaning with",   "is reserved",
+                                          "has the same id",   "not a safe Ed25519",
+                                          "must be at ",       "regular expression",
+                                          "leave it out",      "requires min_insync_replicas",
+                                          "bytes long",        "\"kind\" is",
+                                          "no kind",           "must be a map with kind"};
     if (strncmp(e->pointer, "/once/", 6) == 0 || strstr(e->detail, "once.") != NULL)
         return true; /* its fields hang on one another */
     if (strncmp(e->pointer, "/personal", 9) == 0 || strstr(e->detail, "list only topics") != NULL)

@@ -104,8 +104,8 @@ static int32_t finish_call(struct company *c, struct api_outcome *out)
     return pending;
 }
 
-struct reply company_call(struct company *c, const struct actor *who, const char *request,
-                          const char *body)
+struct call_result company_call(struct company *c, const struct actor *who, const char *request,
+                                const char *body)
 {
     const char *path = strchr(request, ' ') + 1, *query = strchr(path, '?');
     struct api_field field[] = {{SLICE_LIT("content-type"), SLICE_LIT("application/json")},
@@ -134,7 +134,7 @@ struct reply company_call(struct company *c, const struct actor *who, const char
     api_call(c->api, v, &call, &out);
     view_unref(v);
     int32_t pending = finish_call(c, &out);
-    struct reply reply = {out.response.status, pending};
+    struct call_result reply = {out.response.status, pending};
     bytes_clear(&c->response);
     bytes_add_slice(&c->response, bytes_slice(&out.response.body));
     api_response_free(&out.response);

@@ -59,7 +59,7 @@ struct company {
     struct bytes response; /* the body of the last one */
 };
 
-struct reply {
+struct call_result {
     int status;
     int32_t pending; /* the change that waits; 0: none */
 };
@@ -70,8 +70,8 @@ void company_close(struct company *c);
 void company_raise_level(struct company *c);
 struct caller company_caller(enum person p, size_t host);
 /* `who` is NULL for root. `request` is a method, a space and a path, which may have a query. */
-struct reply company_call(struct company *c, const struct actor *who, const char *request,
-                          const char *body);
+struct call_result company_call(struct company *c, const struct actor *who, const char *request,
+                                const char *body);
 /* The team whose name is the longest that `name` begins with, among those that exist. */
 enum company_team company_team_named(const struct view *v, struct slice name);
 

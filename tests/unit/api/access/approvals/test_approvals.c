@@ -54,9 +54,10 @@ static bool has_failed(const struct history *h)
     return h->model.violation[0] != '\0';
 }
 
-static struct reply call(struct history *h, struct actor who, const char *request, const char *body)
+static struct call_result call(struct history *h, struct actor who, const char *request,
+                               const char *body)
 {
-    struct reply reply = company_call(&h->company, &who, request, body);
+    struct call_result reply = company_call(&h->company, &who, request, body);
     if (h->traces)
         (void)printf("%s%s: %s %s\n    %d %.*s\n", person_names[who.person],
                      who.token == NO_TEAM ? "" : "'s token", request, body, reply.status,
@@ -77,7 +78,7 @@ static void approve(struct history *h, int32_t id, struct actor who, bool is_fre
 {
     struct deed *deed = &h->pending[id];
     unsigned authority = who.token == NO_TEAM ? model_authority(&h->model, who) : 0;
-    struct reply reply =
+    struct call_result reply =
         call(h, who, arena_printf(&h->arena, "POST /v1/changes/%d/accept", id), "{}");
     if ((reply.status < 300 || reply.pending == id) && who.person != deed->requester.person)
         deed->approvers |= authority;
@@ -105,7 +106,7 @@ static void decide_change(struct history *h, int32_t id, bool is_fresh)
                    arena_printf(&h->arena, "POST /v1/changes/%d/refuse", id), "{}");
 }
 
-static void follow(struct history *h, struct deed deed, struct reply reply)
+static void follow(struct history *h, struct deed deed, struct call_result reply)
 {
     h->totals.refused += reply.status >= 300 && !reply.pending;
     (void)check(h, &deed);
@@ -127,7 +128,7 @@ static bool response_has(struct history *h, const char *text)
 static void apply(struct history *h, struct actor who, const char *members)
 {
     struct deed deed = {.requester = who};
-    struct reply reply = {0};
+    struct call_result reply = {0};
     for (int attempt = 0; attempt < 2 && !has_failed(h); attempt++) {
         reply = call(h, who, "POST /v1/apply",
                      arena_printf(&h->arena, "{%s,\"accept\":[\"loses-records\"%s]}", members,
