@@ -1,4 +1,5 @@
-/* Evaluates a CEL expression for stored records, with the variables of a contract's rules. */
+/* Evaluates a CEL expression for stored records, with the variables of a contract's rules apart
+ * from `now` and `writer`. A record of any schema version is read as the contract's types. */
 #ifndef EVENTS_RECORD_CONDITION_H
 #define EVENTS_RECORD_CONDITION_H
 

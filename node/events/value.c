@@ -121,10 +121,31 @@ static struct slice frame_header_of(const struct values_part *part, const struct
     return judge_frame_header(&record, part->is_key);
 }
 
+/* A faster test of whether print_by would succeed. If it fails, print_by may succeed all the same.
+ */
+static bool is_decodable(struct values *v, struct rule_payload p)
+{
+    struct schema_problem problem;
+    if (p.schema == NULL || schema_format_of(p.schema) == SCHEMA_BYTES)
+        return false;
+    if (schema_format_of(p.schema) == SCHEMA_JSON)
+        return is_json(v, p.frame.payload);
+    return schema_validate_indexed(p.schema, SLICE_NULL, p.is_framed ? frame_index(&p.frame) : NULL,
+                                   &p.frame.payload, v->scratch, &problem) == SCHEMA_VALID;
+}
+
+static bool print_payload(struct values *v, struct rule_payload p)
+{
+    v->written = p;
+    return (v->skips_text && is_decodable(v, p)) ||
+           print_by(v, p.schema, p.is_framed ? frame_index(&p.frame) : NULL, &p.frame.payload,
+                    &v->text);
+}
+
 static bool print_frame(struct values *v, struct frame frame)
 {
-    return print_by(v, v->find_schema(v->arg, &frame.name), frame_index(&frame), &frame.payload,
-                    &v->text);
+    return print_payload(v,
+                         (struct rule_payload){v->find_schema(v->arg, &frame.name), frame, true});
 }
 
 /* Decodes with the schema that the record names, regardless of the contract, because the record
@@ -156,11 +177,12 @@ static bool print_unframed(struct values *v, const struct values_part *part, str
 {
     struct versions *versions = &v->versions[part->is_key];
     if (part->schema == NULL || versions->history.n == 0)
-        return values_print_by(v, part->schema, s);
+        return print_payload(v, (struct rule_payload){part->schema, {.payload = s}, false});
     struct unframed record = {v, s};
     if (v->by_newest)
         return versions_read_newest(versions, print_version, &record, &v->text);
     versions_read(versions, &v->place, print_version, &record, &v->text, &v->reading);
+    v->written = (struct rule_payload){(struct schema *)v->reading.writer, {.payload = s}, false};
     return v->reading.outcome != READING_FAILED;
 }
 
@@ -200,6 +222,19 @@ enum shown values_show(struct values *v, const struct values_part *part,
         return SHOWN_BINARY;
     *out = bytes_slice(&v->text);
     return SHOWN_JSON;
+}
+
+bool values_find_writer(struct values *v, const struct values_part *part,
+                        const struct sign_record *r)
+{
+    struct slice s = part->is_key ? r->key : r->value;
+    v->reading.outcome = READING_CERTAIN;
+    v->skips_text = true;
+    bool is_found = print_part(v, part, r, s);
+    if (!is_found && part->schema != NULL && schema_format_of(part->schema) == SCHEMA_JSON)
+        is_found = print_payload(v, (struct rule_payload){part->schema, {.payload = s}, false});
+    v->skips_text = false;
+    return is_found && v->reading.outcome != READING_UNDECIDED;
 }
 
 const char *values_warning(const struct values *v, struct arena *a)

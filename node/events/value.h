@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "events/versions.h"
+#include "policy/rules/rule_condition.h"
 #include "schema/frame.h"
 #include "schema/schema.h"
 #include "sign/sign.h"
@@ -40,8 +41,10 @@ struct values {
     struct arena histories;
     const struct view *view; /* of values_use_topic, as is: */
     const struct view_topic *topic;
-    struct record_place place;  /* of the record; set it before values_show */
-    struct reading reading;     /* of the last values_show */
+    struct record_place place;   /* of the record; set it before values_show */
+    struct reading reading;      /* of the last values_show */
+    struct rule_payload written; /* of the last values_find_writer; its schema is borrowed */
+    bool skips_text;
     struct sign_header *header; /* of the last values_record */
     size_t headers_cap;
     struct schema_scratch *scratch;
@@ -64,6 +67,10 @@ struct sign_record values_record(struct values *v, struct slice topic, const str
  * until the next call. */
 enum shown values_show(struct values *v, const struct values_part *part,
                        const struct sign_record *r, struct slice *out);
+/* Sets v->written to the frame and the schema by which values_show would decode a value or key that
+ * is not null. Returns false if there is none, or if it is undecided. */
+bool values_find_writer(struct values *v, const struct values_part *part,
+                        const struct sign_record *r);
 /* Decodes bytes without a frame by one of reading.also. The result is in v->text. */
 bool values_print_by(struct values *v, const struct schema *schema, struct slice s);
 /* Why the last values_show is doubtful or gave the stored bytes, in the arena. NULL: neither. */

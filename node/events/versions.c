@@ -200,6 +200,7 @@ static bool try_rank(struct attempt *a, enum rank rank)
             return false;
         } else if (a->print(a->arg, version_schema(v, i), a->text)) {
             a->writer = i;
+            a->out->writer = version_schema(v, i);
             a->out->outcome = READING_CERTAIN;
             a->out->version = v->history.period[i].version;
         }

@@ -50,6 +50,7 @@ enum reading_outcome {
 struct reading {
     enum reading_outcome outcome;
     int32_t version, rival;
+    const struct schema *writer; /* of `version` */
     /* Further schemas that the bytes fit: the writer's if the current one was used in its place,
      * and all rivals. */
     const struct schema *also[VERSIONS_TRIED_MAX];

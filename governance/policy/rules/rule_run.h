@@ -2,15 +2,8 @@
 #ifndef POLICY_RULE_RUN_H
 #define POLICY_RULE_RUN_H
 
-#include "policy/judge.h"
+#include "policy/rules/rule_condition.h"
 #include "policy/rules/rule_programs.h"
-
-/* A value or key, with the schema version that has accepted it. */
-struct rule_payload {
-    struct schema *schema;
-    struct frame frame; /* as it was before validation */
-    bool is_framed;
-};
 
 struct rule_input {
     const struct judge_context *ctx;

@@ -6,3 +6,5 @@ writ_test(NAME events_queue SOURCES test_queue.c USES events)
 writ_test(NAME events_versions SOURCES test_versions.c USES events)
 writ_test(NAME events_placement SOURCES test_placement.c USES events)
 writ_test(NAME events_pool SOURCES test_pool.c USES events)
+writ_test(NAME events_record_condition SOURCES test_record_condition.c ../catalogue/help.c
+          USES events decide catalogue LIBS libsodium ALONE)
