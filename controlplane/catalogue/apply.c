@@ -54,6 +54,7 @@ struct applying {
     struct loose loose;
     struct partition_rows partitions;
     bool written;         /* all but the end */
+    bool is_unversioned;  /* a save that writes only such rows (rows.h) */
     uint64_t version;     /* that the change will have */
     struct result result; /* code: why it does not fit */
 };
@@ -100,6 +101,7 @@ static int check_some(struct catalogue *c, struct applying *a, size_t work)
     struct fact f;
     int rc = 1;
     while (work-- && (rc = next_write(c, a, &f)) == 1) {
+        a->is_unversioned &= f.op == FACT_CHECK || row_is_unversioned(&f.row);
         if (f.op == FACT_PUT_ANY || f.op == FACT_DELETE_ANY)
             continue;
         uint64_t rev = partition_rows_rev(c, &a->partitions, &f.row);
@@ -138,7 +140,7 @@ static void loosen(struct catalogue *c, struct applying *a, const struct row *r,
 static void write_one(struct catalogue *c, struct applying *a, struct fact *f)
 {
     bool put = f->op == FACT_PUT || f->op == FACT_PUT_ANY;
-    f->row.rev = a->version;
+    f->row.rev = row_is_unversioned(&f->row) ? c->applied : a->version;
     if (f->op == FACT_CHECK || f->op == FACT_EXISTS)
         return;
     loosen(c, a, &f->row, put && a->head.kind != REQUEST_SITE_COPY); /* it replaces any row */
@@ -196,8 +198,10 @@ static void write_idempotency(struct catalogue *c, const struct facts_head *h,
 static void finish(struct catalogue *c, struct applying *a, struct result *out, struct bytes *line)
 {
     const struct facts_head *h = &a->head;
-    c->version = a->version;
-    write_audit(c, h, line);
+    if (!a->is_unversioned) {
+        c->version = a->version;
+        write_audit(c, h, line);
+    }
     out->code = ERR_OK;
     out->changed = true;
     out->version = c->version;
@@ -286,6 +290,7 @@ static void begin(struct catalogue *c, struct applying *a)
     a->result.request_id = h->request_id;
     a->result.version = c->version;
     a->version = c->version + 1;
+    a->is_unversioned = h->kind == REQUEST_RELATION_SAVE && h->idempotency_key.n == 0;
     arena_init(&a->touched.arena, 0);
     if (h->idempotency_key.n && outcome_recorded(c, h->kind, h->principal, h->idempotency_key,
                                                  h->request_digest, &a->result))
@@ -388,8 +393,9 @@ static void end(struct catalogue *c, struct applying *a, struct result *out, str
     else
         result_free(&a->result);
     a->result = (struct result){0};
+    if (!a->is_unversioned)
+        warn_size(c);
     applying_free(c);
-    warn_size(c);
 }
 
 void applying_free(struct catalogue *c)

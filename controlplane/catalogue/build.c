@@ -12,6 +12,7 @@
 #include "catalogue/leaf.h"
 #include "catalogue/masks/pseudonym_secret.h"
 #include "catalogue/proofs/retired_keys.h"
+#include "catalogue/replies/relation_rows.h"
 #include "catalogue/restore/last_backup.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/site_rows.h"
@@ -476,6 +477,7 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     v->policy = p->documents->policy;
     v->policies_n = p->documents->policies_n;
     v->documents_n = p->documents->by_name.n;
+    p->relations = relations_build(c, old, v, t);
     build_access(c, full, old, t);
     build_changes(c, full, old, t);
     p->meta = meta_parts_build(c, &old->parts.meta, t->meta_part);
@@ -513,7 +515,7 @@ void build_ahead(struct catalogue *c, struct touched *t, size_t n, const struct 
     some.names_n = n;
     some.tombstones_n = 0;
     some.nodes = some.meta = some.changes = false;
-    some.users.n = some.tokens.n = some.retired.n = some.erasures.n = 0;
+    some.users.n = some.tokens.n = some.retired.n = some.erasures.n = some.relations.n = 0;
     c->making = build(c, before ? before : c->view, &some, prepared);
     t->built += n;
     arena_reset(&c->scratch);

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "catalogue/development.h"
 #include "catalogue/internal.h"
+#include "catalogue/replies/relation_rows.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/standby/site_copy.h"
 #include "catalogue/standby/site_journal.h"
@@ -109,6 +110,8 @@ bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
     for (size_t i = 0; i < r->apply.documents_n; i++) {
         const struct document *d = r->apply.documents[i].document;
         if (d->kind == DOCUMENT_WEBHOOK && !d->webhook.from_earliest)
+            return true;
+        if (d->kind == DOCUMENT_PRODUCER && relations_are_added(cat_view(c), &d->producer))
             return true;
         const struct view_topic *t =
             d->kind == DOCUMENT_TOPIC ? view_topic_live(cat_view(c), d->name) : NULL;

@@ -3,6 +3,7 @@
 #include "catalogue/erasure/erasure_topics.h"
 #include "catalogue/leaf.h"
 #include "catalogue/partition.h"
+#include "catalogue/replies/relation_rows.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/tier/tier_rows.h"
 
@@ -143,6 +144,8 @@ static void check_view(struct catalogue *c)
         ASSERT(t->erasures == erased_topic(c->view->parts.erasures, &t->id));
     }
     check_load(v);
+    ASSERT((int64_t)relations_check_rows(c) ==
+           number(c, "SELECT count(*) FROM meta WHERE name GLOB '" META_RELATION "*'"));
     for (size_t i = 1; i < v->documents_n; i++)
         ASSERT(view_document_at(v, i - 1)->kind <= view_document_at(v, i)->kind);
 }

@@ -126,11 +126,12 @@ struct view_parts {
     struct part_nodes *nodes;
     struct part_subjects *subjects; /* NULL: there are none */
     struct access_rules *access;
-    struct part_changes *changes;   /* view_changes.c; NULL: there are none */
-    struct part_users *users;       /* likewise */
-    struct part_tokens *tokens;     /* the same */
-    struct part_retired *retired;   /* retired_keys.c */
-    struct part_erasures *erasures; /* erasure_view.h; NULL: there are none */
+    struct part_changes *changes;     /* view_changes.c; NULL: there are none */
+    struct part_users *users;         /* likewise */
+    struct part_tokens *tokens;       /* the same */
+    struct part_retired *retired;     /* retired_keys.c */
+    struct part_erasures *erasures;   /* erasure_view.h; NULL: there are none */
+    struct part_relations *relations; /* relation_rows.h; likewise */
     struct meta_parts meta;
 };
 
@@ -314,7 +315,7 @@ struct touched {
     struct topic_id *tombstone; /* may repeat, and be gone */
     size_t tombstones_n, tombstones_cap;
     struct touched_keys users, tokens, retired;
-    struct touched_keys erasures; /* whole names of rows */
+    struct touched_keys erasures, relations; /* whole names of rows */
     bool nodes, meta, changes;
     bool meta_part[META_PARTS];
     bool definitions; /* a row that is not a partition */

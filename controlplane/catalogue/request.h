@@ -87,6 +87,8 @@ struct request {
         struct request_admin_token admin_token;
         struct request_authority authority;
         struct request_webhook webhook;
+        struct request_relation relation;
+        struct request_dismissal dismissal;
         struct request_link link;
         struct request_link_rules link_rules;
         struct request_site site;

@@ -323,6 +323,18 @@ struct request_webhook {
     uint64_t version;    /* DISABLE, HOLD: of the catalogue when the endpoint responded */
 };
 
+struct request_relation {
+    uint64_t key, serial;
+    struct slice
+        data; /* a stored relation: the checkpoint, and as `dismissed` what it accounts for */
+};
+
+struct request_dismissal {
+    struct slice topic;
+    int32_t partition;
+    int64_t offset;
+};
+
 enum link_action {
     /* From an administrator: */
     LINK_SET_SECRET,

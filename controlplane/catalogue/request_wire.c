@@ -115,6 +115,14 @@ LAYOUT(webhook,
        FIELD(webhook.secret, token),
        FIELD(webhook.keep_ms, lifetime_ms),
        FIELD(webhook.version, node.broker_epoch));
+LAYOUT(relation,
+       FIELD(relation.key, node.incarnation),
+       FIELD(relation.serial, node.broker_epoch),
+       FIELD(relation.data, token));
+LAYOUT(dismissal,
+       FIELD(dismissal.topic, token),
+       FIELD(dismissal.partition, partitions),
+       FIELD(dismissal.offset, lifetime_ms));
 LAYOUT(link,
        FIELD(link, link), /* first: the next ones replace parts of it */
        FIELD(link.text, token),

@@ -164,6 +164,8 @@ static void digest_row(struct bytes *b, const struct row *r, uint64_t out[4])
 static void digest_add(struct rows *s, uint64_t digest[4], const struct row *r, bool minus)
 {
     uint64_t h[4];
+    if (row_is_unversioned(r))
+        return;
     digest_row(&s->scratch, r, h);
     for (int i = 0; i < 4; i++)
         digest[i] += minus ? 0 - h[i] : h[i];

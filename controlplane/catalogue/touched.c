@@ -74,6 +74,10 @@ void touched_add(struct touched *t, const struct row *r, bool written)
 {
     struct slice name = r->cell[0].b;
     enum document_kind kind;
+    if (row_is_unversioned(r)) {
+        touched_keys_add(&t->relations, arena_copy(&t->arena, name));
+        return;
+    }
     t->definitions |= r->table->id != TABLE_PARTITION;
     if (document_row_of(r, &kind, &name)) {
         touched_name(t, kind, name);
@@ -143,6 +147,7 @@ void touched_free(struct touched *t)
     mem_free(t->tokens.key);
     mem_free(t->retired.key);
     mem_free(t->erasures.key);
+    mem_free(t->relations.key);
     arena_free(&t->arena);
     *t = (struct touched){0};
 }
@@ -231,6 +236,7 @@ void touched_settle(struct touched *t, const struct view *old)
     touched_keys_settle(&t->tokens);
     touched_keys_settle(&t->retired);
     touched_keys_settle(&t->erasures);
+    touched_keys_settle(&t->relations);
     if (old)
         name_topics(t, old);
     if (t->names_n)

@@ -6,6 +6,7 @@
 #include "catalogue/erasure/erasure_site.h"
 #include "catalogue/erasure/record_search.h"
 #include "catalogue/partition.h"
+#include "catalogue/replies/relations.h"
 #include "catalogue/request_wire.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/audit_copies.h"

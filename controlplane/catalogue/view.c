@@ -4,6 +4,7 @@
 #include "catalogue/access/part_tokens.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/limits.h"
+#include "catalogue/replies/relation_rows.h"
 #include "catalogue/schemas/subject.h"
 
 #include <stdatomic.h>
@@ -153,6 +154,7 @@ void view_unref(const struct view *v)
     users_unref(full->parts.users);
     meta_parts_unref(&full->parts.meta);
     retired_unref(full->parts.retired);
+    relations_unref(full->parts.relations);
     erasures_unref(full->parts.erasures);
     part_tokens_unref(full->parts.tokens);
     bytes_free(&full->sessions_ended);

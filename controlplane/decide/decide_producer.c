@@ -9,6 +9,7 @@
 #include "decide/key_retirement.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
+#include "decide/replies/relation_state.h"
 #include "sign/sign.h"
 
 #include <stdio.h>
@@ -324,6 +325,7 @@ void plan_producer(struct plan *p, int index, const struct document *d)
         plan_owner(p, index, d->producer.team);
     put_producer(p, &now, old ? old->version : 0);
     put_keys(p, &now.producer, was);
+    relations_follow_producer(p, was, &now.producer);
     if (was)
         retire_keys(p, was, &now.producer);
     plan_change(p, old ? "update" : "create", d->kind, d->name, old ? old->document : NULL, &now);
@@ -343,6 +345,7 @@ void plan_producer_delete(struct plan *p, const struct view_document *d)
 {
     const struct producer *was = &d->document->producer;
     retire_keys(p, was, NULL);
+    relations_follow_producer(p, was, NULL);
     lost_grants(p, was, NULL);
     internal_check_producer(p, -1, was, NULL);
     if (was->keys_n > 0)

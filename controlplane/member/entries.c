@@ -112,12 +112,15 @@ void entries_publish(struct member *m)
     if (!m->running || m->stopping || catalogue_is_applying(m->catalogue))
         return;
     m->digest_index = catalogue_applied_index(m->catalogue);
-    if (version == m->view->version && controller == m->view->controller)
-        return;
     catalogue_set_controller(m->catalogue, controller);
     const struct view *old = m->view;
     bool moved = version != old->version;
     m->view = catalogue_view(m->catalogue);
+    if (m->view == old) {
+        view_unref(old);
+        return;
+    }
+    m->look_enforced = true; /* a save of a relation changes the view, but not its version */
     if (moved)
         catalogue_digest(m->catalogue, m->digest);
     if (version) {

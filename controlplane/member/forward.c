@@ -129,6 +129,8 @@ bool forward_returned(struct member *m, const struct member_event *ev)
     if (r && !again) {
         result_free(&a->result);
         a->result = *r;
+        if (save_is_awaited(m, a))
+            feed_pull(m); /* no heartbeat reveals that this node has missed a save */
         ask_settle(m, a); /* a->call is set: wait only for this node */
     } else {
         if (r)

@@ -126,6 +126,7 @@ int64_t lease_end_ms(int64_t sent_ms, int64_t lease_ms);
 bool lease_may_be_granted(const struct member_raft *raft, int64_t liveness_ms);
 uint64_t lease_enforced(const struct member *m);
 bool ask_is_governance(const struct request *r);
+bool save_is_awaited(const struct member *m, const struct ask *a);
 bool ask_in_force(const struct member *m, const struct ask *a);
 
 /* entries.c */

@@ -11,6 +11,7 @@
  * A node gets the duration only once its view has the cluster level of release 0.6.0, and it can be
  * elected before it has heard one. In these cases the argument needs the same catalogue-lease on
  * all nodes. */
+#include "catalogue/replies/relations.h"
 #include "member/internal.h"
 
 enum {
@@ -55,11 +56,20 @@ bool ask_is_governance(const struct request *r)
     return request_wait_of(r->kind) == REQUEST_WAIT_GOVERNANCE;
 }
 
+/* A save has no version of its own, so only the relation tells whether the view has it. */
+bool save_is_awaited(const struct member *m, const struct ask *a)
+{
+    const struct request *r = a->request;
+    const struct view_relation *saved =
+        r->kind == REQUEST_RELATION_SAVE ? view_relation_by_key(m->view, r->relation.key) : NULL;
+    return saved && saved->serial == r->relation.serial;
+}
+
 /* Is the request's change in force? A governance change must be enforced on every node that may
  * still act. */
 bool ask_in_force(const struct member *m, const struct ask *a)
 {
-    if (m->data_runs && m->enforced < a->result.version)
+    if ((m->data_runs && m->enforced < a->result.version) || save_is_awaited(m, a))
         return false;
     if (request_wait_of(a->request->kind) == REQUEST_WAIT_THIS_NODE || a->call || !m->controller)
         return true;

@@ -106,8 +106,8 @@ void ask_refuse_stopping(struct member *m, struct ask *a)
 void ask_settle(struct member *m, struct ask *a)
 {
     /* A node reads the outcome of these kinds from its view, also that of a repeated one. */
-    bool shows =
-        a->result.changed || a->request->kind == REQUEST_TIER || a->request->kind == REQUEST_LINK;
+    bool shows = a->request->kind == REQUEST_RELATION_SAVE || a->result.changed ||
+                 a->request->kind == REQUEST_TIER || a->request->kind == REQUEST_LINK;
     bool waits = shows && !a->request->dry_run && a->result.code == ERR_OK;
     a->until_ms = a->call ? m->now.boot_ms + APPLY_WAIT_MS : INT64_MAX;
     if (waits)

@@ -29,7 +29,8 @@ def kinds() -> list[Kind]:
 
 
 def problems(declared: list[Kind]) -> list[str]:
-    sources = [path for module in (CATALOGUE, ROOT / "controlplane/decide", ROOT / "governance/audit")
+    sources = [path for module in (CATALOGUE, ROOT / "controlplane/decide", ROOT / "governance/audit",
+                                        ROOT / "governance/policy")
                for path in module.rglob("*.[ch]")]
     constants = {name for path in sources for name in re.findall(r"\b([A-Z_]+) = ", path.read_text())}
     waits = dict(re.findall(r"(?m)^REQUEST\((\w+), \w+, \w+, (\w+)", (CATALOGUE / "requests.def").read_text()))

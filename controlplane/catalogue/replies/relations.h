@@ -6,7 +6,13 @@
 #include "catalogue/view.h"
 #include "policy/replies/reply.h"
 
-enum { RELATION_CHECKPOINT_MAX_BYTES = 128 << 10 };
+struct request;
+
+enum {
+    RELATION_CHECKPOINT_MAX_BYTES = 128 << 10,
+    RELATION_DISMISSED_MAX = 10000,
+    RELATION_STARTS_MAX = 65536, /* that one change stores, for all its relations */
+};
 
 struct relation_place {
     struct topic_id topic;
@@ -40,8 +46,8 @@ size_t view_relations_count(const struct view *v);
 const struct view_relation *view_relation_at(const struct view *v, size_t i);
 const struct view_relation *view_relation_by_key(const struct view *v, uint64_t key); /* or NULL */
 
-/* Fails, with the reason and the remedy, if the relation must not be checked: a topic is missing, or
- * the service lacks the permission or the clearance to read it. */
+/* Fails, with the reason and the remedy, if the relation must not be checked: a topic is missing,
+ * or the service lacks the permission or the clearance to read it. */
 int view_relation_check(const struct view *v, const struct view_relation *r, struct err *err);
 /* The node that checks it, on which all nodes with this view agree; -1: none. */
 int32_t view_relation_node(const struct view *v, const struct view_relation *r);
@@ -53,7 +59,20 @@ struct relation_save {
     const struct relation_place *accounted; /* these are removed from `dismissed` */
     size_t accounted_n;
 };
-/* A node's request to store a checkpoint. It copies its argument. */
+/* A node's request to store a checkpoint. It copies its argument. A save does not advance the
+ * catalogue's version, so two views of one version can differ in the stored part of a relation.
+ * After a save the node publishes the new view before it responds, unless it lags by seconds. */
 struct request *relation_save_request(const struct relation_save *save);
+
+struct relation_dismissal {
+    struct slice service, topic, reason;
+    int32_t partition;
+    int64_t offset;
+};
+/* Completes a REQUEST_OVERDUE_DISMISS, which has its caller, with a copy of the argument. With
+ * owner_checked, only the service's team may send it. It succeeds if the record is in `dismissed`
+ * already, and responds when every node's view has the change. It does not check that the record
+ * exists or is overdue. */
+void relation_dismissal_set(struct request *r, const struct relation_dismissal *d);
 
 #endif

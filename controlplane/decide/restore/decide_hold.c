@@ -232,6 +232,7 @@ static bool is_bookkeeping(const struct request *r)
     case REQUEST_LINK_USE:
     case REQUEST_PRODUCER_IDS:
     case REQUEST_GROUPS_TOPIC:
+    case REQUEST_RELATION_SAVE:
         return true;
     default:
         return false;

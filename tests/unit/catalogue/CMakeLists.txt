@@ -29,7 +29,7 @@ if(TARGET writ_schema)
             LIBS libsodium ALONE)
   writ_test(NAME catalogue_record_gather SOURCES erasure/test_record_gather.c cluster.c help.c USES api decide catalogue sign base
             LIBS libsodium ALONE)
-  foreach(name erasures site_addresses site_copy site_roles)
+  foreach(name erasures relation_rows site_addresses site_copy site_roles)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} sites.c history.c cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "catalogue/erasure/erasure_rows.h"
 #include "catalogue/links/link_rows.h"
+#include "catalogue/replies/relation_rows.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/audit_copies.h"
 #include "catalogue/standby/site_page.h"
@@ -494,6 +495,19 @@ static void recode_result(struct codec_run *run, struct slice in)
     }
 }
 
+static void recode_relation(struct codec_run *run, struct slice in)
+{
+    static const struct relation_place places[] = {{{{1}}, 2, 3}, {{{1}}, 4, 5}, {{{6}}, 7, 8}};
+    struct view_relation v = {.declared_ms = 9,
+                              .start = places,
+                              .starts_n = 3,
+                              .checkpoint = TEXT("checkpoint"),
+                              .dismissed = places,
+                              .dismissed_n = 1};
+    if (!in.p || relation_read_content(in, &run->arena, &v))
+        bytes_add_slice(&run->out, relation_row(&v, &run->arena).cell[META_CONTENT].b);
+}
+
 const struct codec codecs[] = {
     {"tier", recode_tier},
     {"topic_link", recode_topic_link},
@@ -520,5 +534,6 @@ const struct codec codecs[] = {
     {"request_site", recode_request_site},
     {"request_erasure", recode_request_erasure},
     {"result", recode_result},
+    {"relation", recode_relation},
     {0},
 };

@@ -18,5 +18,6 @@ struct codec {
 };
 
 extern const struct codec codecs[]; /* the last has no name */
+enum { CODECS_OF_0_4_0 = 25 };      /* these come first */
 
 #endif

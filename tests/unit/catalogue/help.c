@@ -77,7 +77,10 @@ static void apply_both(struct world *w, struct slice facts, const struct request
     catalogue_digest(w->a, x);
     catalogue_digest(w->b, y);
     assert_memory_equal(x, y, sizeof x);
-    check_audit(w, bytes_slice(&line), out);
+    if (r && r->kind == REQUEST_RELATION_SAVE)
+        assert_int_equal(line.n, 0);
+    else
+        check_audit(w, bytes_slice(&line), out);
     result_free(&other);
     bytes_free(&line);
     bytes_free(&line_b);

@@ -119,7 +119,8 @@ void sites_put_back(struct world *w, struct slice snapshot)
 static void dump_table(struct catalogue *c, enum table_id id, struct bytes *out)
 {
     static const char *const where[TABLE_ID_END] = {
-        [TABLE_META] = ("name GLOB 'next_*' OR name GLOB '[dgprsw]*/*' OR name IN ('access', "
+        [TABLE_META] = ("name GLOB 'next_*' OR (name GLOB '[dgprsw]*/*' AND name NOT GLOB "
+                        "'relation/*') OR name IN ('access', "
                         "'governance_off', 'registry', 'producer_ids_from')"),
         [TABLE_TOPIC] = ("id " NOT_RETAINED),
         [TABLE_CONFIG] =

@@ -61,7 +61,7 @@ static void test_bytes_and_validation_are_those_of_0_4_0(void **state)
     assert_non_null(f);
     assert_int_equal(catalogue_open(&run.catalogue, NULL), 0);
     arena_init(&run.arena, 0);
-    for (const struct codec *codec = codecs; codec->name; codec++) {
+    for (const struct codec *codec = codecs; codec < codecs + CODECS_OF_0_4_0; codec++) {
         struct bytes line = {0};
         describe(codec, &run, &line);
         assert_non_null(fgets(released, sizeof released, f));
