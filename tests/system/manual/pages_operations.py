@@ -5,13 +5,13 @@ import os
 import pathlib
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 
 from suites import suite
 from support.examples import example, examples
+from support.shell import typed
 from support.transcripts import assert_shown
 
 from node import BINARY, ROOT, Node, main, port_stem, wait
@@ -23,23 +23,6 @@ WITHOUT_NODE_1 = r"^[0-2] +[23] +[0-9]+ +[1-3],[1-3],[1-3] +(2,3|3,2) .*$"
 
 def text_of(page):
     return pathlib.Path(ROOT, page).read_text(encoding="utf-8")
-
-
-def typed(lines, directory, **variables):
-    """Runs lines in Bash until one fails, and returns their output. Nothing that they start outlives them."""
-    env = dict(os.environ, PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"], **variables)
-    with tempfile.TemporaryFile("w+") as out, subprocess.Popen(
-            ["bash", "-ec", lines], cwd=directory, env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
-            start_new_session=True) as shell:
-        try:
-            shell.wait(timeout=240)
-        finally:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(shell.pid, signal.SIGKILL)
-        out.seek(0)
-        output = out.read()
-    assert shell.returncode == 0, output
-    return output
 
 
 def environment(node):
