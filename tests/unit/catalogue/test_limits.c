@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "catalogue/internal.h"
 #include "catalogue/limits.h"
+#include "catalogue/replies/relations.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -191,6 +192,14 @@ static void expect_outcome(struct result r, const char *reason)
     "[{\"kind\":\"Grant\",\"name\":\"" name "\",\"principals\":[" who                              \
     "],\"operations\":[\"read\"],\"topics\":[\"*\"]" more "}]"
 
+static struct result save_relation(struct world *w, const char *checkpoint)
+{
+    const struct view_relation *r = view_relation_at(cat_view(w->a), 0);
+    return world_do(w,
+                    relation_save_request(&(struct relation_save){
+                        .key = r->key, .serial = r->serial, .checkpoint = slice_str(checkpoint)}));
+}
+
 static void test_a_full_catalogue_stops_no_node_revocation_or_deletion(void **state)
 {
     (void)state;
@@ -202,6 +211,19 @@ static void test_a_full_catalogue_stops_no_node_revocation_or_deletion(void **st
     w.part_bytes = CATALOGUE_ENTRY_RAW_MAX_BYTES;
     world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("a", "") "]", true);
     world_must(&w, READERS("g", "\"ann\",\"bob\"", ""), true);
+    world_must(
+        &w,
+        "[" BYTES_TOPIC(
+            "b",
+            "") ",{\"kind\":\"Producer\",\"name\":\"s\",\"team\":\"t\","
+                "\"groups\":[\"s\"],\"replies\":[{\"to\":\"a\",\"with\":[\"b\"],\"id\":\"key\","
+                "\"within\":\"1m\"}]}]",
+        true);
+    expect_outcome(save_relation(&w, "one"), "");
+    fill_up_to(&w, CATALOGUE_STATE_MAX_BYTES);
+    expect_outcome(save_relation(&w, "two"), "");
+    expect_outcome(save_relation(&w, "longer"), "catalogue.full");
+    expect_outcome(world_delete(&w, DOCUMENT_PRODUCER, "s", NULL), "");
     fill_up_to(&w, CATALOGUE_STATE_MAX_BYTES + CATALOGUE_UPKEEP_RESERVE_BYTES);
     expect_outcome(world_apply(&w, "[" TEAM("u") "]"), "catalogue.full");
     expect_outcome(world_apply(&w, READERS("more", "\"cy\"", "")), "catalogue.full");

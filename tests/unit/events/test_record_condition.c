@@ -46,7 +46,7 @@ static int test_at(struct world *w, const char *expression, struct wire_record r
     enum condition_result result = record_condition_test(c, 0, &b, &r);
     assert_int_equal(record_condition_test(c, 0, &b, &r), result);
     record_condition_free(c);
-    return result;
+    return (int)result;
 }
 
 #define EXPECT(result, expression, bytes)                                                          \
