@@ -145,6 +145,14 @@ static size_t count_visible_reads(const struct viewer *s, const struct producer 
     return n;
 }
 
+static size_t count_visible_topics(const struct viewer *s, const struct reply *r)
+{
+    size_t n = 0;
+    for (size_t i = 0; i <= r->with.n; i++)
+        n += viewer_sees_topic(s, reply_topic_at(r, i).topic);
+    return n;
+}
+
 static enum visibility sees_producer(struct viewer *s, const struct producer *p)
 {
     if (is_member(s, p->team) && (!has_prefixes(s) || !p->topics.n))
@@ -154,6 +162,10 @@ static enum visibility sees_producer(struct viewer *s, const struct producer *p)
     size_t hidden_internal =
         is_member(s, p->team) ? 0 : p->internal.n - count_visible(s, ACCESS_TOPIC, &p->internal);
     size_t reads = count_visible_reads(s, p), others = p->reads.n + hidden_groups + hidden_internal;
+    for (size_t i = 0; i < p->replies.n; i++) {
+        reads += count_visible_topics(s, &p->replies.item[i]);
+        others += 1 + p->replies.item[i].with.n;
+    }
     if (!p->topics.n) {
         bool is_seen = reads > 0 || viewer_sees_topic(s, p->name);
         return visibility_of(is_seen + reads, 1 + others);
@@ -246,12 +258,22 @@ static void keep_visible_reads(struct viewer *s, struct producer_reads *reads)
     *reads = kept;
 }
 
+static void keep_visible_replies(struct viewer *s, struct producer_replies *replies)
+{
+    struct producer_replies kept = {arena_zalloc(s->arena, replies->n + 1, sizeof *kept.item), 0};
+    for (size_t i = 0; i < replies->n; i++)
+        if (count_visible_topics(s, &replies->item[i]) == 1 + replies->item[i].with.n)
+            kept.item[kept.n++] = replies->item[i];
+    *replies = kept;
+}
+
 struct document viewer_visible_part(struct viewer *s, const struct document *d)
 {
     struct document part = *d;
     if (d->kind == DOCUMENT_PRODUCER) {
         keep_visible(s, ACCESS_TOPIC, &part.producer.topics);
         keep_visible_reads(s, &part.producer.reads);
+        keep_visible_replies(s, &part.producer.replies);
     }
     if (d->kind == DOCUMENT_PRODUCER && !is_member(s, d->producer.team)) {
         keep_visible(s, ACCESS_GROUP, &part.producer.groups);

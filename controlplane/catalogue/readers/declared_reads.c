@@ -2,16 +2,22 @@
 
 #include "access/rules.h"
 #include "catalogue/internal.h"
+#include "policy/replies/reply_fields.h"
 #include "schema/field_change.h"
 
 #include <stdlib.h>
 
+const struct producer_read *reads_find(struct producer_reads reads, struct slice topic)
+{
+    for (size_t i = 0; i < reads.n; i++)
+        if (slice_eq(reads.item[i].topic, topic))
+            return &reads.item[i];
+    return NULL;
+}
+
 const struct producer_read *producer_read_of(const struct producer *service, struct slice topic)
 {
-    for (size_t i = 0; service && i < service->reads.n; i++)
-        if (slice_eq(service->reads.item[i].topic, topic))
-            return &service->reads.item[i];
-    return NULL;
+    return service ? reads_find(service->reads, topic) : NULL;
 }
 
 static int compare_declared_reads(const void *a, const void *b)
@@ -32,15 +38,19 @@ struct declared_reads declared_reads_of(const struct view *v, struct slice topic
 {
     size_t from, producers = view_documents_of(v, DOCUMENT_PRODUCER, &from), most = 0, n = 0;
     for (size_t i = from; i < from + producers; i++) {
-        size_t reads = view_document_at(v, i)->document->producer.reads.n;
+        const struct producer *service = &view_document_at(v, i)->document->producer;
+        size_t reads = service->reads.n;
+        for (size_t k = 0; k < service->replies.n; k++)
+            reads += 1 + service->replies.item[k].with.n;
         most += topic.p ? reads > 0 : reads;
     }
     struct declared_read *item = arena_zalloc(a, most + 1, sizeof *item);
     for (size_t i = from; i < from + producers && most > 0; i++) {
         const struct producer *service = &view_document_at(v, i)->document->producer;
-        for (size_t k = 0; k < service->reads.n; k++)
-            if (!topic.p || slice_eq(service->reads.item[k].topic, topic))
-                item[n++] = (struct declared_read){service, &service->reads.item[k]};
+        struct producer_reads reads = producer_all_reads(service, a);
+        for (size_t k = 0; k < reads.n; k++)
+            if (!topic.p || slice_eq(reads.item[k].topic, topic))
+                item[n++] = (struct declared_read){service, &reads.item[k]};
     }
     return declared_reads_sort(item, n);
 }

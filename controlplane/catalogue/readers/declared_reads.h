@@ -1,4 +1,5 @@
-/* The `reads` of Producers, ordered by topic (docs/how-to/change-a-schema.md). */
+/* The `reads` of Producers, with those that their `replies` imply, ordered by topic
+ * (docs/how-to/change-a-schema.md). */
 #ifndef CATALOGUE_DECLARED_READS_H
 #define CATALOGUE_DECLARED_READS_H
 
@@ -6,8 +7,8 @@
 #include "catalogue/view.h"
 
 struct declared_read {
-    const struct producer *service; /* both belong to the view */
-    const struct producer_read *read;
+    const struct producer *service;   /* belongs to the view */
+    const struct producer_read *read; /* belongs to the view or to the list's arena */
 };
 
 /* Sorted by topic, and then by the service's name. */
@@ -25,7 +26,9 @@ struct declared_reads declared_reads_sort(struct declared_read *item, size_t n);
 /* The fields of all items, one after another, with whether the schema has each. It may be NULL. */
 const struct field_change *declared_reads_look_up(struct declared_reads of_topic,
                                                   const struct schema *schema, struct arena *a);
-/* NULL: the service, which may be NULL, does not declare the topic. */
+const struct producer_read *reads_find(struct producer_reads reads,
+                                       struct slice topic); /* or NULL */
+/* NULL: the service, which may be NULL, does not have the topic in its field `reads`. */
 const struct producer_read *producer_read_of(const struct producer *service, struct slice topic);
 /* The contact of the service's team; it may be empty. */
 struct slice declared_read_contact(const struct view *v, const struct producer *service);

@@ -27,6 +27,11 @@ static struct topic_use topic_use_at(const struct document *d, size_t i)
         return (struct topic_use){.pattern = p->topics.item[i], .writes = true};
     if (p && i - p->topics.n < p->reads.n)
         return (struct topic_use){.pattern = p->reads.item[i - p->topics.n].topic, .reads = true};
+    i -= p ? p->topics.n + p->reads.n : 0;
+    for (size_t k = 0; p && k < p->replies.n; i -= 1 + p->replies.item[k++].with.n)
+        if (i <= p->replies.item[k].with.n)
+            return (struct topic_use){.pattern = reply_topic_at(&p->replies.item[k], i).topic,
+                                      .reads = true};
     return (struct topic_use){0};
 }
 

@@ -5,6 +5,7 @@
 #include "decide/access/access.h"
 #include "decide/plan_caller.h"
 #include "policy/name_list.h"
+#include "policy/replies/reply_fields.h"
 
 #include <stdlib.h>
 
@@ -235,8 +236,9 @@ static bool only_ends_own_access(struct plan *p, const struct document *was,
                             list_is_within(old->principals, now->producer.principals) &&
                             has_topics_except(p, old->topics, now->producer.topics))) &&
                differs_only_in_access(was, now);
-    for (size_t i = 0; i < old->reads.n; i++)
-        has_all = has_all && owners_has_topics(p, old->reads.item[i].topic);
+    struct producer_reads reads = producer_all_reads(old, &p->arena);
+    for (size_t i = 0; i < reads.n; i++)
+        has_all = has_all && owners_has_topics(p, reads.item[i].topic);
     /* A prune would delete it merely because the requester's files lack it. */
     return has_all && old->internal.n == 0 && p->r->kind == REQUEST_DELETE;
 }

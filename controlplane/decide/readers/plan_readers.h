@@ -78,4 +78,11 @@ void readers_check_masks(struct plan *p, const struct view_topic *t,
 /* Checks the `reads` of the request's Producers under the permissions after it. */
 void readers_check_declarations(struct plan *p, const struct reader_access *after);
 
+/* ---- reader_replies.c ---- */
+
+/* Does a Producer have `replies`, before the request or in it? */
+bool readers_have_replies(struct plan *p);
+/* `after` has no rules while access control is off. */
+void readers_check_replies(struct plan *p, const struct reader_access *after);
+
 #endif

@@ -6,6 +6,7 @@
 #include "decide/plan_caller.h"
 #include "decide/plan_waiting.h"
 #include "policy/name_list.h"
+#include "policy/replies/reply_fields.h"
 
 enum { CONTACT_SHOWN_MAX_BYTES = 80, FIELDS_NAMED_MAX = 10 };
 
@@ -39,7 +40,7 @@ static const struct producer_read *read_after(struct plan *p, const struct decla
 {
     const struct request_document *now = plan_document(p, DOCUMENT_PRODUCER, d->service->name);
     if (now)
-        return producer_read_of(&now->document->producer, d->read->topic);
+        return reads_find(producer_all_reads(&now->document->producer, &p->arena), d->read->topic);
     return plan_goes(p, DOCUMENT_PRODUCER, d->service->name) ? NULL : d->read;
 }
 

@@ -92,8 +92,11 @@ void readers_settle(struct plan *p)
         p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_DELETE || p->r->kind == REQUEST_GRANTS;
     if (p->out->code != ERR_OK || !is_edit)
         return;
-    if (declares && p->v->access)
+    bool has_replies = readers_have_replies(p);
+    if ((declares || (has_replies && s.moves_grants)) && p->v->access)
         need_rules(&s);
+    if (has_replies)
+        readers_check_replies(p, s.after ? s.after : readers_access(p));
     if (declares)
         readers_check_declarations(p, s.after ? s.after : readers_access(p));
     struct declared_reads all = {0}, of_topic;

@@ -1,4 +1,5 @@
-/* The field `replies` of a Producer: what is rejected, and that it is written in one way. */
+/* The field `replies` of a Producer: what is rejected, how it is written, and what it reads. */
+#include "policy/replies/reply_fields.h"
 #include "policy_help.h"
 
 #include <setjmp.h>
@@ -70,11 +71,47 @@ static void test_rejections(void **state)
                  "/replies/0/within", "required");
 }
 
+/* A place that is missed here could be tested without clearance. */
+static void test_places_of_when(void **state)
+{
+    static const char *const cases[][2] = {
+        {"true", ""},
+        {"value.total > 0 && value.id != ''", " /total"},
+        {"value != null && has(value.a) && value.a['b/c'] == 1", " /a/b~1c"},
+        {"has(value.a) || size(value.b) > 0", " /a /b"},
+        {"value.a == value.b && value.a.c", " /a /b /a/c"},
+        {"value.lines.exists(l, l.tags.all(t, t == l.sku))", " /lines/*/tags /lines/*/sku"},
+        {"value.lines[0].sku == value.m[value.k].x", " /lines/0/sku /m /k"},
+        {"value.lines.filter(l, l.n > 0)[0].name == 'x'", " /lines"},
+        {"value.lines.map(l, l)[0].name == 'x'", " /lines"},
+        {"value.m.exists(k, v, v.x == 1)", " /m"},
+        {"[1].all(value, value > .value.n)", " /n"},
+        {"[value.a].all(x, x.b) && dyn(value).c", " /a value"},
+        {"value['*'].a", " value"},
+        {"(value.f ? value.a : value.b).c", " /f /a /b"},
+        {"key.a == headers['x/y'] && 'z' in headers && key != ''",
+         " key/a header:x/y header:z key"},
+        {"headers.exists(h, h == 'a') && time > time", " headers"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct reply r = {.id = SLICE_LIT("/id"), .when = slice_str(cases[i][0])};
+        struct arena a = {0};
+        struct name_list places = reply_places(&r, 0, &a);
+        const char *found = "";
+        for (size_t k = 1; k < places.n; k++)
+            found = arena_printf(&a, "%s %.*s", found, SLICE_FMT(places.item[k]));
+        assert_string_equal(found, cases[i][1]);
+        arena_free(&a);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_canonical_form),
         cmocka_unit_test(test_rejections),
+        cmocka_unit_test(test_places_of_when),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

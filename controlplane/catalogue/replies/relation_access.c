@@ -1,0 +1,128 @@
+#include "catalogue/replies/relation_access.h"
+
+#include "access/rules.h"
+#include "catalogue/access/internal_topics.h"
+#include "catalogue/access/team_rights.h"
+#include "catalogue/internal.h"
+#include "catalogue/replies/relations.h"
+#include "policy/limits.h"
+#include "policy/masks/hidden_headers.h"
+#include "policy/masks/personal.h"
+#include "policy/replies/reply_fields.h"
+
+#include <stdio.h>
+
+enum { TEAM_PRINCIPAL_SIZE = sizeof "team:" + POLICY_NAME_MAX };
+
+static struct slice team_principal(const struct producer *service, char out[TEAM_PRINCIPAL_SIZE])
+{
+    (void)snprintf(out, TEAM_PRINCIPAL_SIZE, "team:%.*s", SLICE_FMT(service->team));
+    return slice_str(out);
+}
+
+const char *relation_topic_obstacle(const struct view_topic *t)
+{
+    if (t->internal || view_is_of_application(t))
+        return "is an internal topic, which holds state and neither requests nor replies";
+    return view_is_derived(t) ? "is derived from another topic; name that one instead" : NULL;
+}
+
+bool relation_team_reads(const struct reader_access *access, const struct producer *service,
+                         struct slice topic, struct slice owner)
+{
+    char team[TEAM_PRINCIPAL_SIZE];
+    /* The Grant is usually not among the files of writ dev. */
+    return access->view->development ||
+           reader_may_read(access, team_principal(service, team), topic, owner);
+}
+
+bool relation_principal_reads(const struct reader_access *access, const struct producer *service,
+                              struct slice principal, struct slice topic)
+{
+    if (!access->rules)
+        return true;
+    bool has_team = slice_starts(principal, SLICE_LIT("team:")) ||
+                    access_login_team(access->rules, principal).n > 0 ||
+                    access_team(access->rules, principal, 0).p;
+    return (!has_team || team_includes(access->view, service->team, principal)) &&
+           reader_may_read(access, principal, topic, SLICE_NULL);
+}
+
+bool relation_may_read(const struct reader_access *access, const struct producer *service,
+                       struct slice topic, struct slice owner)
+{
+    bool may = relation_team_reads(access, service, topic, owner);
+    for (size_t i = 0; !may && i < service->principals.n; i++)
+        may = relation_principal_reads(access, service, service->principals.item[i], topic);
+    return may;
+}
+
+static bool is_hidden(const struct view_mask *mask, struct slice place)
+{
+    struct slice name = place;
+    if (place.p[0] == '/')
+        return view_mask_hides_from_filter(mask, place);
+    if (slice_take(&name, "header:") &&
+        (header_confirms_guess(view_mask_contract(mask), name) || header_may_quote_record(name)))
+        return true;
+    return slice_eq_str(place, REPLY_ALL_HEADERS) || view_mask_hides_item(mask, place);
+}
+
+struct slice relation_hidden_place(const struct reader_access *access,
+                                   const struct producer *service, const struct reply *r, size_t i,
+                                   const struct view_mask *mask, struct arena *a)
+{
+    char team[TEAM_PRINCIPAL_SIZE];
+    const struct access_question q = {.principal = team_principal(service, team),
+                                      .name = reply_topic_at(r, i).topic,
+                                      .rules = access->rules,
+                                      .view = access->view};
+    struct access_answer clearance = {.allowed = true};
+    if (mask && access->rules)
+        access_decide_clearance(&q, &clearance);
+    struct name_list places = clearance.allowed ? (struct name_list){0} : reply_places(r, i, a);
+    for (size_t k = 0; k < places.n; k++)
+        if (is_hidden(mask, places.item[k]))
+            return places.item[k];
+    return SLICE_NULL;
+}
+
+static int check_topic(const struct view *v, const struct view_relation *r, size_t i,
+                       struct arena *a, struct err *err)
+{
+    const struct reader_access plain = {.view = v, .rules = v->access, .hosts_n = 1};
+    struct slice name = reply_topic_at(r->reply, i).topic, team = r->service->team;
+    const struct view_topic *t = view_topic_live(v, name);
+    if (!t)
+        return err_set(err, ERR_NOT_FOUND, "there is no topic %.*s; create it, or change replies",
+                       SLICE_FMT(name));
+    /* The second attempt visits every Grant, for those that name hosts. */
+    if (!relation_may_read(&plain, r->service, name, view_topic_team(v, t)) &&
+        !relation_may_read(reader_access_new(v, v->access, a), r->service, name,
+                           view_topic_team(v, t)))
+        return err_set(
+            err, ERR_DENIED,
+            "the team %.*s lacks the permission to read %.*s; it needs a Grant to team:%.*s",
+            SLICE_FMT(team), SLICE_FMT(name), SLICE_FMT(team));
+    if (relation_topic_obstacle(t))
+        return err_set(err, ERR_INVALID, "%.*s %s", SLICE_FMT(name), relation_topic_obstacle(t));
+    struct view_mask *mask = contract_masks(t->contract) ? view_mask_open(v, t) : NULL;
+    struct slice hidden = relation_hidden_place(&plain, r->service, r->reply, i, mask, a);
+    view_mask_close(mask);
+    if (hidden.n > 0)
+        return err_set(err, ERR_DENIED,
+                       "%.*s of %.*s is masked; change replies, or give team:%.*s a Grant with "
+                       "personal: true",
+                       SLICE_FMT(hidden), SLICE_FMT(name), SLICE_FMT(team));
+    return 0;
+}
+
+int view_relation_check(const struct view *v, const struct view_relation *r, struct err *err)
+{
+    struct arena a = {0};
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i <= r->reply->with.n; i++)
+        rc = check_topic(v, r, i, &a, err);
+    arena_free(&a);
+    return rc;
+}
