@@ -153,6 +153,7 @@ static struct api_pending *pending_for(struct api_ctx *x, const struct asyncapi_
                                 .topic = arena_copy(&p->arena, scope->topic),
                                 .observed = arena_copy(&p->arena, scope->observed),
                                 .deprecations = arena_copy(&p->arena, scope->deprecations),
+                                .services = arena_copy(&p->arena, scope->services),
                                 .connection = arena_copy(&p->arena, scope->connection)};
     return p;
 }
@@ -199,6 +200,47 @@ static struct slice visible_deprecations(struct api_ctx *x, const struct asyncap
     return result;
 }
 
+static void put_replying_service(struct json_writer *w, struct viewer *viewer,
+                                 const struct document *d)
+{
+    const struct producer *p = &d->producer;
+    bool is_whole = viewer_sees_document(viewer, d) == VISIBLE_WHOLLY;
+    struct document shown = *d;
+    struct bytes text = {0};
+    shown.producer.keys_n = 0;
+    if (!is_whole)
+        shown.producer =
+            (struct producer){.name = p->name,
+                              .team = p->team,
+                              .replies = viewer_visible_part(viewer, d).producer.replies};
+    document_write(&shown, &text);
+    json_begin_object(w);
+    json_member_bool(w, "whole", is_whole);
+    json_name(w, "document");
+    json_put_raw(w, bytes_slice(&text));
+    json_end_object(w);
+    bytes_free(&text);
+}
+
+static struct slice visible_services(struct api_ctx *x)
+{
+    size_t from, n = view_documents_of(x->view, DOCUMENT_PRODUCER, &from);
+    struct viewer viewer = api_viewer(x);
+    struct bytes text = {0};
+    struct json_writer w;
+    json_writer_init(&w, &text);
+    json_begin_array(&w);
+    for (size_t i = from; i < from + n; i++) {
+        const struct document *d = view_document_at(x->view, i)->document;
+        if (d->producer.replies.n > 0 && viewer_sees_user(&viewer, d))
+            put_replying_service(&w, &viewer, d);
+    }
+    json_end_array(&w);
+    struct slice result = arena_copy(x->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return result;
+}
+
 static void put_declared_flow(struct json_writer *w, const struct view *v,
                               const struct declared_read *d)
 {
@@ -236,7 +278,8 @@ static struct slice with_declared_readers(struct api_ctx *x, const struct asynca
     json_begin_array(&w);
     for (const struct declared_read *d = all.item; d < all.item + all.n; d++) {
         const struct view_topic *t = view_topic_by_name(x->view, d->read->topic);
-        if (t && !t->deleted && asyncapi_includes(scope, t) && api_sees_topic(x, t->name) &&
+        if (t && !t->deleted && producer_read_of(d->service, t->name) &&
+            asyncapi_includes(scope, t) && api_sees_topic(x, t->name) &&
             viewer_sees_user(
                 &viewer,
                 view_document_by_name(x->view, DOCUMENT_PRODUCER, d->service->name)->document))
@@ -281,6 +324,7 @@ static void get_document(struct api_ctx *x, enum asyncapi_form form)
     }
     scope.observed = with_declared_readers(x, &scope);
     scope.deprecations = visible_deprecations(x, &scope);
+    scope.services = visible_services(x);
     asyncapi_tag(x->view, &scope, form, digest);
     const char *tag = arena_printf(x->arena, "\"%s\"", digest);
     if (api_client_has(x, tag)) {

@@ -13,6 +13,7 @@ struct channel {
     const struct view_topic *topic;
     const struct document *document;
     const struct contract *contract;
+    const struct asyncapi_services *services;
     struct json_writer *w;
     struct arena arena;
     struct asyncapi_listed listed;
@@ -287,6 +288,7 @@ static void put_message(struct channel *c)
     json_member_cstr(w, "contentType", content_type(k->value.format));
     put_payload(c);
     put_headers(c);
+    asyncapi_put_correlation_id(w, c->services, k->name);
     put_examples(c);
     put_message_binding(c);
     json_end_object(w);
@@ -464,9 +466,10 @@ void asyncapi_put_tags(struct json_writer *w, const struct view *v, const struct
 }
 
 void asyncapi_put_channel(struct json_writer *w, const struct view *v, const struct view_topic *t,
-                          const struct json_doc *deprecations)
+                          const struct json_doc *deprecations,
+                          const struct asyncapi_services *services)
 {
-    struct channel c = {.view = v, .topic = t, .w = w};
+    struct channel c = {.view = v, .topic = t, .services = services, .w = w};
     arena_init(&c.arena, 0);
     c.document = view_topic_document(t, &c.arena);
     c.contract = &c.document->topic;

@@ -10,6 +10,11 @@
 enum { TAKING_MESSAGES_MAX = SCHEMA_MESSAGES_MAX }; /* per channel */
 enum { TAKING_TRAITS_MAX = 32 };                    /* per message */
 
+struct taking_channel {
+    uint32_t node;
+    struct slice topic, team;
+};
+
 struct taking {
     const struct json_doc *doc;
     struct asyncapi_reading *out;
@@ -17,6 +22,9 @@ struct taking {
     struct asyncapi_options options;
     uint32_t files;   /* ASYNCAPI_FILES, or JSON_NONE */
     struct map noted; /* for deduplicating notes */
+    bool has_replies;
+    struct taking_channel *channel; /* an item for each topic of each channel; owned */
+    size_t channels_n, channels_cap;
 };
 
 void taking_note(struct taking *t, uint32_t node, bool refused, const char *fmt, ...)
@@ -127,6 +135,10 @@ struct slice taking_json(struct taking *t, struct taking_schema *schema, size_t 
 struct slice taking_avro(struct taking *t, const struct taking_schema *schema, size_t n);
 /* Returns the type with this full name, wherever the document defines it, or SLICE_NULL. */
 struct slice taking_avro_named(struct taking *t, struct slice name);
+
+/* reply_import.c */
+bool taking_has_replies(struct taking *t); /* does an operation have x-writ-within? */
+void taking_replies(struct taking *t);     /* after the channels */
 
 /* protobuf.c */
 struct slice taking_protobuf_text(struct taking *t, uint32_t node);

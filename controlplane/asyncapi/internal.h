@@ -9,13 +9,44 @@
 /* For mapping between a topic's records, its contract and the AsyncAPI document: */
 #define ASYNCAPI_SIGNATURE "x-jws-signature" /* the header required by signing.required */
 
+/* The Producers whose replies are operations, by name. Each such reply is null there, and so is a
+ * Producer that an import must leave alone. */
+#define ASYNCAPI_PRODUCERS  "x-writ-producers"
+#define ASYNCAPI_IN_PAYLOAD "$message.payload#" /* the locations of a correlationId */
+#define ASYNCAPI_IN_HEADER  "$message.header#/"
+
 #define SHARED_SCHEMA "x-writ-schema" /* of a channel with several messages */
 
 enum { ASYNCAPI_DEPTH_MAX = 512 }; /* more than any schema or example may have */
 
+/* reply_export.c: the scope's services. */
+struct asyncapi_services {
+    const struct view *view;
+    const struct asyncapi_scope *scope;
+    struct asyncapi_service {
+        struct document *document; /* owned */
+        bool is_whole;
+    } * item;
+    size_t n;
+    struct map id_by_topic; /* -> struct slice: the first place that an exported reply names */
+};
+void asyncapi_services_open(struct asyncapi_services *s, const struct view *v,
+                            const struct asyncapi_scope *scope);
+void asyncapi_services_close(struct asyncapi_services *s);
+/* The topic reply_topic_at(r, i) if it is exported, or NULL. A reply is exported with its `to`. */
+const struct view_topic *asyncapi_reply_channel(const struct asyncapi_services *s,
+                                                const struct reply *r, size_t i);
+/* These write members of a message, and of a `reply`. */
+void asyncapi_put_correlation_id(struct json_writer *w, const struct asyncapi_services *s,
+                                 struct slice topic);
+void asyncapi_put_reply_terms(struct json_writer *w, const struct reply *r);
+/* Writes the value of ASYNCAPI_PRODUCERS. False: it is empty. */
+bool asyncapi_put_producers(struct json_writer *w, const struct asyncapi_services *s);
+
 /* channel.c: one topic's channel. `deprecations` is that of the scope, and may be NULL. */
 void asyncapi_put_channel(struct json_writer *w, const struct view *v, const struct view_topic *t,
-                          const struct json_doc *deprecations);
+                          const struct json_doc *deprecations,
+                          const struct asyncapi_services *services);
 
 /* listed.c: the messages that a contract's schema lists (schema/messages.h). A schema without a
  * list has one, whose key is the topic's name. */

@@ -360,12 +360,12 @@ static void take_key(struct taking *t, struct settings *s, const struct taking_m
 void taking_messages(struct taking *t, struct settings *s, uint32_t channel,
                      const struct taking_message *message, size_t n)
 {
-    static const char *const known[] = {"name",     "title",        "summary",     "description",
-                                        "payload",  "schemaFormat", "contentType", "headers",
-                                        "examples", "bindings",     "messageId",   "traits"};
+    static const char *const known[] = {
+        "name",    "title",    "summary",  "description", "payload", "schemaFormat", "contentType",
+        "headers", "examples", "bindings", "messageId",   "traits",  "correlationId"};
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < message[i].n; k++)
-            taking_note_others(t, message[i].layer[k], known, COUNT(known));
+            taking_note_others(t, message[i].layer[k], known, COUNT(known) - !t->has_replies);
     struct taking_values v = {.channel = channel,
                               .topic = settings_word(s, "name"),
                               .edition = settings_word(s, "edition"),

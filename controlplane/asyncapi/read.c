@@ -212,6 +212,11 @@ static void take_topic(struct taking *t, const struct address *first)
     for (const struct address *a = first; a; a = a->same)
         take_binding(t, &s, a->channel);
     add_topic(t, &s, channel, first->name);
+    for (const struct address *a = first; a; a = a->same) {
+        MEM_ROOM(t->channel, t->channels_n, t->channels_cap, 16);
+        t->channel[t->channels_n++] =
+            (struct taking_channel){a->channel, first->name, settings_word(&s, "team")};
+    }
 }
 
 /* ---- Addresses ---- */
@@ -344,8 +349,12 @@ void asyncapi_read_with(const struct json_doc *doc, const struct asyncapi_option
     uint32_t channels = known ? taking_follow(&t, json_get(doc, 0, "channels")) : JSON_NONE;
     if (!known)
         taking_note(&t, 0, true, "only AsyncAPI versions 2 and 3 are supported");
+    t.has_replies = known && taking_has_replies(&t);
     if (json_type(doc, channels) == JSON_OBJECT)
         take_channels(&t, channels);
+    if (t.has_replies)
+        taking_replies(&t);
+    mem_free(t.channel);
     map_free(&t.noted);
 }
 

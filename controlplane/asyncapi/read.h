@@ -1,5 +1,5 @@
-/* Converts an AsyncAPI document (3.x or 2.x) to Topic documents, as JSON that policy/contract.h
- * parses. Anything that cannot be imported is reported in a note. */
+/* Converts an AsyncAPI document (3.x or 2.x) to Topic and Producer documents, as JSON that
+ * policy/contract.h parses. Anything that cannot be imported is reported in a note. */
 #ifndef ASYNCAPI_READ_H
 #define ASYNCAPI_READ_H
 
@@ -23,6 +23,8 @@ struct asyncapi_reading {
     struct arena arena; /* owns everything below */
     struct asyncapi_topic *topic;
     size_t topics_n;
+    struct asyncapi_topic *producer; /* of operations with a deadline; `node` is the first one */
+    size_t producers_n;
     struct asyncapi_note *note;
     size_t notes_n, notes_cap;
 };
@@ -47,6 +49,9 @@ struct asyncapi_options {
     bool lists_messages;
     /* Returns the edition of a topic whose channel states none. NULL: it has none. */
     enum edition (*edition_of)(void *context, struct slice topic);
+    /* Returns the stored Producer as a JSON object, borrowed, or SLICE_NULL. NULL: there is none.
+     */
+    struct slice (*producer_of)(void *context, struct slice name);
     void *context;
 };
 

@@ -179,23 +179,30 @@ static void put_message_references(struct json_writer *w, const struct view_topi
     arena_free(&a);
 }
 
+static void put_channel_reference(struct json_writer *w, const struct view_topic *t)
+{
+    struct bytes to = {0};
+    json_name(w, "channel");
+    json_begin_object(w);
+    bytes_printf(&to, "#/channels/%.*s", SLICE_FMT(t->name));
+    json_member_text(w, "$ref", bytes_slice(&to));
+    json_end_object(w);
+    put_message_references(w, t);
+    bytes_free(&to);
+}
+
 /* `o` is NULL for the two operations that every topic has. */
 static void put_operation(struct document_writer *d, const struct view *v,
                           const struct view_topic *t, const char *action, const struct observed *o)
 {
     struct slice topic = t->name;
-    struct bytes name = {0}, to = {0};
+    struct bytes name = {0};
     struct json_writer w;
     json_writer_init(&w, &d->part);
     json_begin_object(&w);
     json_member_cstr(&w, "action", action);
     asyncapi_put_deprecation_summary(&w, t->contract);
-    json_name(&w, "channel");
-    json_begin_object(&w);
-    bytes_printf(&to, "#/channels/%.*s", SLICE_FMT(topic));
-    json_member_text(&w, "$ref", bytes_slice(&to));
-    json_end_object(&w);
-    put_message_references(&w, t);
+    put_channel_reference(&w, t);
     asyncapi_put_tags(&w, v, t->contract);
     bytes_printf(&name, "%s.%.*s", action, SLICE_FMT(topic));
     if (o)
@@ -219,7 +226,53 @@ static void put_operation(struct document_writer *d, const struct view *v,
     json_end_object(&w);
     put_part(d, 1, bytes_slice(&name));
     bytes_free(&name);
-    bytes_free(&to);
+}
+
+/* A `reply` has one channel, so each exported topic of `with` gets an operation. If there is none,
+ * the reply has no channel. */
+static void put_reply(struct document_writer *d, const struct asyncapi_services *s,
+                      const struct producer *service, size_t index)
+{
+    const struct reply *r = &service->replies.item[index];
+    const struct view_topic *to = asyncapi_reply_channel(s, r, 0);
+    struct bytes name = {0};
+    for (size_t i = 1; to && i <= r->with.n; i++) {
+        const struct view_topic *with = asyncapi_reply_channel(s, r, i);
+        struct json_writer w;
+        if (!with && (name.n > 0 || i < r->with.n))
+            continue;
+        json_writer_init(&w, &d->part);
+        json_begin_object(&w);
+        json_member_cstr(&w, "action", "receive");
+        json_member_string(&w, "title", service->name);
+        put_channel_reference(&w, to);
+        json_name(&w, "reply");
+        json_begin_object(&w);
+        if (with)
+            put_channel_reference(&w, with);
+        asyncapi_put_reply_terms(&w, r);
+        json_end_object(&w);
+        json_member_string(&w, "x-writ-service", service->name);
+        json_end_object(&w);
+        bytes_clear(&name);
+        bytes_printf(&name, "reply.%.*s.%zu.%zu", SLICE_FMT(service->name), index + 1, i);
+        put_part(d, 1, bytes_slice(&name));
+    }
+    bytes_free(&name);
+}
+
+/* Ends the group "operations". */
+static void put_services(struct document_writer *d, const struct asyncapi_services *s)
+{
+    struct json_writer w;
+    for (size_t i = 0; i < s->n; i++)
+        for (size_t k = 0; k < s->item[i].document->producer.replies.n; k++)
+            put_reply(d, s, &s->item[i].document->producer, k);
+    end_group(d);
+    json_writer_init(&w, &d->part);
+    if (asyncapi_put_producers(&w, s))
+        put_part(d, 0, SLICE_LIT(ASYNCAPI_PRODUCERS));
+    bytes_clear(&d->part);
 }
 
 static void put_observed(struct document_writer *d, const struct view *v,
@@ -265,6 +318,8 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
     struct json_doc deprecations = {0};
     bool has_users =
         scope->deprecations.n && !json_parse(&deprecations, scope->deprecations, NULL, NULL);
+    struct asyncapi_services services;
+    asyncapi_services_open(&services, v, scope);
     begin_group(&d, "channels");
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
@@ -272,7 +327,7 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
         if (!asyncapi_includes(scope, t))
             continue;
         json_writer_init(&w, &d.part);
-        asyncapi_put_channel(&w, v, t, has_users ? &deprecations : NULL);
+        asyncapi_put_channel(&w, v, t, has_users ? &deprecations : NULL, &services);
         put_part(&d, 1, t->name);
     }
     json_free(&deprecations);
@@ -289,7 +344,8 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
     bool has_observed = scope->observed.n && !json_parse(&observed, scope->observed, NULL, NULL);
     if (has_observed)
         put_observed(&d, v, scope, &observed);
-    end_group(&d);
+    put_services(&d, &services);
+    asyncapi_services_close(&services);
     uint32_t missing = has_observed ? json_get(&observed, 0, "missing") : JSON_NONE;
     if (missing != JSON_NONE && json_first(&observed, missing) != JSON_NONE) {
         bytes_add_slice(&d.part, json_raw(&observed, missing));
@@ -335,6 +391,7 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     hash(c, v->cluster_id);
     hash(c, scope->observed);
     hash(c, scope->deprecations);
+    hash(c, scope->services);
     hash(c, slice_of(&v->level, sizeof v->level));
     hash(c, slice_of(&form, sizeof form));
     hash_policy_rules(c, v);

@@ -18,6 +18,9 @@ struct asyncapi_scope {
     /* JSON: [{"topic", "deprecated"}, ...], with the documents that the caller may see using each
      * deprecated topic. May be empty. */
     struct slice deprecations;
+    /* JSON: [{"whole", "document"}, ...]: the Producers with `replies`, as far as the caller may
+     * see them, and without keys. May be empty. */
+    struct slice services;
     struct slice connection; /* JSON of clientconfig/description.h, which gives the servers */
 };
 

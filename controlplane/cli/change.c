@@ -169,6 +169,7 @@ static int load_files(const struct cli *c, struct documents *d)
     d->keeps_legacy = is_offline ? NULL : legacy_import_keeps;
     d->context = &legacy;
     d->asyncapi.edition_of = import_edition_of;
+    d->asyncapi.producer_of = import_producer_of;
     d->asyncapi.context = &editions;
     for (size_t i = 0; rc == 0 && (path = cli_value_at(c, "file", i)) != NULL; i++)
         rc = cli_load(c, d, path) != 0 ? CLI_USAGE

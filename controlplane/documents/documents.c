@@ -373,6 +373,10 @@ static int add_channels(struct loading *l, const struct asyncapi_files *f, struc
                                 : r.topic[i].json;
         rc = add_taken(l, json, line, err);
     }
+    for (size_t i = 0; i < r.producers_n && rc == 0; i++) {
+        l->file = asyncapi_files_place(f, r.producer[i].node, &line);
+        rc = add_taken(l, r.producer[i].json, line, err);
+    }
     l->file = file;
     if (options.legacy)
         asyncapi_reading_free(&legacy);

@@ -91,6 +91,15 @@ def suite(draft):
     return found
 
 
+def replies():
+    """A service whose replies have their IDs in each kind of place."""
+    schema = json.dumps({"type": "object", "properties": {"id": {"type": "string"}}})
+    answers = ["done", {"topic": "failed", "id": "header:a/b"}, {"topic": "late", "id": "key"}]
+    return [*(topic(name, schema=schema) for name in ("asked", "done", "failed", "late")),
+            {"kind": "Producer", "name": "worker", "team": "t", "groups": ["worker"],
+             "replies": [{"to": "asked", "with": answers, "id": "/id", "within": "15m", "when": "has(value.id)"}]}]
+
+
 def taken(n, documents):
     """Applies those that Writ takes: schemas that lead out of themselves are none."""
     documents = [{"kind": "Team", "name": "t", "contact": "#t"}, *documents]
@@ -112,7 +121,7 @@ def taken_back(n, path):
 
 def main(folder):
     samples = os.path.join(node.ROOT, "deploy", "samples", "contracts")
-    made = {"formats": formats(), "suite": suite("draft7"), **{f"random-{seed}": randomly(seed) for seed in range(3)}}
+    made = {"formats": formats(), "replies": replies(), "suite": suite("draft7"), **{f"random-{seed}": randomly(seed) for seed in range(3)}}
     for name, documents in [("samples", None), ("empty", []), *made.items()]:
         with node.Node() as n:
             if documents is None:

@@ -48,6 +48,7 @@ struct import_edition {
 
 /* The callback `edition_of` of struct documents; context is a struct import_edition. */
 enum edition import_edition_of(void *context, struct slice topic);
+struct slice import_producer_of(void *context, struct slice name); /* for producer_of */
 void import_edition_free(struct import_edition *e);
 
 /* ---- legacy_import.c: Keeps a contract that release 0.2.0 made from an AsyncAPI document from

@@ -60,6 +60,25 @@ enum edition import_edition_of(void *context, struct slice topic)
     return *known;
 }
 
+struct slice import_producer_of(void *context, struct slice name)
+{
+    struct import_edition *e = context;
+    struct bytes path = {0};
+    struct json_doc doc = {0};
+    struct answer a;
+    struct slice producer = SLICE_NULL;
+    bytes_add_str(&path, "/v1/producers");
+    path_add(&path, arena_strdup(&e->arena, name));
+    if (ask_for(e, bytes_cstr(&path), &a) &&
+        json_parse(&doc, bytes_slice(&a.body), NULL, NULL) == 0 &&
+        json_type(&doc, json_get(&doc, 0, "document")) == JSON_OBJECT)
+        producer = arena_copy(&e->arena, json_raw(&doc, json_get(&doc, 0, "document")));
+    json_free(&doc);
+    answer_free(&a);
+    bytes_free(&path);
+    return producer;
+}
+
 void import_edition_free(struct import_edition *e)
 {
     map_free(&e->known);
