@@ -96,7 +96,6 @@ bool rows_step(sqlite3_stmt *st); /* true: a row */
 
 /* Reads the row whose key cells stand in *r; the rest is copied into the arena. false: absent. */
 bool rows_get(struct rows *s, struct row *r, struct arena *a);
-/* Only rev of that row; 0: absent. */
 /* The rows of relations change every few seconds, and nothing waits for them or copies them. An
  * entry that only saves one does not advance the version, and so has no audit record. They are left
  * out of the digest, which nodes compare by version, and their `rev` is the entry's Raft index. */
@@ -106,6 +105,7 @@ static inline bool row_is_unversioned(const struct row *r)
     return r->table->id == TABLE_META &&
            slice_starts(r->cell[META_NAME].b, SLICE_LIT(META_RELATION));
 }
+/* Only rev of that row; 0: absent. */
 uint64_t rows_rev(struct rows *s, struct row *r);
 /* Writes with r->rev; keeps the digest. */
 void rows_put(struct rows *s, const struct row *r);

@@ -200,6 +200,13 @@ static void push_id(struct record_ids *x, struct record_id id)
     x->id[x->n++] = id;
 }
 
+/* The IDs from this one on are spellings of one, and the last is the usual one. */
+static void note_spellings(struct record_ids *x, size_t first)
+{
+    for (size_t i = first; i + 1 < x->n; i++)
+        x->id[i].is_respelled = true;
+}
+
 static bool add_normal(struct record_ids *x, struct slice text, struct slice source,
                        bool is_content)
 {
@@ -258,10 +265,12 @@ static void add_header_id(struct record_ids *x, struct slice value, struct slice
         add_normal(x, text, source, is_content);
         return;
     }
+    size_t first = x->n;
     add(x, value, source, is_content);
     add_integer(x, value, source, is_content);
     if (text.n != value.n)
         add(x, text, source, is_content);
+    note_spellings(x, first);
 }
 
 /* Datadog sends the lower 64 bits in decimal, and the upper ones in a tag. Its logs show either
@@ -327,6 +336,7 @@ static void add_scalar(struct record_ids *x, uint32_t node, struct slice source)
         return;
     struct slice text =
         type == JSON_STRING ? json_string(&x->doc, node, &x->arena) : json_raw(&x->doc, node);
+    size_t first = x->n;
     add(x, arena_copy(&x->arena, text), source, true);
     if (type == JSON_STRING || x->doc.node[node].integer)
         return;
@@ -335,6 +345,7 @@ static void add_scalar(struct record_ids *x, uint32_t node, struct slice source)
     if (!slice_eq(bytes_slice(&shortest), text))
         add(x, arena_copy(&x->arena, bytes_slice(&shortest)), source, true);
     bytes_free(&shortest);
+    note_spellings(x, first);
 }
 
 /* The key or the value of a record, and one item of `index` that names it. */
@@ -489,10 +500,12 @@ static void add_named(struct record_ids *x, const struct wire_record *r, bool is
     for (size_t i = 0; stored.n && i < c->index.n; i++) {
         if (index_item_parse(c->index.item[i], &pointer) != (is_key ? INDEX_KEY : INDEX_VALUE))
             continue;
+        size_t first = x->n;
         if (!pointer.n && (part.format == SCHEMA_BYTES || x->expects_json))
             add(x, stored, c->index.item[i], true);
         if (is_key && !pointer.n && part.format == SCHEMA_BYTES)
             add_integer(x, stored, c->index.item[i], true);
+        note_spellings(x, first);
         has_fields |= pointer.n || part.format != SCHEMA_BYTES;
     }
     bool may_be_json = part.format <= SCHEMA_JSON || x->expects_json;
@@ -545,7 +558,7 @@ static void add_binary_uuids(struct record_ids *x, const struct wire_record *r)
             !is_binary_field(x, r, id.source, uuid, n))
             continue;
         id.text = id_uuid_text(&x->arena, uuid);
-        id.is_normal = id.is_alias = true;
+        id.is_normal = id.is_alias = x->id[i].is_respelled = true;
         push_id(x, id);
     }
 }

@@ -16,6 +16,7 @@ struct record_id {
     bool is_content;     /* part of the key or value, or named by the contract */
     bool is_normal;      /* the text is a trace_id_normal, and is found by any of its spellings */
     bool is_alias;       /* another spelling of an earlier ID of the record */
+    bool is_respelled;   /* a later ID of the record is its usual spelling */
     bool is_pseudonym;   /* that alias is its pseudonym_as_id */
     bool is_ambiguous;   /* the record has it under one of several schema versions */
     bool is_doubtful;    /* and that version is not the most likely one */

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "gateway/thread.h"
+#include "replies/query.h"
 #include "threads/cores.h"
 #include "threads/thread.h"
 
@@ -73,13 +74,29 @@ void gateway_ask_link_report(struct gateway_threads *g, const struct link_report
         q->done(q->arg, &err);
 }
 
+void gateway_ask_overdue(struct gateway_threads *g, const struct overdue_query *q)
+{
+    struct err err;
+    if (send_question(g, MESSAGE_OVERDUE, q, sizeof *q, &err))
+        q->done(q->arg, NULL, &err);
+}
+
+void gateway_reset_relations(struct gateway_threads *g)
+{
+    pthread_mutex_lock(&g->lock);
+    if (g->may_run && g->thread->running)
+        inbox_send(&g->thread->inbox, MESSAGE_RESET_RELATIONS, 0, NULL);
+    pthread_mutex_unlock(&g->lock);
+}
+
 /* With the lock held. */
 static void announce_view(struct gateway_threads *g)
 {
     struct err err;
     if (g->may_run &&
         (view_documents_of(g->newest_view, DOCUMENT_WEBHOOK, NULL) > 0 ||
-         view_documents_of(g->newest_view, DOCUMENT_LINK, NULL) > 0) &&
+         view_documents_of(g->newest_view, DOCUMENT_LINK, NULL) > 0 ||
+         view_relations_count(g->newest_view) > 0) &&
         gateway_thread_start(g->thread, &err))
         log_event(LOG_WARN, "gateway", "the gateway cannot start", LOG_T("why", err.msg));
     for (unsigned i = 0; i < g->n; i++)
@@ -178,6 +195,7 @@ int gateway_open(struct gateway_threads **out, const struct gateway_config *conf
     g->config = *config;
     pthread_mutex_init(&g->lock, NULL);
     pthread_mutex_init(&g->core_lock, NULL);
+    pthread_mutex_init(&g->scratch_lock, NULL);
     g->n = cores_loops(config->cores) > 0 ? cores_loops(config->cores) : 1;
     g->thread = mem_zalloc(g->n, sizeof *g->thread);
     gateway_init(&g->thread->core, &gateway_thread_io, config->core);
@@ -245,6 +263,7 @@ void gateway_free(struct gateway_threads *g)
     forget_certificate(g);
     pthread_mutex_destroy(&g->lock);
     pthread_mutex_destroy(&g->core_lock);
+    pthread_mutex_destroy(&g->scratch_lock);
     mem_free(g->thread);
     mem_free(g);
 }

@@ -25,7 +25,9 @@ struct result;
 /* All pointers but `tls` are borrowed until gateway_free. */
 struct gateway_config {
     struct gateway_settings core;
-    unsigned cores; /* see threads/cores.h */
+    unsigned cores;         /* see threads/cores.h */
+    int dir_fd;             /* of the data directory */
+    int64_t free_min_bytes; /* the setting free-space-min */
     struct runtime *runtime;
     struct ledger *ledger;
     const char *admin_token; /* as in the data directory */
@@ -64,7 +66,8 @@ void gateway_relay(struct gateway_threads *g,
 void gateway_inspect_source(struct gateway_threads *g, const struct inspect_request *request);
 void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_question *q);
 void gateway_ask_overdue(struct gateway_threads *g, const struct overdue_query *q); /* copies */
-/* Call it when a reset has emptied the topics: checking then begins again with their next records. */
+/* Call it when a reset has emptied the topics: checking then begins again with their next records.
+ */
 void gateway_reset_relations(struct gateway_threads *g);
 void gateway_set_view(struct gateway_threads *g, const struct view *v); /* takes the reference */
 void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms);
@@ -76,6 +79,7 @@ void gateway_renew(struct gateway_threads *g, const struct runtime_tls *tls); /*
 void gateway_metrics(const struct gateway_threads *g, struct metric_set *out);
 void gateway_ask_link_report(struct gateway_threads *g, const struct link_report_question *q);
 void gateway_link_metrics(struct gateway_threads *g, struct metric_set *out);
+void gateway_reply_metrics(struct gateway_threads *g, struct metric_set *out);
 void gateway_link_alarms(struct gateway_threads *g, struct alarms *out);
 
 #endif

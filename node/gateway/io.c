@@ -28,6 +28,14 @@ static int64_t unix_ms(const struct gateway *g)
     return thread_time_ms();
 }
 
+static bool doubts_time(const struct gateway *g)
+{
+    int64_t ms, or_ms;
+    (void)g;
+    thread_time_at(thread_boot_ms(), &ms, &or_ms);
+    return or_ms != 0;
+}
+
 static void fill_random(struct gateway *g, void *out, size_t n)
 {
     (void)g;
@@ -183,9 +191,11 @@ static bool admit(struct exchange_state *r)
 const struct gateway_io gateway_thread_io = {
     .now_ms = loop_ms,
     .time_ms = unix_ms,
+    .doubts_time = doubts_time,
     .random = fill_random,
     .work = start_job,
     .loops = {.lock = lock_shared, .unlock = unlock_shared, .post = gateway_thread_post},
+    .scratch = {scratch_file_open, scratch_file_write, scratch_file_read, scratch_file_close},
     .has_lease = has_lease,
     .site_lease = {site_lease_now_ms, extend_site_lease, has_site_lease},
     .broker_runs = broker_runs,

@@ -12,6 +12,7 @@
 #include "mirror/migrate/census.h"
 #include "mirror/mirror.h"
 #include "net/tls.h"
+#include "replies/replies.h"
 #include "runtime/publish.h"
 #include "usage/connections.h"
 #include "webhook/webhooks.h"
@@ -70,6 +71,7 @@ static void begin_stop(struct gateway_thread *g, unsigned grace_ms)
     if (g->index == 0) {
         webhooks_stop(&g->core);
         mirror_stop(&g->core);
+        reply_monitor_stop(g);
     }
 }
 
@@ -85,7 +87,8 @@ static void continue_stop(struct gateway_thread *g)
 {
     bool is_first = g->index == 0;
     if (g->core.phase == GATEWAY_STOPPING && !g->http &&
-        (!is_first || (g->all->serving_n == 0 && webhooks_are_stopped(&g->core)))) {
+        (!is_first || (g->all->serving_n == 0 && webhooks_are_stopped(&g->core) &&
+                       replies_are_stopped(&g->core)))) {
         gateway_begin_drain(&g->core);
         tell_first(g, MESSAGE_DRAINING);
     }
@@ -147,8 +150,10 @@ static void refresh_view(struct gateway_thread *g)
 static void follow_view(struct gateway_thread *g)
 {
     refresh_view(g);
-    if (g->index == 0)
+    if (g->index == 0) {
         link_monitor_follow_view(g);
+        reply_monitor_follow_view(g);
+    }
     if (g->index == 0 && view_documents_of(g->core.view, DOCUMENT_WEBHOOK, NULL) > 0)
         webhooks_start(&g->core);
     if (g->index == 0 && view_documents_of(g->core.view, DOCUMENT_LINK, NULL) > 0)
@@ -179,6 +184,19 @@ static void on_link_report(struct gateway_thread *g, struct link_report_question
     else
         q->done(q->arg, link_monitor_report(g, q->name, q->json, &err) ? &err : NULL);
     mem_free(q);
+}
+
+static void on_overdue(struct gateway_thread *g, struct overdue_query *q)
+{
+    follow_view(g);
+    replies_ask(&g->core, q);
+    mem_free(q);
+}
+
+static void on_reset_relations(struct gateway_thread *g)
+{
+    follow_view(g);
+    replies_reset(&g->core);
 }
 
 static void on_inspect(struct gateway_thread *g, struct inspect_request *request)
@@ -226,6 +244,10 @@ static void receive(void *arg, const struct inbox_message *m)
         on_inspect(g, m->p);
     else if (m->kind == MESSAGE_LINK_TOKEN)
         link_token_read_finish(m->p);
+    else if (m->kind == MESSAGE_OVERDUE)
+        on_overdue(g, m->p);
+    else if (m->kind == MESSAGE_RESET_RELATIONS)
+        on_reset_relations(g);
     else if (m->kind == MESSAGE_STOP)
         begin_stop(g, (unsigned)m->id);
     else if (m->kind == MESSAGE_DRAINING)

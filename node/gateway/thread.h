@@ -6,6 +6,7 @@
 #include "events/loop/state.h"
 #include "gateway/gateway.h"
 #include "gateway/link_monitor.h"
+#include "gateway/reply_monitor.h"
 #include "http/stream.h"
 #include "threads/inbox.h"
 
@@ -19,6 +20,8 @@ enum gateway_message {
     MESSAGE_RESULT,
     MESSAGE_INSPECT,
     MESSAGE_LINK_TOKEN,
+    MESSAGE_OVERDUE,
+    MESSAGE_RESET_RELATIONS,
     MESSAGE_STOP, /* id: the grace period */
     /* During shutdown, from each further loop to the first. */
     MESSAGE_DRAINING,
@@ -35,6 +38,8 @@ struct gateway_threads {
     struct admission *admission; /* likewise */
     struct http_totals totals;
     struct link_monitor links;
+    struct reply_monitor replies;
+    pthread_mutex_t scratch_lock; /* held while a temporary file has a name */
     _Atomic int64_t lease_until_ms, site_lease_until_ms;
     _Atomic size_t memory_bytes; /* for gateway_shared, which may not exist yet */
     pthread_mutex_t core_lock;   /* gateway_lock */
@@ -101,5 +106,10 @@ struct webhook_post *webhook_post(struct gateway *g, const struct webhook *w,
                                   const struct webhook_signature *signature,
                                   webhook_post_done *done, void *arg);
 void webhook_post_cancel(struct webhook_post *p);
+int scratch_file_open(const struct gateway *g, uint64_t size_bytes, struct scratch_file **out,
+                      struct err *err);
+int scratch_file_write(struct scratch_file *f, uint64_t at, struct slice data, struct err *err);
+int scratch_file_read(struct scratch_file *f, uint64_t at, void *out, size_t size, struct err *err);
+void scratch_file_close(struct scratch_file *f);
 
 #endif

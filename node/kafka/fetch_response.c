@@ -116,9 +116,11 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     const struct conn *c = fetch_row(part)->conn;
     if (work->follower >= 0 || (c && (c->backs_up || c->administers)))
         o->purged_offset = plog_purged_offset(p->log);
+    const struct wire_fetch_request *req = fetch_row(part)->request;
     if (p->lead && fetch_is_by_standby(fetch_row(part)))
         o->compacted_end = cleaner_compacted_end(p);
-    const struct wire_fetch_request *req = fetch_row(part)->request;
+    else if (p->lead && req->reports_state)
+        o->compacted_end = cleaner_intact_from(p);
     if (req->reports_state && p->lead) {
         int64_t begun = replica_leader_epoch_start(p->lead);
         o->unconfirmed_end = p->high_watermark < begun ? begun : 0;

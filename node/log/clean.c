@@ -12,6 +12,11 @@ int64_t plog_cleaned_offset(const struct plog *p)
     return p->cleaned;
 }
 
+int64_t plog_closed_end(const struct plog *p)
+{
+    return p->segments_n > 0 ? log_active(p)->base : 0;
+}
+
 int64_t plog_purged_offset(const struct plog *p)
 {
     return p->purged;

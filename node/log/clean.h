@@ -39,6 +39,7 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
 /* Below this offset, no record is superseded by another one below it, and no transaction
  * remains. */
 int64_t plog_cleaned_offset(const struct plog *p);
+int64_t plog_closed_end(const struct plog *p); /* no round reaches beyond it */
 /* Tombstones and markers below this offset may be missing, purged here or in the log copied
  * from. */
 int64_t plog_purged_offset(const struct plog *p);

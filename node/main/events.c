@@ -117,6 +117,8 @@ int events_open(struct node *n, unsigned cores, struct err *err)
                  .max_connections = e->max_connections,
                  .max_streams_per_principal = (uint32_t)c->events_max_streams},
         .cores = cores,
+        .dir_fd = n->folder.dir_fd,
+        .free_min_bytes = c->free_space_min_bytes,
         .runtime = n->runtime,
         .ledger = n->ledger,
         .admin_token = n->folder.token,

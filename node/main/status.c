@@ -554,6 +554,7 @@ void status_metrics(struct node *n, struct metric_set *out)
     doors_metrics(n, out);
     gateway_metrics(n->events_http.gateway, out);
     gateway_link_metrics(n->events_http.gateway, out);
+    gateway_reply_metrics(n->events_http.gateway, out);
     control_metrics(n->control, out);
     control_lag_metrics(n->control, out);
     ledger_metrics(n->ledger, out);

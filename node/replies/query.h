@@ -10,8 +10,9 @@ enum { OVERDUE_PAGE_MAX = 1000, OVERDUE_WAIT_MS = 3000 };
 enum relation_state {
     RELATION_CHECKING,
     RELATION_STARTING, /* it reads the logs again; counts and records are not known yet */
-    RELATION_WAITING,  /* nothing new becomes overdue: a partition, the clock or the disk is at fault */
-    RELATION_STOPPED,  /* view_relation_check fails; there are no counts and no records */
+    RELATION_WAITING, /* nothing new becomes overdue: a partition, the clock or the disk is at fault
+                       */
+    RELATION_STOPPED, /* view_relation_check fails; there are no counts and no records */
 };
 
 /* Why checking began at since_ms. These numbers are stored. */
@@ -53,7 +54,7 @@ struct overdue_place {
 struct overdue_record {
     struct overdue_place place;
     int64_t readable_ms;
-    struct slice id;       /* as record_ids.h spells it; of a record with several, an unanswered one */
+    struct slice id; /* as record_ids.h spells it; of a record with several, an unanswered one */
     struct slice trace_id; /* an ID by which a trace finds the record; empty: it has none */
     /* The newest few of each topic, newest first. They may stem from other records with this ID. */
     const struct overdue_copy *copy;
@@ -77,7 +78,8 @@ struct overdue_query {
     size_t limit;               /* at most OVERDUE_PAGE_MAX; 0: only the status, without waiting */
     struct overdue_place after; /* zero: from the oldest */
     bool at_once;               /* treat pending records as due, in the counts too */
-    /* If set, the page has only the record at after.partition and after.offset, if it is unanswered.
+    /* If set, the page has only the record at after.partition and after.offset, if it is
+     * unanswered.
      */
     bool is_for_one;
     /* Called once, on the gateway's thread or at once; the arguments are valid during the call. The

@@ -22,7 +22,7 @@ PURPOSES = {
     "disk": "The data directory, and the threads that read and write the logs' files",
     "events": "The HTTP API for records",
     "formation": "Whether a node with an empty data directory forms a cluster, joins one or waits",
-    "gateway": "The threads that run `events`, `webhook` and `mirror`",
+    "gateway": "The threads that run `events`, `webhook`, `replies` and `mirror`",
     "group": "Consumer groups, share groups and committed offsets",
     "identity": "A node's bundle, and how it joins or forms a cluster",
     "kafka": "The handler of each Kafka request",
@@ -48,6 +48,7 @@ PURPOSES = {
     "trace": "The index of the IDs in records, and the timeline of `writ trace`",
     "tracer": "The thread that builds and searches the index of IDs",
     "txn": "Idempotent producers, transactions and deduplication",
+    "replies": "The matching of records with the replies that services declare",
     "webhook": "The scheduling and signing of webhook deliveries",
     "wire": "Kafka's messages, record batches and compression",
 

@@ -370,6 +370,14 @@ void cleaner_standby_fetched(const struct broker *b, struct partition *p, int64_
     p->standby_until_ms = b->now_ms + HOLD_MS;
 }
 
+int64_t cleaner_intact_from(const struct partition *p)
+{
+    int64_t end = max_i64(plog_purged_offset(p->log), plog_cleaned_offset(p->log));
+    if (!p->topic->view->compaction.on)
+        return end;
+    return max_i64(max_i64(end, plog_closed_end(p->log)), replica_leader_epoch_start(p->lead));
+}
+
 /* What this replica has copied may have been compacted by an earlier leader. */
 int64_t cleaner_compacted_end(const struct partition *p)
 {

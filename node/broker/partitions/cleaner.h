@@ -31,6 +31,8 @@ void cleaner_standby_fetched(const struct broker *b, struct partition *p, int64_
 /* On a leader: below this offset, compaction may have changed the batches of transactions, or
  * removed tombstones and markers. */
 int64_t cleaner_compacted_end(const struct partition *p);
+/* On the leader: no compaction, here or on an earlier leader, has removed a record from here on. */
+int64_t cleaner_intact_from(const struct partition *p);
 
 struct cleaner_gauges {
     uint64_t dirty_bytes, due, failing, late_ms;

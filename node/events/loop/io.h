@@ -6,6 +6,7 @@
 
 #include "base/buf.h"
 #include "events/http/exchange.h"
+#include "events/loop/scratch.h"
 
 struct catalogue_call;
 struct endpoint_response;
@@ -98,6 +99,7 @@ struct gateway_io {
     /* As the functions of loop.h with these names. */
     int64_t (*now_ms)(const struct gateway *g);
     int64_t (*time_ms)(const struct gateway *g);
+    bool (*doubts_time)(const struct gateway *g);
     void (*random)(struct gateway *g, void *out, size_t n);
     void (*work)(struct gateway *g, void (*work)(void *arg), void (*done)(void *arg), void *arg);
 
@@ -107,6 +109,8 @@ struct gateway_io {
         void (*unlock)(const struct gateway *g);
         void (*post)(struct gateway *from, struct gateway *to, void (*task)(void *arg), void *arg);
     } loops;
+
+    struct scratch_io scratch;
 
     /* The rest of the node. */
     bool (*has_lease)(const struct gateway *g);

@@ -1,0 +1,124 @@
+/* Makes a checkpoint. It holds the oldest open requests, so that a few that are never answered do
+ * not force the next reader to read everything since then. */
+#include "base/compare.h"
+#include "base/mem.h"
+#include "base/minmax.h"
+#include "replies/checkpoint.h"
+#include "replies/progress.h"
+
+#include <stdlib.h>
+
+enum { HELD_MAX = 10000, LANE_MARKS_MAX = 64, ALL_MARKS_MAX = 4000 };
+
+bool progress_can_save(const struct progress *p)
+{
+    for (const struct source *s = p->source; s < p->source + p->sources_n; s++)
+        for (const struct lane *l = s->lane; s->role != LANE_COPIES && l < s->lane + s->lanes_n;
+             l++)
+            if (l->phase != LANE_READS || l->position < l->seen)
+                return false;
+    return true;
+}
+
+static int compare_places(const void *left, const void *right)
+{
+    const struct id_entry *a = left, *b = right;
+    return a->offset != b->offset ? COMPARE_AS(int64_t, &a->offset, &b->offset) : a->tag - b->tag;
+}
+
+/* `oldest` has every open request that was readable before `cut_ms`. Within a partition, times do
+ * not fall as offsets rise, so it has all below the result too. */
+static int64_t hold_requests(const struct lane *l, const struct id_entries *oldest, int64_t cut_ms,
+                             struct id_entries *held)
+{
+    int64_t settled = lane_settled(l), resume = time_marks_offset_before(&l->marks, cut_ms);
+    for (const struct id_entry *e = oldest->item; e < oldest->item + oldest->n; e++) {
+        if (e->partition == l->partition && e->time_ms < cut_ms && e->offset < settled) {
+            id_entries_add(held, *e);
+            resume = max_i64(resume, e->offset + 1);
+        }
+    }
+    if (held->n > 1)
+        qsort(held->item, held->n, sizeof *held->item, compare_places);
+    return min_i64(resume, settled);
+}
+
+static void save_lanes(const struct progress *p, const struct id_entries *oldest, int64_t cut_ms,
+                       struct checkpoint *c)
+{
+    int64_t requests_from_ms = INT64_MAX;
+    for (const struct source *s = p->source; s < p->source + p->sources_n; s++) {
+        for (int32_t i = 0; s->role != LANE_COPIES && i < s->lanes_n; i++) {
+            const struct lane *l = &s->lane[i];
+            struct saved_lane *to = checkpoint_add_lane(c);
+            *to = (struct saved_lane){.topic = s->id,
+                                      .partition = i,
+                                      .leader_epoch = l->leader_epoch,
+                                      .seen = lane_settled(l),
+                                      .marks = time_marks_copy(&l->marks)};
+            if (s->role == LANE_REQUESTS) {
+                to->resume = hold_requests(l, oldest, cut_ms, &to->held);
+                requests_from_ms =
+                    min_i64(requests_from_ms, time_marks_after_ms(&l->marks, to->resume));
+            } else {
+                to->resume =
+                    min_i64(to->seen, time_marks_offset_before(&l->marks, requests_from_ms -
+                                                                              p->join.within_ms));
+            }
+            time_marks_drop_below(&to->marks, to->resume);
+        }
+    }
+    size_t marks_n = max_u64(min_u64(ALL_MARKS_MAX / c->n, LANE_MARKS_MAX), 2);
+    for (size_t i = 0; i < c->n; i++)
+        time_marks_thin(&c->lane[i].marks, marks_n, p->join.within_ms);
+}
+
+/* The lanes of `to` come first. */
+static bool is_read_again(const struct progress *p, const struct checkpoint *c, int32_t partition,
+                          int64_t offset)
+{
+    return partition < p->source->lanes_n && offset >= c->lane[partition].resume;
+}
+
+static size_t account_for_dismissals(struct progress *p, const struct checkpoint *c,
+                                     struct relation_place *accounted)
+{
+    const struct view_relation *r = p->relation;
+    size_t n = 0, kept_n = 0;
+    for (const struct relation_place *d = r->dismissed; d < r->dismissed + r->dismissed_n; d++)
+        if (memcmp(&d->topic, &p->source->id, sizeof d->topic) != 0 ||
+            !is_read_again(p, c, d->partition, d->offset))
+            accounted[n++] = *d;
+    for (const struct id_entry *e = p->dropped.item; e < p->dropped.item + p->dropped.n; e++)
+        if (is_read_again(p, c, e->partition, e->offset))
+            p->dropped.item[kept_n++] = *e;
+    p->dropped.n = kept_n;
+    return n;
+}
+
+int progress_save(struct progress *p, uint64_t author, struct bytes *out,
+                  struct relation_place **accounted, size_t *accounted_n, struct err *err)
+{
+    struct join_selection all = {.until_ms = INT64_MAX, .limit = HELD_MAX};
+    struct id_entries oldest = {0};
+    int rc = join_select(&p->join, &all, &oldest, err);
+    *accounted = mem_alloc((p->relation->dismissed_n + 1) * sizeof **accounted);
+    *accounted_n = 0;
+    for (size_t limit = HELD_MAX; !rc && out->n == 0 && limit > 0; limit /= 10) {
+        struct checkpoint c = {.author = author,
+                               .origin = p->origin,
+                               .since_ms = p->since_ms,
+                               .saved_ms = p->matched_ms,
+                               .without_id = p->without_id};
+        save_lanes(p, &oldest, oldest.n >= limit ? oldest.item[limit - 1].time_ms : INT64_MAX, &c);
+        checkpoint_encode(&c, out);
+        if (out->n > RELATION_CHECKPOINT_MAX_BYTES)
+            bytes_clear(out);
+        else
+            *accounted_n = account_for_dismissals(p, &c, *accounted);
+        checkpoint_free(&c);
+    }
+    id_entries_free(&oldest);
+    p->is_unsaved = false;
+    return rc;
+}

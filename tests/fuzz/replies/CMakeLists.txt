@@ -1,0 +1,1 @@
+writ_fuzzer(NAME replies_checkpoint SOURCES fuzz_checkpoint.c USES replies)

@@ -1,0 +1,2 @@
+writ_test(NAME replies_join SOURCES test_join.c USES replies)
+writ_test(NAME replies_checkpoint SOURCES test_checkpoint.c USES replies)
