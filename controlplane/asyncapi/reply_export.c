@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/field_path.h"
 #include "base/json_read.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 #include "policy/trace/index.h"
 

@@ -3,6 +3,8 @@
 #include "asyncapi/import.h"
 
 #include "base/field_path.h"
+#include "base/json_value.h"
+#include "base/json_write.h"
 #include "policy/limits.h"
 #include "policy/name_list.h"
 

@@ -1,6 +1,7 @@
 /* Any JSON as a document: refused with a reason, or written, read back and written alike. */
 #include "base/check.h"
 #include "policy/contract.h"
+#include "policy/replies/reply_fields.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -27,6 +28,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         ASSERT(again != NULL);
         document_write(again, &second);
         ASSERT(slice_eq(bytes_slice(&first), bytes_slice(&second)));
+        if (again->kind == DOCUMENT_PRODUCER)
+            ASSERT(producer_all_reads(&again->producer, &again->arena).n >=
+                   again->producer.reads.n);
         document_free(again);
     }
     document_free(d);
