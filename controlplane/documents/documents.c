@@ -366,16 +366,12 @@ static int add_channels(struct loading *l, const struct asyncapi_files *f, struc
     options.legacy = rc == 0 && l->d->keeps_legacy != NULL;
     if (options.legacy)
         asyncapi_read_with(&f->doc, &options, &legacy);
-    for (size_t i = 0; i < r.topics_n && rc == 0; i++) {
-        l->file = asyncapi_files_place(f, r.topic[i].node, &line);
-        struct slice json = i < legacy.topics_n
-                                ? choose_contract(l, r.topic[i].json, legacy.topic[i].json, line)
-                                : r.topic[i].json;
+    for (size_t i = 0; i < r.topics_n + r.producers_n && rc == 0; i++) {
+        const struct asyncapi_topic *d = i < r.topics_n ? &r.topic[i] : &r.producer[i - r.topics_n];
+        l->file = asyncapi_files_place(f, d->node, &line);
+        struct slice json =
+            i < legacy.topics_n ? choose_contract(l, d->json, legacy.topic[i].json, line) : d->json;
         rc = add_taken(l, json, line, err);
-    }
-    for (size_t i = 0; i < r.producers_n && rc == 0; i++) {
-        l->file = asyncapi_files_place(f, r.producer[i].node, &line);
-        rc = add_taken(l, r.producer[i].json, line, err);
     }
     l->file = file;
     if (options.legacy)

@@ -103,6 +103,19 @@ static void write_objects(struct json_writer *w, const struct field_table *t, co
 #define WRITE_OBJECTS(w, table, list)                                                              \
     write_objects(w, table, (list).item, (list).n, sizeof *(list).item)
 
+static void write_list_of_maps(struct json_writer *w, const struct field *f, const void *base)
+{
+    if (f->type == FIELD_KEYS)
+        write_objects(w, field_table_keys(), GET(struct producer_key *, base, f->offset),
+                      GET(size_t, base, f->offset2), sizeof(struct producer_key));
+    else if (f->type == FIELD_RULES)
+        WRITE_OBJECTS(w, field_table_rules(), GET(struct rule_list, base, f->offset));
+    else if (f->type == FIELD_READS)
+        WRITE_OBJECTS(w, field_table_reads(), GET(struct producer_reads, base, f->offset));
+    else
+        WRITE_OBJECTS(w, &reply_table, GET(struct producer_replies, base, f->offset));
+}
+
 static void write_reply_topics(struct json_writer *w, struct reply_topics topics)
 {
     json_begin_array(w);
@@ -218,17 +231,10 @@ static void write_value(struct json_writer *w, const struct field *f, const void
         write_public_key(w, (const uint8_t *)base + f->offset);
         return;
     case FIELD_KEYS:
-        write_objects(w, field_table_keys(), GET(struct producer_key *, base, f->offset),
-                      GET(size_t, base, f->offset2), sizeof(struct producer_key));
-        return;
     case FIELD_RULES:
-        WRITE_OBJECTS(w, field_table_rules(), GET(struct rule_list, base, f->offset));
-        return;
     case FIELD_READS:
-        WRITE_OBJECTS(w, field_table_reads(), GET(struct producer_reads, base, f->offset));
-        return;
     case FIELD_REPLIES:
-        WRITE_OBJECTS(w, &reply_table, GET(struct producer_replies, base, f->offset));
+        write_list_of_maps(w, f, base);
         return;
     case FIELD_WITH:
         write_reply_topics(w, GET(struct reply_topics, base, f->offset));

@@ -1,24 +1,16 @@
 #include "catalogue/replies/relation_access.h"
 
 #include "access/rules.h"
+#include "catalogue/access/disclosure.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/internal.h"
 #include "catalogue/replies/relations.h"
 #include "policy/limits.h"
 #include "policy/masks/hidden_headers.h"
-#include "policy/masks/personal.h"
 #include "policy/replies/reply_fields.h"
 
 #include <stdio.h>
-
-enum { TEAM_PRINCIPAL_SIZE = sizeof "team:" + POLICY_NAME_MAX };
-
-static struct slice team_principal(const struct producer *service, char out[TEAM_PRINCIPAL_SIZE])
-{
-    (void)snprintf(out, TEAM_PRINCIPAL_SIZE, "team:%.*s", SLICE_FMT(service->team));
-    return slice_str(out);
-}
 
 const char *relation_topic_obstacle(const struct view_topic *t)
 {
@@ -30,10 +22,10 @@ const char *relation_topic_obstacle(const struct view_topic *t)
 bool relation_team_reads(const struct reader_access *access, const struct producer *service,
                          struct slice topic, struct slice owner)
 {
-    char team[TEAM_PRINCIPAL_SIZE];
+    char team[sizeof "team:" + POLICY_NAME_MAX];
+    (void)snprintf(team, sizeof team, "team:%.*s", SLICE_FMT(service->team));
     /* The Grant is usually not among the files of writ dev. */
-    return access->view->development ||
-           reader_may_read(access, team_principal(service, team), topic, owner);
+    return access->view->development || reader_may_read(access, slice_str(team), topic, owner);
 }
 
 bool relation_principal_reads(const struct reader_access *access, const struct producer *service,
@@ -68,19 +60,10 @@ static bool is_hidden(const struct view_mask *mask, struct slice place)
     return slice_eq_str(place, REPLY_ALL_HEADERS) || view_mask_hides_item(mask, place);
 }
 
-struct slice relation_hidden_place(const struct reader_access *access,
-                                   const struct producer *service, const struct reply *r, size_t i,
-                                   const struct view_mask *mask, struct arena *a)
+struct slice relation_hidden_place(const struct reply *r, size_t i, const struct view_mask *mask,
+                                   struct arena *a)
 {
-    char team[TEAM_PRINCIPAL_SIZE];
-    const struct access_question q = {.principal = team_principal(service, team),
-                                      .name = reply_topic_at(r, i).topic,
-                                      .rules = access->rules,
-                                      .view = access->view};
-    struct access_answer clearance = {.allowed = true};
-    if (mask && access->rules)
-        access_decide_clearance(&q, &clearance);
-    struct name_list places = clearance.allowed ? (struct name_list){0} : reply_places(r, i, a);
+    struct name_list places = reply_places(r, i, a);
     for (size_t k = 0; k < places.n; k++)
         if (is_hidden(mask, places.item[k]))
             return places.item[k];
@@ -106,8 +89,11 @@ static int check_topic(const struct view *v, const struct view_relation *r, size
             SLICE_FMT(team), SLICE_FMT(name), SLICE_FMT(team));
     if (relation_topic_obstacle(t))
         return err_set(err, ERR_INVALID, "%.*s %s", SLICE_FMT(name), relation_topic_obstacle(t));
-    struct view_mask *mask = contract_masks(t->contract) ? view_mask_open(v, t) : NULL;
-    struct slice hidden = relation_hidden_place(&plain, r->service, r->reply, i, mask, a);
+    if (view_disclose(v, &(struct recipient){.team = team}, t, PURPOSE_COMPARE, VIEW_LEASE_VALID) ==
+        DISCLOSURE_REAL)
+        return 0;
+    struct view_mask *mask = view_mask_open(v, t);
+    struct slice hidden = relation_hidden_place(r->reply, i, mask, a);
     view_mask_close(mask);
     if (hidden.n > 0)
         return err_set(err, ERR_DENIED,

@@ -20,10 +20,9 @@ bool relation_principal_reads(const struct reader_access *access, const struct p
 bool relation_may_read(const struct reader_access *access, const struct producer *service,
                        struct slice topic, struct slice owner);
 
-/* The first place that the reply reads in its topic `i` and that the mask hides from the team, or
- * SLICE_NULL. The whole team needs clearance, because any member can test guesses with `when`. */
-struct slice relation_hidden_place(const struct reader_access *access,
-                                   const struct producer *service, const struct reply *r, size_t i,
-                                   const struct view_mask *mask, struct arena *a);
+/* The first place that the reply reads in its topic `i` and that the mask hides, or SLICE_NULL. The
+ * whole team needs clearance for it, because any member can test guesses with `when`. */
+struct slice relation_hidden_place(const struct reply *r, size_t i, const struct view_mask *mask,
+                                   struct arena *a);
 
 #endif

@@ -108,8 +108,16 @@ static const char *when_problem(struct reply_check *c, const struct topic_terms 
 static const char *clearance_problem(struct reply_check *c, const struct reader_access *access,
                                      const struct topic_terms *s)
 {
+    const char *team = arena_printf(&c->arena, "team:%.*s", SLICE_FMT(c->service->team));
+    const struct access_question q = {.principal = slice_str(team),
+                                      .name = c->topic,
+                                      .rules = access->rules,
+                                      .view = access->view};
+    struct access_answer clearance = {.allowed = true};
+    if (s->mask && access->rules)
+        access_decide_clearance(&q, &clearance);
     struct slice hidden =
-        relation_hidden_place(access, c->service, c->reply, c->at, s->mask, &c->arena);
+        clearance.allowed ? SLICE_NULL : relation_hidden_place(c->reply, c->at, s->mask, &c->arena);
     return hidden.n == 0
                ? NULL
                : arena_printf(&c->arena,
