@@ -1,5 +1,6 @@
 """`replies` in a Producer: what a plan checks, who may declare it, and its form in AsyncAPI."""
 import json
+import re
 import subprocess
 import sys
 from typing import Any
@@ -7,7 +8,7 @@ from typing import Any
 from suites import suite
 from support.teams import accept, admins, apply, request, send, set_up, team
 
-from node import BINARY, Node, main
+from node import BINARY, Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 
@@ -49,6 +50,10 @@ def impacts(n: Any, who: str | None, *documents: Json, **more: Any) -> str:
 
 def expect(text: str, *parts: str) -> None:
     assert all(part in text for part in parts) if parts else text == "", text
+
+
+def wait_for_check(n: Any, is_running: bool) -> None:
+    wait(lambda: re.findall(r"^writ_replies_checking\{.*\} (\d)", n.http("GET", "/metrics")[1], re.MULTILINE) == [str(int(is_running))])
 
 
 def test_declarations() -> None:
@@ -128,7 +133,9 @@ def test_permission() -> None:
         assert accept(n, "sam", request(n, "pam", grant("biller"), billing({"principals": ["biller"]}))) == "done"
         apply(n, "pam", billing({"principals": ["biller"]}, within="1h"))
 
+        wait_for_check(n, True)
         apply(n, None, grant("nobody"))
+        wait_for_check(n, False)
         apply(n, "pam", billing({"description": "Its check has stopped"}))
         expect(found(n, "pam", billing({"principals": ["etl"]})), "access.denied")
         apply(n, None, grant())
@@ -150,6 +157,9 @@ def test_clearance() -> None:
                 expect(found(n, None, contract, billing(**terms)), "access.denied", "is masked")
         apply(n, None, masked, grant(personal=True), billing(id="/email"))
         expect(impacts(n, None, grant()), "replies.stopped", "/email of shop.orders is masked")
+        wait_for_check(n, True)
+        assert send(n, None, "POST", "/v1/apply", {"documents": [grant()], "accept": ["breaks-reader"]})[0] == 200
+        wait_for_check(n, False)
 
 
 def import_plan(n: Any, document: Json, *more: str, command: str = "plan") -> str:
