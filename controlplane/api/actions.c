@@ -146,7 +146,14 @@ static const struct {
     {"audit.verify", {ACCESS_DESCRIBE, ACCESS_AUDIT}, route_denial},
     {"change.accept", {ACCESS_DESCRIBE, ACCESS_CLUSTER}, approval_denial},
     {"change.refuse", {ACCESS_DESCRIBE, ACCESS_CLUSTER}, refusal_denial},
+    {"overdue.dismiss", {ACCESS_ALTER, ACCESS_PRODUCER}, owner_denial},
 };
+
+const char *api_producer_denial(struct api_ctx *x, struct slice name)
+{
+    return owner_denial(
+        (struct check){.x = x, .need = {ACCESS_ALTER, ACCESS_PRODUCER}, .name = name});
+}
 
 /* An approved request would neither override a deny, nor be accepted from a team's login. */
 static bool may_request_reading(const struct api_ctx *x, struct slice topic)

@@ -10,6 +10,8 @@
  * authorized. */
 /* The checks that it shares with the routes. A denial is a reason in x->arena, or NULL. */
 
+/* actions.c: may the caller act for the team of this Producer? */
+const char *api_producer_denial(struct api_ctx *x, struct slice name);
 /* access.c */
 const char *api_lacks(struct api_ctx *x, struct access_need need, struct slice name);
 const char *api_denial(struct api_ctx *x, struct access_need need, struct slice name);

@@ -129,7 +129,7 @@ struct api_question {
     const struct caller *caller;
     const struct view *view; /* a reference, if the payload or the continuation needs one */
     union {
-        struct slice name;              /* of the topic, group or webhook, if that is all */
+        struct slice name;              /* of the topic, group or webhook; listOverdue: a request */
         struct slice join;              /* joinCluster: the request's body */
         struct api_entries entries;     /* listRejections, listAudit, listRefusals */
         struct api_logs logs;           /* listLogs */

@@ -21,6 +21,7 @@ struct admin;
 struct inspect_request;
 struct api_issuer_step;
 struct http_client;
+struct overdue_query;
 struct usage;
 
 /* Callbacks that report the node's state. They run on the API thread. */
@@ -52,6 +53,8 @@ struct admin_hooks {
     void (*relay_kafka)(void *arg, const struct relayed_client *client);
     void (*inspect_source)(void *arg, const struct inspect_request *request);
     void (*ask_webhook)(void *arg, const struct webhook_question *q);
+    void (*query_overdue)(void *arg, const struct overdue_query *q);
+    void (*reset_relations)(void *arg); /* on the data thread, after the reset of writ dev */
 };
 
 /* All pointers are borrowed for the lifetime of the API thread. */

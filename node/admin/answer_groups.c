@@ -2,6 +2,8 @@
 #include "admin/ask.h"
 
 #include "api/group_unknown.h"
+#include "auditstore/ledger_notes.h"
+#include "auditstore/ledger_replies.h"
 #include "base/log.h"
 #include "wire/error.h"
 
@@ -73,11 +75,23 @@ void answer_group_delete(struct ask *a)
     runtime_delete_groups(a->config->runtime, a->question->name, NULL, with_deleted, a);
 }
 
+static void forget_rejected_replies(void *arg, struct ledger *l)
+{
+    (void)arg;
+    if (ledger_notes(l))
+        ledger_replies_clear(ledger_notes_replies(ledger_notes(l)));
+}
+
 /* On the data thread. */
 static void with_reset(void *arg, int16_t error, const struct broker_unused *unused)
 {
+    const struct ask *a = arg;
     struct err err = {0};
     (void)unused;
+    if (!error) {
+        (void)ledger_run(a->config->ledger, forget_rejected_replies, NULL);
+        a->config->hooks.reset_relations(a->config->hooks.arg);
+    }
     if (error == WIRE_E_POLICY_VIOLATION)
         err_set(&err, ERR_NOT_FOUND, "only a node of writ dev can be reset");
     else if (error == WIRE_E_REQUEST_TIMED_OUT)

@@ -3,6 +3,7 @@
 
 #include "auditstore/ledger_crash.h"
 #include "auditstore/ledger_notes.h"
+#include "auditstore/ledger_replies.h"
 #include "auditstore/refusals.h"
 #include "base/check.h"
 #include "base/codec.h"
@@ -63,7 +64,8 @@ struct ledger {
     struct ledger_crash crash;
     int64_t started_ms;
     bool lost_file;
-    _Atomic uint64_t unbroken_n; /* rejections queued since the last one that was dropped */
+    _Atomic uint64_t unbroken_n;  /* rejections queued since the last one that was dropped */
+    _Atomic uint64_t last_unread; /* see ledger_replies_wants_unread */
 };
 
 static const char schema[] =
@@ -431,9 +433,10 @@ void ledger_add(struct ledger *l, const struct rejection *r)
 
 static struct trace_note *copy_note(struct trace_note note)
 {
-    enum { PARTS = 6 };
+    enum { PARTS = 7 };
+    struct slice verdicts = slice_of(note.verdict, note.verdicts_n * sizeof *note.verdict);
     struct slice records = slice_of(note.record, note.records_n * sizeof *note.record);
-    struct slice *part[PARTS] = {&records,        &note.batch,  &note.group,
+    struct slice *part[PARTS] = {&records,        &verdicts,    &note.batch,    &note.group,
                                  &note.client_id, &note.detail, &note.principal};
     size_t size = sizeof note;
     for (size_t i = 0; i < PARTS; i++)
@@ -445,6 +448,7 @@ static struct trace_note *copy_note(struct trace_note note)
     *copy = note;
     copy->buf = NULL;
     copy->record = (const void *)(copy + 1);
+    copy->verdict = (const void *)verdicts.p;
     copy->view = view_ref(note.view);
     return copy;
 }
@@ -454,27 +458,28 @@ static unsigned weigh_note(const struct trace_note *note)
     struct wire_batch batch;
     bool has_batch = note->batch.n && wire_batch_parse(note->batch, &batch, NULL) == 0;
     int64_t records_n = max_i64(has_batch ? batch.records_count : 0, 1);
-    size_t bytes = note->batch.n + note->detail.n + note->group.n + note->client_id.n;
+    size_t bytes = note->batch.n + note->detail.n + note->group.n + note->client_id.n +
+                   note->verdicts_n * sizeof *note->verdict;
     return (unsigned)min_i64((int64_t)bytes + records_n * LEDGER_NOTED_RECORD_BYTES,
                              LEDGER_QUEUE_NOTES_MAX_BYTES);
 }
 
 void ledger_add_note(struct ledger *l, const struct trace_note *note)
 {
-    if (note->kind != NOTE_UNREAD &&
-        l->notes_bytes + note->batch.n < LEDGER_QUEUE_NOTES_MAX_BYTES) {
+    bool is_unread = note->kind == NOTE_UNREAD;
+    bool is_missing = !is_unread || ledger_replies_wants_unread(note, &l->last_unread);
+    if (is_missing && l->notes_bytes + note->batch.n < LEDGER_QUEUE_NOTES_MAX_BYTES) {
         struct item *item = MEM_NEW(struct item);
         item->note = copy_note(*note);
         item->weight = weigh_note(note);
         if (note->entries_n > l->unbroken_n) /* earlier rows may belong to another batch */
             item->note->entries_n = (uint32_t)l->unbroken_n;
-        if (push(l, item, &l->notes_bytes, LEDGER_QUEUE_NOTES_MAX_BYTES))
-            return;
+        is_missing = !push(l, item, &l->notes_bytes, LEDGER_QUEUE_NOTES_MAX_BYTES);
     }
     bool was_saved = !l->gaps.changed;
-    ledger_gaps_add(&l->gaps, note->kind == NOTE_UNREAD ? LEDGER_UNREAD : LEDGER_DROPPED,
-                    note->time_ms);
-    if (was_saved)
+    ledger_gaps_add(&l->gaps, LEDGER_UNREAD, is_unread ? note->time_ms : 0);
+    ledger_gaps_add(&l->gaps, LEDGER_DROPPED, is_missing ? note->time_ms : 0);
+    if (was_saved && (is_unread || is_missing))
         (void)ledger_run(l, save_gaps, NULL);
 }
 

@@ -21,6 +21,24 @@ int64_t ledger_ask_number(sqlite3 *db, const char *sql, int64_t arg)
     return v;
 }
 
+void ledger_bind_slice(sqlite3_stmt *s, int at, struct slice text)
+{
+    sqlite3_bind_text(s, at, text.n ? (const char *)text.p : "", (int)text.n, SQLITE_STATIC);
+}
+
+struct slice ledger_column_slice(sqlite3_stmt *s, int column)
+{
+    const unsigned char *text = sqlite3_column_text(s, column);
+    return slice_of(text, (size_t)sqlite3_column_bytes(s, column));
+}
+
+bool ledger_execute(sqlite3_stmt *s)
+{
+    bool ok = sqlite3_step(s) == SQLITE_DONE;
+    sqlite3_reset(s);
+    return ok;
+}
+
 void ledger_gaps_add(struct ledger_gaps *g, enum ledger_gap_cause cause, int64_t time_ms)
 {
     if (time_ms <= 0)

@@ -3,10 +3,10 @@
 #ifndef AUDITSTORE_LEDGER_GAPS_H
 #define AUDITSTORE_LEDGER_GAPS_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "base/slice.h"
 
 struct sqlite3;
+struct sqlite3_stmt;
 
 /* These numbers are stored. */
 enum ledger_gap_cause {
@@ -37,5 +37,8 @@ int64_t ledger_gaps_trim(struct ledger_gaps *g, struct sqlite3 *db, const char *
 
 /* Runs a statement with at most one parameter. Returns its first number, or -1. */
 int64_t ledger_ask_number(struct sqlite3 *db, const char *sql, int64_t arg);
+void ledger_bind_slice(struct sqlite3_stmt *s, int at, struct slice text); /* borrows the text */
+struct slice ledger_column_slice(struct sqlite3_stmt *s, int column);
+bool ledger_execute(struct sqlite3_stmt *s); /* runs and resets a statement that returns no rows */
 
 #endif

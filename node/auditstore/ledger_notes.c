@@ -1,9 +1,11 @@
 #include "auditstore/ledger_notes.h"
 
 #include "auditstore/ledger.h"
+#include "auditstore/ledger_replies.h"
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "broker/progress.h"
 #include "events/record_ids.h"
 #include "policy/trace/correlation.h"
 #include "policy/trace/trace_id.h"
@@ -71,6 +73,7 @@ struct ledger_notes {
     int32_t node_id;
     sqlite3_stmt *statement[NOTE_STATEMENTS];
     struct record_ids *ids;
+    struct ledger_replies *replies;
 };
 
 struct ledger_notes *ledger_notes_open(sqlite3 *db, int32_t node_id)
@@ -83,7 +86,8 @@ struct ledger_notes *ledger_notes_open(sqlite3 *db, int32_t node_id)
                        NULL, NULL);
     for (size_t i = 0; ok && i < NOTE_STATEMENTS; i++)
         ok = sqlite3_prepare_v2(db, note_sql[i], -1, &n->statement[i], NULL) == SQLITE_OK;
-    if (ok)
+    n->replies = ok ? ledger_replies_open(db, n->ids) : NULL;
+    if (n->replies)
         return n;
     ledger_notes_close(n);
     return NULL;
@@ -95,8 +99,14 @@ void ledger_notes_close(struct ledger_notes *n)
         return;
     for (size_t i = 0; i < NOTE_STATEMENTS; i++)
         sqlite3_finalize(n->statement[i]);
+    ledger_replies_close(n->replies);
     record_ids_free(n->ids);
     mem_free(n);
+}
+
+struct ledger_replies *ledger_notes_replies(const struct ledger_notes *n)
+{
+    return n->replies;
 }
 
 static void bind_numbers(sqlite3_stmt *s, int at, const int64_t *number, size_t n)
@@ -109,32 +119,14 @@ static void bind_numbers(sqlite3_stmt *s, int at, const int64_t *number, size_t 
     bind_numbers(s, at, (const int64_t[]){__VA_ARGS__},                                            \
                  sizeof((const int64_t[]){__VA_ARGS__}) / sizeof(int64_t))
 
-static void bind_slice(sqlite3_stmt *s, int at, struct slice text)
-{
-    sqlite3_bind_text(s, at, text.n ? (const char *)text.p : "", (int)text.n, SQLITE_STATIC);
-}
-
-static struct slice column_slice(sqlite3_stmt *s, int column)
-{
-    const unsigned char *text = sqlite3_column_text(s, column);
-    return slice_of(text, (size_t)sqlite3_column_bytes(s, column));
-}
-
-static bool execute(sqlite3_stmt *s)
-{
-    bool ok = sqlite3_step(s) == SQLITE_DONE;
-    sqlite3_reset(s);
-    return ok;
-}
-
 /* ---- Writing ---- */
 
 /* The first four columns of a batch and of an attempt. */
 static void bind_note(sqlite3_stmt *s, const struct trace_note *note)
 {
     BIND_NUMBERS(s, 1, note->time_ms, note->partition);
-    bind_slice(s, 3, note->principal);
-    bind_slice(s, 4, note->detail);
+    ledger_bind_slice(s, 3, note->principal);
+    ledger_bind_slice(s, 4, note->detail);
 }
 
 static bool write_attempt(struct ledger_notes *n, const struct trace_note *note)
@@ -143,10 +135,10 @@ static bool write_attempt(struct ledger_notes *n, const struct trace_note *note)
     bool ok = true;
     bind_note(s, note);
     sqlite3_bind_blob(s, 5, &note->topic->id, sizeof note->topic->id, SQLITE_STATIC);
-    bind_slice(s, 6, note->group);
+    ledger_bind_slice(s, 6, note->group);
     for (int64_t first = note->first; ok && first <= note->last; first += ATTEMPT_OFFSETS) {
         BIND_NUMBERS(s, 7, note->outcome, first, min_i64(first + ATTEMPT_OFFSETS - 1, note->last));
-        ok = execute(s);
+        ok = ledger_execute(s);
     }
     return ok;
 }
@@ -163,11 +155,11 @@ static bool write_batch_row(struct batch_writer *w)
     const struct trace_note *note = w->note;
     sqlite3_stmt *s = w->notes->statement[ADD_BATCH];
     bind_note(s, note);
-    bind_slice(s, 5, note->topic->name);
-    bind_slice(s, 6, note->client_id);
+    ledger_bind_slice(s, 5, note->topic->name);
+    ledger_bind_slice(s, 6, note->client_id);
     BIND_NUMBERS(s, 7, (int64_t)note->topic->version, note->kind == NOTE_DUPLICATES,
                  note->topic->created_ms);
-    w->row = execute(s) ? sqlite3_last_insert_rowid(w->notes->db) : 0;
+    w->row = ledger_execute(s) ? sqlite3_last_insert_rowid(w->notes->db) : 0;
     return w->row != 0;
 }
 
@@ -185,7 +177,7 @@ static bool write_ids(struct batch_writer *w, const struct wire_record *r, int64
         else
             BIND_NUMBERS(s, 1, w->note->time_ms, (int64_t)correlation_key(id[i].text, true), w->row,
                          r->index, first_offset);
-        ok = ++w->keys_n <= BATCH_KEYS_MAX && execute(s);
+        ok = ++w->keys_n <= BATCH_KEYS_MAX && ledger_execute(s);
     }
     return ok;
 }
@@ -199,7 +191,7 @@ static bool write_records(struct batch_writer *w, const struct wire_batch *batch
     struct wire_record r;
     size_t next = 0;
     BIND_NUMBERS(entries, 1, note->entries_n, note->time_ms, note->partition);
-    bind_slice(entries, 4, note->topic->name);
+    ledger_bind_slice(entries, 4, note->topic->name);
     bool ok = true, has_entry = note->entries_n > 0 && sqlite3_step(entries) == SQLITE_ROW;
     wire_record_iter_init(&it, records, batch, false);
     while (ok && wire_record_next(&it, &r, NULL) == 1) {
@@ -228,25 +220,31 @@ static bool write_unstored(struct ledger_notes *n, const struct trace_note *note
     if (!code)
         code = wire_batch_records(&batch, RECORDS_MAX_BYTES, NULL, &plain, &records, &err);
     bool ok = code != ERR_LIMIT; /* a malformed batch has no records to miss */
+    bool has_replies = note->verdicts_n == 0 ||
+                       ledger_replies_write(n->replies, note, code ? NULL : &batch, records);
+    bool is_for_traces = !code && !note->is_only_for_replies;
     record_ids_select(n->ids, note->view, note->topic);
     /* A key may have been converted before the value failed, so both readings count. */
-    for (int as_json = 0; !code && ok && as_json <= (int)note->is_json; as_json++) {
+    for (int as_json = 0; is_for_traces && ok && as_json <= (int)note->is_json; as_json++) {
         record_ids_expect_json(n->ids, as_json);
         ok = write_records(&w, &batch, records);
     }
     record_ids_select(n->ids, NULL, NULL);
     bytes_free(&plain);
-    return ok;
+    return ok && has_replies;
 }
 
 bool ledger_notes_write(struct ledger_notes *n, const struct trace_note *note)
 {
+    if (note->kind == NOTE_UNREAD)
+        return ledger_replies_write(n->replies, note, NULL, SLICE_NULL);
     return note->kind == NOTE_ATTEMPT ? write_attempt(n, note) : write_unstored(n, note);
 }
 
 void ledger_notes_trim(struct ledger_notes *n, struct ledger_gaps *gaps, int64_t rows_max,
                        int64_t before_ms)
 {
+    ledger_replies_trim(n->replies, gaps, rows_max, before_ms);
     ledger_gaps_trim(gaps, n->db, "attempt", rows_max, before_ms);
     if (ledger_gaps_trim(gaps, n->db, "unstored", rows_max, before_ms) > 0)
         ledger_ask_number(n->db,
@@ -278,7 +276,7 @@ static void put_unstored(const struct ledger_notes *n, sqlite3_stmt *s, struct b
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         json_member_known(&w, numbers[i], sqlite3_column_int64(s, 3 + (int)i));
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        json_member_string(&w, texts[i], column_slice(s, 7 + (int)i));
+        json_member_string(&w, texts[i], ledger_column_slice(s, 7 + (int)i));
     }
     for (size_t i = 0; i < sizeof empty / sizeof *empty; i++)
         json_member_cstr(&w, empty[i], "");
@@ -295,8 +293,8 @@ bool ledger_notes_find(struct ledger_notes *n, const struct ledger_query *q, str
     int step;
     BIND_NUMBERS(s, 1, (int64_t)correlation_key(q->correlation_id, true), q->after, q->since_ms,
                  q->until_ms ? q->until_ms : INT64_MAX);
-    bind_slice(s, 5, q->topics);
-    bind_slice(s, 7, q->creations);
+    ledger_bind_slice(s, 5, q->topics);
+    ledger_bind_slice(s, 7, q->creations);
     BIND_NUMBERS(s, 6, (int64_t)correlation_key(normal.n ? normal : q->correlation_id, true));
     for (int32_t i = 0; (step = sqlite3_step(s)) == SQLITE_ROW && i < q->limit; i++) {
         bytes_add_str(out, i ? "," : "");
@@ -328,11 +326,33 @@ bool ledger_notes_put_attempts(struct ledger_notes *n, const struct topic_id *to
         json_begin_object(w);
         json_member_time(w, "time", sqlite3_column_int64(s, 0));
         json_member_cstr(w, "outcome", attempt_outcome_name(sqlite3_column_int(s, 1)));
-        json_member_text(w, "group", column_slice(s, 2));
-        json_member_text(w, "reason", column_slice(s, 3));
-        json_member_text(w, "principal", column_slice(s, 4));
+        json_member_text(w, "group", ledger_column_slice(s, 2));
+        json_member_text(w, "reason", ledger_column_slice(s, 3));
+        json_member_text(w, "principal", ledger_column_slice(s, 4));
         json_end_object(w);
     }
     sqlite3_reset(s);
     return step == SQLITE_DONE;
+}
+
+bool ledger_notes_last_attempt(struct ledger_notes *n, const struct name_list *groups,
+                               struct arena *a, struct trace_note *note)
+{
+    sqlite3_stmt *s = n->statement[FIND_ATTEMPTS];
+    bool is_found = false;
+    BIND_NUMBERS(s, 1, note->partition, note->first - ATTEMPT_OFFSETS + 1, note->first,
+                 note->time_ms, LEDGER_RECORD_ATTEMPTS_MAX);
+    sqlite3_bind_blob(s, 6, &note->topic->id, sizeof note->topic->id, SQLITE_STATIC);
+    while (!is_found && sqlite3_step(s) == SQLITE_ROW)
+        is_found = progress_lists_group(groups, ledger_column_slice(s, 2));
+    if (is_found) {
+        bool has_expired = sqlite3_column_int(s, 1) == TRACE_OUTCOME_LOCK_EXPIRED;
+        note->time_ms = sqlite3_column_int64(s, 0);
+        note->group = arena_copy(a, ledger_column_slice(s, 2));
+        note->detail = arena_copy(a, ledger_column_slice(s, 3));
+        if (note->detail.n == 0 && has_expired)
+            note->detail = SLICE_LIT("its lock has expired");
+    }
+    sqlite3_reset(s);
+    return is_found;
 }

@@ -19,6 +19,7 @@ struct ledger_query;
 
 struct ledger_notes *ledger_notes_open(struct sqlite3 *db, int32_t node_id); /* NULL: failed */
 void ledger_notes_close(struct ledger_notes *n);                             /* NULL is allowed */
+struct ledger_replies *ledger_notes_replies(const struct ledger_notes *n);
 /* Returns false if some of the note was not written. */
 bool ledger_notes_write(struct ledger_notes *n, const struct trace_note *note);
 /* Keeps rows_max rows in each table, and none from before before_ms unless that is 0. */
@@ -33,5 +34,9 @@ bool ledger_notes_find(struct ledger_notes *n, const struct ledger_query *q, str
 bool ledger_notes_put_attempts(struct ledger_notes *n, const struct topic_id *topic,
                                int32_t partition, int64_t offset, int64_t since_ms, size_t *room,
                                struct json_writer *w);
+/* Finds the newest failed attempt of one of these groups at the record note->first, from
+ * note->time_ms on. Sets the note's time, group and detail, with texts in the arena. */
+bool ledger_notes_last_attempt(struct ledger_notes *n, const struct name_list *groups,
+                               struct arena *a, struct trace_note *note);
 
 #endif

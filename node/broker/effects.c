@@ -26,7 +26,8 @@ void broker_trace_note(struct broker *b, struct trace_note note)
     struct arena *a = &b->fx->arena;
     /* While the broker switches views, a topic's row may still belong to the previous one. */
     if (note.topic && note.topic != view_topic_by_name(b->view, note.topic->name))
-        note = (struct trace_note){.kind = NOTE_UNREAD};
+        note = (struct trace_note){.kind = NOTE_UNREAD,
+                                   .topic = view_topic_by_name(b->view, note.topic->name)};
     note.time_ms = b->time_ms;
     note.view = note.topic ? view_ref(b->view) : NULL;
     note.principal = note_text(a, note.principal);

@@ -3,7 +3,7 @@
 #ifndef BROKER_TRACE_NOTE_H
 #define BROKER_TRACE_NOTE_H
 
-#include "catalogue/view.h"
+#include "catalogue/replies/relations.h"
 
 struct buf;
 
@@ -14,7 +14,8 @@ struct buf;
 enum trace_note_kind {
     NOTE_REJECTED,   /* records of `batch` were rejected */
     NOTE_DUPLICATES, /* records of `batch` were acknowledged, and left out */
-    NOTE_UNREAD,     /* a write was rejected before its records were read; only time_ms is set */
+    NOTE_UNREAD,     /* a write was rejected before its records were read; only the time, and the
+                      * topic if it is known, are set */
     NOTE_ATTEMPT,    /* an attempt at records of a queue has failed */
 };
 
@@ -24,6 +25,12 @@ enum trace_outcome { TRACE_OUTCOME_RELEASED, TRACE_OUTCOME_REJECTED, TRACE_OUTCO
 struct noted_record {
     int32_t index;        /* in the batch */
     int64_t first_offset; /* of a duplicate's first copy in this partition; -1: not known */
+};
+
+/* Why a record was rejected, in words that have no personal data. */
+struct noted_verdict {
+    int32_t index; /* -1: all records of the batch */
+    char code[64], path[256], detail[256];
 };
 
 struct trace_note {
@@ -40,14 +47,31 @@ struct trace_note {
     size_t records_n;
     uint32_t entries_n; /* the rejections directly before this note describe so many of them */
     bool is_json;       /* keys and values may be as an HTTP sender gave them */
+    /* Only if the topic has replies, all of whose rejections the ledger keeps. */
+    const struct noted_verdict *verdict;
+    size_t verdicts_n;
+    bool is_only_for_replies; /* the rejections before this note have all that a trace needs */
 
     struct slice group;
     int64_t first, last; /* offsets */
     enum trace_outcome outcome;
 };
 
+/* Is the topic in the `with` of some Producer's `replies`? */
+static inline bool note_topic_has_replies(const struct view *v, const struct view_topic *t)
+{
+    for (size_t i = 0, n = t ? view_relations_count(v) : 0; i < n; i++) {
+        const struct reply_topics *with = &view_relation_at(v, i)->reply->with;
+        for (size_t k = 0; k < with->n; k++)
+            if (slice_eq(with->item[k].topic, t->name))
+                return true;
+    }
+    return false;
+}
+
 struct broker;
-/* Emits a copy of the note, with the time and the view. `record` must be in the effects' arena. */
+/* Emits a copy of the note, with the time and the view. Its arrays must be in the effects' arena.
+ */
 void broker_trace_note(struct broker *b, struct trace_note note);
 
 #endif

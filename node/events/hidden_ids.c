@@ -64,6 +64,19 @@ bool hidden_ids_contain(const struct view *v, const struct view_topic *origin,
     return is_hidden;
 }
 
+/* Without the record, a header counts as hidden if `show` would hide another spelling of it. */
+bool hidden_ids_contain_item(const struct view *v, const struct view_topic *origin,
+                             struct slice item)
+{
+    struct slice name;
+    struct view_mask *m = view_mask_open(v, origin);
+    bool is_hidden = hides_item(m, origin->contract, item) ||
+                     (personal_item_parse(item, &name) == PERSONAL_IN_HEADER &&
+                      personal_is_closed(&origin->contract->personal));
+    view_mask_close(m);
+    return is_hidden;
+}
+
 bool hidden_ids_contain_key(const struct view *v, const struct view_topic *origin)
 {
     struct view_mask *m = view_mask_open(v, origin);

@@ -16,6 +16,7 @@
 
 #include <sodium.h>
 #include <stdatomic.h>
+#include <stdio.h>
 
 static int64_t loop_ms(const struct gateway *g)
 {
@@ -140,7 +141,9 @@ static void report_flows(struct gateway *g, struct flows *flows)
 static void note_rejected(struct gateway *g, const struct send_input *in,
                           const struct send_record *r)
 {
-    struct trace_note note = {.kind = NOTE_UNREAD, .time_ms = in->time_ms};
+    struct trace_note note = {
+        .kind = NOTE_UNREAD, .time_ms = in->time_ms, .view = in->view, .topic = in->topic};
+    struct noted_verdict verdict = {.index = -1};
     struct bytes batch = {0}, detail = {0};
     if (r) {
         send_describe_failed(r, &batch, &detail);
@@ -153,7 +156,13 @@ static void note_rejected(struct gateway *g, const struct send_input *in,
                                    .client_id = SLICE_LIT(GATEWAY_CLIENT_ID),
                                    .detail = bytes_slice(&detail),
                                    .batch = bytes_slice(&batch),
-                                   .is_json = true};
+                                   .is_json = true,
+                                   .verdict = &verdict,
+                                   .verdicts_n = note_topic_has_replies(in->view, in->topic)};
+        (void)snprintf(verdict.code, sizeof verdict.code, "%.*s", SLICE_FMT(r->problem->code));
+        (void)snprintf(verdict.path, sizeof verdict.path, "%.*s", SLICE_FMT(r->problem->path));
+        (void)snprintf(verdict.detail, sizeof verdict.detail, "%.*s",
+                       SLICE_FMT(r->problem->detail));
     }
     ledger_add_note(thread_of(g)->all->config.ledger, &note);
     bytes_free(&batch);

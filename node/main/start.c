@@ -292,6 +292,16 @@ static void on_webhook_question(void *arg, const struct webhook_question *q)
     gateway_ask_webhook(n->events_http.gateway, q);
 }
 
+static void on_overdue_query(void *arg, const struct overdue_query *q)
+{
+    gateway_ask_overdue(((struct node *)arg)->events_http.gateway, q);
+}
+
+static void on_reset(void *arg)
+{
+    gateway_reset_relations(((struct node *)arg)->events_http.gateway);
+}
+
 static void on_events_client(void *arg, struct http_client *client)
 {
     const struct node *n = arg;
@@ -609,6 +619,8 @@ static int start_admin(struct node *n, struct err *err)
                   .issuer = *n->config.oauth_console_client_id ? issuer_sign_in : NULL,
                   .inspect_source = on_inspect_source,
                   .ask_webhook = on_webhook_question,
+                  .query_overdue = on_overdue_query,
+                  .reset_relations = on_reset,
                   .relay_kafka = events_relay,
                   .lacks_lease = events_lacks_lease,
                   .has_site_lease = events_has_site_lease,

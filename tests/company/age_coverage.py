@@ -31,7 +31,7 @@ EXEMPT_COMMANDS = {
         can, user list, token list, audit, audit verify, audit key, verify-proof, personal list, erase status, erase list, erase export, init,
         check-config, client-config, status, logs, node list, node wait, link list, link status, version, completion bash""",
     "They change only the user's own settings.": "context, context add, context list, context use, context unset, context remove, whoami",
-    "They add at most an audit record.": "read, trace, key signed, prove, personal export, webhook test, scrub",
+    "They add at most an audit record.": "read, trace, overdue, key signed, prove, personal export, webhook test, scrub",
     "It does what user add does.": "user import",
     "They do what apply or delete does.": "change accept, proposal accept, access request",
     "They replace or remove state, and add only audit records.": """topic undelete, topic compact, redrive, group records, transaction abort,

@@ -99,7 +99,7 @@ ROOMS = {
     "control": ("node", False, ["alarm", "base", "flows", "diagnostics", "schema", "sign", "policy", "audit", "catalogue", "placement",
                                 "member", "raft", "address", "link", "wire", "log", "group", "broker", "threads", "disk", "runtime",
                                 "identity", "auditstore"]),
-    "admin": ("node", False, ["base", "doctor", "proof", "admit", "flows", "diagnostics", "access", "sasl", "schema", "sign", "policy", "audit", "catalogue", "address",
+    "admin": ("node", False, ["base", "bodies", "replies", "doctor", "proof", "admit", "flows", "diagnostics", "access", "sasl", "schema", "sign", "policy", "audit", "catalogue", "address",
                               "link", "http", "asyncapi", "api", "wire", "group", "broker", "threads", "disk", "runtime", "identity",
                               "auditstore", "control", "events", "trace", "tracer", "console", "webhook", "mirror", "usage"]),
     "gateway": ("node", False, ["base", "flows", "policy", "catalogue", "address", "http", "api", "broker", "threads", "net",

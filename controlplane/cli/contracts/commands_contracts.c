@@ -172,7 +172,8 @@ static const struct cli_command commands[] = {
      "  writ check -f contracts/ --against export.yaml\n"},
     {"dev", "", 0, 0, dev_options, false, true, NULL, "run a node for development and tests",
      "Runs one node on loopback with production's documents, applies them again when they change, "
-     "and prints each rejected record and dead letter. Without -f, topics need no contract.\n\n"
+     "and prints each rejected record, dead letter and overdue record. Without -f, topics need no "
+     "contract.\n\n"
      "A client without a login may write and read everywhere. To get the permissions of a service, "
      "log in with its principal and the password dev.\n\n"
      "With -o json, standard output is one line with the addresses, printed when the node is "

@@ -141,6 +141,13 @@ static const struct cli_option trace_options[] = {
     {"cursor", 0, "CURSOR", "continue after an earlier page"},
     END_OF_OPTIONS,
 };
+static const struct cli_option overdue_options[] = {
+    {"limit", 0, "N", "print at most N records (default: 1000); 0 prints only their number"},
+    {"dismiss", 0, "RECORD",
+     "remove this record, written as TOPIC/PARTITION@OFFSET, from the list"},
+    {"reason", 0, "TEXT", "with --dismiss: why it needs no reply, for the audit log"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option cut_options[] = {
     {"before", 0, "PLACE", "an offset, a time, an age such as 3d, or end"},
     {"partition", 0, "NUMBER", "only this partition"},
@@ -153,8 +160,8 @@ static const struct cli_option compact_options[] = {
     END_OF_OPTIONS,
 };
 
-cli_handler cli_explain, cli_rejections, cli_trace, cli_topic_compact, cli_sign, cli_verify,
-    cli_key_new, cli_key_add, cli_key_list, cli_key_records, cli_key_revoke;
+cli_handler cli_explain, cli_rejections, cli_trace, cli_overdue, cli_topic_compact, cli_sign,
+    cli_verify, cli_key_new, cli_key_add, cli_key_list, cli_key_records, cli_key_revoke;
 
 static const struct cli_command records[] = {
     {"send", "TOPIC [VALUE...]", 1, CLI_ARGUMENTS_MAX, send_options, true, true, NULL,
@@ -228,6 +235,14 @@ static const struct cli_command records[] = {
      "error.\n\n"
      "  writ trace 4bf92f3577b34da6a3ce929d0e0e4736\n"
      "  writ trace order-1042 --since 2d -o json\n"},
+    {"overdue", "[SERVICE]", 0, 1, overdue_options, true, true, cli_overdue,
+     "list the records that a service has not answered in time",
+     "A Producer declares in its field replies which records it answers, and how soon. This lists "
+     "the records without a reply, oldest first, each with its cause: unread, retrying, "
+     "dead-letter, reply-rejected or no-reply. What is not known, or is hidden from you, is "
+     "reported on standard error. The exit status is 0 whether or not records are overdue.\n\n"
+     "  writ overdue billing\n"
+     "  writ overdue billing --dismiss shop.orders/0@17 --reason 'refunded by hand'\n"},
     {"redrive", "TOPIC", 1, 1, redrive_options, true, true, NULL,
      "resubmit quarantined records to their topic",
      "Validates the quarantined records against the current contract and writes those that pass to "

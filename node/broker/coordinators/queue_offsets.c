@@ -44,6 +44,13 @@ static bool progress_at(const struct coordinator *c, size_t at, struct slice gro
            (!group.p || slice_eq(out->group, group)) && (!topic.p || slice_eq(out->topic, topic));
 }
 
+bool queue_offsets_find(const struct coordinator *c, const struct queue_name *name,
+                        struct queue_progress *out)
+{
+    return progress_at(c, queue_store_place(c->queues, name), name->group, name->topic, out) &&
+           out->partition == name->partition;
+}
+
 /* The partitions that a topic has gained since the group began to read it. */
 struct added_partitions {
     int32_t first, end;

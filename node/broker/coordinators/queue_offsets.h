@@ -12,6 +12,9 @@ typedef void queue_progress_visit(void *arg, const struct queue_progress *progre
  * The coordinator must be serving. The names are valid until the queues next change. */
 void queue_offsets_each(const struct coordinator *c, struct slice group,
                         queue_progress_visit *visit, void *arg);
+/* Likewise for one queue. Returns false if it has stored nothing. */
+bool queue_offsets_find(const struct coordinator *c, const struct queue_name *name,
+                        struct queue_progress *out);
 
 /* Deletes all queues of the group and tells their leaders, without waiting for either. */
 void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group);

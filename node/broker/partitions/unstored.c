@@ -3,7 +3,9 @@
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/outcomes.h"
 #include "broker/trace_note.h"
-#include "catalogue/masks/view_personal.h"
+#include "catalogue/masks/view_redact.h"
+
+#include <stdio.h>
 
 static void tell(struct broker *b, const struct produce_part *part, struct trace_note note)
 {
@@ -33,12 +35,50 @@ static bool is_permanent(int16_t error)
            error == WIRE_E_UNSUPPORTED_COMPRESSION_TYPE;
 }
 
+/* The message of a verdict about a whole batch begins with its code. */
+static const struct noted_verdict *batch_verdict(struct broker *b, const char *message)
+{
+    struct noted_verdict *v = arena_zalloc(&b->fx->arena, 1, sizeof *v);
+    struct slice detail = slice_str(message);
+    v->index = -1;
+    for (enum verdict_code c = 0; c < VERDICT_CODE_COUNT && !v->code[0]; c++) {
+        struct slice rest = detail;
+        if (slice_take(&rest, verdict_code_name(c)) && slice_take(&rest, ": ")) {
+            (void)snprintf(v->code, sizeof v->code, "%s", verdict_code_name(c));
+            detail = rest;
+        }
+    }
+    (void)snprintf(v->detail, sizeof v->detail, "%.*s", SLICE_FMT(detail));
+    return v;
+}
+
+static const struct noted_verdict *record_verdicts(struct broker *b, const struct view_topic *t,
+                                                   const struct admit_refusal *refusal, size_t n)
+{
+    struct noted_verdict *out = arena_zalloc(&b->fx->arena, n, sizeof *out);
+    for (size_t i = 0; i < n; i++) {
+        struct verdict v = refusal[i].verdict;
+        view_redact_verdict(view_mask_origin(b->view, t), &v);
+        out[i].index = refusal[i].batch_index;
+        (void)snprintf(out[i].code, sizeof out[i].code, "%s", verdict_code_name(v.code));
+        (void)snprintf(out[i].path, sizeof out[i].path, "%s", v.path);
+        (void)snprintf(out[i].detail, sizeof out[i].detail, "%.*s",
+                       SLICE_FMT(verdict_public_detail(&v)));
+    }
+    return out;
+}
+
 void unstored_batch(struct broker *b, const struct produce_part *part, int16_t error)
 {
     if (!is_permanent(error) || part->outcomes_n > 0)
         return;
     const char *why = part->error_message ? part->error_message : wire_error_name(error);
-    tell(b, part, (struct trace_note){.kind = NOTE_REJECTED, .detail = slice_str(why)});
+    bool has_replies = note_topic_has_replies(b->view, part->partition->topic->view);
+    tell(b, part,
+         (struct trace_note){.kind = NOTE_REJECTED,
+                             .detail = slice_str(why),
+                             .verdict = has_replies ? batch_verdict(b, why) : NULL,
+                             .verdicts_n = has_replies});
 }
 
 void unstored_records(struct broker *b, const struct produce_part *part,
@@ -53,9 +93,11 @@ void unstored_records(struct broker *b, const struct produce_part *part,
         record[i] = (struct noted_record){refusal[i].batch_index, -1};
         is_told &= refusal[i].id_keys_n < ADMIT_ID_KEYS_MAX;
     }
-    if (is_told)
+    const struct view_topic *t = part->partition->topic->view;
+    bool has_replies = note_topic_has_replies(b->view, t);
+    if (is_told && !has_replies)
         return;
-    bool is_masked = view_mask_origin(b->view, part->partition->topic->view) != NULL;
+    bool is_masked = view_mask_origin(b->view, t) != NULL;
     const char *why =
         arena_printf(&b->fx->arena, NOTE_NEIGHBOUR_PREFIX " %d%s%.*s", refusal[0].batch_index,
                      is_masked ? "" : ": ",
@@ -65,7 +107,10 @@ void unstored_records(struct broker *b, const struct produce_part *part,
                              .detail = slice_str(why),
                              .record = record,
                              .records_n = resends ? n : 0,
-                             .entries_n = entered ? (uint32_t)n : 0});
+                             .entries_n = entered ? (uint32_t)n : 0,
+                             .verdict = has_replies ? record_verdicts(b, t, refusal, n) : NULL,
+                             .verdicts_n = has_replies ? n : 0,
+                             .is_only_for_replies = is_told});
 }
 
 static void tell_duplicates(struct broker *b, const struct produce_part *part,

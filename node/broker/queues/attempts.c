@@ -93,3 +93,21 @@ bool queue_attempts_put(const struct broker *b, const struct topic_id *topic, in
     }
     return true;
 }
+
+void queue_attempts_visit(const struct broker *b, const struct name_list *groups,
+                          const struct topic_id *topic, int32_t partition, int64_t offset,
+                          const struct progress_query *query)
+{
+    int16_t error;
+    const struct partition *p = led_queue_partition(b, topic, partition, &error);
+    for (const struct led_queue *q = p ? p->queues : NULL; q; q = q->sibling) {
+        struct queue_record r;
+        if (!q->core || q->error || offset >= queue_front(q->core) ||
+            !progress_lists_group(groups, q->name.group))
+            continue;
+        enum record_progress progress = PROGRESS_PASSED;
+        if (queue_record_from(q->core, offset, &r) && r.offset == offset)
+            progress = r.cause == QUEUE_UNTRIED ? PROGRESS_QUEUED : PROGRESS_FAILED;
+        query->visit(query->arg, q->name.group, progress);
+    }
+}

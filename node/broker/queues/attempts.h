@@ -3,6 +3,7 @@
 #define BROKER_QUEUES_ATTEMPTS_H
 
 #include "base/json.h"
+#include "broker/progress.h"
 #include "broker/queues/acknowledge.h"
 
 /* Tells the ledger about the acknowledgement, if it reports a failure. */
@@ -14,5 +15,10 @@ void queue_attempts_tick(struct broker *b, struct led_queue *q);
  * Returns false if that did not suffice. */
 bool queue_attempts_put(const struct broker *b, const struct topic_id *topic, int32_t partition,
                         int64_t offset, size_t *room, struct json_writer *w);
+/* The part of broker_find_progress that concerns the open queues of a partition that is led here.
+ */
+void queue_attempts_visit(const struct broker *b, const struct name_list *groups,
+                          const struct topic_id *topic, int32_t partition, int64_t offset,
+                          const struct progress_query *query);
 
 #endif

@@ -58,7 +58,10 @@ void denied_tell(struct broker *b, const struct request_row *row, enum access_op
     if (!c)
         return;
     if (row->header.api_key == WIRE_PRODUCE)
-        broker_trace_note(b, (struct trace_note){.kind = NOTE_UNREAD});
+        broker_trace_note(b, (struct trace_note){.kind = NOTE_UNREAD,
+                                                 .topic = resource == ACCESS_TOPIC
+                                                              ? view_topic_by_name(b->view, name)
+                                                              : NULL});
     name.n = name.n < NAME_MAX_BYTES ? name.n : NAME_MAX_BYTES;
     struct slice principal = conn_principal(c);
     uint64_t what =

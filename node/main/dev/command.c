@@ -5,6 +5,7 @@
 #include "cli/terminal.h"
 #include "main/dev/apply.h"
 #include "main/dev/dead_letters.h"
+#include "main/dev/overdue.h"
 #include "main/dev/process.h"
 #include "main/dev/rejections.h"
 #include "main/dev/schemas.h"
@@ -32,6 +33,7 @@ struct dev {
     struct dev_process node;
     struct dev_applier applier;
     struct dev_dead_letters dead_letters;
+    struct dev_overdue overdue;
     struct bytes cursor;    /* of the rejections */
     struct dev_files files; /* as last read */
     int64_t changed_ms, read_due_ms;
@@ -160,7 +162,7 @@ static int prepare(struct dev *d)
     if (!rc && status) {
         dev_rejections_follow(d->c, &d->cursor, NULL);
         dev_schemas_import(d->c, &d->files.documents);
-        d->dead_letters.since_ms = clock_now_ms();
+        d->dead_letters.since_ms = d->overdue.after_ms = clock_now_ms();
         if (cli_value(d->c, "file") && dev_apply(&d->applier, &d->files, true) != DEV_APPLIED)
             rc = CLI_REFUSED;
         else
@@ -204,6 +206,7 @@ static int follow(struct dev *d)
             return report_exit(d);
         dev_rejections_follow(d->c, &d->cursor, d->applier.out);
         dev_dead_letters_follow(d->c, &d->dead_letters, d->applier.out);
+        dev_overdue_follow(d->c, &d->overdue, d->applier.out);
         if (cli_value(d->c, "file"))
             follow_files(d);
     }
@@ -260,6 +263,7 @@ int dev_run(struct cli *c)
     dev_files_free(&d.files);
     bytes_free(&d.applier.off);
     bytes_free(&d.cursor);
+    dev_overdue_free(&d.overdue);
     dev_dead_letters_free(&d.dead_letters);
     return rc;
 }

@@ -77,7 +77,7 @@ OTHER_ROUTES = names("""
     getOperation getQuota getUser getProposal getChange getJob getLink getLinkStatus getLinkHistories listLinkAcls getSchemaByGuid
     getLinkApplications
     listIdsByGuid getLatestWithMetadata getSubjectConfig getSubjectMode listAssociations listSubjectAssociations
-    putEdition acceptFinding revokeFinding requestAccess changeOwnPassword
+    putEdition acceptFinding revokeFinding dismissOverdue requestAccess changeOwnPassword
     beginSession endSession createSignInLink beginIssuerSignIn startRedrive startSample startReset cancelOperation putTopic deleteTopic
     electLeader explainRecord beginRedrive compactTopic cutTopic planCut planDeletion undeleteTopic deleteGroup putTeam deleteTeam
     putProducer deleteProducer addKey revokeKey putPolicy deletePolicy putGrant deleteGrant putQuota deleteQuota putWebhook
@@ -270,6 +270,24 @@ def statements(s: Shop, who: str) -> Iterator[bytes]:
 def traces(s: Shop, who: str) -> Iterator[bytes]:
     for known in (VISIBLE, TRACE_ID, "request-1"):
         yield whole(s.ok(who, "GET", f"/v1/trace/{known}?limit=1000"))
+
+
+@carries("listOverdue", {"owed.id", "owed.reason", "owed.quarantined"})
+def overdue_records(s: Shop, who: str) -> Iterator[bytes]:
+    if who == "ada":
+        replies = [{"to": "shop.asked", "with": [{"topic": name, "id": "/id"}], "id": place, "within": "1h"}
+                   for name, place in (("shop.refusing", "/email"), ("shop.refusing", "/id"), ("shop.keeping", "/id"))]
+        apply(s, *(contract("json", mode) | {"name": name} for name, mode in (
+            ("shop.asked", "enforce"), ("shop.refusing", "enforce"), ("shop.keeping", "quarantine"))),
+              {"kind": "Producer", "name": "owing", "team": "audit", "principals": ["ada"], "groups": ["billing"], "replies": replies})
+        with Connection(s, s.tokens["ada"]) as c:
+            s.produce_batch(c, "shop.asked", batch([encode("json", marker("owed.id"))] * 2, {}))
+            failure = {"writ-retry-reason": marker("owed.reason"), "writ-retry-origin": "shop.asked/0/1"}
+            s.produce_batch(c, "shop.asked.dead.billing", batch([encode("json", marker("owed.id"))], failure))
+            s.produce_batch(c, "shop.keeping", batch([encode("json", "", label=marker("owed.quarantined"), is_valid=False)], {}))
+        assert s.ask("ada", "POST", "/v1/topics/shop.refusing/records", {"id": VISIBLE, marker("owed.rejected"): 1}).status == 422
+    node.wait(lambda: s.ok(who, "GET", "/v1/overdue?pending=true").json["complete"])
+    yield whole(s.ok(who, "GET", "/v1/overdue?pending=true"))
 
 
 @carries("startGroupRecords", {"release.reason"})

@@ -194,6 +194,34 @@ def test_each_dead_letter_is_printed_once():
             assert dev.output().count("dead letter") == 2, dev.output()
 
 
+def test_each_overdue_record_is_printed_once():
+    def ask(dev, name):
+        assert dev.send("shop.asked", {"id": name}) is None
+        wait(lambda: f"(clerk, ID {name})" in dev.output(), seen=dev.output)
+
+    with project() as root:
+        (root / "contracts/replies.yaml").write_text("\n---\n".join([
+            *(f"{{kind: Topic, name: shop.{name}, team: shop, partitions: 1, value: {{format: json, schema: {{required: [{required}]}}}}}}"
+              for name, required in (("asked", "id"), ("answered", "id, total"))),
+            "{kind: Grant, name: clerk, principals: [clerk], role: consumer, topics: [shop.a*], groups: [clerk]}",
+            "{kind: Producer, name: clerk, team: shop, principals: [clerk], groups: [clerk],"
+            " replies: [{to: shop.asked, with: [shop.answered], id: /id, within: 1s}]}"]))
+        with Dev(root, "-f", "contracts") as dev:
+            assert dev.send("shop.answered", {"id": "a"}) == "payload.invalid"
+            ask(dev, "a")
+            assert "overdue shop.asked/0@0: reply-rejected: rejected by shop.answered: payload.invalid" in dev.output()
+            assert dev.send("shop.answered", {"id": "b"}) == "payload.invalid"
+            assert dev.call("/v1/development/reset", {})[0] < 300
+            assert dev.call("/v1/overdue?pending=true")[1]["items"] == []
+            ask(dev, "b")
+            assert ": unread (clerk, ID b)" in dev.output()
+            subprocess.run(["kcat", "-P", "-b", dev.at["bootstrap"], "-t", "shop.asked", "-X", "linger.ms=1000"],
+                           input=b'{"id":"flood"}\n' * 300, timeout=60, check=True)
+            wait(lambda: "301 records in all" in dev.output(), seen=dev.output)
+            ask(dev, "c")
+            assert [dev.output().count(f"ID {name})") for name in "abc"] == [1, 1, 1] and dev.output().count("ID flood") < 300
+
+
 def test_the_clock_is_trusted_after_a_long_stop():
     with project() as root:
         with Dev(root, "--data", "data"):

@@ -30,6 +30,7 @@ NAMES = {"topics": "shop.orders", "teams": "orders", "producers": "shop", "polic
 # Bodies that do something, to start from.
 BODIES: dict[str, dict[str, Any]] = {
     "FindingAcceptRequest": {"code": "listener.plaintext", "name": "kafka", "reason": "loopback", "causes": ["node 1"]},
+    "OverdueDismissal": {"service": "shop", "topic": "shop.orders", "partition": 0, "offset": 0, "reason": "refunded"},
     "FindingRevokeRequest": {"code": "listener.plaintext", "name": "kafka"},
     "TopicDocument": {"team": "orders", "value": {"format": "json", "schema": {"type": "object"}}},
     "TeamDocument": {}, "ProducerDocument": {"team": "orders"}, "PolicyDocument": {"prefix": "shop."},

@@ -1,6 +1,7 @@
 writ_test(NAME api SOURCES test_api.c USES api decide catalogue policy schema sign base)
 writ_test(NAME api_cluster SOURCES test_cluster.c USES api decide catalogue policy schema sign base)
 writ_test(NAME api_paths SOURCES test_paths.c USES api alarm base)
+writ_test(NAME api_overdue SOURCES test_overdue.c USES api bodies base)
 writ_test(NAME api_access SOURCES access/test_access.c USES api decide catalogue policy schema sign base)
 writ_test(NAME api_rights SOURCES access/test_rights.c USES api access decide catalogue policy schema sign base)
 writ_test(NAME api_caller SOURCES access/test_caller.c USES api decide catalogue policy schema sign base)

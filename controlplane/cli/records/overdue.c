@@ -1,0 +1,188 @@
+/* writ overdue. */
+#include "cli/bodies.h"
+
+#include "base/codec.h"
+#include "base/minmax.h"
+
+enum { LIMIT_DEFAULT = 1000, PAGE_ITEMS = 1000 };
+
+static const char *service_of(const struct cli *c)
+{
+    return c->arguments_n > 0 ? c->argument[0] : NULL;
+}
+
+static int dismiss(const struct cli *c, const char *record)
+{
+    const char *reason = cli_value(c, "reason"), *slash = strchr(record, '/');
+    struct slice rest = slice_str(slash ? slash + 1 : "");
+    struct body_overdue_dismissal d = {.partition = slice_take_int(&rest, INT32_MAX)};
+    d.offset = slice_take(&rest, "@") ? slice_to_int(rest, INT64_MAX) : -1;
+    if (!slash || slash == record || d.partition < 0 || d.offset < 0)
+        return cli_usage(c, "--dismiss needs a record such as shop.orders/0@17, not %s", record);
+    if (!service_of(c))
+        return cli_usage(c, "--dismiss needs the SERVICE that owes the reply");
+    if (!reason || *reason == '\0')
+        return cli_usage(c, "--dismiss needs --reason, which is recorded in the audit log");
+    d.service = slice_str(service_of(c));
+    d.topic = slice_of(record, (size_t)(slash - record));
+    d.reason = slice_str(reason);
+    struct answer a = {0};
+    int rc = answer_send(c, "POST", "/v1/overdue/dismiss", BODY_VALUE(overdue_dismissal, &d), &a);
+    if (rc == 0 && c->format == CLI_TABLE)
+        (void)printf("%s no longer needs a reply from %s\n", record, service_of(c));
+    else if (rc == 0)
+        rc = output_body(c, BODY_VALUE(overdue_dismissal, &d));
+    answer_free(&a);
+    return rc;
+}
+
+/* The counts and relations are those of the last page, unless an earlier one was incomplete. */
+static void add_page(struct body_overdue_list *all, const struct body_overdue_list *page,
+                     struct arena *a)
+{
+    struct body_overdue_list before = *all;
+    if (!before.is_present || before.complete)
+        *all = *page;
+    all->parsed = (struct body_source){0};
+    all->next = *page->next != '\0' ? page->next : NULL;
+    all->items = before.items;
+    all->hidden = before.hidden;
+    BODY_EACH (item, page->items)
+        *BODY_ADD(&all->items, a) = *item;
+    BODY_EACH (text, page->hidden) {
+        bool is_new = true;
+        BODY_EACH (other, all->hidden)
+            is_new &= strcmp(*other, *text) != 0;
+        if (is_new)
+            *BODY_ADD(&all->hidden, a) = *text;
+    }
+}
+
+static int fetch_page(const struct cli *c, int64_t limit, struct body_overdue_list *all,
+                      struct arena *a)
+{
+    struct bytes path = {0};
+    struct answer answer = {0};
+    bytes_printf(&path, "/v1/overdue?limit=%lld", (long long)min_i64(limit, PAGE_ITEMS));
+    query_add(&path, "service", service_of(c));
+    query_add(&path, "after", all->next);
+    int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &answer);
+    if (rc == 0 && answer.status == 404) /* this suggests the nearest name */
+        rc = answer_known(c, "producers", service_of(c));
+    if (rc == 0)
+        rc = answer_check(&answer);
+    if (rc == 0)
+        add_page(all, BODY_READ(overdue_list, arena_copy(a, bytes_slice(&answer.body)), a), a);
+    answer_free(&answer);
+    bytes_free(&path);
+    return rc;
+}
+
+static void print_table(const struct body_overdue_list *list, struct arena *a)
+{
+    static const struct column columns[] = {{"DUE", "due"},       {"SERVICE", "service"},
+                                            {"RECORD", "record"}, {"ID", "id"},
+                                            {"CAUSE", "cause"},   {"REASON", "reason"}};
+    struct body_overdue_row_array rows = {0};
+    BODY_EACH (item, list->items)
+        *BODY_ADD(&rows, a) = (struct body_overdue_row){
+            .due = item->due,
+            .service = item->service,
+            .record = arena_printf(a, "%.*s/%lld@%lld", SLICE_FMT(item->topic),
+                                   (long long)item->partition, (long long)item->offset),
+            .id = item->id,
+            .cause = item->cause,
+            .reason = item->reason};
+    if (rows.n > 0)
+        output_body_table(BODY_VALUE(overdue_row_array, &rows), columns,
+                          sizeof columns / sizeof *columns);
+}
+
+static void print_total(const struct cli *c, const struct body_overdue_list *list, int64_t limit)
+{
+    long long n = list->overdue;
+    if (list->relations.n == 0 && list->hidden.n == 0)
+        (void)printf("%s declares %sreplies. To check that a service answers its records, add the "
+                     "field replies to its Producer.\n",
+                     service_of(c) ? service_of(c) : "No Producer", service_of(c) ? "no " : "");
+    else if (list->items.n == 0 && n == 0)
+        (void)puts(list->complete && list->relations.n > 0 ? "No record is overdue."
+                                                           : "No record is known to be overdue.");
+    else if (list->items.n == 0)
+        (void)printf("%lld %s overdue.\n", n, n == 1 ? "record is" : "records are");
+    else if ((int64_t)list->items.n < n)
+        (void)printf("%zu of %lld overdue records are shown.%s\n", list->items.n, n,
+                     (int64_t)list->items.n >= limit ? " Raise --limit to see more." : "");
+}
+
+static void print_notes(const struct body_overdue_relation *r, struct arena *a)
+{
+    const char *name =
+        arena_printf(a, "%.*s, replies to %.*s", SLICE_FMT(r->service), SLICE_FMT(r->to));
+    const char *event = strcmp(r->began, "restored") == 0  ? "a restore or a failover"
+                        : strcmp(r->began, "history") == 0 ? "a change of a topic's history"
+                                                           : NULL;
+    if (strcmp(r->state, "checking") != 0)
+        (void)fprintf(stderr, "%s: not checking (%s): %s.\n", name, r->state, r->why);
+    else if (*r->why != '\0')
+        (void)fprintf(stderr, "%s: %s.\n", name, r->why);
+    if (event)
+        (void)fprintf(stderr,
+                      "%s: checking began again at %s, after %s. Earlier records are not "
+                      "checked.\n",
+                      name, r->since, event);
+    if (r->unknown > 0)
+        (void)fprintf(stderr,
+                      "%s: %lld unknown and not listed, because compaction, retention or an "
+                      "erasure may have removed a reply.\n",
+                      name, (long long)r->unknown);
+    if (r->without_id > 0)
+        (void)fprintf(stderr, "%s: %lld without an ID, and so not checked.\n", name,
+                      (long long)r->without_id);
+}
+
+static int print_list(const struct cli *c, const struct body_overdue_list *list, int64_t limit,
+                      struct arena *a)
+{
+    struct bytes text = {0};
+    int rc = 0;
+    if (c->format == CLI_TABLE) {
+        print_table(list, a);
+        print_total(c, list, limit);
+    } else { /* without output_body, so that large offsets stay exact */
+        body_append(&text, BODY_VALUE(overdue_list, list));
+        rc = output_value(c, bytes_slice(&text));
+    }
+    (void)fflush(stdout);
+    BODY_EACH (r, list->relations)
+        print_notes(r, a);
+    BODY_EACH (hidden, list->hidden)
+        (void)fprintf(stderr, "Not shown: %s.\n", *hidden);
+    bytes_free(&text);
+    return rc;
+}
+
+int cli_overdue(struct cli *c)
+{
+    const char *given = cli_value(c, "limit");
+    int64_t limit = given ? slice_to_int(slice_str(given), INT32_MAX) : LIMIT_DEFAULT;
+    if (service_of(c) && *service_of(c) == '\0')
+        return cli_usage(c, "the name of the service is empty");
+    if (cli_value(c, "dismiss"))
+        return cli_value_at(c, "dismiss", 1) ? cli_usage(c, "dismiss one record at a time")
+                                             : dismiss(c, cli_value(c, "dismiss"));
+    if (cli_value(c, "reason"))
+        return cli_usage(c, "--reason needs --dismiss");
+    if (limit < 0)
+        return cli_usage(c, "--limit must be a number, not %s", given);
+    struct body_overdue_list list = {0};
+    struct arena arena = {0};
+    int rc;
+    do
+        rc = fetch_page(c, limit - (int64_t)list.items.n, &list, &arena);
+    while (rc == 0 && list.next && (int64_t)list.items.n < limit);
+    if (rc == 0)
+        rc = print_list(c, &list, limit, &arena);
+    arena_free(&arena);
+    return rc;
+}

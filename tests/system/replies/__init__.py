@@ -1,0 +1,1 @@
+"""The replies that a service declares, and the list of overdue records."""

@@ -1,0 +1,178 @@
+"""The causes in the list of overdue records, and what a caller may see of them."""
+import contextlib
+import json
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from suites import suite
+from support.command_line import writ
+from support.events_worker import report, take_exactly
+from support.failure_client import Client
+from support.raw_client import batch
+from support.team_member import MemberNode
+from support.teams import admins, apply, grant, send, set_up, team, topic
+from support.users import user
+
+from node import main, wait
+
+CASE_DEFAULTS = suite("gate")
+INVALID_RECORD, DENIED = 87, 29
+VALUE = {"format": "json", "schema": {"type": "object", "properties": {
+    "id": {"type": "string"}, "who": {"type": "string"}, "total": {"type": "integer"}}}}
+
+
+@contextlib.contextmanager
+def shared() -> Iterator[tuple[MemberNode]]:
+    with MemberNode("--governance", "on") as n:
+        set_up(n, "ada bob mia eve svc", admins("ada"), team("shop"), team("billing", "bob"), team("mail", "mia"),
+               grant("billing", "team:billing", role="consumer", topics=["shop.*"], groups=["billing*"]),
+               grant("service", "svc", role="consumer", topics=["shop.*", "pay.*"], groups=["billing*"], personal=True),
+               grant("mail", "team:mail", role="viewer"),
+               {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*", "pay.*"], "principals": ["svc", "admin"]})
+        yield (n,)
+
+
+class Service(Client):
+    """The service NAME answers shop.NAME with pay.NAME."""
+
+    def __init__(self, n: MemberNode, name: str, asked: Any = None, answered: Any = None, **fields: Any) -> None:
+        self.node, self.name, self.to, self.reply = n, name, f"shop.{name}", f"pay.{name}"
+        common = {"value": VALUE, "partitions": 1, "personal": {"mode": "none"}}
+        apply(n, None, topic(self.to, "shop", **common | {"retry": ["1h"]} | (asked or {})),
+              topic(self.reply, "shop", **common | {"mode": "enforce"} | (answered or {})))
+        apply(n, None, {"kind": "Producer", "name": name, "team": "billing", "principals": ["svc"], "groups": ["billing*"],
+                        "replies": [{"to": self.to, "with": [self.reply], "id": "/id", "within": "1h"}], **fields})
+        super().__init__(n, "svc")
+
+    def write(self, name: str, *values: Any) -> int:
+        records = batch([(b"k", v if isinstance(v, bytes) else json.dumps(v).encode()) for v in values])
+        request = {"acks": -1, "timeout_ms": 60000, "topic_data": [{"name": name, "partition_data": [{"records": records}]}]}
+        return int(self.call("Produce", request, 9)["responses"][0]["partition_responses"][0]["error_code"])
+
+    def ask(self, *ids: str) -> None:
+        wait(lambda: self.write(self.to, *({"id": i} for i in ids)) == 0)
+
+    def fail(self, kind: str, offset: int, record_id: str, reason: str) -> None:
+        headers = [("writ-retry-reason", reason.encode()), ("writ-retry-origin", f"{self.to}/0/{offset}".encode())]
+        assert self.send(f"{self.to}.{kind}.billing", headers, json.dumps({"id": record_id}).encode()) == 0
+
+    def commit(self, name: str, offset: int) -> None:
+        request = {"group_id": "billing", "generation_id_or_member_epoch": -1,
+                   "topics": [{"name": name, "partitions": [{"partition_index": 0, "committed_offset": offset}]}]}
+
+        def is_committed() -> bool:
+            self.call("FindCoordinator", {"key": "billing"}, 3)
+            return bool(self.call("OffsetCommit", request, 8)["topics"][0]["partitions"][0]["error_code"] == 0)
+        wait(is_committed)
+
+    def listed(self, who: str | None = None, query: str = "") -> Any:
+        path = f"/v1/overdue?service={self.name}&pending=true&{query}"
+        wait(lambda: send(self.node, None, "GET", path)[1]["complete"], seen=lambda: send(self.node, None, "GET", path))
+        status, body = send(self.node, who, "GET", path)
+        assert status == 200, body
+        return body
+
+    def causes(self) -> list[tuple[Any, ...]]:
+        return [(i["cause"], i["reason"]) for i in self.listed(query="limit=1000")["items"]]
+
+
+def test_groups_and_retries(n: MemberNode) -> None:
+    with Service(n, "retried") as s:
+        s.ask("a", "b", "b", "c")
+        assert s.causes() == [("unread", None)] * 4
+        s.fail("retry-1", 1, "b", "bank is\ndown")
+        s.commit(s.to, 3)
+        assert s.causes() == [("no-reply", None), ("retrying", "bank is down"), ("no-reply", None), ("unread", None)]
+        s.fail("dead", 1, "b", "gave up")
+        s.commit(f"{s.to}.retry-1.billing", 1)
+        assert s.causes()[1] == ("dead-letter", "gave up")
+        writ(n, "redrive", s.to, "--group", "billing")
+        assert s.causes()[1] == ("retrying", "gave up")
+        s.commit(f"{s.to}.retry-1.billing", 2)
+        s.commit(s.to, 0)
+        assert [cause for cause, _ in s.causes()] == ["unread", "no-reply", "unread", "unread"]
+
+        first = s.listed(query="limit=3")
+        rest = s.listed(query=f"limit=3&after={first['next']}")
+        assert ([i["offset"] for i in first["items"] + rest["items"]], rest["next"], rest["overdue"]) == ([0, 1, 2, 3], None, 4)
+        assert send(n, None, "GET", "/v1/overdue?after=1.2.3")[0] == 400
+
+
+def test_queues(n: MemberNode) -> None:
+    with Service(n, "queued") as s:
+        s.ask("a", "b", "c", "d")
+        options = {"topic": s.to, "token": n.status["token"]}
+        items = take_exactly(n, "billing-jobs", 4, **options)
+        for action, item in zip(("release?reason=busy", "reject?reason=never", "ack"), items[1:], strict=True):
+            assert report(n, "billing-jobs", action, [item], **options).status < 300
+        expected = [("unread", None), ("retrying", "busy"), ("dead-letter", "never"), ("no-reply", None)]
+        wait(lambda: s.causes() == expected, seen=s.causes)
+        writ(n, "redrive", s.to, "--group", "billing-jobs")
+        assert s.causes()[2] == ("retrying", "never")
+
+
+def test_every_rejected_reply_is_found(n: MemberNode) -> None:
+    with Service(n, "rejected", answered={"index": ["/who"], "personal": {"mode": "label", "subject": "/who"}}) as s:
+        ids = [f"o-{i}" for i in range(150)]
+        s.ask(*ids, "valid", "http", "silent")
+        assert s.write(s.reply, *({"id": i, "who": f"of-{i}", "total": "x"} for i in ids), {"id": "valid"}) == INVALID_RECORD
+        assert n.events("POST", f"/v1/topics/{s.reply}/records", {"id": "http", "total": "x"}, token=n.status["token"]).status == 422
+        items = s.listed(query="limit=1000")["items"]
+        assert [(i["cause"], i["certain"]) for i in items] == [("reply-rejected", True)] * 152 + [("unread", True)]
+        assert [items[i]["verdict"]["code"] for i in (0, 149, 150, 151)] == ["payload.invalid", *["batch.rejected"] * 2, "payload.invalid"]
+        assert items[0]["reason"].startswith(f"rejected by {s.reply}: payload.invalid at /total: ")
+        writ(n, "erase", "--subject", "of-o-0", "--topic", s.reply, "--reference", "DSR-1", "--accept", "loses-records")
+        wait(lambda: [cause for cause, _ in s.causes()[:2]] == ["unread", "reply-rejected"], seen=lambda: s.causes()[:2])
+        assert s.write(s.reply, b"{") == INVALID_RECORD
+        assert s.causes()[-1] == ("unread", "not certain: a reply was rejected whose ID could not be read")
+
+
+def test_quarantined_and_denied_replies(n: MemberNode) -> None:
+    with Service(n, "kept", answered={"mode": "quarantine"}) as s:
+        s.ask("a", "b")
+        wait(lambda: s.write(s.reply, {"id": "a", "total": "x"}) == 0)
+        assert [(i["cause"], i["certain"]) for i in s.listed()["items"]] == [("reply-rejected", True), ("unread", True)]
+        assert s.listed()["items"][0]["verdict"]["topic"] == s.reply
+        assert s.write(s.reply, b"{") == 0
+        assert not s.listed()["items"][1]["certain"]
+    with Service(n, "denied") as s, Client(n, "eve") as eve:
+        s.ask("a")
+        assert eve.send("shop.denied", []) == DENIED and s.listed()["items"][0]["certain"]
+        assert eve.send(s.reply, []) == DENIED and not s.listed()["items"][0]["certain"]
+
+
+def test_a_caller_sees_what_a_trace_would_show(n: MemberNode) -> None:
+    with Service(n, "masked", asked={"personal": {"mode": "mask", "fields": ["/id"]}}) as s:
+        s.ask("secret-1", "secret-2")
+        s.fail("dead", 0, "secret-1", "secret-1 has no card")
+        assert s.write(s.reply, {"id": "secret-2", "total": "x"}) == INVALID_RECORD
+        assert s.listed()["hidden"] == [] and s.listed()["items"][0]["reason"] == "secret-1 has no card"
+        member = s.listed("bob")
+        assert [(i["cause"], i["id"], i["reason"], i["verdict"], i["group"]) for i in member["items"]] == [
+            ("dead-letter", None, None, None, "billing"), ("reply-rejected", None, None, None, None)]
+        assert "secret" not in json.dumps(member) and s.reply not in json.dumps(member) and len(member["hidden"]) == 3
+        viewer = s.listed("mia")
+        assert (viewer["overdue"], viewer["items"], len(viewer["hidden"])) == (2, [], 1)
+        assert send(n, "eve", "GET", "/v1/overdue?service=masked")[0] in (403, 404)
+        assert "masked" not in json.dumps(send(n, "eve", "GET", "/v1/overdue")[1])
+
+
+def test_the_team_dismisses_a_record(n: MemberNode) -> None:
+    with Service(n, "late", replies=[{"to": "shop.late", "with": ["pay.late"], "id": "/id", "within": "1s"}], groups=[]) as s:
+        s.ask("a", "b", "c")
+        assert s.write(s.to, {}) == 0
+        wait(lambda: "1 of 3 overdue records" in writ(n, "overdue", "late", "--limit", "1", by=user("bob")))
+        dismiss = ("overdue", "late", "--reason", "refunded", "--dismiss")
+        writ(n, *dismiss, "shop.late/0@0", by=user("mia"), code=1)
+        writ(n, *dismiss, "shop.late/0@0", by=user("bob"))
+        for record in "shop.late/0@0", "shop.late/0@3", "shop.late/0@9", "shop.late/65536@1":
+            assert "is not waiting for a reply" in writ(n, *dismiss, record, by=user("bob"), code=1)
+        table = writ(n, "overdue", "late", by=user("bob"))
+        assert "shop.late/0@0" not in table and "shop.late/0@1" in table and "1 without an ID" in table, table
+        assert "not certain: the Producer lists no groups" in table and "refunded" in writ(n, "audit", "--action", "overdue.dismiss", "-o", "json")
+        assert "web declares no replies" in writ(n, "overdue", "web") and "late" in writ(n, "overdue", "latte", code=1)
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
