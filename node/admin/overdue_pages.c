@@ -110,6 +110,8 @@ static void add_records(struct relation_page *p, const struct overdue_page *page
             .is_id_masked = is_id_masked,
             .is_trace_id_masked = slice_eq(r->trace_id, r->id) ? is_id_masked : has_masked_ids,
             .doubts = page->lacks_copies ? DOUBT_COPIES : 0};
+        if (page->unidentified_ms >= record->from_ms)
+            record->doubts |= DOUBT_NO_ID;
         for (size_t k = 0; k < r->copies_n; k++)
             add_copy(p, record, &r->copy[k]);
     }

@@ -1,11 +1,13 @@
 #include "replies/lane.h"
 
 #include "base/check.h"
+#include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/history/skips.h"
+#include "policy/delivery/quarantine.h"
 #include "txn/marker.h"
 
 enum { FETCH_BYTES = 1 << 20, HELD_FETCH_BYTES = 16 << 10 };
@@ -163,12 +165,20 @@ static void read_reply_or_copy(const struct reading *r, const struct wire_record
 {
     const struct record_id *id;
     struct id_entry e = entry_at(r, offset);
+    bool has_id = false;
     for (size_t i = 0, n = read_ids(r, record, &id); i < n; i++) {
         if (id_is_at_place(r->context->reader, &id[i])) {
             e.hash = hash_of(r, &id[i]);
             id_entries_add(r->entries, e);
+            has_id = true;
         }
     }
+    struct slice arrival;
+    int64_t arrival_ms;
+    if (!has_id && view_is_quarantine(r->context->topic) &&
+        wire_record_header_find(record, quarantine_header_name[QUARANTINE_TIME], &arrival) &&
+        time_parse(arrival, &arrival_ms))
+        r->lane->unidentified_ms = max_i64(r->lane->unidentified_ms, arrival_ms);
 }
 
 /* Returns false if the record has no ID. */

@@ -26,6 +26,7 @@ struct lane {
     int32_t leader_epoch; /* in which `position` was last valid */
     int64_t position;     /* of the next record to read */
     int64_t log_start;
+    int64_t unidentified_ms; /* as in overdue_page */
     bool takes_log_start;    /* records that are missing before the first fetch do not matter */
     struct time_marks marks; /* at least one from LANE_READS on */
     struct lane_transaction *transaction; /* those whose end has not been read */

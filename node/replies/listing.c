@@ -4,6 +4,7 @@
 #include "base/compare.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 
@@ -128,6 +129,9 @@ int listing_new(struct progress *p, const struct overdue_query *q, int64_t asked
     int rc = select_requests(l, p, &requests, err);
     rc = rc ? rc : join_find_copies(&p->join, &requests, TOPIC_COPIES_MAX, &copies, err);
     l->page.lacks_copies = copies.n > COPIES_MAX || progress_lacks_copies(p, asked_ms);
+    for (const struct source *s = p->source; s < p->source + p->sources_n; s++)
+        for (int32_t i = 0; i < s->lanes_n; i++)
+            l->page.unidentified_ms = max_i64(l->page.unidentified_ms, s->lane[i].unidentified_ms);
     copies.n = copies.n > COPIES_MAX ? COPIES_MAX : copies.n;
     l->wanted = arena_zalloc(&l->arena, requests.n + copies.n + 1, sizeof *l->wanted);
     l->by_place = arena_zalloc(&l->arena, requests.n + copies.n + 1, sizeof(struct wanted *));

@@ -70,6 +70,7 @@ struct overdue_page {
     bool more;                 /* further records follow `last` */
     struct overdue_place last; /* for the next query's `after` */
     bool lacks_copies;         /* some of those topics could not be read completely */
+    int64_t unidentified_ms;   /* when a reply without a readable ID was last quarantined, or 0 */
     bool lacks_records;        /* some overdue records could not be read, and are left out */
 };
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from suites import suite
 from support.command_line import writ
-from support.events_worker import report, take_exactly
+from support.events_worker import post, take_exactly
 from support.failure_client import Client
 from support.raw_client import batch
 from support.team_member import MemberNode
@@ -25,8 +25,9 @@ VALUE = {"format": "json", "schema": {"type": "object", "properties": {
 @contextlib.contextmanager
 def shared() -> Iterator[tuple[MemberNode]]:
     with MemberNode("--governance", "on") as n:
-        set_up(n, "ada bob mia eve svc", admins("ada"), team("shop"), team("billing", "bob"), team("mail", "mia"),
-               grant("billing", "team:billing", role="consumer", topics=["shop.*"], groups=["billing*"]),
+        set_up(n, "ada bob mia sue eve svc", admins("ada"), team("shop"), team("billing", "bob"), team("mail", "mia"),
+               grant("billing", "team:billing", role="consumer", topics=["shop.*"], groups=["billing*"], personal=True),
+               grant("support", "sue", role="consumer", topics=["shop.*"], groups=["billing"]),
                grant("service", "svc", role="consumer", topics=["shop.*", "pay.*"], groups=["billing*"], personal=True),
                grant("mail", "team:mail", role="viewer"),
                {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*", "pay.*"], "principals": ["svc", "admin"]})
@@ -104,8 +105,8 @@ def test_queues(n: MemberNode) -> None:
         s.ask("a", "b", "c", "d")
         options = {"topic": s.to, "token": n.status["token"]}
         items = take_exactly(n, "billing-jobs", 4, **options)
-        for action, item in zip(("release?reason=busy", "reject?reason=never", "ack"), items[1:], strict=True):
-            assert report(n, "billing-jobs", action, [item], **options).status < 300
+        for action, item in zip(("release?reason=busy&", "reject?reason=never&", "acknowledge?"), items[1:], strict=True):
+            assert post(n, "billing-jobs", f"{action}receipt={item['receipt']}", **options).status == 200
         expected = [("unread", None), ("retrying", "busy"), ("dead-letter", "never"), ("no-reply", None)]
         wait(lambda: s.causes() == expected, seen=s.causes)
         writ(n, "redrive", s.to, "--group", "billing-jobs")
@@ -148,10 +149,11 @@ def test_a_caller_sees_what_a_trace_would_show(n: MemberNode) -> None:
         s.fail("dead", 0, "secret-1", "secret-1 has no card")
         assert s.write(s.reply, {"id": "secret-2", "total": "x"}) == INVALID_RECORD
         assert s.listed()["hidden"] == [] and s.listed()["items"][0]["reason"] == "secret-1 has no card"
-        member = s.listed("bob")
-        assert [(i["cause"], i["id"], i["reason"], i["verdict"], i["group"]) for i in member["items"]] == [
+        member, support = s.listed("bob"), s.listed("sue")
+        assert [(i["id"], i["reason"]) for i in member["items"]] == [("secret-1", "secret-1 has no card"), ("secret-2", None)]
+        assert [(i["cause"], i["id"], i["reason"], i["verdict"], i["group"]) for i in support["items"]] == [
             ("dead-letter", None, None, None, "billing"), ("reply-rejected", None, None, None, None)]
-        assert "secret" not in json.dumps(member) and s.reply not in json.dumps(member) and len(member["hidden"]) == 3
+        assert "secret" not in json.dumps(support) and s.reply not in json.dumps(support) and len(support["hidden"]) == 3
         viewer = s.listed("mia")
         assert (viewer["overdue"], viewer["items"], len(viewer["hidden"])) == (2, [], 1)
         assert send(n, "eve", "GET", "/v1/overdue?service=masked")[0] in (403, 404)
