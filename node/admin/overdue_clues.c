@@ -163,7 +163,7 @@ static void find_progress(struct clue_search *s, struct broker *b, size_t i, siz
 static void on_broker(void *arg, struct broker *b)
 {
     struct clue_search *s = arg;
-    size_t budget = PROGRESS_LOOKUPS_MAX;
+    size_t budget = PROGRESS_CHECKS_MAX;
     struct err err;
     for (size_t i = 0; b != NULL && i < s->records.n; i++)
         find_progress(s, b, i, &budget);

@@ -103,7 +103,7 @@ static void add_records(struct relation_page *p, const struct overdue_page *page
         *record = (struct body_overdue_record){
             .at = position_of(p->relation, r->place),
             /* A reply counts if it comes up to `within` earlier, and so does its rejection. */
-            .from_ms = r->readable_ms - reply->within_ms,
+            .from_ms = max_i64(r->readable_ms, page->status.since_ms) - reply->within_ms,
             .id = copy_text(&p->arena, r->id),
             .id_key = (int64_t)correlation_key(r->id, true),
             .trace_id = copy_text(&p->arena, r->trace_id),

@@ -204,7 +204,7 @@ static bool write_record(struct reply_writer *w, const struct wire_record *r)
 
 bool ledger_replies_wants_unread(const struct trace_note *note, _Atomic uint64_t *last)
 {
-    if (!note_topic_has_replies(note->view, note->topic))
+    if (!view_topic_has_replies(note->view, note->topic))
         return false;
     uint64_t period = hash_bytes(note->topic->name, (uint64_t)note->time_ms / UNREAD_PERIOD_MS);
     return note->view->development || atomic_exchange(last, period) != period;

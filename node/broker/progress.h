@@ -7,7 +7,7 @@
 
 struct broker;
 
-enum { PROGRESS_LOOKUPS_MAX = 200000 }; /* in one turn of the data thread */
+enum { PROGRESS_CHECKS_MAX = 200000 }; /* in one turn of the data thread */
 
 enum record_progress {
     PROGRESS_PASSED,    /* committed past it, or finished by a queue */

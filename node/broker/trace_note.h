@@ -3,7 +3,7 @@
 #ifndef BROKER_TRACE_NOTE_H
 #define BROKER_TRACE_NOTE_H
 
-#include "catalogue/replies/relations.h"
+#include "catalogue/view.h"
 
 struct buf;
 
@@ -56,18 +56,6 @@ struct trace_note {
     int64_t first, last; /* offsets */
     enum trace_outcome outcome;
 };
-
-/* Is the topic in the `with` of some Producer's `replies`? */
-static inline bool note_topic_has_replies(const struct view *v, const struct view_topic *t)
-{
-    for (size_t i = 0, n = t ? view_relations_count(v) : 0; i < n; i++) {
-        const struct reply_topics *with = &view_relation_at(v, i)->reply->with;
-        for (size_t k = 0; k < with->n; k++)
-            if (slice_eq(with->item[k].topic, t->name))
-                return true;
-    }
-    return false;
-}
 
 struct broker;
 /* Emits a copy of the note, with the time and the view. Its arrays must be in the effects' arena.

@@ -7,6 +7,7 @@
 #include "broker/accounting.h"
 #include "broker/broker.h"
 #include "broker/trace_note.h"
+#include "catalogue/replies/relations.h"
 #include "events/client/client.h"
 #include "events/send/request.h"
 #include "flows/flows.h"
@@ -158,7 +159,7 @@ static void note_rejected(struct gateway *g, const struct send_input *in,
                                    .batch = bytes_slice(&batch),
                                    .is_json = true,
                                    .verdict = &verdict,
-                                   .verdicts_n = note_topic_has_replies(in->view, in->topic)};
+                                   .verdicts_n = view_topic_has_replies(in->view, in->topic)};
         (void)snprintf(verdict.code, sizeof verdict.code, "%.*s", SLICE_FMT(r->problem->code));
         (void)snprintf(verdict.path, sizeof verdict.path, "%.*s", SLICE_FMT(r->problem->path));
         (void)snprintf(verdict.detail, sizeof verdict.detail, "%.*s",

@@ -298,8 +298,10 @@ static void respond(struct listing *l)
     }
     for (const struct wanted *w = l->wanted; w < l->wanted + l->requests_n; w++) {
         if (w->state == WANTED_FOUND) {
-            record[l->page.n] = (struct overdue_record){
-                .readable_ms = w->entry.time_ms, .id = w->id, .trace_id = w->trace_id};
+            record[l->page.n] =
+                (struct overdue_record){.readable_ms = w->entry.time_ms - w->entry.slack_ms,
+                                        .id = w->id,
+                                        .trace_id = w->trace_id};
             add_copies(l, &record[l->page.n++], w, copy, hash, copies_n);
         } else if (w->state == WANTED_GONE) {
             id_entries_add(&gone, w->entry);

@@ -4,6 +4,7 @@
 
 #include "api/handlers.h"
 #include "api/reason.h"
+#include "base/minmax.h"
 
 struct dismiss_call {
     struct slice text;
@@ -27,8 +28,7 @@ static bool read_dismissal(struct api_ctx *x, struct api_pending *p, struct dism
         !API_CHECK(x, d, offset) || !API_CHECK(x, d, reason))
         return false;
     const char *denial = api_producer_denial(x, d->service);
-    if (!d->service.n || !d->topic.n || d->partition < 0 || d->partition > INT32_MAX ||
-        d->offset < 0)
+    if (!d->service.n || !d->topic.n || d->partition < 0 || d->offset < 0)
         api_problem(x, 422, "value.invalid",
                     "service, topic, partition and offset must name a record of the list");
     else if (!api_is_reason(d->reason))
@@ -80,7 +80,7 @@ static bool check_record(struct api_ctx *x, struct api_pending *p, struct dismis
             overdue_sees_counts(&viewer, r))
             *BODY_ADD(&request.queries, x->arena) =
                 (struct body_overdue_query){.after = {.relation = (int64_t)r->key,
-                                                      .partition = d->partition,
+                                                      .partition = min_i64(d->partition, INT32_MAX),
                                                       .offset = d->offset},
                                             .limit = 1};
     }
@@ -99,10 +99,11 @@ static void store_dismissal(struct api_ctx *x, struct api_pending *p,
                             const struct body_overdue_dismissal *d)
 {
     struct request *r = api_request_new(x, REQUEST_OVERDUE_DISMISS);
-    r->name = arena_copy(&r->arena, d->service);
-    r->reason = arena_copy(&r->arena, d->reason);
-    r->dismissal = (struct request_dismissal){arena_copy(&r->arena, d->topic),
-                                              (int32_t)d->partition, d->offset};
+    relation_dismissal_set(r, &(struct relation_dismissal){.service = d->service,
+                                                           .topic = d->topic,
+                                                           .reason = d->reason,
+                                                           .partition = (int32_t)d->partition,
+                                                           .offset = d->offset});
     p->on_result = api_no_content;
     api_ask_catalogue(x, r, p);
 }

@@ -34,8 +34,12 @@ void overdue_page_cut(struct body_overdue_page *page, size_t limit)
     size_t *n = &page->records.n;
     if (*n > 0)
         qsort(record, *n, sizeof *record, compare_records);
-    if (*n > limit && limit > 0)
-        overdue_page_end_at(page, record[limit - 1].at);
+    if (*n > limit && limit > 0) {
+        size_t kept = limit; /* a cursor cannot point between the IDs of one record */
+        while (kept > 0 && compare_records(&record[kept - 1], &record[limit]) == 0)
+            kept--;
+        overdue_page_end_at(page, record[kept > 0 ? kept - 1 : 0].at);
+    }
     while (*n > 0 && page->end.is_present && compare_positions(&record[*n - 1].at, &page->end) > 0)
         --*n;
 }

@@ -46,6 +46,18 @@ size_t view_relations_count(const struct view *v);
 const struct view_relation *view_relation_at(const struct view *v, size_t i);
 const struct view_relation *view_relation_by_key(const struct view *v, uint64_t key); /* or NULL */
 
+/* Is the topic in the `with` of some Producer's `replies`? `t` may be NULL. */
+static inline bool view_topic_has_replies(const struct view *v, const struct view_topic *t)
+{
+    for (size_t i = 0, n = t ? view_relations_count(v) : 0; i < n; i++) {
+        const struct reply_topics *with = &view_relation_at(v, i)->reply->with;
+        for (size_t k = 0; k < with->n; k++)
+            if (slice_eq(with->item[k].topic, t->name))
+                return true;
+    }
+    return false;
+}
+
 /* Fails, with the reason and the remedy, if the relation must not be checked: a topic is missing,
  * or the service lacks the permission or the clearance to read it. */
 int view_relation_check(const struct view *v, const struct view_relation *r, struct err *err);

@@ -4,6 +4,7 @@
 #include "broker/partitions/outcomes.h"
 #include "broker/trace_note.h"
 #include "catalogue/masks/view_redact.h"
+#include "catalogue/replies/relations.h"
 
 #include <stdio.h>
 
@@ -73,7 +74,7 @@ void unstored_batch(struct broker *b, const struct produce_part *part, int16_t e
     if (!is_permanent(error) || part->outcomes_n > 0)
         return;
     const char *why = part->error_message ? part->error_message : wire_error_name(error);
-    bool has_replies = note_topic_has_replies(b->view, part->partition->topic->view);
+    bool has_replies = view_topic_has_replies(b->view, part->partition->topic->view);
     tell(b, part,
          (struct trace_note){.kind = NOTE_REJECTED,
                              .detail = slice_str(why),
@@ -94,7 +95,7 @@ void unstored_records(struct broker *b, const struct produce_part *part,
         is_told &= refusal[i].id_keys_n < ADMIT_ID_KEYS_MAX;
     }
     const struct view_topic *t = part->partition->topic->view;
-    bool has_replies = note_topic_has_replies(b->view, t);
+    bool has_replies = view_topic_has_replies(b->view, t);
     if (is_told && !has_replies)
         return;
     bool is_masked = view_mask_origin(b->view, t) != NULL;

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/links/links.h"
+#include "catalogue/replies/relations.h"
 #include "events/client/client.h"
 #include "events/loop/state.h"
 #include "events/send/lanes.h"
@@ -269,6 +270,8 @@ static void enqueue(struct operation *op)
                    r->records_cap * sizeof *r->record;
     if (!r->problem.status)
         note_failed(op);
+    else if (r->problem.status < 429 && view_topic_has_replies(op->in.view, op->in.topic))
+        g->io->note_rejected(g, &op->in, NULL); /* it may have had the reply to any record */
     if (r->problem.status || (r->open_n > 0 && !take_memory(op, bytes))) {
         finish_soon(op);
         return;

@@ -141,6 +141,19 @@ def test_quarantined_and_denied_replies(n: MemberNode) -> None:
         s.ask("a")
         assert eve.send("shop.denied", []) == DENIED and s.listed()["items"][0]["certain"]
         assert eve.send(s.reply, []) == DENIED and not s.listed()["items"][0]["certain"]
+    with Service(n, "malformed") as s:
+        s.ask("a")
+        assert n.events("POST", f"/v1/topics/{s.reply}/records?partition=9", {"id": "a"}, token=n.status["token"]).status == 404
+        assert not s.listed()["items"][0]["certain"]
+
+
+def test_a_rejection_before_the_node_has_seen_the_record(n: MemberNode) -> None:
+    replies = [{"to": "shop.quick", "with": ["pay.quick"], "id": "/id", "within": "1s"}]
+    with Service(n, "quick", answered={"signing": {"required": True}}, replies=replies) as s:
+        s.ask("a")
+        assert s.write(s.reply, {"id": "a"}) == INVALID_RECORD
+        wait(lambda: send(n, None, "GET", "/v1/overdue?service=quick&limit=0")[1]["overdue"])
+        assert s.listed()["items"][0]["verdict"]["code"] == "signature.missing"
 
 
 def test_a_caller_sees_what_a_trace_would_show(n: MemberNode) -> None:

@@ -112,11 +112,22 @@ static void a_page_ends_where_a_relation_may_have_more(void **state)
     assert_true(record[0].at.due_ms == 3 && page.end.due_ms == 5 && page.end.relation == -1);
 }
 
+static void a_page_does_not_end_between_the_ids_of_a_record(void **state)
+{
+    struct body_overdue_record record[] = {
+        {.at = due_at(3, 1)}, {.at = due_at(5, 2)}, {.at = due_at(5, 2)}};
+    struct body_overdue_page page = {.records = {.item = record, .n = 3}};
+    (void)state;
+    overdue_page_cut(&page, 2);
+    assert_true(page.records.n == 1 && page.end.due_ms == 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_cause_that_applies_is_chosen),
         cmocka_unit_test(a_page_ends_where_a_relation_may_have_more),
+        cmocka_unit_test(a_page_does_not_end_between_the_ids_of_a_record),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
