@@ -131,6 +131,8 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     if (size_bytes == 0)
         return;
     o->records = slice_of(part, (size_t)size_bytes); /* fetch_send recovers the part from the cut */
+    if (work->follower >= 0 && p->lead && view_allows(b->view, FEATURE_UNSIGNED_FROM))
+        o->unsigned_from = p->unsigned_from;
     if (work->withheld) {
         o->withheld = work->withheld[part - work->part].range;
         o->withheld_n = work->withheld[part - work->part].n;

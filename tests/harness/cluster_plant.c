@@ -219,10 +219,10 @@ WRAPPED(bool, replica_leader_propose, struct replica_leader *l, replica_eligible
 }
 
 WRAPPED(void, rebuild_replicated, struct broker *b, struct partition *p,
-        const struct wire_batch *batch)
+        const struct wire_batch *batch, bool is_unsigned)
 {
     if (plant != PLANT_NO_PRODUCER_STATE)
-        __real_rebuild_replicated(b, p, batch);
+        __real_rebuild_replicated(b, p, batch, is_unsigned);
 }
 
 WRAPPED(bool, sequence_is_stored, const struct broker *b, struct partition *p,

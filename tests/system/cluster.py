@@ -12,6 +12,7 @@ import threading
 import time
 
 from suites import suite
+from support import signing
 
 from node import BINARY, Node, main, wait
 
@@ -123,6 +124,22 @@ def test_leader_is_killed_and_nothing_is_lost():
         assert sorted(p["isr"]) == [1, 2, 3], p
         wait(lambda: c.partition("load")["lag"] == [0, 0, 0])
         wait(lambda: c.settled(3))
+
+
+def test_followers_remember_signatures_between_unsigned_records():
+    with Cluster("--governance", "on") as c:
+        topic = signing.ORDERS
+        signing.apply(c, {"kind": "Team", "name": "orders"}, {**signing.PRODUCER, "principals": ["admin"]},
+                      signing.contract(signing={"window": "1h", "groups": "allow"}, partitions=1, replicas=3))
+        signer = signing.new_key(c)
+        wait(lambda: c.settled(3) and len(c.partition(topic)["isr"]) == 3)
+        (first,), (last,), unsigned = signing.signed(signer, topic, 1), signing.signed(signer, topic, 1), (topic, b"k", b'{"n":0}', [])
+        told = [signing.post(c, record) for record in (unsigned, first, unsigned, unsigned, last)]
+        assert [result.get("offset") for result in told] == [0, 1, 2, 3, 4], told
+        leader = c.partition(topic)["leader"]
+        c.call("kill", str(leader))
+        wait(lambda: c.partition(topic)["leader"] not in (-1, leader))
+        assert [signing.post(c, record).get("duplicate") for record in (first, last, unsigned)] == [True, True, None]
 
 
 def test_a_folder_from_a_backup_does_not_lead():

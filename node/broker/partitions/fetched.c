@@ -57,7 +57,7 @@ static bool fetched_rest(const struct partition *p, const struct wire_batch *bat
 }
 
 int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame, struct slice *rest,
-                       struct err *err)
+                       int64_t unsigned_from, struct err *err)
 {
     struct wire_batch batch;
     int code = wire_batch_parse(*rest, &batch, err);
@@ -83,7 +83,7 @@ int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame,
     if (code)
         return code;
     if (!is_rest)
-        rebuild_replicated(b, p, &batch);
+        rebuild_replicated(b, p, &batch, batch.base_offset >= unsigned_from);
     rest->p += batch.bytes.n;
     rest->n -= batch.bytes.n;
     return 0;
@@ -101,14 +101,14 @@ static bool fetched_must_wait(const struct broker *b, struct slice records)
 
 /* Returns the batches that must wait for room in the journal. */
 static struct slice fetched_append(struct broker *b, struct partition *p, struct slice records,
-                                   struct buf *frame)
+                                   struct buf *frame, int64_t unsigned_from)
 {
     struct err err = {0};
     int code = 0;
     bool any = false;
     size_t size_bytes = records.n;
     while (records.n > 0 && code == 0 && !fetched_must_wait(b, records)) {
-        code = fetched_append_one(b, p, frame, &records, &err);
+        code = fetched_append_one(b, p, frame, &records, unsigned_from, &err);
         any |= code == 0;
     }
     b->metrics.replica_bytes_in += size_bytes - records.n;
@@ -132,7 +132,8 @@ static struct slice fetched_append(struct broker *b, struct partition *p, struct
 
 /* ---- the backlog ---- */
 
-static void fetched_keep(struct partition *p, struct slice records, struct buf *frame)
+static void fetched_keep(struct partition *p, struct slice records, struct buf *frame,
+                         int64_t unsigned_from)
 {
     struct fetcher *f = p->fetcher;
     if (records.n == 0)
@@ -143,7 +144,8 @@ static void fetched_keep(struct partition *p, struct slice records, struct buf *
                                                         .leader_epoch = p->leader_epoch,
                                                         .offset = plog_end_offset(p->log),
                                                         .frame = buf_ref(frame),
-                                                        .records = records};
+                                                        .records = records,
+                                                        .unsigned_from = unsigned_from};
 }
 
 static struct partition *fetched_followed(const struct fetcher *f, const struct topic_row *t,
@@ -159,7 +161,7 @@ static bool fetched_append_kept(struct broker *b, struct fetcher *f, struct fetc
     struct partition *p = fetched_followed(f, topic_by_id(b, kept->topic.bytes), kept->index);
     if (!p || p->leader_epoch != kept->leader_epoch || plog_end_offset(p->log) != kept->offset)
         return true;
-    kept->records = fetched_append(b, p, kept->records, kept->frame);
+    kept->records = fetched_append(b, p, kept->records, kept->frame, kept->unsigned_from);
     kept->offset = plog_end_offset(p->log);
     return kept->records.n == 0;
 }
@@ -411,7 +413,8 @@ static void fetched_one(struct broker *b, struct partition *p,
     switch (d.step) {
     case REPLICA_APPEND:
         standing_note_continued(b, p);
-        fetched_keep(p, fetched_append(b, p, in->records, frame), frame);
+        fetched_keep(p, fetched_append(b, p, in->records, frame, in->unsigned_from), frame,
+                     in->unsigned_from);
         offsets_note_leader(p, in->high_watermark);
         copy_took(b, p, in->records.n);
         start_follow(b, p,

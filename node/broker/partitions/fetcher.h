@@ -22,9 +22,10 @@ struct fetch_sent {
 struct fetch_backlog {
     struct topic_id topic;
     int32_t index, leader_epoch;
-    int64_t offset;       /* the log end after which they belong */
-    struct buf *frame;    /* owned */
-    struct slice records; /* in the frame */
+    int64_t offset;        /* the log end after which they belong */
+    struct buf *frame;     /* owned */
+    struct slice records;  /* in the frame */
+    int64_t unsigned_from; /* as in the response */
 };
 
 /* All that this node follows from one other node. One Fetch is under way, also while what the last
@@ -124,9 +125,10 @@ bool fetcher_link_probe(struct broker *b, struct fetcher *f);
 
 /* ---- fetched.c: answers of leaders ---- */
 
-/* Checks and appends the batch at the front of `rest`. ERR_UNAVAILABLE: no room now. */
+/* Checks and appends the batch at the front of `rest`. ERR_UNAVAILABLE: no room now.
+ * unsigned_from: as in the response. */
 int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame, struct slice *rest,
-                       struct err *err);
+                       int64_t unsigned_from, struct err *err);
 /* correlation_id: of the request. False: the answer makes no sense. */
 bool fetched_take(struct broker *b, struct fetcher *f, int32_t correlation_id,
                   const struct wire_fetch_response *resp, struct buf *frame);

@@ -285,6 +285,7 @@ struct partition {
     int64_t replay_window_ms;      /* 0: not governed */
     int64_t replay_blind_until_ms; /* replay memory incomplete: reject until then */
     int64_t signed_until_ms;       /* its last signature is remembered until then */
+    int64_t unsigned_from; /* no batch of the log from this offset on has a signature to remember */
 
     /* Transactions.
      * Owner: transactions/

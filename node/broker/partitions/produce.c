@@ -62,6 +62,14 @@ static size_t part_size_bytes(const struct produce_part *part)
     return part_bytes(part, &buf).n;
 }
 
+/* Validation of an invalid record may end before it reaches the signature. */
+static bool part_is_unsigned(const struct produce_part *part)
+{
+    const struct admit_job *job = part->job;
+    return job && job->topic->governed && !job->redrives && !job->is_copy && job->signed_n == 0 &&
+           job->valid_n > 0 && job->valid_n == job->signatures_n;
+}
+
 void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
                    const struct wire_batch *batch)
 {
@@ -80,7 +88,10 @@ void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
     part->needed_offset = part->base_offset + in.records_n;
     sequence_appended(b, p, batch, part->base_offset);
     sequence_charge(p, batch, part->append);
-    rebuild_appended(b, p, batch->bytes.n);
+    if (part_is_unsigned(part))
+        rebuild_appended_unsigned(b, p, batch->bytes.n, part->base_offset);
+    else
+        rebuild_appended(b, p, batch->bytes.n);
     t->counters.batches_in++;
     t->counters.records_in += (uint64_t)batch->records_count;
     t->counters.bytes_in += batch->bytes.n;

@@ -11,6 +11,7 @@
 
 #include "base/codec.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "log/clean.h"
 #include "log/limits.h"
 #include "log/repair.h"
@@ -166,6 +167,7 @@ void rebuild_init(struct broker *b, struct partition *p)
 {
     p->replay_id = ++b->partitions.next_replay_id;
     p->note_after_bytes = BROKER_NOTE_BYTES;
+    p->unsigned_from = INT64_MAX;
 }
 
 /* It will go on, and may send its last batch again. */
@@ -228,6 +230,7 @@ void rebuild_before_start(struct broker *b, struct partition *p, int64_t offset)
 void rebuild_appended(struct broker *b, struct partition *p, size_t n)
 {
     usage_note(b, p, n, 0);
+    p->unsigned_from = INT64_MAX;
     p->since_note_bytes += n;
     p->appended_ms = b->now_ms;
     if (!p->unnoted) {
@@ -237,6 +240,13 @@ void rebuild_appended(struct broker *b, struct partition *p, size_t n)
     }
     if (p->since_note_bytes >= p->note_after_bytes)
         rebuild_note(b, p);
+}
+
+void rebuild_appended_unsigned(struct broker *b, struct partition *p, size_t n, int64_t base_offset)
+{
+    int64_t from = min_i64(p->unsigned_from, base_offset);
+    rebuild_appended(b, p, n);
+    p->unsigned_from = from;
 }
 
 void rebuild_second(struct broker *b)
@@ -323,10 +333,11 @@ static bool rebuild_batch(void *arg, int64_t base_offset, struct slice bytes)
     return true;
 }
 
-void rebuild_replicated(struct broker *b, struct partition *p, const struct wire_batch *batch)
+void rebuild_replicated(struct broker *b, struct partition *p, const struct wire_batch *batch,
+                        bool is_unsigned)
 {
     sequence_appended(b, p, batch, batch->base_offset);
-    if (p->replay_window_ms > 0) {
+    if (p->replay_window_ms > 0 && !is_unsigned) {
         struct rebuild_replay r = {
             .b = b, .p = p, .base_offset = batch->base_offset, .returned = is_returned(batch)};
         admit_signatures(p->topic->name, batch->bytes, broker_scratch(b), rebuild_signature, &r,

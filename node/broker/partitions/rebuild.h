@@ -18,8 +18,10 @@ void rebuild_replay_anew(struct broker *b, struct partition *p);
 /* Refills the replay memory after the wall clock was set back, because expired signatures count
  * again. */
 void rebuild_replays(struct broker *b);
-/* Call when a follower has appended a batch, so that it keeps the same state as its leader. */
-void rebuild_replicated(struct broker *b, struct partition *p, const struct wire_batch *batch);
+/* Call when a follower has appended a batch, so that it keeps the same state as its leader.
+ * Unless the leader has found the batch unsigned, this decompresses it to look for signatures. */
+void rebuild_replicated(struct broker *b, struct partition *p, const struct wire_batch *batch,
+                        bool is_unsigned);
 /* Call before truncating the log at `to`. Forgets the signatures of the removed records, so that
  * they can be sent again. Returns false if they could not be read. The whole log must be stable. */
 bool rebuild_before_truncation(struct broker *b, struct partition *p, int64_t to);
@@ -31,6 +33,9 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
 void rebuild_reset(struct broker *b, struct partition *p, struct slice producers);
 void rebuild_note(struct broker *b, struct partition *p);
 void rebuild_appended(struct broker *b, struct partition *p, size_t n);
+/* The same for a batch in which validation has found no signature. */
+void rebuild_appended_unsigned(struct broker *b, struct partition *p, size_t n,
+                               int64_t base_offset);
 /* Runs once a second. Saves the state of idle partitions, so that a restart has nothing to scan. */
 void rebuild_second(struct broker *b);
 void rebuild_forget(struct broker *b, struct partition *p);

@@ -322,6 +322,34 @@ static void test_truncation(void **state)
     }
 }
 
+/* What a leader tells its followers, so that they need not decompress a batch. */
+static void test_unsigned_range(void **state)
+{
+    (void)state;
+    struct shop s = shop_open_seed(7);
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    struct wire_record_header header[1];
+    struct client_record r[2] = {{.value = SLICE_LIT("1")}, {.value = SLICE_LIT("2")}};
+    const struct client_record invalid = {.value = SLICE_LIT("x")};
+    shop_apply(&s, ",{\"kind\":\"Topic\",\"name\":\"shop.mixed\",\"team\":\"orders\",\"mode\":"
+                   "\"shadow\",\"value\":{\"format\":\"json\",\"schema\":{\"type\":\"number\"}}}");
+    client_sign(s.w, "shop.mixed", "shop/main", s.secret_key, &r[1], header);
+    const struct {
+        const struct client_record *records;
+        size_t n;
+        int64_t unsigned_from;
+    } steps[] = {{r, 1, 0}, {r, 1, 0}, {r, 2, INT64_MAX}, {r, 1, 4}, {&invalid, 1, INT64_MAX},
+                 {r, 1, 6}, {r, 1, 6}};
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        struct client_outcome o =
+            client_produce(s.w, s.conn, "shop.mixed", 0, &none, steps[i].records, steps[i].n);
+        assert_int_equal(o.error, 0);
+        const struct topic_row *t = topic_by_name(world_broker(s.w), SLICE_LIT("shop.mixed"));
+        assert_int_equal(t->partition[0]->unsigned_from, steps[i].unsigned_from);
+    }
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -335,6 +363,7 @@ int main(void)
         cmocka_unit_test(test_full_memory),
         cmocka_unit_test(test_memory_that_cannot_be_rebuilt),
         cmocka_unit_test(test_truncation),
+        cmocka_unit_test(test_unsigned_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

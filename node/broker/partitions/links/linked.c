@@ -104,7 +104,7 @@ static int append_exact(struct broker *b, struct produce_part *part, const struc
     struct slice bytes = batch->bytes;
     if (batch->partition_leader_epoch < plog_last_epoch(p->log)) /* drops this site's empty epoch */
         cut_empty_epochs(b, p);
-    int code = fetched_append_one(b, p, part->append->buf, &bytes, err);
+    int code = fetched_append_one(b, p, part->append->buf, &bytes, INT64_MAX, err);
     if (code)
         return code;
     p->topic->counters.batches_in++;

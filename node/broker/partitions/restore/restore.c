@@ -197,7 +197,7 @@ void restore_append_batch(struct broker *b, const struct produce_part *part,
         ASSERT(at == batch->base_offset);
     }
     buf_unref(own);
-    rebuild_replicated(b, p, batch);
+    rebuild_replicated(b, p, batch, false);
     p->topic->counters.batches_in++;
     p->topic->counters.records_in += (uint64_t)batch->records_count;
     p->topic->counters.bytes_in += batch->bytes.n;
