@@ -6,7 +6,8 @@ struct turn_owner {
     LIST_ENTRY(turn_owner) link;
     uint64_t key;
     uint64_t used_ns; /* on the scale of turns.level_ns */
-    size_t n;         /* items that wait or run */
+    uint64_t backlog_ns;
+    size_t n; /* items that wait or run */
     size_t running_n;
     STAILQ_HEAD(, turn) waiting;
 };
@@ -67,10 +68,15 @@ struct turn *turns_take(struct turns *q)
     return item;
 }
 
+uint64_t turns_backlog_ns(const struct turn *item)
+{
+    return item->owner->backlog_ns;
+}
+
 void turns_finish(struct turns *q, struct turn *item, uint64_t took_ns)
 {
     item->owner->used_ns += took_ns;
-    item->owner->n--;
+    item->owner->backlog_ns = --item->owner->n ? item->owner->backlog_ns + took_ns : 0;
     item->owner->running_n--;
     if (--q->n == 0)
         forget_idle(q, UINT64_MAX);

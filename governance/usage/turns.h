@@ -27,6 +27,8 @@ struct turns {
 bool turns_push(struct turns *q, uint64_t owner, struct turn *item);
 /* NULL: no item may run. The cost is linear in the number of owners that are active. */
 struct turn *turns_take(struct turns *q);
+/* The time that the finished items of this item's owner have taken since it last had no item. */
+uint64_t turns_backlog_ns(const struct turn *item);
 /* Call once for each item that was taken. */
 void turns_finish(struct turns *q, struct turn *item, uint64_t took_ns);
 

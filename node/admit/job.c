@@ -1,4 +1,5 @@
 #include "admit/scratch.h"
+#include "admit/within.h"
 
 #include "base/mem.h"
 
@@ -79,6 +80,12 @@ struct admit_scratch *admit_scratch_new(void)
 void admit_scratch_share(struct admit_scratch *s, struct sign_roots *roots)
 {
     judge_scratch_share(s->judge, roots);
+}
+
+void admit_scratch_on_progress(struct admit_scratch *s, void (*progress)(void *arg), void *arg)
+{
+    s->progress = progress;
+    s->progress_arg = arg;
 }
 
 void admit_scratch_free(struct admit_scratch *s)

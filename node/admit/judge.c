@@ -70,6 +70,19 @@ void admit_refuse(struct admit_job *job, const struct wire_record *record,
 
 /* ---- one record ---- */
 
+/* Reading a clock for each record would slow down the validation of small ones. */
+enum { PROGRESS_BYTES = 16 << 10, PROGRESS_RECORD_BYTES = PROGRESS_BYTES / 8 };
+
+static void judge_progress(struct admit_scratch *scratch, size_t size_bytes)
+{
+    scratch->unreported_bytes += size_bytes;
+    if (scratch->unreported_bytes < PROGRESS_BYTES)
+        return;
+    scratch->unreported_bytes = 0;
+    if (scratch->progress)
+        scratch->progress(scratch->progress_arg);
+}
+
 static void judge_read(const struct wire_batch *batch, const struct wire_record *in,
                        struct admit_scratch *scratch, struct judge_record *out)
 {
@@ -189,6 +202,7 @@ static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
     struct judge_record rec;
     struct judge_signature *signature = &job->signature[record->index];
     judge_read(batch, record, scratch, &rec);
+    judge_progress(scratch, PROGRESS_RECORD_BYTES + rec.size_bytes);
     judge_time(job, rec.timestamp_ms);
     if (personal_rejects(ctx->topic, rec.headers, rec.headers_n, verdict))
         return false;
@@ -417,6 +431,7 @@ static bool judge_job(struct admit_job *job, struct admit_scratch *scratch, size
         admit_fail(job, judge_error_of(code), err.msg);
         return true;
     }
+    judge_progress(scratch, PROGRESS_BYTES);
     if (view_is_ladder(job->topic))
         admit_ladder(job, &batch, records, scratch);
     else if (job->redrives && !job->topic->contract)

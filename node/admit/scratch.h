@@ -14,6 +14,9 @@ struct admit_scratch {
     struct sign_header *header; /* owned; room for headers_cap */
     size_t headers_cap;
     struct schema_scratch *masking; /* NULL until a batch is masked */
+    void (*progress)(void *arg);    /* NULL: none */
+    void *progress_arg;
+    size_t unreported_bytes; /* since it was called */
 };
 
 /* Makes the job's batch anew without the records that job->stored names. */

@@ -1,6 +1,8 @@
 #include "runtime/pool.h"
 
+#include "admit/bulk.h"
 #include "admit/cheap.h"
+#include "admit/within.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "disk/files.h"
@@ -10,10 +12,13 @@
 #include "threads/worker.h"
 #include "usage/turns.h"
 
+#include <sched.h>
+
 struct task {
     struct turn turn;      /* must be first */
     struct admit_job *job; /* one of the two */
     struct work *work;
+    bool has_neighbour; /* when the job was pushed */
 };
 
 struct pool {
@@ -24,24 +29,55 @@ struct pool {
     struct worker worker;     /* of bytes, each of which makes a thread look for tasks */
     struct turns tasks;       /* under worker.lock */
 
+    struct bulk_holders holders; /* of the thread that pushes jobs */
+
     /* Of pool_judge_here */
     struct cheap_batches cheap;
     struct admit_scratch *scratch;
 };
 
-/* Returns the processor time that it took. */
-static uint64_t judge(struct pool *p, struct admit_job *job, struct admit_scratch **scratch)
+struct pool_thread {
+    struct admit_scratch *scratch; /* made with the first job: an idle node stays small */
+    struct bulk_pace pace;
+    uint64_t slice_end_ns;
+};
+
+static void yield_if_bulk(void *arg)
 {
-    if (!*scratch) {
+    struct pool_thread *t = arg;
+    if (!t->pace.has_neighbour) /* saves reading the clocks */
+        return;
+    uint64_t now_ns = thread_clock_ns();
+    if (now_ns < t->slice_end_ns)
+        return;
+    if (bulk_must_yield(&t->pace, thread_cpu_ns())) {
+        uint64_t before_ns = now_ns;
+        (void)sched_yield();
+        now_ns = thread_clock_ns();
+        bulk_note_yield(&t->pace, now_ns - before_ns);
+    }
+    t->slice_end_ns = now_ns + BULK_SLICE_NS;
+}
+
+/* Returns the processor time that it took. */
+static uint64_t judge(struct pool *p, struct pool_thread *t, const struct task *task,
+                      uint64_t backlog_ns)
+{
+    struct admit_job *job = task->job;
+    if (!t->scratch) {
         pthread_mutex_lock(&p->worker.lock);
         if (!p->roots)
             p->roots = sign_roots_new();
         pthread_mutex_unlock(&p->worker.lock);
-        *scratch = admit_scratch_new();
-        admit_scratch_share(*scratch, p->roots);
+        t->scratch = admit_scratch_new();
+        admit_scratch_share(t->scratch, p->roots);
+        admit_scratch_on_progress(t->scratch, yield_if_bulk, t);
     }
     uint64_t start_ns = thread_clock_ns(), start_cpu_ns = thread_cpu_ns();
-    batch_memory_judge(&p->memory, job, *scratch);
+    bulk_begin(&t->pace, task->has_neighbour, backlog_ns, start_cpu_ns);
+    if (backlog_ns < BULK_BACKLOG_NS) /* otherwise the slice continues from the previous batch */
+        t->slice_end_ns = start_ns + BULK_BACKLOG_NS - backlog_ns;
+    batch_memory_judge(&p->memory, job, t->scratch);
     uint64_t took_ns = job->took_ns = thread_cpu_ns() - start_cpu_ns;
     histogram_add(&p->stats.judge, thread_clock_ns() - start_ns);
     atomic_fetch_add_explicit(&p->stats.jobs, 1, memory_order_relaxed);
@@ -67,16 +103,17 @@ static void run_work(const struct pool *p, struct work *work)
 }
 
 /* Returns false if no task may run. */
-static bool run_next(struct pool *p, struct admit_scratch **scratch)
+static bool run_next(struct pool *p, struct pool_thread *t)
 {
     pthread_mutex_lock(&p->worker.lock);
     struct task *task = (struct task *)turns_take(&p->tasks);
+    uint64_t backlog_ns = task ? turns_backlog_ns(&task->turn) : 0;
     pthread_mutex_unlock(&p->worker.lock);
     if (!task)
         return false;
     uint64_t took_ns = 0;
     if (task->job) {
-        took_ns = judge(p, task->job, scratch);
+        took_ns = judge(p, t, task, backlog_ns);
     } else {
         uint64_t start_ns = thread_clock_ns();
         run_work(p, task->work);
@@ -93,13 +130,12 @@ static bool run_next(struct pool *p, struct admit_scratch **scratch)
 static void *pool_main(void *arg)
 {
     struct pool *p = arg;
-    struct admit_scratch *scratch = NULL; /* made with the first job: an idle node stays small */
-    thread_yield_to_others();             /* answers and reads of others go before signatures */
+    struct pool_thread t = {0};
+    thread_yield_to_others(); /* answers and reads of others go before signatures */
     for (char token = 0; worker_take(&p->worker, WORKER_FOREVER, &token, 1);)
-        while (run_next(p, &scratch))
+        while (run_next(p, &t))
             continue;
-    if (scratch)
-        admit_scratch_free(scratch);
+    admit_scratch_free(t.scratch);
     return NULL;
 }
 
@@ -136,7 +172,8 @@ static void push(struct pool *p, uint64_t owner, struct task task)
 void pool_push(struct pool *p, struct admit_job *job)
 {
     atomic_fetch_add_explicit(&p->stats.queued, 1, memory_order_relaxed);
-    push(p, job->turn_owner, (struct task){.job = job});
+    bool has_neighbour = bulk_note_batch(&p->holders, job->turn_owner, thread_clock_ns());
+    push(p, job->turn_owner, (struct task){.job = job, .has_neighbour = has_neighbour});
 }
 
 /* While other jobs are in the pool, this one takes its turn among them. */
@@ -150,6 +187,7 @@ bool pool_judge_here(struct pool *p, struct admit_job *job)
     uint64_t start_cpu_ns = thread_cpu_ns();
     bool qualifies = cheap_records_qualify(job, p->scratch);
     if (qualifies) {
+        (void)bulk_note_batch(&p->holders, job->turn_owner, start_ns);
         admit_judge(job, p->scratch);
         histogram_add(&p->stats.judge, thread_clock_ns() - start_ns);
         atomic_fetch_add_explicit(&p->stats.jobs, 1, memory_order_relaxed);

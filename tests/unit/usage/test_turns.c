@@ -77,12 +77,32 @@ static void test_one_owner_leaves_a_thread_to_the_others(void **state)
     assert_int_equal(q.n, 0);
 }
 
+static void test_a_backlog_ends_with_its_last_item(void **state)
+{
+    (void)state;
+    struct turns q = {0};
+    struct turn item[3], other;
+    turns_push(&q, 2, &other);
+    assert_ptr_equal(turns_take(&q), &other); /* it keeps the queue from becoming empty */
+    for (int round = 0; round < 2; round++) {
+        for (int i = 0; i < 3; i++)
+            turns_push(&q, 1, &item[i]);
+        for (uint64_t i = 0; i < 3; i++) {
+            assert_int_equal(turns_backlog_ns(turns_take(&q)), i * COSTLY_NS);
+            turns_finish(&q, &item[i], COSTLY_NS);
+        }
+    }
+    assert_int_equal(turns_backlog_ns(&other), 0);
+    turns_finish(&q, &other, CHEAP_NS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_owner_leaves_a_thread_to_the_others),
         cmocka_unit_test(test_a_newcomer_passes_a_backlog),
         cmocka_unit_test(test_owners_get_equal_time),
+        cmocka_unit_test(test_a_backlog_ends_with_its_last_item),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
