@@ -2,6 +2,7 @@
 
 #include "broker/coordinators/queue_offsets.h"
 #include "broker/queues/attempts.h"
+#include "broker/site.h"
 
 struct progress_search {
     struct broker *broker;

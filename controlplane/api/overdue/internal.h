@@ -32,7 +32,8 @@ struct overdue_filter {
 bool overdue_sees_service(struct viewer *viewer, struct slice service);
 bool overdue_matches(struct overdue_filter filter, const struct view_relation *r);
 bool overdue_sees_counts(struct viewer *viewer, const struct view_relation *r);
-bool overdue_sees_records(const struct viewer *viewer, const struct view_relation *r);
+bool overdue_sees_records(struct api_ctx *x, const struct viewer *viewer,
+                          const struct view_relation *r);
 void overdue_respond(struct api_ctx *x, struct overdue_filter filter,
                      const struct body_overdue_page *page);
 

@@ -141,7 +141,7 @@ static bool gather_records(struct api_ctx *x, struct api_pending *p, const struc
         if (overdue_matches(call->filter, r) && overdue_sees_counts(&viewer, r))
             *BODY_ADD(&request.queries, x->arena) = (struct body_overdue_query){
                 .after = position_in((int64_t)r->key, cursor),
-                .limit = overdue_sees_records(&viewer, r) ? call->limit : 0};
+                .limit = overdue_sees_records(x, &viewer, r) ? call->limit : 0};
     }
     if (request.queries.n == 0) {
         overdue_respond(x, call->filter, &(struct body_overdue_page){0});

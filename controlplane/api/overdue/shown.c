@@ -2,13 +2,16 @@
 #include "api/overdue/internal.h"
 
 #include "api/masks/clearance.h"
+#include "catalogue/masks/view_mask.h"
+#include "catalogue/masks/view_personal.h"
+#include "catalogue/replies/relation_access.h"
 #include "policy/delivery/quarantine.h"
 
 enum hidden { HIDES_RELATIONS, HIDES_RECORDS, HIDES_IDS, HIDES_REASONS, HIDES_GROUPS, HIDDEN_N };
 
 static const char *const hidden_texts[HIDDEN_N] = {
     [HIDES_RELATIONS] = "the replies of services and topics that you may not describe",
-    [HIDES_RECORDS] = "the overdue records of topics that you may not read",
+    [HIDES_RECORDS] = "overdue records that you may not read, or that a masked field has selected",
     [HIDES_IDS] = "IDs in masked fields, which need a Grant with personal: true",
     [HIDES_REASONS] = "reasons and verdicts from topics that you may not read, or that are masked",
     [HIDES_GROUPS] = "the names of groups that you may not describe",
@@ -50,9 +53,20 @@ bool overdue_sees_counts(struct viewer *viewer, const struct view_relation *r)
            overdue_sees_service(viewer, r->service->name);
 }
 
-bool overdue_sees_records(const struct viewer *viewer, const struct view_relation *r)
+/* That a record is listed reveals that `when` holds for it. */
+bool overdue_sees_records(struct api_ctx *x, const struct viewer *viewer,
+                          const struct view_relation *r)
 {
-    return may_read(viewer, r->reply->to);
+    const struct view_topic *t = view_topic_by_name(x->view, r->reply->to);
+    const struct view_topic *masked = view_mask_origin(x->view, t);
+    if (!may_read(viewer, r->reply->to))
+        return false;
+    if (!masked || r->reply->when.n == 0 || !view_lacks_clearance(x->view, &x->caller, t))
+        return true;
+    struct view_mask *mask = view_mask_open(x->view, masked);
+    bool is_hidden = relation_condition_is_hidden(r->reply, mask, x->arena);
+    view_mask_close(mask);
+    return !is_hidden;
 }
 
 /* ---- relations ---- */
@@ -104,7 +118,7 @@ static void add_relation(struct listing *l, const struct view_relation *r,
         if (out.why && (reported || strcmp(out.state, "stopped") == 0))
             out.why = "the reason may name a topic that you may not describe";
     }
-    l->hides[HIDES_RECORDS] |= out.overdue > 0 && !overdue_sees_records(&l->viewer, r);
+    l->hides[HIDES_RECORDS] |= out.overdue > 0 && !overdue_sees_records(x, &l->viewer, r);
     l->list.complete &= reported && !reported->lacks_records && strcmp(out.state, "checking") == 0;
     add_known(&l->list.overdue, out.overdue);
     add_known(&l->list.unknown, out.unknown);
@@ -137,13 +151,17 @@ static void show_verdict(struct listing *l, const struct body_overdue_clue *c,
         SLICE_FMT(c->reason)));
 }
 
+static bool may_describe_group(const struct listing *l, struct slice group)
+{
+    return viewer_may(&l->viewer, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, group);
+}
+
 /* The name of a copy's topic contains its group. A reason is a consumer's own text, which may quote
  * the record. */
 static void show_group(struct listing *l, const struct body_overdue_clue *c,
                        struct body_overdue_item *item)
 {
-    bool describes =
-        viewer_may(&l->viewer, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, c->group);
+    bool describes = may_describe_group(l, c->group);
     bool sees_clue = c->topic.n ? may_read(&l->viewer, c->topic) : describes;
     if (describes || sees_clue)
         item->group = c->group;
@@ -191,8 +209,9 @@ static void add_item(struct listing *l, const struct view_relation *r,
         show_verdict(l, d.clue, &item);
     else if (d.clue)
         show_group(l, d.clue, &item);
-    else if (groups->n == 1 && !slice_find(groups->item[0], '*'))
-        show_group(l, &(struct body_overdue_clue){.group = groups->item[0]}, &item);
+    else if (groups->n == 1 && !slice_find(groups->item[0], '*') &&
+             may_describe_group(l, groups->item[0]))
+        item.group = groups->item[0];
     item.reason = one_line(item.reason, d.doubt, x->arena);
     if (l->list.items.n == 0 ||
         !slice_eq(l->list.items.item[l->list.items.n - 1].topic, item.topic))
@@ -218,7 +237,7 @@ void overdue_respond(struct api_ctx *x, struct overdue_filter filter,
     BODY_EACH (record, page->records) {
         const struct view_relation *r =
             view_relation_by_key(x->view, (uint64_t)record->at.relation);
-        if (r && overdue_sees_records(&l.viewer, r))
+        if (r && may_read(&l.viewer, r->reply->to))
             add_item(&l, r, record);
     }
     for (size_t i = 0; i < HIDDEN_N; i++)

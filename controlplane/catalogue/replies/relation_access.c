@@ -70,6 +70,18 @@ struct slice relation_hidden_place(const struct reply *r, size_t i, const struct
     return SLICE_NULL;
 }
 
+bool relation_condition_is_hidden(const struct reply *r, const struct view_mask *mask,
+                                  struct arena *a)
+{
+    struct reply without_id = *r;
+    without_id.id = SLICE_NULL;
+    struct name_list places = reply_places(&without_id, 0, a);
+    for (size_t k = 1; k < places.n; k++)
+        if (is_hidden(mask, places.item[k]))
+            return true;
+    return false;
+}
+
 static int check_topic(const struct view *v, const struct view_relation *r, size_t i,
                        struct arena *a, struct err *err)
 {

@@ -24,5 +24,8 @@ bool relation_may_read(const struct reader_access *access, const struct producer
  * whole team needs clearance for it, because any member can test guesses with `when`. */
 struct slice relation_hidden_place(const struct reply *r, size_t i, const struct view_mask *mask,
                                    struct arena *a);
+/* Does its `when` read such a place? */
+bool relation_condition_is_hidden(const struct reply *r, const struct view_mask *mask,
+                                  struct arena *a);
 
 #endif

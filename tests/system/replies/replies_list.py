@@ -171,6 +171,10 @@ def test_a_caller_sees_what_a_trace_would_show(n: MemberNode) -> None:
         assert (viewer["overdue"], viewer["items"], len(viewer["hidden"])) == (2, [], 1)
         assert send(n, "eve", "GET", "/v1/overdue?service=masked")[0] in (403, 404)
         assert "masked" not in json.dumps(send(n, "eve", "GET", "/v1/overdue")[1])
+    replies = [{"to": "shop.chosen", "with": ["pay.chosen"], "id": "/id", "within": "1h", "when": "!has(value.who)"}]
+    with Service(n, "chosen", asked={"personal": {"mode": "mask", "fields": ["/who"]}}, replies=replies) as s:
+        s.ask("a")
+        assert [(len(s.listed(who)["items"]), s.listed(who)["overdue"]) for who in ("bob", "sue")] == [(1, 1), (0, 1)]
 
 
 def test_the_team_dismisses_a_record(n: MemberNode) -> None:

@@ -203,9 +203,8 @@ def test_each_overdue_record_is_printed_once():
         (root / "contracts/replies.yaml").write_text("\n---\n".join([
             *(f"{{kind: Topic, name: shop.{name}, team: shop, partitions: 1, value: {{format: json, schema: {{required: [{required}]}}}}}}"
               for name, required in (("asked", "id"), ("answered", "id, total"))),
-            "{kind: Grant, name: clerk, principals: [clerk], role: consumer, topics: [shop.a*], groups: [clerk]}",
-            "{kind: Producer, name: clerk, team: shop, principals: [clerk], groups: [clerk],"
-            " replies: [{to: shop.asked, with: [shop.answered], id: /id, within: 1s}]}"]))
+            ("{kind: Producer, name: clerk, team: shop, principals: [clerk], groups: [clerk],"
+             " replies: [{to: shop.asked, with: [shop.answered], id: /id, within: 1s}]}")]))
         with Dev(root, "-f", "contracts") as dev:
             assert dev.send("shop.answered", {"id": "a"}) == "payload.invalid"
             ask(dev, "a")
