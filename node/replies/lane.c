@@ -107,8 +107,12 @@ static void end_transaction(const struct reading *r, size_t i, bool commits)
 {
     struct lane *l = r->lane;
     struct lane_transaction *t = &l->transaction[i];
-    for (size_t k = 0; commits && k < t->entries.n; k++)
-        id_entries_add(new_entries(r), t->entries.item[k]);
+    for (size_t k = 0; commits && k < t->entries.n; k++) {
+        struct id_entry e = t->entries.item[k];
+        if (l->role == LANE_REPLIES) /* it comes with its commit */
+            e.time_ms = time_marks_period(&l->marks, r->batch->base_offset).until_ms;
+        id_entries_add(new_entries(r), e);
+    }
     *r->context->without_id += commits ? t->without_id : 0;
     id_entries_free(&t->entries);
     *t = l->transaction[--l->transactions_n];
@@ -303,16 +307,37 @@ static void read_batches(struct reading *r)
     r->batch = NULL;
 }
 
+static void note_end(struct lane *l, const struct lane_context *c,
+                     const struct wire_fetch_response_partition *got)
+{
+    bool is_whole = got->error_code == 0 && got->unconfirmed_end == 0;
+    struct mark mark = {max_i64(got->high_watermark, got->log_start_offset), c->got_ms,
+                        is_whole ? c->asked_ms : 0};
+    l->end_ms = max_i64(l->end_ms, mark.stayed_ms);
+    if (l->role == LANE_REQUESTS) { /* a request's time runs from when all consumers can read it */
+        time_marks_add(&l->written, mark);
+        mark.end = max_i64(max_i64(got->last_stable_offset, got->log_start_offset), known_end(l));
+        mark.stayed_ms = time_marks_after_ms(&l->written, mark.end);
+        time_marks_drop_below(&l->written, mark.end);
+    }
+    time_marks_add(&l->marks, mark);
+}
+
+static void note_settled(struct lane *l)
+{
+    if (l->role != LANE_REPLIES)
+        return;
+    int64_t read_ms = time_marks_period(&l->marks, l->position - 1).until_ms;
+    time_marks_add(&l->settled, (struct mark){lane_settled(l), read_ms, read_ms});
+}
+
 static void take_records(struct lane *l, const struct lane_context *c,
                          const struct wire_fetch_response_partition *got)
 {
     struct reading r = {.lane = l, .context = c, .got = got};
     int64_t before = l->position;
-    /* A request's time runs from when consumers can read it. */
-    int64_t end = l->role == LANE_REQUESTS ? got->last_stable_offset : got->high_watermark;
-    bool is_whole = got->error_code == 0 && got->unconfirmed_end == 0;
-    time_marks_add(&l->marks, (struct mark){max_i64(end, got->log_start_offset), c->got_ms,
-                                            is_whole ? c->asked_ms : 0});
+    note_end(l, c, got);
+    note_settled(l);
     if (got->unconfirmed_end > 0)
         l->fault = "its new leader waits for the other replicas";
     l->log_start = got->log_start_offset;
@@ -325,6 +350,7 @@ static void take_records(struct lane *l, const struct lane_context *c,
     read_batches(&r);
     if (got->error_code == 0)
         drop_lost_transactions(&r);
+    note_settled(l);
     l->has_moved = l->position > before;
     l->is_starved = !l->has_moved && l->position < known_end(l);
 }
@@ -361,13 +387,21 @@ int64_t lane_settled(const struct lane *l)
 
 int64_t lane_complete_ms(const struct lane *l)
 {
-    return l->position < l->resume ? 0 : time_marks_after_ms(&l->marks, l->position);
+    if (l->phase != LANE_READS || l->position < l->resume)
+        return 0;
+    return max_i64(time_marks_after_ms(&l->marks, l->position),
+                   l->position >= known_end(l) ? l->end_ms : 0);
 }
 
 /* Held requests do not count, because no earlier reply has answered them. */
 int64_t lane_remaining_from_ms(const struct lane *l)
 {
     return time_marks_after_ms(&l->marks, max_i64(lane_settled(l), l->resume));
+}
+
+int64_t lane_replies_before(const struct lane *l, int64_t time_ms)
+{
+    return l->settled.n > 0 ? time_marks_offset_before(&l->settled, time_ms) : l->position;
 }
 
 bool lane_is_behind(const struct lane *l)
@@ -382,4 +416,6 @@ void lane_free(struct lane *l)
     mem_free(l->transaction);
     id_entries_free(&l->held);
     time_marks_free(&l->marks);
+    time_marks_free(&l->written);
+    time_marks_free(&l->settled);
 }

@@ -29,6 +29,12 @@ struct lane {
     int64_t unidentified_ms; /* as in overdue_page */
     bool takes_log_start;    /* records that are missing before the first fetch do not matter */
     struct time_marks marks; /* at least one from LANE_READS on */
+    /* The marks of requests end at the last stable offset, but their lower bounds come from the
+     * high watermark, because a consumer of uncommitted records can reply before they are stable.
+     */
+    struct time_marks written;            /* of the high watermark */
+    int64_t end_ms;                       /* until then, the last of `marks` was the end */
+    struct time_marks settled;            /* of lane_settled, for replies */
     struct lane_transaction *transaction; /* those whose end has not been read */
     size_t transactions_n, transactions_cap;
 
@@ -69,6 +75,8 @@ int64_t lane_settled(const struct lane *l);
 int64_t lane_complete_ms(const struct lane *l);
 /* No record that it adds from now on was readable before this time. */
 int64_t lane_remaining_from_ms(const struct lane *l);
+/* All replies below the result were committed before this time. It is at most lane_settled. */
+int64_t lane_replies_before(const struct lane *l, int64_t time_ms);
 bool lane_is_behind(const struct lane *l); /* the next poll will find records */
 void lane_free(struct lane *l);
 

@@ -49,6 +49,8 @@ void progress_take(struct progress *p, const struct poll *poll, int64_t asked_ms
             }
             lane_take(l, &c, item);
             time_marks_thin(&l->marks, LANE_MARKS_MAX, p->join.within_ms);
+            time_marks_thin(&l->written, LANE_MARKS_MAX, p->join.within_ms);
+            time_marks_thin(&l->settled, LANE_MARKS_MAX, p->join.within_ms);
             p->is_unsaved |= l->has_moved && s->role != LANE_COPIES;
         }
     }
@@ -149,12 +151,13 @@ static void drop_marks(struct progress *p)
     int64_t oldest_ms = join_oldest_ms(&p->join), requests_from_ms = INT64_MAX;
     for (struct source *s = p->source; s < p->source + p->sources_n; s++) {
         for (struct lane *l = s->lane; l < s->lane + s->lanes_n; l++) {
-            int64_t from_ms = s->role == LANE_REQUESTS  ? oldest_ms
-                              : s->role == LANE_REPLIES ? requests_from_ms - p->join.within_ms
-                                                        : INT64_MAX;
-            if (l->marks.n > 0)
-                time_marks_drop_below(&l->marks, min_i64(lane_settled(l), time_marks_offset_before(
-                                                                              &l->marks, from_ms)));
+            int64_t offset = lane_settled(l);
+            if (s->role == LANE_REPLIES)
+                offset = lane_replies_before(l, requests_from_ms - p->join.within_ms);
+            else if (s->role == LANE_REQUESTS && l->marks.n > 0)
+                offset = min_i64(offset, time_marks_offset_before(&l->marks, oldest_ms));
+            time_marks_drop_below(&l->marks, offset);
+            time_marks_drop_below(&l->settled, offset);
             if (s->role == LANE_REQUESTS)
                 requests_from_ms =
                     min_i64(requests_from_ms, l->marks.n > 0 ? l->marks.item[0].stayed_ms : 0);

@@ -61,9 +61,7 @@ static void save_lanes(const struct progress *p, const struct id_entries *oldest
                 requests_from_ms =
                     min_i64(requests_from_ms, time_marks_after_ms(&l->marks, to->resume));
             } else {
-                to->resume =
-                    min_i64(to->seen, time_marks_offset_before(&l->marks, requests_from_ms -
-                                                                              p->join.within_ms));
+                to->resume = lane_replies_before(l, requests_from_ms - p->join.within_ms);
             }
             time_marks_drop_below(&to->marks, to->resume);
         }
