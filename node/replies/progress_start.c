@@ -240,6 +240,15 @@ static void begin_as_declared(struct progress *p)
     }
 }
 
+/* A new topic of `to` is read from its start, so the replies since then are needed too. */
+static void begin_after(struct progress *p, const struct checkpoint *c)
+{
+    int64_t created_ms = p->source->topic->created_ms;
+    begin(p, RELATION_HISTORY,
+          created_ms >= c->saved_ms ? min_i64(created_ms, p->started_ms) : p->started_ms,
+          c->saved_ms);
+}
+
 static void choose_beginning(struct progress *p, bool is_reset)
 {
     const struct view_relation *r = p->relation;
@@ -250,7 +259,7 @@ static void choose_beginning(struct progress *p, bool is_reset)
     else if (is_saved && can_resume(p, &c))
         resume(p, &c);
     else if (is_saved)
-        begin(p, RELATION_HISTORY, p->started_ms, c.saved_ms);
+        begin_after(p, &c);
     else if (r->declared_ms == 0 || r->checkpoint.n > 0)
         begin(p, RELATION_RESTORED, p->started_ms, INT64_MAX);
     else if (has_new_history_since(p, r->declared_ms))

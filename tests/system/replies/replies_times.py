@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Any
 
 from suites import suite
-from support.command_line import apply
+from support.command_line import apply, writ
 from support.events_node import EventsNode
 from support.raw_client import Client, Transactions
 
@@ -66,6 +66,23 @@ def test_long_transactions() -> None:
         assert overdue(n) == ["unpaid", "slow", "too-early"]
         writer.end()
         wait(lambda: overdue(n) == ["unpaid", "too-early"], seen=lambda: overdue(n))
+
+
+def test_a_topic_is_created_again_while_checking_is_stopped() -> None:
+    with EventsNode() as n, Client(n) as client:
+        set_up(n)
+        apply(n, {"kind": "Grant", "name": "clients", "principals": ["anonymous"], "role": "owner", "topics": ["shop.*"]})
+        writ(n, "access", "on", "--accept", "no-administrator")
+        apply(n, {"kind": "Grant", "name": "deny", "effect": "deny", "principals": ["team:shop", "anonymous"], "operations": ["read"],
+                  "topics": [PAYMENTS]})
+        wait(lambda: n.http("GET", "/v1/overdue")[1]["relations"][0]["state"] == "stopped")
+        writ(n, "delete", "topic", ORDERS, "--accept", "loses-records", "--accept", "breaks-reader")
+        n.make_topic(ORDERS, value=VALUE, partitions=1)
+        client.produce(ORDERS, 0, [(None, value("paid")), (None, value("unpaid"))])
+        client.produce(PAYMENTS, 0, [(None, value("paid"))])
+        time.sleep(2 * WITHIN_S)  # the reply is older than `within` when checking begins again
+        writ(n, "delete", "grant", "deny")
+        assert overdue(n) == ["unpaid"]
 
 
 if __name__ == "__main__":
