@@ -185,6 +185,7 @@ int progress_match(struct progress *p, int64_t now_ms, struct err *err)
     /* An earlier time would list requests whose late replies the previous reader has seen. */
     if (complete_ms >= p->started_ms)
         p->checked_ms = max_i64(p->checked_ms, complete_ms);
+    p->is_unsaved |= p->resave_ms > 0 && p->checked_ms >= p->resave_ms;
     return rc;
 }
 

@@ -35,6 +35,7 @@ struct progress {
     uint64_t erasures, deleted; /* sums that change if there is something to sweep */
     bool needs_sweep;
     bool is_unsaved;
+    int64_t resave_ms; /* the checkpoint is outdated when checked_ms reaches this; 0: never */
 };
 
 struct progress_start {

@@ -26,21 +26,22 @@ static int compare_places(const void *left, const void *right)
     return a->offset != b->offset ? COMPARE_AS(int64_t, &a->offset, &b->offset) : a->tag - b->tag;
 }
 
-/* `oldest` has every open request that was readable before `cut_ms`. Within a partition, times do
- * not fall as offsets rise, so it has all below the result too. */
+/* `oldest` has every open request that was held or was readable before `cut_ms`. Within a
+ * partition, times do not fall as offsets rise, so it has all below the result too. */
 static int64_t hold_requests(const struct lane *l, const struct id_entries *oldest, int64_t cut_ms,
                              struct id_entries *held)
 {
     int64_t settled = lane_settled(l), resume = time_marks_offset_before(&l->marks, cut_ms);
     for (const struct id_entry *e = oldest->item; e < oldest->item + oldest->n; e++) {
-        if (e->partition == l->partition && e->time_ms < cut_ms && e->offset < settled) {
+        if (e->partition == l->partition && (e->was_held || e->time_ms < cut_ms) &&
+            e->offset < settled) {
             id_entries_add(held, *e);
             resume = max_i64(resume, e->offset + 1);
         }
     }
     if (held->n > 1)
         qsort(held->item, held->n, sizeof *held->item, compare_places);
-    return min_i64(resume, settled);
+    return min_i64(max_i64(resume, l->resume), settled);
 }
 
 static void save_lanes(const struct progress *p, const struct id_entries *oldest, int64_t cut_ms,
@@ -66,7 +67,11 @@ static void save_lanes(const struct progress *p, const struct id_entries *oldest
             time_marks_drop_below(&to->marks, to->resume);
         }
     }
-    size_t marks_n = max_u64(min_u64(ALL_MARKS_MAX / c->n, LANE_MARKS_MAX), 2);
+}
+
+static void thin_marks(const struct progress *p, size_t all_n, struct checkpoint *c)
+{
+    size_t marks_n = max_u64(min_u64(all_n / c->n, LANE_MARKS_MAX), 2);
     for (size_t i = 0; i < c->n; i++)
         time_marks_thin(&c->lane[i].marks, marks_n, p->join.within_ms);
 }
@@ -76,6 +81,15 @@ static bool is_read_again(const struct progress *p, const struct checkpoint *c, 
                           int64_t offset)
 {
     return partition < p->source->lanes_n && offset >= c->lane[partition].resume;
+}
+
+/* The next reader would let these answer any request that comes before its first poll. */
+static bool has_only_early_replies(const struct progress *p, const struct checkpoint *c)
+{
+    size_t i = 0;
+    while (i < c->n && c->lane[i].resume == c->lane[i].seen)
+        i++;
+    return i >= (size_t)p->source->lanes_n && i < c->n;
 }
 
 static size_t account_for_dismissals(struct progress *p, const struct checkpoint *c,
@@ -94,26 +108,54 @@ static size_t account_for_dismissals(struct progress *p, const struct checkpoint
     return n;
 }
 
+static bool has_held_flag(void *arg, const struct id_entry *e)
+{
+    return e->was_held == *(const bool *)arg;
+}
+
+/* The oldest of the other open requests, followed by those that were held. These must stay held,
+ * because the marks no longer reach back to them. */
+static int select_oldest(struct progress *p, struct id_entries *out, size_t *held_n,
+                         struct err *err)
+{
+    bool was_held = true;
+    struct join_selection s = {
+        .until_ms = INT64_MAX, .test = has_held_flag, .arg = &was_held, .limit = HELD_MAX};
+    struct id_entries held = {0};
+    int rc = join_select(&p->join, &s, &held, err);
+    was_held = false;
+    rc = rc ? rc : join_select(&p->join, &s, out, err);
+    for (size_t i = 0; i < held.n; i++)
+        id_entries_add(out, held.item[i]);
+    *held_n = held.n;
+    id_entries_free(&held);
+    return rc;
+}
+
 int progress_save(struct progress *p, uint64_t author, struct bytes *out,
                   struct relation_place **accounted, size_t *accounted_n, struct err *err)
 {
-    struct join_selection all = {.until_ms = INT64_MAX, .limit = HELD_MAX};
     struct id_entries oldest = {0};
-    int rc = join_select(&p->join, &all, &oldest, err);
+    size_t held_n;
+    int rc = select_oldest(p, &oldest, &held_n, err);
     *accounted = mem_alloc((p->relation->dismissed_n + 1) * sizeof **accounted);
     *accounted_n = 0;
-    for (size_t limit = HELD_MAX; !rc && out->n == 0 && limit > 0; limit /= 10) {
+    for (size_t most = HELD_MAX; !rc && out->n == 0 && most > 0; most /= 10) {
+        size_t limit = most > held_n ? most - held_n : 1;
         struct checkpoint c = {.author = author,
                                .origin = p->origin,
                                .since_ms = p->since_ms,
                                .saved_ms = p->matched_ms,
                                .without_id = p->without_id};
-        save_lanes(p, &oldest, oldest.n >= limit ? oldest.item[limit - 1].time_ms : INT64_MAX, &c);
+        save_lanes(p, &oldest,
+                   oldest.n - held_n >= limit ? oldest.item[limit - 1].time_ms : INT64_MAX, &c);
+        thin_marks(p, most > 1 ? ALL_MARKS_MAX : 0, &c); /* held requests leave no other room */
         checkpoint_encode(&c, out);
         if (out->n > RELATION_CHECKPOINT_MAX_BYTES)
             bytes_clear(out);
         else
             *accounted_n = account_for_dismissals(p, &c, *accounted);
+        p->resave_ms = has_only_early_replies(p, &c) ? p->checked_ms + p->join.within_ms / 4 : 0;
         checkpoint_free(&c);
     }
     id_entries_free(&oldest);
