@@ -362,6 +362,16 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} has given up on {{ $value }} records of {{ $labels.topic }}"}
+      - alert: RepliesOverdue
+        expr: sum by (job, team, service, topic) (writ_replies_overdue) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.service }} of the team {{ $labels.team }} has not answered {{ $value }} records of {{ $labels.topic }} in time"}
+      - alert: RepliesNotChecked
+        expr: min by (job, team, service, topic) (writ_replies_checking) == 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "the replies of {{ $labels.service }} of the team {{ $labels.team }} to {{ $labels.topic }} are not being checked"}
       - alert: QueueFull
         expr: sum by (job, group, topic) (writ_queue_full_partitions) > 0
         for: 5m

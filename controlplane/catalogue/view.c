@@ -4,7 +4,7 @@
 #include "catalogue/access/part_tokens.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/limits.h"
-#include "catalogue/replies/relation_rows.h"
+#include "catalogue/replies/relation_leaf.h"
 #include "catalogue/schemas/subject.h"
 
 #include <stdatomic.h>
@@ -102,6 +102,60 @@ const struct sorted_kind kind_tombstone = {compare_tombstone, take_topic, drop_t
 const struct sorted_kind kind_id = {.compare = compare_id};
 const struct sorted_kind kind_document = {compare_document, take_document, drop_document};
 const struct sorted_kind kind_principal = {.compare = compare_principal};
+
+static void relation_take(const void *item)
+{
+    atomic_fetch_add_explicit(&((struct leaf_relation *)item)->refs, 1, memory_order_relaxed);
+}
+
+static void relation_drop(const void *item)
+{
+    struct leaf_relation *leaf = (struct leaf_relation *)item;
+    if (!released(&leaf->refs))
+        return;
+    leaf_document_unref(leaf->document);
+    arena_free(&leaf->arena);
+    mem_free(leaf);
+}
+
+int relation_compare_to_service(const void *item, const void *name)
+{
+    return slice_cmp(((const struct view_relation *)item)->service->name,
+                     *(const struct slice *)name);
+}
+
+static int compare_relation_service(const void *a, const void *b)
+{
+    const struct leaf_relation *x = a, *y = b;
+    int order = relation_compare_to_service(x, &y->v.service->name);
+    return order ? order : (x->position > y->position) - (x->position < y->position);
+}
+
+int relation_compare_to_key(const void *item, const void *key)
+{
+    uint64_t own = ((const struct view_relation *)item)->key, other = *(const uint64_t *)key;
+    return (own > other) - (own < other);
+}
+
+/* The items of a list must differ even if two keys collide. */
+static int compare_relation_key(const void *a, const void *b)
+{
+    int order = relation_compare_to_key(a, &((const struct view_relation *)b)->key);
+    return order ? order : compare_relation_service(a, b);
+}
+
+const struct sorted_kind relations_by_service = {compare_relation_service, relation_take,
+                                                 relation_drop};
+const struct sorted_kind relations_by_key = {.compare = compare_relation_key};
+
+static void relations_unref(struct part_relations *p)
+{
+    if (!p || !released(&p->refs))
+        return;
+    sorted_free(&p->by_key, &relations_by_key);
+    sorted_free(&p->by_service, &relations_by_service);
+    mem_free(p);
+}
 
 void part_topics_unref(struct part_topics *p)
 {

@@ -54,7 +54,7 @@ struct overdue_place {
 struct overdue_record {
     struct overdue_place place;
     int64_t readable_ms; /* it was not readable before this time */
-    struct slice id; /* as record_ids.h spells it; of a record with several, an unanswered one */
+    struct slice id;     /* as record_ids.h spells it; a record is listed for each unanswered one */
     struct slice trace_id; /* an ID by which a trace finds the record; empty: it has none */
     /* The newest few of each topic, newest first. They may stem from other records with this ID. */
     const struct overdue_copy *copy;

@@ -16,6 +16,7 @@ SECTIONS = {  # in the page's order, with their introductions
     "Compaction": "",
     "Tiered storage": "Only nodes that have `tier-store`, or replicas of a tiered topic, report these.",
     "Links": "These metrics exist only while the cluster has a [Link](links.md). They are updated once a second.",
+    "Replies": "The node that checks a service's [replies](../how-to/replies.md) reports these.",
     "Attachments": "The leader of partition 0 of a topic's [object store](attachments.md) reports these.",
     "Admin API, audit log and ledger": "",
     "Connections and network": "",

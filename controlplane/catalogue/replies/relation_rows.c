@@ -3,26 +3,11 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/replies/relation_leaf.h"
 #include "catalogue/values.h"
 #include "catalogue/webhooks/webhooks.h"
 
 #include <inttypes.h>
-
-/* Both are immutable, and shared by views. */
-struct leaf_relation {
-    struct view_relation v; /* first */
-    _Atomic uint32_t refs;
-    const struct view_document *document; /* a reference */
-    size_t position;                      /* in its `replies` */
-    uint64_t rev;
-    struct arena arena;
-};
-
-struct part_relations {
-    _Atomic uint32_t refs;
-    struct sorted by_service; /* holds the references */
-    struct sorted by_key;
-};
 
 /* ---- Keys and rows ---- */
 
@@ -109,52 +94,7 @@ void relation_dismissal_set(struct request *r, const struct relation_dismissal *
         (struct request_dismissal){arena_copy(&r->arena, d->topic), d->partition, d->offset};
 }
 
-/* ---- Leaves and their lists ---- */
-
-static void relation_take(const void *item)
-{
-    atomic_fetch_add_explicit(&((struct leaf_relation *)item)->refs, 1, memory_order_relaxed);
-}
-
-static void relation_drop(const void *item)
-{
-    struct leaf_relation *leaf = (struct leaf_relation *)item;
-    if (atomic_fetch_sub_explicit(&leaf->refs, 1, memory_order_acq_rel) != 1)
-        return;
-    leaf_document_unref(leaf->document);
-    arena_free(&leaf->arena);
-    mem_free(leaf);
-}
-
-static int compare_to_service(const void *item, const void *name)
-{
-    return slice_cmp(((const struct view_relation *)item)->service->name,
-                     *(const struct slice *)name);
-}
-
-static int compare_by_service(const void *a, const void *b)
-{
-    const struct leaf_relation *x = a, *y = b;
-    int order = compare_to_service(x, &y->v.service->name);
-    return order ? order : (x->position > y->position) - (x->position < y->position);
-}
-
-static int compare_to_key(const void *item, const void *key)
-{
-    uint64_t own = ((const struct view_relation *)item)->key, other = *(const uint64_t *)key;
-    return (own > other) - (own < other);
-}
-
-/* The items of a list must differ even if two keys collide. */
-static int compare_by_key(const void *a, const void *b)
-{
-    int order = compare_to_key(a, &((const struct view_relation *)b)->key);
-    return order ? order : compare_by_service(a, b);
-}
-
-static const struct sorted_kind kind_by_service = {compare_by_service, relation_take,
-                                                   relation_drop};
-static const struct sorted_kind kind_by_key = {.compare = compare_by_key};
+/* ---- Leaves ---- */
 
 static struct leaf_relation *leaf_relation_make(struct catalogue *c, const struct view_document *d,
                                                 size_t position)
@@ -198,14 +138,14 @@ const struct view_relation *view_relation_at(const struct view *v, size_t i)
 
 const struct view_relation *view_relation_by_key(const struct view *v, uint64_t key)
 {
-    return sorted_get(&relations_in(v)->by_key, compare_to_key, &key);
+    return sorted_get(&relations_in(v)->by_key, relation_compare_to_key, &key);
 }
 
 size_t view_relations_of(const struct view *v, struct slice service, size_t *from)
 {
     const struct sorted *all = &relations_in(v)->by_service;
-    size_t to = *from = sorted_find(all, compare_to_service, &service);
-    while (to < all->n && compare_to_service(sorted_at(all, to), &service) == 0)
+    size_t to = *from = sorted_find(all, relation_compare_to_service, &service);
+    while (to < all->n && relation_compare_to_service(sorted_at(all, to), &service) == 0)
         to++;
     return to - *from;
 }
@@ -278,19 +218,10 @@ struct part_relations *relations_build(struct catalogue *c, const struct view_fu
     const struct part_relations *before = relations_in(&old->v);
     p = MEM_NEW(struct part_relations);
     atomic_init(&p->refs, 1);
-    p->by_service = sorted_change(&before->by_service, all.item, all.n, &kind_by_service);
-    p->by_key = sorted_change(&before->by_key, all.item, all.n, &kind_by_key);
+    p->by_service = sorted_change(&before->by_service, all.item, all.n, &relations_by_service);
+    p->by_key = sorted_change(&before->by_key, all.item, all.n, &relations_by_key);
     mem_free(all.item);
     return p;
-}
-
-void relations_unref(struct part_relations *p)
-{
-    if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
-        return;
-    sorted_free(&p->by_key, &kind_by_key);
-    sorted_free(&p->by_service, &kind_by_service);
-    mem_free(p);
 }
 
 size_t relations_check_rows(struct catalogue *c)

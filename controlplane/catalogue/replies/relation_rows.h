@@ -24,7 +24,6 @@ bool relations_are_added(const struct view *v, const struct producer *p);
  * are none. */
 struct part_relations *relations_build(struct catalogue *c, const struct view_full *old,
                                        const struct view *now, const struct touched *t);
-void relations_unref(struct part_relations *p); /* NULL is allowed */
 /* Asserts that the view's relations match their rows, and returns the number of those rows. */
 size_t relations_check_rows(struct catalogue *c);
 

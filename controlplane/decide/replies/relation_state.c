@@ -170,7 +170,7 @@ void decide_relation_save(struct plan *p)
     const struct request_relation *r = &p->r->relation;
     const struct view_relation *was = view_relation_by_key(p->v, r->key);
     struct view_relation now = {.key = r->key};
-    p->action = "relation.save";
+    p->action = ""; /* it has no audit record */
     if (!relation_read_content(r->data, &p->arena, &now)) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the progress is malformed or too large");
     } else if (!was) {
