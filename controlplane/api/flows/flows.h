@@ -51,8 +51,8 @@ bool api_wants_services(struct api_ctx *x);
 void api_flows_find_services(struct api_ctx *x, struct api_flows *all); /* in x->arena */
 void api_put_service(const struct api_ctx *x, struct json_writer *w, const struct service *s);
 
-/* flows_differences.c: the members "declared", "allowed" and "differences". `caveat` is appended
- * to every statement that something has not happened. */
+/* flows_differences.c: the members "declared", "allowed", "differences" and, if it is true,
+ * "needs_replies". `caveat` is appended to every statement that something has not happened. */
 void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
                               const struct api_topic_flows *of, const char *caveat);
 /* The Producer document that a producer writes as; NULL: none. */

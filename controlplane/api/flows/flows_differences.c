@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/proofs/retired_keys.h"
+#include "catalogue/replies/relations.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 
@@ -213,6 +214,14 @@ static void compare_flows(struct comparison *c)
                        qualified(c, "nobody has read this topic"));
 }
 
+static bool needs_replies(const struct view *v, const struct view_topic *t)
+{
+    for (size_t i = 0; i < view_relations_count(v); i++)
+        if (slice_eq(view_relation_at(v, i)->reply->to, t->name))
+            return true;
+    return false;
+}
+
 void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
                               const struct api_topic_flows *of, const char *caveat)
 {
@@ -223,6 +232,8 @@ void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
     c.documented = arena_zalloc(x->arena, of->n + of->uses_n + 1, sizeof *c.documented);
     json_writer_init(&c.differences, &text);
     json_begin_array(&c.differences);
+    if (needs_replies(x->view, of->topic))
+        json_member_bool(w, "needs_replies", true);
     json_name(w, "declared");
     json_begin_array(w);
     if (compared)

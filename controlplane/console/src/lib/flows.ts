@@ -55,6 +55,8 @@ export interface TopicFlows extends Rates {
   producers: Flow[];
   groups: Flow[];
   groups_hidden?: boolean;
+  /** A service declares `replies` to it. */
+  needs_replies?: boolean;
   consumers: Flow[];
   http_readers: Flow[];
   declared: { producer: string; team: string | null }[];

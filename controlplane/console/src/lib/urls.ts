@@ -25,6 +25,7 @@ function view(name: string) {
 export const urls = {
   overview: () => ROOT,
   map: view("map"),
+  overdue: view("map/overdue"),
   topics: view("topics"),
   topic: (name: string, tab?: string) => view(`topics/${encodeURIComponent(name)}`)({}, tab),
   records: view("records"),

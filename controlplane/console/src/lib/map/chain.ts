@@ -9,7 +9,8 @@ import { rankNodes } from "./ranks";
 export const CHAIN_NODES_MAX = 1000;
 const BOX = { height: 76, widthMin: 104, widthMax: 240, padding: 14 };
 const CHARACTER_WIDTH = { name: 8.2, note: 6.4 };
-const GAP = { column: 54, row: 26 };
+/** Labels fill an ordinary gap, and would hide the band of a reply. */
+const GAP = { column: 54, columnWithReply: 104, row: 26 };
 const MARGIN = 6;
 const SWEEPS = 8;
 
@@ -141,7 +142,14 @@ export function layOutChain(graph: Graph, focus?: string): Drawing {
   const widths: number[] = [];
   for (const { node, rank } of own) if (node) widths[rank] = Math.max(widths[rank] ?? BOX.widthMin, widthOf(node));
   let next = MARGIN;
-  const lefts = widths.map((width) => (next += width + GAP.column) - width - GAP.column);
+  const beforeReply = new Set(
+    routes.flatMap(({ edge, first, last }) => (edge.reply ? [first.rank - Number(last.rank < first.rank)] : [])),
+  );
+  const lefts = widths.map((width, rank) => {
+    const left = next;
+    next += width + (beforeReply.has(rank) ? GAP.columnWithReply : GAP.column);
+    return left;
+  });
   const sideOf = ({ rank, y }: Slot, right: boolean) => ({
     x: (lefts[rank] ?? 0) + (right ? (widths[rank] ?? 0) : 0),
     y,

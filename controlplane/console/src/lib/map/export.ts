@@ -1,17 +1,20 @@
 // The map as a file. Clients choose many of the names, so every text is escaped.
 import { rate } from "../format";
+import { overdueCount } from "../overdue";
 import { shorten, visible } from "../text";
 import { linesOf, styleOf, titleOf } from "./captions";
 import type { Graph, MapEdge } from "./graph";
-import { arrowPath, edgePath, LABELS_MAX, NODE_HEIGHT, placeLabels, teamsOf, type Box, type Drawing } from "./layout";
+import { arrowPath, edgePath, edgesToLabel, NODE_HEIGHT, placeLabels, teamsOf, type Box, type Drawing } from "./layout";
 import { orderNodes } from "./ranks";
 
 /** The same as in map.css. */
 export const TEAM_COLOURS = ["#6366f1", "#0d9f94", "#d650a5", "#1e93dc", "#9d5cf0", "#63a123"];
 const GREY = "#5b6478";
 const AMBER = "#d97706";
+const BAND = 'fill="none" stroke="#6366f1" stroke-opacity="0.45" stroke-width="14"';
 const DASHES: Record<string, string> = { declared: "6 4", allowed: "2 4" };
 const LINE_HEIGHT = 16;
+const LABEL_LINE_HEIGHT = 14;
 const MARGIN = 12;
 
 function xmlText(text: string): string {
@@ -34,12 +37,21 @@ function svgBox({ node, x, y, width, height }: Box, colour: string): string {
   return `<g><title>${xmlText(titleOf(node))}</title>${box}${lines.join("")}</g>`;
 }
 
+function svgLabel(edge: MapEdge, x: number, y: number): string[] {
+  const lines = edge.relations ? [overdueCount(edge.relations).text, "overdue"] : [rate(edge.rate)];
+  const top = y - (lines.length * LABEL_LINE_HEIGHT) / 2;
+  return [
+    `<rect x="${x - 18}" y="${top}" width="36" height="${lines.length * LABEL_LINE_HEIGHT}" fill="#fff"/>`,
+    ...lines.map((line, i) => `<text x="${x}" y="${top + i * LABEL_LINE_HEIGHT + 11}">${xmlText(line)}</text>`),
+  ];
+}
+
 /** A picture that needs no style sheet, with the teams listed below it. */
 export function toSvg(drawing: Drawing): string {
   const teams = teamsOf(drawing);
   const colourOf = (team: string) => TEAM_COLOURS[teams.indexOf(team) % TEAM_COLOURS.length] ?? GREY;
   const [width, height] = [drawing.width + 2 * MARGIN, drawing.height + teams.length * LINE_HEIGHT + 2 * MARGIN];
-  const active = drawing.edges.filter(({ edge }) => edge.rate > 0);
+  const labelled = edgesToLabel(drawing.edges, ({ edge }) => edge.rate > 0);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">`,
     '<rect width="100%" height="100%" fill="#fff"/>',
@@ -48,14 +60,12 @@ export function toSvg(drawing: Drawing): string {
       const style = styleOf(placed.edge);
       const colour = style === "observed" ? colourOf(placed.team) : style === "undeclared" ? AMBER : GREY;
       return [
+        ...(placed.edge.reply ? [`<path d="${edgePath(placed)}" ${BAND}/>`] : []),
         `<path d="${edgePath(placed)}" fill="none" stroke="${colour}" stroke-width="1.6" stroke-dasharray="${DASHES[style] ?? "none"}"/>`,
         `<path d="${arrowPath(placed)}" fill="${colour}"/>`,
       ];
     }),
-    ...placeLabels(active.length > LABELS_MAX ? [] : active).flatMap(({ placed, x, y }) => [
-      `<rect x="${x - 18}" y="${y - 7}" width="36" height="14" fill="#fff"/>`,
-      `<text x="${x}" y="${y + 4}">${xmlText(rate(placed.edge.rate))}</text>`,
-    ]),
+    ...placeLabels(labelled).flatMap(({ placed: { edge }, x, y }) => svgLabel(edge, x, y)),
     ...drawing.boxes.map((box) => svgBox(box, colourOf(box.node.team))),
     ...teams.map(
       (team, i) =>
@@ -72,6 +82,7 @@ function mermaidText(text: string): string {
 }
 
 function mermaidArrow(edge: MapEdge): string {
+  if (edge.reply) return edge.relations ? "==>|needs a reply|" : "==>|reply|";
   if (!edge.observed) return `-.->|${styleOf(edge)}|`;
   return edge.inferred ? "-->|inferred|" : "-->";
 }

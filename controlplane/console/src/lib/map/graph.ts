@@ -1,5 +1,5 @@
 // The flows as a graph of writers, topics and readers. Those of one service can be joined into one node.
-import type { DeadLetters } from "../bodies";
+import type { DeadLetters, OverdueRelation } from "../bodies";
 import { sumTallies, type Tally } from "../deadLetters";
 import { readersWithoutGroup, type Flow, type TopicFlows } from "../flows";
 
@@ -42,6 +42,10 @@ export interface MapEdge extends Record<Layer, boolean> {
   undeclared: boolean;
   /** From what it was inferred that the flow is the service's. */
   inferred?: string;
+  /** It is a part of a relation of a service's `replies`. */
+  reply?: boolean;
+  /** Those that begin with this edge. */
+  relations?: OverdueRelation[];
   rate: number;
   rejectedRate: number;
 }
@@ -81,13 +85,22 @@ export function mergeEdges(edges: readonly MapEdge[]): MapEdge[] {
     }
     for (const flag of [...LAYERS, "undeclared"] as const) known[flag] ||= edge[flag];
     known.inferred ??= edge.inferred;
+    if (edge.reply) known.reply = true;
+    if (edge.relations) known.relations = [...(known.relations ?? []), ...edge.relations];
     known.rate += edge.rate;
     known.rejectedRate += edge.rejectedRate;
   }
   return [...merged.values()];
 }
 
-const NO_EDGE = { observed: false, declared: false, allowed: false, undeclared: false, rate: 0, rejectedRate: 0 };
+export const NO_EDGE = {
+  observed: false,
+  declared: false,
+  allowed: false,
+  undeclared: false,
+  rate: 0,
+  rejectedRate: 0,
+};
 
 function identify(flow: Flow): [MapNode["kind"], string] {
   if (flow.identified_by === "group") return ["group", flow.name];
@@ -224,7 +237,9 @@ export function withLayers(graph: Graph, layers: readonly Layer[]): Graph {
     .map((edge) =>
       layers.includes("observed") ? edge : { ...edge, observed: false, undeclared: false, rate: 0, rejectedRate: 0 },
     )
-    .map((edge) => (layers.includes("declared") ? edge : { ...edge, declared: false }));
+    .map((edge) =>
+      layers.includes("declared") ? edge : { ...edge, declared: false, reply: false, relations: undefined },
+    );
   const connected = new Set(edges.flatMap(({ from, to }) => [from, to]));
   return { nodes: graph.nodes.filter((node) => node.column === "topic" || connected.has(node.id)), edges };
 }

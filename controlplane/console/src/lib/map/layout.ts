@@ -11,7 +11,7 @@ const BAND_HEAD = 30;
 const BAND_FOOT = 2;
 const BAND_GAP = 6;
 const MARGIN = 12;
-const LABEL = { width: 64, height: 20 };
+const LABEL = { width: 64, height: 20, heightWithCount: 40 };
 const LABEL_POSITIONS = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8];
 const CLEARANCE_ENOUGH = 36;
 
@@ -138,14 +138,28 @@ function pointOn({ start, via, end }: PlacedEdge, t: number): Point {
   };
 }
 
-/** A place on each edge for its label: one that covers no other label, and is as far from other edges as possible. */
+/** Those with traffic, unless they are too many, and in any case those with a count of overdue records. */
+export function edgesToLabel(edges: readonly PlacedEdge[], isActive: (placed: PlacedEdge) => boolean): PlacedEdge[] {
+  const fits = edges.filter(isActive).length <= LABELS_MAX;
+  return edges.filter((placed) => placed.edge.relations ?? (fits && isActive(placed)));
+}
+
+/**
+ * A place on each edge for its label: one that covers no other label, and is as far from other edges as possible.
+ * A label without such a place is left out, unless it has a count of overdue records.
+ */
 export function placeLabels(edges: readonly PlacedEdge[]): ({ placed: PlacedEdge } & Point)[] {
   const labels: ({ placed: PlacedEdge } & Point)[] = [];
   const isFree = ({ x, y }: Point) =>
-    labels.every((label) => Math.abs(label.x - x) >= LABEL.width || Math.abs(label.y - y) >= LABEL.height);
+    labels.every(
+      (label) =>
+        Math.abs(label.x - x) >= LABEL.width ||
+        Math.abs(label.y - y) >= (label.placed.edge.relations ? LABEL.heightWithCount : LABEL.height),
+    );
   const rise = ({ start, end }: PlacedEdge) => Math.abs(end.y - start.y);
+  const isOptional = ({ edge }: PlacedEdge) => Number(!edge.relations);
   // A level edge has the least choice, so it goes first.
-  for (const placed of [...edges].sort((a, b) => rise(a) - rise(b))) {
+  for (const placed of [...edges].sort((a, b) => isOptional(a) - isOptional(b) || rise(a) - rise(b))) {
     const others = edges.filter((other) => other !== placed && other.start.x === placed.start.x);
     const clearance = (t: number) =>
       Math.min(CLEARANCE_ENOUGH, ...others.map((other) => Math.abs(pointOn(other, t).y - pointOn(placed, t).y)));
@@ -156,7 +170,7 @@ export function placeLabels(edges: readonly PlacedEdge[]): ({ placed: PlacedEdge
       .sort((a, b) => clearance(b) - clearance(a))
       .map((t) => pointOn(placed, t))
       .find((at) => at.x >= left + margin && at.x <= right - margin && isFree(at));
-    if (point) labels.push({ placed, ...point });
+    if (point ?? placed.edge.relations) labels.push({ placed, ...(point ?? pointOn(placed, 0.5)) });
   }
   return labels;
 }

@@ -6,10 +6,11 @@ import { styleOf } from "../../lib/map/captions";
 import { layOutChain } from "../../lib/map/chain";
 import { TEAM_COLOURS } from "../../lib/map/export";
 import { foldGraph } from "../../lib/map/fold";
-import type { Graph } from "../../lib/map/graph";
+import type { Graph, MapEdge } from "../../lib/map/graph";
 import {
   arrowPath,
   edgePath,
+  edgesToLabel,
   LABELS_MAX,
   layOut,
   placeLabels,
@@ -18,11 +19,13 @@ import {
   type Drawing,
   type Layout,
   type PlacedEdge,
+  type Point,
 } from "../../lib/map/layout";
 import { reduceCrossings } from "../../lib/map/order";
 import { Icon, Text } from "../../ui";
 import "./map.css";
 import { NodeBox } from "./NodeBox";
+import { OverdueLink } from "./OverdueLink";
 
 const WIDTH_MIN = 620;
 const NARROW = 900;
@@ -54,14 +57,43 @@ function Edge({
   dimmed: boolean;
 }) {
   return (
-    <g className={`map-edge ${colour} ${styleOf(placed.edge)}${dimmed ? " map-dimmed" : ""}`}>
+    <g
+      className={`map-edge ${colour} ${styleOf(placed.edge)}${placed.edge.reply ? " reply" : ""}${dimmed ? " map-dimmed" : ""}`}
+    >
+      {placed.edge.reply && <path className="map-reply" d={edgePath(placed)} />}
       <path d={edgePath(placed)} strokeWidth={1.4 + 2.6 * Math.sqrt(placed.edge.rate / highest)} />
       <path className="map-arrow" d={arrowPath(placed)} />
     </g>
   );
 }
 
-function Legend({ children }: { children?: ReactNode }) {
+function Label({ edge, colour, x, y }: { edge: MapEdge; colour: string } & Point) {
+  const rates = (
+    <>
+      {rate(edge.rate)}
+      {edge.rejectedRate > 0 && (
+        <span className="toned bad">
+          <Icon name="rejection" size={10} />
+          {short(edge.rejectedRate)}
+        </span>
+      )}
+    </>
+  );
+  if (!edge.relations)
+    return (
+      <span className={`map-label ${colour}`} style={{ left: x, top: y }} aria-hidden="true">
+        {rates}
+      </span>
+    );
+  return (
+    <span className="map-label map-count" style={{ left: x, top: y }}>
+      <OverdueLink relations={edge.relations} />
+      {edge.rate > 0 && <span aria-hidden="true">{rates}</span>}
+    </span>
+  );
+}
+
+function Legend({ graph, children }: { graph: Graph; children?: ReactNode }) {
   const entries = {
     observed: "Traffic, in its source’s colour",
     idle: "Idle now",
@@ -80,6 +112,15 @@ function Legend({ children }: { children?: ReactNode }) {
           {label}
         </span>
       ))}
+      {graph.edges.some((edge) => edge.reply) && (
+        <span>
+          <svg className="map-edge reply" width={26} height={12} aria-hidden="true">
+            <path className="map-reply" d="M0 6h26" />
+            <path d="M0 6h26" strokeWidth={2} />
+          </svg>
+          Request and reply
+        </span>
+      )}
       <span>
         <span className="toned bad">
           <Icon name="rejection" size={12} />
@@ -96,7 +137,7 @@ function usePicture(drawing: Drawing, focus?: string) {
   const touching = drawing.edges.filter(({ edge }) => edge.from === pointedId || edge.to === pointedId);
   const lit = new Set(touching.length ? touching : drawing.edges);
   const near = new Set(touching.flatMap(({ edge }) => [edge.from, edge.to]));
-  const active = [...lit].filter(({ edge }) => edge.rate > 0 || edge.rejectedRate > 0);
+  const isActive = (placed: PlacedEdge) => lit.has(placed) && (placed.edge.rate > 0 || placed.edge.rejectedRate > 0);
   const highest = drawing.edges.reduce((most, { edge }) => Math.max(most, edge.rate), Number.MIN_VALUE);
   const teams = teamsOf(drawing);
   const colourOf = (team: string) => (team ? `team-${teams.indexOf(team) % TEAM_COLOURS.length}` : "");
@@ -114,16 +155,8 @@ function usePicture(drawing: Drawing, focus?: string) {
           <Edge key={i} placed={placed} colour={colourOf(placed.team)} highest={highest} dimmed={!lit.has(placed)} />
         ))}
       </svg>
-      {placeLabels(active.length > LABELS_MAX ? [] : active).map(({ placed: { edge, team }, x, y }, i) => (
-        <span key={i} className={`map-label ${colourOf(team)}`} style={{ left: x, top: y }} aria-hidden="true">
-          {rate(edge.rate)}
-          {edge.rejectedRate > 0 && (
-            <span className="toned bad">
-              <Icon name="rejection" size={10} />
-              {short(edge.rejectedRate)}
-            </span>
-          )}
-        </span>
+      {placeLabels(edgesToLabel(drawing.edges, isActive)).map(({ placed: { edge, team }, x, y }) => (
+        <Label key={`${edge.from.length} ${edge.from}${edge.to}`} edge={edge} colour={colourOf(team)} x={x} y={y} />
       ))}
     </>
   );
@@ -147,7 +180,7 @@ export function Chain({ graph, focus }: { graph: Graph; focus?: string }) {
           <NodeBox key={box.node.id} {...propsOf(box)} />
         ))}
       </div>
-      <Legend>
+      <Legend graph={graph}>
         {teams.map((team) => (
           <span key={team}>
             <span className={`map-swatch ${colourOf(team)}`} />
@@ -213,7 +246,7 @@ export function Diagram({ graph, focus }: { graph: Graph; focus?: string }) {
           </div>
         ))}
       </div>
-      <Legend />
+      <Legend graph={graph} />
     </div>
   );
 }

@@ -2,7 +2,7 @@
 import { useMemo } from "react";
 import { POLL_MS, useApi } from "../../app/hooks";
 import { setQuery, useLocation, useParam } from "../../app/router";
-import type { DeadLettersList } from "../../lib/bodies";
+import type { DeadLettersList, OverdueList } from "../../lib/bodies";
 import type { TopicFlows } from "../../lib/flows";
 import { count } from "../../lib/format";
 import { groupsOf } from "../../lib/map/captions";
@@ -20,6 +20,8 @@ import {
   type MapNode,
 } from "../../lib/map/graph";
 import { follow, spannedBy, splitLike } from "../../lib/map/reach";
+import { withRelations } from "../../lib/map/relations";
+import { OVERDUE_PATH } from "../../lib/overdue";
 import { urls } from "../../lib/urls";
 import {
   Card,
@@ -38,6 +40,7 @@ import {
 import { DEAD_LETTERS_MAX, DEAD_LETTERS_PATH, DeadLettersCard } from "../rejections/DeadLetters";
 import { Chain, Diagram, layOutTeams } from "./Diagram";
 import { Export } from "./Export";
+import { Overdue } from "./Overdue";
 import { Differences, EdgeTable, HiddenGroups } from "./Tables";
 import { useMapFlows } from "./useFlows";
 
@@ -151,8 +154,14 @@ function useSelection(items: readonly TopicFlows[], topic?: string, focus?: stri
   const wide = useLocation().query.has("wide");
   const dead = useApi<DeadLettersList>(`${DEAD_LETTERS_PATH}?limit=${DEAD_LETTERS_MAX}`, { pollMs: 3 * POLL_MS }).data
     ?.items;
-  const whole = useMemo(() => withDeadLetters(buildGraph(items, topic, true), dead ?? []), [items, topic, dead]);
-  const wholeSplit = useMemo(() => withDeadLetters(buildGraph(items, topic), dead ?? []), [items, topic, dead]);
+  const hasRelations = items.some((item) => item.needs_replies);
+  const relations = useApi<OverdueList>(hasRelations ? `${OVERDUE_PATH}?limit=0` : null, { pollMs: POLL_MS }).data
+    ?.relations;
+  const [whole, wholeSplit] = useMemo(() => {
+    const build = (joined: boolean) =>
+      withRelations(withDeadLetters(buildGraph(items, topic, joined), dead ?? []), relations ?? [], joined);
+    return [build(true), build(false)];
+  }, [items, topic, dead, relations]);
   return useMemo(() => {
     const chosen = LAYERS.filter((layer) => layers.includes(layer));
     const [joined, split] = [withLayers(whole, chosen), withLayers(wholeSplit, chosen)];
@@ -176,7 +185,7 @@ function useSelection(items: readonly TopicFlows[], topic?: string, focus?: stri
   }, [whole, wholeSplit, layers, focus, wide, direction, search, team]);
 }
 
-export function FlowMap() {
+function Flows() {
   const { query } = useLocation();
   const [search] = useParam("search");
   const [team] = useParam("team");
@@ -252,4 +261,8 @@ export function FlowMap() {
       <Differences topics={items.filter((item) => shown.has(nodeId("topic", "topic", item.topic)))} />
     </View>
   );
+}
+
+export function FlowMap() {
+  return useLocation().path[1] === "overdue" ? <Overdue /> : <Flows />;
 }

@@ -7,6 +7,7 @@ import { LAYERS, type Graph, type MapEdge, type MapNode } from "../../lib/map/gr
 import { urls } from "../../lib/urls";
 import { Badge, Card, Empty, Notice, Table, Text, type Column, type Tone } from "../../ui";
 import { focusUrl } from "./NodeBox";
+import { OverdueLink } from "./OverdueLink";
 
 interface Row {
   key: number;
@@ -61,6 +62,8 @@ const EDGE_COLUMNS: Column<Row>[] = [
         ))}
         {edge.undeclared && <Badge tone="warning">in no document</Badge>}
         {edge.inferred && <Badge>inferred from a {edge.inferred}</Badge>}
+        {edge.reply && <Badge>{edge.relations ? "needs a reply" : "reply"}</Badge>}
+        {edge.relations && <OverdueLink relations={edge.relations} />}
       </div>
     ),
   },

@@ -13,6 +13,7 @@ type Action =
   | `change.${"accept" | "refuse"}`
   | "webhook.edit"
   | "producer.edit"
+  | "overdue.dismiss"
   | "node.drain"
   | "audit.verify";
 

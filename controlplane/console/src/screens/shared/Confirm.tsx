@@ -14,19 +14,25 @@ interface ConfirmProps {
   /** The label of the button that does it. */
   verb: string;
   command: Words;
+  needsReason?: boolean;
   perform: (reason: string) => Promise<unknown>;
   onClose: () => void;
   children: ReactNode;
 }
 
 /** Asks before a change that is hard to undo, and for its reason. */
-export function Confirm({ title, verb, command, perform, onClose, children }: ConfirmProps) {
+export function Confirm({ title, verb, command, needsReason, perform, onClose, children }: ConfirmProps) {
   const [reason, setReason] = useState("");
   const action = useAction(() => perform(reason).then(onClose));
   const footer = (
     <>
       <Button onClick={onClose}>Cancel</Button>
-      <Button kind="danger" busy={action.busy} onClick={() => void action.run()}>
+      <Button
+        kind="danger"
+        busy={action.busy}
+        disabled={needsReason && !reason.trim()}
+        onClick={() => void action.run()}
+      >
         {verb}
       </Button>
     </>
@@ -36,7 +42,7 @@ export function Confirm({ title, verb, command, perform, onClose, children }: Co
       <p>{children}</p>
       <Input
         label="Reason"
-        hint="Optional. It is recorded in the audit log."
+        hint={`${needsReason ? "Required" : "Optional"}. It is recorded in the audit log.`}
         maxLength={200}
         value={reason}
         onChange={setReason}
