@@ -17,6 +17,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from writ_broker.backlog import PAGE_ITEMS, PAGES_MAX, backlog, topic_path
+from writ_broker.overdue import NotChecked, Overdue, unanswered
 
 TIMEOUT_S = 30
 PARENT_POLL_S = 0.2
@@ -133,6 +134,20 @@ class Node(Mapping[str, str]):
         while lines := backlog(self._get, self._metrics, [group, *others]):
             if time.monotonic() >= deadline:
                 raise TimeoutError("\n  ".join([f"after {timeout:g} s:", *lines]))
+            time.sleep(POLL_S)
+
+    def overdue(self, service: str | None = None, *, timeout: float = TIMEOUT_S) -> list[Overdue]:
+        """Returns the records that have no reply now, whatever `within` allows, oldest first. Raises LookupError if no
+        replies are declared, and NotChecked if the list is still incomplete after `timeout` seconds."""
+        __tracebackhide__ = True
+        self._await_markers()
+        deadline = time.monotonic() + timeout
+        while True:
+            try:
+                return unanswered(self._get, service)
+            except NotChecked as error:
+                if not error.is_temporary or time.monotonic() >= deadline:
+                    raise error.with_traceback(None) from None
             time.sleep(POLL_S)
 
     def generate(self, topic: str, count: int, *options: str) -> None:
