@@ -193,6 +193,24 @@ def test_consumers() -> set[str]:
 
 
 @suite("soak")
+@fires("RepliesOverdue", "RepliesNotChecked")
+def test_replies() -> set[str]:
+    billing = {"kind": "Producer", "name": "billing", "team": "payments", "topics": ["paid"],
+               "replies": [{"to": "orders", "with": ["paid"], "id": "key", "within": "100ms"}]}
+    with node.Node(*settings()) as n, watch(n) as p:
+        declare(n, topic("orders"), topic("paid"), {"kind": "Team", "name": "payments"}, billing)
+        p.scrape()
+        p.fire("RepliesOverdue", by=lambda: n.produce("orders", ["v"], "-k", "o-1"))
+        assert p.alarms()["RepliesOverdue"].startswith("billing of the team payments has not answered 1 records of orders"), p.alarms()
+        n.produce("paid", ["v"], "-k", "o-1")
+        p.end("RepliesOverdue")
+        p.fire("RepliesNotChecked", by=lambda: writ(n, "access", "on", "--accept", "no-administrator"))
+        writ(n, "access", "off")
+        p.end("RepliesNotChecked")
+        return p.fired
+
+
+@suite("soak")
 @fires("WebhookStalled")
 def test_queues_of_webhooks() -> set[str]:
     policy = {"kind": "Policy", "name": "hooks", "webhooks": {"networks": ["127.0.0.1"]}}
