@@ -332,6 +332,10 @@ ssize_t tls_receive(struct tls_session *s, const struct iovec *part, int parts_n
                 return total ? (ssize_t)total : rc;
             at += n;
             total += n;
+            /* A short record probably ended what was sent. If not, poll reports the rest. */
+            s->drained = n < TLS_RECORD_BYTES && at < part[i].iov_len && !SSL_has_pending(s->ssl);
+            if (s->drained)
+                return (ssize_t)total;
         }
     }
     return (ssize_t)total;
