@@ -188,10 +188,18 @@ static void broker_moved(void *arg, struct plog *log)
         partition_note(arg, p, CHANGED_LOG);
 }
 
+static void broker_packed(void *arg, struct plog *log)
+{
+    struct partition *p = plog_user(log);
+    if (p && p->lead && p->view->replicas_n > 1)
+        partition_note(arg, p, CHANGED_LOG);
+}
+
 /* Everything that waits goes into one journal group; the operations become effects. */
 static void broker_flush(struct broker *b)
 {
     store_flush(b->store, b->now_ms, &b->ops);
+    store_report_packed(b->store, broker_packed, b);
     for (size_t i = 0; i < b->ops.n; i++)
         broker_effect(b, EFFECT_DISK)->op = b->ops.op[i];
     b->ops.n = 0;
@@ -340,6 +348,18 @@ static void broker_set_space(struct broker *b, const struct event *ev)
     produce_room(b);
 }
 
+static void broker_disk_done(struct broker *b, const struct event *ev)
+{
+    store_done(b->store, ev->id, ev->status, b->now_ms, &b->ops, broker_moved, b);
+    for (size_t i = 0; i < ev->later_n; i++)
+        store_done(b->store, ev->later[i].id, ev->later[i].status, b->now_ms, &b->ops, broker_moved,
+                   b);
+    waiters_tell(b);
+    groups_room(b);
+    produce_room(b);
+    fetchers_room(b);
+}
+
 static void broker_route(struct broker *b, const struct event *ev)
 {
     switch (ev->kind) {
@@ -355,11 +375,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         conn_gone(b, ev->conn);
         break;
     case EVENT_DISK_DONE:
-        store_done(b->store, ev->id, ev->status, b->now_ms, &b->ops, broker_moved, b);
-        waiters_tell(b);
-        groups_room(b);
-        produce_room(b);
-        fetchers_room(b);
+        broker_disk_done(b, ev);
         break;
     case EVENT_JUDGED:
         broker_conn_took(b, ev->job->conn_id, ev->job->took_ns);
@@ -439,6 +455,31 @@ static void broker_set_time(struct broker *b, const struct event *ev, int64_t no
     }
 }
 
+/* Items 3 to 5 of broker_step. */
+static void broker_settle(struct broker *b)
+{
+    waiters_tell(b);
+    do {
+        groups_step(b);
+        do {
+            fetch_look_again(b);
+            waiters_tell(b);
+        } while (peer_calls_step(b) || b->partitions.dirty);
+    } while (transactions_step(b) || queues_step(b));
+    isr_flush(b);
+    history_start_step(b);
+    deferred_sync_step(b);
+    once_memory_step(b);
+    broker_look_at_times(b);
+    repair_notice(b);
+    if (b->flush_is_due)
+        return;
+    if (b->partitions.fetchers_dirty || fetchers_deadline_ms(b) <= b->now_ms)
+        fetchers_step(b);
+    if (!b->failed)
+        broker_flush(b);
+}
+
 /* Each call records work that a later one acts on, which gives the order:
  * 1. The time comes first, because everything reads it. The event and its waiters precede the
  *    timers, so that a request that the event completes does not time out in the same step.
@@ -447,8 +488,8 @@ static void broker_set_time(struct broker *b, const struct event *ev, int64_t no
  *    until none is left, because no event would come for it.
  * 4. Requests to the controller and to leaders follow, so that one carries all that the step has
  *    changed. repair_notice follows the reads, any of which can find damage.
- * 5. The flush writes the appends of the whole step together. The store is checked last, because
- *    it may have failed at any point before. */
+ * 5. The flush writes the appends of the whole step together. Followers may then have them, which
+ *    repeats 3 to 5. The store is checked last, because it may have failed at any point before. */
 void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struct effects *out)
 {
     broker_set_time(b, ev, now_ms);
@@ -474,25 +515,10 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     scrub_step(b);
     tiering_step(b);
     erase_step(b);
-    waiters_tell(b);
-    do {
-        groups_step(b);
-        do {
-            fetch_look_again(b);
-            waiters_tell(b);
-        } while (peer_calls_step(b) || b->partitions.dirty);
-    } while (transactions_step(b) || queues_step(b));
-    isr_flush(b);
-    history_start_step(b);
-    deferred_sync_step(b);
-    once_memory_step(b);
-    broker_look_at_times(b);
-    repair_notice(b);
-    if (b->partitions.fetchers_dirty || fetchers_deadline_ms(b) <= now_ms)
-        fetchers_step(b);
     b->flush_is_due = ev->more_follow;
-    if (!b->failed && !b->flush_is_due)
-        broker_flush(b);
+    do
+        broker_settle(b);
+    while (b->partitions.changed);
     broker_check_store(b);
     b->fx = NULL;
 }

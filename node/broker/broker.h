@@ -151,8 +151,12 @@ struct event {
                         * the two is in time */
     } time;
     const struct batch_notes *notes; /* with frame: from broker_inspect, or NULL; borrowed */
-    /* Another step follows at once, if only a tick. This one leaves its writes to it, so that
-     * requests that arrive together share a sync. */
+    /* DISK_DONE: the results that follow `id` and `status`, in order; borrowed. Those who wait
+     * learn of all at once, so that one response carries the records of several partitions. */
+    const struct disk_result *later;
+    size_t later_n;
+    /* Another step follows at once, if only a tick. This one leaves its writes and its requests to
+     * leaders to it, so that what arrives together shares a sync and a message. */
     bool more_follow;
 };
 

@@ -8,7 +8,8 @@
  * writer has a second one for direct writes. The broker and the reader each have one for their
  * disk. */
 enum {
-    FILES_MOST = FDCACHE_READ_MAX + 4 * FDCACHE_WRITE_MAX + (2 + DISK_DATA_N) * FDCACHE_DISK_MAX
+    FILES_MOST = FDCACHE_READ_MAX + 3 * FDCACHE_WRITE_MAX + FDCACHE_DIRECT_MAX +
+                 DISK_JOURNAL_SYNCS_N * FDCACHE_OVERLAP_MAX + (2 + DISK_DATA_N) * FDCACHE_DISK_MAX
 };
 
 static uint32_t files_share = FILES_MOST;

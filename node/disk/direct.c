@@ -10,7 +10,7 @@
 void direct_init(struct direct *d, struct files_root *root)
 {
     *d = (struct direct){.root = root, .removals_seen = atomic_load(&root->removals)};
-    fdcache_init(&d->cache, root->dir_fd, O_RDWR | O_DIRECT | O_DSYNC, FDCACHE_WRITE_MAX);
+    fdcache_init(&d->cache, root->dir_fd, O_RDWR | O_DIRECT | O_DSYNC, FDCACHE_DIRECT_MAX);
 }
 
 void direct_free(struct direct *d)

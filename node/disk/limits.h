@@ -14,6 +14,8 @@ enum {
     /* Files */
     FDCACHE_READ_MAX = 512,              /* descriptors kept for sendfile */
     FDCACHE_WRITE_MAX = 256,             /* by each writer thread */
+    FDCACHE_DIRECT_MAX = 64,             /* for direct writes to the journal's files */
+    FDCACHE_OVERLAP_MAX = 48,            /* by each thread for overlapping syncs of the journal */
     FDCACHE_DISK_MAX = 64,               /* by the synchronous disk */
     SYNC_THREADS = 16,                   /* that sync what a replay has written */
     WRITER_IOV = 512,                    /* parts of one pwritev */

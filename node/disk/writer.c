@@ -71,12 +71,14 @@ static int execute(struct writer *w, const struct disk_op *op)
         if (watch)
             watch_synced(watch, small ? number : 0, start_ns, end_ns);
     }
-    atomic_fetch_add_explicit(&w->stats.written_bytes, bytes, memory_order_relaxed);
+    bool is_journal = disk_queue_is_journal((int)op->queue);
+    atomic_fetch_add_explicit(is_journal ? &w->stats.journal_bytes : &w->stats.written_bytes, bytes,
+                              memory_order_relaxed);
     atomic_store_explicit(&w->stats.bypassed_bytes, w->files.bypass.bytes, memory_order_relaxed);
     atomic_fetch_add_explicit(&w->stats.ops, 1, memory_order_relaxed);
     if (rc) {
         atomic_fetch_add_explicit(&w->stats.failures, 1, memory_order_relaxed);
-        if (w->config.failed)
+        if (w->config.failed && is_journal)
             w->config.failed(w->config.failed_arg, op, rc);
     }
     atomic_store_explicit(&w->stats.since_ns, 0, memory_order_relaxed);
@@ -91,14 +93,15 @@ static void post(struct writer *w, const struct inbox_message *m, size_t n)
     inbox_post(w->config.inbox, m, n);
 }
 
-/* Completions go out together, but none waits for a slow operation behind it. */
+/* Completions go out together, but none waits for a slow operation behind it. The exception is a
+ * journal group, without which the writes of its batches are of no use. */
 static void run(struct writer *w, struct disk_op *op, size_t n)
 {
     enum { BATCH = 128 };
     struct inbox_message done[BATCH];
     size_t done_n = 0;
     for (size_t i = 0; i < n; i++) {
-        if (done_n == BATCH || (op[i].kind != DISK_WRITE && done_n)) {
+        if (done_n == BATCH || (op[i].kind != DISK_WRITE && op[i].queue != DISK_JOURNAL)) {
             post(w, done, done_n);
             done_n = 0;
         }

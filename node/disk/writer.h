@@ -18,8 +18,8 @@ struct writer_config {
     struct inbox *inbox;
     int done_kind; /* message kind of a completion */
     bool direct;   /* DISK_WRITE_SYNC past the page cache where that is possible */
-    /* Called on the writer's thread when a write or a sync of DISK_WRITE_SYNC failed, before the
-     * completion is posted; the journal's ends the process here (design 6.7). May be NULL. */
+    /* Called on the writer's thread when an operation of the journal's queues failed, before the
+     * completion is posted; the runtime ends the process here (design 6.7). May be NULL. */
     void (*failed)(void *arg, const struct disk_op *op, int status);
     void *failed_arg;
     struct watch *watch; /* is told what each sync took; borrowed; may be NULL */
@@ -30,6 +30,7 @@ struct writer_config {
 };
 
 struct writer_stats {
+    _Atomic uint64_t journal_bytes; /* written_bytes has those of the other queues */
     _Atomic uint64_t written_bytes, bypassed_bytes, ops, failures;
     _Atomic uint64_t queued;   /* operations that wait or run */
     _Atomic uint64_t since_ns; /* when the one that runs was begun (thread_clock_ns); 0: none */

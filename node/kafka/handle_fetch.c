@@ -7,7 +7,7 @@
  * are masked or have erased records are rebuilt in the pool and sent from memory.
  *
  * Consumers see the records below visible_offset. Followers (on the replica listener only) get
- * everything written, even if not yet synced, and report their own progress in the request. */
+ * everything whose write has begun, and report their own progress in the request. */
 #include "broker/lease.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/retry_delay.h"

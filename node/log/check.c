@@ -68,7 +68,8 @@ static void check_journal(const struct store *s)
     const struct log_journal *j = &s->journal;
     ASSERT(j->replay_lsn <= j->synced_lsn && j->synced_lsn <= j->lsn);
     const struct log_commits *c = &s->commits;
-    ASSERT(j->synced_lsn <= c->covered_lsn && c->covered_lsn <= c->written_lsn);
+    ASSERT(j->synced_lsn <= c->covered_lsn && j->synced_lsn <= c->written_lsn);
+    ASSERT(c->covered_lsn <= c->written_lsn || c->covered_lsn == j->lsn);
     ASSERT(c->written_lsn <= j->lsn && c->wanted_lsn <= j->lsn && c->written_n <= c->touched_n);
     ASSERT((c->syncs_n > 0) == (j->synced_lsn < c->covered_lsn));
     ASSERT(j->synced_lsn == j->lsn ? !c->touched_n

@@ -1,6 +1,6 @@
 /* Decides when journal groups are written and synced. On a fast disk, one operation writes and
  * syncs a group. Otherwise groups are written in order, and several syncs overlap. A sync covers
- * the groups that were written when it began, and syncs take effect in that order. */
+ * the groups that were written before it began, and syncs take effect in that order. */
 #include "log/internal.h"
 
 #include "base/mem.h"
@@ -9,6 +9,11 @@
 static uint32_t syncs_max(const struct log_commits *c)
 {
     return c->sync_ns >= LOG_OVERLAP_FROM_US * UINT64_C(1000) ? DISK_JOURNAL_SYNCS_N : 1;
+}
+
+bool store_syncs_quickly(const struct store *s)
+{
+    return s->commits.sync_ns && s->commits.sync_ns < LOG_SYNC_CHEAP_US * UINT64_C(1000);
 }
 
 bool log_commit_may_pack(const struct store *s, int64_t now_ms)
@@ -88,6 +93,44 @@ enum disk_op_kind log_commit_packed(struct store *s, uint64_t start_lsn)
     return c->write_syncs ? DISK_WRITE_SYNC : DISK_WRITE;
 }
 
+static uint32_t next_sync(const struct log_commits *c)
+{
+    return (c->sync_first + c->syncs_n) % DISK_JOURNAL_SYNCS_N;
+}
+
+static void issue_sync(struct store *s, uint64_t lsn, int64_t now_ms, struct disk_ops *ops)
+{
+    struct log_commits *c = &s->commits;
+    ASSERT(c->syncs_n < DISK_JOURNAL_SYNCS_N && c->covered_lsn < lsn);
+    char path[DISK_PATH_MAX];
+    log_path_journal(s->journal.current, path);
+    uint32_t sync = next_sync(c);
+    c->syncs_n++;
+    c->sync[sync] = (struct log_journal_sync){.lsn = lsn, .began_ms = now_ms};
+    struct log_row *r = log_row_new(s, ROW_JOURNAL_SYNC);
+    r->position = sync;
+    struct disk_op *op =
+        disk_ops_add(ops, (enum disk_queue)(DISK_JOURNAL_SYNC + sync), DISK_SYNC, path);
+    op->id = r->id;
+    op->dirty_bytes = lsn - c->covered_lsn;
+    c->covered_lsn = lsn;
+    s->stats.journal_syncs++;
+}
+
+/* A sync may be issued before its group is written only behind that write, in the same queue. All
+ * earlier groups are written by then, because one is written at a time. */
+void log_commit_issue(struct store *s, struct disk_op write, int64_t now_ms, struct disk_ops *ops)
+{
+    const struct log_commits *c = &s->commits;
+    bool sync_follows =
+        !c->write_syncs && c->wanted_lsn == s->journal.lsn && c->syncs_n < syncs_max(c);
+    write.queue = sync_follows ? (enum disk_queue)(DISK_JOURNAL_SYNC + next_sync(c)) : DISK_JOURNAL;
+    *disk_ops_add(ops, write.queue, write.kind, write.path) = write;
+    if (sync_follows) {
+        issue_sync(s, s->journal.lsn, now_ms, ops);
+    }
+}
+
 int64_t store_sync_deadline_ms(const struct store *s)
 {
     const struct log_commits *c = &s->commits;
@@ -107,19 +150,21 @@ void log_commit_start_sync(struct store *s, int64_t now_ms, struct disk_ops *ops
     if (!is_wanted && now_ms < due_ms) {
         return;
     }
-    ASSERT(c->syncs_n < DISK_JOURNAL_SYNCS_N && c->covered_lsn < c->written_lsn);
-    char path[DISK_PATH_MAX];
-    log_path_journal(s->journal.current, path);
-    uint32_t sync = (c->sync_first + c->syncs_n++) % DISK_JOURNAL_SYNCS_N;
-    c->sync[sync] = (struct log_journal_sync){.lsn = c->written_lsn, .began_ms = now_ms};
-    struct log_row *r = log_row_new(s, ROW_JOURNAL_SYNC);
-    r->position = sync;
-    struct disk_op *op =
-        disk_ops_add(ops, (enum disk_queue)(DISK_JOURNAL_SYNC + sync), DISK_SYNC, path);
-    op->id = r->id;
-    op->dirty_bytes = c->written_lsn - c->covered_lsn;
-    c->covered_lsn = c->written_lsn;
-    s->stats.journal_syncs++;
+    issue_sync(s, c->written_lsn, now_ms, ops);
+}
+
+void store_report_packed(struct store *s, store_moved packed, void *arg)
+{
+    struct log_commits *c = &s->commits;
+    if (c->reported_lsn == s->journal.lsn) {
+        return;
+    }
+    c->reported_lsn = s->journal.lsn;
+    for (size_t i = c->written_n; i < c->touched_n; i++) {
+        if (c->touched[i].mark.offset >= 0 && !c->touched[i].plog->deleted) {
+            packed(arg, c->touched[i].plog);
+        }
+    }
 }
 
 void log_commit_written(struct store *s, int64_t now_ms)

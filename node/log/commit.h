@@ -27,17 +27,18 @@ struct log_journal_sync {
     bool is_done;
 };
 
-/* journal.synced_lsn <= covered_lsn <= written_lsn <= journal.lsn */
+/* journal.synced_lsn <= covered_lsn, written_lsn <= journal.lsn */
 struct log_commits {
     struct log_touched *touched; /* owned; in the order of the groups */
     size_t touched_n, touched_cap;
     size_t written_n; /* the first so many are of written groups */
 
     uint64_t written_lsn;
-    uint64_t covered_lsn;  /* by the syncs that have begun */
+    uint64_t covered_lsn;  /* by the syncs that have begun, or follow a write in its queue */
     uint64_t wanted_lsn;   /* something waits for a sync up to here */
     uint64_t barrier_lsn;  /* no group is packed until the journal is synced up to here */
     uint64_t deferred_lsn; /* the end of the last group with a deferred mark */
+    uint64_t reported_lsn; /* store_report_packed */
     int64_t due_ms;        /* of the next sync, if covered_lsn < written_lsn */
 
     struct log_journal_sync sync[DISK_JOURNAL_SYNCS_N]; /* a ring; each has its own queue */
@@ -59,6 +60,8 @@ void log_commit_want_sync(struct store *s); /* of all groups so far */
 struct log_touched *log_commit_touch(struct store *s, struct plog *p, uint64_t lsn);
 /* Ends the packing of the group, and returns the kind of operation that writes it. */
 enum disk_op_kind log_commit_packed(struct store *s, uint64_t start_lsn);
+/* Adds that operation to `ops`, and with it the group's sync if that is wanted and can overlap. */
+void log_commit_issue(struct store *s, struct disk_op write, int64_t now_ms, struct disk_ops *ops);
 void log_commit_start_sync(struct store *s, int64_t now_ms, struct disk_ops *ops); /* if due */
 /* These take a successful completion, and advance written_lsn and journal.synced_lsn. */
 void log_commit_written(struct store *s, int64_t now_ms);

@@ -49,13 +49,13 @@ struct disk {
 enum { DISK_JOURNAL_SYNCS_N = 4, DISK_CHECKPOINT_SYNCS_N = 32, DISK_DATA_N = 4 };
 
 enum disk_queue {
-    DISK_JOURNAL, /* one writer for the groups; strictly in order */
+    DISK_JOURNAL, /* the groups whose syncs do not overlap; strictly in order */
     DISK_FILES,   /* one writer for segments and indexes; strictly in order */
     /* Slow work that nothing on the hot path waits behind: images of checkpoints, preparation of
      * journal files. One writer, strictly in order; a shell may serve it with the writer of
      * DISK_FILES at the price of latency. The store itself orders it against the other queues. */
     DISK_BACKGROUND,
-    /* The first of several, for overlapping syncs of the journal. */
+    /* The first of several, for overlapping syncs of the journal, and the write before each. */
     DISK_JOURNAL_SYNC,
     /* The first of several, for the concurrent syncs of a checkpoint. */
     DISK_CHECKPOINT_SYNC = DISK_JOURNAL_SYNC + DISK_JOURNAL_SYNCS_N,
@@ -99,6 +99,12 @@ struct disk_op {
      * never written anew with other bytes, and behind it are zeros at most, or what a removal that
      * failed has left. */
     bool unread;
+};
+
+/* The result of an operation: 0 or -errno. */
+struct disk_result {
+    uint64_t id;
+    int status;
 };
 
 struct disk_ops {

@@ -448,7 +448,7 @@ static void pack_group(struct store *s, const struct pack *k, int slot, int64_t 
     buf_unref(g);
     op->id = log_row_new(s, ROW_JOURNAL)->id;
     op->kind = log_commit_packed(s, start_lsn);
-    *disk_ops_add(ops, DISK_JOURNAL, DISK_WRITE_SYNC, path) = *op;
+    log_commit_issue(s, *op, now_ms, ops);
     mem_free(one.op);
 
     j->position += total;

@@ -212,6 +212,7 @@ struct log_row {
     struct log_mark mark;   /* WRITE: the end of what it writes */
     struct buf_slice *part; /* owned, with references, until it is written */
     uint32_t parts_n, parts_cap;
+    struct buf *copy; /* owned: the parts in one piece (plog_read_unwritten); NULL: not made */
     struct log_row *next, *prev; /* the store's list of file rows; next: free list */
     struct log_row *plog_next;
     bool run;    /* WRITE: what a run waits for */

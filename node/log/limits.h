@@ -20,10 +20,11 @@ enum {
     LOG_TAIL_READERS = 6,      /* of one plog; for more, sendfile costs less than a copy for each */
     LOG_TAIL_MS = 2000,        /* a batch waits this long in a tail for a reader that has stopped */
     LOG_TAIL_MAX_BYTES = 32 << 20, /* of all tails */
-    LOG_FLOOD_MS = 125,     /* a burst of what bypass_from_bytes allows in this time is cached */
-    LOG_PENDING_GROUPS = 4, /* bytes that may wait: this many times group_max_bytes */
-    LOG_OVERLAP_FROM_US = 1000,      /* syncs of the journal overlap if one takes this long */
-    LOG_DEFERRED_SYNC_MS = 100,      /* a sync that nothing waits for begins after this time */
+    LOG_FLOOD_MS = 125, /* a burst of what bypass_from_bytes allows in this time is cached */
+    LOG_UNWRITTEN_MAX_BYTES = 128 << 10, /* of a write that followers get a copy of */
+    LOG_PENDING_GROUPS = 4,              /* bytes that may wait: this many times group_max_bytes */
+    LOG_OVERLAP_FROM_US = 1000,          /* syncs of the journal overlap if one takes this long */
+    LOG_DEFERRED_SYNC_MS = 100,          /* a sync that nothing waits for begins after this time */
     LOG_DEFERRED_STALL_MS = 1000,    /* while a sync takes longer, no further group is written */
     LOG_CALM_SYNCS_MAX = 4,          /* concurrent syncs of a checkpoint that is on schedule */
     LOG_PACE_FROM_FILES = 64,        /* a checkpoint with fewer left does not slow the journal */

@@ -3,6 +3,7 @@
 #include "log/recent.h"
 #include "log/tail_internal.h"
 
+#include "base/codec.h"
 #include "base/mem.h"
 #include "wire/batch.h"
 
@@ -206,6 +207,40 @@ int plog_read_written(struct store *s, struct plog *p, int64_t offset, uint64_t 
                       struct plog_range *out, struct err *err)
 {
     return read_below(s, p, offset, max_bytes, &p->written, INT64_MAX, out, err);
+}
+
+/* A truncation may have removed some or all of the batches that the row writes. */
+static bool row_begins_at(const struct log_row *r, int64_t offset)
+{
+    const struct log_segment *g = log_segment_find(r->plog, r->segment, r->generation);
+    return g && r->position + r->bytes <= g->size &&
+           (int64_t)be64_get(r->part[0].bytes.p) == offset;
+}
+
+/* The bytes are copied, so that a slow follower does not keep producers' requests in memory. */
+struct buf *plog_read_unwritten(struct plog *p, int64_t offset, uint64_t max_bytes,
+                                struct plog_range *out)
+{
+    struct log_row *r = p->row_first;
+    while (r && r->mark.offset <= offset) {
+        r = r->plog_next;
+    }
+    if (!r || r->bytes > max_bytes || r->bytes > LOG_UNWRITTEN_MAX_BYTES ||
+        !row_begins_at(r, offset)) {
+        return NULL;
+    }
+    if (!r->copy) {
+        r->copy = buf_new(r->bytes);
+        for (uint32_t i = 0; i < r->parts_n; i++) {
+            memcpy(r->copy->data + r->copy->n, r->part[i].bytes.p, r->part[i].bytes.n);
+            r->copy->n += r->part[i].bytes.n;
+        }
+    }
+    *out = (struct plog_range){.size_bytes = r->bytes,
+                               .first_offset = offset,
+                               .next_offset = r->mark.offset,
+                               .verified = true};
+    return r->copy;
 }
 
 /* ---- whole batches of a range ---- */

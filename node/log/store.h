@@ -4,7 +4,7 @@
  *
  * Life of a batch: store_append gives it its offset and queues it; store_flush packs everything
  * that waits into one journal group (one write at a time; syncs may overlap) and writes the
- * segments beside it; when the group's sync and the segment write have completed, the partition's
+ * segments with it; when the group's sync and the segment write have completed, the partition's
  * stable offset moves and the batch may be acknowledged and read. Reads are byte ranges of segment
  * files.
  */
@@ -134,6 +134,8 @@ bool store_lacks_space(const struct store *s); /* unlike store_is_full, not afte
 /* Packs what waits into operations. Call after each step, and at store_sync_deadline_ms. */
 void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops);
 int64_t store_sync_deadline_ms(const struct store *s);
+/* Is the disk known to sync in a fraction of a millisecond? Its syncs then do not overlap. */
+bool store_syncs_quickly(const struct store *s);
 /* For an orderly stop: from now on no sync is deferred, and checkpoints do not yield. */
 void store_sync_soon(struct store *s);
 bool store_has_deferred(const struct store *s); /* may anything stable be unsynced? */
@@ -145,6 +147,9 @@ bool store_has_deferred(const struct store *s); /* may anything stable be unsync
 typedef void (*store_moved)(void *arg, struct plog *p);
 void store_done(struct store *s, uint64_t op_id, int status, int64_t now_ms, struct disk_ops *ops,
                 store_moved moved, void *arg);
+/* Calls back for each log that has batches in a group that was packed since the last call. Their
+ * writes have begun, and plog_read_unwritten may have them. */
+void store_report_packed(struct store *s, store_moved packed, void *arg);
 bool store_failed(const struct store *s);
 void store_set_free_bytes(struct store *s, uint64_t free_bytes, uint64_t watermark_bytes);
 /* What a small sync has taken of late with the disk to itself; about once a second. 0: not known.
@@ -236,6 +241,11 @@ int plog_read(struct store *s, struct plog *p, int64_t offset, uint64_t max_byte
  * written]. */
 int plog_read_written(struct store *s, struct plog *p, int64_t offset, uint64_t max_bytes,
                       struct plog_range *out, struct err *err);
+/* For a replica that has everything written: the batches of the write in progress that begins at
+ * `offset`. Returns them in a buffer that is borrowed until the store is next changed, and to which
+ * the range refers. NULL: there is no such write, or it is large or exceeds max_bytes. */
+struct buf *plog_read_unwritten(struct plog *p, int64_t offset, uint64_t max_bytes,
+                                struct plog_range *out);
 /* Was the range verified when it was looked up, and is that check still recent? */
 bool store_range_is_verified(const struct store *s, const struct plog_range *r);
 /* Checks the CRC of each batch of a range and marks it verified; ERR_CORRUPT: never serve it. */

@@ -121,6 +121,7 @@ void log_row_free(struct store *s, struct log_row *r)
         buf_unref(r->part[i].buf);
     }
     mem_free(r->part);
+    buf_unref(r->copy);
     uint32_t slot = r->slot;
     *r = (struct log_row){.kind = ROW_FREE, .slot = slot, .next = s->row_free};
     s->row_free = r;

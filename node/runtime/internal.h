@@ -97,6 +97,9 @@ struct runtime {
     uint64_t removals_told; /* to all who keep files open */
     bool owes_tick;         /* event.more_follow was set for the last step */
     struct disk_batch batch[DISK_QUEUES_N];
+    uint64_t last_lent_id;      /* of the writes that runtime_lend_writes has under way; 0: none */
+    struct disk_result *result; /* owned; of which the broker learns in the next turn */
+    size_t results_n, results_cap;
 
     struct broker *broker;
     struct effects fx;
@@ -116,7 +119,10 @@ void runtime_step(struct runtime *rt, struct event *ev); /* fills in the clock *
 void runtime_turn(struct runtime *rt, bool looked);
 int runtime_start_writers(struct runtime *rt, struct err *err);
 uint64_t runtime_journal_busy_since_ns(const struct runtime *rt); /* 0: it is idle */
-/* Passes a batch to its writer. */
+/* Lends a small group's writes to segments to the thread that writes the group, if their order
+ * permits. */
+void runtime_lend_writes(struct runtime *rt);
+/* Passes a batch to its writer, unless it must wait for writes that were lent. */
 void runtime_submit(struct runtime *rt, enum disk_queue queue);
 void runtime_receive(void *arg, const struct inbox_message *m);
 void runtime_write_metrics(struct runtime *rt, struct metric_set *out);

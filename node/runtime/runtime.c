@@ -309,8 +309,9 @@ void runtime_free(struct runtime *rt)
     alarms_free(&rt->broker_alarms);
     files_free(&rt->files);
     arena_free(&rt->arena);
-    for (int q = 0; q < DISK_QUEUES_N; q++)
-        mem_free(rt->batch[q].op);
+    mem_free(rt->result);
+    for (int q = 0; q < DISK_QUEUES_N; q++) /* some may have been held to the end */
+        disk_ops_free(&(struct disk_ops){.op = rt->batch[q].op, .n = rt->batch[q].n});
     mem_free(rt);
 }
 

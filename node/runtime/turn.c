@@ -4,7 +4,6 @@
 #include "base/mem.h"
 #include "objectstore/tier/tierstore.h"
 #include "runtime/limits.h"
-#include "threads/cores.h"
 #include "threads/thread.h"
 
 #include <unistd.h>
@@ -15,10 +14,9 @@ void runtime_step(struct runtime *rt, struct event *ev)
 {
     ev->boot_ms = thread_boot_ms();
     thread_time_at(ev->boot_ms, &ev->time.ms, &ev->time.or_ms);
-    /* Network threads and the pool deliver in bursts, which runtime_turn ends with a tick. */
+    /* Sockets and the pool deliver in bursts, which runtime_turn ends. */
     ev->more_follow = rt->owes_tick =
-        ev->more_follow ||
-        (cores_loops(rt->config.cores) && (ev->kind == EVENT_REQUEST || ev->kind == EVENT_JUDGED));
+        ev->kind == EVENT_REQUEST || ev->kind == EVENT_JUDGED || ev->kind == EVENT_PEER_RESPONSE;
     uint64_t start_ns = thread_clock_ns();
     broker_step(rt->broker, ev, thread_steady_ms(), &rt->fx);
     uint64_t took_ns = thread_clock_ns() - start_ns;
@@ -132,9 +130,9 @@ static void note_health(struct runtime *rt)
     atomic_store(&rt->full, broker_is_full(rt->broker));
 }
 
-static void take_judged(struct runtime *rt, struct admit_job *job, bool more_follow)
+static void take_judged(struct runtime *rt, struct admit_job *job)
 {
-    struct event ev = {.kind = EVENT_JUDGED, .id = job->id, .job = job, .more_follow = more_follow};
+    struct event ev = {.kind = EVENT_JUDGED, .id = job->id, .job = job};
     pool_note_judged(rt->pool, job);
     if (job->error) /* a batch that was worth the work costs nothing */
         net_charge(rt->net, job->conn_id, job->took_ns, job->batch.n, job->signed_n);
@@ -151,12 +149,14 @@ void runtime_receive(void *arg, const struct inbox_message *m)
     struct event ev = {.id = m->id, .status = m->status};
     switch ((enum message_kind)m->kind) {
     case MESSAGE_DISK_DONE:
-        rt->disk_under_way--;
-        ev.kind = EVENT_DISK_DONE;
-        break;
+        MEM_ROOM(rt->result, rt->results_n, rt->results_cap, 32);
+        rt->result[rt->results_n++] = (struct disk_result){m->id, m->status};
+        if (m->id == rt->last_lent_id)
+            rt->last_lent_id = 0;
+        return;
     case MESSAGE_JUDGED:
         rt->judges_under_way--;
-        take_judged(rt, m->p, false);
+        take_judged(rt, m->p);
         return;
     case MESSAGE_WORKED:
         ev.kind = EVENT_WORKED;
@@ -238,17 +238,18 @@ static void do_disk(struct runtime *rt)
         fx->op.parts_n = 0;
         rt->disk_under_way++;
     }
+    runtime_lend_writes(rt);
     for (int q = 0; q < DISK_QUEUES_N; q++) /* the journal first: the rest runs beside it */
         if (rt->batch[q].n && !rt->batch[q].has_punch)
             runtime_submit(rt, (enum disk_queue)q);
 }
 
 /* A punch, and with it the rest of its queue, waits until no thread can send its range any more.
- * Otherwise a consumer would receive zeros. */
-static void submit_punches(struct runtime *rt)
+ * Otherwise a consumer would receive zeros. Other batches have waited for writes that were lent. */
+static void submit_held(struct runtime *rt)
 {
     for (int q = 0; q < DISK_QUEUES_N; q++)
-        if (rt->batch[q].has_punch && net_readers_closed(rt->net))
+        if (rt->batch[q].n && (!rt->batch[q].has_punch || net_readers_closed(rt->net)))
             runtime_submit(rt, (enum disk_queue)q);
 }
 
@@ -415,7 +416,24 @@ static void execute_all(struct runtime *rt)
     }
     effects_clear(&rt->fx);
     for (size_t i = 0; i < judged_n; i++) /* they share one write to the journal */
-        take_judged(rt, judged[i], i + 1 < judged_n);
+        take_judged(rt, judged[i]);
+}
+
+/* Ends a burst of events, with the results of the disk if there are any. */
+static void end_burst(struct runtime *rt)
+{
+    size_t n = rt->results_n;
+    if (n) {
+        rt->results_n = 0;
+        rt->disk_under_way -= n;
+        runtime_step(rt, &(struct event){.kind = EVENT_DISK_DONE,
+                                         .id = rt->result[0].id,
+                                         .status = rt->result[0].status,
+                                         .later = rt->result + 1,
+                                         .later_n = n - 1});
+    } else if (rt->owes_tick) {
+        runtime_step(rt, &(struct event){.kind = EVENT_TICK});
+    }
 }
 
 /* A few rounds, then the world has its turn again. */
@@ -427,12 +445,14 @@ void runtime_turn(struct runtime *rt, bool looked)
         worked |= rt->fx.n > 0;
         if (rt->fx.n)
             execute_all(rt);
+        end_burst(rt);
+        worked |= rt->fx.n > 0;
+        if (rt->fx.n)
+            execute_all(rt);
         more = net_turn(rt->net, looked && !round);
-        if (rt->owes_tick)
-            runtime_step(rt, &(struct event){.kind = EVENT_TICK});
-        more |= rt->fx.n > 0;
+        more |= rt->fx.n > 0 || rt->owes_tick;
     }
-    submit_punches(rt);
+    submit_held(rt);
     more = net_flush(rt->net) || more || net_has_waiting(rt->net);
     if (!more)
         broker_idle(rt->broker);

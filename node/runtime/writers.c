@@ -1,7 +1,10 @@
 /* The threads that serve the log's disk queues. */
 #include "runtime/internal.h"
 
+#include "base/mem.h"
 #include "disk/limits.h"
+#include "log/limits.h"
+#include "runtime/limits.h"
 #include "threads/thread.h"
 
 #include <stdio.h>
@@ -40,6 +43,8 @@ static struct writer_config writer_config_of(struct runtime *rt, int queue)
                                    .remover = rt->remover};
     if (!only_syncs)
         config.cache_max = queue < DISK_DATA ? FDCACHE_WRITE_MAX : FDCACHE_DISK_MAX;
+    else if (disk_queue_is_journal(queue))
+        config.cache_max = FDCACHE_OVERLAP_MAX;
     if (disk_queue_is_journal(queue)) {
         config.direct = rt->config.journal_direct;
         config.failed = on_journal_failed;
@@ -64,12 +69,56 @@ int runtime_start_writers(struct runtime *rt, struct err *err)
     return rc;
 }
 
+_Static_assert((int)LENT_MAX_BYTES <= LOG_UNWRITTEN_MAX_BYTES,
+               "followers would wait for the sync behind a lent write");
+
+static bool are_small_writes(const struct disk_batch *b)
+{
+    size_t bytes = 0;
+    if (b->n == 0 || b->n > LENT_WRITES_MAX)
+        return false;
+    for (const struct disk_op *op = b->op; op < b->op + b->n; op++) {
+        if (op->kind != DISK_WRITE || !op->id)
+            return false;
+        for (size_t i = 0; i < op->parts_n; i++)
+            bytes += op->part[i].bytes.n;
+    }
+    return bytes <= LENT_MAX_BYTES;
+}
+
+/* The batch that begins with the write of a journal group, or NULL. */
+static struct disk_batch *batch_of_group(struct runtime *rt)
+{
+    for (int q = 0; q < DISK_CHECKPOINT_SYNC; q++)
+        if (disk_queue_is_journal(q) && rt->batch[q].n && rt->batch[q].op->kind != DISK_SYNC)
+            return &rt->batch[q];
+    return NULL;
+}
+
+/* Waking the segments' thread, and being woken by it, costs more than a few small writes. The order
+ * of DISK_FILES is kept: its thread must be idle, and gets nothing until these writes are done. */
+void runtime_lend_writes(struct runtime *rt)
+{
+    struct disk_batch *files = &rt->batch[DISK_FILES], *journal = batch_of_group(rt);
+    if (!journal || rt->last_lent_id || !are_small_writes(files) ||
+        atomic_load(&writer_stats(rt->writer[DISK_FILES])->queued))
+        return;
+    rt->last_lent_id = files->op[files->n - 1].id;
+    for (size_t i = 0; i < journal->n; i++) {
+        MEM_ROOM(files->op, files->n, files->cap, 32);
+        files->op[files->n++] = journal->op[i];
+    }
+    struct disk_batch both = *files;
+    *files = (struct disk_batch){.op = journal->op, .cap = journal->cap};
+    *journal = both;
+}
+
 /* Operations for one writer go over together: one lock, one wake-up. If a thread for syncs cannot
  * be started, they run one after another on a thread that exists. */
 void runtime_submit(struct runtime *rt, enum disk_queue queue)
 {
     struct disk_batch *b = &rt->batch[queue];
-    if (!b->n)
+    if (!b->n || (queue == DISK_FILES && rt->last_lent_id))
         return;
     if (!writer_ensure(rt->writer[queue]))
         queue = disk_queue_is_journal((int)queue) ? DISK_JOURNAL : DISK_BACKGROUND;

@@ -278,8 +278,9 @@ void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev)
     if (ev->frame && c->now_us % 2)
         ev->notes = notes = broker_inspect(buf_bytes(ev->frame), ev->kind == EVENT_PEER_RESPONSE);
     /* Not with a planted bug, whose stored seed needs its history. */
-    ev->more_follow =
-        cluster_planted(PLANT_NONE) && ev->kind == EVENT_REQUEST && c->now_us % 8 == 1;
+    bool is_in_burst =
+        ev->kind == EVENT_REQUEST || ev->kind == EVENT_JUDGED || ev->kind == EVENT_PEER_RESPONSE;
+    ev->more_follow = cluster_planted(PLANT_NONE) && is_in_burst && c->now_us % 8 == 1;
     broker_step(n->broker, ev, node_steady_ms(c, n), &fx);
     mem_free(notes);
     for (size_t i = 0; i < fx.n && n->life == life; i++)
@@ -562,18 +563,33 @@ static void cluster_heal(struct cluster *c)
 
 /* ---- playing ---- */
 
+/* The broker sometimes learns of several results at once. */
+static void complete_disk(struct cluster *c, struct sim_node *n)
+{
+    enum { RESULTS_MAX = 4 };
+    struct disk_result r[RESULTS_MAX];
+    size_t results_n = 0, steps = c->now_us % 4 == 1 ? RESULTS_MAX : 1;
+    while (steps-- && sim_disk_step(n->disk, &r[results_n].id, &r[results_n].status))
+        results_n += r[results_n].id != 0;
+    if (results_n)
+        cluster_event(c, n,
+                      &(struct event){.kind = EVENT_DISK_DONE,
+                                      .id = r[0].id,
+                                      .status = r[0].status,
+                                      .later = r + 1,
+                                      .later_n = results_n - 1});
+}
+
 static void play_disk(struct cluster *c, struct sim_node *n)
 {
-    uint64_t id;
-    int status;
-    if (n->broker &&
-        (c->options.seed + (uint64_t)(n - c->node)) % 2) /* its journal's syncs overlap */
-        store_set_sync_ns(n->broker->store, 1000000);
+    bool syncs_overlap = (c->options.seed + (uint64_t)(n - c->node)) % 2;
+    if (n->broker)
+        store_set_sync_ns(n->broker->store, syncs_overlap ? 1000000 : 100000);
     int64_t wait_us = illness_disk_wait_us(c, n);
     if (wait_us)
         cluster_push(c, (struct item){.kind = ITEM_DISK, .node = n->at, .life = n->life}, wait_us);
-    else if (sim_disk_step(n->disk, &id, &status) && id)
-        cluster_event(c, n, &(struct event){.kind = EVENT_DISK_DONE, .id = id, .status = status});
+    else
+        complete_disk(c, n);
 }
 
 /* Items of a node that stands still wait; those of a life that has ended are dropped. */

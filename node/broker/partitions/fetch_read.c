@@ -101,8 +101,11 @@ void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool f
         fetch_pass_known_gap(part, limit);
         /* Nothing is visible here yet, so wait. The reader may be ahead of the limit, because a
          * new leader's high watermark lags. */
-        if (part->from >= limit)
+        if (part->from >= limit) {
+            if (work->follower >= 0)
+                part->tiered = plog_read_unwritten(p->log, part->from, part->room, &part->range);
             return;
+        }
         fetch_find(b, part, limit);
     } while (fetch_sift(b, part, limit));
 }

@@ -38,8 +38,8 @@ struct fetch_part {
     int64_t diverging_end;
     int16_t error;
     struct plog_range range;
-    /* If not NULL, the range is in this buffer of the tier's cache or of a redaction. Borrowed
-     * during the step. */
+    /* If not NULL, the range is in this buffer of the tier's cache, a redaction or a write in
+     * progress. Borrowed during the step. */
     struct buf *tiered;
     bool reaches_limit;        /* the range ends with the last visible offset */
     bool is_sifted;            /* the range has been searched for gaps */

@@ -1,7 +1,7 @@
 /* When to ask leaders. All partitions that this node follows from one other node share one
  * connection and one Fetch. The next one goes out as soon as the last one is answered, while what
- * it brought is written and synced, unless too much waits for the disk. When it is synced and a
- * Fetch is under way, a message without an answer tells (`only_tells`). */
+ * it brought is written and synced, unless too much waits for the disk or the sync will be quick.
+ * When it is synced and a Fetch is under way, a message without an answer tells (`only_tells`). */
 #include "broker/partitions/fetcher.h"
 
 #include "base/log.h"
@@ -11,6 +11,20 @@ static bool fetcher_holds(const struct broker *b, const struct fetcher *f)
 {
     return f->backlog_n > 0 ||
            (f->unsynced_n > 0 && store_room(b->store) < store_room_max(b->store) / 2);
+}
+
+/* A fast disk could not begin to write further records before these are synced. The next Fetch
+ * therefore waits for that sync and reports it, which saves a message. After a large response, the
+ * transfer of the next one is worth overlapping with the sync. */
+static int64_t fetcher_report_ms(const struct broker *b, size_t response_bytes)
+{
+    bool waits = response_bytes <= FETCHER_REPORT_MAX_BYTES && store_syncs_quickly(b->store);
+    return waits ? b->now_ms + FETCHER_REPORT_WAIT_MS : 0;
+}
+
+static bool fetcher_waits_to_report(const struct broker *b, const struct fetcher *f)
+{
+    return f->sent_n == 0 && f->unsynced_n > 0 && !f->changed && b->now_ms < f->report_ms;
 }
 
 /* ---- failures ---- */
@@ -82,6 +96,7 @@ static void fetcher_take(struct broker *b, struct fetcher *f, struct buf *frame)
             f->session_epoch = 1;
         }
         f->failures = 0;
+        f->report_ms = fetcher_report_ms(b, frame->n);
         f->wake_ms = b->now_ms;
         b->partitions.fetchers_dirty = true;
     } else {
@@ -109,6 +124,10 @@ static void fetcher_step(struct broker *b, struct fetcher *f)
         f->sent_n == 0 || (f->sent_n < FETCHER_SENT_MAX && f->changed && !f->sent[0].no_records);
     const struct view_node *to = view_node_by_id(b->view, f->node);
     f->wake_ms = f->sent_n > 0 ? f->sent[0].deadline_ms : INT64_MAX;
+    if (fetcher_waits_to_report(b, f)) {
+        f->wake_ms = f->report_ms;
+        may = false;
+    }
     if (f->partitions_n > 0 && may && !fetcher_holds(b, f)) {
         if (b->now_ms < f->again_ms) {
             f->wake_ms = f->again_ms;

@@ -55,6 +55,7 @@ struct fetcher {
     int32_t correlation_id;
     bool changed;      /* partitions that the request under way does not name may be fetched */
     int64_t again_ms;  /* no request before */
+    int64_t report_ms; /* until then, the next Fetch waits for the sync of what the last brought */
     int64_t wake_ms;   /* when to look at it again; INT64_MAX: when something happens */
     uint32_t failures; /* of the connection, in a row */
     int64_t unanswered_since_ms; /* of the first request that failed since the last response */
@@ -64,7 +65,11 @@ struct fetcher {
     int64_t slow_ms;   /* when a response was last slow or missing */
 };
 
-enum { FETCH_VERSION = 16 };
+enum {
+    FETCH_VERSION = 16,
+    FETCHER_REPORT_WAIT_MS = 5,          /* for a sync that is expected to take less than 0.5 ms */
+    FETCHER_REPORT_MAX_BYTES = 64 << 10, /* of a response after which the next Fetch waits */
+};
 
 /* ---- follow.c: the partitions of a fetcher ---- */
 

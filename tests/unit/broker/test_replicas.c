@@ -120,6 +120,54 @@ static void test_fetches_while_it_syncs(void **state)
     trio_free(t);
 }
 
+static uint64_t requests_for_ten_records(struct trio *t, uint64_t conn)
+{
+    uint64_t before = t->node[2].broker->metrics.replica_requests;
+    for (int i = 0; i < 10; i++)
+        assert_int_equal(trio_put(t, conn, 0, -1, -1, -1, "a")->error_code, 0);
+    return t->node[2].broker->metrics.replica_requests - before;
+}
+
+/* On a fast disk, the next Fetch reports the sync, but does not wait for one that hangs. */
+static void test_a_report_travels_with_the_next_fetch(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(24, 2, 1, 2);
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    assert_int_equal(trio_put(t, c, 0, -1, -1, -1, "warm")->error_code, 0);
+    assert_int_equal(requests_for_ten_records(t, c), 20);
+    store_set_sync_ns(t->node[2].broker->store, 100000);
+    assert_int_equal(requests_for_ten_records(t, c), 10);
+
+    uint64_t before = t->node[2].broker->metrics.replica_requests;
+    t->sync_delay_ms = 1000;
+    trio_produce(t, c, 0, -1, 30000, -1, -1, "a");
+    trio_run_ms(t, 20);
+    assert_int_equal(t->node[2].broker->metrics.replica_requests, before + 1);
+    assert_int_equal(trio_part(t, 1, 0)->high_watermark, 21);
+    trio_free(t);
+}
+
+/* Followers get a batch in the step that begins its write. */
+static void test_followers_do_not_wait_for_the_write(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(25, 3, 1, 2);
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    assert_int_equal(trio_put(t, c, 0, -1, -1, -1, "warm")->error_code, 0);
+    trio_run_ms(t, 10);
+    const struct plog *log = trio_part(t, 1, 0)->log;
+    uint64_t before = t->node[1].broker->metrics.replica_bytes_out;
+    trio_produce(t, c, 0, -1, 30000, -1, -1, "a");
+    while (plog_end_offset(log) == 1)
+        assert_true(trio_step(t));
+    assert_int_equal(plog_written_offset(log), 1);
+    assert_true(t->node[1].broker->metrics.replica_bytes_out > before);
+    trio_run_ms(t, 100);
+    trio_assert_same(t, 0);
+    trio_free(t);
+}
+
 /* Under a steady load an acknowledgement takes the leader's wait and the follower's sync, and not
  * the rest of a round before them. */
 static void test_ack_takes_no_second_round(void **state)
@@ -425,6 +473,8 @@ int main(void)
         cmocka_unit_test(test_high_watermark),
         cmocka_unit_test(test_followers_hear_of_it),
         cmocka_unit_test(test_fetches_while_it_syncs),
+        cmocka_unit_test(test_a_report_travels_with_the_next_fetch),
+        cmocka_unit_test(test_followers_do_not_wait_for_the_write),
         cmocka_unit_test(test_ack_takes_no_second_round),
         cmocka_unit_test(test_a_restore_does_not_delay_acks),
         cmocka_unit_test(test_isr_shrinks_and_grows),

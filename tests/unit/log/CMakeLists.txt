@@ -20,10 +20,11 @@ writ_test_run(NAME log_crash_faults_long OF log_crash ARGS 10000 1000 faults TIM
 add_executable(log_crash_planted test_crash.c crash_model.c crash_plants.c ${fixture})
 writ_link(log_crash_planted USES log harness LIBS cmocka)
 foreach(name log_runs_begin log_run_written log_run_synced log_run_failed log_checkpoint_due log_checkpoint_begin
-             log_commit_packed log_commit_written)
+             log_commit_packed log_commit_written log_commit_issue plog_read_unwritten)
   target_link_options(log_crash_planted PRIVATE "LINKER:--wrap=${name}")
 endforeach()
-foreach(plant name unsynced early failed_sync failed_write snapshot company overlap deferred unwritten)
+foreach(plant name unsynced early failed_sync failed_write snapshot company overlap deferred unwritten
+              sync_first cut_write)
   add_test(NAME log_plant_${plant} COMMAND log_crash_planted 10000 1 faults)
   set_tests_properties(log_plant_${plant} PROPERTIES TIMEOUT 600 LABELS "unit;slow"
                        ENVIRONMENT LOG_PLANT=${plant} PASS_REGULAR_EXPRESSION "seed [0-9]+ life")

@@ -20,6 +20,8 @@ WRAPPED(log_checkpoint_due);
 WRAPPED(log_checkpoint_begin);
 WRAPPED(log_commit_packed);
 WRAPPED(log_commit_written);
+WRAPPED(log_commit_issue);
+WRAPPED(plog_read_unwritten);
 
 /* A run goes to a file whose name no checkpoint covers; or past the page cache while another
  * write to it is under way. */
@@ -108,5 +110,32 @@ void __wrap_log_commit_written(struct store *s, int64_t now_ms)
         uint32_t last = (c->sync_first + c->syncs_n - 1) % DISK_JOURNAL_SYNCS_N;
         c->sync[last].lsn = c->covered_lsn = c->written_lsn;
     }
+}
+
+/* A sync is executed before the write that it was issued with. */
+void __wrap_log_commit_issue(struct store *s, struct disk_op write, int64_t now_ms,
+                             struct disk_ops *ops)
+{
+    size_t first = ops->n;
+    __real_log_commit_issue(s, write, now_ms, ops);
+    if (planted("sync_first") && ops->n == first + 2) {
+        struct disk_op *op = &ops->op[first], sync = op[1];
+        op[1] = op[0];
+        op[0] = sync;
+        op[0].id = op[1].id;
+        op[1].id = sync.id;
+    }
+}
+
+/* A follower gets a write in progress although a truncation has removed some of its batches. */
+struct buf *__wrap_plog_read_unwritten(struct plog *p, int64_t offset, uint64_t max_bytes,
+                                       struct plog_range *out)
+{
+    struct log_segment *g = &p->segment[log_segment_at(p, offset)];
+    uint32_t size = g->size;
+    g->size = planted("cut_write") ? UINT32_MAX : size;
+    struct buf *b = __real_plog_read_unwritten(p, offset, max_bytes, out);
+    g->size = size;
+    return b;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

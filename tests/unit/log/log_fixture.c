@@ -69,6 +69,10 @@ bool fx_step(struct fixture *fx)
         fx->late.status = status;
         fx->late.steps = 4;
         return true;
+    } else if (id && id < fx->late.id && fx->s->row[id & 0xffffff]->kind == ROW_JOURNAL_SYNC) {
+        /* It was issued before the late one but began after it, and fails with it (sync_order.h).
+         */
+        status = status ? status : fx->late.status;
     }
     store_done(fx->s, id, status, fx->now_ms, &fx->ops, moved, fx);
     fx_flush(fx);

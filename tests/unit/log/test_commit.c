@@ -37,7 +37,8 @@ static void run_except(int first, int end)
         store_check_invariants(fx.s);
         for (size_t i = 0; i < fx.ops.n; i++) {
             const struct disk_op *op = &fx.ops.op[i];
-            bool is_held = (int)op->queue >= first && (int)op->queue < end && op->id;
+            bool is_held = (int)op->queue >= first && (int)op->queue < end && op->id &&
+                           (op->kind != DISK_WRITE || first != DISK_JOURNAL_SYNC);
             assert_true(held_n < HELD_MAX);
             if (is_held)
                 held[held_n++] = *op;

@@ -159,14 +159,11 @@ static uint32_t note_number(struct world *w, const struct plog *p)
     return number;
 }
 
-/* Does a range hold the batches of the chain that begin with the one at `offset`? Its end. */
-static int64_t check_range(struct world *w, const struct model_state *st,
-                           const struct plog_range *r, int64_t offset)
+/* Are these the batches of the chain that begin with the one at `offset`? Their end. */
+static int64_t check_batches(struct world *w, const struct model_state *st,
+                             const struct plog_range *r, const uint8_t *bytes, int64_t offset)
 {
     size_t n = (size_t)r->size_bytes;
-    uint8_t *bytes = mem_alloc(n);
-    CHECK(w, store_segment_read(w->fx.s, r->path, r->segment, r->position, bytes, n) == (int64_t)n,
-          "%s is short", r->path);
     struct model_node **node;
     size_t nodes = model_chain(st, &node), i = 0, at = 0;
     while (i < nodes && node[i]->end <= offset) {
@@ -174,7 +171,7 @@ static int64_t check_range(struct world *w, const struct model_state *st,
     }
     CHECK(w,
           i < nodes && node[i]->base == r->first_offset &&
-              node[i]->batch->n == r->first_batch_bytes,
+              (!r->path[0] || node[i]->batch->n == r->first_batch_bytes),
           "read at %lld", (long long)offset);
     for (; at < n; i++) {
         CHECK(w, i < nodes && node[i]->batch->n <= n - at, "range at %lld", (long long)offset);
@@ -184,8 +181,29 @@ static int64_t check_range(struct world *w, const struct model_state *st,
         offset = node[i]->end;
     }
     mem_free(node);
+    return offset;
+}
+
+static int64_t check_range(struct world *w, const struct model_state *st,
+                           const struct plog_range *r, int64_t offset)
+{
+    size_t n = (size_t)r->size_bytes;
+    uint8_t *bytes = mem_alloc(n);
+    CHECK(w, store_segment_read(w->fx.s, r->path, r->segment, r->position, bytes, n) == (int64_t)n,
+          "%s is short", r->path);
+    offset = check_batches(w, st, r, bytes, offset);
     mem_free(bytes);
     return offset;
+}
+
+/* Follows the writes in progress, as a follower does that has everything written. */
+static void check_unwritten(struct world *w, struct plog *p, const struct model_state *st)
+{
+    struct plog_range r = {.next_offset = plog_written_offset(p)};
+    for (const struct buf *b; (b = plog_read_unwritten(p, r.next_offset, UINT64_MAX, &r));) {
+        CHECK(w, check_batches(w, st, &r, b->data, r.first_offset) == r.next_offset,
+              "the end of the write at %lld", (long long)r.first_offset);
+    }
 }
 
 static void check_max(struct world *w, struct plog *p, const struct model_state *st)
@@ -221,6 +239,7 @@ static void check_live(struct world *w, struct plog *p, struct model_plog *m)
         CHECK(w, found == want && end == want_end, "epoch %d ends at %lld", found, (long long)end);
     }
     check_max(w, p, st);
+    check_unwritten(w, p, st);
     char why[256];
     CHECK(w, model_epochs_match(st, p, why), "%s", why);
     CHECK(w, note_number(w, p) == m->note_now, "note");

@@ -6,6 +6,7 @@ writ_test(NAME runtime_bypass SOURCES test_bypass.c USES runtime base WRAP pwrit
 writ_test(NAME runtime_volume SOURCES test_volume.c USES runtime base WRAP fstatvfs)
 writ_test(NAME runtime_threads SOURCES test_threads.c USES runtime base LIBS libuv LABELS threads)
 writ_test(NAME runtime_worker SOURCES test_worker.c USES runtime base LABELS threads)
+writ_test(NAME runtime_lending SOURCES test_lending.c USES runtime base LIBS libuv LABELS threads)
 writ_test(NAME runtime_peers SOURCES test_peers.c pair.c certificates.c
           USES runtime base LIBS libuv libcrypto LABELS threads)
 writ_test(NAME runtime_tls SOURCES test_tls.c pair.c certificates.c
