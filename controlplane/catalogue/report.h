@@ -27,6 +27,7 @@ struct report_partition {
     int32_t leader_epoch; /* of the role */
     bool leads, follows;  /* neither: nobody leads it */
     bool under_min_isr;   /* led here, with fewer in sync than acks=all needs */
+    bool has_stale_watermark; /* of a new leader: it may lie below acknowledged records */
     const struct report_follower *follower; /* of a partition that is led here */
     size_t followers_n;
 };

@@ -63,7 +63,7 @@ struct plan_marks {
     struct declared_reads *declared_reads;
     struct reader_access *reader_access;
     struct link_scopes *link_scopes;
-    int64_t **high_watermarks; /* by topic and partition (relation_state.c) */
+    struct reported_end **reported_ends; /* relation_state.c */
     size_t relation_starts_n;
     const char *open_teams;            /* those of MARK_TEAM, each after a space */
     const struct contract **contracts; /* of the request, by name */

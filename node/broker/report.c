@@ -72,6 +72,7 @@ static void report_one(const struct broker *b, const struct partition *p, struct
     r->leaderless += p->role == ROLE_NONE;
     if (!p->lead)
         return;
+    out->has_stale_watermark = p->high_watermark < replica_leader_epoch_start(p->lead);
     out->under_min_isr = !replica_leader_accepts(p->lead);
     struct replica_follower_facts fact[REPLICA_SET_MAX];
     out->followers_n = replica_leader_facts(p->lead, fact, REPLICA_SET_MAX);

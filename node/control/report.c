@@ -65,6 +65,8 @@ static void free_copy(struct report_copy *r)
 /* A partition that uses tiered storage is followed by a second record with this name, which no
  * topic can have. Releases before 0.4.0 take it for a partition of an unknown topic. */
 #define TIER_RECORD "/tier"
+/* Likewise, after that one, for has_stale_watermark. Releases before 0.7.0 do not know it. */
+#define STALE_RECORD "/stale"
 
 static void encode_one(const struct report_partition *p, struct bytes *out)
 {
@@ -83,7 +85,9 @@ static void encode(const struct report *r, struct bytes *out)
     bytes_add_be64(out, (uint64_t)r->made_at_ms);
     for (size_t i = 0; i < r->partitions_n; i++) {
         const struct report_partition *p = &r->partition[i];
-        if (out->n + p->topic.n + sizeof TIER_RECORD + 2 * (2 + PARTITION_BYTES) > LINK_MESSAGE_MAX)
+        if (out->n + p->topic.n + sizeof TIER_RECORD + sizeof STALE_RECORD +
+                3 * (2 + PARTITION_BYTES) >
+            LINK_MESSAGE_MAX)
             return; /* hundreds of thousands of partitions: the rest is not known */
         encode_one(p, out);
         if (p->local_start_offset > p->log_start_offset || p->unuploaded_bytes)
@@ -91,6 +95,8 @@ static void encode(const struct report *r, struct bytes *out)
                                                   .log_start_offset = p->local_start_offset,
                                                   .size_bytes = p->unuploaded_bytes},
                        out);
+        if (p->has_stale_watermark)
+            encode_one(&(struct report_partition){.topic = SLICE_LIT(STALE_RECORD)}, out);
     }
 }
 
@@ -113,16 +119,20 @@ static bool decode_one(struct slice *in, struct report_partition *p)
 
 static bool decode_partition(struct slice *in, struct report_partition *p)
 {
-    struct report_partition tier;
+    struct report_partition next;
     if (!decode_one(in, p))
         return false;
     struct slice rest = *in;
     p->local_start_offset = p->log_start_offset;
-    if (decode_one(&rest, &tier) && slice_eq_str(tier.topic, TIER_RECORD)) {
-        p->local_start_offset = tier.log_start_offset;
-        p->unuploaded_bytes = tier.size_bytes;
+    if (decode_one(&rest, &next) && slice_eq_str(next.topic, TIER_RECORD)) {
+        p->local_start_offset = next.log_start_offset;
+        p->unuploaded_bytes = next.size_bytes;
         *in = rest;
     }
+    rest = *in;
+    p->has_stale_watermark = decode_one(&rest, &next) && slice_eq_str(next.topic, STALE_RECORD);
+    if (p->has_stale_watermark)
+        *in = rest;
     return true;
 }
 
@@ -291,6 +301,11 @@ void report_ready(struct control *c, struct report_copy *r)
     if (!g) {
         free_copy(r);
         return;
+    }
+    /* The data thread may not know yet that it leads. */
+    for (size_t i = 0; i < r->report.partitions_n; i++) {
+        struct report_partition *p = &r->report.partition[i];
+        p->has_stale_watermark |= !p->leads && leads(c, p, control_self(c));
     }
     struct bytes body = {0};
     encode(&r->report, &body);

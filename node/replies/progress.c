@@ -26,9 +26,19 @@ void progress_request(const struct progress *p, struct poll *poll)
             poll_add(poll, lane_request(&s->lane[i], s->topic, p->since_ms - p->join.within_ms));
 }
 
+bool progress_seeks_replies(const struct progress *p)
+{
+    for (const struct source *s = p->source; s < p->source + p->sources_n; s++)
+        for (int32_t i = 0; s->role == LANE_REPLIES && i < s->lanes_n; i++)
+            if (s->lane[i].phase == LANE_FINDS_END)
+                return true;
+    return false;
+}
+
 void progress_take(struct progress *p, const struct poll *poll, int64_t asked_ms, int64_t got_ms)
 {
-    const struct poll_item *item = poll->item;
+    const struct poll_item *item = poll->item, too_early = {.found = -1};
+    const bool seeks_replies = progress_seeks_replies(p);
     for (size_t k = 0; k < p->sources_n; k++) {
         struct source *s = &p->source[k];
         struct lane_context c = {.topic = s->topic,
@@ -47,7 +57,8 @@ void progress_take(struct progress *p, const struct poll *poll, int64_t asked_ms
                 c.reader = &p->reader;
                 id_reader_select(c.reader, p->view, s->topic, s->place);
             }
-            lane_take(l, &c, item);
+            bool waits = seeks_replies && s->role == LANE_REQUESTS && l->phase == LANE_FINDS_END;
+            lane_take(l, &c, waits && !item->fault ? &too_early : item);
             time_marks_thin(&l->marks, LANE_MARKS_MAX, p->join.within_ms);
             time_marks_thin(&l->written, LANE_MARKS_MAX, p->join.within_ms);
             time_marks_thin(&l->settled, LANE_MARKS_MAX, p->join.within_ms);

@@ -58,6 +58,9 @@ void progress_free(struct progress *p); /* NULL is allowed */
 
 /* ---- progress.c ---- */
 
+/* Is it still open where a partition of `with` begins? Requests must not begin before that, because
+ * only the producers' timestamps would then find the replies that came in between. */
+bool progress_seeks_replies(const struct progress *p);
 void progress_request(const struct progress *p, struct poll *poll);
 /* Reads the responses. The times are as in lane_context. */
 void progress_take(struct progress *p, const struct poll *poll, int64_t asked_ms, int64_t got_ms);

@@ -238,6 +238,10 @@ static void begin_as_declared(struct progress *p)
                 lane_begin_at(l, at->offset, p->since_ms);
         }
     }
+    for (int32_t i = 0, n = progress_seeks_replies(p) ? p->source->lanes_n : 0; i < n; i++) {
+        lane_free(&p->source->lane[i]);
+        clear_lane(p->source, i);
+    }
 }
 
 /* A new topic of `to` is read from its start, so the replies since then are needed too. */

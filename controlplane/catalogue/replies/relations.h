@@ -30,8 +30,9 @@ struct view_relation {
 
     /* The rest is stored. It is zero after a restore or a failover, which do not copy it. */
     uint64_t serial; /* changes with each declaration and each save, and never repeats */
+    /* Later than the creation of each topic that existed before, even if the clock went back. */
     int64_t declared_ms;
-    /* The high watermarks at the declaration, of all its topics, as far as leaders reported them.
+    /* The high watermarks at the declaration, of all its topics, as far as they were reported.
      * The first save removes them. */
     const struct relation_place *start;
     size_t starts_n;

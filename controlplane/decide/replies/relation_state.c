@@ -1,5 +1,6 @@
 #include "decide/replies/relation_state.h"
 
+#include "base/minmax.h"
 #include "catalogue/document_row.h"
 #include "catalogue/links/links.h"
 #include "catalogue/replies/relation_rows.h"
@@ -39,54 +40,65 @@ static size_t topic_index(const struct view *v, struct slice name)
     return i < v->topics_n && slice_eq(view_topic_at(v, i)->name, name) ? i : v->topics_n;
 }
 
-/* By the topic's index and the partition; NULL and -1 stand for unknown ones. Only a leader's
- * report counts, because a follower's high watermark can lie below acknowledged records. */
-static int64_t *const *high_watermarks(struct plan *p)
+/* The highest high watermarks that a partition's replicas have reported; -1: there is none. That of
+ * a follower or a new leader can lie below acknowledged records, so it is not exact. */
+struct reported_end {
+    int64_t exact, any;
+};
+
+/* By the topic's index and the partition. A topic without a report has NULL. */
+static struct reported_end *const *reported_ends(struct plan *p)
 {
-    int64_t **all = p->marks.high_watermarks;
+    struct reported_end **all = p->marks.reported_ends;
     if (all)
         return all;
-    all = p->marks.high_watermarks = arena_zalloc(&p->arena, p->v->topics_n + 1, sizeof *all);
+    all = arena_zalloc(&p->arena, p->v->topics_n + 1, sizeof(struct reported_end *));
     for (size_t i = 0; p->report_known && i < p->report.partitions_n; i++) {
         const struct report_partition *x = &p->report.partition[i];
-        size_t at = x->leads ? topic_index(p->v, x->topic) : p->v->topics_n;
+        size_t at = topic_index(p->v, x->topic);
         int32_t n = at < p->v->topics_n ? view_topic_at(p->v, at)->partitions_n : 0;
         if (x->partition < 0 || x->partition >= n)
             continue;
         size_t size = (size_t)n * sizeof **all;
         if (!all[at])
             all[at] = memset(arena_alloc(&p->arena, size), 0xff, size);
-        all[at][x->partition] = x->high_watermark;
+        struct reported_end *end = &all[at][x->partition];
+        end->any = max_i64(end->any, x->high_watermark);
+        if (x->leads && !x->has_stale_watermark)
+            end->exact = max_i64(end->exact, x->high_watermark);
     }
-    return all;
+    return p->marks.reported_ends = all;
 }
 
-/* Appends the places of one topic to `starts`, as far as the change has room for them. */
-static void add_starts(struct plan *p, struct slice topic, struct bytes *starts)
+/* Appends the places of one topic to `starts`, as far as the change has room for them. It does no
+ * harm to read replies from an earlier offset. */
+static void add_starts(struct plan *p, const struct view_topic *t, bool has_replies,
+                       struct bytes *starts)
 {
-    size_t at = topic_index(p->v, topic);
-    const int64_t *offset = high_watermarks(p)[at];
-    const struct view_topic *t = offset ? view_topic_at(p->v, at) : NULL;
-    for (int32_t i = 0; t && i < t->partitions_n; i++) {
-        if (offset[i] < 0 || p->marks.relation_starts_n == RELATION_STARTS_MAX)
+    const struct reported_end *end = reported_ends(p)[topic_index(p->v, t->name)];
+    for (int32_t i = 0; end && i < t->partitions_n; i++) {
+        struct relation_place place = {t->id, i, has_replies ? end[i].any : end[i].exact};
+        if (place.offset < 0 || p->marks.relation_starts_n == RELATION_STARTS_MAX)
             continue;
         p->marks.relation_starts_n++;
-        bytes_add(starts, &(struct relation_place){t->id, i, offset[i]},
-                  sizeof(struct relation_place));
+        bytes_add(starts, &place, sizeof place);
     }
 }
 
 static void declare(struct plan *p, uint64_t key, const struct reply *reply)
 {
+    struct view_relation stored = {
+        .key = key, .serial = first_serial(p), .declared_ms = p->r->now_ms};
     struct bytes starts = {0};
-    add_starts(p, reply->to, &starts);
-    for (size_t i = 0; i < reply->with.n; i++)
-        add_starts(p, reply->with.item[i].topic, &starts);
-    const struct view_relation stored = {.key = key,
-                                         .serial = first_serial(p),
-                                         .declared_ms = p->r->now_ms,
-                                         .start = (const void *)starts.p,
-                                         .starts_n = starts.n / sizeof *stored.start};
+    for (size_t i = 0; i <= reply->with.n; i++) {
+        const struct view_topic *t = view_topic_live(p->v, reply_topic_at(reply, i).topic);
+        if (!t)
+            continue;
+        add_starts(p, t, i > 0, &starts);
+        stored.declared_ms = max_i64(stored.declared_ms, t->created_ms + 1);
+    }
+    stored.start = (const void *)starts.p;
+    stored.starts_n = starts.n / sizeof *stored.start;
     struct row row = relation_row(&stored, &p->arena);
     facts_put_any(&p->facts, &row);
     bytes_free(&starts);

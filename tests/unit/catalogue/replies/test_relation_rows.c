@@ -68,16 +68,17 @@ static struct request *dismissal(struct world *w, int32_t partition, int64_t off
 static void test_a_declaration_stores_what_leaders_report(void **state)
 {
     struct report_partition seen[] = {
-        {.topic = SLICE_LIT("paid"), .partition = 1, .high_watermark = 3, .leads = true},
+        {.topic = SLICE_LIT("paid"), .partition = 1, .high_watermark = 3},
         {.topic = SLICE_LIT("orders"), .partition = 0, .high_watermark = 7, .leads = true},
         {.topic = SLICE_LIT("orders"), .partition = 1, .high_watermark = 5},
         {.topic = SLICE_LIT("orders"), .partition = 2, .high_watermark = 5, .leads = true},
+        {.topic = SLICE_LIT("orders"), .partition = 1, .leads = true, .has_stale_watermark = true},
         {.topic = SLICE_LIT("gone"), .partition = 0, .high_watermark = 5, .leads = true}};
     struct world w;
     (void)state;
     open_with_topics(&w);
     assert_null(w.b->view->parts.relations);
-    catalogue_set_report(w.a, &(struct report){.partition = seen, .partitions_n = 5});
+    catalogue_set_report(w.a, &(struct report){.partition = seen, .partitions_n = 6});
     world_must(&w, "[" BILLING "]", true);
     const struct view_relation first = *relation(&w, 0);
     assert_true(first.serial != 0 && first.declared_ms == w.now_ms && first.starts_n == 2);
@@ -103,6 +104,19 @@ static void test_a_declaration_stores_what_leaders_report(void **state)
     struct result result = world_delete(&w, DOCUMENT_PRODUCER, "billing", NULL);
     assert_int_equal(view_relations_count(cat_view(w.b)), 1); /* the invariants count the rows */
     result_free(&result);
+    world_close(&w);
+}
+
+/* Otherwise a partition without a stored start would count as new, and be read from its start. */
+static void test_a_declaration_follows_its_topics_whatever_the_clock(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with_topics(&w);
+    const int64_t created_ms = w.now_ms;
+    w.now_ms -= 60000;
+    world_must(&w, "[" BILLING "]", true);
+    assert_true(relation(&w, 0)->declared_ms > created_ms);
     world_close(&w);
 }
 
@@ -266,6 +280,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_declaration_stores_what_leaders_report),
+        cmocka_unit_test(test_a_declaration_follows_its_topics_whatever_the_clock),
         cmocka_unit_test(test_a_save_changes_only_its_relation),
         cmocka_unit_test(test_an_overtaken_save_is_not_applied),
         cmocka_unit_test(test_dismissals),
