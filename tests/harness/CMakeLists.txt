@@ -182,6 +182,16 @@ endforeach()
 add_test(NAME cluster_sim_careless COMMAND cluster_sim --careless --count 2 --quiet)
 set_tests_properties(cluster_sim_careless PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
+# A service's replies, and the list of overdue records.
+target_sources(cluster_sim PRIVATE replies.c replies_check.c)
+writ_link(cluster_sim USES replies)
+foreach(name IN ITEMS lane_take lane_complete_ms broker_report txn_marker_read join_remove_requests join_note_loss
+        progress_new progress_seeks_replies)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+add_test(NAME cluster_sim_replies COMMAND cluster_sim --replies --count 10 --quiet)
+set_tests_properties(cluster_sim_replies PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # some of them once more with sanitizers. The others are divided so that they run side by side.
 set(first_seeds --count 4 --twice)

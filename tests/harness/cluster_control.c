@@ -76,6 +76,12 @@ static void report(struct cluster *c, struct sim_node *n, uint64_t id)
     for (const struct sim_node *other = c->node; other < c->node + c->nodes; other++)
         if (other != n && other->serving && node_runs(c, other))
             add_report(c, other, &a, &r);
+    for (size_t i = 0; i < r.partitions_n; i++) { /* the controller knows a former leader */
+        struct report_partition *p = &r.partition[i];
+        const struct view_topic *t = view_topic_by_name(member_view(n->core), p->topic);
+        p->has_stale_watermark |= t && p->partition < t->partitions_n &&
+                                  t->partition[p->partition].leader_epoch != p->leader_epoch;
+    }
     control_event(c, n, &(struct member_event){.kind = MEMBER_ON_REPORT, .id = id, .report = &r});
     arena_free(&a);
 }

@@ -6,6 +6,7 @@
 #include "flows/flows.h"
 #include "mirror/check.h"
 #include "mirror/mirror.h"
+#include "replies/replies.h"
 #include "webhook/webhooks.h"
 
 enum { TURN_MAX_MS = 1000, REDIAL_MS = 200, RESET_ONE_IN = 150, STOP_MAX_MS = 60000 };
@@ -21,6 +22,11 @@ static int64_t steady_ms(const struct gateway *g)
 static int64_t unix_ms(const struct gateway *g)
 {
     return node_time_ms(sim_of(g)->cluster, sim_of(g)->node);
+}
+
+static bool doubts_time(const struct gateway *g)
+{
+    return !sim_of(g)->node->clock.sure;
 }
 
 static void check_links(struct gateway *g)
@@ -496,6 +502,7 @@ static struct sim_gateway *start_gateway(struct cluster *c, struct sim_node *n)
     s->io =
         (struct gateway_io){.now_ms = steady_ms,
                             .time_ms = unix_ms,
+                            .doubts_time = doubts_time,
                             .random = fill_random,
                             .work = start_job,
                             .has_lease = has_lease,
@@ -532,6 +539,8 @@ void sim_gateway_refresh_view(void *arg)
         webhooks_start(&s->core);
     if (view_documents_of(v, DOCUMENT_LINK, NULL) > 0)
         mirror_start(&s->core);
+    if (view_relations_count(v) > 0)
+        replies_start(&s->core);
 }
 
 void sim_gateway_view(struct cluster *c, struct sim_node *n, const struct view *v)
@@ -570,8 +579,9 @@ void sim_gateway_killed(struct cluster *c, struct sim_node *n)
     gateway_begin_stop(&s->core);
     webhooks_stop(&s->core);
     mirror_stop(&s->core);
+    replies_stop(&s->core);
     sim_http_close_all(s);
-    while (!webhooks_are_stopped(&s->core))
+    while (!webhooks_are_stopped(&s->core) || !replies_are_stopped(&s->core))
         skip_to_next_timer(s);
     gateway_begin_drain(&s->core);
     while (s->jobs_n > 0 || !gateway_is_drained(&s->core))

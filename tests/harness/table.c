@@ -69,6 +69,7 @@ void table_produce(struct cluster *c, struct table_writer *w, const char *topic,
     struct wire_produce_request_topic t = wire_produce_request_topic_default;
     struct wire_produce_request_partition p = wire_produce_request_partition_default;
     req.transactional_id = transactional_id;
+    p.index = w->partition;
     p.records = bytes_slice(&w->batch);
     t.name = slice_str(topic);
     t.partition_data = &p;

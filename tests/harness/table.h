@@ -25,7 +25,7 @@ struct table_writer {
     struct line line; /* the first member */
     int64_t producer_id;
     int16_t epoch;
-    int32_t sequence, n;
+    int32_t partition, sequence, n;
     struct bytes batch; /* that is not acknowledged yet */
     int32_t first_value;
 };
@@ -66,7 +66,7 @@ struct table {
 
 /* Its batch, or a new one. transactional_id: SLICE_NULL outside a transaction. */
 void table_send(struct cluster *c, struct table_writer *w, struct slice transactional_id);
-/* Its batch, to partition 0 of any topic. */
+/* Its batch, to its partition of any topic. */
 void table_produce(struct cluster *c, struct table_writer *w, const char *topic, int node,
                    struct slice transactional_id);
 void table_txn_tick(struct cluster *c, struct table_txn *t); /* table_txn.c */
