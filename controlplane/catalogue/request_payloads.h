@@ -326,7 +326,7 @@ struct request_webhook {
 struct request_relation {
     uint64_t key, serial;
     struct slice
-        data; /* a stored relation: the checkpoint, and as `dismissed` what it accounts for */
+        data; /* a stored relation: the bookmark, and as `dismissed` what it accounts for */
 };
 
 struct request_dismissal {

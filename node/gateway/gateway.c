@@ -74,7 +74,7 @@ void gateway_ask_link_report(struct gateway_threads *g, const struct link_report
         q->done(q->arg, &err);
 }
 
-void gateway_ask_overdue(struct gateway_threads *g, const struct overdue_query *q)
+void gateway_query_overdue(struct gateway_threads *g, const struct overdue_query *q)
 {
     struct err err;
     if (send_question(g, MESSAGE_OVERDUE, q, sizeof *q, &err))

@@ -65,7 +65,7 @@ void gateway_relay(struct gateway_threads *g,
                    const struct relayed_client *client); /* see relay.c */
 void gateway_inspect_source(struct gateway_threads *g, const struct inspect_request *request);
 void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_question *q);
-void gateway_ask_overdue(struct gateway_threads *g, const struct overdue_query *q); /* copies */
+void gateway_query_overdue(struct gateway_threads *g, const struct overdue_query *q); /* copies */
 /* Call it when a reset has emptied the topics: checking then begins again with their next records.
  */
 void gateway_reset_relations(struct gateway_threads *g);

@@ -189,7 +189,7 @@ static void on_link_report(struct gateway_thread *g, struct link_report_question
 static void on_overdue(struct gateway_thread *g, struct overdue_query *q)
 {
     follow_view(g);
-    replies_ask(&g->core, q);
+    replies_query(&g->core, q);
     mem_free(q);
 }
 

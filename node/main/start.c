@@ -294,7 +294,7 @@ static void on_webhook_question(void *arg, const struct webhook_question *q)
 
 static void on_overdue_query(void *arg, const struct overdue_query *q)
 {
-    gateway_ask_overdue(((struct node *)arg)->events_http.gateway, q);
+    gateway_query_overdue(((struct node *)arg)->events_http.gateway, q);
 }
 
 static void on_reset(void *arg)

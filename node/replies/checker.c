@@ -7,7 +7,7 @@
 #include "catalogue/request.h"
 #include "events/loop/shared.h"
 #include "events/loop/state.h"
-#include "replies/checkpoint.h"
+#include "replies/bookmark.h"
 #include "replies/listing.h"
 
 #include <stdio.h>
@@ -48,7 +48,7 @@ struct round {
     int rc;
     struct err err;
     struct relation_status status;
-    struct bytes checkpoint;
+    struct bytes bookmark;
     struct relation_place *accounted;
     size_t accounted_n;
 };
@@ -171,7 +171,7 @@ static void fail_queries(struct checker *c)
     c->queries_n = 0;
 }
 
-void checker_ask(struct checker *c, const struct overdue_query *q)
+void checker_query(struct checker *c, const struct overdue_query *q)
 {
     if (q->limit == 0) {
         respond_with_status(c, q);
@@ -202,19 +202,19 @@ static void on_saved(void *arg, const struct result *result)
         c->save_at_ms = min_i64(c->save_at_ms, gateway_now_ms(c->gateway) + SAVE_MIN_MS);
     }
     if (result->code == ERR_LIMIT)
-        log_limit("replies", "checkpoint", "the progress of a relation cannot be saved",
+        log_limit("replies", "bookmark", "the progress of a relation cannot be saved",
                   LOG_T("why", result->message));
 }
 
-static void send_checkpoint(struct checker *c)
+static void send_bookmark(struct checker *c)
 {
     const struct round *r = &c->round;
     int64_t pause_ms = max_i64(c->progress->join.within_ms / 16, SAVE_MIN_MS);
-    pause_ms = max_i64(pause_ms, (int64_t)r->checkpoint.n / SAVE_BYTES_PER_MS);
+    pause_ms = max_i64(pause_ms, (int64_t)r->bookmark.n / SAVE_BYTES_PER_MS);
     c->save_at_ms = gateway_now_ms(c->gateway) + min_i64(pause_ms, SAVE_MAX_MS);
-    struct relation_save save = {c->key, c->serial, bytes_slice(&r->checkpoint), r->accounted,
+    struct relation_save save = {c->key, c->serial, bytes_slice(&r->bookmark), r->accounted,
                                  r->accounted_n};
-    if (r->checkpoint.n > 0)
+    if (r->bookmark.n > 0)
         c->save =
             c->gateway->io->catalogue.ask(c->gateway, relation_save_request(&save), on_saved, c);
     else
@@ -224,7 +224,7 @@ static void send_checkpoint(struct checker *c)
 
 /* ---- A round ---- */
 
-static bool can_answer(const struct progress *p, const struct waiting_query *w)
+static bool can_respond(const struct progress *p, const struct waiting_query *w)
 {
     return w->is_late || progress_has_reached(p, w->asked_ms);
 }
@@ -239,14 +239,13 @@ static void work(void *arg)
     bool matches = saves || progress_needs_match(p, r->got_ms) ||
                    (p->checked_ms == 0 && !progress_is_advancing(p));
     for (size_t i = 0; i < r->queries_n; i++)
-        matches |= can_answer(p, &r->query[i]);
+        matches |= can_respond(p, &r->query[i]);
     if (matches)
         r->rc = progress_match(p, r->got_ms, &r->err);
     if (saves && !r->rc)
-        r->rc =
-            progress_save(p, c->author, &r->checkpoint, &r->accounted, &r->accounted_n, &r->err);
+        r->rc = progress_save(p, c->author, &r->bookmark, &r->accounted, &r->accounted_n, &r->err);
     for (struct waiting_query *w = r->query; !r->rc && w < r->query + r->queries_n; w++)
-        if (can_answer(p, w))
+        if (can_respond(p, w))
             r->rc = listing_new(p, &w->query, w->asked_ms, &w->listing, &r->err);
     progress_status(p, false, &r->status);
 }
@@ -256,7 +255,7 @@ static void end_round(struct checker *c)
     struct round *r = &c->round;
     poll_clear(&r->poll);
     c->pool->large_polls_n -= r->is_large;
-    bytes_free(&r->checkpoint);
+    bytes_free(&r->bookmark);
     mem_free(r->accounted);
     *r = (struct round){.poll = r->poll};
     c->phase = CHECKER_IDLE;
@@ -304,7 +303,7 @@ static void on_worked(void *arg)
         c->status = r->status;
         collect_times(c);
         if (r->accounted)
-            send_checkpoint(c);
+            send_bookmark(c);
         send_listings(c);
     }
     if (r->rc) {
@@ -345,10 +344,10 @@ static void on_polled(void *arg)
     gateway_work(c->gateway, work, on_worked, c);
 }
 
-/* Another node's checkpoint may account for dismissals that this one has never seen. */
+/* Another node's bookmark may account for dismissals that this one has never seen. */
 static void prepare_progress(struct checker *c, const struct view *v, const struct view_relation *r)
 {
-    bool is_own = r->serial == c->serial || checkpoint_author(r->checkpoint) == c->author;
+    bool is_own = r->serial == c->serial || bookmark_author(r->bookmark) == c->author;
     if (c->progress && (!is_own || !trusts_clock(c) || !progress_follow(c->progress, v, r)))
         forget_progress(c);
     c->serial = r->serial;

@@ -18,7 +18,7 @@ struct checker_pool {
 struct checker *checker_start(struct checker_pool *pool, uint64_t key);
 /* Its queries fail. It frees itself when its background work has ended. */
 void checker_stop(struct checker *c);
-void checker_ask(struct checker *c, const struct overdue_query *q);
+void checker_query(struct checker *c, const struct overdue_query *q);
 void checker_reset(struct checker *c); /* as gateway_reset_relations */
 const struct relation_status *checker_status(const struct checker *c);
 const struct reply_times *checker_times(const struct checker *c);

@@ -87,7 +87,7 @@ int64_t join_oldest_ms(const struct join *j)
 
 /* ---- Matching ---- */
 
-static void answer(struct join *j, struct id_entry *request, const struct id_entry *reply)
+static void close_request(struct join *j, struct id_entry *request, const struct id_entry *reply)
 {
     int64_t taken_ms = max_i64(reply->time_ms - request->time_ms, 0);
     size_t bucket = 0;
@@ -100,23 +100,23 @@ static void answer(struct join *j, struct id_entry *request, const struct id_ent
     request->time_ms = 0;
 }
 
-static bool answer_open_request(void *arg, struct id_entry *request, struct id_entry *reply)
+static bool close_open_request(void *arg, struct id_entry *request, struct id_entry *reply)
 {
     struct join *j = arg;
     if (!join_is_in_reach(j, request, reply->time_ms))
         return false;
     tally(j, request, -1);
-    answer(j, request, reply);
+    close_request(j, request, reply);
     return true;
 }
 
-static bool answer_new_requests(void *arg, struct id_entry *reply, struct id_entry *request)
+static bool close_new_requests(void *arg, struct id_entry *reply, struct id_entry *request)
 {
     struct join *j = arg;
     const struct id_entry *end = j->new_requests.item + j->new_requests.n;
     for (; request < end && request->hash == reply->hash; request++)
         if (request->time_ms != 0 && join_is_in_reach(j, request, reply->time_ms))
-            answer(j, request, reply);
+            close_request(j, request, reply);
     return false;
 }
 
@@ -151,7 +151,7 @@ static void match_new_entries(struct join *j)
         while (at < j->new_requests.n && j->new_requests.item[at].hash < reply->hash)
             at++;
         if (at < j->new_requests.n)
-            answer_new_requests(j, reply, &j->new_requests.item[at]);
+            close_new_requests(j, reply, &j->new_requests.item[at]);
     }
     drop_answered(&j->new_requests);
 }
@@ -196,17 +196,17 @@ static int open_new_requests(struct join *j, struct err *err)
 int join_match(struct join *j, int64_t requests_from_ms, struct err *err)
 {
     const struct id_visitor doubt = {.visit = doubt_open_request, .arg = j},
-                            answer_open = {.visit = answer_open_request, .arg = j},
-                            answer_new = {.visit = answer_new_requests, .arg = j};
+                            close_open = {.visit = close_open_request, .arg = j},
+                            close_new = {.visit = close_new_requests, .arg = j};
     id_entries_sort(&j->new_requests);
     id_entries_sort(&j->new_replies);
     id_entries_sort(&j->new_copies);
     keep_newest(&j->new_replies);
     match_new_entries(j);
-    int rc = entry_table_visit(&j->open, &j->new_replies, &answer_open, err);
+    int rc = entry_table_visit(&j->open, &j->new_replies, &close_open, err);
     if (!rc && j->has_new_loss)
         rc = entry_table_visit(&j->open, NULL, &doubt, err);
-    rc = rc ? rc : entry_table_visit(&j->replies, &j->new_requests, &answer_new, err);
+    rc = rc ? rc : entry_table_visit(&j->replies, &j->new_requests, &close_new, err);
     rc = rc ? rc : open_new_requests(j, err);
     j->replies.expired_ms = requests_from_ms - j->within_ms;
     rc = rc ? rc : entry_table_add(&j->replies, &j->new_replies, err);

@@ -41,7 +41,7 @@ static inline bool join_is_in_reach(const struct join *j, const struct id_entry 
 void join_init(struct join *j, const struct scratch_io *io, const struct gateway *g);
 void join_free(struct join *j);
 
-/* Replies of this time or earlier are missing. `was_seen`: the writer of the checkpoint had read
+/* Replies of this time or earlier are missing. `was_seen`: the writer of the bookmark had read
  * them, so they do not answer the requests that it has held. */
 void join_note_loss(struct join *j, int64_t time_ms, bool was_seen);
 /* No request that is added later became readable before `requests_from_ms`. */

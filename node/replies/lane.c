@@ -44,11 +44,11 @@ static int64_t known_end(const struct lane *l)
 }
 
 struct poll_item lane_request(const struct lane *l, const struct view_topic *t,
-                              int64_t look_back_ms)
+                              int64_t early_from_ms)
 {
     struct poll_item item = {.topic = t, .partition = l->partition, .offset = l->position};
     if (l->phase != LANE_READS)
-        item.lookup_ms = l->phase == LANE_FINDS_END ? POLL_END : max_i64(look_back_ms, 1);
+        item.lookup_ms = l->phase == LANE_FINDS_END ? POLL_END : max_i64(early_from_ms, 1);
     item.max_bytes = l->position < l->resume && !l->is_starved ? HELD_FETCH_BYTES : FETCH_BYTES;
     return item;
 }
@@ -372,7 +372,7 @@ void lane_take(struct lane *l, const struct lane_context *c, const struct poll_i
         return;
     l->has_moved = true;
     if (l->phase == LANE_FINDS_END && l->role == LANE_REPLIES)
-        l->phase = LANE_LOOKS_BACK;
+        l->phase = LANE_FINDS_EARLY;
     else /* any older reply is missing, so such a lane is not complete before its first fetch */
         lane_begin_at(l, l->position, l->role == LANE_REPLIES ? 1 : c->since_ms);
 }

@@ -13,7 +13,7 @@ enum lane_role { LANE_REQUESTS, LANE_REPLIES, LANE_COPIES };
 
 enum lane_phase {
     LANE_FINDS_END,
-    LANE_LOOKS_BACK, /* for the replies that came up to `within` before the beginning */
+    LANE_FINDS_EARLY, /* for the replies that came up to `within` before the beginning */
     LANE_READS,
 };
 
@@ -38,7 +38,7 @@ struct lane {
     struct lane_transaction *transaction; /* those whose end has not been read */
     size_t transactions_n, transactions_cap;
 
-    /* From the checkpoint. Below `resume`, only the held requests are read. */
+    /* From the bookmark. Below `resume`, only the held requests are read. */
     int64_t resume;
     struct id_entries held; /* without hashes; by offset and tag */
     size_t held_at;
@@ -66,7 +66,7 @@ struct lane_context {
 /* Begins with the records from this offset on, which are newer than since_ms. */
 void lane_begin_at(struct lane *l, int64_t offset, int64_t since_ms);
 struct poll_item lane_request(const struct lane *l, const struct view_topic *t,
-                              int64_t look_back_ms);
+                              int64_t early_from_ms);
 void lane_take(struct lane *l, const struct lane_context *c, const struct poll_item *item);
 
 /* The offset below which all committed records have been added to the join. */

@@ -11,7 +11,7 @@ struct poll_call {
     struct poll *poll;
     struct gateway_call *call;
     int32_t node;
-    bool looks_up;
+    bool is_lookup;
     struct poll_item **item;
     size_t n, cap;
     struct buf *frame;
@@ -78,7 +78,7 @@ static void on_response(void *arg, const struct call_result *result)
     struct poll_call *c = arg;
     struct poll *p = c->poll;
     c->call = NULL;
-    if (result->status == CALL_OK && c->looks_up) {
+    if (result->status == CALL_OK && c->is_lookup) {
         take_offsets(c, result->response);
     } else if (result->status == CALL_OK) {
         c->frame = buf_ref(result->frame);
@@ -158,12 +158,12 @@ static void send_lookup(struct poll_call *c)
 static void assign(struct poll *p, struct poll_item *item)
 {
     struct poll_call wanted = {
-        .poll = p, .node = partition_of(item)->leader, .looks_up = item->lookup_ms != 0};
+        .poll = p, .node = partition_of(item)->leader, .is_lookup = item->lookup_ms != 0};
     item->fault = wanted.node < 0 ? "it has no leader" : "its leader does not respond";
     if (wanted.node < 0)
         return;
     struct poll_call *c = p->call;
-    while (c < p->call + p->calls_n && (c->node != wanted.node || c->looks_up != wanted.looks_up))
+    while (c < p->call + p->calls_n && (c->node != wanted.node || c->is_lookup != wanted.is_lookup))
         c++;
     if (c == p->call + p->calls_n)
         p->call[p->calls_n++] = wanted;
@@ -180,7 +180,7 @@ void poll_send(struct poll *p, int32_t max_bytes)
         assign(p, &p->item[(p->rounds + i) % p->n]);
     p->waiting_n = p->calls_n;
     for (size_t i = 0; i < p->calls_n; i++) {
-        if (p->call[i].looks_up)
+        if (p->call[i].is_lookup)
             send_lookup(&p->call[i]);
         else
             send_fetch(&p->call[i], max_bytes);

@@ -155,7 +155,7 @@ bool progress_needs_match(const struct progress *p, int64_t now_ms)
                (int64_t)min_u64(stored_n / MATCH_ENTRIES_PER_MS, MATCH_MAX_MS);
 }
 
-/* A checkpoint resumes `to` no earlier than at the oldest open request, and `with` no earlier than
+/* A bookmark resumes `to` no earlier than at the oldest open request, and `with` no earlier than
  * `within` before that. */
 static void drop_marks(struct progress *p)
 {

@@ -35,7 +35,7 @@ struct progress {
     uint64_t erasures, deleted; /* sums that change if there is something to sweep */
     bool needs_sweep;
     bool is_unsaved;
-    int64_t resave_ms; /* the checkpoint is outdated when checked_ms reaches this; 0: never */
+    int64_t resave_ms; /* the bookmark is outdated when checked_ms reaches this; 0: never */
 };
 
 struct progress_start {
@@ -50,7 +50,7 @@ struct progress_start {
 
 /* ---- progress_start.c ---- */
 
-/* Continues from the relation's checkpoint or declaration if that is possible. */
+/* Continues from the relation's bookmark or declaration if that is possible. */
 struct progress *progress_new(const struct progress_start *start);
 /* Adopts a newer view. False: its offsets no longer mean the same, so it must be freed. */
 bool progress_follow(struct progress *p, const struct view *v, const struct view_relation *r);
@@ -82,7 +82,7 @@ void progress_status(const struct progress *p, bool at_once, struct relation_sta
 /* ---- progress_save.c. Call these directly after progress_match. ---- */
 
 bool progress_can_save(const struct progress *p);
-/* Leaves *out empty if the checkpoint cannot be made small enough. *accounted receives those of
+/* Leaves *out empty if the bookmark cannot be made small enough. *accounted receives those of
  * the relation's dismissals that nobody needs any more; the caller frees it. */
 int progress_save(struct progress *p, uint64_t author, struct bytes *out,
                   struct relation_place **accounted, size_t *accounted_n, struct err *err);

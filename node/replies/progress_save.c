@@ -1,9 +1,9 @@
-/* Makes a checkpoint. It holds the oldest open requests, so that a few that are never answered do
+/* Makes a bookmark. It holds the oldest open requests, so that a few that are never answered do
  * not force the next reader to read everything since then. */
 #include "base/compare.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "replies/checkpoint.h"
+#include "replies/bookmark.h"
 #include "replies/progress.h"
 
 #include <stdlib.h>
@@ -45,13 +45,13 @@ static int64_t hold_requests(const struct lane *l, const struct id_entries *olde
 }
 
 static void save_lanes(const struct progress *p, const struct id_entries *oldest, int64_t cut_ms,
-                       struct checkpoint *c)
+                       struct bookmark *c)
 {
     int64_t requests_from_ms = INT64_MAX;
     for (const struct source *s = p->source; s < p->source + p->sources_n; s++) {
         for (int32_t i = 0; s->role != LANE_COPIES && i < s->lanes_n; i++) {
             const struct lane *l = &s->lane[i];
-            struct saved_lane *to = checkpoint_add_lane(c);
+            struct saved_lane *to = bookmark_add_lane(c);
             *to = (struct saved_lane){.topic = s->id,
                                       .partition = i,
                                       .leader_epoch = l->leader_epoch,
@@ -69,7 +69,7 @@ static void save_lanes(const struct progress *p, const struct id_entries *oldest
     }
 }
 
-static void thin_marks(const struct progress *p, size_t all_n, struct checkpoint *c)
+static void thin_marks(const struct progress *p, size_t all_n, struct bookmark *c)
 {
     size_t marks_n = max_u64(min_u64(all_n / c->n, LANE_MARKS_MAX), 2);
     for (size_t i = 0; i < c->n; i++)
@@ -77,14 +77,14 @@ static void thin_marks(const struct progress *p, size_t all_n, struct checkpoint
 }
 
 /* The lanes of `to` come first. */
-static bool is_read_again(const struct progress *p, const struct checkpoint *c, int32_t partition,
+static bool is_read_again(const struct progress *p, const struct bookmark *c, int32_t partition,
                           int64_t offset)
 {
     return partition < p->source->lanes_n && offset >= c->lane[partition].resume;
 }
 
 /* The next reader would let these answer any request that comes before its first poll. */
-static bool has_only_early_replies(const struct progress *p, const struct checkpoint *c)
+static bool has_only_early_replies(const struct progress *p, const struct bookmark *c)
 {
     size_t i = 0;
     while (i < c->n && c->lane[i].resume == c->lane[i].seen)
@@ -92,7 +92,7 @@ static bool has_only_early_replies(const struct progress *p, const struct checkp
     return i >= (size_t)p->source->lanes_n && i < c->n;
 }
 
-static size_t account_for_dismissals(struct progress *p, const struct checkpoint *c,
+static size_t account_for_dismissals(struct progress *p, const struct bookmark *c,
                                      struct relation_place *accounted)
 {
     const struct view_relation *r = p->relation;
@@ -142,21 +142,21 @@ int progress_save(struct progress *p, uint64_t author, struct bytes *out,
     *accounted_n = 0;
     for (size_t most = HELD_MAX; !rc && out->n == 0 && most > 0; most /= 10) {
         size_t limit = most > held_n ? most - held_n : 1;
-        struct checkpoint c = {.author = author,
-                               .origin = p->origin,
-                               .since_ms = p->since_ms,
-                               .saved_ms = p->matched_ms,
-                               .without_id = p->without_id};
+        struct bookmark c = {.author = author,
+                             .origin = p->origin,
+                             .since_ms = p->since_ms,
+                             .saved_ms = p->matched_ms,
+                             .without_id = p->without_id};
         save_lanes(p, &oldest,
                    oldest.n - held_n >= limit ? oldest.item[limit - 1].time_ms : INT64_MAX, &c);
         thin_marks(p, most > 1 ? ALL_MARKS_MAX : 0, &c); /* held requests leave no other room */
-        checkpoint_encode(&c, out);
-        if (out->n > RELATION_CHECKPOINT_MAX_BYTES)
+        bookmark_encode(&c, out);
+        if (out->n > RELATION_BOOKMARK_MAX_BYTES)
             bytes_clear(out);
         else
             *accounted_n = account_for_dismissals(p, &c, *accounted);
         p->resave_ms = has_only_early_replies(p, &c) ? p->checked_ms + p->join.within_ms / 4 : 0;
-        checkpoint_free(&c);
+        bookmark_free(&c);
     }
     id_entries_free(&oldest);
     p->is_unsaved = false;

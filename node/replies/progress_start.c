@@ -5,7 +5,7 @@
 #include "catalogue/history/partition_history.h"
 #include "policy/delivery/retry.h"
 #include "policy/policy.h"
-#include "replies/checkpoint.h"
+#include "replies/bookmark.h"
 #include "replies/progress.h"
 
 #include <stdio.h>
@@ -51,7 +51,7 @@ static bool is_group_of(const struct producer *service, const struct ladder_name
     return false;
 }
 
-static void follow_ladders(struct progress *p, const char *mark)
+static void follow_group_topics(struct progress *p, const char *mark)
 {
     const struct reply *reply = p->relation->reply;
     char prefix[2 * LADDER_NAME_SIZE];
@@ -84,8 +84,8 @@ static bool follow_topics(struct progress *p)
         if (quarantine)
             follow_topic(p, quarantine, LANE_COPIES, reply_id_in(reply, w));
     }
-    follow_ladders(p, LADDER_DEAD_MARK);
-    follow_ladders(p, LADDER_RUNG_MARK);
+    follow_group_topics(p, LADDER_DEAD_MARK);
+    follow_group_topics(p, LADDER_RUNG_MARK);
     return are_known;
 }
 
@@ -141,7 +141,7 @@ static void drop_dismissed(struct progress *p)
 
 /* ---- Beginning ---- */
 
-static size_t count_saved_lanes(const struct checkpoint *c, const struct source *s, size_t *first)
+static size_t count_saved_lanes(const struct bookmark *c, const struct source *s, size_t *first)
 {
     size_t n = 0;
     for (*first = 0; *first < c->n && !is_same_topic(&c->lane[*first].topic, &s->id);)
@@ -151,7 +151,7 @@ static size_t count_saved_lanes(const struct checkpoint *c, const struct source 
     return n;
 }
 
-static bool can_resume(const struct progress *p, const struct checkpoint *c)
+static bool can_resume(const struct progress *p, const struct bookmark *c)
 {
     for (const struct source *s = p->source; s < p->source + checked_topics_n(p); s++) {
         size_t first, n = count_saved_lanes(c, s, &first);
@@ -179,7 +179,7 @@ static void resume_lane(struct lane *l, struct saved_lane *saved)
     }
 }
 
-static void resume(struct progress *p, struct checkpoint *c)
+static void resume(struct progress *p, struct bookmark *c)
 {
     p->origin = c->origin;
     p->since_ms = c->since_ms;
@@ -233,7 +233,7 @@ static void begin_as_declared(struct progress *p)
             struct lane *l = &s->lane[at->partition];
             time_marks_free(&l->marks);
             l->position = at->offset;
-            l->phase = LANE_LOOKS_BACK;
+            l->phase = LANE_FINDS_EARLY;
             if (s->role == LANE_REQUESTS)
                 lane_begin_at(l, at->offset, p->since_ms);
         }
@@ -245,7 +245,7 @@ static void begin_as_declared(struct progress *p)
 }
 
 /* A new topic of `to` is read from its start, so the replies since then are needed too. */
-static void begin_after(struct progress *p, const struct checkpoint *c)
+static void begin_after(struct progress *p, const struct bookmark *c)
 {
     int64_t created_ms = p->source->topic->created_ms;
     begin(p, RELATION_HISTORY,
@@ -256,21 +256,21 @@ static void begin_after(struct progress *p, const struct checkpoint *c)
 static void choose_beginning(struct progress *p, bool is_reset)
 {
     const struct view_relation *r = p->relation;
-    struct checkpoint c;
-    bool is_saved = checkpoint_decode(r->checkpoint, p->started_ms, &c);
+    struct bookmark c;
+    bool is_saved = bookmark_decode(r->bookmark, p->started_ms, &c);
     if (is_reset)
         begin(p, RELATION_RESET, p->started_ms, INT64_MIN);
     else if (is_saved && can_resume(p, &c))
         resume(p, &c);
     else if (is_saved)
         begin_after(p, &c);
-    else if (r->declared_ms == 0 || r->checkpoint.n > 0)
+    else if (r->declared_ms == 0 || r->bookmark.n > 0)
         begin(p, RELATION_RESTORED, p->started_ms, INT64_MAX);
     else if (has_new_history_since(p, r->declared_ms))
         begin(p, RELATION_HISTORY, p->started_ms, INT64_MAX);
     else
         begin_as_declared(p);
-    checkpoint_free(&c);
+    bookmark_free(&c);
 }
 
 static void release_view(struct progress *p)

@@ -82,12 +82,12 @@ void replies_start(struct gateway *g)
     on_view(gateway_service(g, &service));
 }
 
-void replies_ask(struct gateway *g, const struct overdue_query *q)
+void replies_query(struct gateway *g, const struct overdue_query *q)
 {
     struct checker *c = checker_of(&current_replies(g)->by_key, q->key);
     struct err err;
     if (c) {
-        checker_ask(c, q);
+        checker_query(c, q);
     } else {
         (void)err_set(&err, ERR_UNAVAILABLE, "this node does not check these replies");
         q->done(q->arg, NULL, &err);

@@ -10,7 +10,7 @@ struct gateway;
 
 /* Starts checking this node's relations, and follows the view from then on. It may be repeated. */
 void replies_start(struct gateway *g);
-void replies_ask(struct gateway *g, const struct overdue_query *q);
+void replies_query(struct gateway *g, const struct overdue_query *q);
 void replies_reset(struct gateway *g); /* as gateway_reset_relations */
 void replies_metrics(struct gateway *g, struct metric_set *out);
 void replies_stop(struct gateway *g);

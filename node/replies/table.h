@@ -17,7 +17,7 @@ struct id_entry {
     uint16_t partition;
     uint16_t tag : 13;         /* a request: which of its IDs; a copy: which topic */
     uint16_t is_doubtful : 1;  /* its reply may have been removed unseen */
-    uint16_t was_held : 1;     /* a checkpoint has listed it as unanswered */
+    uint16_t was_held : 1;     /* a bookmark has listed it as unanswered */
     uint16_t was_measured : 1; /* an earlier reader may have counted its reply in the metrics */
 };
 

@@ -59,7 +59,7 @@ static const struct cluster_plant shop_plants[] = {
     {PLANT_ABORTED_RECORD_COUNTS, "201", "a record of an aborted transaction counts"},
     {PLANT_UNREAD_IS_UNANSWERED, "200", "orders become overdue while a partition is unreadable"},
     {PLANT_DISMISSAL_IGNORED, "200", "a dismissed record stays on the list"},
-    {PLANT_HELD_ORDERS_FORGOTTEN, "201", "the next node forgets the orders in a checkpoint"},
+    {PLANT_HELD_ORDERS_FORGOTTEN, "201", "the next node forgets the orders in a bookmark"},
     {PLANT_ORDERS_BEGIN_FIRST, "200",
      "orders are checked from before the first reply that is read"},
     {PLANT_REMOVED_REPLY_IGNORED, "200", "a reply that was deleted unseen counts as missing"},
@@ -326,12 +326,12 @@ static void query_overdue(struct cluster *c)
     shop->query.sent_us = c->now_us;
     shop->query.version = gateway_view(g)->version;
     shop->is_querying = true;
-    replies_ask(g, &(struct overdue_query){.key = shop->model.key,
-                                           .limit = 1 + cluster_random(c, SHOP_PAGE_MAX),
-                                           .after = shop->after,
-                                           .at_once = shop->query.at_once,
-                                           .done = on_overdue_page,
-                                           .arg = c});
+    replies_query(g, &(struct overdue_query){.key = shop->model.key,
+                                             .limit = 1 + cluster_random(c, SHOP_PAGE_MAX),
+                                             .after = shop->after,
+                                             .at_once = shop->query.at_once,
+                                             .done = on_overdue_page,
+                                             .arg = c});
     sim_gateway_schedule(c->gateways->of[shop->node]);
 }
 

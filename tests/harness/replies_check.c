@@ -120,7 +120,7 @@ static void note_beginning(const struct cluster *c, struct shop *s, const struct
     for (int i = 0; i < SHOP_PARTITIONS; i++) {
         struct shop_log *log = &s->log[ORDERS][i];
         bool is_exact = is_stored[i] && replies_n == (SHOP_TOPICS - 1) * SHOP_PARTITIONS;
-        if (log->included_from < 0 && (is_exact || r->checkpoint.n > 0)) {
+        if (log->included_from < 0 && (is_exact || r->bookmark.n > 0)) {
             log->included_from = log->end;
             s->begun_us = c->now_us;
         }

@@ -77,9 +77,8 @@ bool relation_read_content(struct slice content, struct arena *a, struct view_re
 
 struct request *relation_save_request(const struct relation_save *save)
 {
-    const struct view_relation data = {.checkpoint = save->checkpoint,
-                                       .dismissed = save->accounted,
-                                       .dismissed_n = save->accounted_n};
+    const struct view_relation data = {
+        .bookmark = save->bookmark, .dismissed = save->accounted, .dismissed_n = save->accounted_n};
     struct request *r = request_new(REQUEST_RELATION_SAVE);
     r->relation = (struct request_relation){save->key, save->serial, content_of(&data, &r->arena)};
     return r;

@@ -9,7 +9,7 @@
 struct request;
 
 enum {
-    RELATION_CHECKPOINT_MAX_BYTES = 128 << 10,
+    RELATION_BOOKMARK_MAX_BYTES = 128 << 10,
     RELATION_DISMISSED_MAX = 10000,
     RELATION_STARTS_MAX = 65536, /* that one change stores, for all its relations */
 };
@@ -36,7 +36,7 @@ struct view_relation {
      * The first save removes them. */
     const struct relation_place *start;
     size_t starts_n;
-    struct slice checkpoint; /* node/replies/checkpoint.h; empty before the first save */
+    struct slice bookmark; /* node/replies/bookmark.h; empty before the first save */
     /* Records of `to` that the team has dismissed, and that no save has accounted for yet. */
     const struct relation_place *dismissed;
     size_t dismissed_n;
@@ -68,11 +68,11 @@ int32_t view_relation_node(const struct view *v, const struct view_relation *r);
 struct relation_save {
     uint64_t key;
     uint64_t serial; /* the save is rejected unless this is still the relation's */
-    struct slice checkpoint;
+    struct slice bookmark;
     const struct relation_place *accounted; /* these are removed from `dismissed` */
     size_t accounted_n;
 };
-/* A node's request to store a checkpoint. It copies its argument. A save does not advance the
+/* A node's request to store a bookmark. It copies its argument. A save does not advance the
  * catalogue's version, so two views of one version can differ in the stored part of a relation.
  * After a save the node publishes the new view before it responds, unless it lags by seconds. */
 struct request *relation_save_request(const struct relation_save *save);

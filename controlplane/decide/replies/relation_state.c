@@ -171,10 +171,10 @@ static void keep_unaccounted(struct plan *p, const struct view_relation *was,
 }
 
 /* A request is sent again if its response was lost. */
-static bool is_repeated(const struct view_relation *was, uint64_t serial, struct slice checkpoint)
+static bool is_repeated(const struct view_relation *was, uint64_t serial, struct slice bookmark)
 {
     return (serial ? was->serial == serial + 1 : (uint32_t)was->serial == 1) &&
-           slice_eq(was->checkpoint, checkpoint);
+           slice_eq(was->bookmark, bookmark);
 }
 
 void decide_relation_save(struct plan *p)
@@ -188,7 +188,7 @@ void decide_relation_save(struct plan *p)
     } else if (!was) {
         outcome_set(p->out, ERR_NOT_FOUND, "not-found", "the relation is no longer declared");
     } else if (was->serial != r->serial) {
-        if (!is_repeated(was, r->serial, now.checkpoint))
+        if (!is_repeated(was, r->serial, now.bookmark))
             outcome_set(p->out, ERR_CONFLICT, "if-version",
                         "the relation was saved or declared again meanwhile");
     } else if (may_store(p)) {

@@ -1,1 +1,1 @@
-writ_fuzzer(NAME replies_checkpoint SOURCES fuzz_checkpoint.c USES replies)
+writ_fuzzer(NAME replies_bookmark SOURCES fuzz_bookmark.c USES replies)

@@ -501,7 +501,7 @@ static void recode_relation(struct codec_run *run, struct slice in)
     struct view_relation v = {.declared_ms = 9,
                               .start = places,
                               .starts_n = 3,
-                              .checkpoint = TEXT("checkpoint"),
+                              .bookmark = TEXT("bookmark"),
                               .dismissed = places,
                               .dismissed_n = 1};
     if (!in.p || relation_read_content(in, &run->arena, &v))

@@ -192,12 +192,11 @@ static void expect_outcome(struct result r, const char *reason)
     "[{\"kind\":\"Grant\",\"name\":\"" name "\",\"principals\":[" who                              \
     "],\"operations\":[\"read\"],\"topics\":[\"*\"]" more "}]"
 
-static struct result save_relation(struct world *w, const char *checkpoint)
+static struct result save_relation(struct world *w, const char *bookmark)
 {
     const struct view_relation *r = view_relation_at(cat_view(w->a), 0);
-    return world_do(w,
-                    relation_save_request(&(struct relation_save){
-                        .key = r->key, .serial = r->serial, .checkpoint = slice_str(checkpoint)}));
+    return world_do(w, relation_save_request(&(struct relation_save){
+                           .key = r->key, .serial = r->serial, .bookmark = slice_str(bookmark)}));
 }
 
 static void test_a_full_catalogue_stops_no_node_revocation_or_deletion(void **state)

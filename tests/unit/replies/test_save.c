@@ -1,6 +1,6 @@
-/* What a checkpoint keeps, and when the next one is due. */
+/* What a bookmark keeps, and when the next one is due. */
 #include "base/mem.h"
-#include "replies/checkpoint.h"
+#include "replies/bookmark.h"
 #include "replies/progress.h"
 
 #include <setjmp.h>
@@ -76,21 +76,21 @@ static void read_until(struct lane *l, int64_t end, int64_t now_ms)
     lane_take(l, &c, &item);
 }
 
-static struct checkpoint save(struct progress *p)
+static struct bookmark save(struct progress *p)
 {
     struct bytes data = {0};
     struct relation_place *accounted;
     size_t accounted_n;
-    struct checkpoint c;
+    struct bookmark c;
     struct err err;
     assert_int_equal(progress_save(p, 1, &data, &accounted, &accounted_n, &err), 0);
-    assert_true(checkpoint_decode(bytes_slice(&data), INT64_MAX, &c));
+    assert_true(bookmark_decode(bytes_slice(&data), INT64_MAX, &c));
     bytes_free(&data);
     mem_free(accounted);
     return c;
 }
 
-/* Partition 1 was far behind when the last checkpoint was made, so it has older requests. */
+/* Partition 1 was far behind when the last bookmark was made, so it has older requests. */
 static void test_a_held_request_stays_held(void **state)
 {
     struct progress *p = begin();
@@ -106,11 +106,11 @@ static void test_a_held_request_stays_held(void **state)
                                                                 .offset = offset,
                                                                 .partition = 1});
     assert_int_equal(join_match(&p->join, START_MS, &err), 0);
-    struct checkpoint c = save(p);
+    struct bookmark c = save(p);
     assert_int_equal(c.lane[0].held.n, 1);
     assert_int_equal(c.lane[0].held.item[0].offset, 7);
     assert_int_equal(c.lane[1].resume, 100);
-    checkpoint_free(&c);
+    bookmark_free(&c);
     progress_free(p);
 }
 
@@ -128,10 +128,10 @@ static void test_an_idle_relation_is_saved_until_its_last_reply_is_too_old(void 
         read_until(&p->source[1].lane[0], 101, now_ms);
         assert_int_equal(progress_match(p, now_ms, &err), 0);
         if (p->is_unsaved) {
-            struct checkpoint c = save(p);
+            struct bookmark c = save(p);
             resume = c.lane[2].resume;
             saves_n++;
-            checkpoint_free(&c);
+            bookmark_free(&c);
         }
     }
     assert_int_equal(resume, 101);

@@ -48,10 +48,10 @@ static enum err_code submit(struct world *w, struct request *r)
     return code;
 }
 
-static struct request *save_of(const struct view_relation *r, const char *checkpoint)
+static struct request *save_of(const struct view_relation *r, const char *bookmark)
 {
     return relation_save_request(&(struct relation_save){
-        .key = r->key, .serial = r->serial, .checkpoint = slice_str(checkpoint)});
+        .key = r->key, .serial = r->serial, .bookmark = slice_str(bookmark)});
 }
 
 static struct request *dismissal(struct world *w, int32_t partition, int64_t offset)
@@ -147,12 +147,12 @@ static void test_a_save_changes_only_its_relation(void **state)
 
     catalogue_snapshot(w.a, &image);
     sites_put_back(&w, bytes_slice(&image));
-    assert_true(slice_eq_str(relation(&w, 0)->checkpoint, "three"));
+    assert_true(slice_eq_str(relation(&w, 0)->bookmark, "three"));
     bytes_clear(&image);
     assert_int_equal(catalogue_save(w.a, &image, NULL), 0);
     assert_null(strstr(bytes_cstr(&image), META_RELATION));
     bytes_clear(&image);
-    for (int i = 0; i <= RELATION_CHECKPOINT_MAX_BYTES; i++)
+    for (int i = 0; i <= RELATION_BOOKMARK_MAX_BYTES; i++)
         bytes_add_u8(&image, 'x');
     assert_int_equal(submit(&w, save_of(relation(&w, 0), bytes_cstr(&image))), ERR_INVALID);
     bytes_free(&image);
@@ -273,7 +273,7 @@ static void test_each_primary_begins_again(void **state)
     assert_true(relation(b, 0)->serial != 0 && relation(b, 0)->declared_ms == 0);
     assert_int_equal(relation(b, 0)->dismissed_n, 1);
     (void)sites_copy(b, a);
-    assert_true(relation(a, 0)->serial == 0 && relation(a, 0)->checkpoint.n == 0);
+    assert_true(relation(a, 0)->serial == 0 && relation(a, 0)->bookmark.n == 0);
 }
 
 int main(void)

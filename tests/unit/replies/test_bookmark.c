@@ -1,5 +1,5 @@
-/* Marks and checkpoints: thinning and saving never make a record's period wrong. */
-#include "replies/checkpoint.h"
+/* Marks and bookmarks: thinning and saving never make a record's period wrong. */
+#include "replies/bookmark.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,13 +39,13 @@ static void test_thinned_marks_contain_the_true_time(void **state)
 
 static void encode_example(struct bytes *out)
 {
-    struct checkpoint c = {.author = 7,
-                           .origin = RELATION_HISTORY,
-                           .since_ms = START_MS,
-                           .saved_ms = START_MS + DAY_S * 1000,
-                           .without_id = 3};
+    struct bookmark c = {.author = 7,
+                         .origin = RELATION_HISTORY,
+                         .since_ms = START_MS,
+                         .saved_ms = START_MS + DAY_S * 1000,
+                         .without_id = 3};
     for (int32_t i = 0; i < 3; i++) {
-        struct saved_lane *l = checkpoint_add_lane(&c);
+        struct saved_lane *l = bookmark_add_lane(&c);
         *l = (struct saved_lane){.topic.bytes = {i < 2 ? 1 : 2},
                                  .partition = i % 2,
                                  .leader_epoch = 5,
@@ -58,30 +58,30 @@ static void encode_example(struct bytes *out)
                                                       .slack_ms = 1000,
                                                       .tag = 2,
                                                       .is_doubtful = true});
-    checkpoint_encode(&c, out);
-    checkpoint_free(&c);
+    bookmark_encode(&c, out);
+    bookmark_free(&c);
 }
 
-static void test_a_checkpoint_is_read_as_written(void **state)
+static void test_a_bookmark_is_read_as_written(void **state)
 {
     struct bytes first = {0}, second = {0};
-    struct checkpoint c;
+    struct bookmark c;
     (void)state;
     encode_example(&first);
-    assert_true(checkpoint_decode(bytes_slice(&first), INT64_MAX, &c));
+    assert_true(bookmark_decode(bytes_slice(&first), INT64_MAX, &c));
     assert_int_equal(c.lane[1].topic.bytes[0], 1);
     assert_true(c.lane[1].held.item[0].was_held && c.lane[1].held.item[0].partition == 1);
-    checkpoint_encode(&c, &second);
+    bookmark_encode(&c, &second);
     assert_true(slice_eq(bytes_slice(&first), bytes_slice(&second)));
-    checkpoint_free(&c);
+    bookmark_free(&c);
 
-    assert_true(checkpoint_decode(bytes_slice(&first), START_MS + 5, &c)); /* a corrected clock */
+    assert_true(bookmark_decode(bytes_slice(&first), START_MS + 5, &c)); /* a corrected clock */
     assert_int_equal(time_marks_period(&c.lane[0].marks, 1000).until_ms, START_MS + 5);
     assert_int_equal(c.lane[1].held.item[0].time_ms, START_MS + 5);
-    checkpoint_free(&c);
+    bookmark_free(&c);
 
-    assert_false(checkpoint_decode(slice_of(first.p, first.n - 1), INT64_MAX, &c));
-    checkpoint_free(&c);
+    assert_false(bookmark_decode(slice_of(first.p, first.n - 1), INT64_MAX, &c));
+    bookmark_free(&c);
     bytes_free(&first);
     bytes_free(&second);
 }
@@ -89,6 +89,6 @@ static void test_a_checkpoint_is_read_as_written(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_thinned_marks_contain_the_true_time),
-                                       cmocka_unit_test(test_a_checkpoint_is_read_as_written)};
+                                       cmocka_unit_test(test_a_bookmark_is_read_as_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

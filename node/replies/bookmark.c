@@ -1,27 +1,27 @@
-#include "replies/checkpoint.h"
+#include "replies/bookmark.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 
-enum { CHECKPOINT_VERSION = 1, HEAD_BYTES = 9, VARINT_MAX_BYTES = 10 };
+enum { BOOKMARK_VERSION = 1, HEAD_BYTES = 9, VARINT_MAX_BYTES = 10 };
 #define NUMBER_MAX (INT64_MAX / 4) /* of offsets and times, so that their sums cannot overflow */
 
-struct saved_lane *checkpoint_add_lane(struct checkpoint *c)
+struct saved_lane *bookmark_add_lane(struct bookmark *c)
 {
     MEM_ROOM(c->lane, c->n, c->cap, 16);
     c->lane[c->n] = (struct saved_lane){0};
     return &c->lane[c->n++];
 }
 
-void checkpoint_free(struct checkpoint *c)
+void bookmark_free(struct bookmark *c)
 {
     for (size_t i = 0; i < c->n; i++) {
         time_marks_free(&c->lane[i].marks);
         id_entries_free(&c->lane[i].held);
     }
     mem_free(c->lane);
-    *c = (struct checkpoint){0};
+    *c = (struct bookmark){0};
 }
 
 /* ---- Writing. Each number is the difference from a related one. ---- */
@@ -58,9 +58,9 @@ static void put_lane(struct bytes *out, const struct saved_lane *l, int64_t save
     }
 }
 
-void checkpoint_encode(const struct checkpoint *c, struct bytes *out)
+void bookmark_encode(const struct bookmark *c, struct bytes *out)
 {
-    bytes_add_u8(out, CHECKPOINT_VERSION);
+    bytes_add_u8(out, BOOKMARK_VERSION);
     bytes_add_be64(out, c->author);
     put(out, c->origin, 0);
     put(out, c->since_ms, 0);
@@ -125,9 +125,9 @@ static void get_held(struct decoder *d, struct saved_lane *l)
     }
 }
 
-static void get_lane(struct decoder *d, struct checkpoint *c)
+static void get_lane(struct decoder *d, struct bookmark *c)
 {
-    struct saved_lane *l = checkpoint_add_lane(c);
+    struct saved_lane *l = bookmark_add_lane(c);
     l->partition = (int32_t)get(d, 0, UINT16_MAX - 1);
     if (l->partition == 0 && d->rest.n >= sizeof l->topic.bytes) {
         memcpy(l->topic.bytes, d->rest.p, sizeof l->topic.bytes);
@@ -145,14 +145,14 @@ static void get_lane(struct decoder *d, struct checkpoint *c)
     get_held(d, l);
 }
 
-uint64_t checkpoint_author(struct slice data)
+uint64_t bookmark_author(struct slice data)
 {
-    return data.n >= HEAD_BYTES && data.p[0] == CHECKPOINT_VERSION ? be64_get(data.p + 1) : 0;
+    return data.n >= HEAD_BYTES && data.p[0] == BOOKMARK_VERSION ? be64_get(data.p + 1) : 0;
 }
 
-bool checkpoint_decode(struct slice data, int64_t now_ms, struct checkpoint *out)
+bool bookmark_decode(struct slice data, int64_t now_ms, struct bookmark *out)
 {
-    *out = (struct checkpoint){.author = checkpoint_author(data)};
+    *out = (struct bookmark){.author = bookmark_author(data)};
     if (out->author == 0)
         return false;
     struct decoder d = {.rest = slice_from(data, HEAD_BYTES), .now_ms = now_ms};

@@ -1,6 +1,6 @@
-/* A relation's checkpoint: what is accepted keeps its rules, and is written and read again. */
+/* A relation's bookmark: what is accepted keeps its rules, and is written and read again. */
 #include "base/check.h"
-#include "replies/checkpoint.h"
+#include "replies/bookmark.h"
 
 static void check_lane(const struct saved_lane *l)
 {
@@ -14,19 +14,19 @@ static void check_lane(const struct saved_lane *l)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const int64_t now_ms = INT64_C(1800000000000);
-    struct checkpoint c, again = {0};
+    struct bookmark c, again = {0};
     struct bytes first = {0}, second = {0};
-    if (checkpoint_decode(slice_of(data, size), now_ms, &c)) {
+    if (bookmark_decode(slice_of(data, size), now_ms, &c)) {
         for (size_t i = 0; i < c.n; i++)
             check_lane(&c.lane[i]);
-        checkpoint_encode(&c, &first);
-        ASSERT(checkpoint_decode(bytes_slice(&first), now_ms, &again));
-        checkpoint_encode(&again, &second);
+        bookmark_encode(&c, &first);
+        ASSERT(bookmark_decode(bytes_slice(&first), now_ms, &again));
+        bookmark_encode(&again, &second);
         ASSERT(slice_eq(bytes_slice(&first), bytes_slice(&second)));
     }
     bytes_free(&first);
     bytes_free(&second);
-    checkpoint_free(&c);
-    checkpoint_free(&again);
+    bookmark_free(&c);
+    bookmark_free(&again);
     return 0;
 }

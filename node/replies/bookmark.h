@@ -1,7 +1,7 @@
 /* What a reader of a relation saves, so that another can rebuild its state from the logs
  * (docs/internals/formats.md). It has offsets and times, and nothing that depends on an ID. */
-#ifndef REPLIES_CHECKPOINT_H
-#define REPLIES_CHECKPOINT_H
+#ifndef REPLIES_BOOKMARK_H
+#define REPLIES_BOOKMARK_H
 
 #include "replies/marks.h"
 #include "replies/query.h"
@@ -17,7 +17,7 @@ struct saved_lane {
     struct id_entries held;  /* the open requests below `resume`, by offset and tag */
 };
 
-struct checkpoint {
+struct bookmark {
     uint64_t author;
     enum relation_origin origin;
     int64_t since_ms, saved_ms;
@@ -26,12 +26,12 @@ struct checkpoint {
     size_t n, cap;
 };
 
-struct saved_lane *checkpoint_add_lane(struct checkpoint *c); /* zeroed */
-void checkpoint_encode(const struct checkpoint *c, struct bytes *out);
+struct saved_lane *bookmark_add_lane(struct bookmark *c); /* zeroed */
+void bookmark_encode(const struct bookmark *c, struct bytes *out);
 /* Times after `now_ms`, which a wrong clock has written, become that. Returns false if the bytes
  * break a rule above. *out must be freed in any case. */
-bool checkpoint_decode(struct slice data, int64_t now_ms, struct checkpoint *out);
-uint64_t checkpoint_author(struct slice data); /* 0: it is no checkpoint */
-void checkpoint_free(struct checkpoint *c);
+bool bookmark_decode(struct slice data, int64_t now_ms, struct bookmark *out);
+uint64_t bookmark_author(struct slice data); /* 0: it is no bookmark */
+void bookmark_free(struct bookmark *c);
 
 #endif
