@@ -142,7 +142,7 @@ static int32_t take_due_id(struct cluster *c, int64_t *due_us)
     return 0;
 }
 
-/* Some orders are free, have no ID or are tombstones. */
+/* Some orders are free, have no ID or are tombstones. Some histories have old timestamps. */
 static void add_shop_record(struct cluster *c, struct wire_batch_builder *b, int topic, int32_t id)
 {
     uint64_t kind = topic == ORDERS ? cluster_random(c, 20) : 9;
@@ -150,7 +150,7 @@ static void add_shop_record(struct cluster *c, struct wire_batch_builder *b, int
     struct slice value = slice_str(kind == 0 || topic == REFUSED
                                        ? quoted(c, "{'total':1}")
                                        : quoted(c, "{'id':'#%d#','total':%d}", id, kind != 1));
-    int64_t time_ms = c->now_us / 1000 - (shop->model.has_old_times ? 3600000 : 0);
+    int64_t time_ms = c->now_us / 1000 - (c->options.seed % 3 == 0 ? 3600000 : 0);
     wire_batch_builder_add(b, time_ms, key, kind == 2 ? SLICE_NULL : value, NULL, 0);
 }
 
@@ -358,7 +358,6 @@ static void open_shop(struct cluster *c)
 {
     shop = MEM_NEW(struct shop_clients);
     shop->cluster = c;
-    shop->model.has_old_times = c->options.seed % 3 == 0;
     for (int i = 0; i < SHOP_PARTITIONS; i++)
         shop->model.log[ORDERS][i].excluded_end = shop->model.log[ORDERS][i].included_from = -1;
     for (int topic = 0; topic < SHOP_TOPICS; topic++)

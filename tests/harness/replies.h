@@ -22,7 +22,7 @@ extern const char *const shop_topic[SHOP_TOPICS];
 struct shop_record {
     int32_t id;          /* 0: a marker, or an order that needs no reply */
     int64_t producer_id; /* of a transaction that is open; otherwise -1 */
-    int64_t stored_us;
+    int64_t timestamp_ms, stored_us;
     int64_t committed_us;                 /* 0: its transaction is open or aborted */
     int64_t readable_us;                  /* the last stable offset passed it; 0: not yet */
     const struct shop_record *next_reply; /* the next older one with this ID */
@@ -43,11 +43,10 @@ struct shop_log {
 struct shop {
     struct shop_log log[SHOP_TOPICS][SHOP_PARTITIONS];
     const struct shop_record *newest_reply[SHOP_IDS];
-    int64_t begun_us;   /* checking had begun by then; 0: not known yet */
-    bool has_old_times; /* the producers' timestamps are an hour behind */
-    uint64_t key;       /* of the relation; 0: it is not declared yet */
-    bool has_cuts;      /* replies may have been deleted */
-    uint32_t round;     /* of reading the list from its beginning */
+    int64_t begun_us; /* checking had begun by then; 0: not known yet */
+    uint64_t key;     /* of the relation; 0: it is not declared yet */
+    bool has_cuts;    /* replies may have been deleted */
+    uint32_t round;   /* of reading the list from its beginning */
 };
 
 /* What is known about a query when it is made. */

@@ -37,6 +37,7 @@ static void note_shop_record(const struct shop_scan *s, const struct wire_batch 
     bool is_free =
         s->topic == ORDERS && id > 0 && memmem(stored->value.p, stored->value.n, ":0}", 3);
     r->id = id > 0 && !is_free ? id : 0;
+    r->timestamp_ms = wire_record_timestamp(batch, stored);
     if (batch->attributes & WIRE_BATCH_TRANSACTIONAL)
         r->producer_id = batch->producer_id;
     else
@@ -159,12 +160,14 @@ static bool is_answered(const struct cluster *c, const struct shop *s,
 {
     int64_t early_us = WITHIN_MIN_MS * INT64_C(1000) - tolerance_us(c);
     int64_t from_us = order->readable_us - (tolerance_us(c) < 0 || early_us < 0 ? 0 : early_us);
-    if (s->has_old_times) /* replies before the beginning are found by their timestamps */
-        from_us = max_i64(from_us, s->begun_us ? min_i64(order->readable_us, s->begun_us)
-                                               : order->readable_us);
-    for (const struct shop_record *r = s->newest_reply[order->id]; r; r = r->next_reply)
-        if (r->committed_us && r->committed_us < until_us && r->stored_us >= from_us)
+    int64_t begun_us = s->begun_us ? s->begun_us : c->now_us;
+    for (const struct shop_record *r = s->newest_reply[order->id]; r; r = r->next_reply) {
+        /* A reply from before the beginning is found only by its timestamp. */
+        bool is_read = r->stored_us >= min_i64(order->readable_us, begun_us) ||
+                       r->timestamp_ms * 1000 >= begun_us - early_us;
+        if (is_read && r->committed_us && r->committed_us < until_us && r->stored_us >= from_us)
             return true;
+    }
     return false;
 }
 
