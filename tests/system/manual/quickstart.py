@@ -50,7 +50,7 @@ def test_personal_settings():
         pathlib.Path(home, ".config/kcat.conf").write_text("security.protocol=ssl\n", encoding="utf-8")
         pathlib.Path(home, ".curlrc").write_text("--fail\n", encoding="utf-8")
         done = quickstart(home, HOME=home, PIP_NO_INDEX="1")
-        assert done.returncode == 0 and "\n12. " in done.stdout, done
+        assert done.returncode == 0 and "\n12. " in done.stdout and "ord-10207, which has no payment" in done.stdout, done
 
 
 def test_client_logs():
