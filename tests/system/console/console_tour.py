@@ -13,6 +13,7 @@ CASE_DEFAULTS = needs("chromium")
 VIEWS = {
     "": "Overview",
     "map": "storefront",
+    "map/overdue": "ord-10207",
     "topics": "sales.orders",
     "topics/sales.orders": "currency",
     "topics/sales.orders/connect": "sales.orders/records",

@@ -10,7 +10,7 @@ export const CHAIN_NODES_MAX = 1000;
 const BOX = { height: 76, widthMin: 104, widthMax: 240, padding: 14 };
 const CHARACTER_WIDTH = { name: 8.2, note: 6.4 };
 /** Labels fill an ordinary gap, and would hide the band of a reply. */
-const GAP = { column: 54, columnWithReply: 104, row: 26 };
+const GAP = { column: 54, columnWithReply: 88, row: 26 };
 const MARGIN = 6;
 const SWEEPS = 8;
 
