@@ -5,7 +5,12 @@
  *
  * usage: bench_everyday TOPIC PARTITIONS VALUES RATE SECS PID[,PID...] [KEY=VALUE...]
  *
- * A RATE of 0 is unlimited. The PIDs are the servers', and the settings are librdkafka's. */
+ * A RATE of 0 is unlimited. The PIDs are the servers', and the settings are librdkafka's, after any
+ * of these, in this order:
+ *
+ *     bench.first-id=N   numbers the values, which begin with {"id":"UUID, in the UUID's first part
+ *     bench.records=N    ends the measurement after so many records
+ *     bench.consumers=N  has fewer consumers */
 #include "../lib/read_file.h"
 #include "base/minmax.h"
 #include "values_file.h"
@@ -40,6 +45,9 @@ struct job {
     double rate;
     rd_kafka_t *producer;
     uint64_t sent;
+    int64_t next_id; /* -1: the values are sent unchanged */
+    uint64_t records_max;
+    int64_t consumers;
     struct consumer consumer[CONSUMERS];
 };
 
@@ -161,7 +169,7 @@ static void start_consumers(struct job *job, int32_t partitions)
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(partitions);
     for (int32_t p = 0; p < partitions; p++)
         rd_kafka_topic_partition_list_add(list, job->topic, p)->offset = end_offset(job, p);
-    for (struct consumer *c = job->consumer; c < job->consumer + CONSUMERS; c++) {
+    for (struct consumer *c = job->consumer; c < job->consumer + job->consumers; c++) {
         c->client = new_client(job, RD_KAFKA_CONSUMER);
         require("assign", rd_kafka_assign(c->client, list));
         if (pthread_create(&c->thread, NULL, consume, c) != 0)
@@ -170,13 +178,32 @@ static void start_consumers(struct job *job, int32_t partitions)
     rd_kafka_topic_partition_list_destroy(list);
 }
 
+/* Valid until the next call. */
+static struct slice numbered(struct slice value, int64_t id)
+{
+    static char copy[4096];
+    const struct slice start = SLICE_LIT("{\"id\":\"");
+    ASSERT(slice_starts(value, start) && value.n <= sizeof copy);
+    memcpy(copy, value.p, value.n);
+    (void)snprintf(copy + start.n, 9, "%08x", (unsigned)id);
+    copy[start.n + 8] = '-';
+    return slice_of(copy, value.n);
+}
+
 /* False if the producer's queue is full. */
 static bool send_record(struct job *job, rd_kafka_topic_t *topic, double now_s)
 {
+    const struct values_file unsent = job->values;
     struct slice value = values_file_next(&job->values);
-    if (rd_kafka_produce(topic, RD_KAFKA_PARTITION_UA, 0, (void *)value.p, value.n, &now_s,
-                         sizeof now_s, NULL) == 0)
+    bool is_numbered = job->next_id >= 0;
+    if (is_numbered)
+        value = numbered(value, job->next_id);
+    if (rd_kafka_produce(topic, RD_KAFKA_PARTITION_UA, is_numbered ? RD_KAFKA_MSG_F_COPY : 0,
+                         (void *)value.p, value.n, &now_s, sizeof now_s, NULL) == 0) {
+        job->next_id += is_numbered;
         return true;
+    }
+    job->values = unsent;
     if (rd_kafka_last_error() != RD_KAFKA_RESP_ERR__QUEUE_FULL)
         require("produce", rd_kafka_last_error());
     return false;
@@ -186,7 +213,7 @@ static void await_records(struct job *job)
 {
     require("flush", rd_kafka_flush(job->producer, PATIENCE_S * 1000));
     double deadline_s = clock_s(CLOCK_MONOTONIC) + PATIENCE_S;
-    for (struct consumer *c = job->consumer; c < job->consumer + CONSUMERS; c++) {
+    for (struct consumer *c = job->consumer; c < job->consumer + job->consumers; c++) {
         while (c->received < job->sent && clock_s(CLOCK_MONOTONIC) < deadline_s)
             usleep(PAUSE_US);
         if (c->received != job->sent)
@@ -201,7 +228,7 @@ static uint64_t run_job(struct job *job, rd_kafka_topic_t *topic, double seconds
     for (struct consumer *c = job->consumer; c < job->consumer + CONSUMERS; c++)
         memset(c->latencies, 0, sizeof c->latencies);
     double start_s = clock_s(CLOCK_MONOTONIC), now_s;
-    while ((now_s = clock_s(CLOCK_MONOTONIC)) < start_s + seconds) {
+    while ((now_s = clock_s(CLOCK_MONOTONIC)) < start_s + seconds && n < job->records_max) {
         bool is_due = job->rate == 0 || (double)n <= (now_s - start_s) * job->rate;
         if (is_due && send_record(job, topic, now_s)) {
             n++;
@@ -226,6 +253,19 @@ static double latency_ms_of(const struct job *job, double records)
     return (double)bucket / BUCKETS_PER_MS;
 }
 
+/* Removes the setting if it is the first one. */
+static int64_t take_setting(struct job *job, const char *prefix, int64_t most, int64_t otherwise)
+{
+    struct slice rest = slice_str(*job->settings ? *job->settings : "");
+    if (!slice_take(&rest, prefix))
+        return otherwise;
+    int64_t value = slice_to_int(rest, most);
+    if (value < 0)
+        fail(*job->settings, "is out of range");
+    job->settings++;
+    return value;
+}
+
 int main(int argc, char **argv)
 {
     static struct job job;
@@ -235,6 +275,9 @@ int main(int argc, char **argv)
     job.values.bytes = read_file(argv[3]);
     job.rate = strtod(argv[4], NULL);
     job.settings = argv + 7;
+    job.next_id = take_setting(&job, "bench.first-id=", UINT32_MAX, -1);
+    job.records_max = (uint64_t)take_setting(&job, "bench.records=", INT32_MAX, INT64_MAX);
+    job.consumers = take_setting(&job, "bench.consumers=", CONSUMERS, CONSUMERS);
     job.producer = new_client(&job, RD_KAFKA_PRODUCER);
     rd_kafka_topic_t *topic = rd_kafka_topic_new(job.producer, job.topic, NULL);
     start_consumers(&job, (int32_t)slice_to_int(slice_str(argv[2]), INT32_MAX));
