@@ -244,9 +244,11 @@ static void work(void *arg)
         r->rc = progress_match(p, r->got_ms, &r->err);
     if (saves && !r->rc)
         r->rc = progress_save(p, c->author, &r->bookmark, &r->accounted, &r->accounted_n, &r->err);
-    for (struct waiting_query *w = r->query; !r->rc && w < r->query + r->queries_n; w++)
+    for (size_t i = 0; !r->rc && i < r->queries_n; i++) {
+        struct waiting_query *w = &r->query[i];
         if (can_respond(p, w))
             r->rc = listing_new(p, &w->query, w->asked_ms, &w->listing, &r->err);
+    }
     progress_status(p, false, &r->status);
 }
 

@@ -167,7 +167,10 @@ static void assign(struct poll *p, struct poll_item *item)
         c++;
     if (c == p->call + p->calls_n)
         p->call[p->calls_n++] = wanted;
-    MEM_ROOM(c->item, c->n, c->cap, 16);
+    if (c->n == c->cap) {
+        c->cap = 2 * c->cap + 16;
+        c->item = mem_realloc(c->item, c->cap * sizeof(struct poll_item *));
+    }
     c->item[c->n++] = item;
 }
 

@@ -32,7 +32,8 @@ static int64_t hold_requests(const struct lane *l, const struct id_entries *olde
                              struct id_entries *held)
 {
     int64_t settled = lane_settled(l), resume = time_marks_offset_before(&l->marks, cut_ms);
-    for (const struct id_entry *e = oldest->item; e < oldest->item + oldest->n; e++) {
+    for (size_t i = 0; i < oldest->n; i++) {
+        const struct id_entry *e = &oldest->item[i];
         if (e->partition == l->partition && (e->was_held || e->time_ms < cut_ms) &&
             e->offset < settled) {
             id_entries_add(held, *e);
@@ -97,13 +98,17 @@ static size_t account_for_dismissals(struct progress *p, const struct bookmark *
 {
     const struct view_relation *r = p->relation;
     size_t n = 0, kept_n = 0;
-    for (const struct relation_place *d = r->dismissed; d < r->dismissed + r->dismissed_n; d++)
+    for (size_t i = 0; i < r->dismissed_n; i++) {
+        const struct relation_place *d = &r->dismissed[i];
         if (memcmp(&d->topic, &p->source->id, sizeof d->topic) != 0 ||
             !is_read_again(p, c, d->partition, d->offset))
             accounted[n++] = *d;
-    for (const struct id_entry *e = p->dropped.item; e < p->dropped.item + p->dropped.n; e++)
+    }
+    for (size_t i = 0; i < p->dropped.n; i++) {
+        const struct id_entry *e = &p->dropped.item[i];
         if (is_read_again(p, c, e->partition, e->offset))
             p->dropped.item[kept_n++] = *e;
+    }
     p->dropped.n = kept_n;
     return n;
 }

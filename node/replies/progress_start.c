@@ -226,7 +226,8 @@ static void begin_as_declared(struct progress *p)
 {
     const struct view_relation *r = p->relation;
     begin(p, RELATION_DECLARED, min_i64(r->declared_ms, p->started_ms), r->declared_ms);
-    for (const struct relation_place *at = r->start; at < r->start + r->starts_n; at++) {
+    for (size_t i = 0; i < r->starts_n; i++) {
+        const struct relation_place *at = &r->start[i];
         for (struct source *s = p->source; s < p->source + checked_topics_n(p); s++) {
             if (!is_same_topic(&s->id, &at->topic) || at->partition >= s->lanes_n)
                 continue;
