@@ -144,14 +144,6 @@ static int64_t write_reply(const struct reply_writer *w, int32_t index)
     return ledger_execute(s) ? sqlite3_last_insert_rowid(w->replies->db) : 0;
 }
 
-static bool is_from(const struct record_id *id, struct slice place)
-{
-    struct slice name;
-    if (id->is_content)
-        return slice_eq(id->source, place);
-    return index_item_parse(place, &name) == INDEX_HEADER && slice_eq_nocase(id->source, name);
-}
-
 static bool write_key(struct reply_writer *w, int64_t row, const struct record_id *id,
                       struct slice place)
 {
@@ -181,7 +173,7 @@ static bool write_keys(struct reply_writer *w, int64_t row, const struct wire_re
         for (size_t i = 0; ok && i < n; i++) {
             ok = places || write_key(w, row, &id[i], SLICE_NULL);
             for (size_t k = 0; ok && places && k < places->n; k++)
-                if (is_from(&id[i], places->item[k])) {
+                if (record_id_is_from(&id[i], places->item[k])) {
                     ok = write_key(w, row, &id[i], places->item[k]);
                     *found |= UINT64_C(1) << k;
                 }

@@ -310,6 +310,7 @@ static bool add_header_ids(struct record_ids *x, const struct wire_record *r)
     wire_header_iter_init(&it, r);
     while (wire_header_next(&it, &h)) {
         enum header_kind kind = id_header_kind(h.key);
+        size_t first = x->n;
         if (kind == HEADER_ID)
             add_header_id(x, h.value, h.key, false);
         else
@@ -320,10 +321,14 @@ static bool add_header_ids(struct record_ids *x, const struct wire_record *r)
             datadog = h;
         else if (kind == HEADER_DATADOG_TAGS)
             tags = h.value;
+        note_spellings(x, first);
         structured |= header_marks_structured_event(h.key, h.value);
     }
+    size_t i = x->n;
     if (datadog.value.n)
         add_datadog(x, &datadog, tags);
+    for (; i < x->n; i++) /* the usual spelling is that of add_named_header */
+        x->id[i].is_respelled = true;
     return structured;
 }
 
@@ -637,6 +642,14 @@ size_t record_ids_read_stored(struct record_ids *x, int32_t partition, const str
     size_t n = read_all_ids(x, r, out);
     *undecodable = x->undecodable;
     return n;
+}
+
+bool record_id_is_from(const struct record_id *id, struct slice place)
+{
+    struct slice name;
+    if (id->is_content)
+        return slice_eq(id->source, place);
+    return index_item_parse(place, &name) == INDEX_HEADER && slice_eq_nocase(id->source, name);
 }
 
 bool record_ids_lacks(const struct record_ids *x, enum index_source part)

@@ -16,11 +16,14 @@ struct record_id {
     bool is_content;     /* part of the key or value, or named by the contract */
     bool is_normal;      /* the text is a trace_id_normal, and is found by any of its spellings */
     bool is_alias;       /* another spelling of an earlier ID of the record */
-    bool is_respelled;   /* a later ID of the record is its usual spelling */
+    bool is_respelled;   /* another ID of the record is its usual spelling */
     bool is_pseudonym;   /* that alias is its pseudonym_as_id */
     bool is_ambiguous;   /* the record has it under one of several schema versions */
     bool is_doubtful;    /* and that version is not the most likely one */
 };
+
+/* Was it read at this item of `index`? A well-known header is a source by its own name. */
+bool record_id_is_from(const struct record_id *id, struct slice place);
 
 /* The sources of IDs that need no item in `index`: well-known headers, and the i-th pointer into a
  * structured CloudEvent (SLICE_NULL after the last). */

@@ -101,7 +101,8 @@ static bool print_by(struct values *v, const struct schema *schema, struct slice
     if (schema == NULL || schema_format_of(schema) == SCHEMA_BYTES)
         return false;
     bytes_clear(out);
-    if (schema_format_of(schema) != SCHEMA_JSON && v->plain)
+    if (schema_format_of(schema) != SCHEMA_JSON &&
+        (v->plain || (v->prints_zeros && schema_format_of(schema) == SCHEMA_PROTOBUF)))
         return schema_print_plain(schema, index, s, v->any_with_fields, v->scratch, out);
     if (schema_format_of(schema) != SCHEMA_JSON &&
         (v->readable || (v->readable_avro && schema_format_of(schema) == SCHEMA_AVRO)))

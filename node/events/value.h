@@ -32,6 +32,7 @@ struct values {
     struct values_part value, key;
     bool readable;      /* show decimals, dates, etc. in readable form */
     bool readable_avro; /* the same for Avro alone */
+    bool prints_zeros;  /* as `plain`, for Protobuf alone */
     bool plain;         /* use the form of schema_print_plain instead */
     /* The topic's options, for output only: a search must know which version wrote a record. */
     bool by_newest, any_with_fields;

@@ -1,5 +1,6 @@
 #include "replies/reader.h"
 
+#include "events/value.h"
 #include "policy/masks/subjects.h"
 
 enum { BATCH_PLAIN_MAX_BYTES = 128 << 20 };
@@ -10,6 +11,7 @@ void id_reader_select(struct id_reader *r, const struct view *v, const struct vi
     if (!r->ids)
         r->ids = record_ids_new();
     r->place = place;
+    record_ids_values(r->ids)->prints_zeros = true; /* 0 is an ID like any other */
     record_ids_select_items(r->ids, v, t, &(struct subject_items){.item = {place}, .n = 1});
 }
 

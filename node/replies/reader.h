@@ -25,7 +25,7 @@ size_t id_reader_read(struct id_reader *r, int32_t partition, const struct wire_
 /* A reply answers each spelling and each possible reading of its IDs. */
 static inline bool id_is_at_place(const struct id_reader *r, const struct record_id *id)
 {
-    return id->is_content && slice_eq(id->source, r->place);
+    return record_id_is_from(id, r->place);
 }
 
 /* A request needs a reply only for the usual spelling of each ID that it certainly has. */

@@ -71,15 +71,18 @@ bool overdue_sees_records(struct api_ctx *x, const struct viewer *viewer,
 
 /* ---- relations ---- */
 
-static struct body_overdue_relation unreported(struct api_ctx *x, const struct view_relation *r,
+static struct body_overdue_relation unreported(struct listing *l, const struct view_relation *r,
                                                int32_t node)
 {
+    struct api_ctx *x = l->x;
     struct err err;
     struct body_overdue_relation out = {
         .state = "unavailable", .overdue = -1, .unknown = -1, .pending = -1, .without_id = -1};
     if (view_relation_check(x->view, r, &err) != 0) {
         out.state = "stopped";
         out.why = arena_printf(x->arena, "%s", err.msg);
+    } else if (!viewer_sees_topic(&l->viewer, r->reply->to)) {
+        out.why = "you may not describe its topic";
     } else if (node < 0) {
         out.why = "no node is available to check it";
     } else {
@@ -98,7 +101,7 @@ static void add_relation(struct listing *l, const struct view_relation *r,
 {
     struct api_ctx *x = l->x;
     int32_t node = view_relation_node(x->view, r);
-    struct body_overdue_relation out = reported ? reported->status : unreported(x, r, node);
+    struct body_overdue_relation out = reported ? reported->status : unreported(l, r, node);
     out.parsed = (struct body_source){0};
     const char **nullable[] = {&out.why, &out.since, &out.began, &out.checked};
     for (size_t i = 0; i < sizeof nullable / sizeof *nullable; i++)
@@ -219,6 +222,12 @@ static void add_item(struct listing *l, const struct view_relation *r,
     *BODY_ADD(&l->list.items, x->arena) = item;
 }
 
+static bool is_own_service(struct listing *l, const struct producer *service)
+{
+    return viewer_is_member(&l->viewer, service->team) &&
+           overdue_sees_service(&l->viewer, service->name);
+}
+
 void overdue_respond(struct api_ctx *x, struct overdue_filter filter,
                      const struct body_overdue_page *page)
 {
@@ -227,8 +236,12 @@ void overdue_respond(struct api_ctx *x, struct overdue_filter filter,
         const struct view_relation *r = view_relation_at(x->view, i);
         if (!overdue_matches(filter, r))
             continue;
+        /* A team that has lost the permission for a topic must still learn that checking stopped.
+         */
         if (overdue_sees_counts(&l.viewer, r))
             add_relation(&l, r, overdue_find_status(page, r->key));
+        else if (is_own_service(&l, r->service))
+            add_relation(&l, r, NULL);
         else
             l.hides[HIDES_RELATIONS] = true;
     }

@@ -74,7 +74,7 @@ static bool begins_token_prefix(const struct viewer *s, struct slice prefix)
     return false;
 }
 
-static bool is_member(const struct viewer *s, struct slice team)
+bool viewer_is_member(const struct viewer *s, struct slice team)
 {
     return access_bounds_admit_team(s->caller.bounds, team) &&
            view_team_has_member(s->caller.view, team, s->caller.principal);
@@ -85,10 +85,10 @@ static bool is_of_own_team(const struct viewer *s, struct slice pattern)
     const struct view *v = s->caller.view;
     struct slice stem = pattern_stem(pattern);
     const struct team *t = team_of_name(v, stem);
-    bool own = t && is_member(s, t->name);
+    bool own = t && viewer_is_member(s, t->name);
     for (size_t i = 0; !own && pattern_is_prefix(pattern) && (t = team_with_prefix(v, stem, i));
          i++)
-        own = is_member(s, t->name);
+        own = viewer_is_member(s, t->name);
     return own;
 }
 
@@ -155,12 +155,13 @@ static size_t count_visible_topics(const struct viewer *s, const struct reply *r
 
 static enum visibility sees_producer(struct viewer *s, const struct producer *p)
 {
-    if (is_member(s, p->team) && (!has_prefixes(s) || !p->topics.n))
+    if (viewer_is_member(s, p->team) && (!has_prefixes(s) || !p->topics.n))
         return VISIBLE_WHOLLY;
     size_t hidden_groups =
-        is_member(s, p->team) ? 0 : p->groups.n - count_visible(s, ACCESS_GROUP, &p->groups);
-    size_t hidden_internal =
-        is_member(s, p->team) ? 0 : p->internal.n - count_visible(s, ACCESS_TOPIC, &p->internal);
+        viewer_is_member(s, p->team) ? 0 : p->groups.n - count_visible(s, ACCESS_GROUP, &p->groups);
+    size_t hidden_internal = viewer_is_member(s, p->team)
+                                 ? 0
+                                 : p->internal.n - count_visible(s, ACCESS_TOPIC, &p->internal);
     size_t reads = count_visible_reads(s, p), others = p->reads.n + hidden_groups + hidden_internal;
     for (size_t i = 0; i < p->replies.n; i++) {
         reads += count_visible_topics(s, &p->replies.item[i]);
@@ -182,7 +183,8 @@ static bool is_given_to_caller(const struct viewer *s, const struct grant *g)
     for (size_t i = 0; i < g->principals.n; i++) {
         struct slice who = g->principals.item[i];
         if (slice_eq(who, s->caller.principal) || slice_eq_str(who, "*") ||
-            (slice_starts(who, team) && is_member(s, slice_of(who.p + team.n, who.n - team.n))))
+            (slice_starts(who, team) &&
+             viewer_is_member(s, slice_of(who.p + team.n, who.n - team.n))))
             return true;
     }
     return false;
@@ -227,7 +229,7 @@ enum visibility viewer_sees_document(struct viewer *s, const struct document *d)
     case DOCUMENT_GRANT:
         return sees_grant(s, &d->grant);
     case DOCUMENT_WEBHOOK:
-        return (is_member(s, d->webhook.team) && !has_prefixes(s)) ||
+        return (viewer_is_member(s, d->webhook.team) && !has_prefixes(s)) ||
                        viewer_sees_topic(s, d->webhook.topic)
                    ? VISIBLE_WHOLLY
                    : VISIBLE_NOT;
@@ -275,7 +277,7 @@ struct document viewer_visible_part(struct viewer *s, const struct document *d)
         keep_visible_reads(s, &part.producer.reads);
         keep_visible_replies(s, &part.producer.replies);
     }
-    if (d->kind == DOCUMENT_PRODUCER && !is_member(s, d->producer.team)) {
+    if (d->kind == DOCUMENT_PRODUCER && !viewer_is_member(s, d->producer.team)) {
         keep_visible(s, ACCESS_GROUP, &part.producer.groups);
         keep_visible(s, ACCESS_TOPIC, &part.producer.internal);
     }

@@ -22,6 +22,7 @@ enum visibility { VISIBLE_NOT, VISIBLE_PARTLY, VISIBLE_WHOLLY };
 struct viewer viewer_of(const struct access_question *caller, access_function *allows,
                         struct arena *arena);
 bool viewer_may(const struct viewer *s, struct access_need need, struct slice name);
+bool viewer_is_member(const struct viewer *s, struct slice team);
 bool viewer_sees_topic(const struct viewer *s, struct slice name);
 /* Does the name, or a name with this prefix, belong to something that the caller may see? */
 bool viewer_sees_pattern(struct viewer *s, enum access_resource resource, struct slice pattern);

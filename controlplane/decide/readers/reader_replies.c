@@ -188,12 +188,13 @@ static const char *permission_problem(struct reply_check *c)
     if (relation_team_reads(c->after, c->service, c->topic, owner) ||
         has_own_reader(c, caller.allowed))
         return NULL;
-    return arena_printf(
-        &c->arena,
-        "the team %.*s may not read %.*s%s: get a Grant for team:%.*s, or, if one of "
-        "the service's principals has one, let someone who may read it apply this",
-        SLICE_FMT(team), SLICE_FMT(c->topic),
-        plan_shows_topic(c->p, c->topic) ? "" : ", or there is no such topic", SLICE_FMT(team));
+    return arena_printf(&c->arena,
+                        "the team %.*s may not read %.*s%s: get a Grant for team:%.*s (writ access "
+                        "request), or, if one of "
+                        "the service's principals has one, let someone who may read it apply this",
+                        SLICE_FMT(team), SLICE_FMT(c->topic),
+                        plan_shows_topic(c->p, c->topic) ? "" : ", or there is no such topic",
+                        SLICE_FMT(team));
 }
 
 /* A Grant that is not approved yet must not reveal a topic, except to its approver. */

@@ -177,6 +177,36 @@ def test_a_caller_sees_what_a_trace_would_show(n: MemberNode) -> None:
         assert [(len(s.listed(who)["items"]), s.listed(who)["overdue"]) for who in ("bob", "sue")] == [(1, 1), (0, 1)]
 
 
+def test_well_known_headers_are_ids(n: MemberNode) -> None:
+    trace = "4bf92f3577b34da6a3ce929d0e0e473"
+    for name, header, ids, replied in (
+            ("correlated", "X-Correlation-Id", ["a", "b"], "a"), ("clouded", "ce_id", ["a", "b"], "a"),
+            ("traced", "b3", [f"{trace}{i}-00f067aa0ba902b7" for i in "67"], f"{trace}6-11f067aa0ba902b7"),
+            ("dogged", "x-datadog-trace-id", ["17", "18"], "17")):
+        replies = [{"to": f"shop.{name}", "with": [f"pay.{name}"], "id": f"header:{header}", "within": "1h"}]
+        with Service(n, name, replies=replies) as s:
+            for topic_name, record_id in (s.to, ids[0]), (s.to, ids[1]), (s.reply, replied):
+                wait(lambda t=topic_name, i=record_id: s.send(t, [(header.lower(), i.encode())], b"{}") == 0)
+            assert ([i["offset"] for i in s.listed()["items"]], s.listed()["without_id"]) == ([1], 0), (header, s.listed())
+
+
+def test_zero_is_an_id_in_protobuf(n: MemberNode) -> None:
+    schema = {"format": "protobuf", "schema": 'syntax = "proto3"; message Paid { uint64 id = 1; string note = 2; }'}
+    with Service(n, "zero", answered={"value": schema, "type": "Paid"}) as s:
+        s.ask("0", "1")
+        wait(lambda: s.write(s.reply, b"\x12\x01x") == 0)
+        assert [i["id"] for i in s.listed()["items"]] == ["1"]
+
+
+def test_a_team_learns_that_it_has_lost_the_permission(n: MemberNode) -> None:
+    with Service(n, "revoked") as s:
+        s.listed()
+        apply(n, None, {"kind": "Grant", "name": "revoked", "effect": "deny", "principals": ["team:billing", "svc"],
+                        "operations": ["read", "describe"], "topics": [s.to]})
+        body = send(n, "bob", "GET", "/v1/overdue?service=revoked")[1]
+        assert (body["complete"], [r["state"] for r in body["relations"]]) == (False, ["stopped"]), body
+
+
 def test_the_team_dismisses_a_record(n: MemberNode) -> None:
     with Service(n, "late", replies=[{"to": "shop.late", "with": ["pay.late"], "id": "/id", "within": "1s"}], groups=[]) as s:
         s.ask("a", "b", "c")
