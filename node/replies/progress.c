@@ -256,9 +256,9 @@ void progress_status(const struct progress *p, bool at_once, struct relation_sta
 {
     const struct source *s;
     const struct lane *faulty = find_fault(p, &s);
-    *out = (struct relation_status){.state = p->checked_ms == 0 ? RELATION_STARTING
-                                             : faulty           ? RELATION_WAITING
-                                                                : RELATION_CHECKING,
+    *out = (struct relation_status){.state = faulty               ? RELATION_WAITING
+                                             : p->checked_ms == 0 ? RELATION_STARTING
+                                                                  : RELATION_CHECKING,
                                     .origin = p->origin,
                                     .since_ms = p->since_ms,
                                     .checked_ms = p->checked_ms,
