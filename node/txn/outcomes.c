@@ -455,6 +455,8 @@ bool txn_outcomes_decode(struct txn_outcomes *o, struct slice in, txn_list_at li
     if (in.n < 8)
         return false;
     o->settled_offset = (int64_t)be64_get(in.p);
+    if (o->settled_offset < 0)
+        return false;
     in = slice_of(in.p + 8, in.n - 8);
     map_init(&ended, o->writers.seed);
     bool ok = part_take(&in, WRITER_BYTES, &writers) && part_take(&in, SPAN_BYTES, &spans) &&
