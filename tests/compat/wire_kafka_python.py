@@ -31,7 +31,8 @@ WRONG_2 = {"OffsetRequest_v4", "OffsetRequest_v5", "ProduceResponse_v8",
 broken = set()
 # Tagged fields of our own (1000 and above), which no client knows or sends: they read as their default.
 DEFINITIONS = pathlib.Path(__file__).resolve().parents[2] / "node" / "wire" / "def"
-SHOWN_AS = {"false": "0", "IS_NULL": "null", "EMPTY": "s:", "": "[0"}  # a list has no default: it is empty
+SHOWN_AS = {"false": "0", "IS_NULL": "null", "EMPTY": "s:", "INT64_MAX": str(2**63 - 1),
+            "": "[0"}  # a list has no default: it is empty
 PRIVATE = {f"{name}={SHOWN_AS.get(default, default)}"
            for path in DEFINITIONS.glob("*.def")
            for name, default in re.findall(r"\(\w+, (\w+), .*TAG\(1\d{3}\),(?: ([-\w]+),)?", path.read_text())}

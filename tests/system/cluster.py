@@ -12,7 +12,6 @@ import threading
 import time
 
 from suites import suite
-from support import signing
 
 from node import BINARY, Node, main, wait
 
@@ -127,6 +126,7 @@ def test_leader_is_killed_and_nothing_is_lost():
 
 
 def test_followers_remember_signatures_between_unsigned_records():
+    from support import signing  # it needs the package cryptography, which other users of Cluster lack
     with Cluster("--governance", "on") as c:
         topic = signing.ORDERS
         signing.apply(c, {"kind": "Team", "name": "orders"}, {**signing.PRODUCER, "principals": ["admin"]},

@@ -63,7 +63,12 @@ def test_alarms_are_made_of_metrics():
     with node.Node("--governance", "off", "--tier", *tls.settings(tls.files(), "outside=127.0.0.1:0 tls=on", **issuer)) as n:
         source = {"kind": "kafka", "servers": [n.kafka], "tls": "off"}
         n.http("PUT", "/v1/links/old", {"source": source, "topics": ["none"]})
-        node.wait(lambda: "writ_link_problems" in metrics(n))
+        topics = [{"kind": "Topic", "name": name, "team": "t", "value": {"format": "bytes"}} for name in ("orders", "payments")]
+        service = {"kind": "Producer", "name": "billing", "team": "t", "topics": ["payments"],
+                   "replies": [{"to": "orders", "with": ["payments"], "id": "key", "within": "1m"}]}
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "t"}, *topics, service]})
+        assert status == 200, body
+        node.wait(lambda: "writ_link_problems" in metrics(n) and "writ_replies_overdue" in metrics(n))
         there = set(re.findall(r"^# TYPE (\S+)", metrics(n), re.M))
     for expression in expressions:
         for name in re.findall(r"\b(?:writ|process)_\w+", expression):
