@@ -300,6 +300,10 @@ static void compare_replica(struct cluster *c, struct sim_node *n, struct tiered
                           t->label, n->at + 1, plog_end_offset(p->log), t->row.end);
     /* After an unclean election, a follower may have another history for a while. */
     k.below = leads ? k.below : c->result->elections ? 0 : min_i64(k.below, p->high_watermark);
+    /* So may one that has missed a recorded change of history, but only from that change on. */
+    if (!leads)
+        (void)history_locate(view_history(p->topic->view, p->index), k.below,
+                             plog_last_epoch(p->log), &k.below);
     r->compared = max_i64(r->compared, max_i64(plog_start_wanted(p->log), t->row.start));
     if (r->compared < k.below && !damage_is_in(c, n, p->log))
         (void)plog_scan(n->broker->store, p->log, r->compared, compare_batch, &k, NULL);
