@@ -186,7 +186,8 @@ def test_well_known_headers_are_ids(n: MemberNode) -> None:
         replies = [{"to": f"shop.{name}", "with": [f"pay.{name}"], "id": f"header:{header}", "within": "1h"}]
         with Service(n, name, replies=replies) as s:
             for topic_name, record_id in (s.to, ids[0]), (s.to, ids[1]), (s.reply, replied):
-                wait(lambda t=topic_name, h=(header.lower(), record_id.encode()): s.send(t, [h], b"{}") == 0)
+                headers = [(header.lower(), record_id.encode())]
+                wait(lambda t=topic_name, h=headers: s.send(t, h, b"{}") == 0)
             assert ([i["offset"] for i in s.listed()["items"]], s.listed()["without_id"]) == ([1], 0), (header, s.listed())
 
 
