@@ -3,6 +3,7 @@
 
 #include "asyncapi/servers.h"
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "base/version.h"
 #include "base/yaml.h"
 
