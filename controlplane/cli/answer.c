@@ -49,6 +49,9 @@ int answer_tell(const struct answer *a)
                         "the node returned status %d without details%s", a->status,
                         client_proxy_hint(a->status));
     (void)fprintf(stderr, "writ: %s (%s)\n", detail, code);
+    if (strcmp(code, "path.unknown") == 0)
+        (void)fprintf(stderr, "The node may run an older release than this command: writ status "
+                              "shows the versions.\n");
     const cJSON *e;
     cJSON_ArrayForEach(e, cJSON_GetObjectItemCaseSensitive(a->json, "errors"))
     {

@@ -38,6 +38,15 @@ static void print_incompatibility(const cJSON *violation)
         (void)fprintf(stderr, "    %s\n", advice);
 }
 
+static void print_older_release(const cJSON *violation)
+{
+    if (plan_code_is(answer_text(violation, "code"), VIOLATION_FIELD_UNKNOWN) &&
+        document_knows_field(slice_str(answer_text(violation, "detail")),
+                             slice_str(answer_text(violation, "pointer"))))
+        (void)fprintf(stderr, "    a node runs an older release than this command; the field can "
+                              "be used once all nodes are upgraded\n");
+}
+
 static void tell_errors(const struct documents *d, const cJSON *errors)
 {
     struct bytes place = {0}, detail = {0};
@@ -51,6 +60,7 @@ static void tell_errors(const struct documents *d, const cJSON *errors)
         (void)fprintf(stderr, "  %s%s%s (%s)\n", bytes_cstr(&place), place.n > 0 ? ": " : "",
                       bytes_cstr(&detail), answer_text(e, "code"));
         print_incompatibility(e);
+        print_older_release(e);
     }
     bytes_free(&detail);
     if (cJSON_GetArraySize(errors) >= ERRORS_TOLD)

@@ -119,7 +119,8 @@ static void print_dead_topic(const struct body_described_dead_letters *d, struct
     table_note("\n%s of the group %s from %s (writ read %s)", count_text(d, a),
                output_escaped(a, d->group), d->topic, d->name);
     if (strcmp(d->accuracy, "at-least") == 0 || strcmp(d->accuracy, "estimate") == 0)
-        table_note("Some partitions were not counted, because no leader reported them.");
+        table_note("Some partitions were not counted, because their leader is "
+                   "unavailable or runs an older release.");
     if (d->newest.n > 0)
         output_body_table(BODY_VALUE(dead_letter_array, &d->newest), columns,
                           sizeof columns / sizeof *columns);

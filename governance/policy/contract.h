@@ -454,6 +454,9 @@ bool document_is_stored_form(struct slice text);
 /* Does a JSON Pointer into documents name a field, or a group of fields, that the first release did
  * not have? */
 bool document_field_is_later(struct slice pointer);
+/* Of a violation field.unknown, whose detail begins with the kind: does this release have the
+ * field? */
+bool document_knows_field(struct slice detail, struct slice pointer);
 /* Its JSON Schema: what document_parse takes, but for what hangs on other documents. in_path: kind
  * and name stand in the path of a request; the document need not repeat them. */
 void document_describe(enum document_kind kind, bool in_path, struct json_writer *w);

@@ -124,6 +124,23 @@ static bool ends_in(struct slice pointer, const char *path, size_t n)
     return true;
 }
 
+bool document_knows_field(struct slice detail, struct slice pointer)
+{
+    if (slice_take(&pointer, "/documents/"))
+        while (pointer.n > 0 && pointer.p[0] != '/')
+            pointer = slice_from(pointer, 1);
+    for (int k = 0; k < DOCUMENT_KINDS; k++) {
+        const struct field_table *t = field_table_of((enum document_kind)k);
+        for (size_t i = 0; slice_starts(detail, slice_str(t->title)) && i < t->n; i++) {
+            const char *path = t->field[i].path;
+            size_t n = pointer.n - 1;
+            if ((n == strlen(path) || n == strcspn(path, ".")) && ends_in(pointer, path, n))
+                return true;
+        }
+    }
+    return false;
+}
+
 bool document_field_is_later(struct slice pointer)
 {
     for (int k = 0; k < DOCUMENT_KINDS; k++) {

@@ -124,9 +124,11 @@ const char *team_policy_refusal(const struct access_question *q, struct slice na
     struct access_question of_policies = *q;
     of_policies.need = (struct access_need){now ? ACCESS_ALTER : ACCESS_DELETE, ACCESS_POLICY};
     of_policies.name = name;
-    if (!v->access || !view_allows(v, FEATURE_AUTHORS) || access_denies(&of_policies) ||
-        (!was && !now))
+    if (!v->access || access_denies(&of_policies) || (!was && !now))
         return "only an administrator may do this";
+    if (!view_allows(v, FEATURE_AUTHORS))
+        return "until all nodes are upgraded, only an administrator may do this; a team can then "
+               "manage its own Policy";
     if (was && !is_by_team(v, was))
         return arena_printf(a,
                             "the policy %.*s is an administrator's, so only an administrator may "

@@ -98,6 +98,18 @@ def test_a_backup_job_of_0_6_0() -> None:
         assert check_passes("0.6.0", n, place)
 
 
+@needs("0.6.0")
+def test_a_newer_command_names_the_release_as_the_cause() -> None:
+    with Place() as place, Upgraded(1, "0.6.0") as n:
+        fill(n)
+        producer = NEWER_OTHERS["0.6.0"][0]
+        assert "older release" in run(MAIN, n, "plan", "-f", write(place, "newer.json", producer), code=1).stderr
+        assert "older release" in run(MAIN, n, "overdue", code=1).stderr
+        misplaced = {**PLAIN, "internal": ["shop.state"]}, {**PLAIN, "name": "shop.other", "value": {"format": "bytes", "index": ["/id"]}}
+        refusal = run(MAIN, n, "plan", "-f", write(place, "wrong.json", *misplaced), code=1).stderr
+        assert refusal.count("field.unknown") == 2 and "older release" not in refusal, refusal
+
+
 def test_a_new_cluster_has_no_notices() -> None:
     with Place() as place, node_of(MAIN) as n:
         fill(n)
