@@ -1,8 +1,9 @@
-/* Checks of the fields that services declare to read. */
+/* Checks of the fields that services declare to read, and of their replies. */
 #include "doctor/checks.h"
 
 #include "base/bytes.h"
 #include "catalogue/readers/declared_reads.h"
+#include "catalogue/replies/relations.h"
 
 static void add_missing_fields(struct examination *e, const struct reader_access *access,
                                struct declared_reads of_topic)
@@ -37,5 +38,17 @@ void check_declared_fields(struct examination *e)
     for (size_t i = 0; i < all.n; i += of_topic.n) {
         of_topic = declared_reads_find(all, all.item[i].read->topic);
         add_missing_fields(e, access, of_topic);
+    }
+}
+
+/* The reason may name a topic that the caller may not see, so only writ overdue gives it. */
+void check_stopped_replies(struct examination *e)
+{
+    for (size_t i = 0; i < view_relations_count(e->view); i++) {
+        const struct view_relation *r = view_relation_at(e->view, i);
+        struct err ignored;
+        if (view_relation_check(e->view, r, &ignored) != 0)
+            (void)entry_add(e, r->service->name, SLICE_LIT(""),
+                            "a topic, a permission or a clearance is missing");
     }
 }

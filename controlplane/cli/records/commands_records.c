@@ -115,6 +115,9 @@ static const struct cli_option redrive_options[] = {
     {"dry-run", 0, NULL, "validate the records but write nothing"},
     {"group", 0, "GROUP",
      "redrive the dead letters of this consumer group instead of the quarantine"},
+    {"overdue", 0, "SERVICE",
+     "with --group: redrive the service's overdue records whose cause is no-reply or "
+     "reply-rejected"},
     {"overwrite", 0, NULL,
      "with compaction or event: change, also write records whose key has been written or deleted "
      "since"},

@@ -141,7 +141,7 @@ static int append_as_produce(struct kafka *k, int32_t node, const struct wire_ap
     produce.timeout_ms = req->timeout_ms;
     produce.topic_data = &t;
     produce.topic_data_n = 1;
-    if (req->purpose != WIRE_PURPOSE_RESTORE)
+    if (req->purpose == WIRE_PURPOSE_REDRIVE || req->purpose == WIRE_PURPOSE_REDRIVE_DRY_RUN)
         produce.redrives = req->purpose == WIRE_PURPOSE_REDRIVE ? 1 : 2;
     int rc = kafka_call(k, node, WIRE_PRODUCE, PRODUCE_VERSION, &produce, response, err);
     if (rc != 0)
@@ -158,6 +158,25 @@ static int append_as_produce(struct kafka *k, int32_t node, const struct wire_ap
                                          .record_errors_n = o->record_errors_n,
                                          .repeats = o->repeats};
     return 0;
+}
+
+int records_produce(struct kafka *k, struct slice topic, int32_t partition, struct slice batch,
+                    struct err *err)
+{
+    const struct wire_append_request req = {
+        .timeout_ms = APPEND_TIMEOUT_MS, .topic = topic, .partition = partition, .records = batch};
+    void *decoded = NULL;
+    int32_t node;
+    int rc = kafka_leader(k, topic, partition, &node, err);
+    if (rc == 0)
+        rc = append_as_produce(k, node, &req, &decoded, err);
+    if (rc != 0)
+        return rc;
+    const struct wire_append_response *r = decoded;
+    rc = kafka_error_of("write", r->error_code, "topic", topic, partition, err);
+    return rc == 0 || r->error_message.n == 0
+               ? rc
+               : err_set(err, rc, "%.*s", SLICE_FMT(r->error_message));
 }
 
 int records_append(struct kafka *k, enum wire_append_purpose purpose, struct slice topic,

@@ -54,6 +54,11 @@ bool records_are_undecided(const struct wire_fetch_response_partition *got, int6
 int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,
                       int64_t *offset, struct err *err);
 
+/* Writes one batch as any client does. On rejection, returns ERR_CONFLICT with the node's message.
+ */
+int records_produce(struct kafka *k, struct slice topic, int32_t partition, struct slice batch,
+                    struct err *err);
+
 /* Writes one batch of a redrive, or one or more batches of a restore, which keep their offsets. On
  * rejection, returns ERR_CONFLICT with the node's message. *response is NULL if there is none, and
  * is valid until the next call. */

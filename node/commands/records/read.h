@@ -10,6 +10,7 @@ int read_run(struct cli *c);
 /* writ redrive: validates a topic's rejected records again and writes those that pass to the
  * topic. */
 int redrive_run(struct cli *c);
+int redrive_overdue(struct cli *c, struct slice retry_topic); /* its option --overdue */
 int group_records_run(struct cli *c);
 
 #endif

@@ -31,6 +31,8 @@
 
 enum { DELETE_VERSION = 2, TIMEOUT_MS = 30000, REASONS_MAX = 50 };
 #define DELETED_KEYS_GUARD "restores-deleted-keys"
+#define STILL_REFUSED_ADVICE                                                                       \
+    "These stay in %s. To handle them as they are, let the group consume that topic.\n"
 
 struct reason {
     char *text; /* owned */
@@ -472,8 +474,9 @@ static int redrive_all(struct redrive *r, struct err *err)
     const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->quarantine));
     if (t == NULL && r->group != NULL)
         return err_set(err, ERR_NOT_FOUND,
-                       "there is no topic %s: the group has not returned any records for retry",
-                       r->quarantine);
+                       "there is no topic %s: the group has no dead letters, or you lack read on "
+                       "the group or on the topic (writ access request %s)",
+                       r->quarantine, r->c->argument[0]);
     if (t == NULL)
         return err_set(err, ERR_NOT_FOUND,
                        "%.*s has no quarantine: no record was ever quarantined. For the dead "
@@ -645,6 +648,10 @@ int redrive_run(struct cli *c)
     struct err err = {0};
     r.group = cli_value(c, "group");
     int rc = find_names(&r);
+    if (rc == 0 && cli_value(c, "overdue") != NULL) {
+        mem_free(r.quarantine);
+        return redrive_overdue(c, r.topic);
+    }
     if (rc == 0 && cli_value(c, "accept") != NULL &&
         strcmp(cli_value(c, "accept"), DELETED_KEYS_GUARD) != 0)
         rc = cli_usage(c, "the only guard of a redrive is " DELETED_KEYS_GUARD);
@@ -671,6 +678,8 @@ int redrive_run(struct cli *c)
         }
         if (r.seen > 0 || rc == 0)
             tell(&r);
+        if (r.refused > 0 && r.group != NULL && !r.to_queue)
+            (void)fprintf(stderr, STILL_REFUSED_ADVICE, r.quarantine);
         if (rc != 0 && stopped == 0)
             rc = cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
     }

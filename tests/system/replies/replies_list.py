@@ -12,7 +12,7 @@ from support.failure_client import Client
 from support.raw_client import batch
 from support.team_member import MemberNode
 from support.teams import admins, apply, grant, send, set_up, team, topic
-from support.users import user
+from support.users import user, writ_as
 
 from node import main, wait
 
@@ -42,9 +42,12 @@ class Service(Client):
         common = {"value": VALUE, "partitions": 1, "personal": {"mode": "none"}}
         apply(n, None, topic(self.to, "shop", **common | {"retry": ["1h"]} | (asked or {})),
               topic(self.reply, "shop", **common | {"mode": "enforce"} | (answered or {})))
-        apply(n, None, {"kind": "Producer", "name": name, "team": "billing", "principals": ["svc"], "groups": ["billing*"],
-                        "replies": [{"to": self.to, "with": [self.reply], "id": "/id", "within": "1h"}], **fields})
+        self.declare(**fields)
         super().__init__(n, "svc")
+
+    def declare(self, within: str = "1h", **fields: Any) -> None:
+        apply(self.node, None, {"kind": "Producer", "name": self.name, "team": "billing", "principals": ["svc"], "groups": ["billing*"],
+                                "replies": [{"to": self.to, "with": [self.reply], "id": "/id", "within": within}], **fields})
 
     def write(self, name: str, *values: Any) -> int:
         records = batch([(b"k", v if isinstance(v, bytes) else json.dumps(v).encode()) for v in values])
@@ -98,6 +101,33 @@ def test_groups_and_retries(n: MemberNode) -> None:
         rest = s.listed(query=f"limit=3&after={first['next']}")
         assert ([i["offset"] for i in first["items"] + rest["items"]], rest["next"], rest["overdue"]) == ([0, 1, 2, 3], None, 4)
         assert send(n, None, "GET", "/v1/overdue?after=1.2.3")[0] == 400
+
+
+def test_overdue_records_are_redriven(n: MemberNode) -> None:
+    def redrive(*more: str) -> Any:
+        done = writ_as(n, user("bob"), "redrive", s.to, "--group", "billing", "--overdue", s.name, "-o", "json", *more)
+        assert done.returncode == 0, done
+        return json.loads(done.stdout)
+
+    with Service(n, "redriven") as s:
+        ids = [f"o-{i}" for i in range(2100)]
+        s.ask("answered", "dead", "rejected", *ids, "unread")
+        assert s.write(s.to, {"id": "uncommitted"}) == 0 and s.write(s.reply, {"id": "answered"}) == 0
+        assert s.write(s.reply, {"id": "rejected", "total": "x"}, {"id": "uncommitted", "total": "x"}) == INVALID_RECORD
+        s.fail("dead", 1, "dead", "gave up")
+        s.commit(s.to, 3 + len(ids))
+        s.listed()
+        assert redrive()["accepted"] == 0  # nothing is due yet
+        s.declare(within="1s")
+        wait(lambda: redrive("--dry-run")["accepted"] == 1 + len(ids), seen=lambda: redrive("--dry-run"))
+        strict = {**VALUE, "schema": {"type": "object", "properties": {"id": {"type": "string", "not": {"const": "o-7"}}}}}
+        stricter = topic(s.to, "shop", value=strict, partitions=1, personal={"mode": "none"}, retry=["1h"])
+        assert send(n, None, "POST", "/v1/apply", {"documents": [stricter], "accept": ["breaks-schema"]})[0] == 200
+        assert [(r["accepted"], r["refused"]) for r in (redrive(), redrive())] == [(len(ids), 1), (0, 1)]
+        copies = [json.loads(line) for line in writ(n, "read", f"{s.to}.retry-1.billing", "-n", "9999", "-o", "json").splitlines()]
+        assert sorted(c["value"]["id"] for c in copies) == sorted({"rejected", *ids} - {"o-7"})
+        assert s.causes()[:2] == [("dead-letter", "gave up"), ("retrying", "overdue: reply-rejected")]
+        assert "declares no replies" in writ(n, "redrive", s.to, "--group", "billing", "--overdue", "web", code=1)
 
 
 def test_queues(n: MemberNode) -> None:
@@ -206,6 +236,7 @@ def test_a_team_learns_that_it_has_lost_the_permission(n: MemberNode) -> None:
                         "operations": ["read", "describe"], "topics": [s.to]})
         body = send(n, "bob", "GET", "/v1/overdue?service=revoked")[1]
         assert (body["complete"], [r["state"] for r in body["relations"]]) == (False, ["stopped"]), body
+        assert s.name in writ(n, "doctor", "--finding", "replies.stopped")
 
 
 def test_the_team_dismisses_a_record(n: MemberNode) -> None:
