@@ -65,7 +65,8 @@ def _refusal(error: urllib.error.HTTPError, url: str) -> Exception:
     if error.code in (401, 403):
         what = "needs a valid login" if error.code == 401 else "denies access"
         return PermissionError(f"the registry at {url} {what}: {message}")
-    unknown: Exception = Invalid("schema.unknown", "", f"the registry does not have the schema of this package: {message}")
+    unknown: Exception = Invalid("schema.unknown", "", "the registry does not have the schema of this package; apply the contract from "
+                                 f"which the package was generated, or generate the package from the cluster: {message}")
     return unknown
 
 

@@ -216,6 +216,26 @@ def test_names_of_avro_types(tmp_path, flags, behaviour, accept):
     assert is_read("Removed") == (behaviour == "0.5" or accept == "resolvable")
 
 
+def test_a_package_that_is_ahead_of_the_cluster(cluster, tmp_path):
+    def contract(*fields):
+        schema = {"type": "record", "name": "Row", "fields": [{"name": name, "type": "int", "default": 0} for name in fields]}
+        return {"kind": "Topic", "name": "ahead", "team": "t", "value": {"format": "avro", "framing": "confluent", "schema": schema}}
+
+    cluster.change("POST", "/v1/apply", {"documents": [*OWNERS, contract("a")]})
+    (tmp_path / "branch.json").write_text(json.dumps(contract("a", "b")))
+    subprocess.run(["writ", "generate", "python", "ahead", "--asyncio", "-f", "branch.json"], cwd=tmp_path, check=True, timeout=120)
+    sys.path.insert(0, str(tmp_path / "ahead"))
+    package, row = importlib.import_module("ahead"), importlib.import_module("ahead.ahead").Row(a=1, b=2)
+
+    async def main():
+        async with package.Producer(cluster.status) as producer:
+            with pytest.raises(package.Rejected, match="apply the contract from which the package was generated"):
+                await producer.send(row)
+            cluster.change("POST", "/v1/apply", {"documents": [contract("a", "b")]})
+            assert await producer.send(row) == 0
+    asyncio.run(main())
+
+
 @pytest.mark.parametrize("mode", ["enforce", "quarantine"])
 def test_outcomes_of_compressed_records_without_keys(cluster, tmp_path, mode):
     cluster.change("POST", "/v1/apply", {"documents": [*OWNERS, {

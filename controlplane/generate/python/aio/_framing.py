@@ -73,7 +73,8 @@ class Registry:
         if status in (401, 403):
             raise Rejected("access.denied", f"the schema registry denies access to {subject}: {found}")
         if status != 200:
-            raise Rejected("schema.unknown", f"{subject} does not have this package's schema; generate it again: {found}")
+            raise Rejected("schema.unknown", f"{subject} does not have this package's schema; apply the contract from which the package "
+                                             f"was generated, or generate the package from the cluster: {found}")
         if codec.framing == "header":
             return b"\1" + uuid.UUID(found["guid"]).bytes
         return b"\0" + int(found["id"]).to_bytes(4, "big")
