@@ -361,15 +361,17 @@ static const char package_text[] =
     "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Producer\", \"Record\", "
     "\"StillSending\", \"Topic\", \"Unsent\"]\n";
 
+/* The command of release 0.6.0 searches the whole text for "0.4", "0.5" and "0.6". */
 static const char behaviour_text[] =
     "\"\"\"`writ generate python` keeps these values, unless it is given --behaviour.\"\"\"\n"
-    "BEHAVIOUR: str = \"%s\"\n"
-    "IS_EXACT: bool = %s  # whether the package lacks later additions that change results\n";
+    "BEHAVIOUR: str = \"%s\"  # an older command reads it as %s\n"
+    "IS_EXACT: bool = %s  # whether the package lacks later additions that change results\n"
+    "DELIVERS_UNKNOWN: bool = %s  # whether a handler can get the payload of an unknown message\n";
 
 const char *python_behaviour_name(enum python_behaviour behaviour)
 {
-    static const char *const names[PYTHON_BEHAVIOURS] = {"0.4.0", "0.4", "0.5.0",
-                                                         "0.5",   "0.6", "0.7"};
+    static const char *const names[PYTHON_BEHAVIOURS] = {"0.4.0", "0.4", "0.5.0", "0.5",
+                                                         "0.6",   "0.6", "0.7"};
     return names[behaviour];
 }
 
@@ -385,11 +387,19 @@ bool python_behaviour_is_exact(enum python_behaviour behaviour)
     return python_behaviour_extended(behaviour) != behaviour;
 }
 
+static enum python_behaviour nearest_of_0_6_0(enum python_behaviour behaviour)
+{
+    return behaviour > PYTHON_BEHAVIOUR_0_6 ? PYTHON_BEHAVIOUR_0_6
+                                            : python_behaviour_extended(behaviour);
+}
+
 struct slice python_behaviour_file(enum python_behaviour behaviour, struct arena *a)
 {
     const char *name = python_behaviour_name(python_behaviour_extended(behaviour));
     const char *is_exact = python_behaviour_is_exact(behaviour) ? "True" : "False";
-    return slice_str(arena_printf(a, behaviour_text, name, is_exact));
+    const char *nearest = python_behaviour_name(nearest_of_0_6_0(behaviour));
+    const char *delivers_unknown = behaviour > PYTHON_BEHAVIOUR_0_6 ? "True" : "False";
+    return slice_str(arena_printf(a, behaviour_text, name, nearest, is_exact, delivers_unknown));
 }
 
 static void put_rest(struct package *p)
@@ -398,6 +408,7 @@ static void put_rest(struct package *p)
     struct bytes text = {0};
     /* First, so that the behaviour is not lost if the remaining files cannot be written. */
     add_file(p, "_behaviour.py", python_behaviour_file(p->behaviour, &g->arena));
+    add_file(p, PYTHON_BEHAVIOUR_COPY, python_behaviour_file(p->behaviour, &g->arena));
     add_file(p, "__init__.py", slice_str(package_text));
     add_file(p, "py.typed", SLICE_LIT(""));
     add_file(p, "_writ.py", slice_of(runtime_text, sizeof runtime_text));
@@ -428,7 +439,7 @@ static bool has_text(struct slice text, const char *part)
     return text.n > 0 && memmem(text.p, text.n, part, strlen(part)) != NULL;
 }
 
-/* Reads a _behaviour.py. That of release 0.6.0 has no IS_EXACT. */
+/* Reads a _behaviour.py. That of release 0.6.0 has only BEHAVIOUR. */
 static enum python_behaviour stated_behaviour(struct slice text)
 {
     bool is_exact = has_text(text, "IS_EXACT: bool = True");
@@ -438,12 +449,14 @@ static enum python_behaviour stated_behaviour(struct slice text)
         return is_exact ? PYTHON_BEHAVIOUR_0_5_0 : PYTHON_BEHAVIOUR_0_5;
     if (has_text(text, "0.7"))
         return PYTHON_BEHAVIOUR_0_7;
-    return PYTHON_BEHAVIOUR_DEFAULT; /* it says 0.6, or there is no package */
+    if (has_text(text, "0.6") && !has_text(text, "DELIVERS_UNKNOWN: bool = True"))
+        return PYTHON_BEHAVIOUR_0_6;
+    return PYTHON_BEHAVIOUR_DEFAULT;
 }
 
 /* Each release leaves the files that only another one writes, so their presence proves nothing. */
 enum python_behaviour python_behaviour_find(struct slice package, python_read_fn *read,
-                                            void *context)
+                                            void *context, bool *is_restored)
 {
     struct arena a;
     struct names scope = {0};
@@ -452,15 +465,22 @@ enum python_behaviour python_behaviour_find(struct slice package, python_read_fn
     struct slice init = read(context, arena_printf(&a, "%.*s/__init__.py", SLICE_FMT(name)));
     struct slice runtime = read(context, arena_printf(&a, "%.*s/_writ.py", SLICE_FMT(name)));
     struct slice stated = read(context, arena_printf(&a, "%.*s/_behaviour.py", SLICE_FMT(name)));
+    struct slice copy =
+        read(context, arena_printf(&a, "%.*s/" PYTHON_BEHAVIOUR_COPY, SLICE_FMT(name)));
     names_free(&scope);
     arena_free(&a);
-    if (has_text(init, GENERATED_ASYNC_MARK))
-        return has_text(stated, GENERATED_ASYNC_MARK) ? stated_behaviour(stated)
-                                                      : PYTHON_BEHAVIOUR_0_5_0;
-    if (has_text(runtime, "class Consumer(") && !has_text(runtime, "._behaviour import"))
+    *is_restored = false;
+    bool is_async = has_text(init, GENERATED_ASYNC_MARK);
+    if (is_async && !has_text(stated, GENERATED_ASYNC_MARK))
+        return PYTHON_BEHAVIOUR_0_5_0;
+    if (!is_async && has_text(runtime, "class Consumer(") &&
+        !has_text(runtime, "._behaviour import"))
         return has_text(runtime, "._progress import") ? PYTHON_BEHAVIOUR_0_5_0
                                                       : PYTHON_BEHAVIOUR_0_4_0;
-    return stated_behaviour(stated);
+    enum python_behaviour now = stated_behaviour(stated), earlier = stated_behaviour(copy);
+    *is_restored = copy.n > 0 && !has_text(stated, "IS_EXACT") && earlier != now &&
+                   nearest_of_0_6_0(earlier) == now;
+    return *is_restored ? earlier : now;
 }
 
 void generate_python(const struct json_doc *documents, struct slice package,

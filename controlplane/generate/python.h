@@ -31,15 +31,18 @@ enum python_behaviour {
     PYTHON_BEHAVIOUR_0_5_0,
     PYTHON_BEHAVIOUR_0_5,
     PYTHON_BEHAVIOUR_0_6,
+    /* That of an empty directory: 0.6, except that it delivers unknown messages, which programs of
+     * release 0.5.0 expect. It never changes, because many builds start from one. A change of
+     * results needs a new behaviour, which only --behaviour selects. */
+    PYTHON_BEHAVIOUR_DEFAULT,
     PYTHON_BEHAVIOUR_0_7,
     PYTHON_BEHAVIOURS
 };
 
-/* That of an empty directory. It never changes, because many builds start from one. A change of
- * results needs a new behaviour, which only --behaviour selects. */
-#define PYTHON_BEHAVIOUR_DEFAULT PYTHON_BEHAVIOUR_0_6
+/* A second file with the text of _behaviour.py, which older commands neither replace nor remove. */
+#define PYTHON_BEHAVIOUR_COPY "_behaviour.txt"
 
-/* Such as "0.5". */
+/* Such as "0.5". The default has no name of its own, and gives "0.6". */
 const char *python_behaviour_name(enum python_behaviour behaviour);
 /* Returns 0.4 for 0.4.0, 0.5 for 0.5.0, and any other behaviour itself. */
 enum python_behaviour python_behaviour_extended(enum python_behaviour behaviour);
@@ -51,9 +54,11 @@ struct slice python_behaviour_file(enum python_behaviour behaviour, struct arena
  * text must stay valid until python_behaviour_find returns. */
 typedef struct slice python_read_fn(void *context, const char *path);
 
-/* Returns the behaviour of the existing package of this name, or the default if there is none. */
+/* Returns the behaviour of the existing package of this name, or the default if there is none. If
+ * the command of release 0.6.0 has replaced that with its nearest one, returns the earlier
+ * behaviour and sets *is_restored. */
 enum python_behaviour python_behaviour_find(struct slice package, python_read_fn *read,
-                                            void *context);
+                                            void *context, bool *is_restored);
 
 /* documents: an array in the format of `writ apply`; only topics are used. package: the package
  * name, which is converted to a valid Python name. Free the result with generated_free. */

@@ -14,7 +14,7 @@ struct runtime_file {
 
 enum {
     RUNTIME_FILES = sizeof runtime_files / sizeof *runtime_files,
-    OTHER_FILES = 4, /* _behaviour.py, py.typed, pyproject.toml and proto/__init__.py */
+    OTHER_FILES = 5, /* _behaviour.py, its copy, py.typed, pyproject.toml and proto/__init__.py */
 };
 
 static const struct {
@@ -138,6 +138,8 @@ void generate_python_async(const struct json_doc *documents, struct slice packag
     g->file = arena_zalloc(&g->arena, most, sizeof *g->file);
     package = name_choose(&packages, NAME_MODULE, package, &g->arena);
     add_marked_file(g, path_in(g, package, "_behaviour.py"),
+                    python_behaviour_file(behaviour, &g->arena));
+    add_marked_file(g, path_in(g, package, PYTHON_BEHAVIOUR_COPY),
                     python_behaviour_file(behaviour, &g->arena));
     proto_files_init(&all.protos, package, all.shared != NULL, &g->arena);
     (void)name_choose(&modules, NAME_MODULE, SLICE_LIT("faststream"), &g->arena);

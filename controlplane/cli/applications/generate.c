@@ -171,11 +171,12 @@ static struct slice read_existing(void *context, const char *path)
     return found;
 }
 
-static enum python_behaviour existing_behaviour(struct cli *c, struct slice package)
+static enum python_behaviour existing_behaviour(struct cli *c, struct slice package,
+                                                bool *is_restored)
 {
     struct existing e = {.folder = c->argument[0]};
     arena_init(&e.arena, 0);
-    enum python_behaviour found = python_behaviour_find(package, read_existing, &e);
+    enum python_behaviour found = python_behaviour_find(package, read_existing, &e, is_restored);
     arena_free(&e.arena);
     return found;
 }
@@ -204,21 +205,25 @@ static int take_behaviour(struct cli *c, enum python_behaviour existing, enum py
 static int choose_behaviour(struct cli *c, struct slice package, enum python_behaviour *out,
                             const char **note)
 {
-    *out = existing_behaviour(c, package);
+    bool is_restored;
+    *out = existing_behaviour(c, package, &is_restored);
     if (cli_value(c, "behaviour") != NULL)
         return take_behaviour(c, *out, out, note);
     if (*out <= PYTHON_BEHAVIOUR_0_4 && cli_flag(c, "asyncio")) {
         *out = PYTHON_BEHAVIOUR_0_5;
         *note = "the replaced package had behaviour 0.4, which a package for asyncio cannot keep: "
                 "pydantic now writes JSON with the schema's names";
+    } else if (is_restored) {
+        *note = "an older command had changed the package's behaviour, which is now restored. To "
+                "keep it, upgrade that command";
     } else if (*out <= PYTHON_BEHAVIOUR_0_4) {
         *note = "the package keeps the behaviour of releases before 0.5.0: pydantic writes JSON "
                 "with the Python names of fields, and the Consumer confirms the last record of a "
-                "loop or poll that ends without an exception. Use --behaviour 0.6 to change both";
+                "loop or poll that ends without an exception. Use --behaviour 0.7 to change both";
     } else if (*out == PYTHON_BEHAVIOUR_0_5_0) {
         *note = "the package keeps the behaviour of release 0.5.0: messages have no classes of "
                 "their own, constants have no default, and handlers do not get your own models. "
-                "Use --behaviour 0.6 to change that, or --behaviour 0.5.0 to keep it in any "
+                "Use --behaviour 0.7 to change that, or --behaviour 0.5.0 to keep it in any "
                 "directory";
     }
     return 0;

@@ -81,7 +81,7 @@ static const struct cli_option generate_options[] = {
     {"asyncio", 0, NULL, "generate pydantic models, and a producer and a consumer for asyncio"},
     {"behaviour", 0, "RELEASE",
      "0.7, which declares equal types once, or one of 0.4.0, 0.4, 0.5.0, 0.5 and 0.6 (default: "
-     "that of the package in DIR, or else 0.6)"},
+     "that of the package in DIR)"},
     PARAMETER_OPTION,
     END_OF_OPTIONS,
 };
@@ -274,9 +274,9 @@ static const struct cli_command commands[] = {
      "Values that the cluster would reject are rejected before they are sent. Run the command "
      "again after contracts change.\n\n"
      "A package keeps its behaviour when it is generated again, and the default for an empty "
-     "directory never changes. Behaviours 0.4.0 and 0.5.0 give the results of those releases. 0.4 "
-     "and 0.5 give those of the same packages after release 0.6.0 has generated them again. With "
-     "0.6, every message of an AsyncAPI channel has its class and its constants.\n\n"
+     "directory never changes. Behaviours 0.4.0 and 0.5.0 give the results of those releases, and "
+     "0.4, 0.5 and 0.6 give those of release 0.6.0 with the same option. The default is 0.6, "
+     "except that handlers can get unknown messages, as with 0.7.\n\n"
      "With --asyncio, the cluster validates each record, and each send returns the record's offset "
      "or reports why it was rejected. Protobuf schemas then need protoc, or a python3 that has "
      "grpcio-tools.\n\n"

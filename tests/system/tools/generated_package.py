@@ -114,6 +114,7 @@ def test_a_directory_keeps_its_behaviour():
         assert outcome("--asyncio") == outcome("--asyncio") == ("0.5.0", True)
         stated = package / "_behaviour.py"
         stated.write_text(stated.read_text().partition("IS_EXACT")[0])  # as after release 0.6.0 has generated it again
+        (package / "_behaviour.txt").unlink()
         assert outcome("--asyncio") == outcome("--asyncio") == ("0.5", False)
         assert outcome("--asyncio", "--behaviour", "0.5.0") == ("0.5.0", False)
         stated.unlink()

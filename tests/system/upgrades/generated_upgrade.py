@@ -7,6 +7,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 from typing import Any
 
@@ -59,8 +60,11 @@ RESULTS_0_5_0_ASYNCIO = RESULTS_0_5_0 | {
     "looks_at_sigterm": True,
     "validates_requests": ["placed", "invalid", "invalid"],
     "sends_its_own_model": True}
-# Release 0.6.0 delivered no unknown message, and nothing to a handler of BaseModel.
-CORRECTED_ASYNCIO = {
+# Release 0.6.0 delivered nothing to a handler of BaseModel. With behaviour 0.5, the last record is not an unknown message.
+CORRECTED_0_5 = {"archives_any_model": [value for _, value in EVENTS]}
+CORRECTED_0_6 = {"archives_any_model": [value for _, value in EVENTS[:-1]]}
+# A build from nothing may be that of a program of 0.5.0, which expects all records.
+UNKNOWN_DELIVERED = {
     "finds_handlers_by_class": ["OrderCreated None", "OrderUpdated None", "OrderPaid paid", "Order ordered"],
     "archives_any_model": [value for _, value in EVENTS],
     "reads_envelopes": ["Added added a", "Removed removed a", "Payload moved a"]}
@@ -120,11 +124,35 @@ def test_results_agree() -> None:
 @needs("previous release")
 def test_results_agree_for_asyncio() -> None:
     with shop() as n:
-        old = results(n, PREVIOUS, "same", ASYNCIO) | CORRECTED_ASYNCIO
+        old = results(n, PREVIOUS, "same", ASYNCIO) | CORRECTED_0_6
         assert_same(old, results(n, MAIN, "same", ASYNCIO))
+        assert_same(old, results(n, MAIN, "pinned", ASYNCIO, "--behaviour", "0.6"))
+        old |= UNKNOWN_DELIVERED
         assert_same(old, results(n, MAIN, "empty", ASYNCIO))  # the defaults never change
-        assert_same(results(n, PREVIOUS, "older", ASYNCIO, "--behaviour", "0.5") | CORRECTED_ASYNCIO, results(n, MAIN, "older", ASYNCIO))
+        assert_same(results(n, PREVIOUS, "older", ASYNCIO, "--behaviour", "0.5") | CORRECTED_0_5, results(n, MAIN, "older", ASYNCIO))
         assert_same(old | RESULTS_0_5_0_ASYNCIO, results(n, MAIN, "chosen", ASYNCIO, "--behaviour", "0.5.0"))
+
+
+@needs("previous release")
+def test_the_previous_command_takes_the_nearest_behaviour() -> None:
+    with tempfile.TemporaryDirectory() as base:
+        pathlib.Path(base, "topics.json").write_text(json.dumps(TOPICS))
+
+        def generate(release: str, name: str, *flags: str) -> tuple[str, bool]:
+            done = subprocess.run([program_of(release), "generate", "python", name, "-f", "topics.json", *flags],
+                                  cwd=base, check=True, capture_output=True, text=True)
+            return pathlib.Path(base, name, name, "_behaviour.py").read_text(), "restored" in done.stderr
+
+        for kind in (), (ASYNCIO,):
+            for asked, nearest in ("0.7", "0.6"), ("", "0.6"), ("0.6", "0.6"), ("0.5.0", "0.5"), ("0.5", "0.5"):
+                name = f"package{next(_runs)}"
+                first, _ = generate(MAIN, name, *kind, *(("--behaviour", asked) if asked else ()))
+                assert f'= "{nearest}"' in generate(PREVIOUS, name, *kind)[0], (kind, asked)
+                assert generate(MAIN, name, *kind) == (first, asked != nearest), (kind, asked)
+                assert generate(MAIN, name, *kind) == (first, False), (kind, asked)
+                other = "0.5" if nearest == "0.6" else "0.6"  # a choice that is made with the older command stays
+                generate(PREVIOUS, name, *kind, "--behaviour", other)
+                assert f'= "{other}"' in generate(MAIN, name, *kind)[0], (kind, asked)
 
 
 @needs("0.5.0")

@@ -16,7 +16,7 @@ from typing import Any, ClassVar, Protocol, Self
 
 from pydantic import BaseModel, RootModel, TypeAdapter
 
-from ._behaviour import BEHAVIOUR, IS_EXACT
+from ._behaviour import BEHAVIOUR, DELIVERS_UNKNOWN, IS_EXACT
 from ._errors import Undecodable
 from ._hints import _alternatives, field_names
 from ._models import Model
@@ -206,7 +206,7 @@ def _with_unknown_messages(topic: Topic[Any], kinds: list[Any]) -> Topic[Any]:
     allowed: tuple[type, ...] = tuple(kind for kind in kinds if kind is BaseModel or (isinstance(kind, type) and issubclass(kind, Model)))
     if any(kind in (Any, object, inspect.Parameter.empty) for kind in kinds):
         allowed = (object,)
-    return dataclasses.replace(topic, payload_types=allowed) if allowed else topic
+    return dataclasses.replace(topic, payload_types=allowed) if allowed and DELIVERS_UNKNOWN else topic
 
 
 def topics_for(handler: Callable[..., object], topics: Sequence[Topic[Any]], *, is_batch: bool = False) -> tuple[Topic[Any], ...]:
