@@ -1,6 +1,7 @@
-/* EVENT_RESET, which gives the next test an empty node. It deletes the records of all topics, what
- * the partitions remember of them, and the groups without members. Topics, offsets, producer IDs
- * and members remain, so connected clients continue. Only a node of writ dev does this. */
+/* EVENT_RESET, which gives the next test an empty node. It aborts the transactions that do not end
+ * soon. It then deletes the records of all topics, what the partitions remember of them, and the
+ * groups without members. Topics, offsets, producer IDs and members remain, so connected clients
+ * continue. Only a node of writ dev does this. */
 #ifndef BROKER_RESET_H
 #define BROKER_RESET_H
 

@@ -203,6 +203,27 @@ void txn_coordinator_stats(const struct txn_coordinator *c, struct txn_stats *ou
     }
 }
 
+void txn_coordinator_shorten(struct txn_coordinator *c, int64_t at_ms)
+{
+    for (struct map_iter it = {0}; map_next(&c->ids, &it);) {
+        struct txn_id *t = it.value;
+        if (t->open && t->timeout_at_ms > at_ms) {
+            t->timeout_at_ms = at_ms;
+            id_schedule(c, t);
+        }
+    }
+}
+
+bool txn_coordinator_is_ending(const struct txn_coordinator *c, int64_t at_ms)
+{
+    for (struct map_iter it = {0}; map_next(&c->ids, &it);) {
+        const struct txn_id *t = it.value;
+        if (t->ending || (t->open && t->timeout_at_ms <= at_ms))
+            return true;
+    }
+    return false;
+}
+
 void txn_coordinator_check_invariants(const struct txn_coordinator *c)
 {
     struct map_iter it = {0};

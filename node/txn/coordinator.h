@@ -63,6 +63,10 @@ uint64_t txn_coordinator_live_bytes(const struct txn_coordinator *c); /* of thos
 /* Reports that the records up to this number are on all in-sync replicas. */
 void txn_coordinator_stored(struct txn_coordinator *c, uint64_t number, struct txn_time now);
 void txn_coordinator_tick(struct txn_coordinator *c, struct txn_time now);
+/* Makes the open transactions time out at `at_ms` at the latest. */
+void txn_coordinator_shorten(struct txn_coordinator *c, int64_t at_ms);
+/* Is a transaction open that times out by `at_ms`, or does any still lack markers? */
+bool txn_coordinator_is_ending(const struct txn_coordinator *c, int64_t at_ms);
 int64_t txn_coordinator_deadline_ms(const struct txn_coordinator *c);
 void txn_coordinator_check_invariants(const struct txn_coordinator *c);
 

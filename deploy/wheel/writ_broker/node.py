@@ -101,7 +101,8 @@ class Node(Mapping[str, str]):
         return settings
 
     def reset(self) -> None:
-        """Deletes all records, remembered IDs, rejections, and groups without members. Connected clients continue."""
+        """Aborts open transactions, and deletes all records, remembered IDs, rejections, and groups without members.
+        Connected clients continue."""
         status, body = self._request("POST", "/v1/development/reset")
         if status != 204:
             raise OSError(f"writ dev was not reset: {status} {body}")

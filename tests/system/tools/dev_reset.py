@@ -119,6 +119,24 @@ def test_connected_consumer_continues():
                 consumer.kill()
 
 
+def test_an_open_transaction_is_aborted():
+    with started() as (writ, _):
+        def has_open():
+            return "\nwrit_transactions_open 1" in writ._metrics()
+
+        with subprocess.Popen(["kcat", "-P", "-b", writ["bootstrap"], "-t", "shop.jobs", "-Xtransactional.id=left", "-Xlinger.ms=0"],
+                              stdin=subprocess.PIPE, stderr=subprocess.DEVNULL) as producer:
+            try:
+                producer.stdin.write((b"x" * 999 + b"\n") * 10)  # kcat reads its input in blocks
+                producer.stdin.flush()
+                wait(has_open)
+            finally:
+                producer.kill()
+        writ.reset()
+        send(writ, "shop.jobs", b"next")
+        assert len(writ.records("shop.jobs")) == 1 and not has_open()
+
+
 def test_login_and_refusals():
     with started() as (writ, root):
         (root / "password").write_text("dev")
