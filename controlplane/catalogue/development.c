@@ -1,9 +1,11 @@
 #include "catalogue/development.h"
 
+#include "access/rules.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/view.h"
+#include "policy/replies/reply_fields.h"
 #include "policy/webhooks/destination.h"
 
 #define SALT "writ development"
@@ -53,6 +55,61 @@ bool development_enter(const struct view *v, struct caller *c)
         return false;
     c->credential = (struct caller_credential){.rev = k->rev, .hash = SCRAM_SHA_256};
     return true;
+}
+
+static void add_grant(struct access_builder *b, struct grant g, struct name_list principals,
+                      struct name_list groups, struct arena *a)
+{
+    struct document *d = arena_zalloc(a, 1, sizeof *d);
+    g.principals = principals;
+    g.groups = groups;
+    *d = (struct document){.kind = DOCUMENT_GRANT, .name = g.name, .grant = g};
+    access_add(b, d);
+}
+
+/* The team gets what an access request would give it. Its logins never have more than that, and
+ * other principals also get the groups that the Producer lists. */
+void development_add_grants(struct access_builder *b, const struct producer *p, struct arena *a)
+{
+    struct producer_reads reads = producer_all_reads(p, a);
+    if (reads.n == 0)
+        return;
+    struct slice *topic = arena_zalloc(a, reads.n, sizeof *topic);
+    struct slice *name = arena_zalloc(a, 2, sizeof *name);
+    for (size_t i = 0; i < reads.n; i++)
+        topic[i] = reads.item[i].topic;
+    name[0] = slice_str(arena_printf(a, "team:%.*s", SLICE_FMT(p->team)));
+    name[1] = slice_str(arena_printf(a, "%.*s*", SLICE_FMT(p->team)));
+    const struct name_list team = {&name[0], 1}, groups_of_team = {&name[1], 1};
+    const char *title = arena_printf(a, "that writ dev assumes for %.*s", SLICE_FMT(p->name));
+    const struct grant g = {
+        .name = slice_str(title), .role = ACCESS_ROLE_CONSUMER, .topics = {topic, reads.n}};
+    add_grant(b, g, team, groups_of_team, a);
+    add_grant(b, g, p->principals, groups_of_team, a);
+    add_grant(b, g, p->principals, p->groups, a);
+}
+
+#define TO_READ  "list the topic in \"reads\" of the service's Producer, or add a Grant"
+#define TO_WRITE "list the topic and the principal in a Producer"
+
+const char *development_remedy(const struct access_question *q)
+{
+    enum access_operation operation = q->need.operation;
+    bool is_topic = q->need.resource == ACCESS_TOPIC;
+    if (access_denies(q))
+        return "change the Grant that denies it";
+    if (is_topic && operation == ACCESS_READ)
+        return TO_READ;
+    if (is_topic && operation == ACCESS_WRITE)
+        return TO_WRITE;
+    if (is_topic && operation == ACCESS_DESCRIBE)
+        return "to read, " TO_READ "; to write, " TO_WRITE;
+    if (is_topic && operation == ACCESS_CREATE)
+        return "add a Topic document, or list the topic in \"internal\" of the service's Producer";
+    bool is_named = q->need.resource == ACCESS_GROUP || q->need.resource == ACCESS_TRANSACTIONAL_ID;
+    if (is_named && access_login_team(q->rules, q->principal).n > 0)
+        return "use a name that begins with the team's name, or add a Grant for the team";
+    return "add a Grant for the principal";
 }
 
 int64_t development_retry_delay_ms(const struct development *d, int64_t delay_ms)

@@ -3,6 +3,7 @@
  *
  * - A client without a login has every permission except clearance, and needs no Producer.
  * - Any name that is not a user's logs in with DEVELOPMENT_PASSWORD.
+ * - A service may read what its Producer declares, without a Grant.
  * - A topic gets one replica, whatever its contract says.
  * - Root needs no approvals, and may replace keys and prune without a scope.
  * - Links and webhooks to other hosts do not run, unless `outbound` is set.
@@ -17,6 +18,8 @@
 
 #define DEVELOPMENT_PASSWORD "dev"
 
+struct access_builder;
+struct access_question;
 struct catalogue;
 struct view;
 
@@ -36,6 +39,12 @@ const struct view_credential *view_login_credential(const struct view *v, struct
                                                     enum scram_hash hash);
 /* Logs the caller in as "anonymous" if this is a node of `writ dev`. */
 bool development_enter(const struct view *v, struct caller *c);
+
+/* Adds the Grants that production must have for the Producer's `reads` and `replies`, and that are
+ * usually not among a team's files. `a` must live until access_end. */
+void development_add_grants(struct access_builder *b, const struct producer *p, struct arena *a);
+/* How to change the files so that this is no longer denied. The text is static. */
+const char *development_remedy(const struct access_question *q);
 
 /* How long a retry with this delay really waits. `d` may be NULL. */
 int64_t development_retry_delay_ms(const struct development *d, int64_t delay_ms);

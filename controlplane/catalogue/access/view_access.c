@@ -8,6 +8,7 @@
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/config.h"
+#include "catalogue/development.h"
 #include "catalogue/internal.h"
 #include "catalogue/standby/copied.h"
 #include "policy/access/ownership.h"
@@ -67,11 +68,18 @@ struct access_builder *view_access_begin(void)
 struct access_rules *view_access_rules(const struct view *v)
 {
     struct access_builder *b = view_access_begin();
+    struct arena a = {0};
     if (v->development)
         access_allow_anonymous(b);
-    for (size_t i = 0; i < v->documents_n; i++)
-        access_add(b, view_document_at(v, i)->document);
-    return access_end(b);
+    for (size_t i = 0; i < v->documents_n; i++) {
+        const struct document *d = view_document_at(v, i)->document;
+        access_add(b, d);
+        if (v->development && d->kind == DOCUMENT_PRODUCER)
+            development_add_grants(b, &d->producer, &a);
+    }
+    struct access_rules *rules = access_end(b);
+    arena_free(&a);
+    return rules;
 }
 
 bool view_joins_are_reserved(const struct view *v)
@@ -142,7 +150,7 @@ static struct access_rules *next_rules(struct view_full *full, const struct view
         touched = true;
         fits = note_recent(full, &old->v, &t->name[i]);
     }
-    if (!fits) {
+    if (!fits || (touched && full->v.development)) { /* writ dev has further Grants */
         full->recent_n = 0;
         return view_access_rules(&full->v);
     }

@@ -1,6 +1,8 @@
 #include "kafka/access/checks.h"
 
+#include "broker/sessions/permissions.h"
 #include "broker/trace_note.h"
+#include "catalogue/development.h"
 
 enum { NAME_MAX_BYTES = 255 };
 
@@ -81,6 +83,13 @@ void denied_tell(struct broker *b, const struct request_row *row, enum access_op
         row->header.api_key == WIRE_METADATA
             ? "; the request does not show whether the client wanted to write or to read"
             : ""));
+    if (b->view->development) {
+        struct access_question q =
+            rights_question(b, c, (struct access_need){operation, resource}, name);
+        q.host = access_host(c->peer);
+        j.detail =
+            slice_str(arena_printf(a, "%.*s; %s", SLICE_FMT(j.detail), development_remedy(&q)));
+    }
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }
 

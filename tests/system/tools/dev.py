@@ -5,6 +5,7 @@ import http.server
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 import subprocess
@@ -249,6 +250,34 @@ def test_one_teams_files():
                 wait(lambda line=line, count=count: dev.output().count(line) == count, seen=dev.output)
             assert dev.call("/v1/topics/shop.orders/records?group=hr", None, "team/shop/app", "events")[0] == 403
             wait(lambda: 'team/shop/app lacks the permission "read" on group hr' in dev.output(), seen=dev.output)
+
+
+def test_a_service_reads_what_it_declares():
+    """The Grant of an access request is not in Git. Any other missing permission is denied, with its remedy."""
+    with project() as root:
+        topics = "".join(f"{{kind: Topic, name: {name}, team: {name.partition('.')[0]}, value: {{format: json, schema: "
+                         "{type: object, properties: {id: {type: string}}}}}\n---\n" for name in ("hr.a", "hr.b", "hr.c", "hr.d", "pay.done"))
+        service = ("{kind: Producer, name: billing, team: pay, topics: [pay.*], principals: [team/pay/billing, billing], groups: [bills], "
+                   "reads: [{topic: hr.a, fields: [/id]}, {topic: hr.d, fields: [/id]}]%s}\n---\n"
+                   "{kind: Grant, name: closed, effect: deny, principals: ['team:pay'], operations: [read], topics: [hr.d]}")
+        file = root / "contracts/pay.yaml"
+        file.write_text(topics + service % "")
+        with Dev(root, "-f", "contracts") as dev:
+            def status(topic, user, group):
+                return dev.call(f"/v1/topics/{topic}/records?group={group}&wait=0", None, user, "events")[0]
+
+            assert [dev.read("hr.a", user) for user in ("team/pay/billing", "billing", "team/shop/web")] == [[], [], "access.denied"]
+            assert status("hr.a", "team/pay/billing", "pay-billing") == status("hr.a", "billing", "bills") == 200
+            assert status("hr.a", "team/pay/billing", "bills") == 403
+            assert {dev.read(topic, "team/pay/billing") for topic in ("hr.b", "hr.c", "hr.d")} == {"access.denied"}
+            assert dev.send("hr.a", {}, "team/pay/billing") == "access.denied"
+            for pattern in ("on group bills .*; use a name that begins with", 'on topic hr.c .*list the topic in "reads"',
+                            "on topic hr.d .*; change the Grant that denies it", '"write" on topic hr.a .*the principal in a Producer'):
+                wait(lambda pattern=pattern: re.search(pattern, dev.output()), seen=dev.output)
+            file.write_text(topics + service % ", replies: [{to: hr.b, with: [pay.done], id: /id, within: 10s}]")
+            wait(lambda: dev.read("hr.b", "team/pay/billing") == [], seen=dev.output)
+            file.write_text(topics + service % "")
+            wait(lambda: dev.read("hr.b", "team/pay/billing") == "access.denied", seen=dev.output)
 
 
 def test_changed_files():
