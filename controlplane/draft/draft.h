@@ -40,7 +40,8 @@ struct draft {
     struct draft_cluster cluster;
     bool declines_edition; /* that the cluster would give the topic */
     /* These may be set after draft_compose. */
-    enum draft_fact has_team, has_producer;
+    enum draft_fact has_team;
+    enum draft_fact has_producer; /* also yes if the caller needs none */
 
     struct draft_field field[DRAFT_FIELDS_MAX]; /* those of a group are adjacent */
     size_t fields_n;
@@ -48,6 +49,7 @@ struct draft {
     size_t todos_n;
     struct bytes json; /* the contract, with a stand-in if `team` is NULL */
     bool needs_signatures;
+    bool team_may_write;  /* without a Producer, while access control is on */
     const char *supplied; /* a list of the fields that Policies supply; may be NULL */
     struct arena arena;
 };

@@ -70,7 +70,7 @@ struct model_repair {
     const struct json_doc *doc;
     struct arena *arena;
     struct json_writer w;
-    struct bytes unchecked;
+    struct bytes unchecked, ambiguous;
     bool is_changed, has_guessed;
 };
 
@@ -168,11 +168,15 @@ static bool is_decimal_string(struct model_repair *r, uint32_t node, struct unio
     if (find_limits(r, node, outside_union, limit))
         return true;
     /* Without a limit, this is also the schema of `float | str`, whose text must stay valid. */
-    bool follows_limited_number = r->doc->node[node].count == 1 &&
-                                  member_is(r->doc, at.before, "type", "number") &&
-                                  find_limits(r, node, at, limit);
-    r->has_guessed |= follows_limited_number;
-    return follows_limited_number;
+    if (r->doc->node[node].count != 1 || !member_is(r->doc, at.before, "type", "number"))
+        return false;
+    bool has_limit = find_limits(r, node, at, limit);
+    if (!has_limit) {
+        bytes_add_str(&r->ambiguous, r->ambiguous.n ? ", " : "");
+        json_pointer(r->doc, at.whole, &r->ambiguous);
+    }
+    r->has_guessed |= has_limit;
+    return has_limit;
 }
 
 static void note_unchecked(struct model_repair *r, uint32_t node, struct slice what)
@@ -423,6 +427,8 @@ void draft_pydantic_repair(struct draft_source *s)
         put_subschema(&r, 0, outside_union);
     if (r.unchecked.n > 0)
         s->unchecked = arena_strdup(&s->arena, bytes_slice(&r.unchecked));
+    if (r.ambiguous.n > 0)
+        s->ambiguous = arena_strdup(&s->arena, bytes_slice(&r.ambiguous));
     if (r.is_changed) {
         bytes_clear(&s->schema);
         bytes_add_slice(&s->schema, bytes_slice(&text));
@@ -434,6 +440,7 @@ void draft_pydantic_repair(struct draft_source *s)
                             "is a float | str, remove its patterns."
                           : "");
     bytes_free(&r.unchecked);
+    bytes_free(&r.ambiguous);
     bytes_free(&text);
     json_free(&d);
 }

@@ -13,7 +13,7 @@
 struct slice draft_pydantic_program(void);
 
 /* Rewrites s->schema, which is a valid JSON Schema, if pydantic has written it and it has such a
- * fault. May set s->repair, s->unchecked and s->is_pydantics. */
+ * fault. May set s->repair, s->unchecked, s->ambiguous and s->is_pydantics. */
 void draft_pydantic_repair(struct draft_source *s);
 
 #endif

@@ -15,6 +15,7 @@ struct draft_source {
     bool is_type_uncertain; /* other messages could be the record's too */
     const char *repair;     /* a sentence on what was added to the given schema; may be NULL */
     const char *unchecked;  /* a list of a model's limits that the schema lacks; may be NULL */
+    const char *ambiguous;  /* the places that may be a Decimal or a float | str; or NULL */
     bool is_pydantics;      /* pydantic has written the schema by itself */
     bool is_model;          /* set it before reading what draft_pydantic_program has printed */
 

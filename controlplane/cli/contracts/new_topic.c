@@ -112,6 +112,11 @@ static void print_draft(struct draft *d)
         (void)fputs("note: pydantic's schema omits limits of Decimals, datetimes and keys. To get "
                     "them all, use --from FILE.py:CLASS\n",
                     stderr);
+    if (d->source->ambiguous)
+        (void)fprintf(stderr,
+                      "warning: the contract admits any string at %s, because pydantic writes the "
+                      "same schema for a Decimal and a float | str\n",
+                      d->source->ambiguous);
     for (size_t i = 0; i < d->todos_n; i++)
         (void)fprintf(stderr, "TODO: %s\n", d->todo[i].text);
     if (d->has_producer == FACT_NO)

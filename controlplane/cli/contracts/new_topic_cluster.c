@@ -113,6 +113,12 @@ int cluster_survey_take(struct cluster_survey *s, const struct cli *c, struct dr
     if (answer_text(session.json, "principal")[0])
         out->principal = arena_strdup(&s->arena, slice_str(answer_text(session.json, "principal")));
     out->edition = cli_edition_of(session.json);
+    struct json_doc doc = {0};
+    if (json_parse(&doc, bytes_slice(&session.body), &list_limits, NULL) == 0) {
+        s->has_access_control = json_type(&doc, json_find(&doc, 0, "access")) == JSON_TRUE;
+        s->is_development = json_type(&doc, json_find(&doc, 0, "development")) == JSON_TRUE;
+    }
+    json_free(&doc);
     answer_free(&session);
     if (!s->is_reachable) {
         out->why_no_policies = arena_printf(&s->arena, "no cluster was reached (%s)", err.msg);
@@ -132,6 +138,22 @@ static bool producer_serves(const struct producer *p, const struct draft *d)
     for (size_t i = 0; i < p->topics.n; i++)
         has_topic |= policy_grant_covers(p->topics.item[i], slice_str(d->name));
     return has_topic && lists_principal(p->principals, d->cluster.principal);
+}
+
+/* As view_principal_may_write. A signature needs a Producer's key in any case. */
+static bool writes_without_producer(const struct cluster_survey *s, const struct draft *d)
+{
+    const char *principal = d->cluster.principal;
+    if (!principal || d->needs_signatures)
+        return false;
+    if (s->is_development && strcmp(principal, "anonymous") == 0)
+        return true;
+    if (!s->has_access_control || !d->team_may_write || !d->team)
+        return false;
+    for (size_t i = 0; i < s->teams.n; i++)
+        if (slice_eq_str(s->teams.item[i]->name, d->team))
+            return lists_principal(s->teams.item[i]->team.members, principal);
+    return false;
 }
 
 /* A plan knows what the Policies cannot say, such as the names that are taken. */
@@ -171,6 +193,8 @@ void cluster_survey_review(struct cluster_survey *s, const struct cli *c, struct
     for (size_t i = 0; i < s->producers.n; i++)
         if (producer_serves(&s->producers.item[i]->producer, d))
             d->has_producer = FACT_YES;
+    if (writes_without_producer(s, d))
+        d->has_producer = FACT_YES;
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, d->name);
     if (status_of_get(c, bytes_cstr(&path)) == HTTP_OK)

@@ -14,7 +14,7 @@ struct document_list {
 
 /* Zero-initialize it. */
 struct cluster_survey {
-    bool is_reachable;
+    bool is_reachable, has_access_control, is_development;
     struct document_list policies, teams, producers;
     struct arena arena;
 };

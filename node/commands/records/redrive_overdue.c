@@ -40,7 +40,8 @@ static int64_t committed_offset(const struct overdue_redrive *r, int64_t partiti
 /* A reply can be rejected before the group commits, and the group then gets the record anyway. */
 static bool needs_copy(const struct overdue_redrive *r, const struct body_overdue_item *item)
 {
-    bool is_lost = strcmp(item->cause, "no-reply") == 0 || strcmp(item->cause, "reply-rejected") == 0;
+    bool is_lost =
+        strcmp(item->cause, "no-reply") == 0 || strcmp(item->cause, "reply-rejected") == 0;
     return is_lost && slice_eq(item->topic, r->topic) &&
            item->offset < committed_offset(r, item->partition);
 }
@@ -129,8 +130,8 @@ static int add_copy(struct overdue_redrive *r, const struct body_overdue_item *i
         {slice_str(ladder_header_name[LADDER_REASON]),
          slice_str(arena_printf(a, "overdue: %s", item->cause))},
         {slice_str(ladder_header_name[LADDER_ORIGIN]),
-         slice_str(arena_printf(a, "%.*s/%d/%" PRId64, SLICE_FMT(r->topic), p->index,
-                                item->offset))}};
+         slice_str(
+             arena_printf(a, "%.*s/%d/%" PRId64, SLICE_FMT(r->topic), p->index, item->offset))}};
     wire_batch_builder_copy(&r->copies, &p->batch, &p->record.wire, added, 2);
     return 0;
 }

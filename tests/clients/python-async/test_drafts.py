@@ -157,5 +157,6 @@ def test_what_cannot_be_checked_is_a_todo():
 
 def test_other_schemas_are_kept():
     assert all("pattern:" not in draft(way, "Reading").stdout for way in ALL)
+    assert "admits any string at /properties/level," in draft("validation", "Reading").stderr
     schema = {"type": "object", "properties": {"wait": {"type": "string", "format": "duration"}, "a": {"anyOf": [{"type": "number"}, {"type": "string"}]}}}
     assert "pattern:" not in run("new", "topic", "t", "--from", "-", "--offline", input=json.dumps(schema))

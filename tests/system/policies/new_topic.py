@@ -118,6 +118,9 @@ def test_a_member_of_a_team_needs_no_options():
         assert "team: data" in own and "It meets the cluster's Policies" in own and '["sam"]' in own, own
         create(n, own)
         assert document(n, "data.a")["value"]["protovalidate"] == "enforce"
+        with_edition = as_user("sam", "data.b", "--edition", "2027")  # which lets the team's members write
+        assert "Producer" not in with_edition.stdout + with_edition.stderr, with_edition
+        assert "needs a Producer" in as_user("sam", "bank.b", "--edition", "2027").stderr
         assert "team: bank" in new(n, "bank.a", LINES).stdout
         assert "reserves this name for the team bank" in as_user("sam", "bank.a", "--team", "data").stderr
         assert "TODO" in as_user("sam", "bank.a").stderr
