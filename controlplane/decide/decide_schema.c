@@ -1,21 +1,20 @@
 /* Decides a change to a contract's schema: which producers and consumers it breaks, and whether
  * the contract and the policies allow it. */
-#include "base/json_value.h"
 #include "base/log.h"
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/decisions.h"
 #include "decide/plan_steps.h"
+#include "decide/schemas/constant_headers.h"
 #include "decide/schemas/incompatibility.h"
 #include "decide/schemas/schemas.h"
 #include "policy/editions/edition.h"
 #include "schema/comparisons.h"
 #include "schema/from_json.h"
-#include "schema/messages.h"
 #include "schema/numbers.h"
 
 #include <stdio.h>
 
-enum { CONFLICTS_MAX = COMPARISON_CONFLICTS_MAX, TEXT_MAX = 50, HEADERS_COMPARED_MAX = 64 };
+enum { CONFLICTS_MAX = COMPARISON_CONFLICTS_MAX, TEXT_MAX = 50 };
 enum { CONFLICT_BYTES_MAX = 239 }; /* plan_guard cuts a longer message */
 
 /* A version that the new schema is compared with. */
@@ -42,16 +41,17 @@ static const char *pointer_of(const struct change *of)
     return of->is_key ? "/key/schema" : "/value/schema";
 }
 
-/* Appends "now ["a","b"], was ["a"]", or nothing if both texts are empty. */
+/* Appends "now ["a","b"], was ["a"]", unless the texts are equal or too long to show. */
 static void add_texts(const struct schema_conflict *c, struct bytes *out)
 {
     const char *now = c->forward ? c->other_text : c->text;
     const char *was = c->forward ? c->text : c->other_text;
+    if (strlen(now) > TEXT_MAX || strlen(was) > TEXT_MAX || strcmp(now, was) == 0)
+        return;
     if (*now)
-        bytes_printf(out, "; now %.*s%s", TEXT_MAX, now, strlen(now) > TEXT_MAX ? "..." : "");
+        bytes_printf(out, "; now %s", now);
     if (*was)
-        bytes_printf(out, "%s was %.*s%s", *now ? "," : ";", TEXT_MAX, was,
-                     strlen(was) > TEXT_MAX ? "..." : "");
+        bytes_printf(out, "%s was %s", *now ? "," : ";", was);
 }
 
 static const char *place_of(const struct schema_conflict *c)
@@ -256,72 +256,17 @@ static void check_framing(const struct change *of, const struct contract *was)
                    "records: create a new topic, unless this one has no records and no clients");
 }
 
-/* The messages that a contract's schema lists. */
-struct listed_messages {
-    struct json_doc doc;
-    uint32_t item[SCHEMA_MESSAGES_MAX];
-    size_t n;
-};
-
-static void list_messages(const struct contract *k, struct listed_messages *out)
-{
-    struct slice list = schema_messages_find(k->value.format, k->value.schema_text);
-    if (!list.n || json_parse(&out->doc, list, NULL, NULL) != 0)
-        return;
-    for (uint32_t i = json_first_item(&out->doc, 0); i != JSON_NONE && out->n < SCHEMA_MESSAGES_MAX;
-         i = json_sibling(&out->doc, 0, i))
-        if (json_type(&out->doc, i) == JSON_OBJECT)
-            out->item[out->n++] = i;
-}
-
-/* Returns the name of a constant header to which `now` gives another value, or SLICE_NULL. Several
- * messages can have the same name, and one that agrees is enough. */
-static struct slice changed_header(const struct json_doc *was, uint32_t message,
-                                   const struct listed_messages *now, struct arena *a)
-{
-    struct slice name = json_get_text(was, message, "name", a), changed = SLICE_NULL;
-    uint32_t before = json_get(was, message, "headers");
-    for (size_t i = 0; i < now->n && json_type(was, before) == JSON_OBJECT; i++) {
-        if (!json_string_is(&now->doc, json_get(&now->doc, now->item[i], "name"), name))
-            continue;
-        uint32_t after = json_get(&now->doc, now->item[i], "headers");
-        changed = SLICE_NULL;
-        for (uint32_t h = json_first(was, before), n = 0;
-             h != JSON_NONE && n < HEADERS_COMPARED_MAX;
-             h = json_sibling(was, before, h + 1), n++) {
-            struct slice header = json_string(was, h, a);
-            uint32_t value = json_get_slice(&now->doc, after, header);
-            if (value != JSON_NONE && !json_equal(was, h + 1, &now->doc, value))
-                changed = header;
-        }
-        if (!changed.p)
-            break;
-    }
-    return changed;
-}
-
 /* Consumers identify a message by its constant headers. */
 static void check_headers(const struct change *of, const struct view_topic *old)
 {
-    struct listed_messages was = {0}, now = {0};
-    struct arena *a = &of->p->arena;
     if (of->is_key || !keeps_layout(of, old->contract))
         return;
-    list_messages(of->unpacked, &was);
-    list_messages(of->k, &now);
-    for (size_t i = 0; i < was.n; i++) {
-        struct slice header = changed_header(&was.doc, was.item[i], &now, a);
-        if (!header.p)
-            continue;
-        struct slice name = json_get_text(&was.doc, was.item[i], "name", a);
+    struct constant_header changed = constant_header_changed(of->unpacked, of->k, &of->p->arena);
+    if (changed.name.p)
         plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
                    "the constant header %.*s of %.*s changes, so consumers cannot identify both "
                    "the stored and the new records: keep it, and add a message",
-                   SLICE_FMT(header), SLICE_FMT(name));
-        break;
-    }
-    json_free(&was.doc);
-    json_free(&now.doc);
+                   SLICE_FMT(changed.name), SLICE_FMT(changed.message));
 }
 
 typedef bool (*schema_comparison)(const struct schema *, const struct schema *,
@@ -535,6 +480,44 @@ static void tell_json_senders(const struct change *of)
                                      : "change the senders at the same time");
 }
 
+/* For data that names no schema. What the new schema rejects is tried against the old one, if that
+ * stays accepted. Returns true if it has reported the conflict *c. */
+static bool report_unframed_senders(const struct change *of, struct schema_conflict *c)
+{
+    char more[32];
+    if (!breaks(schema_takes, of->now, of->was.schema, c, more))
+        return false;
+    bool stays_accepted = accepts_older_versions(of) && schema_reads(of->now, of->was.schema, NULL);
+    bool is_by_position =
+        schema_format_of(of->now) == SCHEMA_AVRO || strcmp(c->rule, SCHEMA_RULE_ROOT) == 0;
+    if (stays_accepted && !is_by_position)
+        return false;
+    plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
+                "%s written with %s will be %s: at %s: %s%s; change the producers at the same "
+                "time, or create a new topic",
+                of->is_key ? "keys" : "values", old_name(of),
+                stays_accepted ? "accepted, but may be misread" : "rejected or misread",
+                place_of(c), c->message, more);
+    return true;
+}
+
+/* Protobuf's own rules, and so the levels, allow a change of type that loses values. `whose` names
+ * the reader. */
+static void report_lost_values(const struct change *of, enum plan_code code, const char *whose)
+{
+    bool is_forward = code == IMPACT_SCHEMA_FORWARD;
+    const struct schema *reader = is_forward ? of->was.schema : of->now;
+    const struct schema *writer = is_forward ? of->now : of->was.schema;
+    struct schema_conflict c = {0};
+    char more[32];
+    if (breaks(schema_keeps_values, reader, writer, &c, more) && schema_reads(reader, writer, NULL))
+        plan_impact(of->p, code, DOCUMENT_TOPIC, of->k->name, -1,
+                    "consumers that use %s may read wrong values from %s records: at %s: %s%s; %s",
+                    whose, is_forward ? "new" : "existing", place_of(&c), c.message, more,
+                    is_forward ? "upgrade the consumers first, or add a new field instead"
+                               : "add a new field instead");
+}
+
 static void tell_users(const struct change *of)
 {
     struct schema_conflict c = {0}, other = {0};
@@ -544,16 +527,11 @@ static void tell_users(const struct change *of)
     char more[32];
     bool framed = framing_of(of) != FRAMING_NONE;
     bool kept = p->apply->keeps_versions;
-    bool producers = !framed && !kept && breaks(schema_takes, now, known, &c, more);
+    bool producers = !framed && !kept && report_unframed_senders(of, &c);
     if (framed && !kept)
         tell_senders(of);
     if (!producers && !kept)
         tell_json_senders(of);
-    if (producers)
-        plan_impact(p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, k->name, -1,
-                    "%s written with %s will be rejected or misread: at %s: %s%s; change the "
-                    "producers at the same time, or create a new topic",
-                    of->is_key ? "keys" : "values", old_name(of), place_of(&c), c.message, more);
     /* For JSON, schema_takes asks the same as schema_reads, and overlooks less. */
     enum schema_format format = schema_format_of(now);
     schema_comparison reads =
@@ -567,6 +545,8 @@ static void tell_users(const struct change *of)
         plan_impact(p, IMPACT_SCHEMA_FORWARD, DOCUMENT_TOPIC, k->name, -1,
                     "consumers that use %s cannot read new records: at %s: %s%s", old_name(of),
                     place_of(&c), c.message, more);
+    report_lost_values(of, IMPACT_SCHEMA_BACKWARD, "the new schema");
+    report_lost_values(of, IMPACT_SCHEMA_FORWARD, old_name(of));
     if (breaks(schema_keeps_numbers, now, known, &c, more))
         plan_impact(p, IMPACT_SCHEMA_NUMBERS, DOCUMENT_TOPIC, k->name, -1, "at %s: %s%s; %s",
                     place_of(&c), c.message, more, c.remedy);

@@ -121,7 +121,9 @@ bool conflict(struct compare *v, const struct facts *f, struct part r, const cha
     vsnprintf(c.message, sizeof c.message, fmt, ap);
     va_end(ap);
     c.forward = v->found->forward;
-    snprintf(c.remedy, sizeof c.remedy, "%s", remedy_of(c.rule, c.forward));
+    bool is_of_branch = c.forward && f->done_n > 0 && strcmp(c.rule, "required") == 0;
+    snprintf(c.remedy, sizeof c.remedy, "%s",
+             is_of_branch ? "require it in every branch" : remedy_of(c.rule, c.forward));
     if (!is_known(v->found, &c))
         v->found->item[v->found->n++] = c;
     return false;

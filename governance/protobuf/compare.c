@@ -17,6 +17,7 @@ struct pair {
 
 struct comparison {
     bool as_it_stands; /* check that values stay valid under the reader */
+    bool is_lossless;  /* check that the reader gets each value of its fields unchanged */
     bool registry;     /* use the rules for subjects without a contract */
     bool doubts;       /* report only what may be a conflict: RULE_DOUBT */
     struct map seen;   /* pairs of messages, and of enums */
@@ -258,8 +259,8 @@ static void compare_types(struct comparison *c, const struct place *at)
         compare_numbers(c, at);
     if (r->symbols && r->symbols->closed)
         compare_symbols(c, at);
-    else if (c->as_it_stands && (types[r->type].below < types[w->type].below ||
-                                 types[r->type].above < types[w->type].above))
+    else if (c->is_lossless && (types[r->type].below < types[w->type].below ||
+                                types[r->type].above < types[w->type].above))
         conflict(c, at, "type", other, "is %s, which cannot hold all values of %s",
                  proto_type_names[r->type], proto_type_names[w->type]);
 }
@@ -277,7 +278,7 @@ static void compare_field(struct comparison *c, const struct place *at)
     if (r->required && !w->required)
         conflict(c, at, "required", remedy(c, "make it optional", "keep it required"),
                  "is required, but may have been omitted while it was optional");
-    if (!r->repeated && w->repeated && (c->as_it_stands || w->packs))
+    if (!r->repeated && w->repeated && (c->is_lossless || w->packs))
         conflict(c, at, "repeated", remedy(c, "keep it repeated", "keep it a single value"),
                  "is a single value, but is written as repeated");
 }
@@ -393,7 +394,8 @@ static void only_writer(struct comparison *c, const struct place *at)
     uint32_t number = at->writer->number;
     if (c->as_it_stands && !m->schema->unknown && !proto_in_ranges(m->open, m->open_n, number))
         conflict(c, at, "unknown", "keep the field, as deprecated, until nobody writes it",
-                 "was removed, but may still be written");
+                 "the field %.*s was removed, but may still be written",
+                 SLICE_FMT(at->writer->name));
     else if (c->as_it_stands && proto_in_ranges(m->reserved, m->reserved_n, number))
         conflict(c, at, "reserved", "reserve the number when nobody writes it",
                  "%.*s may still be written, but its number %u is reserved",
@@ -682,5 +684,12 @@ bool proto_reuses_number(const struct proto_message *now, const struct proto_mes
 bool proto_takes(const struct proto_message *newer, const struct proto_message *older,
                  struct schema_conflicts *found)
 {
-    return compare((struct comparison){.as_it_stands = true, .found = found}, newer, older);
+    return compare((struct comparison){.as_it_stands = true, .is_lossless = true, .found = found},
+                   newer, older);
+}
+
+bool proto_keeps_values(const struct proto_message *reader, const struct proto_message *writer,
+                        struct schema_conflicts *found)
+{
+    return compare((struct comparison){.is_lossless = true, .found = found}, reader, writer);
 }

@@ -70,6 +70,9 @@ bool proto_reads(const struct proto_message *reader, const struct proto_message 
                  struct schema_conflicts *found);
 bool proto_takes(const struct proto_message *newer, const struct proto_message *older,
                  struct schema_conflicts *found);
+/* See schema_keeps_values. */
+bool proto_keeps_values(const struct proto_message *reader, const struct proto_message *writer,
+                        struct schema_conflicts *found);
 /* See schema_keeps_numbers. */
 bool proto_keeps_numbers(const struct proto_message *newer, const struct proto_message *older,
                          struct schema_conflicts *found);

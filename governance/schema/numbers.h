@@ -9,6 +9,10 @@
  * number that `older` reserves. Always true for formats without field numbers. */
 bool schema_keeps_numbers(const struct schema *newer, const struct schema *older,
                           struct schema_conflicts *found);
+/* Returns false if a Protobuf reader, although it can decode what `writer` allows, may truncate a
+ * number or keep only one value of a list. Always true for other formats. */
+bool schema_keeps_values(const struct schema *reader, const struct schema *writer,
+                         struct schema_conflicts *found);
 /* Does `now` add a field or symbol to its predecessor `was`, with a number that `older` reserves
  * for fields or uses for something else? If so, sets *first. False for formats without numbers. */
 bool schema_reuses_number(const struct schema *now, const struct schema *was,

@@ -325,6 +325,14 @@ bool schema_keeps_numbers(const struct schema *newer, const struct schema *older
            proto_keeps_numbers(newer->compiled, older->compiled, found);
 }
 
+bool schema_keeps_values(const struct schema *reader, const struct schema *writer,
+                         struct schema_conflicts *found)
+{
+    return reader->format != SCHEMA_PROTOBUF || writer->format != SCHEMA_PROTOBUF ||
+           !reader->compiled || !writer->compiled ||
+           proto_keeps_values(reader->compiled, writer->compiled, found);
+}
+
 bool schema_reuses_number(const struct schema *now, const struct schema *was,
                           const struct schema *older, struct schema_conflict *first)
 {

@@ -147,7 +147,7 @@ static void versions_are_compared(void **state)
          "message M { optional N a = 1; message N {} }", false, false,
          "required /M/N/b required int32 b = 1 | /M/N : is required, but is not written"},
         {"message M { }", "message M { optional int32 a = 1; }", true, false,
-         "unknown /M  | /M/a int32 a = 1: was removed, but may still be written"},
+         "unknown /M  | /M/a int32 a = 1: the field a was removed, but may still be written"},
         {"message M { optional int32 a = 2; }", "message M { optional int32 a = 1; }", false, false,
          "number /M/a int32 a = 2 | /M/a int32 a = 1: has the number 2, but is written with 1"},
         {"message M { oneof o { int32 a = 1; int32 b = 2; } }",
@@ -166,7 +166,7 @@ static void versions_are_compared(void **state)
         {"message M { }", "message M { } message N { }", false, false,
          "message   | /N : the message N does not exist"},
         {"message M { }", "message M { optional N n = 100; } message N { }", true, false,
-         "unknown /M  | /M/n N n = 100: was removed, but may still be written"},
+         "unknown /M  | /M/n N n = 100: the field n was removed, but may still be written"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct proto_message *newer = compile(cases[i].newer), *older = compile(cases[i].older);
