@@ -2,6 +2,7 @@
  * private catalogue, so its rules, messages and exit codes are the same as a cluster's. */
 #include "main/check.h"
 #include "base/json_read.h"
+#include "base/json_value.h"
 #include "decide/decide.h"
 
 #include "api/api.h"
@@ -31,6 +32,7 @@ struct judge {
     struct map topics;             /* the nodes of its topics, by name */
     bool has_history;              /* `history` is open */
     bool is_export;   /* the baseline is one file; nothing else marks an export in YAML */
+    bool lacks_teams; /* the baseline defines no team, or not all that it names */
     bool strict;      /* a schema that cannot be checked completely is a violation */
     size_t unchecked; /* the number of such schemas */
 };
@@ -153,20 +155,44 @@ static void answer_call(struct judge *j, const char *path, struct slice body,
     view_unref(v);
 }
 
-/* Without a baseline, documents may name teams that are defined elsewhere, so create those. An
- * invalid team name is reported later, with its document. */
+/* The node of the team that a document names, or JSON_NONE. */
+static uint32_t team_named_by(const struct json_doc *doc, uint32_t document)
+{
+    static const char *const places[] = {"/team", "/adopt/team", "/owner"};
+    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+        uint32_t team = json_at(doc, document, slice_str(places[i]));
+        if (json_type(doc, team) == JSON_STRING)
+            return team;
+    }
+    return JSON_NONE;
+}
+
+/* Maps the names of a request's documents of one kind to their nodes. */
+static void index_documents(struct json_doc *doc, const char *kind, struct map *out)
+{
+    uint32_t list = json_get(doc, 0, "documents");
+    JSON_EACH (i, doc, list) {
+        uint32_t name = json_find(doc, i, "name");
+        if (name != JSON_NONE && json_string_is(doc, json_get(doc, i, "kind"), slice_str(kind)))
+            map_put(out, json_raw(doc, name), &doc->node[i]);
+    }
+}
+
+/* Documents may name teams that are defined elsewhere, so create those. An invalid team name is
+ * reported later, with its document. */
 static void put_teams(struct judge *j, struct slice request)
 {
     struct json_doc doc = {0};
     struct json_limits limits = {.max_depth = 128};
+    struct map defined = {0};
     bool ok = json_parse(&doc, request, &limits, NULL) == 0;
     uint32_t list = ok ? json_get(&doc, 0, "documents") : JSON_NONE;
+    if (ok && j->against != NULL)
+        index_documents(&doc, "Team", &defined);
     for (uint32_t i = json_first(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i)) {
-        uint32_t team = json_type(&doc, i) == JSON_OBJECT ? json_get(&doc, i, "team") : JSON_NONE;
-        if (team == JSON_NONE)
-            team = json_at(&doc, i, SLICE_LIT("/adopt/team"));
+        uint32_t team = team_named_by(&doc, i);
         const struct view *v = catalogue_view(j->catalogue);
-        bool known = json_type(&doc, team) != JSON_STRING ||
+        bool known = team == JSON_NONE || map_get(&defined, json_raw(&doc, team)) ||
                      view_document_by_name(v, DOCUMENT_TEAM, json_raw(&doc, team));
         view_unref(v);
         if (known)
@@ -179,6 +205,7 @@ static void put_teams(struct judge *j, struct slice request)
         api_response_free(&r);
         bytes_free(&body);
     }
+    map_free(&defined);
     json_free(&doc);
 }
 
@@ -246,17 +273,52 @@ static void put_history(struct judge *j, struct api_response *r)
     bytes_free(&body);
 }
 
-/* Applies the baseline's documents as they are. */
+/* Prints each violation with the kind and the name of its document. */
+static int print_invalid_baseline(const struct judge *j, struct slice problem)
+{
+    static const struct json_limits limits = {.max_depth = 512};
+    struct json_doc doc = {0}, baseline = {0};
+    struct arena a;
+    arena_init(&a, 0);
+    bool ok = json_parse(&doc, problem, &limits, NULL) == 0 &&
+              json_parse(&baseline, bytes_slice(&j->before), &limits, NULL) == 0;
+    uint32_t errors = ok ? json_get(&doc, 0, "errors") : JSON_NONE;
+    int rc = cli_fail(CLI_REFUSED, "%s is not a valid catalogue: %s", j->against,
+                      errors != JSON_NONE ? "correct these documents, or check without --against"
+                      : ok                ? json_get_cstr(&doc, 0, "detail", &a)
+                                          : "it is nested too deeply");
+    JSON_EACH (i, &doc, errors) {
+        struct slice pointer = json_get_text(&doc, i, "pointer", &a), field = pointer;
+        const uint8_t *slash = slice_take(&field, "/documents/") ? slice_find(field, '/') : NULL;
+        size_t n = slash ? (size_t)(slash - pointer.p) : pointer.n;
+        uint32_t document = json_at(&baseline, 0, slice_of(pointer.p, n));
+        (void)fputs("  ", stderr);
+        if (n > 0 && json_type(&baseline, document) == JSON_OBJECT)
+            (void)fprintf(stderr, "%s %s%s%.*s: ", json_get_cstr(&baseline, document, "kind", &a),
+                          json_get_cstr(&baseline, document, "name", &a), slash ? " " : "",
+                          SLICE_FMT(slice_from(pointer, n)));
+        (void)fprintf(stderr, "%s (%s)\n", json_get_cstr(&doc, i, "detail", &a),
+                      json_get_cstr(&doc, i, "code", &a));
+    }
+    json_free(&doc);
+    json_free(&baseline);
+    arena_free(&a);
+    return rc;
+}
+
+/* Applies the baseline's documents as they are. Only a whole export shows that a topic is missing.
+ */
 static int put_before(struct judge *j)
 {
     struct api_response r = {0};
+    if (j->lacks_teams)
+        put_teams(j, bytes_slice(&j->before));
     put_history(j, &r);
     if (r.status == 0)
         answer_call(j, "/v1/apply", bytes_slice(&j->before), &r);
-    catalogue_set_topics_may_exist(j->catalogue, false);
-    int rc = r.status == 200 ? 0
-                             : cli_fail(CLI_REFUSED, "%s is not a valid catalogue: %.*s",
-                                        j->against, SLICE_FMT(bytes_slice(&r.body)));
+    catalogue_set_topics_may_exist(j->catalogue,
+                                   !j->is_export || j->lacks_teams || j->history.is_for_team);
+    int rc = r.status == 200 ? 0 : print_invalid_baseline(j, bytes_slice(&r.body));
     api_response_free(&r);
     return rc;
 }
@@ -281,8 +343,9 @@ static int tell_unchecked(const struct judge *j)
     (void)fprintf(stderr,
                   "writ: %sthe check is incomplete, and writ apply may still reject this change: "
                   "%s lacks the older versions "
-                  "for %zu of the changed schemas (schema.unchecked). Pass the output of writ "
-                  "export to --against%s\n",
+                  "for %zu of the changed schemas (schema.unchecked). Use writ plan, or pass the "
+                  "output of writ "
+                  "export without --team to --against%s\n",
                   j->strict ? "" : "warning: ", j->against, j->unchecked,
                   j->strict ? "" : ", and add --strict to make this an error");
     return j->strict ? CLI_REFUSED : CLI_DONE;
@@ -294,12 +357,16 @@ static void index_baseline(struct judge *j)
     struct json_doc *doc = &j->baseline;
     if (json_parse(doc, bytes_slice(&j->before), &limits, NULL) != 0)
         return;
+    struct map teams = {0};
     uint32_t list = json_get(doc, 0, "documents");
+    index_documents(doc, "Topic", &j->topics);
+    index_documents(doc, "Team", &teams);
+    j->lacks_teams = teams.n == 0 && !j->is_export;
     JSON_EACH (i, doc, list) {
-        uint32_t name = json_get(doc, i, "name");
-        if (name != JSON_NONE && json_string_is(doc, json_get(doc, i, "kind"), SLICE_LIT("Topic")))
-            map_put(&j->topics, json_raw(doc, name), &doc->node[i]);
+        uint32_t team = team_named_by(doc, i);
+        j->lacks_teams |= team != JSON_NONE && !map_get(&teams, json_raw(doc, team));
     }
+    map_free(&teams);
 }
 
 /* Responds to what cli/contracts/import_edition.c asks: the edition of a topic, or of the cluster.
@@ -337,7 +404,7 @@ static int answer(void *of, const char *method, const char *path, const struct b
     put_edition(j, j->baseline_edition);
     if (j->against != NULL)
         rc = put_before(j);
-    else
+    if (j->against == NULL || j->lacks_teams)
         put_teams(j, bytes_slice(&now));
     put_edition(j, j->edition);
     if (rc == 0)
@@ -397,6 +464,11 @@ int check_run(struct cli *c)
         return cli_fail(CLI_REFUSED, "no random numbers");
     begin(&j);
     j.against = cli_value(c, "against");
+    for (size_t i = 0; cli_value_at(c, "against", i + 1) != NULL; i++)
+        (void)fprintf(stderr,
+                      "writ: warning: --against %s is ignored, because only the last --against "
+                      "applies; writ export --team has both a team's contracts and their readers\n",
+                      cli_value_at(c, "against", i));
     j.strict = cli_flag(c, "strict");
     int rc = j.against ? read_before(&j, c) : 0;
     if (rc == 0)

@@ -24,6 +24,7 @@ struct check_history {
     struct json_doc doc;
     uint32_t list, next;  /* the subjects, and the first that has not been returned */
     enum edition edition; /* of the exported cluster; also set if there are no subjects */
+    bool is_for_team;     /* from writ export --team; also set if there are no subjects */
 };
 
 /* Returns false if the path is not such an export. Always call check_history_close. */

@@ -44,6 +44,7 @@ bool check_history_open(struct check_history *h, const char *path)
         text_decode(path, &h->text, &err) != 0)
         return false;
     h->edition = edition_of_yaml(bytes_slice(&h->text));
+    h->is_for_team = slice_starts(bytes_slice(&h->text), SLICE_LIT(EXPORT_TEAM_MARK));
     if (export_history_read(bytes_slice(&h->text), &of_yaml)) {
         bytes_clear(&h->text);
         bytes_add_slice(&h->text, bytes_slice(&of_yaml));
@@ -55,6 +56,7 @@ bool check_history_open(struct check_history *h, const char *path)
     uint32_t year = json_get(&h->doc, 0, "edition");
     if (year != JSON_NONE && json_get(&h->doc, 0, "documents") != JSON_NONE)
         h->edition = known_edition(json_raw(&h->doc, year));
+    h->is_for_team |= json_get(&h->doc, 0, "team") != JSON_NONE;
     h->list = json_get(&h->doc, 0, "subjects");
     if (json_type(&h->doc, h->list) != JSON_ARRAY)
         return false;

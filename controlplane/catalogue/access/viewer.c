@@ -3,6 +3,7 @@
 #include "access/rules.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/internal.h"
+#include "policy/replies/reply_fields.h"
 
 static bool has_prefixes(const struct viewer *s)
 {
@@ -260,13 +261,20 @@ static void keep_visible_reads(struct viewer *s, struct producer_reads *reads)
     *reads = kept;
 }
 
-static void keep_visible_replies(struct viewer *s, struct producer_replies *replies)
+/* An item that names a hidden topic is shown as the reads that it implies, so that the owners of
+ * its other topics still see which fields it relies on. */
+static void keep_visible_replies(struct viewer *s, struct producer *p)
 {
-    struct producer_replies kept = {arena_zalloc(s->arena, replies->n + 1, sizeof *kept.item), 0};
-    for (size_t i = 0; i < replies->n; i++)
-        if (count_visible_topics(s, &replies->item[i]) == 1 + replies->item[i].with.n)
-            kept.item[kept.n++] = replies->item[i];
-    *replies = kept;
+    struct producer_replies all = p->replies;
+    struct producer_replies kept = {arena_zalloc(s->arena, all.n + 1, sizeof *kept.item), 0};
+    p->replies = (struct producer_replies){arena_zalloc(s->arena, all.n + 1, sizeof *all.item), 0};
+    for (size_t i = 0; i < all.n; i++) {
+        bool is_visible = count_visible_topics(s, &all.item[i]) == 1 + all.item[i].with.n;
+        struct producer_replies *list = is_visible ? &kept : &p->replies;
+        list->item[list->n++] = all.item[i];
+    }
+    p->reads = producer_all_reads(p, s->arena);
+    p->replies = kept;
 }
 
 struct document viewer_visible_part(struct viewer *s, const struct document *d)
@@ -274,8 +282,8 @@ struct document viewer_visible_part(struct viewer *s, const struct document *d)
     struct document part = *d;
     if (d->kind == DOCUMENT_PRODUCER) {
         keep_visible(s, ACCESS_TOPIC, &part.producer.topics);
+        keep_visible_replies(s, &part.producer);
         keep_visible_reads(s, &part.producer.reads);
-        keep_visible_replies(s, &part.producer.replies);
     }
     if (d->kind == DOCUMENT_PRODUCER && !viewer_is_member(s, d->producer.team)) {
         keep_visible(s, ACCESS_GROUP, &part.producer.groups);

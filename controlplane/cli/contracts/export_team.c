@@ -75,6 +75,7 @@ int export_team_fetch(const struct cli *c, const char *team, struct bytes *json)
     json_begin_object(&w);
     if (edition != EDITION_NONE)
         json_member_int(&w, "edition", edition);
+    json_member_cstr(&w, "team", team);
     json_name(&w, "documents");
     json_begin_array(&w);
     for (size_t i = 0; i < sizeof lists / sizeof *lists && rc == 0; i++)

@@ -219,7 +219,7 @@ static void check_places(struct plan *p, int index, const struct contract *k, st
         bool is_former =
             subject_items_have(&was, now.item[i]) ||
             (!can_match(p, k, schema, now.item[i], &unused) &&
-             ((p->c->topics_may_exist && has_successor(p, k, schema, &now, i, &none)) ||
+             ((!old && p->c->topics_may_exist && has_successor(p, k, schema, &now, i, &none)) ||
               is_in_earlier_version(p, k, now.item[i])));
         if (!check_subject_field(p, index, k, schema, now.item[i], is_former))
             return;

@@ -86,7 +86,7 @@ static void tell_unmatched_reads(struct plan *p, struct declared_reads of_topic)
 {
     struct slice name = of_topic.item[0].read->topic;
     if (!plan_has(p, DOCUMENT_TOPIC, name)) {
-        /* Without a baseline, writ check cannot know. */
+        /* Without a complete export, writ check cannot know. */
         for (size_t i = 0; i < of_topic.n && !p->c->topics_may_exist; i++)
             plan_impact(p, WARNING_READS_UNMATCHED, DOCUMENT_PRODUCER,
                         of_topic.item[i].service->name, -1,
@@ -126,7 +126,8 @@ static void check_service(struct declaring *c, int index, const struct producer 
             plan_violation(p, index, VIOLATION_ACCESS_DENIED,
                            arena_printf(&p->arena, "/reads/%zu/topic", i),
                            "the team %.*s may not read %.*s, so it cannot declare that it relies "
-                           "on it: first get a Grant for team:%.*s",
+                           "on it: first get a Grant for team:%.*s (writ access request), once the "
+                           "topic exists",
                            SLICE_FMT(now->team), SLICE_FMT(read->topic), SLICE_FMT(now->team));
             continue;
         }

@@ -26,8 +26,9 @@ static void check_topic(struct plan *p, int index, const struct webhook *w)
     const struct view_topic *t = view_topic_live(p->v, w->topic);
     const struct request_document *new = plan_document(p, DOCUMENT_TOPIC, w->topic);
     if (!new && (!plan_has(p, DOCUMENT_TOPIC, w->topic) || !plan_shows_topic(p, w->topic))) {
-        plan_violation(p, index, VIOLATION_REFERENCE_TOPIC_UNKNOWN, "/topic",
-                       "there is no topic %.*s, or you may not view it", SLICE_FMT(w->topic));
+        if (!p->c->topics_may_exist)
+            plan_violation(p, index, VIOLATION_REFERENCE_TOPIC_UNKNOWN, "/topic",
+                           "there is no topic %.*s, or you may not view it", SLICE_FMT(w->topic));
         return;
     }
     if (t && (t->internal || view_is_object_store(t))) {
