@@ -33,10 +33,10 @@ static bool may_see(struct api_ctx *x, const struct asyncapi_scope *scope)
                       (!scope->topic.p || access_pattern_fits(scope->topic, t->name));
         if (!wanted || api_sees_contract(x, t->name))
             continue;
-        api_problem(
-            x, 403, "access.denied",
-            "%.*s may not view some of these topics: specify the topics, such as topic=shop.*",
-            SLICE_FMT(x->principal));
+        api_problem(x, 403, "access.denied",
+                    "%s%.*s may not view some of these topics: select others with --team or "
+                    "--topic (in the API: team, topic)",
+                    api_bounds(x) ? "this token of " : "", SLICE_FMT(x->principal));
         return false;
     }
     return true;

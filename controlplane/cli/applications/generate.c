@@ -1,5 +1,4 @@
 /* Generates code from contracts in the cluster or in files. */
-#include "asyncapi/read.h"
 #include "cli/applications/applications.h"
 #include "cli/contracts/load.h"
 #include "cli/internal.h"
@@ -12,40 +11,6 @@
 #include <unistd.h>
 
 static const struct json_limits limits = {.max_depth = 512};
-
-/* Fetches the cluster's topics as comma-separated documents. */
-static int fetch(struct cli *c, struct bytes *out)
-{
-    struct answer a;
-    struct asyncapi_reading r;
-    struct json_doc doc = {0};
-    struct bytes path = {0};
-    for (size_t i = 0; cli_value_at(c, "topic", i + 1) != NULL; i++)
-        (void)fprintf(stderr,
-                      "note: --topic %s is ignored, because only the last --topic applies; use a "
-                      "pattern such as 'shop.*', or --team\n",
-                      cli_value_at(c, "topic", i));
-    bytes_add_str(&path, "/v1/asyncapi.json");
-    query_add(&path, "team", cli_value(c, "team"));
-    query_add(&path, "topic", cli_value(c, "topic"));
-    int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
-    if (rc == 0 && json_parse(&doc, bytes_slice(&a.body), &limits, NULL) != 0)
-        rc = cli_fail(
-            CLI_UNREACHABLE,
-            "the response is not a document; check that this is the admin address of a Writ node");
-    if (rc == 0) {
-        asyncapi_read(&doc, NULL, &r);
-        for (size_t i = 0; i < r.topics_n; i++) {
-            bytes_add_str(out, i > 0 ? "," : "");
-            bytes_add_slice(out, r.topic[i].json);
-        }
-        asyncapi_reading_free(&r);
-    }
-    json_free(&doc);
-    answer_free(&a);
-    bytes_free(&path);
-    return rc;
-}
 
 static int read_files(struct cli *c, struct bytes *out)
 {
@@ -243,7 +208,9 @@ int cli_generate_python(struct cli *c)
     if (rc != 0)
         return rc;
     bytes_add_u8(&text, '[');
-    rc = cli_value(c, "file") != NULL ? read_files(c, &text) : fetch(c, &text);
+    rc = cli_value(c, "file") != NULL
+             ? read_files(c, &text)
+             : generate_fetch_topics(c, behaviour >= PYTHON_BEHAVIOUR_0_7, &text);
     bytes_add_u8(&text, ']');
     if (rc == 0 && json_parse(&doc, bytes_slice(&text), &limits, NULL) != 0)
         rc = cli_fail(CLI_REFUSED, "the documents are nested too deeply");
