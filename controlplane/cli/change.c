@@ -17,12 +17,12 @@
 
 enum { ERRORS_TOLD = 100 }; /* by the node, at most */
 
-/* Scripts may read the lines of violations, so only a terminal gets these further ones. */
+/* These lines are indented further than those of violations, which scripts may read. */
 static void print_incompatibility(const cJSON *violation)
 {
     enum { EXAMPLE_SHOWN_BYTES = 600 };
     const cJSON *about = output_member(violation, "incompatibility");
-    if (!about || !isatty(STDERR_FILENO))
+    if (!about)
         return;
     const char *example = answer_text(about, "example"), *advice = answer_text(about, "advice");
     example = example[0] ? example : answer_text(about, "undeclared_example");
@@ -280,7 +280,7 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
         }
         (void)output_value(c, bytes_slice(&a->body));
         cli_tell_notices(a->json);
-        return rc;
+        return rc == CLI_DONE ? cli_check_broken_clients(c, bytes_slice(&a->body)) : rc;
     }
     if (lacking != NULL && lacking->n > 0)
         print_lacking(lacking);
@@ -299,7 +299,7 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
         tell_errors(d, violations);
     }
     omitted_print_of_plan(bytes_slice(&a->body));
-    return rc;
+    return rc == CLI_DONE ? cli_check_broken_clients(c, bytes_slice(&a->body)) : rc;
 }
 
 int cli_tell_change(struct cli *c, struct answer *a, bool applied)
@@ -451,8 +451,8 @@ static int export_for_team(struct cli *c)
     struct bytes json = {0};
     int rc = export_team_fetch(c, cli_value(c, "team"), &json);
     if (rc == 0 && c->format != CLI_JSON)
-        (void)puts("# A baseline for writ check --against. Do not apply it: it may have only "
-                   "parts of other teams' documents.");
+        (void)puts(EXPORT_TEAM_MARK
+                   " Do not apply it: it may have only parts of other teams' documents.");
     if (rc == 0)
         rc = c->format == CLI_JSON ? output_value(c, bytes_slice(&json))
                                    : print_documents(bytes_slice(&json));
@@ -487,6 +487,8 @@ int cli_export(struct cli *c)
     if (rc == 0)
         rc = c->format == CLI_JSON ? output_value(c, bytes_slice(&a.body))
                                    : print_documents(bytes_slice(&a.body));
+    else if (a.status == 403)
+        (void)fprintf(stderr, "writ: a team's member or token can run writ export --team TEAM\n");
     answer_free(&a);
     return rc;
 }

@@ -23,6 +23,8 @@ static const struct cli_option apply_options[] = {REASON_OPTION, CHANGE_OPTIONS,
 static const struct cli_option diff_options[] = {CHANGE_OPTIONS, END_OF_OPTIONS};
 static const struct cli_option plan_options[] = {
     CHANGE_OPTIONS,
+    {"strict", 0, NULL,
+     "fail if a schema can break running clients, unless --accept breaks-schema is given"},
     {"sample", 0, "N",
      "validate the last N records of each topic against its new contract, and count the rejections "
      "by producer and by rule"},
@@ -75,8 +77,10 @@ static const struct cli_option export_options[] = {
 static const struct cli_option generate_options[] = {
     {"file", 'f', "PATH",
      "read contracts or an AsyncAPI document from PATH instead of the cluster; can be repeated"},
-    {"team", 0, "TEAM", "only topics of this team"},
-    {"topic", 't', "TOPIC", "only this topic, or a pattern such as 'shop.*'"},
+    {"team", 0, "TEAM",
+     "only topics of this team and, with behaviour 0.7, those that its Producers name"},
+    {"topic", 't', "TOPIC",
+     "only this topic, or a pattern such as 'shop.*'; with behaviour 0.7, it can be repeated"},
     {"package", 0, "NAME", "name of the Python package (default: the directory name)"},
     {"asyncio", 0, NULL, "generate pydantic models, and a producer and a consumer for asyncio"},
     {"behaviour", 0, "RELEASE",
@@ -163,8 +167,8 @@ static const struct cli_command commands[] = {
      "Validates documents, schemas and examples with the same rules, messages and exit codes as "
      "writ plan. Use it in the CI job of a pull request.\n\n"
      "With --against, the change from the given catalogue is validated too, which finds "
-     "incompatible schema changes. That catalogue must be complete. Without --against, every "
-     "document is treated as new, and teams that are defined elsewhere are assumed to exist. "
+     "incompatible schema changes. Without --against, every document is treated as new. Teams and "
+     "topics that may be defined elsewhere are assumed to exist. "
      "A transitive compatibility level needs the older versions of schemas, which only the output "
      "of writ export contains. Without them, a changed schema gets a warning, or the exit code 1 "
      "with --strict.\n\n"

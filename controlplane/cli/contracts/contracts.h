@@ -63,4 +63,8 @@ struct legacy_import {
 /* The callback `keeps_legacy` of struct documents; context is a struct legacy_import. */
 const char *legacy_import_keeps(void *context, struct slice contract, struct slice legacy);
 
+/* plan_warnings.c: warns if a plan without violations says that a schema breaks running clients.
+ * Returns the exit code, which is CLI_REFUSED for writ plan --strict. */
+int cli_check_broken_clients(const struct cli *c, struct slice plan);
+
 #endif

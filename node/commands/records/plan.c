@@ -222,6 +222,11 @@ static int tell_sample(struct planning *p, struct document *now)
     int rc = sample_topic(p->c, now, &p->after, p->sample, &report);
     if (rc == 0)
         add_impact(p, IMPACT_SAMPLE, topic, bytes_cstr(&report.summary), report.refused);
+    else if (rc == CLI_REFUSED)
+        (void)cli_fail(CLI_REFUSED,
+                       "--sample could not read the records of %s, which a team's token never may; "
+                       "the plan itself works without --sample",
+                       topic);
     for (size_t i = 0; rc == 0 && i < report.rules_n; i++) {
         struct sample_rule *rule = &report.rule[i];
         add_impact(p, IMPACT_SAMPLE_RULE, topic, bytes_cstr(&rule->summary),

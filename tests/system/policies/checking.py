@@ -112,7 +112,7 @@ def test_thirty_contracts():
         assert status == 0 and "30 to create" in told, told
         contracts(now, title="harmless")
         status, told = run("check", "-f", now, "--against", before)
-        assert status == 1 and "no team orders" in told, told  # it is in neither
+        assert status == 0 and "30 to update" in told, told  # the team is defined elsewhere
         write(before, "team.yaml", "kind: Team\nname: orders\n")
         status, told = run("check", "-f", now, "--against", before)
         assert status == 0 and "30 to update" in told and "impact" not in told, told
@@ -173,10 +173,10 @@ def test_a_blocked_change_shows_a_record():
     assert (lost["stops"], lost["example"], added["stops"], added["example"]) == (
         "producers", '{"state":"paid"}', "consumers", '{"state":"sent"}'), (lost, added)
     assert lost["message"] in shown and added["example"] in shown and "BACKWARD" not in shown, shown
-    assert "stops running" not in piped and added["example"] not in piped, piped
+    assert lost["message"] in piped and added["example"] in piped, piped
 
-    (added,), shown, _ = incompatibilities(order("new"), order("new", "sent"))
-    assert "value.compatibility: BACKWARD" in added["advice"] and added["advice"] in shown, shown
+    (added,), shown, piped = incompatibilities(order("new"), order("new", "sent"))
+    assert "value.compatibility: BACKWARD" in added["advice"] and added["advice"] in shown and added["advice"] in piped, shown
     (added,), _, _ = incompatibilities(order("new"), order("new", "sent"), "{kind: Policy, name: all, prefix: shop., compatibility: FULL}\n---\n")
     assert "a Policy requires FULL" in added["advice"], added
     (lost,), _, _ = incompatibilities(order("new", "paid"), order("new"))
@@ -206,9 +206,17 @@ def test_an_example_settles_an_undecided_comparison():
                 "properties": {"to": {"anyOf": [{"$ref": "#/$defs/Address"}, {"type": "null"}]}}}
 
     (lost, added), _, piped = incompatibilities(order("string"), order("integer"))
-    assert "cannot be shown" in piped and "proves" not in piped, piped
+    assert "cannot be shown" in piped and added["message"] in piped, piped
     assert lost["message"].startswith("this stops") and "(/to/code must be integer)" in lost["message"], lost
     assert added["message"].startswith("a record proves that") and "(/to/code must be string)" in added["message"], added
+
+
+def test_the_remedy_for_a_new_message():
+    paid, reversal = ({"type": "record", "name": name, "fields": [{"name": "amount", "type": "long"}]} for name in ("Paid", "Reversed"))
+    piped = incompatibilities(paid, [paid, reversal], format="avro", framing="confluent")[2].split("refused:")[1]
+    assert "add a new type only when" in piped and "; now " not in piped, piped
+    first = {"type": "object", "required": ["a"]}
+    assert "require it in every branch" in incompatibilities(first, {"anyOf": [first, {"type": "object", "required": ["z"]}]})[2]
 
 
 def avro_row(**fields):
