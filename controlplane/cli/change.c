@@ -17,12 +17,14 @@
 
 enum { ERRORS_TOLD = 100 }; /* by the node, at most */
 
-/* These lines are indented further than those of violations, which scripts may read. */
-static void print_incompatibility(const cJSON *violation)
+/* Scripts may read the lines of violations, so these further ones need a terminal, or an option
+ * that is newer than they are. */
+static void print_incompatibility(const struct cli *c, const cJSON *violation)
 {
     enum { EXAMPLE_SHOWN_BYTES = 600 };
     const cJSON *about = output_member(violation, "incompatibility");
-    if (!about)
+    bool is_strict_plan = strcmp(c->command->path, "plan") == 0 && cli_flag(c, "strict");
+    if (!about || (!isatty(STDERR_FILENO) && !is_strict_plan))
         return;
     const char *example = answer_text(about, "example"), *advice = answer_text(about, "advice");
     example = example[0] ? example : answer_text(about, "undeclared_example");
@@ -47,7 +49,7 @@ static void print_older_release(const cJSON *violation)
                               "be used once all nodes are upgraded\n");
 }
 
-static void tell_errors(const struct documents *d, const cJSON *errors)
+static void tell_errors(const struct cli *c, const struct documents *d, const cJSON *errors)
 {
     struct bytes place = {0}, detail = {0};
     const cJSON *e;
@@ -59,7 +61,7 @@ static void tell_errors(const struct documents *d, const cJSON *errors)
         documents_put_detail(d, answer_text(e, "pointer"), answer_text(e, "detail"), &detail);
         (void)fprintf(stderr, "  %s%s%s (%s)\n", bytes_cstr(&place), place.n > 0 ? ": " : "",
                       bytes_cstr(&detail), answer_text(e, "code"));
-        print_incompatibility(e);
+        print_incompatibility(c, e);
         print_older_release(e);
     }
     bytes_free(&detail);
@@ -238,14 +240,14 @@ static int make_request(struct cli *c, struct documents *d, struct bytes *body)
     return 0;
 }
 
-static int tell_problem(const struct documents *d, const struct answer *a)
+static int tell_problem(const struct cli *c, const struct documents *d, const struct answer *a)
 {
     const char *detail = answer_text(a->json, "detail");
     const cJSON *errors = cJSON_GetObjectItemCaseSensitive(a->json, "errors");
     if (!cJSON_IsArray(errors))
         return answer_tell(a);
     (void)fprintf(stderr, "writ: %s (%s)\n", detail, answer_text(a->json, "code"));
-    tell_errors(d, errors);
+    tell_errors(c, d, errors);
     omitted_print_of_plan(bytes_slice(&a->body));
     return CLI_REFUSED;
 }
@@ -296,7 +298,7 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
     } else {
         (void)fflush(stdout);
         (void)fprintf(stderr, "writ: this would be refused:\n");
-        tell_errors(d, violations);
+        tell_errors(c, d, violations);
     }
     omitted_print_of_plan(bytes_slice(&a->body));
     return rc == CLI_DONE ? cli_check_broken_clients(c, bytes_slice(&a->body)) : rc;
@@ -306,7 +308,7 @@ int cli_tell_change(struct cli *c, struct answer *a, bool applied)
 {
     struct documents none = {0};
     bool good = a->status >= 200 && a->status <= 299;
-    return good ? tell_plan(c, &none, a, applied, NULL) : tell_problem(&none, a);
+    return good ? tell_plan(c, &none, a, applied, NULL) : tell_problem(c, &none, a);
 }
 
 bool cli_is_readable(const struct cli *c)
@@ -371,7 +373,7 @@ static int change(struct cli *c, const char *path, bool applied, struct answer *
     if (rc == 0)
         rc = cli_post_change(c, path, &body, "/v1/plan", applied ? &body : NULL, a);
     if (rc == 0 && (a->status < 200 || a->status > 299))
-        rc = tell_problem(&d, a);
+        rc = tell_problem(c, &d, a);
     else if (rc == 0 && (lacking == NULL || (rc = diff_lacking(c, &d, lacking)) == 0))
         rc = tell_plan(c, &d, a, applied, lacking);
     documents_free(&d);

@@ -173,10 +173,10 @@ def test_a_blocked_change_shows_a_record():
     assert (lost["stops"], lost["example"], added["stops"], added["example"]) == (
         "producers", '{"state":"paid"}', "consumers", '{"state":"sent"}'), (lost, added)
     assert lost["message"] in shown and added["example"] in shown and "BACKWARD" not in shown, shown
-    assert lost["message"] in piped and added["example"] in piped, piped
+    assert "stops running" not in piped and added["example"] not in piped, piped
 
-    (added,), shown, piped = incompatibilities(order("new"), order("new", "sent"))
-    assert "value.compatibility: BACKWARD" in added["advice"] and added["advice"] in shown and added["advice"] in piped, shown
+    (added,), shown, _ = incompatibilities(order("new"), order("new", "sent"))
+    assert "value.compatibility: BACKWARD" in added["advice"] and added["advice"] in shown, shown
     (added,), _, _ = incompatibilities(order("new"), order("new", "sent"), "{kind: Policy, name: all, prefix: shop., compatibility: FULL}\n---\n")
     assert "a Policy requires FULL" in added["advice"], added
     (lost,), _, _ = incompatibilities(order("new", "paid"), order("new"))
@@ -206,7 +206,7 @@ def test_an_example_settles_an_undecided_comparison():
                 "properties": {"to": {"anyOf": [{"$ref": "#/$defs/Address"}, {"type": "null"}]}}}
 
     (lost, added), _, piped = incompatibilities(order("string"), order("integer"))
-    assert "cannot be shown" in piped and added["message"] in piped, piped
+    assert "cannot be shown" in piped and "proves" not in piped, piped
     assert lost["message"].startswith("this stops") and "(/to/code must be integer)" in lost["message"], lost
     assert added["message"].startswith("a record proves that") and "(/to/code must be string)" in added["message"], added
 

@@ -133,6 +133,7 @@ def test_the_job_stops_before_a_producer_does(n: Any, ci: str) -> None:
         for fax in {"fax": {"type": "string"}}, {}:
             done = job(fax)
             assert done.returncode == 0 and "running producers" not in done.stderr and sends(), done
+        assert "this stops" in job({"id": {"type": "string"}}).stderr  # the example reaches the job's log
         done = job({"fax": {"type": "object"}})
         assert done.returncode == 1 and "/properties/fax" in done.stdout and "--accept breaks-schema" in done.stderr and sends(), done
         assert "warning: the new schema of pay.fax" in run(n, ci, "plan", "-f", d + "/contracts")
