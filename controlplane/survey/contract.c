@@ -5,23 +5,29 @@
 #include "base/minmax.h"
 #include "base/yaml.h"
 #include "policy/limits.h"
+#include "policy/partitioner.h"
 #include "survey/internal.h"
 
 enum {
     INLINE_DEPTH_MAX = 56, /* a deeper schema is written as text */
     RECORD_DEFAULT_BYTES = 1 << 20,
     RETENTION_MIN_MS = 1000,
+    HOUR_MS = 3600 * 1000,
+    DAY_MS = 24 * HOUR_MS,
 };
+
+#define CENTURY_MS (INT64_C(36500) * DAY_MS) /* a longer time counts as none */
 
 /* What the sample needs of a contract. */
 struct needs {
     bool has_tombstones, has_null_keys, has_future, has_append_time;
     size_t largest_bytes;
+    struct key_tally keys;
 };
 
 static struct needs needs_of(const struct exam *x)
 {
-    struct needs n = {0};
+    struct needs n = {.keys.partitions_n = x->topic->partitions};
     for (size_t i = 0; i < x->records_n; i++) {
         const struct survey_record *r = &x->record[i];
         size_t size = r->key.n + r->value.n;
@@ -30,7 +36,10 @@ static struct needs needs_of(const struct exam *x)
         n.largest_bytes = max_u64(n.largest_bytes, size);
         n.has_tombstones |= r->value.p == NULL;
         n.has_null_keys |= r->key.p == NULL;
+        if (x->use != USE_FAILURES) /* such a record can keep the partition of its original */
+            key_tally_add(&n.keys, r->key, r->partition);
     }
+    n.has_tombstones |= x->use == USE_FAILURES;
     n.has_future = x->finding[FOUND_FUTURE].count > 0;
     n.has_append_time = slice_eq_str(exam_setting(x, "message.timestamp.type"), "LogAppendTime");
     return n;
@@ -51,7 +60,7 @@ static void begin_group(struct json_writer *w, const char *name)
 static void put_retention(const struct exam *x, const struct needs *n, struct json_writer *w)
 {
     struct slice time = exam_setting(x, "retention.ms");
-    int64_t time_ms = slice_to_int(time, INT64_C(100) * 365 * 86400000);
+    int64_t time_ms = slice_to_int(time, CENTURY_MS);
     int64_t size_bytes = slice_to_int(exam_setting(x, "retention.bytes"), INT64_C(1) << 50);
     bool compacts = has_cleanup(x, "compact"), deletes = has_cleanup(x, "delete") || !compacts;
     char text[TIME_TEXT_SIZE] = "forever";
@@ -68,6 +77,52 @@ static void put_retention(const struct exam *x, const struct needs *n, struct js
         size_text(size_bytes, text);
         json_member_cstr(w, "bytes", text);
     }
+    json_end_object(w);
+}
+
+/* Omits the field if the setting is unknown, or is the default of both Kafka and a contract. */
+static void put_duration(const struct exam *x, const char *setting, const char *field,
+                         int64_t default_ms, struct json_writer *w)
+{
+    int64_t ms = slice_to_int(exam_setting(x, setting), INT64_MAX);
+    char text[TIME_TEXT_SIZE];
+    if (ms < 0 || ms == default_ms)
+        return;
+    duration_text(ms > CENTURY_MS ? CENTURY_MS : ms > 0 ? max_i64(ms, RETENTION_MIN_MS) : 0, text);
+    json_member_cstr(w, field, text);
+}
+
+static void put_compaction(struct exam *x, struct json_writer *w)
+{
+    struct slice ratio = exam_setting(x, "min.cleanable.dirty.ratio");
+    struct json_doc doc = {0};
+    double dirty = 0.5;
+    if (ratio.n > 0 && json_parse(&doc, ratio, NULL, NULL) == 0 &&
+        json_type(&doc, 0) == JSON_NUMBER)
+        (void)json_double(&doc, 0, &dirty);
+    json_free(&doc);
+    begin_group(w, "compaction");
+    put_duration(x, "min.compaction.lag.ms", "min_lag", 0, w);
+    put_duration(x, "max.compaction.lag.ms", "max_lag", INT64_MAX, w);
+    put_duration(x, "delete.retention.ms", "delete_retention", -1, w);
+    if (dirty >= 0 && dirty <= 1 && dirty != 0.5)
+        json_member_int(w, "dirty_percent", (int64_t)(dirty * 100 + 0.5));
+    json_end_object(w);
+}
+
+static void put_timestamp(const struct exam *x, const struct needs *n, struct json_writer *w)
+{
+    static const char future[] = "message.timestamp.after.max.ms";
+    begin_group(w, "timestamp");
+    if (n->has_append_time)
+        json_member_cstr(w, "source", "append");
+    else
+        json_member_cstr(w, "past", "forever");
+    if (!n->has_append_time &&
+        (n->has_future || slice_to_int(exam_setting(x, future), INT64_MAX) > CENTURY_MS))
+        json_member_cstr(w, "future", "forever");
+    else if (!n->has_append_time)
+        put_duration(x, future, "future", HOUR_MS, w);
     json_end_object(w);
 }
 
@@ -100,6 +155,24 @@ static void put_schema(struct exam *x, struct slice text, struct json_writer *w)
     json_free(&doc);
 }
 
+static const char *framing_word(enum framing framing)
+{
+    return framing == FRAMING_HEADER ? "header" : "confluent";
+}
+
+static void put_key(struct exam *x, const struct needs *n, struct json_writer *w)
+{
+    enum contract_partitioner found = key_tally_result(&n->keys);
+    begin_group(w, "key");
+    json_member_cstr(w, "partitioner", found ? partitioner_name(found) : "any");
+    if (x->key != NULL) {
+        json_member_cstr(w, "format", schema_format_name(x->key->source->format));
+        json_member_cstr(w, "framing", framing_word(x->key_framing));
+        put_schema(x, x->key->source->text, w);
+    }
+    json_end_object(w);
+}
+
 static void put_value(struct exam *x, const struct needs *n, const struct contract_choice *c,
                       struct json_writer *w)
 {
@@ -108,11 +181,11 @@ static void put_value(struct exam *x, const struct needs *n, const struct contra
     if (n->has_tombstones)
         json_member_cstr(w, "tombstones", "allow");
     if (c->format != SCHEMA_BYTES && x->framing != FRAMING_NONE) {
-        json_member_cstr(w, "framing", x->framing == FRAMING_HEADER ? "header" : "confluent");
+        json_member_cstr(w, "framing", framing_word(x->framing));
         if (c->lists_types)
             json_member_cstr(w, "subjects", "record");
         json_member_cstr(w, "accept", "compatible");
-        json_member_cstr(w, "compatibility", "NONE");
+        json_member_cstr(w, "compatibility", schema_level_name(c->level));
     }
     if (c->format == SCHEMA_JSON)
         json_member_cstr(w, "formats", "annotate");
@@ -137,18 +210,11 @@ static void put_contract(struct exam *x, const struct needs *n, const struct con
     json_member_int(&w, "partitions",
                     min_i64(max_i64(x->topic->partitions, 1), POLICY_PARTITIONS_MAX));
     put_retention(x, n, &w);
+    if (has_cleanup(x, "compact") && !n->has_null_keys)
+        put_compaction(x, &w);
     put_limits(x, n, &w);
-    begin_group(&w, "timestamp");
-    if (n->has_append_time)
-        json_member_cstr(&w, "source", "append");
-    else
-        json_member_cstr(&w, "past", "forever");
-    if (n->has_future && !n->has_append_time)
-        json_member_cstr(&w, "future", "forever");
-    json_end_object(&w);
-    begin_group(&w, "key");
-    json_member_cstr(&w, "partitioner", "any");
-    json_end_object(&w);
+    put_timestamp(x, n, &w);
+    put_key(x, n, &w);
     put_value(x, n, c, &w);
     json_end_object(&w);
 }
@@ -172,6 +238,12 @@ static bool write_draft(struct exam *x, const struct contract_choice *c,
         if (has_cleanup(x, "compact") && n.has_null_keys)
             bytes_add_str(&yaml, "# TODO: The source is compacted, but has records without a key, "
                                  "which compaction rejects.\n");
+        if (n.keys.distinct_n > 0 && !key_tally_result(&n.keys))
+            bytes_add_str(&yaml, "# TODO: The sample does not show which hash partitions the keys. "
+                                 "Set key.partitioner.\n");
+        if (x->has_framed_keys && x->key == NULL)
+            bytes_add_str(&yaml, "# TODO: The keys name registered schemas, which this draft does "
+                                 "not validate.\n");
         if (!x->topic->has_settings)
             bytes_add_str(&yaml, "# TODO: The source's settings were not seen. Set retention, "
                                  "which is 7 days without compaction.\n");
@@ -189,12 +261,14 @@ static bool write_draft(struct exam *x, const struct contract_choice *c,
 void contract_draft(struct exam *x, struct survey_result *result)
 {
     bool is_unseen = x->topic->access != SURVEY_READ && x->records_n == 0;
-    if (is_unseen || strcmp(x->topic->name, "__consumer_offsets") == 0)
+    result->holds_state = x->use == USE_STATE;
+    if (is_unseen || result->holds_state || strcmp(x->topic->name, "__consumer_offsets") == 0)
         return;
     struct contract_choice c = contract_choose_schema(x, result);
     if (write_draft(x, &c, result))
         return;
     result->versions_n = 0;
+    x->key = NULL;
     c = (struct contract_choice){.format = SCHEMA_BYTES,
                                  .comment = "# TODO: The schema is too large for a contract.\n"};
     (void)write_draft(x, &c, result);

@@ -16,7 +16,8 @@ enum {
 
 #define IDS_COMMENT                                                                                \
     "# Records name their schemas by the IDs of the source's registry. writ dev reads them\n"      \
-    "# from " SURVEY_SCHEMAS_FILE ". In a cluster, run writ registry import before writ apply.\n"
+    "# from " SURVEY_SCHEMAS_FILE                                                                  \
+    ". A cluster needs them first, from a Link or writ registry import.\n"
 
 static struct schema *compile(const struct contract_choice *c)
 {
@@ -216,13 +217,35 @@ static void add_version(struct exam *x, const struct contract_choice *c,
 static void list_versions(struct exam *x, const struct contract_choice *c,
                           struct survey_result *result)
 {
-    result->version = arena_zalloc(&x->survey->arena, x->types_n + 1, sizeof *result->version);
     for (int is_own = 0; is_own < 2; is_own++)
         for (size_t i = 0; i < x->types_n; i++)
             if (slice_eq(x->type[i].writer->source->text, c->text) == is_own)
                 add_version(x, c, &x->type[i], result);
     if (!c->lists_types && x->latest != NULL && slice_eq(x->latest->source->text, c->text))
         add_version(x, c, &(struct written_type){.writer = x->latest}, result);
+}
+
+/* The first level that the registry has for a subject of the values, or else its own. */
+static void find_level(struct exam *x, struct contract_choice *c)
+{
+    const struct survey_registry *registry = &x->survey->source.registry;
+    struct slice type = x->types_n > 0 ? x->type[x->types_n - 1].name : SLICE_NULL;
+    const char *subject[3] = {arena_printf(&x->arena, "%s-value", x->topic->name)};
+    enum survey_lookup status = SURVEY_SCHEMA_UNKNOWN;
+    size_t n = 1;
+    if (c->lists_types && type.n > 0) {
+        subject[0] = arena_printf(&x->arena, "%s-%.*s", x->topic->name, SLICE_FMT(type));
+        subject[n++] = arena_strdup(&x->arena, type);
+    }
+    for (size_t i = 0; i <= n && registry->level && status == SURVEY_SCHEMA_UNKNOWN; i++)
+        status = registry->level(registry->arg, subject[i], &c->level);
+    if (status == SURVEY_SCHEMA_FOUND)
+        return;
+    c->level = LEVEL_BACKWARD;
+    c->comment = arena_printf(&x->arena,
+                              "%s# TODO: The compatibility level was not seen. BACKWARD is the "
+                              "default of registries.\n",
+                              c->comment);
 }
 
 static bool reuses_ids(const struct exam *x)
@@ -256,6 +279,7 @@ static struct contract_choice choose_registered(struct exam *x, struct survey_re
                 c.comment = IDS_COMMENT "# This is not the subject's latest schema, which does not "
                                         "accept all versions in use.\n";
             list_versions(x, &c, result);
+            find_level(x, &c);
             return c;
         }
     }
@@ -266,6 +290,14 @@ static struct contract_choice choose_registered(struct exam *x, struct survey_re
 
 struct contract_choice contract_choose_schema(struct exam *x, struct survey_result *result)
 {
+    result->version = arena_zalloc(&x->survey->arena, x->types_n + 2, sizeof *result->version);
+    if (x->key != NULL)
+        result->version[result->versions_n++] = (struct source_version){
+            arena_printf(&x->survey->arena, "%s-key", x->topic->name), x->key->source};
+    if (x->use == USE_FAILURES)
+        return no_schema(
+            "# This topic seems to hold retries or dead letters. It must accept every\n"
+            "# record that fails, or the consumer that hands it over is blocked.\n");
     if (x->framing != FRAMING_NONE)
         return choose_registered(x, result);
     if (x->is_internal)

@@ -23,25 +23,38 @@ static void put_file_name(const char *topic, struct bytes *out)
                      FILE_NAME_MAX_BYTES, topic, (uint32_t)hash_bytes(slice_str(topic), 0));
 }
 
-static void put_owners(const struct survey *s, struct bytes *out)
+#define INTERNAL_COMMENT                                                                           \
+    "# These are named like the state topics of Kafka Streams or Connect, which need no\n"         \
+    "# contract. List each in the Producer of its application. For Streams, write\n"               \
+    "# groups: [APPLICATION-ID] and internal: [APPLICATION-ID-*].\n"
+
+/* The Producers of the topics that have a draft, or of the internal ones. */
+static void put_producers(const struct survey *s, bool of_state, struct bytes *out)
 {
     size_t n = 0;
+    for (size_t i = 0; i < s->results_n; i++) {
+        if (of_state ? !s->result[i].holds_state : s->result[i].draft.n == 0)
+            continue;
+        if (n % POLICY_LIST_MAX == 0)
+            bytes_printf(out,
+                         "---\n%skind: Producer\nname: " SURVEY_TEAM "-%s%zu\nteam: " SURVEY_TEAM
+                         "\nprincipals: [anonymous]\n%s:\n",
+                         of_state ? INTERNAL_COMMENT : "", of_state ? "internal-" : "",
+                         n / POLICY_LIST_MAX + 1, of_state ? "internal" : "topics");
+        bytes_printf(out, "  - \"%s\"\n", s->result[i].name);
+        n++;
+    }
+}
+
+static void put_owners(const struct survey *s, struct bytes *out)
+{
     bytes_add_str(out,
                   "# TODO: Replace these with the teams and applications that own the topics.\n"
                   "# Without a Producer, every record violates its contract. The principal\n"
                   "# `anonymous` stands for all clients that do not log in.\n"
                   "kind: Team\nname: " SURVEY_TEAM "\n");
-    for (size_t i = 0; i < s->results_n; i++) {
-        if (s->result[i].draft.n == 0)
-            continue;
-        if (n % POLICY_LIST_MAX == 0)
-            bytes_printf(out,
-                         "---\nkind: Producer\nname: " SURVEY_TEAM "-%zu\nteam: " SURVEY_TEAM
-                         "\nprincipals: [anonymous]\ntopics:\n",
-                         n / POLICY_LIST_MAX + 1);
-        bytes_printf(out, "  - \"%s\"\n", s->result[i].name);
-        n++;
-    }
+    put_producers(s, false, out);
+    put_producers(s, true, out);
 }
 
 static void put_version(struct survey *s, const struct source_version *v, struct json_writer *w)

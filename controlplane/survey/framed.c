@@ -12,6 +12,8 @@ enum {
     IDS_FEW_MAX = 32,
 };
 
+#define FIRST_MESSAGE SLICE_LIT("\0") /* as a Protobuf message index */
+
 enum outcome { UNNAMED, UNKNOWN, UNCHECKED, MALFORMED, INVALID, VALID, OUTCOMES };
 
 struct reading {
@@ -329,10 +331,30 @@ static struct reading read_key(struct exam *x, const struct survey_record *r)
     return whole;
 }
 
+/* A draft has no window, and chooses no message of a Protobuf file. */
+static void choose_key_schema(struct exam *x, const struct reading *reading)
+{
+    const struct reading *first = NULL;
+    for (size_t i = 0; i < x->records_n; i++) {
+        const struct reading *r = &reading[i];
+        if (r->outcome != VALID && r->outcome != UNCHECKED)
+            continue;
+        first = first ? first : r;
+        if (r->outcome == UNCHECKED || r->writer != first->writer || r->framing != first->framing ||
+            validate(x, r, NULL) != SCHEMA_VALID ||
+            !slice_eq(type_of(r).name, schema_value_type(r->writer->compiled, FIRST_MESSAGE)))
+            return;
+    }
+    if (first == NULL || first->writer->source->reuses_id)
+        return;
+    x->key = first->writer;
+    x->key_framing = first->framing;
+}
+
 void framed_examine_keys(struct exam *x)
 {
     struct profile c = take_profile(x, true);
-    bool mixes_framings = x->mixes_framings; /* drafts say nothing about keys */
+    bool mixes_framings = x->mixes_framings; /* that is about the values */
     if (x->is_internal || c.are_numbers || c.has_many_ids || c.named_n * 2 <= c.n)
         return;
     writers_begin(x, "key");
@@ -343,7 +365,10 @@ void framed_examine_keys(struct exam *x)
         reading[i] = read_key(x, &x->record[i]);
         c.outcome_n[reading[i].outcome]++;
     }
-    for (size_t i = 0; i < x->records_n && c.outcome_n[VALID] * 2 > c.n; i++)
+    x->has_framed_keys = c.outcome_n[VALID] * 2 > c.n;
+    if (x->has_framed_keys)
+        choose_key_schema(x, reading);
+    for (size_t i = 0; i < x->records_n && x->has_framed_keys; i++)
         if (x->record[i].key.p != NULL && reading[i].outcome != VALID &&
             reading[i].outcome != UNCHECKED)
             accuse(x, i, &reading[i], FOUND_KEY_INVALID);

@@ -81,6 +81,7 @@ struct survey_result {
     struct survey_finding *finding; /* in the order of the codes */
     size_t findings_n;
     struct slice draft; /* YAML; empty: there is none */
+    bool holds_state;   /* a Producer lists it in `internal` instead */
     struct source_version *version;
     size_t versions_n;
 };
@@ -115,6 +116,14 @@ struct written_type {
 
 enum record_state { RECORD_VALID, RECORD_INVALID, RECORD_UNUSUAL, RECORD_UNCHECKED };
 
+/* What a framework uses a topic for. */
+enum topic_use {
+    USE_NONE,
+    USE_STATE,    /* the state of Kafka Streams or Connect */
+    USE_FAILURES, /* retries or dead letters of a consumer */
+    USE_CLUSTER,  /* the source's own data */
+};
+
 struct exam {
     struct survey *survey;
     const struct survey_topic *topic;
@@ -122,7 +131,8 @@ struct exam {
     enum record_state *state;     /* parallel */
     bool *has_email;              /* likewise */
     size_t records_n;
-    bool is_internal; /* a framework chooses its encodings, so none is a fault */
+    enum topic_use use;
+    bool is_internal; /* it has such a use, so none of its encodings is a fault */
     const char *format;
     enum framing framing;
     bool mixes_framings;
@@ -138,6 +148,9 @@ struct exam {
     size_t writers_n, misses_n;
     struct written_type type[SURVEY_WRITERS_MAX]; /* of the valid values */
     size_t types_n;
+    bool has_framed_keys;
+    struct writer *key; /* the one schema of all valid keys, if a draft can state it */
+    enum framing key_framing;
     size_t uncompared_n;   /* JSON values for which there was no room */
     struct bytes inferred; /* a JSON Schema of the valid values, if they are plain JSON */
     struct arena arena;
@@ -175,7 +188,7 @@ void writer_guid_text(const struct frame_name *name, char out[SURVEY_GUID_SIZE])
 void writers_free(struct exam *x);
 
 /* ---- metadata.c: everything but the values ---- */
-bool metadata_is_internal(const struct exam *x);
+enum topic_use metadata_use(const struct exam *x);
 void metadata_examine(struct exam *x); /* after the values, as it counts their addresses too */
 
 /* ---- framed.c ---- */
@@ -193,7 +206,8 @@ struct contract_choice {
     enum schema_format format;
     struct slice text; /* in the exam's arena */
     bool lists_types;
-    const char *comment; /* lines of YAML for the draft's reader */
+    enum schema_level level; /* of a registered schema */
+    const char *comment;     /* lines of YAML for the draft's reader */
 };
 /* Chooses a schema that accepts all valid records, and sets the versions that it needs. */
 struct contract_choice contract_choose_schema(struct exam *x, struct survey_result *result);

@@ -41,12 +41,46 @@ static bool is_of_connect(const struct exam *x)
     return is_named && (fitting_n * 2 > x->records_n || strstr(name, "connect-") != NULL);
 }
 
-bool metadata_is_internal(const struct exam *x)
+static bool has_failure_header(const struct survey_record *r)
+{
+    static const char *const starts[] = {"kafka_dlt-",          "retry_topic-",
+                                         "__connect.errors.",   "__streams.errors.",
+                                         "x-exception-message", "dead-letter-reason"};
+    for (size_t k = 0; k < r->headers_n; k++)
+        for (size_t i = 0; i < sizeof starts / sizeof *starts; i++)
+            if (slice_starts(r->header[k].name, slice_str(starts[i])))
+                return true;
+    return false;
+}
+
+/* Such a topic may be empty, so the name suffices. Spring appends a number or a delay to it. */
+static bool holds_failures(const struct exam *x)
+{
+    static const char *const words[] = {"retry", "dlt", "dlq"};
+    struct slice name = slice_str(x->topic->name);
+    size_t marked_n = 0;
+    while (name.n > 0 && strchr("0123456789-", name.p[name.n - 1]))
+        name.n--;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        struct slice word = slice_str(words[i]);
+        if (name.n > word.n && strchr("-._", name.p[name.n - word.n - 1]) &&
+            slice_eq_nocase(slice_from(name, name.n - word.n), word))
+            return true;
+    }
+    for (size_t i = 0; i < x->records_n; i++)
+        marked_n += has_failure_header(&x->record[i]);
+    return marked_n * 2 > x->records_n;
+}
+
+enum topic_use metadata_use(const struct exam *x)
 {
     struct slice name = slice_str(x->topic->name);
-    return frameworks_is_streams_internal(name) || is_of_connect(x) ||
-           slice_starts(name, SLICE_LIT("__")) || slice_starts(name, SLICE_LIT("_confluent")) ||
-           slice_eq_str(name, "_schemas");
+    if (slice_starts(name, SLICE_LIT("__")) || slice_starts(name, SLICE_LIT("_confluent")) ||
+        slice_eq_str(name, "_schemas"))
+        return USE_CLUSTER;
+    if (frameworks_is_streams_internal(name) || is_of_connect(x))
+        return USE_STATE;
+    return holds_failures(x) ? USE_FAILURES : USE_NONE;
 }
 
 static void examine_settings(struct exam *x)

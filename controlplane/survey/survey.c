@@ -56,7 +56,8 @@ static struct exam *exam_new(struct survey *s, const struct survey_topic *topic)
     for (size_t i = 0; i < x->records_n; i++)
         x->record[i] = topic->record[i];
     qsort(x->record, x->records_n, sizeof *x->record, compare_positions);
-    x->is_internal = metadata_is_internal(x);
+    x->use = metadata_use(x);
+    x->is_internal = x->use != USE_NONE;
     return x;
 }
 

@@ -7,6 +7,7 @@
 #define SURVEY_SURVEY_H
 
 #include "base/bytes.h"
+#include "schema/compatible.h"
 #include "schema/schema.h"
 
 /* ---- The source's schema registry ---- */
@@ -35,6 +36,8 @@ struct survey_registry {
     /* For schemas that a header names. `guid` is a UUID as text: GET /schemas/guids/{guid}. */
     enum survey_lookup (*by_guid)(void *arg, const char *guid, struct survey_schema *out);
     enum survey_lookup (*latest)(void *arg, const char *subject, struct survey_schema *out);
+    /* The subject's own compatibility level or, if `subject` is NULL, that of the registry. */
+    enum survey_lookup (*level)(void *arg, const char *subject, enum schema_level *out);
     void *arg;
 };
 

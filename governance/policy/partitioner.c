@@ -191,3 +191,32 @@ bool contract_rejects_misplaced(const struct contract *c)
            c->key.partitioner != PARTITIONER_UNSET && c->retention.cleanup != CLEANUP_DELETE &&
            !contract_is_adopted(c);
 }
+
+/* ---- The hash of stored keys ---- */
+
+void key_tally_add(struct key_tally *c, struct slice key, int32_t partition)
+{
+    if (!key.p || c->partitions_n < 2)
+        return;
+    for (enum contract_partitioner p = PARTITIONER_MURMUR2; p <= PARTITIONER_CRC32; p++)
+        c->is_refuted[p] |=
+            key_is_misplaced((struct key_layout){p, KEY_WINDOW_NONE, c->partitions_n},
+                             &(struct layout_history){0}, key, partition);
+    uint32_t digest = kafka_murmur2(key);
+    for (size_t i = 0; i < c->distinct_n; i++)
+        if (c->digest[i] == digest)
+            return;
+    if (c->distinct_n < KEY_TALLY_KEYS)
+        c->digest[c->distinct_n++] = digest;
+}
+
+enum contract_partitioner key_tally_result(const struct key_tally *c)
+{
+    int64_t odds = 1;
+    for (size_t i = 0; i < c->distinct_n && odds < KEY_TALLY_ODDS; i++)
+        odds *= c->partitions_n;
+    if (odds < KEY_TALLY_ODDS ||
+        c->is_refuted[PARTITIONER_MURMUR2] == c->is_refuted[PARTITIONER_CRC32])
+        return PARTITIONER_UNSET;
+    return c->is_refuted[PARTITIONER_CRC32] ? PARTITIONER_MURMUR2 : PARTITIONER_CRC32;
+}

@@ -62,4 +62,19 @@ void key_misplaced_verdict(struct key_layout layout, struct slice key, int32_t p
 /* Are such records violations of the contract? Otherwise they are only counted. */
 bool contract_rejects_misplaced(const struct contract *c);
 
+enum { KEY_TALLY_KEYS = 14, KEY_TALLY_ODDS = 10000 }; /* 14 keys reach these in 2 partitions */
+
+/* Finds the hash by which stored keys were partitioned. Begin with only partitions_n set. */
+struct key_tally {
+    int32_t partitions_n;
+    bool is_refuted[PARTITIONER_CRC32 + 1];
+    uint32_t digest[KEY_TALLY_KEYS]; /* of distinct keys */
+    size_t distinct_n;
+};
+
+void key_tally_add(struct key_tally *c, struct slice key, int32_t partition);
+/* PARTITIONER_UNSET unless exactly one hash fits all keys, and they are too many for an accident.
+ */
+enum contract_partitioner key_tally_result(const struct key_tally *c);
+
 #endif

@@ -29,7 +29,8 @@ struct sample {
     int32_t partitions_n;              /* before the change */
     uint64_t misplaced_n, fit_fewer_n; /* the latter would fit a lower number of partitions */
     uint64_t old_n;                    /* older by now than timestamp.past allows */
-    struct who who[WHO_MAX];           /* on overflow, the last entry counts the rest */
+    struct key_tally keys;
+    struct who who[WHO_MAX]; /* on overflow, the last entry counts the rest */
     size_t who_n;
     struct bytes first;
     char untried[RULE_ID_SIZE]; /* the first enforced rule that stored records cannot answer */
@@ -214,6 +215,7 @@ static void judge(struct sample *s, const struct reader_record *r)
     size_t n = judge_explain(&s->ctx, &rec, s->scratch, s->step), next = 0;
     int64_t past_ms = contract_past_ms(s->ctx.contract);
     s->judged++;
+    key_tally_add(&s->keys, r->wire.key, r->partition);
     s->old_n += past_ms >= 0 && r->time_ms >= 0 && clock_now_ms() - r->time_ms > past_ms;
     for (const struct judge_step *step = s->step; step < s->step + n; step++) {
         if (step->is_rule)
@@ -272,6 +274,17 @@ static void tell(const struct sample *s, bool refuses, struct bytes *out)
             "; a value that no version of the schema accepts cannot be masked, and is withheld");
 }
 
+static void report_partitioner(const struct sample *s)
+{
+    enum contract_partitioner found = key_tally_result(&s->keys);
+    if (found != PARTITIONER_UNSET && found != s->ctx.contract->key.partitioner)
+        (void)fprintf(
+            stderr,
+            "note: the sampled keys of %.*s are partitioned by %s; state key.partitioner: "
+            "%s, so that a producer that moves them is noticed\n",
+            SLICE_FMT(s->ctx.topic), partitioner_name(found), partitioner_name(found));
+}
+
 static int judge_last(struct sample *s, struct kafka *k, uint64_t most)
 {
     const struct reader_record *rec;
@@ -282,7 +295,7 @@ static int judge_last(struct sample *s, struct kafka *k, uint64_t most)
     if (rc == 0)
         rc = last_find(&r, most, NULL, NULL, &err);
     bool more = rc == 0;
-    s->partitions_n = r.partitions_n;
+    s->partitions_n = s->keys.partitions_n = r.partitions_n;
     progress_start(&progress, "validating records");
     while (more && (rc = reader_next(&r, WAIT_MS, &rec, &err)) == 1) {
         judge(s, rec);
@@ -333,8 +346,10 @@ int sample_topic(struct cli *c, struct document *now, const struct policy_list *
         rc = cli_fail(CLI_UNREACHABLE, "no sample of %.*s: the registry did not return its schemas",
                       SLICE_FMT(now->name));
     out->refused = (int64_t)s.refused;
-    if (rc == 0)
+    if (rc == 0) {
         tell(&s, refuses, &out->summary);
+        report_partitioner(&s);
+    }
     if (rc == 0 && s.shown)
         shown_sample_tell(s.shown, &out->shown);
     shown_sample_free(s.shown);

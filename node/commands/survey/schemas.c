@@ -214,6 +214,30 @@ static enum survey_lookup find_latest(void *arg, const char *subject, struct sur
     return find_at(s, version_path(s, subject, 0), out);
 }
 
+/* A failure is no gap in the survey, and the draft says that it lacks the level. */
+static enum survey_lookup find_level(void *arg, const char *subject, enum schema_level *out)
+{
+    struct schemas *s = arg;
+    struct bytes path = {0}, body = {0};
+    struct json_doc doc = {0};
+    struct err err;
+    arena_reset(&s->arena);
+    bytes_add_str(&path, "/config");
+    if (subject != NULL)
+        path_add(&path, subject);
+    int status = request_registry(s, bytes_cstr(&path), &body, &err);
+    enum survey_lookup result = status == 404 ? SURVEY_SCHEMA_UNKNOWN : SURVEY_SCHEMA_NOT_SEEN;
+    if (status == 200 && json_parse(&doc, bytes_slice(&body), NULL, NULL) == 0 &&
+        json_type(&doc, 0) == JSON_OBJECT)
+        result = schema_level_parse(json_get_text(&doc, 0, "compatibilityLevel", &s->arena), out)
+                     ? SURVEY_SCHEMA_FOUND
+                     : SURVEY_SCHEMA_UNKNOWN;
+    json_free(&doc);
+    bytes_free(&path);
+    bytes_free(&body);
+    return result;
+}
+
 int schemas_open(const struct survey_settings *settings, struct schemas **out, struct err *err)
 {
     *out = NULL;
@@ -249,8 +273,11 @@ struct survey_registry schemas_registry(struct schemas *s)
 {
     if (s == NULL)
         return (struct survey_registry){0};
-    return (struct survey_registry){
-        .by_id = find_by_id, .by_guid = find_by_guid, .latest = find_latest, .arg = s};
+    return (struct survey_registry){.by_id = find_by_id,
+                                    .by_guid = find_by_guid,
+                                    .latest = find_latest,
+                                    .level = find_level,
+                                    .arg = s};
 }
 
 const char *schemas_failure(const struct schemas *s)

@@ -210,7 +210,9 @@ def check_drafts(s, name, *words, user):
     with writ_dev(contracts):
         pass
     drafts = [path for path in contracts.iterdir() if re.search("(?m)^kind: Topic$", path.read_text())]
-    assert len(drafts) == len(s.readable), drafts
+    internal = re.findall(r'- "(.*)"', (contracts / "_owners.yaml").read_text().partition("\ninternal:\n")[2])
+    assert "connect-status" in internal and "wordcount-counts-repartition" in internal, internal
+    assert len(drafts) + len(internal) == len(s.readable), drafts
     for path in drafts:
         text, count = re.subn("(?m)^mode: shadow$", "mode: enforce", path.read_text())
         assert count == 1, path
@@ -218,7 +220,7 @@ def check_drafts(s, name, *words, user):
     wrong, accepted = [], []
     with writ_dev(contracts) as addresses:
         producer = Producer({"bootstrap.servers": addresses["bootstrap"], "retries": 0, "log_level": 0})
-        for topic in s.readable.values():
+        for topic in (one for one in s.readable.values() if one.name not in internal):  # their applications create those
             accused = [at for f in reported[topic.name]["findings"] if f["code"].startswith(("record.", "unusual.")) for at in f["records"]]
             valid = [dataclasses.replace(r) for r in topic.records if {"partition": r.partition, "offset": r.offset} not in accused]
             wrong += [f"{topic.name}: {error}" for _, error in send(producer, topic.name, valid)[:1]]

@@ -4,6 +4,7 @@
 #include "base/json_read.h"
 #include "documents/documents.h"
 #include "policy/judge.h"
+#include "policy/partitioner.h"
 #include "survey/survey.h"
 
 #include <setjmp.h>
@@ -43,9 +44,9 @@ static struct world {
     struct survey_topic topic;
     struct survey_record record[N];
     int32_t latest; /* of every subject; 0: there is none */
-    bool is_registry_down;
+    bool is_registry_down, hides_levels;
     size_t requests_n;
-    struct bytes json, page, draft;
+    struct bytes json, page, draft, owners;
     struct arena arena;
 } w;
 
@@ -79,12 +80,22 @@ static enum survey_lookup latest(void *arg, const char *subject, struct survey_s
     return by_id(arg, w.latest, "", out);
 }
 
+static enum survey_lookup level(void *arg, const char *subject, enum schema_level *out)
+{
+    (void)arg;
+    if (subject != NULL && strcmp(subject, "strict-value") != 0)
+        return SURVEY_SCHEMA_UNKNOWN;
+    *out = subject != NULL ? LEVEL_FULL_TRANSITIVE : LEVEL_FORWARD;
+    return w.hides_levels ? SURVEY_SCHEMA_NOT_SEEN : SURVEY_SCHEMA_FOUND;
+}
+
 static int end(void **state)
 {
     (void)state;
     bytes_free(&w.json);
     bytes_free(&w.page);
     bytes_free(&w.draft);
+    bytes_free(&w.owners);
     arena_free(&w.arena);
     return 0;
 }
@@ -93,7 +104,7 @@ static void begin(const char *name, int32_t latest_id)
 {
     end(NULL);
     w = (struct world){
-        .source = {"kafka:9092", 3, N, NOW_MS, {by_id, by_guid, latest, NULL}},
+        .source = {"kafka:9092", 3, N, NOW_MS, {by_id, by_guid, latest, level, NULL}},
         .topic = {.name = name, .partitions = 2, .replicas = 3, .has_settings = true},
         .latest = latest_id};
     w.topic.record = w.record;
@@ -142,6 +153,8 @@ static bool take_file(void *arg, const char *name, struct slice text)
     assert_true(name[0] != '.' && !strchr(name, '/') && strlen(name) < 200);
     if (name[0] != '_' && strcmp(name, SURVEY_SCHEMAS_FILE) != 0)
         bytes_add_slice(&w.draft, text);
+    else if (name[0] == '_')
+        bytes_add_slice(&w.owners, text);
     return true;
 }
 
@@ -450,6 +463,8 @@ static void test_frameworks(void **state)
     for (int i = 0; i < N; i++) /* with the flag that Streams appends to a change */
         w.record[i].value = framed(ORDER_1, SLICE_LIT("\014SECRET\001"));
     EXPECT("bytes");
+    assert_int_equal(w.draft.n, 0);
+    EXPECT_IN(owners, "internal:\n  - \"app-store-repartition\"");
     begin("my-configs", 0);
     for (int i = 0; i < N; i++) {
         w.record[i].key = TEXT("connector-SECRET%d", i);
@@ -466,6 +481,63 @@ static void test_frameworks(void **state)
     EXPECT("bytes");
     w.record[3].key = SLICE_LIT("SECRET");
     EXPECT("bytes record.invalid-key=1");
+}
+
+static void test_retries_and_dead_letters(void **state)
+{
+    static const char *const names[] = {"a-retry", "a-retry-1000", "a.DLT", "a-dlt", "a_dlq", "a"};
+    const struct survey_header header = {SLICE_LIT("kafka_dlt-original-topic"), SLICE_LIT("b")};
+    (void)state;
+    for (size_t k = 0; k < sizeof names / sizeof *names; k++) {
+        begin(names[k], ORDER_2);
+        for (int i = 0; i < N; i++) {
+            w.record[i].value = k % 2 ? SLICE_LIT("{\"a\":1}") : order(i);
+            w.record[i].header = &header;
+            w.record[i].headers_n = names[k][1] == '\0';
+        }
+        (void)run();
+        EXPECT_IN(draft, "format: bytes\n  tombstones: allow");
+    }
+}
+
+static void test_drafts_keep_the_level(void **state)
+{
+    static const char *const cases[][2] = {{"strict", "compatibility: FULL_TRANSITIVE"},
+                                           {"usual", "compatibility: FORWARD"},
+                                           {"hidden", "compatibility: BACKWARD"}};
+    (void)state;
+    for (int k = 0; k < 3; k++) {
+        begin(cases[k][0], ORDER_2);
+        w.hides_levels = k == 2;
+        for (int i = 0; i < N; i++)
+            w.record[i].value = order(i);
+        EXPECT("avro");
+        EXPECT_IN(draft, cases[k][1]);
+    }
+    EXPECT_IN(draft, "TODO: The compatibility level");
+}
+
+static void test_drafts_keep_the_hash(void **state)
+{
+    (void)state;
+    for (enum contract_partitioner p = PARTITIONER_MURMUR2; p <= PARTITIONER_CRC32; p++) {
+        begin("keyed", 0);
+        for (int i = 0; i < N; i++) {
+            w.record[i].value = SLICE_LIT("SECRET");
+            w.record[i].partition =
+                key_partition((struct key_layout){p, KEY_WINDOW_NONE, 2}, w.record[i].key);
+        }
+        EXPECT("text");
+        EXPECT_IN(draft, arena_printf(&w.arena, "partitioner: %s", partitioner_name(p)));
+        w.topic.records_n = 5; /* they could fit by accident */
+        EXPECT("text");
+        EXPECT_IN(draft, "partitioner: any");
+        w.topic.records_n = N;
+        w.record[N - 1].partition ^= 1;
+        EXPECT("text");
+        EXPECT_IN(draft, "partitioner: any");
+        EXPECT_IN(draft, "Set key.partitioner");
+    }
 }
 
 static void test_metadata(void **state)
@@ -517,6 +589,9 @@ int main(void)
         cmocka_unit_test(test_maps_with_constant_keys),
         cmocka_unit_test(test_text_and_binary_data),
         cmocka_unit_test(test_frameworks),
+        cmocka_unit_test(test_retries_and_dead_letters),
+        cmocka_unit_test(test_drafts_keep_the_level),
+        cmocka_unit_test(test_drafts_keep_the_hash),
         cmocka_unit_test(test_metadata),
     };
     return cmocka_run_group_tests(tests, NULL, end);
