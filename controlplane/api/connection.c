@@ -1,6 +1,9 @@
 #include "api/handlers.h"
 
+#include "access/rules.h"
+#include "catalogue/access/internal_topics.h"
 #include "clientconfig/merge.h"
+#include "policy/access/ownership.h"
 
 void api_connection_gather(struct api_ctx *x, struct api_pending *p)
 {
@@ -8,8 +11,8 @@ void api_connection_gather(struct api_ctx *x, struct api_pending *p)
 }
 
 /* A node of an earlier release responds with 404, and counts as missing. */
-void api_connection_write(struct api_ctx *x, const struct api_part *part, size_t n,
-                          struct bytes *out)
+static struct connect_description merge_parts(struct api_ctx *x, const struct api_part *part,
+                                              size_t n)
 {
     struct connect_part *own = arena_zalloc(x->arena, n + 1, sizeof *own);
     size_t own_n = 0;
@@ -17,17 +20,50 @@ void api_connection_write(struct api_ctx *x, const struct api_part *part, size_t
         if (part[i].status == 200 &&
             connect_read(bytes_slice(&part[i].body), x->arena, &own[own_n].own))
             own[own_n++].node = part[i].node;
-    struct connect_description all = connect_merge(x->view, own, own_n, x->arena);
+    return connect_merge(x->view, own, own_n, x->arena);
+}
+
+void api_connection_write(struct api_ctx *x, const struct api_part *part, size_t n,
+                          struct bytes *out)
+{
+    struct connect_description all = merge_parts(x, part, n);
     connect_write(&all, out);
+}
+
+/* A user that may write nothing yet counts as a writer of the copies, because only the other
+ * mistake is counted as misplaced records. No team's login has come from Kafka. */
+static enum connect_copies copies_of(const struct view *v, struct slice user)
+{
+    struct access_question q = {
+        .principal = user, .need = {ACCESS_WRITE, ACCESS_TOPIC}, .rules = v->access, .view = v};
+    bool has_copy = false, writes_any = team_login_team(user).n > 0;
+    bool writes_copy = false, writes_murmur2 = false;
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (t->deleted || t->kind != TOPIC_PLAIN || t->internal || t->partitions_n < 2)
+            continue;
+        q.name = t->name;
+        bool is_murmur2 = t->contract && t->contract->key.partitioner == PARTITIONER_MURMUR2;
+        bool is_copy = t->link && !is_murmur2 && !view_is_of_application(t);
+        bool may_write = user.n == 0 || access_allows(&q);
+        has_copy |= is_copy;
+        writes_any |= may_write;
+        writes_copy |= may_write && is_copy;
+        writes_murmur2 |= may_write && is_murmur2 && !t->link;
+    }
+    if (writes_copy && writes_murmur2)
+        return CONNECT_COPIES_MIXED;
+    return writes_copy || (has_copy && !writes_any) ? CONNECT_COPIES_ONLY : CONNECT_COPIES_NONE;
 }
 
 static void on_descriptions(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                             size_t n)
 {
+    struct connect_description all = merge_parts(x, part, n);
     struct json_writer w;
-    (void)p;
+    all.copies = copies_of(x->view, p->name);
     api_json(x, 200, &w);
-    api_connection_write(x, part, n, w.out);
+    connect_write(&all, w.out);
 }
 
 void api_get_connection(struct api_ctx *x)
@@ -37,6 +73,7 @@ void api_get_connection(struct api_ctx *x)
         api_ask(x, p);
         return;
     }
+    p->name = arena_copy(&p->arena, api_query(x, "writer"));
     p->on_gathered = on_descriptions;
     api_connection_gather(x, p);
 }

@@ -5,6 +5,7 @@
 
 static const char *const certificates_names[] = {"none", "optional", "required", NULL};
 static const char *const trust_names[] = {"none", "system", "private", "unknown", NULL};
+static const char *const copies_names[] = {"none", "only", "mixed", NULL};
 static const char *const mechanism_names[] = {"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN",
                                               "OAUTHBEARER", NULL};
 
@@ -154,6 +155,8 @@ void connect_write(const struct connect_description *d, struct bytes *out)
         json_member_int(&w, "edition", d->edition);
     if (d->has_moved)
         json_member_bool(&w, "edition_moved", true);
+    if (d->copies)
+        json_member_cstr(&w, "linked_topics", copies_names[d->copies]);
     json_name(&w, "missing");
     json_begin_array(&w);
     for (size_t i = 0; i < d->missing_n; i++)
@@ -255,6 +258,8 @@ static void read_members(const struct json_doc *doc, struct arena *a, struct con
     d->token_endpoint = json_get_cstr(doc, oauth, "token_endpoint", a);
     d->edition = read_number(doc, json_find(doc, 0, "edition"));
     d->has_moved = read_flag(doc, 0, "edition_moved");
+    d->copies = (enum connect_copies)name_index(doc, json_find(doc, 0, "linked_topics"),
+                                                copies_names, CONNECT_COPIES_NONE);
     d->missing = room_for(doc, missing, sizeof *d->missing, a);
     JSON_EACH (item, doc, missing)
         d->missing[d->missing_n++] = read_number(doc, item);

@@ -68,6 +68,14 @@ enum connect_trust {
     CONNECT_TRUST_UNKNOWN, /* an authority whose certificate the node does not have */
 };
 
+/* The topics with several partitions that a user may write. A *copy* is one that a Link has brought
+ * from Kafka, and whose contract does not state murmur2. */
+enum connect_copies {
+    CONNECT_COPIES_NONE,
+    CONNECT_COPIES_ONLY,  /* the client's own partitioner keeps their keys in place */
+    CONNECT_COPIES_MIXED, /* there are also topics that began here, and state murmur2 */
+};
+
 struct connect_description {
     struct connect_listener *listener;
     size_t listeners_n;
@@ -81,6 +89,7 @@ struct connect_description {
     size_t missing_n;
     int edition;    /* the cluster's enum edition; only in a merged description */
     bool has_moved; /* the cluster began without that edition */
+    enum connect_copies copies;
 };
 
 struct connect_description connect_empty(void);

@@ -141,12 +141,15 @@ static int fetch_description(struct client_job *j)
 {
     struct cli *c = j->cli;
     struct answer a;
-    int rc = answer_any(c, "GET", "/v1/connection", NULL, &a);
+    struct bytes path = {0};
+    bytes_add_str(&path, "/v1/connection");
+    query_add(&path, "writer", cli_value(c, "user"));
+    int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
     for (size_t left = rc ? 0 : client_target_count(c->target); left > 1; left--) {
         if (rc || a.status != 404 || !client_target_next(c->target))
             break;
         answer_free(&a);
-        rc = answer_any(c, "GET", "/v1/connection", NULL, &a);
+        rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
     }
     if (!rc && a.status == 404)
         rc = cli_fail(CLI_REFUSED, "this node cannot describe its listeners: use --server with a "
@@ -156,6 +159,7 @@ static int fetch_description(struct client_job *j)
     else if (!rc && !connect_read(bytes_slice(&a.body), &j->arena, &j->cluster))
         rc = cli_fail(CLI_UNREACHABLE, "the response is not a description of listeners");
     answer_free(&a);
+    bytes_free(&path);
     return rc;
 }
 
@@ -223,6 +227,18 @@ static int take_partitioner(struct client_job *j)
         if (!is_for_jvm(j))
             client_note("these settings keep the client's own partitioner; for a topic that has "
                         "key.partitioner, as new topics do, use --topic");
+        return 0;
+    }
+    if (j->cluster.copies == CONNECT_COPIES_MIXED && !is_for_jvm(j))
+        return cli_fail(CLI_REFUSED,
+                        "%s may write both to topics that are partitioned by murmur2 and to topics "
+                        "from Kafka that may not be, so any partitioner could move keys: name the "
+                        "application's topics with --topic",
+                        cli_flag(j->cli, "user") ? cli_value(j->cli, "user") : "a client");
+    if (j->cluster.copies == CONNECT_COPIES_ONLY && !is_for_jvm(j)) {
+        client_note(
+            "these settings have no partitioner, so that the keys of topics from Kafka stay "
+            "in their partitions; if the application has set one, keep it");
         return 0;
     }
     j->client.partitioner = PARTITIONER_MURMUR2;
