@@ -94,13 +94,21 @@ bool api_registry_admits(struct api_ctx *x)
            registry_asks_for_shared(x->view, &call, x->arena);
 }
 
+static bool is_denied(struct api_ctx *x, const struct registry_call *call)
+{
+    struct slice subject = registry_subject_name(call, x->arena);
+    const char *why = api_denial(x, x->route->need, subject);
+    return why && api_type_denial(x, x->route->need, subject, why);
+}
+
 /* A caller that was admitted only for an import or a shared version never reaches the subject
  * itself. */
 static void call_registry(struct api_ctx *x, struct registry_answer *answer)
 {
     struct registry_call call = call_of(x);
     bool is_import = registry_is_import(x->view, &call, x->arena);
-    if (call.operation == REGISTRY_find_schema &&
+    if ((call.operation == REGISTRY_find_schema ||
+         (call.operation == REGISTRY_add_version && !is_import && is_denied(x, &call))) &&
         registry_asks_for_shared(x->view, &call, x->arena)) {
         registry_find_shared(x->view, &call, x->arena, answer);
         if (answer->status == 200 || answer->is_no_lookup || !is_import)
@@ -111,9 +119,7 @@ static void call_registry(struct api_ctx *x, struct registry_answer *answer)
         registry_call(x->view, &call, x->arena, answer);
         return;
     }
-    struct slice subject = registry_subject_name(&call, x->arena);
-    const char *why = api_denial(x, x->route->need, subject);
-    if (!why || !api_type_denial(x, x->route->need, subject, why)) {
+    if (!is_denied(x, &call)) {
         registry_call(x->view, &call, x->arena, answer);
         if (answer->status != 404)
             return;

@@ -144,14 +144,19 @@ bool registry_asks_for_shared(const struct view *v, const struct registry_call *
     struct registry_answer unsent = {0};
     struct registry_ctx x = {.view = v, .call = call, .arena = a, .out = &unsent};
     struct registry_name name;
-    bool is_lookup = call->operation == REGISTRY_find_schema;
+    /* A serializer registers the files that its schema imports, which then amounts to a lookup. */
+    bool registers = call->operation == REGISTRY_add_version;
+    bool is_lookup = call->operation == REGISTRY_find_schema || registers;
     if (!edition_has(v->edition, EDITION_SHARES_REFERENCES) ||
         (!is_lookup && call->operation != REGISTRY_get_version &&
          call->operation != REGISTRY_get_version_text))
         return false;
     const struct view_subject *s = registry_find_subject(&x, &name, true);
     const struct view_version *first = NULL;
-    if (s != NULL && reading_of(&x, s) == REGISTRY_READS_SHARED)
+    if (s != NULL &&
+        (reading_of(&x, s) == REGISTRY_READS_SHARED ||
+         (registers && reading_of(&x, s) == REGISTRY_READS && call->may_write != NULL &&
+          !call->may_write(call->sees_arg, registry_subject_name(call, a)))))
         first = is_lookup
                     ? s->version
                     : registry_find_version(&x, s, call->param[1], registry_flag(&x, "deleted"));

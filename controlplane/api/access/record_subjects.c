@@ -37,6 +37,11 @@ const char *api_type_denial(struct api_ctx *x, struct access_need need, struct s
         return why;
     if (api_type_allows(x, &q))
         return NULL;
+    const struct slice file = SLICE_LIT(".proto");
+    if (subject.n > file.n && slice_eq(slice_from(subject, subject.n - file.n), file))
+        return arena_printf(
+            x->arena, "%s; to register this imported file, it needs a Grant with topics: [%.*s]",
+            why, SLICE_FMT(subject));
     for (size_t i = 0; i < x->view->topics_n; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
         if (contract_lists_types(t->contract) && !t->deleted && is_allowed_on_values(x, q, t))

@@ -145,6 +145,22 @@ def test_denies_revocation_and_deletion(n: LinkNode) -> None:
     assert not reads(n, "reader", "d.money", 2)
 
 
+def test_a_serializer_registers_the_imports_that_its_schema_already_has(n: LinkNode) -> None:
+    def proto(text: str, *files: str) -> dict[str, Any]:
+        return {"schemaType": "PROTOBUF", "schema": f'syntax = "proto3"; {text}', "references": [{"name": f, "subject": f, "version": 1} for f in files]}
+    ship, event = proto("message Ship { string id = 1; }"), proto('import "ship.proto"; message Event { Ship ship = 1; }', "ship.proto")
+    known = send(n, None, "POST", path("ship.proto", "/versions"), ship)[1]["id"]
+    register(n, None, "p.events-value", event)
+    apply(n, None, grant("p.writes", "writer", "write", topics=["p.events"]))
+    status, body = send(n, "writer", "POST", path("ship.proto", "/versions"), ship)
+    assert status == 200 and body["id"] == known, body
+    assert send(n, "writer", "POST", path("p.events-value", "/versions"), event)[0] == 200
+    for who, sent in (("writer", proto("message Ship { string id = 1; int32 n = 2; }")), ("mallory", ship)):
+        status, body = send(n, who, "POST", path("ship.proto", "/versions"), sent)
+        assert status == 403 and "needs a Grant" in body["message"], body
+    assert send(n, None, "GET", path("ship.proto", "/versions"))[1] == [1]
+
+
 def test_a_contract_keeps_what_its_earlier_versions_share(n: LinkNode) -> None:
     order = diamond(n, "e")
     apply(n, None, {"kind": "Topic", "name": "e.orders", "team": "shop", "value": {
