@@ -468,6 +468,17 @@ static bool oversees(const struct access_question *q)
             also_allows(*q, operation, ACCESS_TOPIC, SLICE_LIT("")));
 }
 
+static bool has_narrow_allow(const struct access_question *q, size_t least_bytes)
+{
+    const struct part *source[SOURCES_MAX];
+    for (size_t i = least_bytes > 0 && !q->bounds ? sources(q, source) : 0; i-- > 0;) {
+        const struct item *it = search(source[i], q, 0);
+        if (it && !it->deny && it->text.n >= least_bytes)
+            return true;
+    }
+    return false;
+}
+
 /* ---- the decision ---- */
 
 /* What the principal may do, apart from the limits of a token. */
@@ -507,7 +518,7 @@ void access_decide(const struct access_question *question, struct access_answer 
         *out = (struct access_answer){.allowed = allowed, .why = ACCESS_BY_TOKEN};
     }
     if (out->allowed && internal.team.n && !internal.is_member && !internal.producer.n &&
-        !oversees(&q))
+        !has_narrow_allow(&q, internal.entry_bytes) && !oversees(&q))
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
 }
 

@@ -8,7 +8,8 @@
  * those that allow; a Producer's principals may write to its topics; the members of a topic's
  * team own it. A deny to read or describe a topic also covers the topics derived from it. A team's
  * deny does not apply to administrators, operators and standbys. No allow of a Grant or token
- * opens an application's internal topic, except to those who oversee the whole cluster. */
+ * opens an application's internal topic, except to those who oversee the whole cluster, and to a
+ * principal of its Producer if the allow is no wider than the entry in `internal`. */
 #ifndef ACCESS_RULES_H
 #define ACCESS_RULES_H
 
@@ -57,6 +58,8 @@ struct access_internal {
     struct slice team;     /* empty: it is not */
     struct slice producer; /* not empty if the caller is one of its principals, and of the team */
     bool is_member;
+    /* Not 0 for any principal of that Producer: the length of the matching entry's stem. */
+    size_t entry_bytes;
 };
 typedef struct access_internal access_internal_of(const struct view *v, struct slice topic,
                                                   struct slice principal);

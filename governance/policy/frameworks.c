@@ -40,6 +40,14 @@ bool frameworks_is_streams_internal(struct slice topic)
     return topic.n > 0 && memmem(topic.p, topic.n, unnamed_join, sizeof unnamed_join - 1);
 }
 
+bool frameworks_trims_topic(struct slice topic, enum contract_cleanup cleanup, int64_t retention_ms)
+{
+    const struct slice changelog = SLICE_LIT("-changelog");
+    return cleanup == CLEANUP_DELETE && retention_ms < 0 && frameworks_is_streams_internal(topic) &&
+           !(topic.n > changelog.n &&
+             slice_eq(slice_from(topic, topic.n - changelog.n), changelog));
+}
+
 bool frameworks_is_debezium(struct slice schema_text)
 {
     static const char source[] = "io.debezium.connector."; /* the type of the field "source" */

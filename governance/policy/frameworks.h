@@ -17,6 +17,10 @@ bool frameworks_infers_window(const struct contract *c, struct slice key);
 
 /* Is it named like the internal topics that Streams' reset tool deletes? */
 bool frameworks_is_streams_internal(struct slice topic);
+/* Is it one of those whose records Streams deletes once it has processed them? They have the
+ * timestamps of its input, so the topic has no retention time, which could remove them earlier. */
+bool frameworks_trims_topic(struct slice topic, enum contract_cleanup cleanup,
+                            int64_t retention_ms);
 
 /* Is this the text of the schema of Debezium's change events, in any format? */
 bool frameworks_is_debezium(struct slice schema_text);

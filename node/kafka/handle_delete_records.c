@@ -5,6 +5,7 @@
 #include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
+#include "policy/frameworks.h"
 
 static void delete_records_answer(struct broker *b, struct request_row *row)
 {
@@ -44,9 +45,11 @@ static bool is_redrive(const struct broker *b, const struct request_row *row,
 static bool is_protected(const struct broker *b, const struct request_row *row,
                          const struct topic_row *t)
 {
-    return !restore_by(b, row) && (t->view->contract || view_is_object_store(t->view) ||
-                                   link_suspends_retention(t->view->link) ||
-                                   (topic_needs_second(b, t->name) && !is_redrive(b, row, t)));
+    const struct view_topic *v = t->view;
+    bool by_contract = v->contract && !frameworks_trims_topic(t->name, v->cleanup, v->retention_ms);
+    return !restore_by(b, row) &&
+           (by_contract || view_is_object_store(v) || link_suspends_retention(v->link) ||
+            (topic_needs_second(b, t->name) && !is_redrive(b, row, t)));
 }
 
 static void delete_records_settled(struct broker *b, struct delete_part *part)

@@ -236,7 +236,8 @@ static const char *internal_text(struct api_ctx *x, struct viewer *s,
     return a->why == ACCESS_BY_NOTHING
                ? arena_printf(x->arena,
                               "it is an internal topic, which only the members of the team %.*s "
-                              "and its logins in the topic's Producer use, whatever a grant allows",
+                              "and its logins in the topic's Producer use; anybody else must be in "
+                              "that Producer, and have a grant for just its internal topics",
                               SLICE_FMT(team))
                : NULL;
 }

@@ -34,7 +34,16 @@ static struct slice origin_of(const struct view *v, struct slice topic, bool *ha
     return r.parent.topic;
 }
 
-/* Anybody can be listed in a Producer, so only the team's own principals count. */
+static size_t entry_bytes_of(const struct producer *p, struct slice topic)
+{
+    for (size_t i = 0; i < p->internal.n; i++)
+        if (access_pattern_fits(p->internal.item[i], topic))
+            return pattern_stem(p->internal.item[i]).n;
+    return 0;
+}
+
+/* Anybody can be listed in a Producer, so only the team's own principals gain by that. Others, such
+ * as the users of a migrated application, also need a Grant for just these topics. */
 static struct access_internal internal_of(const struct view *v, struct slice topic,
                                           struct slice principal)
 {
@@ -43,11 +52,11 @@ static struct access_internal internal_of(const struct view *v, struct slice top
     struct slice of_login = team_login_team(principal);
     if (t.team.n == 0 || (of_login.n > 0 && !slice_eq(of_login, t.team) && view_has_team_logins(v)))
         return (struct access_internal){.team = t.team};
-    bool is_application = t.producer && name_list_has(t.producer->principals, principal) &&
-                          team_includes(v, t.team, principal);
+    bool is_listed = t.producer && name_list_has(t.producer->principals, principal);
+    bool is_application = is_listed && team_includes(v, t.team, principal);
     bool is_member = view_team_has_member(v, t.team, principal);
     return (struct access_internal){t.team, is_application ? t.producer->name : SLICE_NULL,
-                                    is_member};
+                                    is_member, is_listed ? entry_bytes_of(t.producer, topic) : 0};
 }
 
 static bool is_by_team(const struct view *v, struct slice grant)

@@ -84,16 +84,6 @@ static int64_t kept_ms(const struct view_topic *t)
     return t->cleanup == CLEANUP_COMPACT || t->retention_ms < 0 ? INT64_MAX : t->retention_ms;
 }
 
-/* Kafka Streams deletes the records of a repartition topic once it has processed them. They have
- * the timestamps of its input, so a retention could remove them before that. */
-static bool is_trimmed_by_application(struct slice name, const struct view_topic *t)
-{
-    const struct slice changelog = SLICE_LIT("-changelog");
-    return t->cleanup == CLEANUP_DELETE && t->retention_ms < 0 &&
-           frameworks_is_streams_internal(name) &&
-           !(name.n > changelog.n && slice_eq(slice_from(name, name.n - changelog.n), changelog));
-}
-
 /* What a Policy forbids, or NULL. An existing topic may keep what it has. */
 static const char *forbidden_setting(const struct completion *c)
 {
@@ -106,7 +96,8 @@ static const char *forbidden_setting(const struct completion *c)
         (!old || now.min_insync_replicas < old->min_insync_replicas))
         return arena_printf(a, "min.insync.replicas must be at least %d", limits->min_insync_min);
     if (limits->retention_max_ms >= 0 && kept_ms(&now) > limits->retention_max_ms &&
-        (!old || kept_ms(&now) > kept_ms(old)) && !is_trimmed_by_application(c->r->name, &now))
+        (!old || kept_ms(&now) > kept_ms(old)) &&
+        !frameworks_trims_topic(c->r->name, now.cleanup, now.retention_ms))
         return arena_printf(
             a, "%sretention.ms must be from 0 to %lld",
             now.cleanup == CLEANUP_COMPACT ? "cleanup.policy must be compact,delete, and " : "",

@@ -9,6 +9,7 @@
 #include "decide/plan_consent.h"
 #include "decide/plan_waiting.h"
 #include "policy/access/ownership.h"
+#include "policy/frameworks.h"
 #include "policy/name_list.h"
 
 /* One entry of `internal` that is new to its team. */
@@ -216,8 +217,8 @@ static void report_foreign_principals(struct plan *p, const struct producer *now
         if (!will_include(p, now->team, who) &&
             !(p->v->development && slice_eq_str(who, "anonymous")))
             plan_impact(p, IMPACT_INTERNAL_FOREIGN, DOCUMENT_PRODUCER, now->name, -1,
-                        "%.*s cannot use the internal topics: use a login named team/%.*s/NAME, "
-                        "or add it to the team's members",
+                        "%.*s can use the internal topics only with a Grant for their names or the "
+                        "same prefix, unlike a member or a login named team/%.*s/NAME",
                         SLICE_FMT(who), SLICE_FMT(now->team));
     }
 }
@@ -249,7 +250,10 @@ void internal_check_contract(struct plan *p, int index, const struct contract *k
         plan_owner(p, index, old->internal_team);
     plan_impact(p, IMPACT_INTERNAL_ENDS, DOCUMENT_TOPIC, k->name, -1,
                 "it is no longer an internal topic: Grants apply to all its records, and its "
-                "application can no longer trim or delete it");
+                "application can no longer %sdelete it",
+                frameworks_trims_topic(k->name, k->retention.cleanup, k->retention.time_ms)
+                    ? ""
+                    : "trim or ");
 }
 
 void internal_mark_topic(struct plan *p, struct slice name, struct slice id)

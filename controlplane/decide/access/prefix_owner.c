@@ -79,7 +79,8 @@ static bool acts_for_team(struct plan *p, struct slice team, struct slice topic)
         return true;
     for (size_t i = from; i < from + n; i++) {
         const struct producer *producer = &view_document_at(p->v, i)->document->producer;
-        if (!slice_eq(producer->team, team) || !view_producer_granted(producer, topic))
+        if (!slice_eq(producer->team, team) || !(view_producer_granted(producer, topic) ||
+                                                 access_patterns_fit(&producer->internal, topic)))
             continue;
         if (name_list_has(producer->principals, who))
             return true;

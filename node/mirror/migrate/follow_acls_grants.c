@@ -71,16 +71,31 @@ static void narrow_to_topics(struct narrowing *x, struct permission p, enum link
     }
 }
 
-static void preview_topics(struct narrowing *x, struct permission p)
+/* Returns whether the permission covers any of the link's topics. */
+static bool preview_topics(struct narrowing *x, struct permission p)
 {
     const struct link_document *l = x->scope->link;
+    bool covers = false;
     for (size_t i = 0; i < l->topics.n; i++) {
         if (!link_patterns_overlap(l->topics.item[i], p.name) ||
             link_patterns_contain(&l->exclude, p.name))
             continue;
         add_permission(x, p);
         note_writer(x, p.denies, p.operations, p.principal);
+        covers = true;
     }
+    return covers;
+}
+
+static void preview_acl(struct narrowing *x, const struct acl *acl, struct findings *f)
+{
+    struct permission p = permission_of_acl(acl, x->arena);
+    if (preview_topics(x, p) && !p.denies && pattern_is_prefix(p.name) &&
+        p.operations & UINT32_C(1) << ACCESS_CREATE)
+        FINDINGS_WARN(f, "link.acl",
+                      "%s is narrowed to the copied topics: to create further ones here, as Kafka "
+                      "Streams does, the user needs a Grant for the prefix",
+                      mirror_acl_text(acl, x->arena));
 }
 
 static void narrow_to_groups(struct narrowing *x, struct permission p)
@@ -144,7 +159,7 @@ static void narrow_all(struct narrowing *x, const struct converted_acl *acl, siz
     for (size_t i = 0; i < n; i++) {
         struct permission p = permission_of_acl(&acl[i].acl, x->arena);
         if (p.resource == ACCESS_TOPIC && x->changes->is_preview)
-            preview_topics(x, p);
+            preview_acl(x, &acl[i].acl, f);
         else if (p.resource == ACCESS_TOPIC)
             narrow_to_topics(x, p, LINK_RELATION_FOLLOWED);
         else if (p.resource == ACCESS_GROUP)

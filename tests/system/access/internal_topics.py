@@ -121,6 +121,27 @@ def test_a_topic_stays_private_until_it_gets_a_contract(n: Any) -> None:
     assert can(n, "bob", "read", name) and not can(n, app, "delete", name)
 
 
+def test_a_user_from_outside_the_team_needs_a_grant_and_the_listing(n: Any) -> None:
+    _, producer = found(n, "kept")
+    name = "kept.app-by-key-repartition"
+    apply(n, "sam", {**producer, "principals": ["bob", "eve"]})
+    assert create(n, "bob", name), "a Grant for all topics is too wide"
+    apply(n, None, grant("kept-app", "bob", operations=["all"], topics=["kept.app-*"]))
+    assert not create(n, "bob", name) and not can(n, "eve", "read", name)
+    n.kcat_as("bob", "-P", "-t", name, stdin="one\n")
+    assert not error_of(n, "bob", "delete_records", TopicPartition(name, 0, 1))
+    apply(n, "sam", producer)
+    assert not can(n, "bob", "read", name)
+
+
+def test_streams_trims_a_repartition_topic_that_has_a_contract(n: Any) -> None:
+    found(n, "trim")
+    for name, time, is_protected in (("a-repartition", "forever", False), ("b-repartition", "7d", True), ("a-changelog", "forever", True)):
+        apply(n, "sam", topic(f"trim.{name}", "trim", retention={"time": time}))
+        n.kcat_as("sam", "-P", "-t", f"trim.{name}", stdin="one\n")
+        assert ("POLICY_VIOLATION" in error_of(n, "bob", "delete_records", TopicPartition(f"trim.{name}", 0, 1))) == is_protected, name
+
+
 def test_taking_over_needs_an_administrator(n: Any) -> None:
     app, producer = found(n, "old", governance="off")
     assert not create(n, "ada", "old.app-state")

@@ -200,6 +200,7 @@ def test_unreadable_acls_hold_records() -> None:
         plan = plan_link(n, old, follow=["acls", "quotas"])
         for words in "User:alice on topics is left out", "is left out: alice is a user of this cluster", "Grant resident also gives access":
             assert words in plan, plan
+        assert "is narrowed to the copied topics" in plan, plan
         n.link(old, ["t"], follow=["acls", "quotas"])
         await_copied(n, "t", 1)
         await_problem(n, "link.conflict", "shared.users")
