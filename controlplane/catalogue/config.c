@@ -359,6 +359,24 @@ void config_apply(const struct view_config *config, struct view_topic *t)
         t->min_insync_replicas = (int32_t)v;
 }
 
+bool config_differs(struct slice name, const struct view_topic *was, const struct view_topic *now)
+{
+    const struct known *k = find(name);
+    if (slice_eq_str(name, "max.message.bytes"))
+        return now->max_message_bytes < was->max_message_bytes;
+    if (slice_eq_str(name, "cleanup.policy"))
+        return now->cleanup != was->cleanup;
+    if (slice_eq_str(name, "message.timestamp.type"))
+        return now->log_append_time != was->log_append_time;
+    if (slice_eq_str(name, "min.cleanable.dirty.ratio"))
+        return now->compaction.dirty_ratio != was->compaction.dirty_ratio;
+    if (slice_eq_str(name, "min.insync.replicas"))
+        return now->min_insync_wanted != was->min_insync_wanted;
+    return k && k->offset &&
+           memcmp((const char *)was + k->offset, (const char *)now + k->offset, sizeof(int64_t)) !=
+               0;
+}
+
 void config_settle_tiering(struct view_topic *t)
 {
     t->tiering.on &= t->kind == TOPIC_PLAIN && t->cleanup == CLEANUP_DELETE;

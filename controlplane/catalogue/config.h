@@ -50,6 +50,9 @@ int config_read(const struct view_config *given, struct arena *a, struct view_co
 void config_defaults(struct view_topic *t);
 /* One setting that config_read gave into the topic's settings. */
 void config_apply(const struct view_config *config, struct view_topic *t);
+/* Does this setting have another effect in `now`? A higher max.message.bytes does not count. */
+bool config_differs(struct slice name, const struct view_topic *was, const struct view_topic *now);
+
 /* After the last config_apply: turns the requested t->tiering into what is in force. */
 void config_settle_tiering(struct view_topic *t);
 /* The number that the topic itself sets, 0: it sets none, so what each node is set to counts. */

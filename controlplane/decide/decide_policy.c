@@ -91,8 +91,11 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
         plan_impact(p, IMPACT_TOPIC_UNCHECKED, DOCUMENT_TOPIC, t->name, -1,
                     "its contract is no longer enforced");
     if (!t->governed && t->contract->mode != MODE_OFF && now != GOVERNANCE_OFF) {
-        plan_impact(p, IMPACT_TOPIC_CHECKED, DOCUMENT_TOPIC, t->name, -1,
-                    "its contract was not enforced, and is enforced from now on");
+        plan_impact(p, IMPACT_TOPIC_CHECKED, DOCUMENT_TOPIC, t->name, -1, "%s",
+                    t->contract->mode == MODE_SHADOW
+                        ? "its records are validated from now on; in the mode shadow, violations "
+                          "are only recorded"
+                        : "its contract was not enforced, and is enforced from now on");
         topic_tell_nobody(p, t->contract);
     }
     struct document_errors errors = {0};

@@ -3,7 +3,9 @@
 #include "base/codec.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_rights.h"
+#include "catalogue/config.h"
 #include "catalogue/findings/risks.h"
+#include "catalogue/leaf.h"
 #include "catalogue/schemas/conditions.h"
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/access/access.h"
@@ -279,8 +281,8 @@ static void tell_times(struct plan *p, const struct contract *k, bool is_new)
                 !edition_has(k->edition, EDITION_REJECTS_EXPIRED);
     bool wide = k->timestamp.past_ms > k->retention.time_ms;
     enum plan_code code = wide ? IMPACT_TIMESTAMP_PAST : IMPACT_TIMESTAMP_UNSET;
-    if (!p->r->dry_run || k->retention.time_ms < 0 || !((none && is_new) || wide) ||
-        !plan_lists(p, code, SLICE_NULL, &p->times_told, 1))
+    if (!p->r->dry_run || k->retention.time_ms < 0 || k->retention.cleanup == CLEANUP_COMPACT ||
+        !((none && is_new) || wide) || !plan_lists(p, code, SLICE_NULL, &p->times_told, 1))
         return;
     plan_impact(p, code, DOCUMENT_TOPIC, k->name, -1,
                 "records with a timestamp older than retention.time are accepted and deleted "
@@ -288,11 +290,24 @@ static void tell_times(struct plan *p, const struct contract *k, bool is_new)
                 wide ? "a shorter timestamp.past rejects them" : "timestamp.past rejects them");
 }
 
-static void adopted(struct plan *p, const struct view_topic *old)
+static void adopted(struct plan *p, const struct contract *k, const struct view_topic *old)
 {
     struct record_facts f = plan_records(p, old);
+    struct view_topic now = *old;
+    struct bytes changes = {0};
+    now.contract = k;
+    leaf_settings(&now);
+    for (size_t i = 0; i < old->config_n; i++) {
+        const struct view_config *own = &old->config[i];
+        if (config_differs(own->name, old, &now))
+            bytes_printf(&changes, "%s%.*s=%.*s",
+                         changes.n ? ", " : "; the contract replaces its settings ",
+                         SLICE_FMT(own->name), SLICE_FMT(own->value));
+    }
     plan_impact(p, IMPACT_TOPIC_ADOPTED, DOCUMENT_TOPIC, old->name, f.known ? f.records : -1,
-                "the topic gets a contract; its existing records were never validated");
+                "the topic gets a contract; its existing records were never validated%s",
+                bytes_cstr(&changes));
+    bytes_free(&changes);
 }
 
 /* A contract that nobody judges by looks like one that is in force. */
@@ -416,7 +431,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
                 old ? parsed_document(p->apply->parsed, old, &p->arena) : NULL, d);
     if (old && !old->contract)
-        adopted(p, old);
+        adopted(p, &d->topic, old);
     plan_schemas(p, index, d, schema, schema_id, old);
     readers_check_contract(p, index, &d->topic, schema, old);
     plan_rules_contract(p, index, rd, old);

@@ -9,6 +9,7 @@ import sys
 import tempfile
 import urllib.request
 import uuid
+import zlib
 
 import kafka
 from suites import suite
@@ -149,6 +150,42 @@ def test_enforced_drafts_accept_the_valid_records():
             target.writ("registry", "import", source.url)
             target.writ("apply", "-f", drafts)
             replay(target, topics)
+
+
+def test_drafts_keep_the_settings_the_levels_and_the_keys():
+    settings = {"cleanup.policy": "compact", "delete.retention.ms": "604800000", "min.compaction.lag.ms": "3600000",
+                "max.compaction.lag.ms": "7200000", "min.cleanable.dirty.ratio": "0.1", "message.timestamp.after.max.ms": "86400000"}
+    with tempfile.TemporaryDirectory() as directory, dev(root := pathlib.Path(directory)) as source:
+        kinds = {"avro": ("AVRO", record("Key"), b"\6%03d"), "json": ("JSON", {"type": "integer"}, b"1%d"),
+                 "protobuf": ("PROTOBUF", 'syntax = "proto3"; message Key { string id = 1; }', b"\0\n\2%02d")}
+        admin = kafka.KafkaAdminClient(bootstrap_servers=source.bootstrap)
+        admin.create_topics([kafka.admin.NewTopic(name, 3, 1, topic_configs=settings) for name in kinds])
+        admin.close()
+        source.call("PUT", "/config/avro-value", {"compatibility": "FULL_TRANSITIVE"})
+        records = []
+        for name, (kind, schema, key) in kinds.items():
+            prefix, value = source.register(f"{name}-key", kind, schema), source.register(f"{name}-value", "AVRO", record("Row")) + STRING
+            records += [(name, prefix + key % i, value) for i in range(20)]
+
+        def write(to):
+            producer = kafka.KafkaProducer(bootstrap_servers=to.bootstrap, acks="all")
+            for sent in [producer.send(name, key=key, value=value, partition=zlib.crc32(key) % 3) for name, key, value in records]:
+                sent.get(60)
+            producer.close()
+        write(source)
+        source.writ("survey", source.bootstrap, "--registry", source.url, "--out", root / "survey")
+        drafts = root / "survey/contracts"
+        assert "replaces its settings" not in source.writ("plan", "-f", drafts)
+        for path in drafts.iterdir():
+            path.write_text(path.read_text().replace("mode: shadow", "mode: enforce"))
+        with dev(root, "-f", drafts) as target:
+            write(target)
+            for name in kinds:
+                found = target.call("GET", f"/v1/topics/{name}")["document"]
+                assert (found["key"]["format"], found["key"]["partitioner"]) == (name, "crc32"), found
+                assert found["value"]["compatibility"] == ("FULL_TRANSITIVE" if name == "avro" else "BACKWARD"), found
+        (drafts / "avro.yaml").write_text((drafts / "avro.yaml").read_text().replace("  delete_retention: 7d\n", ""))
+        assert "replaces its settings delete.retention.ms=604800000" in source.writ("plan", "-f", drafts)
 
 
 if __name__ == "__main__":
