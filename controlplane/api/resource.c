@@ -1,4 +1,5 @@
 /* Writes a resource from the view as JSON. */
+#include "api/links/links.h"
 #include "api/visible.h"
 
 #include "api/access/self_service.h"
@@ -173,7 +174,7 @@ void api_answer_resource(struct api_ctx *x, enum document_kind kind, struct slic
         api_json(x, status, &w);
         json_put_raw(&w, bytes_slice(&text));
         api_field(x, "ETag", "\"%llu\"", (unsigned long long)version);
-    } else {
+    } else if (kind != DOCUMENT_LINK || !api_link_is_closed(x, name)) {
         api_problem(x, 404, "resource.unknown", "there is no %s named %.*s",
                     document_kind_name(kind), (int)(name.n > 250 ? 250 : name.n),
                     (const char *)name.p);

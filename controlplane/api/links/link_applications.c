@@ -242,22 +242,10 @@ static void on_census(struct api_ctx *x, struct api_pending *p, const struct api
     json_free(&census);
 }
 
-/* A team may not see the Link, but the description of its own topic names it. */
-static bool knows_of_link(struct api_ctx *x, const struct view_document *d)
-{
-    struct viewer viewer = api_viewer(x);
-    bool knows = viewer_sees_document(&viewer, d->document) != VISIBLE_NOT;
-    for (size_t i = 0; !knows && i < x->view->topics_n; i++) {
-        const struct view_topic *t = view_topic_at(x->view, i);
-        knows = t->link && slice_eq(t->link->link, d->name) && api_sees_topic(x, t->name);
-    }
-    return knows;
-}
-
 void api_get_link_applications(struct api_ctx *x)
 {
     const struct view_document *d = view_document_by_name(x->view, DOCUMENT_LINK, x->param[0]);
-    if (!d || !knows_of_link(x, d)) {
+    if (!d || !api_knows_of_link(x, d)) {
         api_problem(x, 404, "not-found", "there is no Link %.*s", SLICE_FMT(x->param[0]));
         return;
     }

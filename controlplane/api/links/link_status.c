@@ -351,6 +351,8 @@ void api_get_link_status(struct api_ctx *x)
 {
     const struct view_document *d = view_document_by_name(x->view, DOCUMENT_LINK, x->param[0]);
     struct viewer viewer = api_viewer(x);
+    if (api_link_is_closed(x, x->param[0]))
+        return;
     if (!d || viewer_sees_document(&viewer, d->document) == VISIBLE_NOT) {
         api_problem(x, 404, "not-found", "there is no Link %.*s", SLICE_FMT(x->param[0]));
         return;

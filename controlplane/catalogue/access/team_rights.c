@@ -85,6 +85,8 @@ struct slice team_for_deletion(const struct view *v, const struct view_topic *t,
                                struct slice principal)
 {
     struct access_question q = {.principal = principal, .rules = v->access, .view = v};
+    if (t->link && !t->contract && !view_is_of_application(t))
+        return SLICE_NULL; /* whoever could delete it at the source still can */
     struct slice owner = view_topic_team(v, t), payer = paying_team(q, t);
     return view_team_has_member(v, payer, principal) && !view_team_has_member(v, owner, principal)
                ? payer

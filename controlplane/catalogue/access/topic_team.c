@@ -9,10 +9,18 @@ static struct slice team_awaiting_topic(const struct view *v, const struct view_
 {
     const struct slice name = view_topic_name(t);
     const struct policy *policy = policy_adopting(v->policy, v->policies_n, name, v->governance);
-    bool waits = policy && !t->link && !t->internal && !view_is_derived(t) &&
+    bool waits = policy && !t->internal && !view_is_derived(t) &&
                  view_is_by_team(v, DOCUMENT_POLICY, policy->name) &&
                  policy_owning(v->policy, v->policies_n, name) && !view_name_ungoverned(v, name);
     return waits ? policy->adopt.team : SLICE_NULL;
+}
+
+/* An administrator has chosen both what the Link copies and who owns the prefix. Any other topic
+ * without a contract may be older than the Policy, and hold somebody else's records. */
+static struct slice team_of_copy(const struct view *v, const struct view_topic *t)
+{
+    const struct policy *owning = policy_owning(v->policy, v->policies_n, view_topic_name(t));
+    return owning ? owning->owner : SLICE_NULL;
 }
 
 struct slice view_topic_team(const struct view *v, const struct view_topic *t)
@@ -25,5 +33,7 @@ struct slice view_topic_team(const struct view *v, const struct view_topic *t)
     }
     if (!t)
         return SLICE_NULL;
-    return t->contract ? t->contract->team : team_awaiting_topic(v, t);
+    if (t->contract)
+        return t->contract->team;
+    return t->link ? team_of_copy(v, t) : team_awaiting_topic(v, t);
 }

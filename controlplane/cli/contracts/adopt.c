@@ -50,7 +50,10 @@ static int find(struct cli *c, struct bytes *items)
     if (rc == 0 && (!exact || is_empty(items)))
         rc = fetch(c, "prefix", bytes_cstr(&name), items);
     if (rc == 0 && is_empty(items))
-        rc = cli_fail(CLI_REFUSED, "no topic without a contract%s begins with \"%s\"",
+        rc = cli_fail(CLI_REFUSED,
+                      "no topic without a contract%s begins with \"%s\", among those that you may "
+                      "describe; unless a Link has copied it, such a topic needs an administrator "
+                      "or a Grant with the role owner",
                       cli_flag(c, "rules") ? " or with conditions to copy" : "", bytes_cstr(&name));
     bytes_free(&name);
     return rc;
