@@ -30,8 +30,8 @@ void api_connection_write(struct api_ctx *x, const struct api_part *part, size_t
     connect_write(&all, out);
 }
 
-/* A user that may write nothing yet counts as a writer of the copies, because only the other
- * mistake is counted as misplaced records. No team's login has come from Kafka. */
+/* A user that may write nothing yet may be meant for either kind. No team's login has come from
+ * Kafka. */
 static enum connect_copies copies_of(const struct view *v, struct slice user)
 {
     struct access_question q = {
@@ -51,9 +51,9 @@ static enum connect_copies copies_of(const struct view *v, struct slice user)
         writes_copy |= may_write && is_copy;
         writes_murmur2 |= may_write && is_murmur2 && !t->link;
     }
-    if (writes_copy && writes_murmur2)
+    if ((writes_copy && writes_murmur2) || (has_copy && !writes_any))
         return CONNECT_COPIES_MIXED;
-    return writes_copy || (has_copy && !writes_any) ? CONNECT_COPIES_ONLY : CONNECT_COPIES_NONE;
+    return writes_copy ? CONNECT_COPIES_ONLY : CONNECT_COPIES_NONE;
 }
 
 static void on_descriptions(struct api_ctx *x, struct api_pending *p, const struct api_part *part,

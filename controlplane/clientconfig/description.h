@@ -73,7 +73,7 @@ enum connect_trust {
 enum connect_copies {
     CONNECT_COPIES_NONE,
     CONNECT_COPIES_ONLY,  /* the client's own partitioner keeps their keys in place */
-    CONNECT_COPIES_MIXED, /* there are also topics that began here, and state murmur2 */
+    CONNECT_COPIES_MIXED, /* there may also be topics that began here, and state murmur2 */
 };
 
 struct connect_description {

@@ -230,11 +230,9 @@ static int take_partitioner(struct client_job *j)
         return 0;
     }
     if (j->cluster.copies == CONNECT_COPIES_MIXED && !is_for_jvm(j))
-        return cli_fail(CLI_REFUSED,
-                        "%s may write both to topics that are partitioned by murmur2 and to topics "
-                        "from Kafka that may not be, so any partitioner could move keys: name the "
-                        "application's topics with --topic",
-                        cli_flag(j->cli, "user") ? cli_value(j->cli, "user") : "a client");
+        (void)fprintf(stderr,
+                      "warning: murmur2 would move the keys of topics from Kafka that librdkafka "
+                      "has written: if the application writes one, name its topics with --topic\n");
     if (j->cluster.copies == CONNECT_COPIES_ONLY && !is_for_jvm(j)) {
         client_note(
             "these settings have no partitioner, so that the keys of topics from Kafka stay "

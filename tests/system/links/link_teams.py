@@ -77,8 +77,9 @@ def test_client_settings_move_no_keys(n: LinkNode) -> None:
         return json.loads(n.command("client-config", "json", *words).stdout)["librdkafka"].get("partitioner")
     apply(n, None, topic("shop.new", "shop", partitions=3), grant("moved", "moved", operations=["write"], topics=["hr.*"]),
           grant("native", "native", operations=["write"], topics=["shop.new"]), grant("both", "both", operations=["write"], topics=["*"]))
-    assert [partitioner("--user", name) for name in ("moved", "unknown", "native")] == [None, None, "murmur2_random"]
-    assert "--topic" in n.command("client-config", "json", "--user", "both", code=1).stderr
+    assert [partitioner("--user", name) for name in ("moved", "unknown", "native", "both")] == [None, *["murmur2_random"] * 3]
+    warned = ["would move" in n.command("client-config", "json", "--user", name).stderr for name in ("unknown", "native", "both")]
+    assert warned == [True, False, True] and partitioner("--user", "both", "--topic", "hr.people") is None
     assert partitioner("--user", "both", "--topic", "shop.new") == "murmur2_random"
     n.command("client-config", "java", "--user", "both")
 
