@@ -242,6 +242,21 @@ void api_take_accept(struct api_ctx *x, struct request *r)
     }
 }
 
+static void on_reported_deletion(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    if (r->code || r->body.n == 0)
+        api_no_content_with_version(x, p, r);
+    else
+        api_put_plan(x, r, false);
+}
+
+api_result_fn api_deletion_result(struct api_ctx *x)
+{
+    return slice_eq_str(api_query(x, "report"), "true") && x->consent.change == 0
+               ? on_reported_deletion
+               : api_no_content_with_version;
+}
+
 void api_delete_document(struct api_ctx *x, enum document_kind kind)
 {
     struct request *r = api_request_new(x, REQUEST_DELETE);
@@ -253,7 +268,7 @@ void api_delete_document(struct api_ctx *x, enum document_kind kind)
         return;
     }
     struct api_pending *p = api_pending_new(x);
-    p->on_result = api_no_content_with_version;
+    p->on_result = api_deletion_result(x);
     api_ask_catalogue(x, r, p);
 }
 

@@ -4,6 +4,7 @@
 
 #include "api/group_unknown.h"
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "policy/webhooks/webhook_group.h"
 
 #include <stdlib.h>
@@ -203,12 +204,34 @@ void api_list_groups(struct api_ctx *x)
     ask_for_page(x, p);
 }
 
-static void on_own_group(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+static bool has_hidden_offsets(struct api_ctx *x, struct slice group)
+{
+    struct json_doc doc = {0};
+    bool is_hidden = false;
+    uint32_t list = !api_sees_all_topics(x) && json_parse(&doc, group, NULL, NULL) == 0
+                        ? json_get(&doc, 0, "offsets")
+                        : JSON_NONE;
+    for (uint32_t i = list == JSON_NONE ? list : json_first(&doc, list);
+         i != JSON_NONE && !is_hidden; i = json_sibling(&doc, list, i))
+        is_hidden = !api_sees_topic(x, json_get_text(&doc, i, "topic", x->arena));
+    json_free(&doc);
+    return is_hidden;
+}
+
+static void put_group(struct api_ctx *x, struct slice group)
 {
     struct json_writer w;
-    (void)p;
+    if (has_hidden_offsets(x, group))
+        group = slice_str(arena_printf(x->arena, "{\"offsets_hidden\":true,%.*s",
+                                       SLICE_FMT(slice_from(group, 1))));
     api_json(x, 200, &w);
-    api_put_without_topics(x, &w, bytes_slice(&r->body));
+    api_put_without_topics(x, &w, group);
+}
+
+static void on_own_group(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+{
+    (void)p;
+    put_group(x, bytes_slice(&r->body));
 }
 
 static bool coordinator_denies(const struct api_part *part, size_t n)
@@ -243,12 +266,10 @@ static void answer_nobody(struct api_ctx *x, const struct api_pending *p,
 static void on_group(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                      size_t n)
 {
-    struct json_writer w;
     for (size_t i = 0; i < n; i++) {
         if (part[i].status != 200)
             continue;
-        api_json(x, 200, &w);
-        api_put_without_topics(x, &w, bytes_slice(&part[i].body));
+        put_group(x, bytes_slice(&part[i].body));
         return;
     }
     answer_nobody(x, p, part, n);

@@ -350,6 +350,8 @@ void api_export_tokens(const struct api_ctx *x, struct json_writer *w); /* a mem
 
 /* Shared by the document resources (document.c). */
 void api_put_document(struct api_ctx *x, enum document_kind kind);
+/* Responds to a deletion: with its plan if the query has report=true, and otherwise with 204. */
+api_result_fn api_deletion_result(struct api_ctx *x);
 void api_delete_document(struct api_ctx *x, enum document_kind kind);
 void api_list_documents(struct api_ctx *x, enum document_kind kind);
 void api_get_document(struct api_ctx *x, enum document_kind kind);

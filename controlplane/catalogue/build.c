@@ -330,8 +330,8 @@ static void index_policies(struct part_documents *p)
             &((const struct view_document *)sorted_at(&p->by_name, from))->document->policy;
 }
 
-static struct part_documents *build_documents(struct catalogue *c, const struct part_documents *old,
-                                              const struct touched *t)
+struct part_documents *build_documents(struct catalogue *c, const struct part_documents *old,
+                                       const struct touched *t)
 {
     struct part_documents *p = MEM_NEW(struct part_documents);
     struct changes by_name = {0}, principals = {0}, internal = {0};

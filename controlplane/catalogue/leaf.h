@@ -15,6 +15,13 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
                                    const struct touched_partition *moved, size_t n);
 struct leaf_topic *leaf_deleted_make(const struct row *row);
 struct leaf_document *leaf_document_make(struct catalogue *c, const struct row *row);
+struct leaf_document *leaf_document_of(struct document *d); /* takes it */
+/* `old` with the touched documents. `c` may be NULL if all their leaves are made. */
+struct part_documents *build_documents(struct catalogue *c, const struct part_documents *old,
+                                       const struct touched *t);
+/* The rules of `full`, whose documents are built (view_access.c). */
+struct access_rules *build_rules(struct view_full *full, const struct view_full *old,
+                                 const struct touched *t);
 /* The compiled schema of a contract's text (of this digest), where there is one already: in the
  * view, prepared with the request, or compiled by decide. A reference for the caller; or NULL. */
 struct schema *schema_at_hand(struct catalogue *c, const struct leaf_body *b, struct slice digest,

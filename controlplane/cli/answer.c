@@ -38,6 +38,12 @@ int answer_any(const struct cli *c, const char *method, const char *path, const 
 int answer_tell(const struct answer *a)
 {
     const char *detail = answer_text(a->json, "detail"), *code = answer_text(a->json, "code");
+    if (a->status == 401 && strcmp(code, "token.revoked") == 0)
+        return cli_fail(CLI_REFUSED,
+                        "%s\n"
+                        "Create a new one with writ token add. For a team's token, any member of "
+                        "the team can do that.",
+                        detail);
     if (a->status == 401)
         return cli_fail(CLI_REFUSED,
                         "%s\n"

@@ -4,6 +4,7 @@
 #include "cli/contracts/edition_choice.h"
 #include "cli/contracts/export_history.h"
 #include "cli/contracts/load.h"
+#include "cli/effects.h"
 #include "cli/internal.h"
 #include "cli/omitted.h"
 #include "cli/terminal.h"
@@ -128,16 +129,6 @@ static void print_changes(const cJSON *plan)
         (void)printf("%s: %s %s: %s\n", severity, answer_text(change, "kind"),
                      answer_text(change, "name"), answer_text(change, "detail"));
     }
-}
-
-static void print_access(struct answer *a)
-{
-    const struct body_plan_access *plan = ANSWER_READ(a, plan_access);
-    for (size_t i = 0; i < plan->access.n; i++)
-        (void)printf("access: %s%s\n", plan->access.item[i].text,
-                     plan->access.item[i].needs_approval ? " (needs approval)" : "");
-    if (plan->access_omitted > 0)
-        (void)printf("access: and %lld more\n", (long long)plan->access_omitted);
 }
 
 static double number_of(const cJSON *object, const char *name)
@@ -288,7 +279,7 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
         print_lacking(lacking);
     print_changes(a->json);
     if (isatty(STDOUT_FILENO))
-        print_access(a);
+        cli_print_access(stdout, a);
     cli_tell_weaknesses(a->json);
     cli_tell_notices(a->json);
     if (rc == CLI_DONE) {

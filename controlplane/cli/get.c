@@ -6,12 +6,14 @@
 #include "cli/contracts/contracts.h"
 #include "cli/dead_letters.h"
 #include "cli/display.h"
+#include "cli/effects.h"
 #include "cli/links/link.h"
 #include "cli/table.h"
 #include "cli/webhook.h"
 #include "policy/attachments.h"
 
 #include <strings.h>
+#include <unistd.h>
 
 static const struct column topic_columns[] = {
     {"NAME", "name"},
@@ -335,6 +337,19 @@ static void describe_tier(const cJSON *offsets)
     output_table(offsets, columns, sizeof columns / sizeof columns[0]);
 }
 
+static void describe_clearance(const cJSON *rights)
+{
+    const cJSON *row;
+    cJSON_ArrayForEach(row, rights)
+    {
+        struct bytes who = {0};
+        output_cell(row, "principals", &who);
+        if (output_member(row, "unmasked") && isatty(STDOUT_FILENO))
+            (void)printf("Cleared to read personal data unmasked: %s\n", bytes_cstr(&who));
+        bytes_free(&who);
+    }
+}
+
 static int describe_list(struct cli *c, const char *title, const char *name, const char *what,
                          const struct column *columns, size_t n)
 {
@@ -360,6 +375,7 @@ static int describe_list(struct cli *c, const char *title, const char *name, con
         bytes_free(&ids);
         describe_histories(items);
         describe_tier(items);
+        describe_clearance(items);
     }
     answer_free(&a);
     bytes_free(&path);
@@ -541,31 +557,6 @@ int cli_describe(struct cli *c)
     return rc == 0 ? cli_describe_flows(c, name) : rc;
 }
 
-/* A deletion has no plan in its response, so the notices come from that of the same prune. Returns
- * NULL if there are none. The caller frees the result. */
-static cJSON *plan_policy_deletion(const struct cli *c, const char *name)
-{
-    struct bytes body = {0};
-    struct json_writer w;
-    struct answer a;
-    cJSON *plan = NULL;
-    json_writer_init(&w, &body);
-    json_begin_object(&w);
-    json_name(&w, "documents");
-    json_put_raw(&w, SLICE_LIT("[]"));
-    json_member_bool(&w, "prune", true);
-    json_member_cstr(&w, "scope", name);
-    json_end_object(&w);
-    if (answer_any(c, "POST", "/v1/plan", &body, &a) == 0) {
-        const cJSON *notice = cJSON_GetArrayItem(output_member(a.json, "notices"), 0);
-        if (notice && strcmp(answer_text(notice, "name"), name) == 0)
-            plan = cJSON_Duplicate(a.json, true);
-    }
-    answer_free(&a);
-    bytes_free(&body);
-    return plan;
-}
-
 int cli_delete(struct cli *c)
 {
     if (strcmp(c->argument[0], "unused") == 0)
@@ -586,13 +577,12 @@ int cli_delete(struct cli *c)
     if (cli_flag(c, "now"))
         bytes_printf(&accept, "%sno-grace", accept.n > 0 ? "," : "");
     query_add(&path, "accept", accept.n > 0 ? bytes_cstr(&accept) : NULL);
-    cJSON *plan = strcmp(k->one, "policy") == 0 ? plan_policy_deletion(c, c->argument[1]) : NULL;
+    query_add(&path, "report", k->document ? "true" : NULL);
     int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
     if (rc == 0)
         (void)printf("Deleted %s %s.\n", k->title, c->argument[1]);
-    if (rc == 0 && plan)
-        cli_tell_notices(plan);
-    cJSON_Delete(plan);
+    if (rc == 0)
+        cli_print_deletion(&a, k->title, c->argument[1]);
     if (rc == 0 && strcmp(k->one, "topic") == 0)
         cli_tell_kept(c, c->argument[1]);
     if (rc == 0 && k->columns == webhook_columns)

@@ -114,6 +114,9 @@ int group_print(const cJSON *group)
                      "Nothing is committed for %.0f partitions that have records, so their lag is "
                      "unknown.\n",
                      uncommitted->valuedouble);
+    (void)fflush(stdout);
+    if (output_member(group, "offsets_hidden"))
+        (void)fprintf(stderr, "writ: the group also has offsets on topics that you may not view\n");
     if (!is_share)
         warn_of_offsets_out_of_range(list);
     return CLI_DONE;

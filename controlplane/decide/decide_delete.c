@@ -70,6 +70,20 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     p->topic_id = t->id;
 }
 
+/* A deleted topic keeps its team while it can be brought back. */
+static void report_owned_topic(struct plan *p, int index, const struct view_topic *t,
+                               struct slice team)
+{
+    const struct slice name = view_topic_name(t);
+    plan_violation(p, index, VIOLATION_TEAM_IN_USE, "",
+                   "the %stopic %.*s belongs to the team %.*s: %s, or delete it permanently with "
+                   "writ delete topic %.*s --now",
+                   t->kept_until_ms ? "deleted " : "", SLICE_FMT(name), SLICE_FMT(team),
+                   t->kept_until_ms ? "wait until its grace period ends"
+                                    : "move it to another team",
+                   SLICE_FMT(name));
+}
+
 /* Who would be left without the team. */
 static void check_team_free(struct plan *p, int index, struct slice team)
 {
@@ -83,9 +97,7 @@ static void check_team_free(struct plan *p, int index, struct slice team)
         if (!plan_shows_topic(p, view_topic_name(t)))
             hidden = true;
         else
-            plan_violation(
-                p, index, VIOLATION_TEAM_IN_USE, "", "the %stopic %.*s belongs to the team %.*s",
-                t->kept_until_ms ? "deleted " : "", SLICE_FMT(view_topic_name(t)), SLICE_FMT(team));
+            report_owned_topic(p, index, t, team);
     }
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
@@ -98,20 +110,22 @@ static void check_team_free(struct plan *p, int index, struct slice team)
         if (viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_NOT)
             hidden = true;
         else
-            plan_violation(p, index, VIOLATION_TEAM_IN_USE, "",
-                           "the %s %.*s belongs to the team %.*s",
-                           d->kind == DOCUMENT_PRODUCER ? "producer" : "webhook",
-                           SLICE_FMT(d->name), SLICE_FMT(team));
+            plan_violation(
+                p, index, VIOLATION_TEAM_IN_USE, "",
+                "the %s %.*s belongs to the team %.*s: move it to another team, or delete it",
+                d->kind == DOCUMENT_PRODUCER ? "producer" : "webhook", SLICE_FMT(d->name),
+                SLICE_FMT(team));
     }
     for (size_t i = 0; i < p->policies_n; i++)
         if (slice_eq(p->policy[i]->adopt.team, team))
             plan_violation(p, index, VIOLATION_TEAM_IN_USE, "",
-                           "the policy %.*s adopts topics for the team %.*s",
+                           "the policy %.*s adopts topics for the team %.*s: change or delete it",
                            SLICE_FMT(p->policy[i]->name), SLICE_FMT(team));
     if (hidden)
-        plan_violation(p, index, VIOLATION_TEAM_IN_USE, "",
-                       "the team %.*s owns topics or producers that %.*s may not view",
-                       SLICE_FMT(team), SLICE_FMT(p->r->principal));
+        plan_violation(
+            p, index, VIOLATION_TEAM_IN_USE, "",
+            "the team %.*s owns topics or producers that %.*s may not view: ask an administrator",
+            SLICE_FMT(team), SLICE_FMT(p->r->principal));
 }
 
 void plan_document_delete(struct plan *p, int index, const struct view_document *d)

@@ -1,3 +1,4 @@
+#include "decide/access/difference.h"
 #include "decide/decisions.h"
 #include "decide/plan_waiting.h"
 
@@ -395,10 +396,26 @@ static void tell_warnings(struct plan *p, struct slice topic)
         plan_tell_weaknesses(p, d);
 }
 
+static void note_written(struct plan *p, enum document_kind kind, struct slice name,
+                         const struct document *now)
+{
+    struct plan_marks *m = &p->marks;
+    if (!p->v->access || (p->r->kind != REQUEST_APPLY && p->r->kind != REQUEST_DELETE))
+        return;
+    struct document *copy = now ? arena_alloc(&p->arena, sizeof *copy) : NULL;
+    if (copy)
+        *copy = *now;
+    MEM_ROOM(m->written, m->written_n, m->written_cap, 8);
+    m->written[m->written_n++] =
+        (struct document_change){.kind = kind, .name = arena_copy(&p->arena, name), .now = copy};
+}
+
 void plan_change(struct plan *p, const char *action, enum document_kind kind, struct slice name,
                  const struct document *old, const struct document *now)
 {
     struct bytes diff = {0};
+    if (now ? strcmp(action, "unchanged") != 0 : strcmp(action, "delete") == 0)
+        note_written(p, kind, name, now);
     /* A plan does not reveal a document by its difference to a guess. */
     if (old && now && old != now &&
         (!p->r->dry_run || viewer_sees_document(plan_viewer(p), old) == VISIBLE_WHOLLY)) {

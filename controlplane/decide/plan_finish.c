@@ -179,7 +179,9 @@ static void encode(struct plan *p, struct bytes *entry)
     write_detail(p, &detail);
     if (p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_DELETE ||
         p->r->kind == REQUEST_LINK_COMMAND || p->r->kind == REQUEST_SITE_COMMAND ||
-        p->r->kind == REQUEST_EDITION || (p->r->kind == REQUEST_UNDELETE && p->impact.n))
+        p->r->kind == REQUEST_EDITION || (p->r->kind == REQUEST_UNDELETE && p->impact.n) ||
+        (p->r->kind == REQUEST_CREDENTIALS && p->marks.has_departures &&
+         view_allows(p->v, FEATURE_AUTHORS)))
         write_body(p, true, &body);
     bytes_add_slice(&body, bytes_slice(&p->body));
     outcome_pack_partitions(p->out, &outcomes);

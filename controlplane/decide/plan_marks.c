@@ -22,6 +22,7 @@ void marks_free(struct plan_marks *m)
     map_free(&m->erasure_steps);
     map_free(&m->site_ends);
     mem_free(m->changed);
+    mem_free(m->written);
 }
 
 bool marks_add(struct plan_marks *m, enum plan_mark mark, struct slice key)

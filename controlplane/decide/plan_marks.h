@@ -21,6 +21,7 @@ enum plan_mark {
     MARK_HOLDER_KNOWN,     /* principals and teams whose rights on the cluster were looked up */
     MARK_HOLDER_RUNS,      /* those of them that run the cluster */
     MARK_WEBHOOK_APPROVED, /* the Webhooks that wait for an administrator */
+    MARK_AUTHOR_REVERSED,  /* the rows of authors that are written or deleted */
 
     /* Impacts that are reported once */
     MARK_HIDDEN_OPENING,
@@ -73,6 +74,10 @@ struct plan_marks {
 
     struct document_change *changed; /* approval_note; owned */
     size_t changed_n, changed_cap;
+    struct document_change *written; /* likewise, with those that the cluster changes itself */
+    size_t written_n, written_cap;
+    struct access_difference *difference; /* from approval_settle to effects_settle; or NULL */
+    const bool *difference_waits;         /* for each of its items */
 
     bool knows_shown, knows_deletes; /* MARK_SHOWN and MARK_DELETES have been filled */
     bool collects_approvals;         /* need.is_collected */

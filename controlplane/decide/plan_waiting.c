@@ -656,12 +656,17 @@ void waiting_withdraw(struct plan *p, struct slice user)
 
 void waiting_withdraw_naming(struct plan *p, struct slice principal)
 {
-    struct slice digest = grantee_digest(p, principal);
+    struct slice digest = grantee_digest(p, principal), team = principal;
+    bool is_team = slice_take(&team, "team:");
     for (size_t i = 0; i < view_changes_n(p->v); i++) {
         const struct view_change *v = view_change_at(p->v, i);
         if ((slice_eq(v->principal, principal) || has_digest(v->needs, digest.p)) &&
-            v->id != p->r->consent.change && !is_superseded(p, v)) /* see waiting_settle */
+            v->id != p->r->consent.change && !is_superseded(p, v)) { /* see waiting_settle */
             withdraw_once(p, v);
+            if (is_team)
+                plan_impact(p, IMPACT_CHANGE_WITHDRAWN, DOCUMENT_TEAM, team, -1,
+                            "the pending change %d, which names it, is withdrawn", v->id);
+        }
     }
 }
 

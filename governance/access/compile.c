@@ -215,6 +215,20 @@ static bool lists_own_login(const struct producer *p)
     return false;
 }
 
+/* Records whom the Producer's team has let write, for the limit of other teams' logins. */
+static void add_other_logins(struct access_builder *b, const struct producer *p, struct item item)
+{
+    for (size_t i = 0; i < p->principals.n; i++) {
+        const struct slice who = p->principals.item[i], team = team_login_team(who);
+        if (team.n == 0 || slice_eq(team, p->team))
+            continue;
+        struct slice key =
+            slice_str(arena_printf(&b->rules->arena, "team:%.*s" TEAM_PRODUCERS_MARK "%.*s",
+                                   SLICE_FMT(p->team), SLICE_FMT(who)));
+        put_names(b, &(struct name_list){&key, 1}, ACCESS_TOPIC, &p->topics, false, item);
+    }
+}
+
 static void add_producer(struct access_builder *b, const struct producer *p)
 {
     struct item item = {.why = ACCESS_BY_PRODUCER,
@@ -226,6 +240,7 @@ static void add_producer(struct access_builder *b, const struct producer *p)
             arena_printf(&b->rules->arena, "team:%.*s" TEAM_PRODUCERS_MARK, SLICE_FMT(p->team)));
         put_names(b, &(struct name_list){&key, 1}, ACCESS_TOPIC, &p->topics, false, item);
     }
+    add_other_logins(b, p, item);
     item.operations = access_role_operations(ACCESS_ROLE_PRODUCER, ACCESS_CLUSTER);
     put(b, &p->principals, ACCESS_CLUSTER, SLICE_LIT("*"), item);
 }
@@ -246,8 +261,9 @@ static void add_team(struct access_builder *b, const struct team *t)
     struct slice key = slice_str(arena_printf(&set->arena, "team:%.*s", SLICE_FMT(t->name)));
     struct subject *team = subject_of(set, key);
     team->is_team = true;
-    for (size_t i = 0; i < t->members.n; i++) {
-        struct subject *s = subject_of(set, t->members.item[i]);
+    const char *any = arena_printf(&set->arena, TEAM_ANY_MEMBER "%.*s", SLICE_FMT(t->name));
+    for (size_t i = 0; i <= t->members.n; i++) {
+        struct subject *s = subject_of(set, i < t->members.n ? t->members.item[i] : slice_str(any));
         if (s->teams_n == s->teams_cap) {
             size_t cap = s->teams_cap ? 2 * s->teams_cap : 2;
             struct subject **teams = arena_zalloc(&set->arena, cap, sizeof(struct subject *));

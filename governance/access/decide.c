@@ -53,8 +53,7 @@ static bool is_from(const struct item *it, struct slice host)
     return it->hosts_n == 0;
 }
 
-/* Returns one more than the index of the last item that sorts at or before the name. */
-static size_t find(const struct part *p, struct slice name)
+size_t part_find(const struct part *p, struct slice name)
 {
     size_t from = 0, to = p->n;
     while (from < to) {
@@ -77,6 +76,11 @@ static bool begins_with_longer_team(const struct access_rules *r, struct slice n
     return false;
 }
 
+static bool has_separator_at(struct slice name, size_t i)
+{
+    return i < name.n && slice_find(SLICE_LIT("-._"), (char)name.p[i]);
+}
+
 bool access_runs_cluster(const struct access_question *q)
 {
     struct access_question alter = *q;
@@ -95,7 +99,9 @@ static bool is_exempt(const struct item *it, const struct access_question *q)
     if (!q->view || !q->rules->is_by_team || !q->rules->is_by_team(q->view, it->rule))
         return false;
     if (it->stops_at_teams)
-        return begins_with_longer_team(q->rules, q->name, it->text.n);
+        return !has_separator_at(q->name, it->text.n) &&
+               !has_separator_at(q->name, it->text.n - 1) &&
+               begins_with_longer_team(q->rules, q->name, it->text.n);
     return access_runs_cluster(q);
 }
 
@@ -106,7 +112,7 @@ static const struct item *search(const struct part *p, const struct access_quest
 {
     const struct item *found = NULL;
     uint32_t bit = BIT(q->need.operation);
-    for (size_t k = find(p, q->name); k > 0; k = p->item[k - 1].up) {
+    for (size_t k = part_find(p, q->name); k > 0; k = p->item[k - 1].up) {
         const struct item *it = &p->item[k - 1];
         if (!(it->operations & bit) || (found && !it->deny) ||
             !(it->prefix ? slice_starts(q->name, it->text) : slice_eq(q->name, it->text)) ||
@@ -123,7 +129,9 @@ static const struct item *search(const struct part *p, const struct access_quest
     return found;
 }
 
-enum { TEAM_KEY_BYTES = sizeof "team:" TEAM_PRODUCERS_MARK + POLICY_NAME_MAX };
+enum {
+    TEAM_KEY_BYTES = sizeof "team:" TEAM_PRODUCERS_MARK + POLICY_NAME_MAX + POLICY_PRINCIPAL_MAX
+};
 
 /* The key of a team among the subjects. The name has at most POLICY_NAME_MAX bytes. */
 static struct slice team_key(struct slice team, const char *mark, char room[TEAM_KEY_BYTES])
@@ -343,7 +351,8 @@ static bool is_given_to(struct access_question q, struct slice team, const char 
     return it && !it->deny;
 }
 
-/* The members know the login's password, so no rule may give it more than the team has. */
+/* The members know the login's password, so no rule may give it more than the team has. The
+ * exception is a Producer by which a topic's own team has chosen this login. */
 static bool is_within_team(const struct access_question *q, enum access_resource asked,
                            struct slice team)
 {
@@ -358,9 +367,14 @@ static bool is_within_team(const struct access_question *q, enum access_resource
         return is_named_after(q->rules, q->name, team) || team_may(q, team, ACCESS_AS_LOGIN);
     if (q->need.operation == ACCESS_CREATE && team_may(q, team, ACCESS_AS_LOGIN))
         return true;
-    return is_given_to(*q, team, TEAM_PRODUCERS_MARK) ||
-           (q->rules->team_of &&
-            slice_eq(q->rules->team_of(q->view, q->name, asked == ACCESS_SUBJECT, &known), team));
+    struct slice owner = q->rules->team_of
+                             ? q->rules->team_of(q->view, q->name, asked == ACCESS_SUBJECT, &known)
+                             : SLICE_NULL;
+    if (slice_eq(owner, team) || is_given_to(*q, team, TEAM_PRODUCERS_MARK))
+        return true;
+    char mark[sizeof TEAM_PRODUCERS_MARK + POLICY_PRINCIPAL_MAX];
+    int n = snprintf(mark, sizeof mark, TEAM_PRODUCERS_MARK "%.*s", SLICE_FMT(q->principal));
+    return owner.n > 0 && n < (int)sizeof mark && is_given_to(*q, owner, mark);
 }
 
 /* ---- the limits of a named token ---- */
@@ -576,66 +590,6 @@ bool access_has_cluster_acl(const struct access_question *q)
                 return true;
         }
     return false;
-}
-
-/* ---- rules that cover a permission ---- */
-
-static bool host_covers(struct slice entry, struct slice other)
-{
-    struct host range, part;
-    return slice_eq_str(entry, "*") || slice_eq(entry, other) ||
-           (host_parse(entry, &range) && host_parse(other, &part) && range.bits <= part.bits &&
-            host_contains(&range, &part));
-}
-
-static bool hosts_cover(const struct slice *host, size_t hosts_n, struct name_list others)
-{
-    for (size_t i = 0; hosts_n > 0 && (i == 0 || i < others.n); i++) {
-        size_t k = 0;
-        while (k < hosts_n && !host_covers(host[k], others.n ? others.item[i] : SLICE_LIT("*")))
-            k++;
-        if (k == hosts_n)
-            return false;
-    }
-    return true;
-}
-
-bool access_hosts_cover(struct name_list hosts, struct name_list others)
-{
-    return hosts_cover(hosts.item, hosts.n, others);
-}
-
-static struct slice covering_rule_in(const struct part *part, const struct access_permission *p,
-                                     const struct map *except)
-{
-    bool is_prefix = p->pattern.n > 0 && p->pattern.p[p->pattern.n - 1] == '*';
-    struct slice stem = slice_of(p->pattern.p, p->pattern.n - is_prefix);
-    for (size_t k = find(part, stem); k > 0; k = part->item[k - 1].up) {
-        const struct item *it = &part->item[k - 1];
-        bool has_name = it->prefix ? slice_starts(stem, it->text)
-                                   : !is_prefix && !p->only_prefixes && slice_eq(stem, it->text);
-        if (has_name && it->why == p->by && it->deny == p->denies && !it->stops_at_teams &&
-            (it->operations & p->operations) == p->operations &&
-            hosts_cover(it->host, it->hosts_n, p->hosts) && !(except && map_get(except, it->rule)))
-            return it->rule;
-    }
-    return SLICE_NULL;
-}
-
-struct slice access_covering_rule(const struct access_rules *r, const struct access_permission *p,
-                                  const struct map *except)
-{
-    uint8_t digest[ISSUER_GROUP_BYTES], room[GROUP_KEY_BYTES];
-    struct slice key = p->holder, rule = SLICE_NULL;
-    if (p->is_issuer_group) {
-        issuer_group_digest(p->holder, digest);
-        key = issuer_group_key(digest, room);
-    }
-    for (const struct access_rules *layer = r; layer && !rule.p; layer = layer->base) {
-        const struct subject *s = map_get(&layer->subjects, key);
-        rule = s ? covering_rule_in(&s->part[part_of(p->resource)], p, except) : SLICE_NULL;
-    }
-    return rule;
 }
 
 /* ---- administrators ---- */

@@ -26,7 +26,8 @@ struct item {
     bool deny;
     bool is_acl; /* from a Grant's operations, not from a role */
     /* A prefix of groups from an access request, which their owners have never approved. It does
-     * not match the groups of a team whose name is longer. */
+     * not match the groups of a team whose name is longer, unless a separator follows the prefix,
+     * as when a team is split. */
     bool stops_at_teams;
     enum access_why why;
     uint32_t operations; /* bit mask */
@@ -45,6 +46,9 @@ struct part {
     bool denies;
 };
 
+/* Returns one more than the index of the last item that sorts at or before the name. */
+size_t part_find(const struct part *p, struct slice name);
+
 /* The key of an issuer's group among the subjects. No principal begins with these two bytes. */
 enum { GROUP_KEY_BYTES = 2 + ISSUER_GROUP_BYTES };
 static inline struct slice issuer_group_key(const uint8_t *digest, uint8_t key[GROUP_KEY_BYTES])
@@ -56,7 +60,8 @@ static inline struct slice issuer_group_key(const uint8_t *digest, uint8_t key[G
 }
 
 /* Ends the key "team:name" of the subject that holds what the team's Producers let its logins
- * write. No principal contains this character. */
+ * write. If the login of another team follows, the subject holds what they let that one write. No
+ * principal contains this character. */
 #define TEAM_PRODUCERS_MARK "\n"
 
 /* The rules of a principal, of "*", of "team:name" or of an issuer's group. */

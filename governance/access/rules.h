@@ -100,8 +100,9 @@ bool access_makes_administrators(const struct grant *g);
 /* Returns the i-th team that the principal belongs to, or SLICE_NULL. */
 struct slice access_team(const struct access_rules *r, struct slice principal, size_t i);
 /* The team whose login this is (policy/access/ownership.h), or SLICE_NULL. The team's Grants apply
- * to such a login. It never has a permission that the team lacks, nor clearance. Unless a Policy
- * states `team_logins`, no principal is such a login. */
+ * to such a login. It never has clearance, nor a permission that the team lacks, unless a Producer
+ * of a topic's team lists it. Unless a Policy states `team_logins`, no principal is such a login.
+ */
 struct slice access_login_team(const struct access_rules *r, struct slice principal);
 
 /* Adds the describe operations that other operations imply, as in Kafka. */

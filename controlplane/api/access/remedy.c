@@ -69,7 +69,7 @@ static const char *topic_remedy(struct api_ctx *x, const struct access_question 
                                 struct slice team)
 {
     static const char to_write[] = "the topic's team must accept a Producer that lists this login "
-                                   "and the topic";
+                                   "and the topic, and belongs to the team of either";
     const struct view_topic *t = view_topic_by_name(x->view, q->name);
     bool can_request = t && !t->deleted && api_discovers_topic(x, q->name) &&
                        !slice_eq(view_topic_team(x->view, t), team);

@@ -293,7 +293,7 @@ void api_delete_user(struct api_ctx *x)
     r->credentials.item = k;
     r->credentials.n = 1;
     api_take_accept(x, r);
-    ask(x, r, api_no_content_with_version);
+    ask(x, r, api_deletion_result(x));
 }
 
 /* ---- backups: password and token hashes, only for writ backup and writ restore ---- */

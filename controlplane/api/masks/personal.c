@@ -3,6 +3,7 @@
 #include "access/rules.h"
 #include "api/internal.h"
 #include "api/visible.h"
+#include "catalogue/access/effective.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/masks/view_mask.h"
@@ -203,7 +204,23 @@ static void put_derived(struct api_ctx *x, struct json_writer *w, const struct s
 
 /* ---- who sees it ---- */
 
-static void put_reader(struct json_writer *w, const struct document *d)
+/* Clearance does not permit reading. */
+static struct name_list cleared_without_read(struct api_ctx *x, const struct grant *g,
+                                             const struct view_topic *t)
+{
+    struct name_list out = {arena_zalloc(x->arena, g->principals.n + 1, sizeof *out.item), 0};
+    for (size_t i = 0; x->view->access && !g->deny && i < g->principals.n; i++) {
+        const struct slice who = g->principals.item[i];
+        if (!effective_access(effective_question(x->view, who, g->hosts, x->arena), ACCESS_TOPIC,
+                              view_topic_name(t), 1U << ACCESS_READ)
+                 .operations)
+            out.item[out.n++] = who;
+    }
+    return out;
+}
+
+static void put_reader(struct json_writer *w, const struct document *d,
+                       struct name_list without_read)
 {
     static const struct name_list none;
     bool is_grant = d->kind == DOCUMENT_GRANT;
@@ -213,6 +230,8 @@ static void put_reader(struct json_writer *w, const struct document *d)
     json_member_cstr(w, "effect", is_grant && d->grant.deny ? "deny" : "allow");
     put_names(w, "principals", is_grant ? &d->grant.principals : &d->team.members);
     put_names(w, "issuer_groups", is_grant ? &d->grant.issuer_groups : &none);
+    if (without_read.n > 0)
+        put_names(w, "without_read", &without_read);
     json_end_object(w);
 }
 
@@ -230,7 +249,7 @@ static void put_readers(struct api_ctx *x, struct json_writer *w, struct viewer 
     json_name(w, "readers");
     json_begin_array(w);
     if (team && !masks && sees_teams)
-        put_reader(w, team->document);
+        put_reader(w, team->document, (struct name_list){0});
     hidden += team && !masks && !sees_teams;
     for (size_t i = from; i < from + n; i++) {
         const struct document *d = view_document_at(x->view, i)->document;
@@ -238,7 +257,7 @@ static void put_readers(struct api_ctx *x, struct json_writer *w, struct viewer 
                   : !(access_granted(&d->grant, name) & 1U << ACCESS_READ))
             continue;
         if (sees_grants && viewer_sees_document(s, d) != VISIBLE_NOT)
-            put_reader(w, d);
+            put_reader(w, d, masks ? cleared_without_read(x, &d->grant, t) : (struct name_list){0});
         else
             hidden++;
     }

@@ -6,6 +6,7 @@
 
 struct part_authors {
     struct map by_team[DOCUMENT_KINDS]; /* name -> anything */
+    const struct part_authors *base;    /* of a supposed view, which has only the exceptions */
 };
 
 struct row team_author_row(enum document_kind kind, struct slice name, struct arena *a)
@@ -42,10 +43,27 @@ void part_authors_free(struct part_authors *p)
     mem_free(p);
 }
 
+struct part_authors *part_authors_extend(const struct part_authors *base)
+{
+    struct part_authors *p = MEM_NEW(struct part_authors);
+    p->base = base;
+    return p;
+}
+
+void part_authors_reverse(struct part_authors *p, enum document_kind kind, struct slice name)
+{
+    map_put(&p->by_team[kind], name, p);
+}
+
+static bool has_mark(const struct part_authors *p, enum document_kind kind, struct slice name)
+{
+    return p && map_get(&p->by_team[kind], name) != NULL;
+}
+
 bool view_is_by_team(const struct view *v, enum document_kind kind, struct slice name)
 {
     const struct part_authors *p = full_of(v)->parts.meta.authors;
-    return p && map_get(&p->by_team[kind], name) != NULL;
+    return p && has_mark(p, kind, name) != has_mark(p->base, kind, name);
 }
 
 bool view_grant_is_requested(const struct view *v, const struct grant *g)

@@ -2,6 +2,7 @@
 
 #include "catalogue/groups/view_groups.h"
 #include "catalogue/internal.h"
+#include "policy/access/ownership.h"
 #include "policy/limits.h"
 #include "policy/name_list.h"
 #include "policy/webhooks/webhook_group.h"
@@ -14,7 +15,8 @@ bool team_has_member(const struct team *t, struct slice principal)
 bool view_team_has_member(const struct view *v, struct slice team, struct slice principal)
 {
     const struct view_document *d = team.n ? view_document_by_name(v, DOCUMENT_TEAM, team) : NULL;
-    return d && team_has_member(&d->document->team, principal);
+    return d && (team_has_member(&d->document->team, principal) ||
+                 (slice_take(&principal, TEAM_ANY_MEMBER) && slice_eq(principal, team)));
 }
 
 const struct team *team_of_name(const struct view *v, struct slice name)

@@ -9,7 +9,7 @@
 #include "catalogue/access/view_permits.h"
 #include "catalogue/config.h"
 #include "catalogue/development.h"
-#include "catalogue/internal.h"
+#include "catalogue/leaf.h"
 #include "catalogue/standby/copied.h"
 #include "policy/access/ownership.h"
 #include "policy/name_list.h"
@@ -146,8 +146,8 @@ static bool note_recent(struct view_full *full, const struct view *old,
     return true;
 }
 
-static struct access_rules *next_rules(struct view_full *full, const struct view_full *old,
-                                       const struct touched *t)
+struct access_rules *build_rules(struct view_full *full, const struct view_full *old,
+                                 const struct touched *t)
 {
     const struct access_rules *before = old->parts.access;
     bool touched = false, fits = before != NULL;
@@ -180,6 +180,6 @@ void build_access(struct catalogue *c, struct view_full *full, const struct view
     if (full->v.access_version && slice_eq_str(row.cell[META_CONTENT].b, ACCESS_COPIED))
         full->v.access_version--;
     if (meta_number(c, "access", 0))
-        full->parts.access = next_rules(full, old, t);
+        full->parts.access = build_rules(full, old, t);
     full->v.access = full->parts.access;
 }

@@ -1,5 +1,6 @@
 /* writ user add|passwd|list|remove. A password never appears on the command line, where others
  * could read it. It is read from a file or standard input, or is generated here and shown once. */
+#include "cli/effects.h"
 #include "cli/internal.h"
 
 #include "apiclient/client.h"
@@ -179,9 +180,12 @@ int cli_user_remove(struct cli *c)
     struct answer a = {0};
     add_user_path(&path, c->argument[0]);
     query_add(&path, "accept", cli_value(c, "accept"));
+    query_add(&path, "report", "true");
     int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
-    if (rc == 0)
+    if (rc == 0) {
         (void)fprintf(stderr, "removed user %s; its connections are closed\n", c->argument[0]);
+        cli_print_deletion(&a, "User", c->argument[0]);
+    }
     answer_free(&a);
     bytes_free(&path);
     return rc;

@@ -250,10 +250,8 @@ static const struct cli_command commands[] = {
     {"delete", "KIND NAME", 2, 2, delete_options, true, false, cli_delete,
      "delete a topic or another object",
      "KIND is topic, team, producer, policy, grant, quota, webhook, link or group. To delete a "
-     "topic "
-     "that has "
-     "records, or a team that owns something, pass --accept with the guard that the error "
-     "names.\n\n"
+     "topic that has records, pass --accept with the guard that the error names. Further effects "
+     "are printed on standard error.\n\n"
      "A consumer group is deleted with its committed offsets, and only if it has no members.\n\n"
      "The kind unused deletes the groups without members and the transactional IDs without a "
      "transaction of a principal, or of team:NAME. Without --accept loses-offsets it only counts "

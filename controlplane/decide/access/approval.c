@@ -262,6 +262,7 @@ static bool decide_shift(struct plan *p, const struct access_shift *s)
         return decide_delivery(p, s);
     case CAUSE_PSEUDONYMS:
         return decide_pseudonyms(p, s);
+    case CAUSE_CLEARANCE:
     case CAUSE_OWNERSHIP: /* plan_owner requires a member of both teams */
         break;
     }
@@ -317,7 +318,7 @@ void approval_settle(struct plan *p)
     for (size_t i = 0; i < t.changes_n; i++)
         if (t.change[i].kind == DOCUMENT_WEBHOOK)
             note_webhook_author(p, &t.change[i]);
-    if (p->v->access)
-        approval_report(p, &d, waits);
-    access_difference_free(&d);
+    p->marks.difference = arena_alloc(&p->arena, sizeof d);
+    *p->marks.difference = d;
+    p->marks.difference_waits = waits;
 }

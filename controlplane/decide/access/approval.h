@@ -25,6 +25,11 @@ bool approval_require_former_owners(struct plan *p, const struct document_change
 
 /* "the team a" or "the teams a, b" */
 const char *approval_teams_text(struct arena *a, struct name_list teams);
+const char *approval_shift_text(struct plan *p, const struct access_shift *s);
+/* " through the Grant g", unless the requester may not know that name. */
+const char *approval_rule_text(struct plan *p, enum document_kind kind, struct slice name);
+/* May the requester see this item? */
+bool approval_shows(struct plan *p, const struct access_shift *s);
 /* Sets marks.access. waits: for each item, whether it needs approval. */
 void approval_report(struct plan *p, const struct access_difference *d, const bool *waits);
 

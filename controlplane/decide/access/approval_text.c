@@ -3,7 +3,7 @@
 
 #include "base/json_write.h"
 #include "base/name_summary.h"
-#include "catalogue/access/internal_topics.h"
+#include "decide/access/owners.h"
 #include "decide/plan_caller.h"
 
 enum { ACCESS_ITEMS_MAX = 100 };
@@ -16,8 +16,10 @@ const char *approval_teams_text(struct arena *a, struct name_list teams)
     return arena_printf(a, "the team%s %s", teams.n > 1 ? "s" : "", name_summary_text(&names));
 }
 
-static const char *const direction_words[] = {
-    [SHIFT_GAINS] = "gains", [SHIFT_LOSES] = "loses", [SHIFT_KEEPS] = "keeps"};
+static const char *const direction_words[] = {[SHIFT_GAINS] = "gains",
+                                              [SHIFT_LOSES] = "loses",
+                                              [SHIFT_KEEPS] = "keeps",
+                                              [SHIFT_LACKS] = "lacks"};
 
 static const char *holder_text(struct arena *a, const struct access_shift *s)
 {
@@ -42,7 +44,8 @@ static const char *operations_text(struct arena *a, const struct access_shift *s
                          ~(1U << ACCESS_IDEMPOTENT_WRITE);
     uint32_t rest = s->operations & ~(uint32_t)SHIFT_UNMASKED;
     const char *text = "";
-    if (s->cause == CAUSE_DELIVERY && s->operations & SHIFT_UNMASKED)
+    if ((s->cause == CAUSE_DELIVERY || s->cause == CAUSE_CLEARANCE) &&
+        s->operations & SHIFT_UNMASKED)
         return "unmasked read";
     if ((rest & all) == all) {
         text = "all operations";
@@ -72,29 +75,32 @@ static const char *resource_text(struct arena *a, const struct access_shift *s)
     }
 }
 
-static bool may_see_rule(struct plan *p, enum document_kind kind, struct slice name)
+/* The Grants for one's own teams are no secret, because writ can names them. */
+static bool names_requester(struct plan *p, const struct document *d)
 {
-    const struct view_document *d = view_document_by_name(p->v, kind, name);
-    return !d || viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_WHOLLY;
+    for (size_t i = 0; d->kind == DOCUMENT_GRANT && i < d->grant.principals.n; i++)
+        if (owners_has_principal(p, d->grant.principals.item[i]))
+            return true;
+    return false;
 }
 
-static bool names_internal_topic(struct plan *p, const struct access_shift *s)
+const char *approval_rule_text(struct plan *p, enum document_kind kind, struct slice name)
 {
-    return s->cause == CAUSE_ALLOW && s->direction == SHIFT_GAINS && s->resource == ACCESS_TOPIC &&
-           view_is_of_application(view_topic_live(p->v, s->name)) &&
-           !plan_document(p, DOCUMENT_TOPIC, s->name) && plan_shows_topic(p, s->name);
+    const struct view_document *d = view_document_by_name(p->v, kind, name);
+    return !d || names_requester(p, d->document) ||
+                   viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_WHOLLY
+               ? arena_printf(&p->arena, " through the %s %.*s", document_kind_name(kind),
+                              SLICE_FMT(name))
+               : " through another document";
 }
 
 static const char *reason_text(struct plan *p, const struct access_shift *s)
 {
-    if (names_internal_topic(p, s))
-        return ", but only once this internal topic has a contract";
+    if (s->reason)
+        return s->reason;
     struct slice rule = s->cause == CAUSE_OWNERSHIP && s->rule ? s->rule->name : s->other;
     if (rule.n > 0 && s->holder_kind != HOLDER_KEYS)
-        return may_see_rule(p, s->rule->kind, rule)
-                   ? arena_printf(&p->arena, " through the %s %.*s",
-                                  document_kind_name(s->rule->kind), SLICE_FMT(rule))
-                   : " through another document";
+        return approval_rule_text(p, s->rule->kind, rule);
     if (s->cause == CAUSE_DENY)
         return s->direction == SHIFT_GAINS ? ", because a deny ends" : ", because of a deny";
     if (s->cause == CAUSE_ALLOW && s->rule->kind == DOCUMENT_GRANT && s->rule->grant.hosts.n > 0)
@@ -102,7 +108,7 @@ static const char *reason_text(struct plan *p, const struct access_shift *s)
     return "";
 }
 
-static const char *shift_text(struct plan *p, const struct access_shift *s)
+const char *approval_shift_text(struct plan *p, const struct access_shift *s)
 {
     struct arena *a = &p->arena;
     const char *who = holder_text(a, s), *verb = direction_words[s->direction];
@@ -123,7 +129,7 @@ static void put_shift(struct plan *p, struct json_writer *w, const struct access
                       bool waits)
 {
     json_begin_object(w);
-    json_member_cstr(w, "text", shift_text(p, s));
+    json_member_cstr(w, "text", approval_shift_text(p, s));
     json_member_cstr(w, "change", direction_words[s->direction]);
     json_member_string(w, "who", s->holder);
     json_name(w, "operations");
@@ -156,6 +162,17 @@ static bool is_reported(struct plan *p, const struct access_shift *s, enum visib
            (seen == VISIBLE_PARTLY && viewer_sees_pattern(plan_viewer(p), s->resource, s->name));
 }
 
+static enum visibility visibility_of_rule(struct plan *p, const struct access_shift *s)
+{
+    return !s->rule || s->rule == s->change->now ? VISIBLE_WHOLLY
+                                                 : viewer_sees_document(plan_viewer(p), s->rule);
+}
+
+bool approval_shows(struct plan *p, const struct access_shift *s)
+{
+    return is_reported(p, s, visibility_of_rule(p, s));
+}
+
 static size_t put_shifts(struct plan *p, struct json_writer *w, const struct access_difference *d,
                          const bool *waits, bool those_that_wait, size_t n)
 {
@@ -166,9 +183,7 @@ static size_t put_shifts(struct plan *p, struct json_writer *w, const struct acc
         if (waits[i] != those_that_wait)
             continue;
         if (s->rule != rule)
-            seen = !s->rule || s->rule == s->change->now
-                       ? VISIBLE_WHOLLY
-                       : viewer_sees_document(plan_viewer(p), s->rule);
+            seen = visibility_of_rule(p, s);
         rule = s->rule;
         if (is_reported(p, s, seen) && n++ < ACCESS_ITEMS_MAX)
             put_shift(p, w, s, waits[i]);

@@ -127,6 +127,11 @@ static void revoke_departed_tokens(struct plan *p)
         if (view_token_is_revoked(t) || !departure_is_noted(p, DEPARTURE_PRINCIPAL, t->principal))
             continue;
         plan_revoke_token(p, t);
+        if (t->bounds.team.n > 0)
+            plan_impact(p, IMPACT_TOKEN_ENDS, DOCUMENT_TEAM, t->bounds.team, -1,
+                        "the token %.*s is revoked with its creator %.*s; another member can "
+                        "replace it with writ token add %.*s",
+                        SLICE_FMT(t->name), SLICE_FMT(t->principal), SLICE_FMT(t->name));
         bytes_printf(&p->detail, "%s\"%.*s\"", n++ ? "," : ",\"revoked_tokens\":[",
                      SLICE_FMT(t->name));
     }

@@ -26,6 +26,7 @@ enum shift_direction {
     SHIFT_GAINS,
     SHIFT_LOSES,
     SHIFT_KEEPS, /* although the change seems to begin or end it */
+    SHIFT_LACKS, /* a rule begins to allow it, but without effect */
 };
 
 enum shift_cause {
@@ -35,6 +36,7 @@ enum shift_cause {
     CAUSE_OWNERSHIP,  /* a topic goes to another team */
     CAUSE_DELIVERY,   /* a Webhook or Link */
     CAUSE_PSEUDONYMS, /* `name` is a kind of pseudonym, which the teams `sharers` use */
+    CAUSE_CLEARANCE,  /* a new reader has clearance already (effects.h) */
 };
 
 enum shift_holder {
@@ -61,6 +63,7 @@ struct access_shift {
     uint32_t operations;           /* bits */
     struct slice other;            /* CAUSE_ALLOW, CAUSE_DENY: another rule that has the effect */
     struct name_list sharers;
+    const char *reason; /* if it is not NULL, it ends the item's text (effects.h) */
 };
 
 struct access_difference {

@@ -141,6 +141,7 @@ void prefix_check_team_deletion(struct plan *p, int index, struct slice team)
     for (size_t i = 0; i < p->policies_n; i++)
         if (slice_eq(p->policy[i]->owner, team))
             plan_violation(p, index, VIOLATION_TEAM_IN_USE, "",
-                           "the policy %.*s reserves a prefix for the team %.*s",
+                           "the policy %.*s reserves a prefix for the team %.*s: have an "
+                           "administrator change its owner, or delete it",
                            SLICE_FMT(p->policy[i]->name), SLICE_FMT(team));
 }

@@ -22,4 +22,8 @@ bool policy_allows_logins(const struct policy *const *policies, size_t n, struct
 /* The TEAM of such a name, whether or not that team exists. Otherwise SLICE_NULL. */
 struct slice team_login_team(struct slice principal);
 
+/* Followed by a team's name, it stands for a member whom no other document names, and who thus has
+ * exactly what the team has. Nobody can log in as it. */
+#define TEAM_ANY_MEMBER "team:\n"
+
 #endif

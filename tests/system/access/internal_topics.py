@@ -110,9 +110,9 @@ def test_a_topic_stays_private_until_it_gets_a_contract(n: Any) -> None:
     assert '"internal":["maps.app-*"]' in json.dumps(send(n, "sam", "GET", "/v1/producers/maps.app")[1], separators=(",", ":"))
     share = grant("maps-share", "bob", operations=["read"], topics=[name])
     assert "opens" not in impacts(n, share) and "closes" in impacts(n, {**share, "effect": "deny"})
-    assert "only once" in send(n, "sam", "POST", "/v1/plan", {"documents": [share]})[1]["access"][0]["text"]
+    assert "lacks read on maps.app-tiles, while this internal topic has no contract" in send(n, "sam", "POST", "/v1/plan", {"documents": [share]})[1]["access"][0]["text"]
     assert "no Grant opens" in send(n, "ada", "POST", f"/v1/topics/{name}/access-requests", {"reason": "x"})[1]["detail"]
-    assert impacts(n, {**producer, "internal": []}) == ["internal.ends"]
+    assert impacts(n, {**producer, "internal": []}) == ["internal.ends", "access.lost", "access.lost"]  # groups, and transactional IDs
     assert impacts(n, {**producer, "principals": [app, "bob"]}) == ["internal.foreign"]
     apply(n, "sam", {**producer, "internal": []})
     assert [can(n, who, "read", name) for who in ("sam", app, "bob")] == [True, False, False]

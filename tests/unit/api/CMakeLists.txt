@@ -17,3 +17,7 @@ writ_link(openapi_print USES api decide catalogue policy schema sign base)
 add_test(NAME openapi_lint COMMAND ${CMAKE_SOURCE_DIR}/tests/compat/openapi_lint.sh
          $<TARGET_FILE:openapi_print>)
 set_tests_properties(openapi_lint PROPERTIES LABELS "ci" TIMEOUT 300)
+set(shown test_shown_access.c company.c drafts.c observation.c)
+list(TRANSFORM shown PREPEND access/approvals/)
+writ_test(NAME api_shown_access SOURCES ${shown} USES api access decide catalogue policy schema sign base
+          ALONE OPTIMIZE)

@@ -3,7 +3,7 @@ import type { Num } from "./json";
 
 export interface AccessChange {
   text: string;
-  change: "gains" | "loses" | "keeps";
+  change: "gains" | "loses" | "keeps" | "lacks";
   who: string;
   operations: string[];
   resource: "topic" | "group" | "transactional_id" | "cluster" | "team" | "pseudonym";

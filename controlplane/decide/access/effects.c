@@ -1,0 +1,115 @@
+#include "decide/access/effects.h"
+
+#include "base/mem.h"
+#include "catalogue/access/authors.h"
+#include "catalogue/access/supposed.h"
+#include "catalogue/access/team_names.h"
+#include "decide/access/approval.h"
+#include "decide/access/owners.h"
+#include "decide/soft_delete.h"
+
+/* How many names are tried for the written items, and again for the implied ones. */
+enum { SAMPLES_MAX = 4000 };
+
+struct suppositions {
+    struct supposition *item;
+    size_t n, cap;
+};
+
+/* The last change of a name counts. */
+static void collect_changes(struct effects *x)
+{
+    struct plan *p = x->p;
+    struct map known = {.seed = p->documents.seed};
+    x->change = arena_zalloc(&p->arena, p->marks.written_n, sizeof *x->change);
+    for (size_t i = 0; i < p->marks.written_n; i++) {
+        const struct document_change *w = &p->marks.written[i];
+        struct slice key =
+            slice_str(arena_printf(&p->arena, "%d %.*s", w->kind, SLICE_FMT(w->name)));
+        struct document_change *c = map_get(&known, key);
+        if (!c)
+            map_put(&known, key, c = &x->change[x->changes_n++]);
+        const struct view_document *old =
+            w->kind == DOCUMENT_TOPIC ? NULL : view_document_by_name(p->v, w->kind, w->name);
+        *c = (struct document_change){w->kind, w->name, old ? old->document : NULL, w->now};
+    }
+    map_free(&known);
+}
+
+static void suppose(struct suppositions *all, struct supposition s)
+{
+    MEM_ROOM(all->item, all->n, all->cap, 8);
+    all->item[all->n++] = s;
+}
+
+static void suppose_internal_topics(struct plan *p, struct suppositions *all,
+                                    const struct producer *producer)
+{
+    for (size_t i = 0; i < producer->internal.n; i++) {
+        size_t at = 0;
+        for (const struct view_topic *t;
+             (t = owners_next_topic(p->v, producer->internal.item[i], &at));)
+            if (!plan_goes(p, DOCUMENT_TOPIC, t->name) &&
+                marks_remove(&p->marks, MARK_INTERNAL, t->name))
+                suppose(all, (struct supposition){.kind = DOCUMENT_TOPIC,
+                                                  .name = t->name,
+                                                  .internal_team = producer->team});
+    }
+}
+
+static const struct view *view_after(const struct effects *x)
+{
+    struct plan *p = x->p;
+    struct suppositions all = {0};
+    for (size_t i = 0; i < x->changes_n; i++) {
+        const struct document_change *c = &x->change[i];
+        struct slice author = team_author_row(c->kind, c->name, &p->arena).cell[META_NAME].b;
+        bool deletes_topic = c->kind == DOCUMENT_TOPIC && !c->now;
+        suppose(&all, (struct supposition){
+                          .kind = c->kind,
+                          .name = c->name,
+                          .now = c->now,
+                          .is_kept = deletes_topic && soft_delete_time(p, c->name) > 0,
+                          .reverses_author = marks_have(&p->marks, MARK_AUTHOR_REVERSED, author)});
+        if (c->kind == DOCUMENT_PRODUCER && c->now)
+            suppose_internal_topics(p, &all, &c->now->producer);
+    }
+    const struct view *after = view_suppose(p->v, all.item, all.n);
+    mem_free(all.item);
+    return after;
+}
+
+static void report_effects(struct plan *p, const struct access_difference *written)
+{
+    struct effects x = {.p = p,
+                        .before = p->v,
+                        .operations.seed = p->documents.seed,
+                        .probed.seed = p->documents.seed,
+                        .samples_left = SAMPLES_MAX};
+    collect_changes(&x);
+    x.after = view_after(&x);
+    for (size_t i = 0; written && i < written->n; i++)
+        effects_add_written(&x, written->item[i], p->marks.difference_waits[i]);
+    x.samples_left = SAMPLES_MAX;
+    effects_add_implied(&x);
+    x.samples_left = SAMPLES_MAX;
+    effects_add_clearance(&x);
+    effects_report_teams(&x);
+    approval_report(p, &x.shown, x.waits);
+    mem_free(x.shown.item);
+    mem_free(x.waits);
+    map_free(&x.operations);
+    map_free(&x.probed);
+    view_supposed_free(x.after);
+}
+
+void effects_settle(struct plan *p)
+{
+    struct access_difference *written = p->marks.difference;
+    if (p->marks.written_n > 0 && p->out->code == ERR_OK)
+        report_effects(p, written);
+    else if (written && p->v->access) /* a Kafka ACL */
+        approval_report(p, written, p->marks.difference_waits);
+    if (written)
+        access_difference_free(written);
+}

@@ -1,0 +1,439 @@
+/* Compares the results of the brokers' checks in the two views. */
+#include "decide/access/effects.h"
+
+#include "base/mem.h"
+#include "catalogue/access/internal_topics.h"
+#include "catalogue/access/team_logins.h"
+#include "catalogue/access/team_names.h"
+#include "catalogue/masks/view_personal.h"
+#include "decide/access/approval.h"
+#include "decide/access/owners.h"
+#include "decide/plan_caller.h"
+#include "policy/access/issuer_groups.h"
+#include "policy/access/ownership.h"
+
+enum {
+    READS = 1U << ACCESS_READ,
+    LOOKS = 1U << ACCESS_DESCRIBE | 1U << ACCESS_DESCRIBE_CONFIGS,
+};
+
+/* ---- the list ---- */
+
+static uint32_t *shown_operations(struct effects *x, const struct access_shift *s)
+{
+    struct slice key =
+        slice_str(arena_printf(&x->p->arena, "%d %d %d %.*s\n%.*s", s->direction, s->holder_kind,
+                               s->resource, SLICE_FMT(s->holder), SLICE_FMT(s->name)));
+    uint32_t *bits = map_get(&x->operations, key);
+    if (!bits)
+        map_put(&x->operations, key, bits = arena_zalloc(&x->p->arena, 1, sizeof *bits));
+    return bits;
+}
+
+void effects_add(struct effects *x, const struct access_shift *s, bool waits)
+{
+    MEM_ROOM(x->waits, x->shown.n, x->waits_cap, 16);
+    MEM_ROOM(x->shown.item, x->shown.n, x->shown.cap, 16);
+    x->waits[x->shown.n] = waits;
+    x->shown.item[x->shown.n++] = *s;
+    *shown_operations(x, s) |= s->operations;
+}
+
+static void add_impact(struct effects *x, enum plan_code code, const struct access_shift *s,
+                       const char *remedy)
+{
+    if (approval_shows(x->p, s))
+        plan_impact(x->p, code, s->change->kind, s->change->name, -1, "%s%s",
+                    approval_shift_text(x->p, s), remedy);
+}
+
+/* ---- sampling ---- */
+
+/* The results for one holder, on the names that a name or prefix stands for. */
+struct samples {
+    uint32_t had, has; /* on some name */
+    uint32_t lacks;    /* in the second view, on some name */
+    uint32_t gained, lost;
+    struct access_answer allow, denial; /* in the second view */
+    bool is_complete;
+};
+
+static struct effective access_with_clearance(struct access_question q,
+                                              const struct access_shift *s, struct slice name)
+{
+    struct effective e = effective_access(q, s->resource, name, s->operations);
+    if (!(s->operations & SHIFT_UNMASKED))
+        return e;
+    const struct access_answer clearance = access_clearance_on(&q, name);
+    if (s->operations == SHIFT_UNMASKED || (clearance.allowed && e.operations == 0))
+        e.allow = clearance;
+    if ((e.operations | SHIFT_UNMASKED) == s->operations)
+        e.denial = clearance;
+    e.operations |= clearance.allowed ? SHIFT_UNMASKED : 0;
+    return e;
+}
+
+static void sample_name(struct effects *x, const struct access_shift *s, struct name_list hosts,
+                        struct slice name, struct samples *a)
+{
+    a->is_complete &= x->samples_left > 0;
+    if (x->samples_left == 0)
+        return;
+    x->samples_left--;
+    struct access_question q = effective_question(x->before, s->holder, hosts, &x->p->arena);
+    uint8_t digest[ISSUER_GROUP_BYTES];
+    if (s->holder_kind == HOLDER_ISSUER_GROUP) {
+        issuer_group_digest(s->holder, digest);
+        q.issuer_groups = slice_of(digest, sizeof digest);
+        q.principal = SLICE_LIT("*");
+    }
+    const struct effective was = access_with_clearance(q, s, name);
+    q.view = x->after;
+    q.rules = x->after->access;
+    const struct effective now = access_with_clearance(q, s, name);
+    if (!a->has)
+        a->allow = now.allow;
+    if (!a->lacks)
+        a->denial = now.denial;
+    a->had |= was.operations;
+    a->has |= now.operations;
+    a->lacks |= s->operations & ~now.operations;
+    a->gained |= now.operations & ~was.operations;
+    /* Any member may submit a first contract, and only its plan checks the owner. */
+    bool is_future = s->resource == ACCESS_TOPIC && !view_topic_live(x->after, name);
+    a->lost |= was.operations & ~now.operations & ~(is_future ? 1U << ACCESS_ALTER : 0);
+}
+
+/* No document has a name with the last character, so these stand for future names. */
+static void sample_future_names(struct effects *x, const struct access_shift *s,
+                                struct name_list hosts, struct slice stem, struct samples *a)
+{
+    sample_name(x, s, hosts, slice_str(arena_printf(&x->p->arena, "%.*s\1", SLICE_FMT(stem))), a);
+    if (s->resource != ACCESS_TOPIC)
+        sample_name(x, s, hosts, slice_str(arena_printf(&x->p->arena, "%.*s-\1", SLICE_FMT(stem))),
+                    a);
+}
+
+static void sample_prefix(struct effects *x, const struct access_shift *s, struct name_list hosts,
+                          struct samples *a)
+{
+    const struct slice stem = pattern_stem(s->name);
+    const struct team *team;
+    const struct view_topic *t;
+    sample_future_names(x, s, hosts, stem, a);
+    for (size_t i = 0; s->resource != ACCESS_TOPIC && a->is_complete &&
+                       (team = team_with_prefix(x->after, stem, i));
+         i++)
+        sample_future_names(x, s, hosts, team->name, a);
+    for (size_t at = 0; s->resource == ACCESS_TOPIC && a->is_complete &&
+                        (t = owners_next_topic(x->after, s->name, &at));)
+        if (plan_shows_topic(x->p, t->name))
+            sample_name(x, s, hosts, t->name, a);
+}
+
+static struct name_list hosts_of(const struct access_shift *s)
+{
+    return s->rule && s->rule->kind == DOCUMENT_GRANT ? s->rule->grant.hosts
+                                                      : (struct name_list){0};
+}
+
+static struct samples sample(struct effects *x, const struct access_shift *s)
+{
+    const struct name_list hosts = hosts_of(s);
+    struct samples a = {.is_complete = true};
+    for (size_t i = 0; i == 0 || i < hosts.n; i++) {
+        const struct name_list host = hosts.n ? (struct name_list){&hosts.item[i], 1} : hosts;
+        if (pattern_is_prefix(s->name))
+            sample_prefix(x, s, host, &a);
+        else
+            sample_name(x, s, host, s->name, &a);
+    }
+    return a;
+}
+
+/* A plan must not let its requester test the permissions of others on hidden names. */
+static bool may_sample(struct plan *p, const struct access_shift *s)
+{
+    return s->holder_kind < HOLDER_KEYS && s->resource != ACCESS_CLUSTER &&
+           ((s->holder_kind == HOLDER_PRINCIPAL && owners_has_principal(p, s->holder)) ||
+            viewer_sees_pattern(plan_viewer(p), s->resource, s->name) ||
+            (s->resource == ACCESS_TOPIC && plan_document(p, DOCUMENT_TOPIC, s->name)));
+}
+
+/* Describing accompanies the other operations, so it counts only where it stands alone. */
+static bool matters(uint32_t part, uint32_t whole)
+{
+    return (whole & ~(uint32_t)LOOKS ? part & ~(uint32_t)LOOKS : part) != 0;
+}
+
+/* ---- reasons and remedies ---- */
+
+static const char *allow_text(struct plan *p, struct access_answer a)
+{
+    if (a.why == ACCESS_BY_TEAM)
+        return arena_printf(&p->arena, " through the rights of the team %.*s", SLICE_FMT(a.rule));
+    return approval_rule_text(p, a.why == ACCESS_BY_PRODUCER ? DOCUMENT_PRODUCER : DOCUMENT_GRANT,
+                              a.rule);
+}
+
+static struct slice team_of_holder(const struct effects *x, struct slice holder)
+{
+    return slice_take(&holder, "team:") ? holder : access_login_team(x->after->access, holder);
+}
+
+static bool is_login(const struct effects *x, const struct access_shift *s)
+{
+    return access_login_team(x->after->access, s->holder).n > 0;
+}
+
+static bool is_internal(const struct effects *x, const struct access_shift *s)
+{
+    return s->resource == ACCESS_TOPIC && view_internal_topic(x->after, s->name).team.n > 0;
+}
+
+static const char *denial_text(const struct effects *x, const struct access_shift *s,
+                               struct access_answer a)
+{
+    if (a.why == ACCESS_BY_GRANT)
+        return ", because of a deny";
+    if (is_internal(x, s))
+        return ", while this internal topic has no contract";
+    return is_login(x, s) ? ", because a login has no more than its team" : "";
+}
+
+static const char *remedy_text(struct effects *x, const struct access_shift *s)
+{
+    const struct slice team = team_of_holder(x, s->holder);
+    if (is_internal(x, s) || s->operations & SHIFT_UNMASKED)
+        return "";
+    if (team.n == 0)
+        return "; if that is needed, give it with a Grant";
+    bool writes = s->resource == ACCESS_TOPIC && s->operations & 1U << ACCESS_WRITE;
+    return arena_printf(&x->p->arena, "; if that is needed, give it to team:%.*s with a Grant%s",
+                        SLICE_FMT(team),
+                        writes ? "; a login can write if a Producer of its own team, or of the "
+                                 "topic's, lists it"
+                               : "");
+}
+
+static void add_loss(struct effects *x, struct access_shift s, bool is_stated)
+{
+    s.direction = SHIFT_LOSES;
+    effects_add(x, &s, false);
+    if (!is_stated)
+        add_impact(x, IMPACT_ACCESS_LOST, &s, remedy_text(x, &s));
+}
+
+/* ---- implied items ---- */
+
+/* The operations that have a meaning on the resource. */
+static uint32_t operations_on(enum access_resource resource)
+{
+    if (resource == ACCESS_TOPIC)
+        return access_role_operations(ACCESS_ROLE_OWNER, resource) &
+               ~(1U << ACCESS_IDEMPOTENT_WRITE);
+    return resource == ACCESS_GROUP ? READS | 1U << ACCESS_DELETE : 1U << ACCESS_WRITE;
+}
+
+void effects_probe(struct effects *x, struct access_shift s, bool is_stated)
+{
+    struct plan *p = x->p;
+    const char *key = arena_printf(&p->arena, "%d %d %.*s\n%.*s\n%.*s", s.holder_kind, s.resource,
+                                   SLICE_FMT(s.holder), SLICE_FMT(s.name),
+                                   SLICE_FMT(hosts_of(&s).n ? s.rule->name : SLICE_LIT("")));
+    if (map_put(&x->probed, slice_str(key), x) || !may_sample(p, &s))
+        return;
+    s.cause = CAUSE_ALLOW;
+    s.reason = "";
+    s.operations = operations_on(s.resource);
+    const struct samples a = sample(x, &s);
+    (void)plan_examines(p, IMPACT_ACCESS_LOST, a.is_complete);
+    s.direction = SHIFT_GAINS;
+    s.operations = a.gained & ~*shown_operations(x, &s);
+    if (matters(s.operations, a.gained))
+        effects_add(x, &s, false);
+    s.direction = SHIFT_LOSES;
+    s.operations = a.lost & ~*shown_operations(x, &s);
+    if (matters(s.operations, a.lost))
+        add_loss(x, s, is_stated);
+}
+
+void effects_probe_logins(struct effects *x, struct access_shift s, bool is_stated)
+{
+    struct slice team = s.holder;
+    if (!slice_take(&team, "team:") || x->samples_left == 0 ||
+        view_team_logins_n(x->before, team) == 0)
+        return;
+    s.holder = slice_str(arena_printf(&x->p->arena, TEAM_LOGIN_PREFIX "%.*s/*", SLICE_FMT(team)));
+    effects_probe(x, s, is_stated);
+}
+
+/* ---- written items ---- */
+
+static bool keys_may_write(const struct view *v, const struct access_shift *s)
+{
+    const struct view_document *d = view_document_by_name(v, DOCUMENT_PRODUCER, s->holder);
+    return d && view_producer_granted(&d->document->producer, s->name);
+}
+
+/* When a Producer changes its team, the keys are others' but write the same topics. */
+static void add_keys(struct effects *x, struct access_shift s, bool waits)
+{
+    if (keys_may_write(x->before, &s) && keys_may_write(x->after, &s))
+        s.direction = SHIFT_KEEPS;
+    if (waits || *shown_operations(x, &s) == 0)
+        effects_add(x, &s, waits);
+}
+
+static void add_gain(struct effects *x, struct access_shift s, const struct samples *a, bool waits)
+{
+    if (matters(a->has, s.operations)) {
+        s.operations = a->has;
+    } else {
+        s.direction = SHIFT_LACKS;
+        s.reason = denial_text(x, &s, a->denial);
+    }
+    effects_add(x, &s, waits);
+    if (s.direction == SHIFT_LACKS && s.cause == CAUSE_ALLOW && is_login(x, &s) &&
+        a->denial.why != ACCESS_BY_GRANT && !is_internal(x, &s))
+        add_impact(x, IMPACT_ACCESS_IDLE, &s, remedy_text(x, &s));
+}
+
+static void add_ended(struct effects *x, struct access_shift s, const struct samples *a, bool waits)
+{
+    if (matters(a->lacks, s.operations)) {
+        s.operations = a->lacks;
+        s.reason = matters(a->has & a->lacks, a->lacks) && s.cause == CAUSE_ALLOW
+                       ? ", except where it has other access"
+                       : NULL;
+    } else {
+        s.direction = SHIFT_KEEPS;
+        s.reason = allow_text(x->p, a->allow);
+        s.operations = a->has;
+    }
+    effects_add(x, &s, waits);
+    if (a->has) /* a team's logins have fewer rights than its members */
+        effects_probe_logins(x, s, true);
+}
+
+static void add_kept(struct effects *x, struct access_shift s, const struct samples *a, bool waits)
+{
+    const struct access_shift written = s;
+    s.operations = a->has;
+    if (matters(a->has, written.operations))
+        effects_add(x, &s, waits);
+    else if (s.rule == s.change->now)
+        add_gain(x, written, a, waits);
+    s.operations = a->lost & ~a->has;
+    s.reason = denial_text(x, &s, a->denial);
+    if (matters(s.operations, written.operations))
+        add_loss(x, s, a->denial.why == ACCESS_BY_GRANT);
+}
+
+static bool has_range(struct name_list hosts)
+{
+    for (size_t i = 0; i < hosts.n; i++)
+        if (slice_find(hosts.item[i], '/'))
+            return true;
+    return false;
+}
+
+/* The end of a deny releases whatever any rule allows, so samples would understate it. Nor can they
+ * prove that a range of hosts keeps its access. */
+static bool can_be_sampled(const struct access_shift *s)
+{
+    return (s->cause == CAUSE_ALLOW || s->cause == CAUSE_OWNERSHIP) &&
+           !(s->direction == SHIFT_LOSES && has_range(hosts_of(s)));
+}
+
+void effects_add_written(struct effects *x, struct access_shift s, bool waits)
+{
+    if (s.holder_kind == HOLDER_KEYS) {
+        add_keys(x, s, waits);
+        return;
+    }
+    const struct samples a = x->samples_left > 0 && can_be_sampled(&s) && may_sample(x->p, &s)
+                                 ? sample(x, &s)
+                                 : (struct samples){0};
+    if (!a.is_complete)
+        effects_add(x, &s, waits);
+    else if (s.direction == SHIFT_GAINS)
+        add_gain(x, s, &a, waits);
+    else if (s.direction == SHIFT_LOSES)
+        add_ended(x, s, &a, waits);
+    else
+        add_kept(x, s, &a, waits);
+}
+
+/* ---- clearance ---- */
+
+/* Clearance and the permission to read come from different Grants, so each can outlast the other.
+ * Returns whether that is so for this holder. */
+static bool add_clearance_of(struct effects *x, struct access_shift s, bool waits)
+{
+    struct plan *p = x->p;
+    const bool gains = s.direction == SHIFT_GAINS;
+    s.operations = READS | SHIFT_UNMASKED;
+    const struct samples a = sample(x, &s);
+    if (!(a.had & a.has & SHIFT_UNMASKED) || !((gains ? a.gained : a.lost) & READS))
+        return false;
+    s.operations = SHIFT_UNMASKED;
+    s.reason = allow_text(p, sample(x, &s).allow);
+    s.cause = gains ? CAUSE_CLEARANCE : CAUSE_ALLOW;
+    s.direction = gains ? SHIFT_GAINS : SHIFT_KEEPS;
+    s.operations |= gains ? READS : 0;
+    if (*shown_operations(x, &s) & SHIFT_UNMASKED)
+        return true;
+    effects_add(x, &s, waits);
+    add_impact(x, IMPACT_PERSONAL_CLEARS, &s,
+               gains ? "" : ", and sees its personal data if it may ever read it again");
+    if (gains && waits && p->waits.n > 0)
+        bytes_printf(&p->waits, "\nalso: %s", approval_shift_text(p, &s));
+    return true;
+}
+
+static void add_clearance_of_each(struct effects *x, struct access_shift s, struct name_list all,
+                                  bool waits)
+{
+    for (size_t i = 0; i < all.n && x->samples_left > 0; i++) {
+        s.holder = all.item[i];
+        (void)add_clearance_of(x, s, waits);
+    }
+}
+
+static void add_clearance_on(struct effects *x, struct access_shift s, bool waits)
+{
+    struct slice name = s.holder;
+    if (add_clearance_of(x, s, waits))
+        return;
+    const struct view_document *team =
+        slice_take(&name, "team:") ? view_document_by_name(x->after, DOCUMENT_TEAM, name) : NULL;
+    if (team)
+        add_clearance_of_each(x, s, team->document->team.members, waits);
+    size_t from = 0,
+           n = slice_eq_str(s.holder, "*") ? view_documents_of(x->after, DOCUMENT_GRANT, &from) : 0;
+    for (size_t i = from; i < from + n; i++) {
+        const struct grant *g = &view_document_at(x->after, i)->document->grant;
+        if (access_grants_clearance(g, s.name))
+            add_clearance_of_each(x, s, g->principals, waits);
+    }
+}
+
+void effects_add_clearance(struct effects *x)
+{
+    for (size_t i = 0, n = x->shown.n; i < n && x->samples_left > 0; i++) {
+        struct access_shift s = x->shown.item[i];
+        const struct slice pattern = s.name;
+        if (s.resource != ACCESS_TOPIC || !(s.operations & READS) ||
+            (s.direction != SHIFT_GAINS && s.direction != SHIFT_LOSES) || !may_sample(x->p, &s))
+            continue;
+        size_t at = 0;
+        for (const struct view_topic *t; (t = owners_next_topic(x->after, pattern, &at));) {
+            s.name = t->name;
+            if (view_mask_origin(x->after, t) &&
+                (!pattern_is_prefix(pattern) || plan_shows_topic(x->p, t->name)))
+                add_clearance_on(x, s, x->waits[i]);
+        }
+        x->samples_left -= x->samples_left > 0;
+    }
+}
