@@ -210,11 +210,10 @@ void consent_tell_new_team(struct plan *p, struct slice team)
 {
     size_t from, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
     const struct team *former = team_of_name(p->v, team);
-    bool is_split = team_named_by(p->v, team).n > 0;
     for (size_t i = from; former && i < from + n; i++) {
         const struct grant *g = &view_document_at(p->v, i)->document->grant;
-        bool stops = view_grant_is_requested(p->v, g) && !is_split;
-        const struct name_list lists[] = {stops ? (struct name_list){0} : g->groups,
+        const struct name_list lists[] = {view_grant_is_requested(p->v, g) ? (struct name_list){0}
+                                                                           : g->groups,
                                           g->transactional_ids};
         bool reaches = false;
         for (size_t l = 0; l < sizeof lists / sizeof *lists; l++)

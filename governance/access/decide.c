@@ -76,11 +76,6 @@ static bool begins_with_longer_team(const struct access_rules *r, struct slice n
     return false;
 }
 
-static bool has_separator_at(struct slice name, size_t i)
-{
-    return i < name.n && slice_find(SLICE_LIT("-._"), (char)name.p[i]);
-}
-
 bool access_runs_cluster(const struct access_question *q)
 {
     struct access_question alter = *q;
@@ -99,9 +94,7 @@ static bool is_exempt(const struct item *it, const struct access_question *q)
     if (!q->view || !q->rules->is_by_team || !q->rules->is_by_team(q->view, it->rule))
         return false;
     if (it->stops_at_teams)
-        return !has_separator_at(q->name, it->text.n) &&
-               !has_separator_at(q->name, it->text.n - 1) &&
-               begins_with_longer_team(q->rules, q->name, it->text.n);
+        return begins_with_longer_team(q->rules, q->name, it->text.n);
     return access_runs_cluster(q);
 }
 

@@ -26,8 +26,7 @@ struct item {
     bool deny;
     bool is_acl; /* from a Grant's operations, not from a role */
     /* A prefix of groups from an access request, which their owners have never approved. It does
-     * not match the groups of a team whose name is longer, unless a separator follows the prefix,
-     * as when a team is split. */
+     * not match the groups of a team whose name is longer. */
     bool stops_at_teams;
     enum access_why why;
     uint32_t operations; /* bit mask */

@@ -270,21 +270,21 @@ def test_a_teams_token_changes_no_shared_subject(n: Any) -> None:
         assert send(n, "sam", "PUT", path, body)[0] == 200
 
 
-def test_an_access_request_covers_no_groups_of_an_unrelated_later_team(n: Any) -> None:
+def test_an_access_request_covers_no_groups_of_a_later_team(n: Any) -> None:
     apply(n, "sam", topic("shop.asked", "shop"))
     asked = send(n, "bob", "POST", "/v1/topics/shop.asked/access-requests", {"reason": "invoices"})[1]
     grant = {"kind": "Grant", "name": asked["grant"], "principals": ["team:billing"], "role": "consumer",
              "topics": ["shop.asked"], "groups": ["billing*"]}
     assert accept(n, "sam", asked["change"]) == "done"
-    assert can(n, "bob", "read", "billings-app", "group")
-    lines = planned(n, None, team("billings"))
-    assert any(text.endswith(" loses read on groups named billings*") for text, _ in lines), lines
-    apply(n, None, team("billings"))
-    assert not can(n, "bob", "read", "billings-app", "group")
+    assert can(n, "bob", "read", "billing-eu-app", "group")
+    lines = planned(n, None, team("billing-eu"))
+    assert any(text.endswith(" loses read on groups named billing-eu*") for text, _ in lines), lines
+    apply(n, None, team("billing-eu"))
+    assert not can(n, "bob", "read", "billing-eu-app", "group")
     assert can(n, "bob", "read", "billingapp", "group")
     assert send(n, None, "DELETE", f"/v1/grants/{grant['name']}")[0] == 204
     apply(n, None, grant)
-    assert can(n, "bob", "read", "billingapp", "group") and not can(n, "bob", "read", "billings-app", "group")
+    assert can(n, "bob", "read", "billingapp", "group") and not can(n, "bob", "read", "billing-eu-app", "group")
 
 
 def test_a_grant_that_only_looks_like_an_access_request_keeps_its_groups(n: Any) -> None:

@@ -116,9 +116,11 @@ def test_a_team_with_a_longer_name(n: Any) -> None:
     apply(n, "sam", topic("shop.orders", "shop"))
     asked = ask_for(n, "gus", "shop.orders")
     assert accept(n, "sam", asked["change"]) == "done"
-    assert f"the Grant {asked['grant']} covers groups" in plan(n, team("growth-ml"))[1]
-    apply(n, "ada", team("growth-ml"))
-    assert can(n, add_login(n, "gus", "team/growth/ml"), "read", "growth-ml-scorer", "group")
+    impacts, login = plan(n, team("growth-ml"))[1], add_login(n, "gus", "team/growth/ml")
+    assert "on groups named growth-ml*; if that is needed, give it to team:growth with a Grant" in impacts, impacts
+    kept = grant("growth-keeps", "team:growth", operations=["read"], groups=["growth-ml-scorer"])
+    apply(n, "ada", team("growth-ml"), kept)
+    assert can(n, login, "read", "growth-ml-scorer", "group") and not can(n, login, "read", "growth-ml-other", "group")
     impacts = plan(n, team("shop-eu"))[1]
     assert "team shop loses read, delete on groups named shop-eu*; if that is needed, give it to team:shop" in impacts, impacts
 

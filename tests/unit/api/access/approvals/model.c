@@ -158,7 +158,7 @@ static void check_members(struct review *r, enum person p)
                     person_names[p], team_names[t]);
 }
 
-/* An access request is for the groups that the requester's teams have when it is approved. */
+/* An access request is for the groups of the requester's teams, also after further teams appear. */
 static void check_requested_groups(struct review *r)
 {
     for (size_t t = 0; t < TEAMS; t++) {
@@ -171,7 +171,6 @@ static void check_requested_groups(struct review *r)
             q.name = slice_str(group_names[g]);
             access_decide(&q, &answer);
             if (answer.allowed && slice_starts(answer.rule, SLICE_LIT("access.")) &&
-                !view_document_by_name(r->before->view, DOCUMENT_GRANT, answer.rule) &&
                 company_team_named(q.view, q.name) != t && !r->m->violation[0])
                 (void)snprintf(r->m->violation, sizeof r->m->violation,
                                "an access request of %s covers the group %s", team_names[t],
