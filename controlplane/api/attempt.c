@@ -211,7 +211,10 @@ size_t api_refusals_read(const struct api_response *r, const char *target, struc
     size_t n = 0;
     if (!api_problem_read(r, a, &whole.code, &whole.detail))
         return 0;
-    if (slice_eq_str(whole.code, "change.waits")) /* not caused by any one document */
+    bool waits = slice_eq_str(whole.code, "change.waits");
+    if (waits && slice_starts(whole.target, SLICE_LIT("Change/"))) /* the approval has succeeded */
+        return 0;
+    if (waits) /* not caused by any one document */
         documents = SLICE_NULL;
     if (json_parse(&doc, bytes_slice(&r->body), NULL, NULL) == 0) {
         n = take_pointed(&doc, documents, a, out);

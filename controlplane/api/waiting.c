@@ -6,6 +6,9 @@
 #include "base/codec.h"
 #include "base/json_value.h"
 #include "base/json_write.h"
+#include "catalogue/access/team_names.h"
+
+enum { ENDED_LISTED_MAX = 10 };
 
 /* Writes the effect as in a plan. A document's former values are shown only to callers who may
  * see it. */
@@ -84,6 +87,13 @@ static void put_approving_teams(struct json_writer *w, struct slice teams)
     json_end_array(w);
 }
 
+/* Not merely because the requester is a colleague. */
+static bool sees_request(const struct api_ctx *x, const struct view_change *c)
+{
+    return slice_eq(c->principal, x->principal) || api_is_administrator(x) ||
+           api_sees_every_topic(x) || view_change_asks(x->view, c, x->principal);
+}
+
 /* With `whole`, for showing a single change, also writes its effect and the request body. */
 static void put_change(struct api_ctx *x, struct json_writer *w, const struct view_change *c,
                        bool whole)
@@ -98,6 +108,8 @@ static void put_change(struct api_ctx *x, struct json_writer *w, const struct vi
     json_member_text(w, "team", c->team);
     if (c->teams.n > 0)
         put_approving_teams(w, c->teams);
+    if (c->needs_administrator)
+        json_member_bool(w, "needs_administrator", true);
     json_member_string(w, "summary", c->summary);
     json_member_time(w, "created_at", c->created_ms);
     json_member_time(w, "expires_at", c->expires_ms);
@@ -107,7 +119,8 @@ static void put_change(struct api_ctx *x, struct json_writer *w, const struct vi
         put_effect(x, w, c);
         put_access(x, w, c->access);
         json_name(w, "body");
-        if (known && call.body.n && json_parse(&doc, call.body, NULL, NULL) == 0)
+        if (known && call.body.n && sees_request(x, c) &&
+            json_parse(&doc, call.body, NULL, NULL) == 0)
             json_put_raw(w, call.body);
         else
             json_put_null(w);
@@ -126,12 +139,14 @@ static bool has_asked_by_token(const struct api_ctx *x, const struct view_change
 {
     struct api_field field[API_PASSED_FIELDS];
     struct api_call call;
+    if (c->call.n == 0) /* it has ended */
+        return view_change_is_by_token(c, x->token);
     return api_call_decode(c->call, &call, field) && call.caller.via == CALLER_NAMED_TOKEN &&
            slice_eq_str(x->token->name, call.caller.token) && view_change_is_by_token(c, x->token);
 }
 
-/* A change names topics and contains their documents. It is visible to the requester, the
- * approvers, and callers who may see all topics. */
+/* A change names topics and contains their documents. It is visible to the requester and
+ * its team, the approvers, and callers who may see all topics. */
 static bool sees(const struct api_ctx *x, const struct view_change *c)
 {
     if (is_for_some(x)) /* the token's principal may have more topics */
@@ -140,9 +155,41 @@ static bool sees(const struct api_ctx *x, const struct view_change *c)
         return true;
     if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_CLUSTER}, SLICE_NULL))
         return false; /* the route is open to it only for its own access requests */
-    if (api_is_administrator(x) || api_sees_every_topic(x))
-        return true;
-    return view_change_asks(x->view, c, x->principal);
+    return sees_request(x, c) || view_team_has_member(x->view, c->own_team, x->principal);
+}
+
+static const char *outcome_text(struct api_ctx *x, const struct ended_change *e)
+{
+    return arena_printf(x->arena, "%.*s at %s%s%.*s", SLICE_FMT(e->outcome), TIME_TEXT(e->ended_ms),
+                        e->reason.n > 0 ? ": " : "", SLICE_FMT(e->reason));
+}
+
+static void put_ended(struct api_ctx *x, struct json_writer *w)
+{
+    const struct ended_change *e;
+    json_name(w, "ended");
+    json_begin_array(w);
+    for (size_t i = 0, n = 0; n < ENDED_LISTED_MAX && (e = view_ended_change_at(x->view, i)); i++) {
+        if (!sees(x, &e->was))
+            continue;
+        n++;
+        json_begin_object(w);
+        json_member_int(w, "id", e->was.id);
+        json_member_string(w, "principal", e->was.principal);
+        json_member_string(w, "summary", e->was.summary);
+        json_member_cstr(w, "outcome", outcome_text(x, e));
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
+static const char *absence_text(struct api_ctx *x, int64_t id)
+{
+    const struct ended_change *e;
+    for (size_t i = 0; (e = view_ended_change_at(x->view, i)); i++)
+        if (e->was.id == id && sees(x, &e->was))
+            return outcome_text(x, e);
+    return "see writ change list";
 }
 
 void api_list_changes(struct api_ctx *x)
@@ -152,7 +199,10 @@ void api_list_changes(struct api_ctx *x)
     for (size_t i = 0; i < view_changes_n(x->view); i++)
         if (sees(x, view_change_at(x->view, i)))
             put_change(x, &w, view_change_at(x->view, i), false);
-    api_end_list(&w);
+    json_end_array(&w);
+    put_ended(x, &w);
+    json_member_cstr(&w, "next", NULL);
+    json_end_object(&w);
 }
 
 static const struct view_change *asked_for(struct api_ctx *x)
@@ -162,9 +212,9 @@ static const struct view_change *asked_for(struct api_ctx *x)
     if (c && !sees(x, c))
         c = NULL;
     if (!c)
-        api_problem(x, 404, "change.unknown",
-                    "there is no pending change %.*s: see writ change list",
-                    (int)(x->param[0].n > 20 ? 20 : x->param[0].n), (const char *)x->param[0].p);
+        api_problem(x, 404, "change.unknown", "there is no pending change %.*s: %s",
+                    (int)(x->param[0].n > 20 ? 20 : x->param[0].n), (const char *)x->param[0].p,
+                    absence_text(x, id));
     return c;
 }
 

@@ -16,6 +16,7 @@ struct view_token;
 
 enum { CHANGE_DIGEST_CHARS = 32 };
 #define CHANGE_ACCESS_REQUEST "access.request" /* the action of such a change */
+#define CHANGE_ADMINISTRATOR  "administrator"  /* view_change.needs_administrator */
 
 struct view_change {
     int32_t id;
@@ -31,6 +32,10 @@ struct view_change {
     bool requests_access;
     struct slice credential; /* the credential used to request it */
     struct slice teams;      /* after the action: all that must still approve, each after a space */
+    /* From FEATURE_AUTHORS on, these follow `teams`, each after a tab. */
+    bool needs_administrator;
+    struct slice approved_teams; /* like `teams` */
+    struct slice own_team;       /* for which the requester has asked; may be empty */
     struct slice effects, needs; /* hex digests of its effects and needed approvals */
     struct slice changes;        /* JSON array, as in a plan */
     struct slice
@@ -43,8 +48,22 @@ const struct view_change *view_change_by_id(const struct view *v, int32_t id);
 size_t view_access_requests_n(const struct view *v);
 /* Access requests have a limit of their own, so that they leave room for other changes. */
 bool view_changes_are_full(const struct view *v, bool requests_access);
-/* Is the principal a member of a team that must still approve? */
+/* Is the principal a member of a team that must approve, or has approved? */
 bool view_change_asks(const struct view *v, const struct view_change *c, struct slice principal);
+
+/* What is remembered of a change that is no longer pending. */
+struct ended_change {
+    struct view_change was; /* only its ID, requester, credential, teams and first summary line */
+    struct slice outcome;   /* such as "alice refused it" */
+    struct slice reason;    /* of a refusal; may be empty */
+    int64_t ended_ms;
+};
+/* A change takes the place of an earlier one whose ID is the same modulo ENDED_CHANGES_MAX. */
+enum { ENDED_CHANGES_MAX = 1000 };
+/* The i-th, the latest first; NULL if there are no more. */
+const struct ended_change *view_ended_change_at(const struct view *v, size_t i);
+/* The content of its row of `meta`, whose number is the ID. */
+void ended_change_write(const struct ended_change *e, struct bytes *out);
 
 void change_write_credential(const struct view *v, const struct caller *c, struct bytes *out);
 bool view_change_is_by_password(const struct view_change *c);

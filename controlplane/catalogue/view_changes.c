@@ -21,6 +21,14 @@ void part_changes_unref(struct part_changes *p)
     mem_free(p);
 }
 
+static struct slice take_until(struct slice *text, char separator)
+{
+    const uint8_t *end = slice_find(*text, separator);
+    struct slice part = end ? slice_of(text->p, (size_t)(end - text->p)) : *text;
+    *text = slice_from(*text, part.n + (end != NULL));
+    return part;
+}
+
 static void read_terms(struct view_change *c, struct slice text)
 {
     enum { LINES = 4 };
@@ -32,13 +40,18 @@ static void read_terms(struct view_change *c, struct slice text)
         *line[i] = slice_of(text.p, (size_t)(end - text.p));
         text = slice_of(end + 1, text.n - line[i]->n - 1);
     }
+    struct slice rest = action;
+    action = take_until(&rest, '\t');
+    c->needs_administrator = slice_eq_str(take_until(&rest, '\t'), CHANGE_ADMINISTRATOR);
+    c->approved_teams = take_until(&rest, '\t');
+    c->own_team = rest;
     const uint8_t *space = slice_find(action, ' ');
     c->teams = space ? slice_from(action, (size_t)(space - action.p)) : SLICE_NULL;
     const uint8_t *last = memmem(text.p, text.n, "]\n{\"access\":", strlen("]\n{\"access\":"));
     c->changes = last ? slice_of(text.p, (size_t)(last + 1 - text.p)) : text;
     c->access = last ? slice_from(text, c->changes.n + 1) : SLICE_NULL;
     c->has_terms = true;
-    c->requests_access = slice_eq_str(action, CHANGE_ACCESS_REQUEST);
+    c->requests_access = slice_eq_str(take_until(&action, ' '), CHANGE_ACCESS_REQUEST);
 }
 
 static struct part_changes *changes_all(struct catalogue *c)
@@ -98,6 +111,67 @@ const struct view_change *view_change_by_id(const struct view *v, int32_t id)
         if (view_change_at(v, i)->id == id)
             return view_change_at(v, i);
     return NULL;
+}
+
+/* --- ended changes: one line for each member, of which only the last can have line breaks --- */
+
+struct part_ended_changes {
+    size_t n;
+    struct ended_change *item; /* owned; its slices are in the arena */
+    struct arena arena;
+};
+
+void ended_change_write(const struct ended_change *e, struct bytes *out)
+{
+    const struct view_change *c = &e->was;
+    bytes_printf(out, "%lld\n%.*s\n%.*s\n%.*s\n%.*s%.*s\n", (long long)e->ended_ms,
+                 SLICE_FMT(c->credential), SLICE_FMT(c->own_team), SLICE_FMT(c->team),
+                 SLICE_FMT(c->teams), SLICE_FMT(c->approved_teams));
+    bytes_printf(out, "%.*s\n%.*s\n%.*s\n%.*s", SLICE_FMT(c->principal), SLICE_FMT(c->summary),
+                 SLICE_FMT(e->outcome), SLICE_FMT(e->reason));
+}
+
+static void read_ended(struct ended_change *e, struct slice text)
+{
+    struct view_change *c = &e->was;
+    struct slice *const line[] = {&c->credential, &c->own_team, &c->team,   &c->teams,
+                                  &c->principal,  &c->summary,  &e->outcome};
+    e->ended_ms = slice_to_int(take_until(&text, '\n'), INT64_MAX);
+    for (size_t i = 0; i < sizeof line / sizeof(struct slice *); i++)
+        *line[i] = take_until(&text, '\n');
+    e->reason = text;
+    c->has_terms = true;
+}
+
+struct part_ended_changes *part_ended_changes_make(struct catalogue *c)
+{
+    struct part_ended_changes *p = MEM_NEW(struct part_ended_changes);
+    size_t cap = 0;
+    arena_init(&p->arena, 0);
+    sqlite3_stmt *st = rows_query(
+        &c->rows, "SELECT * FROM meta WHERE name GLOB 'ended_change/*' ORDER BY rev DESC, name");
+    while (rows_step(st) && p->n < ENDED_CHANGES_MAX) {
+        struct row r;
+        rows_column_row(st, TABLE_META, &r);
+        MEM_ROOM(p->item, p->n, cap, 8);
+        p->item[p->n] = (struct ended_change){.was.id = (int32_t)r.cell[META_NUMBER].i};
+        read_ended(&p->item[p->n++], arena_copy(&p->arena, r.cell[META_CONTENT].b));
+    }
+    (void)sqlite3_finalize(st);
+    return p;
+}
+
+void part_ended_changes_free(struct part_ended_changes *p)
+{
+    arena_free(&p->arena);
+    mem_free(p->item);
+    mem_free(p);
+}
+
+const struct ended_change *view_ended_change_at(const struct view *v, size_t i)
+{
+    const struct part_ended_changes *p = full_of(v)->parts.meta.ended_changes;
+    return p && i < p->n ? &p->item[i] : NULL;
 }
 
 /* --- the requester's credential: "password", or the beginning of a token's SHA-256 in hex --- */

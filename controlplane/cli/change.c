@@ -94,9 +94,9 @@ static bool print_difference(const cJSON *field)
     return true;
 }
 
-static void print_changes(const cJSON *plan)
+void cli_print_changes(const struct answer *a)
 {
-    const cJSON *change, *field;
+    const cJSON *plan = a->json, *change, *field;
     cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(plan, "changes"))
     {
         if (strcmp(answer_text(change, "action"), "unchanged") == 0)
@@ -277,7 +277,7 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
     }
     if (lacking != NULL && lacking->n > 0)
         print_lacking(lacking);
-    print_changes(a->json);
+    cli_print_changes(a);
     if (isatty(STDOUT_FILENO))
         cli_print_access(stdout, a);
     cli_tell_weaknesses(a->json);

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/schemas/parsed_schemas.h"
+#include "decide/plan_audit.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_steps.h"
 #include "policy/trace/index.h"
@@ -266,7 +267,7 @@ static void put_difference(struct plan *p, struct json_writer *w, const struct j
                      json_string_is(doc, pointer, SLICE_LIT("/key/schema"));
     bool is_rules = json_string_is(doc, pointer, SLICE_LIT("/rules"));
     bool are_texts = json_type(doc, old) == JSON_STRING && json_type(doc, now) == JSON_STRING;
-    if (!p->r->dry_run || !(is_rules || (is_schema && are_texts)))
+    if (!(is_rules || (is_schema && are_texts)))
         return;
     if (p->difference_lines > CATALOGUE_DIFFERENCE_LINES_MAX) {
         plan_omit(p, OMITTED_UNEXAMINED, "differences", SLICE_NULL, 1);
@@ -293,7 +294,8 @@ static void put_difference(struct plan *p, struct json_writer *w, const struct j
 }
 
 /* The differences, large values as digest and size. */
-static void put_fields(struct plan *p, struct json_writer *w, struct slice name, struct slice list)
+static void put_fields(struct plan *p, struct json_writer *w, struct slice name, struct slice list,
+                       bool is_readable)
 {
     struct json_doc doc = {0};
     int rc = json_parse(&doc, list, NULL, NULL);
@@ -306,10 +308,27 @@ static void put_fields(struct plan *p, struct json_writer *w, struct slice name,
         put_value(w, json_verbatim(&doc, json_get(&doc, i, "old")));
         json_name(w, "new");
         put_value(w, json_verbatim(&doc, json_get(&doc, i, "new")));
-        put_difference(p, w, &doc, i, name);
+        if (is_readable)
+            put_difference(p, w, &doc, i, name);
         json_end_object(w);
     }
     json_free(&doc);
+}
+
+void plan_write_readable_fields(struct plan *p, struct json_writer *w, const struct document *old,
+                                const struct document *now)
+{
+    struct bytes diff = {0};
+    struct json_writer list;
+    json_writer_init(&list, &diff);
+    json_begin_array(&list);
+    document_diff(old, now, &list);
+    json_end_array(&list);
+    json_name(w, "fields");
+    json_begin_array(w);
+    put_fields(p, w, now->name, bytes_slice(&diff), true);
+    json_end_array(w);
+    bytes_free(&diff);
 }
 
 static void begin_item(struct bytes *list, struct json_writer *w)
@@ -356,7 +375,7 @@ static void put_change(struct plan *p, const char *action, enum document_kind ki
     bytes_add_u8(&list, '[');
     bytes_add_slice(&list, fields);
     bytes_add_u8(&list, ']');
-    put_fields(p, &w, name, bytes_slice(&list));
+    put_fields(p, &w, name, bytes_slice(&list), p->r->dry_run);
     bytes_free(&list);
     json_end_array(&w);
     enum { DEFAULTS_DOCUMENTS_MAX = 100 };
@@ -429,6 +448,7 @@ void plan_change(struct plan *p, const char *action, enum document_kind kind, st
     put_change(p, action, kind, name, fields,
                now && kind == DOCUMENT_TOPIC ? now->topic.supplied : SLICE_NULL);
     bytes_free(&diff);
+    plan_audit_document(p, old, now);
     if (now && kind == DOCUMENT_TOPIC)
         tell_warnings(p, name);
 }

@@ -152,6 +152,9 @@ bool plan_condition(struct plan *p, uint64_t version);
  * without contract. */
 void plan_change(struct plan *p, const char *action, enum document_kind kind, struct slice name,
                  const struct document *old, const struct document *now);
+/* The member "fields" of an update, with the lines in which schemas and rules differ. */
+void plan_write_readable_fields(struct plan *p, struct json_writer *w, const struct document *old,
+                                const struct document *now);
 /* A change with given fields: JSON objects {"pointer","old","new"}, comma-separated. */
 void plan_change_fields(struct plan *p, const char *action, enum document_kind kind,
                         struct slice name, struct slice fields);

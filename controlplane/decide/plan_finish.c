@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "decide/plan_audit.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_size.h"
 
@@ -81,6 +82,7 @@ static void write_detail(struct plan *p, struct bytes *out)
     if (p->digests.n)
         bytes_printf(out, ",\"contracts\":{%.*s}", SLICE_FMT(bytes_slice(&p->digests)));
     bytes_add_slice(out, bytes_slice(&p->detail));
+    plan_audit_write(p, out);
     write_caller(p->r, out);
     bytes_add_str(out, "}");
 }
@@ -234,8 +236,10 @@ void plan_finish(struct plan *p, struct bytes *entry)
     bool changed = p->facts.ops_n > 0;
     if (out->violations.n) {
         plan_omit(p, OMITTED_EXACTLY, "violations", SLICE_NULL, out->violations.omitted);
-        outcome_set(out, ERR_INVALID, "violations", "%zu violation%s: nothing was changed",
-                    out->violations.n, out->violations.n == 1 ? "" : "s");
+        const char *note = p->marks.pending_note;
+        outcome_set(out, ERR_INVALID, "violations", "%zu violation%s: nothing was changed%s%s",
+                    out->violations.n, out->violations.n == 1 ? "" : "s", note ? "; " : "",
+                    note ? note : "");
         final_body(p, false);
         return;
     }

@@ -21,6 +21,10 @@ void marks_free(struct plan_marks *m)
         map_free(&m->departed[i]);
     map_free(&m->erasure_steps);
     map_free(&m->site_ends);
+    bytes_free(&m->approvers);
+    bytes_free(&m->need_topics);
+    bytes_free(&m->ended_changes);
+    bytes_free(&m->documents);
     mem_free(m->changed);
     mem_free(m->written);
 }

@@ -2,7 +2,9 @@
 #ifndef DECIDE_PLAN_MARKS_H
 #define DECIDE_PLAN_MARKS_H
 
+#include "base/bytes.h"
 #include "base/map.h"
+#include "policy/contract.h"
 
 /* Each is a separate set of keys. */
 enum plan_mark {
@@ -13,6 +15,9 @@ enum plan_mark {
     MARK_DELETES, /* the titles of what the approved change deletes */
     MARK_GRANTEE, /* the principals whose digests are in the terms */
     MARK_TEAM,    /* the teams that must still approve */
+    MARK_TEAM_APPROVED,
+    MARK_APPROVER,   /* those whose approvals count */
+    MARK_NEED_TOPIC, /* the topics that needs name */
 
     /* The difference in access (access/approval.h) */
     MARK_NEED,             /* the texts of needs that several items have */
@@ -67,10 +72,16 @@ struct plan_marks {
     struct reported_end **reported_ends; /* relation_state.c */
     size_t relation_starts_n;
     const char *open_teams;            /* those of MARK_TEAM, each after a space */
+    const char *approved_teams;        /* likewise, of MARK_TEAM_APPROVED */
     const struct contract **contracts; /* of the request, by name */
     size_t contracts_n;
-    struct slice access;      /* as view_change.access */
-    const char *pending_note; /* for the requester of a change that waits */
+    struct slice access;         /* as view_change.access */
+    struct slice approver_lines; /* the end of the approved change's summary */
+    const char *pending_note;    /* for the requester of a change that waits */
+
+    /* For the audit record: JSON values, separated by commas. Owned. */
+    struct bytes approvers, need_topics, ended_changes, documents;
+    size_t documents_bytes[DOCUMENT_KINDS], documents_omitted;
 
     struct document_change *changed; /* approval_note; owned */
     size_t changed_n, changed_cap;
@@ -80,8 +91,10 @@ struct plan_marks {
     const bool *difference_waits;         /* for each of its items */
 
     bool knows_shown, knows_deletes; /* MARK_SHOWN and MARK_DELETES have been filled */
+    bool knows_approvers;            /* approver_lines has been set */
     bool collects_approvals;         /* need.is_collected */
     bool approval_advances;          /* the approver has approved something that was still open */
+    bool needs_administrator;        /* for something that is still open */
     bool reported_hidden_prune, reported_hidden_rule, checked_rule_history;
     bool has_departures, has_site_link, has_pseudonym_secret, copy_has_erasures;
 };

@@ -1,151 +1,30 @@
 /* A pending change is a row that holds the original request. On approval the request is run
  * again in the name of its requester, and the new plan is compared with the one that was shown,
  * using a digest of each changed resource and of each item that needs approval. */
-#include "decide/plan_waiting.h"
+#include "decide/waiting_parts.h"
 
+#include "access/rules.h"
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/json_write.h"
+#include "catalogue/schemas/parsed_schemas.h"
 #include "decide/access/team_shares.h"
+#include "decide/plan_audit.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_steps.h"
 #include "decide/soft_delete.h"
-#include "decide/sponsors.h"
+#include "policy/name_list.h"
 
 #include <inttypes.h>
 
-enum { LIFETIME_MS = 7 * 24 * 3600 * 1000, OTHERS_NAMED_MAX = 20, TEAMS_LISTED_MAX_BYTES = 4096 };
-
-static struct slice title_of(struct plan *p, enum document_kind kind, struct slice name)
-{
-    return slice_str(arena_printf(&p->arena, "%s %.*s", document_kind_name(kind), SLICE_FMT(name)));
-}
-
-/* Frees the text. */
-static struct slice digest_text(struct plan *p, struct bytes *text)
-{
-    uint8_t digest[DIGEST_BYTES];
-    digest_of(bytes_slice(text), digest);
-    bytes_clear(text);
-    hex_add(text, slice_of(digest, CHANGE_DIGEST_CHARS / 2));
-    struct slice hex = arena_copy(&p->arena, bytes_slice(text));
-    bytes_free(text);
-    return hex;
-}
-
-static bool was_shown(struct plan *p, const struct view_change *v, struct slice digest)
-{
-    const struct slice lists[] = {v->effects, v->needs};
-    bool first = mark_once(&p->marks.knows_shown);
-    for (size_t i = 0; first && i < sizeof lists / sizeof *lists; i++)
-        for (size_t at = 0; at + CHANGE_DIGEST_CHARS <= lists[i].n; at += CHANGE_DIGEST_CHARS)
-            marks_add(&p->marks, MARK_SHOWN, slice_of(lists[i].p + at, CHANGE_DIGEST_CHARS));
-    return marks_have(&p->marks, MARK_SHOWN, digest);
-}
-
-/* Distinguishes a topic from a later one with the same name. Unlike the ID, this survives a
- * restore. */
-static int64_t created_ms(struct plan *p, const struct view_topic *t)
-{
-    struct row row = row_new(TABLE_TOPIC);
-    row.cell[TOPIC_NAME].b = t->name;
-    return rows_get(&p->c->rows, &row, &p->c->scratch) ? row.cell[TOPIC_CREATED].i : 0;
-}
-
-/* --- what needs approval --- */
-
-static bool is_approver(const struct plan *p, struct slice team)
-{
-    const struct consent *c = &p->r->consent;
-    return c->change && (c->may_all || plan_is_member(p, team, c->principal));
-}
-
-static bool is_approved(struct plan *p, const struct need *n)
-{
-    if (!is_approver(p, n->team) || slice_eq(p->r->consent.principal, p->r->principal))
-        return false;
-    const char *conflict = sponsors_conflict(p, n->team, n->strict);
-    if (conflict)
-        p->no_second = conflict;
-    return !conflict;
-}
-
-static bool has_line(struct slice text, const char *line)
-{
-    size_t n = strlen(line);
-    for (const uint8_t *end; text.n;
-         text = slice_of(end + 1, (size_t)(slice_end(text) - end - 1))) {
-        end = slice_find(text, '\n');
-        if (slice_eq(end ? slice_of(text.p, (size_t)(end - text.p)) : text, slice_of(line, n)))
-            return true;
-        if (!end)
-            break;
-    }
-    return false;
-}
-
-/* An approval is stored among the needs, as a second digest. Returns whether there is one. */
-static bool keep_approval(struct plan *p, const struct view_change *v, const struct need *n,
-                          struct slice digest)
-{
-    struct bytes text = {0};
-    bytes_printf(&text, "approved %.*s", SLICE_FMT(digest));
-    bytes_add_slice(&text, n->team);
-    struct slice approval = digest_text(p, &text);
-    if (!(v && v->has_terms && was_shown(p, v, approval))) {
-        if (!is_approved(p, n))
-            return false;
-        p->marks.approval_advances = true;
-    }
-    bytes_add_slice(&p->needs, approval);
-    return true;
-}
-
-/* The teams that must still approve, each after a space. */
-static const char *open_teams(struct plan *p)
-{
-    const char *list = p->marks.open_teams;
-    return list && p->marks.collects_approvals ? list : "";
-}
-
-/* Teams beyond the limit are listed once others have approved. */
-static void note_open_team(struct plan *p, struct slice team)
-{
-    const char *list = p->marks.open_teams;
-    if (team.n && (!list || strlen(list) < TEAMS_LISTED_MAX_BYTES) &&
-        marks_add(&p->marks, MARK_TEAM, team))
-        p->marks.open_teams = arena_printf(&p->arena, "%s %.*s", list ? list : "", SLICE_FMT(team));
-}
-
-void waiting_need(struct plan *p, const struct need *n)
-{
-    const struct view_change *v = view_change_by_id(p->v, p->r->consent.change);
-    const char *shown = n->shown ? n->shown : n->what;
-    struct bytes text = {0};
-    bytes_add_str(&text, n->what);
-    if (n->topic)
-        bytes_add_be64(&text, (uint64_t)created_ms(p, n->topic));
-    struct slice digest = digest_text(p, &text);
-    bytes_add_slice(&p->needs, digest);
-    marks_add(&p->marks, MARK_NAMED, title_of(p, n->kind, n->name));
-    if (v && !p->not_shown &&
-        (v->has_terms ? !was_shown(p, v, digest) : n->topic && !has_line(v->summary, n->what)))
-        p->not_shown = shown;
-    if (n->is_collected)
-        p->marks.collects_approvals = true;
-    if (keep_approval(p, v, n, digest))
-        return;
-    note_open_team(p, n->team);
-    if (!marks_add(&p->marks, MARK_LINE, slice_str(shown)))
-        return;
-    bytes_printf(&p->waits, "%s%s", p->waits.n ? "\n" : "", shown);
-    if (!p->waits_team.n)
-        p->waits_team = n->team;
-}
+enum { LIFETIME_MS = 7 * 24 * 3600 * 1000, OTHERS_NAMED_MAX = 20 };
 
 /* --- the effect --- */
 
 /* What happens to one resource. */
 struct effect_item {
-    struct slice action, name, digest;
+    struct slice action, name, digest, json;
+    struct slice values; /* the old and new values of the fields that change */
     enum document_kind kind;
 };
 
@@ -172,7 +51,7 @@ static void add_content(struct plan *p, const struct effect_item *e, struct byte
     else if (old)
         document_write(old->document, out);
     if (t)
-        bytes_add_be64(out, (uint64_t)created_ms(p, t));
+        bytes_add_be64(out, (uint64_t)waiting_topic_created_ms(p, t));
     if (t && !t->kept_until_ms && slice_eq_str(e->action, "delete"))
         bytes_add_be64(out, (uint64_t)soft_delete_time(p, e->name));
 }
@@ -183,6 +62,14 @@ static void read_effect(struct plan *p, const struct json_doc *doc, uint32_t i,
     e->action = slice_str(json_cstr(doc, json_get(doc, i, "action"), &p->arena));
     e->name = slice_str(json_cstr(doc, json_get(doc, i, "name"), &p->arena));
     (void)document_kind_parse(json_raw(doc, json_get(doc, i, "kind")), &e->kind);
+    struct bytes values = {0};
+    uint32_t fields = json_get(doc, i, "fields");
+    for (uint32_t k = json_first_item(doc, fields); k != JSON_NONE;
+         k = json_sibling(doc, fields, k))
+        bytes_printf(&values, "%.*s%.*s", SLICE_FMT(json_verbatim(doc, json_get(doc, k, "old"))),
+                     SLICE_FMT(json_verbatim(doc, json_get(doc, k, "new"))));
+    e->values = arena_copy(&p->arena, bytes_slice(&values));
+    bytes_free(&values);
 }
 
 /* What a stored change does, without the digests. */
@@ -207,9 +94,9 @@ bool waiting_deletes(struct plan *p, enum document_kind kind, struct slice name)
         for (size_t i = 0; i < shown.n; i++)
             if (slice_eq_str(shown.item[i].action, "delete"))
                 marks_add(&p->marks, MARK_DELETES,
-                          title_of(p, shown.item[i].kind, shown.item[i].name));
+                          waiting_title(p, shown.item[i].kind, shown.item[i].name));
     }
-    return marks_have(&p->marks, MARK_DELETES, title_of(p, kind, name));
+    return marks_have(&p->marks, MARK_DELETES, waiting_title(p, kind, name));
 }
 
 static struct effect_list effect_of(struct plan *p)
@@ -225,10 +112,11 @@ static struct effect_list effect_of(struct plan *p)
         struct effect_item *e = &list.item[list.n++];
         struct bytes text = {0};
         read_effect(p, &doc, i, e);
-        bytes_add_slice(&text, json_raw(&doc, i));
+        e->json = arena_copy(&p->arena, json_raw(&doc, i));
+        bytes_add_slice(&text, e->json);
         if (json_first(&doc, json_get(&doc, i, "fields")) == JSON_NONE)
             add_content(p, e, &text);
-        e->digest = digest_text(p, &text);
+        e->digest = waiting_digest(p, &text);
     }
     json_free(&doc);
     bytes_free(&all);
@@ -249,7 +137,8 @@ static bool is_newer(struct plan *p, const struct effect_item *e, int64_t since_
         return d && d->updated_ms > since_ms;
     }
     const struct view_topic *t = topic_or_kept(p, e->name);
-    return t && (slice_eq_str(e->action, "delete") ? created_ms(p, t) : t->updated_ms) > since_ms;
+    return t && (slice_eq_str(e->action, "delete") ? waiting_topic_created_ms(p, t)
+                                                   : t->updated_ms) > since_ms;
 }
 
 /* Describes how the plan differs from what was shown; NULL if it does not. */
@@ -258,7 +147,7 @@ static const char *difference(struct plan *p, const struct view_change *v)
     struct effect_list now = effect_of(p);
     for (size_t i = 0; i < now.n; i++) {
         const struct effect_item *e = &now.item[i];
-        if (v->has_terms ? !was_shown(p, v, e->digest) : is_newer(p, e, v->created_ms))
+        if (v->has_terms ? !waiting_was_shown(p, v, e->digest) : is_newer(p, e, v->created_ms))
             return arena_printf(&p->arena, "this is new or differs: %s", effect_text(p, e));
     }
     if (p->not_shown)
@@ -291,10 +180,16 @@ static bool may_wait(struct plan *p)
         outcome_set(p->out, ERR_DENIED, "change.other-person",
                     "%.*s does not count as a second person for this change, because %s",
                     SLICE_FMT(r->consent.principal), p->no_second);
+    else if (r->consent.change && slice_eq(r->consent.principal, r->principal))
+        outcome_set(p->out, ERR_DENIED, "change.other-person",
+                    "%.*s cannot approve this: it needs an authorized person other than %.*s, and "
+                    "waits until %s approves it. %.*s",
+                    SLICE_FMT(r->principal), SLICE_FMT(r->principal), waiting_approvers(p),
+                    SLICE_FMT(bytes_slice(&p->waits)));
     else if (r->consent.change)
         outcome_set(p->out, ERR_DENIED, "change.other-person",
-                    "%.*s cannot approve this: it needs an authorized person other than %.*s. %.*s",
-                    SLICE_FMT(r->consent.principal), SLICE_FMT(r->principal),
+                    "%.*s cannot approve what remains: it waits until %s approves it. %.*s",
+                    SLICE_FMT(r->consent.principal), waiting_approvers(p),
                     SLICE_FMT(bytes_slice(&p->waits)));
     else if (!r->call.n)
         outcome_set(
@@ -314,7 +209,7 @@ static void name_others(struct plan *p, const struct effect_list *effect)
     size_t others = 0;
     for (size_t i = 0; i < effect->n; i++) {
         const struct effect_item *e = &effect->item[i];
-        if (!marks_have(&p->marks, MARK_NAMED, title_of(p, e->kind, e->name)) &&
+        if (!marks_have(&p->marks, MARK_NAMED, waiting_title(p, e->kind, e->name)) &&
             others++ < OTHERS_NAMED_MAX)
             bytes_printf(&p->waits, "\nalso: %s", effect_text(p, e));
     }
@@ -326,7 +221,7 @@ static struct slice grantee_digest(struct plan *p, struct slice principal)
 {
     struct bytes text = {0};
     bytes_printf(&text, "grantee %.*s", SLICE_FMT(principal));
-    return digest_text(p, &text);
+    return waiting_digest(p, &text);
 }
 
 static struct name_list grantees_of(const struct document *d)
@@ -354,13 +249,77 @@ static void note_grantees(struct plan *p, const struct effect_list *effect)
     }
 }
 
+static bool is_for_team(const struct document *d, struct slice team, struct slice principal)
+{
+    return d->kind == DOCUMENT_GRANT      ? name_list_has(d->grant.principals, principal)
+           : d->kind == DOCUMENT_TOPIC    ? slice_eq(d->topic.team, team)
+           : d->kind == DOCUMENT_PRODUCER ? slice_eq(d->producer.team, team)
+           : d->kind == DOCUMENT_WEBHOOK  ? slice_eq(d->webhook.team, team)
+                                          : d->kind == DOCUMENT_TEAM && slice_eq(d->name, team);
+}
+
+static bool is_all_for_team(struct plan *p, const struct effect_list *effect, struct slice team)
+{
+    struct slice principal = slice_str(arena_printf(&p->arena, "team:%.*s", SLICE_FMT(team)));
+    for (size_t i = 0; i < effect->n; i++) {
+        const struct request_document *d =
+            plan_document(p, effect->item[i].kind, effect->item[i].name);
+        if (!d || !is_for_team(d->document, team, principal))
+            return false;
+    }
+    return effect->n > 0;
+}
+
+/* Its members may follow the change. They must not learn what the requester does for another team,
+ * or as an administrator. */
+static struct slice requesting_team(struct plan *p, const struct effect_list *effect)
+{
+    const struct access_rules *rules = p->v->access;
+    struct slice team = plan_token_team(p), who = p->r->principal;
+    if (team.n > 0 || !p->r->owner_checked)
+        return team;
+    if (access_team(rules, who, 1).n == 0)
+        return access_team(rules, who, 0);
+    for (size_t i = 0; (team = access_team(rules, who, i)).n > 0; i++)
+        if (is_all_for_team(p, effect, team))
+            break;
+    return team;
+}
+
+/* As plan.changes, but an approver also sees how the schemas and rules of contracts differ. */
+static void write_changes(struct plan *p, const struct effect_list *effect, struct bytes *out)
+{
+    struct json_writer w;
+    json_writer_init(&w, out);
+    json_begin_array(&w);
+    for (const struct effect_item *e = effect->item; e < effect->item + effect->n; e++) {
+        const struct request_document *d = plan_document(p, e->kind, e->name);
+        const struct view_topic *t = view_topic_live(p->v, e->name);
+        if (e->kind != DOCUMENT_TOPIC || !d || !t || !t->contract || e->values.n == 0 ||
+            !view_allows(p->v, FEATURE_AUTHORS)) {
+            json_put_raw(&w, e->json);
+            continue;
+        }
+        json_begin_object(&w);
+        json_member_string(&w, "action", e->action);
+        json_member_cstr(&w, "kind", document_kind_name(e->kind));
+        json_member_string(&w, "name", e->name);
+        plan_write_readable_fields(p, &w, parsed_document(p->apply->parsed, t, &p->arena),
+                                   d->document);
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+}
+
 /* The cell CHANGE_KIND, as changes.h describes it. `stored` is NULL for a new change. */
 static struct slice terms_of(struct plan *p, const struct effect_list *effect,
                              const struct view_change *stored)
 {
     struct bytes text = {0};
     note_grantees(p, effect);
-    bytes_printf(&text, "%s%s\n", p->action, open_teams(p));
+    bytes_add_str(&text, stored && stored->requests_access ? CHANGE_ACCESS_REQUEST : p->action);
+    waiting_write_teams(p, requesting_team(p, effect), &text);
+    bytes_add_u8(&text, '\n');
     if (stored)
         bytes_add_slice(&text, stored->credential);
     else
@@ -368,26 +327,13 @@ static struct slice terms_of(struct plan *p, const struct effect_list *effect,
     bytes_add_u8(&text, '\n');
     for (size_t i = 0; i < effect->n; i++)
         bytes_add_slice(&text, effect->item[i].digest);
-    bytes_printf(&text, "\n%.*s\n[%.*s]", SLICE_FMT(bytes_slice(&p->needs)),
-                 SLICE_FMT(bytes_slice(&p->changes)));
+    bytes_printf(&text, "\n%.*s\n", SLICE_FMT(bytes_slice(&p->needs)));
+    write_changes(p, effect, &text);
     if (p->marks.access.n && view_allows(p->v, FEATURE_AUTHORS))
         bytes_printf(&text, "\n%.*s", SLICE_FMT(p->marks.access));
     struct slice terms = arena_copy(&p->arena, bytes_slice(&text));
     bytes_free(&text);
     return terms;
-}
-
-static const char *approvers_text(struct plan *p)
-{
-    enum { NAMED_MAX_BYTES = 100 };
-    const char *teams = open_teams(p);
-    if (teams[0] == '\0')
-        return "someone else";
-    if (!strchr(teams + 1, ' '))
-        return arena_printf(&p->arena, "the team%s", teams);
-    return strlen(teams) > NAMED_MAX_BYTES
-               ? "each affected team"
-               : arena_printf(&p->arena, "each affected team (%s)", teams + 1);
 }
 
 /* Replaces the plan's facts and response with the row of a pending change. `rev` is 0 for a new
@@ -398,13 +344,13 @@ static void store_change(struct plan *p, struct row *row, uint64_t rev)
     size_t part_bytes = p->facts.part_bytes;
     facts_free(&p->facts);
     p->facts = (struct facts){.part_bytes = part_bytes};
-    row->cell[CHANGE_TEAM].b = p->waits_team.n ? p->waits_team : SLICE_LIT("");
     facts_put(&p->facts, row, rev);
     bytes_clear(&p->changes);
     bytes_clear(&p->same);
     bytes_clear(&p->impact);
     bytes_clear(&p->weaknesses);
     p->marks.access = SLICE_NULL;
+    plan_audit_discard(p);
     omissions_free(&p->omitted);
     bytes_clear(&p->detail);
     bytes_clear(&p->body);
@@ -421,14 +367,21 @@ static void store_change(struct plan *p, struct row *row, uint64_t rev)
     p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, p->waiting_change));
 }
 
-static void tell_pending(struct plan *p, int64_t id)
+/* The cell CHANGE_TEAM. A team that cannot decide alone is among view_change.teams instead. */
+static struct slice deciding_team(const struct plan *p)
+{
+    bool is_listed = p->marks.needs_administrator && view_allows(p->v, FEATURE_AUTHORS);
+    return p->waits_team.n > 0 && !is_listed ? p->waits_team : SLICE_LIT("");
+}
+
+static void tell_pending(struct plan *p, int64_t id, const char *approvers)
 {
     const char *note = p->marks.pending_note;
     p->action = "change.ask";
     p->message = arena_printf(&p->arena,
                               "nothing has changed yet: this is pending as change %" PRId64
                               " until %s approves it (writ change accept %" PRId64 ")%s%s",
-                              id, approvers_text(p), id, note ? "; " : "", note ? note : "");
+                              id, approvers, id, note ? "; " : "", note ? note : "");
 }
 
 /* Discards the plan's facts and stores only the pending change. */
@@ -443,6 +396,7 @@ static void put_change(struct plan *p)
     row.cell[CHANGE_ID].i = id;
     row.cell[CHANGE_KIND].b = terms_of(p, &effect, NULL);
     row.cell[CHANGE_PRINCIPAL].b = p->r->principal;
+    row.cell[CHANGE_TEAM].b = deciding_team(p);
     row.cell[CHANGE_CREATED].i = p->r->now_ms;
     row.cell[CHANGE_EXPIRES].i = p->r->now_ms + LIFETIME_MS;
     row.cell[CHANGE_REQUEST].b = p->r->call;
@@ -450,14 +404,7 @@ static void put_change(struct plan *p)
     store_change(p, &row, 0);
     next = meta_row(META_KEY_NEXT_CHANGE_ID, id + 1, SLICE_LIT(""));
     facts_put(&p->facts, &next, rev);
-    tell_pending(p, id);
-}
-
-static void take_away(struct plan *p, const struct view_change *v)
-{
-    struct row row = row_new(TABLE_CHANGE);
-    row.cell[CHANGE_ID].i = v->id;
-    facts_delete(&p->facts, &row, v->rev);
+    tell_pending(p, id, waiting_approvers(p));
 }
 
 /* The change that is being approved, if it still has the effect that was shown. Otherwise NULL,
@@ -474,7 +421,8 @@ static const struct view_change *approved_change(struct plan *p)
     /* This holds even if it no longer needs approval. */
     if (!c->may_all && !view_change_asks(p->v, v, c->principal)) {
         outcome_set(p->out, ERR_DENIED, "change.other-person",
-                    "%.*s is not an approver of change %d", SLICE_FMT(c->principal), c->change);
+                    "%.*s is not an approver of change %d, which waits until %s approves it",
+                    SLICE_FMT(c->principal), c->change, waiting_approvers_of(p, v));
         return NULL;
     }
     const char *differs = difference(p, v);
@@ -503,7 +451,9 @@ static void end_change(struct plan *p)
     const struct view_change *v = approved_change(p);
     if (!v)
         return;
-    take_away(p, v);
+    waiting_end(p, v,
+                arena_printf(&p->arena, "%.*s approved it, and it was applied",
+                             SLICE_FMT(p->r->consent.principal)));
     audit_approver(p);
 }
 
@@ -518,19 +468,21 @@ static void advance_change(struct plan *p)
     row.cell[CHANGE_ID].i = v->id;
     row.cell[CHANGE_KIND].b = terms_of(p, &effect, v);
     row.cell[CHANGE_PRINCIPAL].b = v->principal;
+    row.cell[CHANGE_TEAM].b = deciding_team(p);
     row.cell[CHANGE_CREATED].i = v->created_ms;
     row.cell[CHANGE_EXPIRES].i = v->expires_ms;
     row.cell[CHANGE_REQUEST].b = v->call;
     row.cell[CHANGE_SUMMARY].b =
-        slice_str(arena_printf(&p->arena, "%.*s\napproved by %.*s", SLICE_FMT(v->summary),
-                               SLICE_FMT(p->r->consent.principal)));
+        slice_str(arena_printf(&p->arena, "%.*s\n" WAITING_APPROVED_BY "%.*s",
+                               SLICE_FMT(v->summary), SLICE_FMT(p->r->consent.principal)));
     store_change(p, &row, v->rev);
     audit_approver(p);
+    bytes_clear(&p->marks.approvers); /* the others have records of their own */
     p->action = "change.approve";
     p->message = arena_printf(&p->arena,
                               "your approval is recorded: change %d stays pending until %s "
                               "approves it",
-                              v->id, approvers_text(p));
+                              v->id, waiting_approvers(p));
 }
 
 /* --- safeguards.changes --- */
@@ -598,9 +550,8 @@ static void repeat_change(struct plan *p, const struct view_change *v)
     bool found = get_change_row(p, v, &row);
     ASSERT(found);
     row.cell[CHANGE_REQUEST].b = p->r->call;
-    p->waits_team = v->team;
     store_change(p, &row, v->rev);
-    tell_pending(p, v->id);
+    tell_pending(p, v->id, v->teams.n > 0 ? waiting_approvers_of(p, v) : waiting_approvers(p));
 }
 
 static void withdraw_superseded(struct plan *p, const struct view_change *except)
@@ -610,16 +561,52 @@ static void withdraw_superseded(struct plan *p, const struct view_change *except
         if (v == except || !is_superseded(p, v))
             continue;
         const struct effect_item *first = stored_effect(p, v).item;
-        take_away(p, v);
+        waiting_drop(p, v, "a later request replaced it");
         plan_impact(p, IMPACT_CHANGE_WITHDRAWN, first->kind, first->name, -1,
                     "your pending change %d is withdrawn, because this request replaces it", v->id);
     }
 }
 
+static bool has_update(const struct effect_list *list, const struct effect_item *e)
+{
+    for (const struct effect_item *k = list->item; k < list->item + list->n; k++)
+        if (k->kind == e->kind && slice_eq(k->name, e->name) && slice_eq(k->values, e->values))
+            return true;
+    return false;
+}
+
+/* A job that applies the same files again lacks the guards that a person has accepted. */
+static void report_pending_update(struct plan *p)
+{
+    struct effect_list now = {0};
+    p->marks.pending_note = NULL;
+    for (size_t i = 0; !p->r->consent.change && i < view_changes_n(p->v); i++) {
+        const struct view_change *v = view_change_at(p->v, i);
+        if (v->requests_access || (!slice_eq(v->principal, p->r->principal) &&
+                                   !plan_is_member(p, v->own_team, p->r->principal)))
+            continue;
+        now = now.item ? now : effect_of(p);
+        struct effect_list shown = stored_effect(p, v);
+        const struct effect_item *e = shown.item;
+        while (e < shown.item + shown.n && e->values.n == 0)
+            e++;
+        if (e == shown.item + shown.n || !has_update(&now, e))
+            continue;
+        p->marks.pending_note = arena_printf(
+            &p->arena, "this update is already pending as change %d, until %s approves it", v->id,
+            waiting_approvers_of(p, v));
+        plan_notice(p, NOTICE_CHANGE_PENDING, document_kind_name(e->kind), e->name,
+                    p->marks.pending_note,
+                    arena_printf(&p->arena, "see writ change show %d", v->id));
+    }
+}
+
 bool waiting_settle(struct plan *p)
 {
-    if (p->out->violations.n)
+    if (p->out->violations.n) {
+        report_pending_update(p);
         return true;
+    }
     const struct view_change *same = repeated_change(p);
     if (p->r->dry_run) {
         withdraw_superseded(p, same);
@@ -627,7 +614,7 @@ bool waiting_settle(struct plan *p)
     }
     if (same)
         repeat_change(p, same);
-    else if (p->waits.n && p->marks.collects_approvals && p->marks.approval_advances)
+    else if (p->waits.n && waiting_collects(p) && p->marks.approval_advances)
         advance_change(p);
     else if (p->waits.n && may_wait(p))
         put_change(p);
@@ -637,12 +624,12 @@ bool waiting_settle(struct plan *p)
     return p->out->code == ERR_OK;
 }
 
-/* --- withdrawal, rejection and expiry --- */
+/* --- withdrawal --- */
 
 static void withdraw_once(struct plan *p, const struct view_change *v)
 {
     if (marks_add(&p->marks, MARK_NAMED, slice_str(arena_printf(&p->arena, "Change %d", v->id))))
-        take_away(p, v);
+        waiting_drop(p, v, "it ended with a password, user or team that it depended on");
 }
 
 void waiting_withdraw(struct plan *p, struct slice user)
@@ -668,27 +655,4 @@ void waiting_withdraw_naming(struct plan *p, struct slice principal)
                             "the pending change %d, which names it, is withdrawn", v->id);
         }
     }
-}
-
-/* Allowed for the requester, the approving team and administrators. */
-void decide_change_refuse(struct plan *p)
-{
-    const struct view_change *v = view_change_by_id(p->v, p->r->change.id);
-    p->action = "change.refuse";
-    if (!v) {
-        outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "there is no change %d",
-                    p->r->change.id);
-        return;
-    }
-    if (!slice_eq(v->principal, p->r->principal) && !view_change_asks(p->v, v, p->r->principal))
-        plan_owner(p, -1, v->team);
-    take_away(p, v);
-    p->target = slice_str(arena_printf(&p->arena, "Change/%d", v->id));
-}
-
-void changes_expire(struct plan *p)
-{
-    for (size_t i = 0; i < view_changes_n(p->v); i++)
-        if (view_change_at(p->v, i)->expires_ms <= p->r->now_ms)
-            take_away(p, view_change_at(p->v, i));
 }

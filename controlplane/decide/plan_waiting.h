@@ -14,8 +14,8 @@ struct need {
     const char *what;
     const char *shown; /* replaces `what` if that has hidden names; may be NULL */
     bool strict;       /* deletion.approval: independent */
-    /* If a change has such a need, it collects the approvals of several teams one by one. Otherwise
-     * one person must be able to approve all of it. */
+    /* Before FEATURE_AUTHORS, only a change with such a need collects the approvals of several
+     * teams one by one. */
     bool is_collected;
 };
 void waiting_need(struct plan *p, const struct need *n);

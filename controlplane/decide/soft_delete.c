@@ -255,7 +255,9 @@ void decide_undelete(struct plan *p)
     }
     if (!object_store_is_not(p, t) || !stays_masked(p, t) || !stays_denied(p, t))
         return;
-    if (!view_is_derived(t) &&
+    /* A team can undo its own deletion, also under a prefix that another team owns. */
+    bool undoes = t->contract && plan_is_member(p, t->contract->team, view_topic_kept_by(t));
+    if (!view_is_derived(t) && !undoes &&
         !prefix_allows_topic(p, p->r->name, t->contract ? t->contract->team : SLICE_NULL))
         return;
     if (t->contract || t->is_retained)

@@ -1,6 +1,7 @@
 /* The audit log's file: written, cut, verified, searched. */
 #include "auditstore/auditlog.h"
 
+#include "audit/effects.h"
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/log.h"
@@ -357,7 +358,7 @@ static bool is_about(const struct json_doc *doc, uint32_t i, struct slice kind, 
 static bool has_target(const struct json_doc *doc, struct slice want, struct arena *arena)
 {
     static const char *const lists[] = {"changes", "impact"};
-    if (has_text(doc, "target", want))
+    if (has_text(doc, "target", want) || audit_concerns(doc, want, arena))
         return true;
     uint32_t own = json_get(doc, 0, "target"), detail = json_get(doc, 0, "detail");
     const uint8_t *slash = memchr(want.p, '/', want.n);
@@ -413,9 +414,16 @@ static bool by_cluster(const struct json_doc *doc)
 static bool has_principal(const struct json_doc *doc, struct slice want)
 {
     uint32_t detail = json_get(doc, 0, "detail");
-    return has_text(doc, "principal", want) ||
+    return has_text(doc, "principal", want) || audit_involves(doc, want) ||
            (json_type(doc, detail) == JSON_OBJECT &&
             json_string_is(doc, json_get(doc, detail, "registered_by"), want));
+}
+
+/* The last approval of a change has the action of the change itself. */
+static bool has_action(const struct json_doc *doc, struct slice want)
+{
+    return has_text(doc, "action", want) ||
+           (slice_eq_str(want, "change.approve") && audit_is_approval(doc));
 }
 
 /* Avoids parsing most lines in a search by ID. An ID that JSON escapes is not looked for. */
@@ -436,7 +444,7 @@ static bool matches_with_id(struct slice line, const struct auditlog_query *q, s
     arena_init(&arena, 0);
     bool ok = json_parse(&doc, line, AUDIT_JSON_LIMITS, NULL) == 0 &&
               json_type(&doc, 0) == JSON_OBJECT && has_principal(&doc, q->principal) &&
-              has_text(&doc, "action", q->action) && has_target(&doc, q->target, &arena) &&
+              has_action(&doc, q->action) && has_target(&doc, q->target, &arena) &&
               !(q->by_people && by_cluster(&doc)) && has_text(&doc, "correlation_id", id) &&
               in_time(&doc, q, &arena);
     arena_free(&arena);

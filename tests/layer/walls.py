@@ -214,7 +214,7 @@ CYCLES: dict[str, int] = {}
 TEST_FILE_IMPORTS = 228
 
 # What controlplane/bodies replaces. The numbers only fall: whoever removes some lowers them.
-UNTYPED_BODIES = {"uses of cJSON": 1137, "hand-written schemas": 191}
+UNTYPED_BODIES = {"uses of cJSON": 1132, "hand-written schemas": 191}
 
 # Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
 # Plans and the two routes that explain permissions describe clearance, but return no part of a record.

@@ -48,15 +48,22 @@ const struct team *team_with_prefix(const struct view *v, struct slice prefix, s
                                                                           : NULL;
 }
 
-bool view_change_asks(const struct view *v, const struct view_change *c, struct slice principal)
+/* Each of the teams follows a space. */
+static bool is_in_any(const struct view *v, struct slice teams, struct slice principal)
 {
-    for (size_t from = 1, to = 1; from < c->teams.n; from = ++to) {
-        while (to < c->teams.n && c->teams.p[to] != ' ')
+    for (size_t from = 1, to = 1; from < teams.n; from = ++to) {
+        while (to < teams.n && teams.p[to] != ' ')
             to++;
-        if (view_team_has_member(v, slice_of(c->teams.p + from, to - from), principal))
+        if (view_team_has_member(v, slice_of(teams.p + from, to - from), principal))
             return true;
     }
-    return view_team_has_member(v, c->team, principal);
+    return false;
+}
+
+bool view_change_asks(const struct view *v, const struct view_change *c, struct slice principal)
+{
+    return is_in_any(v, c->teams, principal) || is_in_any(v, c->approved_teams, principal) ||
+           view_team_has_member(v, c->team, principal);
 }
 
 const struct view_document *view_group_webhook(const struct view *v, struct slice group,

@@ -3,6 +3,7 @@
 #include "access/rules.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/internal.h"
+#include "policy/access/ownership.h"
 #include "policy/replies/reply_fields.h"
 
 static bool has_prefixes(const struct viewer *s)
@@ -93,6 +94,14 @@ static bool is_of_own_team(const struct viewer *s, struct slice pattern)
     return own;
 }
 
+static bool is_reserved_for_own_team(const struct viewer *s, struct slice name)
+{
+    const struct view *v = s->caller.view;
+    const struct policy *policy = policy_owning(v->policy, v->policies_n, name);
+    return policy && viewer_is_member(s, policy->owner);
+}
+
+/* A team also sees what is given on its future topics. */
 bool viewer_sees_pattern(struct viewer *s, enum access_resource resource, struct slice pattern)
 {
     struct slice stem = pattern_stem(pattern);
@@ -102,7 +111,10 @@ bool viewer_sees_pattern(struct viewer *s, enum access_resource resource, struct
         return pattern_is_prefix(pattern) && begins_token_prefix(s, stem);
     if (resource != ACCESS_TOPIC)
         return is_of_own_team(s, pattern);
-    return pattern_is_prefix(pattern) && count_topics(s, stem).visible > 0;
+    if (!pattern_is_prefix(pattern))
+        return !view_topic_live(s->caller.view, stem) && is_reserved_for_own_team(s, stem);
+    struct topic_count n = count_topics(s, stem);
+    return n.visible > 0 || (n.all == 0 && is_reserved_for_own_team(s, stem));
 }
 
 static size_t count_visible(struct viewer *s, enum access_resource resource,

@@ -2,6 +2,7 @@
  * chain, which is also possible without a node. */
 #include "audit/lines.h"
 #include "base/codec.h"
+#include "cli/access/audit_notes.h"
 #include "cli/internal.h"
 #include "policy/plan_code.h"
 
@@ -208,14 +209,15 @@ static void decorate(cJSON *item)
     cJSON_AddStringToObject(item, "why", why);
 }
 
-static void print_table(const struct bytes *items, size_t columns_n)
+static void print_table(const struct cli *c, const struct bytes *items, size_t columns_n)
 {
     struct bytes text = {0};
     cJSON *item;
-    bytes_printf(&text, "[%.*s]", SLICE_FMT(bytes_slice(items)));
+    audit_notes_name_people(bytes_slice(items), &text);
     cJSON *list = cJSON_ParseWithLength((const char *)text.p, text.n);
     cJSON_ArrayForEach(item, list) decorate(item);
     output_table(list, columns, columns_n);
+    audit_notes_print(c, bytes_slice(&text));
     cJSON_Delete(list);
     bytes_free(&text);
 }
@@ -310,7 +312,7 @@ static int list(struct cli *c)
             bytes_add_str(&end, "null}");
         rc = output_value(c, bytes_slice(&end));
     } else if (rc == 0 && taken > 0) {
-        print_table(&items, columns_of(&all));
+        print_table(c, &items, columns_of(&all));
         if (more)
             (void)fprintf(stderr, "There are more entries. Use --limit to show more, or --since "
                                   "and --until to narrow the range.\n");

@@ -51,7 +51,7 @@ static const struct cli_option verify_proof_options[] = {
 };
 static const struct cli_option audit_options[] = {
     {"follow", 0, NULL, "print the last 10 entries, then new ones as they arrive"},
-    {"principal", 0, "NAME", "only actions of this principal"},
+    {"principal", 0, "NAME", "only actions and approvals of this principal"},
     {"action", 0, "ACTION", "only this action, such as apply or key.revoke"},
     {"target", 0, "TARGET", "only this target, such as Topic/shop.orders"},
     {"all", 0, NULL, "include the cluster's automatic actions"},
@@ -196,9 +196,9 @@ static const struct cli_command commands[] = {
      "Each entry shows who made a change, when, from which address and for what reason. Rejected "
      "changes and failed logins are included; repeated ones appear as one line with a count.\n\n"
      "--target also finds a document that was applied together with others. A target without a "
-     "kind matches every document with that name.\n\n"
+     "kind matches every document with that name, and changes of access to that topic.\n\n"
      "  writ audit --action key.revoke\n"
-     "  writ audit --target Topic/shop.orders --since yesterday\n"
+     "  writ audit --target shop.orders --since yesterday\n"
      "  writ audit --follow\n"},
     {"audit verify", "[FILE]", 0, 1, NULL, true, true, cli_audit_verify,
      "verify the hash chain of the audit log",

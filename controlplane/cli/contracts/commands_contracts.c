@@ -20,6 +20,8 @@
 
 static const struct cli_option apply_options[] = {REASON_OPTION, CHANGE_OPTIONS, READABLE_OPTION,
                                                   END_OF_OPTIONS};
+static const struct cli_option refuse_options[] = {
+    {"reason", 0, "TEXT", "reason, which the requester sees"}, END_OF_OPTIONS};
 static const struct cli_option diff_options[] = {CHANGE_OPTIONS, END_OF_OPTIONS};
 static const struct cli_option plan_options[] = {
     CHANGE_OPTIONS,
@@ -307,8 +309,8 @@ static const struct cli_command commands[] = {
      "The change is validated again before it is applied. The person who requested it cannot "
      "approve it. The audit log records both names.\n\n"
      "  writ change accept 7\n"},
-    {"change refuse", "ID", 1, 1, NULL, true, true, cli_change_refuse, "reject a pending change",
-     "  writ change refuse 7\n"},
+    {"change refuse", "ID", 1, 1, refuse_options, true, true, cli_change_refuse,
+     "reject a pending change", "  writ change refuse 7\n"},
     {"proposal list", "", 0, 0, proposal_list_options, true, true, cli_proposal_list,
      "list schemas proposed by applications", "  writ proposal list --topic shop.orders\n"},
     {"proposal show", "ID", 1, 1, proposal_show_options, true, true, cli_proposal_show,

@@ -1,7 +1,9 @@
 /* writ change: changes that are waiting for approval. */
 #include "cli/internal.h"
 
-#include "base/json.h"
+#include "base/json_value.h"
+#include "base/json_write.h"
+#include "cli/effects.h"
 
 #include <unistd.h>
 
@@ -13,59 +15,178 @@ static void make_path(const struct cli *c, const char *more, struct bytes *path)
     bytes_add_str(path, more);
 }
 
-/* Joins the lines of each change's summary so that it fits on one table row. */
-static void join_lines(const cJSON *list)
+/* Who must still approve; empty if any second person can. */
+static const char *needs_of(const struct json_doc *doc, uint32_t change, const char *separator,
+                            struct arena *a)
 {
-    const cJSON *item;
-    cJSON_ArrayForEach(item, list)
-    {
-        char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(item, "summary"));
-        for (; text != NULL && *text != '\0'; text++)
-            *text = *text == '\n' ? ',' : *text;
+    uint32_t list = json_get(doc, change, "teams");
+    const char *teams = "";
+    if (json_type(doc, json_get(doc, change, "needs_administrator")) == JSON_TRUE)
+        return "administrator";
+    for (uint32_t i = json_first_item(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
+        teams = arena_printf(a, "%s%s%s", teams, *teams ? separator : "", json_cstr(doc, i, a));
+    return *teams ? teams : arena_strdup(a, json_get_text(doc, change, "team", a));
+}
+
+/* Joins the lines of the summary so that it fits on one table row. */
+static void write_row(const struct json_doc *doc, uint32_t change, struct arena *a,
+                      struct json_writer *w)
+{
+    static const char *const copied[] = {"id", "principal", "created_at", "expires_at"};
+    const char *separator = isatty(STDOUT_FILENO) ? "; " : ",";
+    struct slice summary = json_get_text(doc, change, "summary", a);
+    struct bytes what = {0};
+    for (size_t i = 0; i < summary.n; i++)
+        if (summary.p[i] == '\n')
+            bytes_add_str(&what, separator);
+        else
+            bytes_add_u8(&what, summary.p[i]);
+    json_begin_object(w);
+    for (size_t i = 0; i < sizeof copied / sizeof *copied; i++) {
+        uint32_t value = json_get(doc, change, copied[i]);
+        json_name(w, copied[i]);
+        json_put_raw(w, value != JSON_NONE ? json_verbatim(doc, value) : SLICE_LIT("null"));
     }
+    json_member_text(w, "needs", slice_str(needs_of(doc, change, ",", a)));
+    json_member_text(w, "what", bytes_slice(&what));
+    json_end_object(w);
+    bytes_free(&what);
+}
+
+static void print_list(struct answer *page)
+{
+    static const struct column columns[] = {
+        {"ID", "id"},     {"WHO", "principal"},    {"NEEDS", "needs"},
+        {"WHAT", "what"}, {"SINCE", "created_at"}, {"UNTIL", "expires_at"}};
+    static const struct column ended_columns[] = {
+        {"ID", "id"}, {"WHO", "principal"}, {"WHAT", "summary"}, {"OUTCOME", "outcome"}};
+    struct json_doc doc = {0};
+    struct bytes text = {0};
+    struct json_writer w;
+    uint32_t root = json_parse(&doc, bytes_slice(&page->body), NULL, NULL) == 0 ? 0 : JSON_NONE;
+    uint32_t list = json_get(&doc, root, "items");
+    json_writer_init(&w, &text);
+    json_begin_array(&w);
+    for (uint32_t i = json_first_item(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
+        write_row(&doc, i, &page->arena, &w);
+    json_end_array(&w);
+    cJSON *rows = cJSON_Parse(bytes_cstr(&text));
+    if (json_first_item(&doc, list) != JSON_NONE)
+        output_table(rows, columns, sizeof columns / sizeof columns[0]);
+    else
+        (void)printf("No changes are waiting for approval.\n");
+    if (isatty(STDOUT_FILENO) &&
+        json_first_item(&doc, json_get(&doc, root, "ended")) != JSON_NONE) {
+        (void)printf("\nNo longer pending:\n");
+        output_table(output_member(page->json, "ended"), ended_columns,
+                     sizeof ended_columns / sizeof ended_columns[0]);
+    }
+    cJSON_Delete(rows);
+    bytes_free(&text);
+    json_free(&doc);
 }
 
 int cli_change_list(struct cli *c)
 {
-    static const struct column columns[] = {
-        {"ID", "id"},        {"WHO", "principal"},    {"NEEDS", "team"},
-        {"WHAT", "summary"}, {"SINCE", "created_at"}, {"UNTIL", "expires_at"}};
-    struct bytes path = {0}, items = {0};
-    make_path(c, "", &path);
-    int rc = answer_list(c, bytes_cstr(&path), &items);
-    if (rc == 0 && c->format != CLI_TABLE) {
+    struct bytes items = {0};
+    struct answer a = {0};
+    int rc = c->format == CLI_TABLE ? answer_get(c, "GET", "/v1/changes", NULL, &a)
+                                    : answer_list(c, "/v1/changes", &items);
+    if (rc == 0 && c->format == CLI_TABLE)
+        print_list(&a);
+    else if (rc == 0)
         rc = output_value(c, bytes_slice(&items));
-    } else if (rc == 0) {
-        cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
-        if (cJSON_GetArraySize(list) == 0)
-            (void)printf("No changes are waiting for approval.\n");
-        join_lines(list);
-        if (cJSON_GetArraySize(list) > 0)
-            output_table(list, columns, sizeof columns / sizeof columns[0]);
-        cJSON_Delete(list);
-    }
+    answer_free(&a);
     bytes_free(&items);
-    bytes_free(&path);
     return rc;
 }
 
-/* Piped text stays as it was before a change had these members. */
-static void drop_access(struct bytes *body)
+/* Copies JSON without the members that release 0.6.0 did not have. `depth` is that of node i. */
+static void copy_released(const struct json_doc *doc, uint32_t i, int depth, struct bytes *out)
+{
+    enum { FIELD_DEPTH = 4 }; /* of /changes/N/fields/N */
+    bool is_object = json_type(doc, i) == JSON_OBJECT, is_first = true;
+    bytes_add_u8(out, is_object ? '{' : '[');
+    for (uint32_t k = json_first(doc, i); k != JSON_NONE; k = json_sibling(doc, i, k + is_object)) {
+        struct slice name = is_object ? json_raw(doc, k) : SLICE_NULL;
+        if ((depth == 0 && slice_starts(name, SLICE_LIT("access"))) ||
+            (depth == FIELD_DEPTH && slice_eq_str(name, "difference")))
+            continue;
+        bytes_add_str(out, is_first ? "" : ",");
+        is_first = false;
+        if (is_object)
+            bytes_printf(out, "%.*s:", SLICE_FMT(json_verbatim(doc, k)));
+        bool leads_to_field = is_object ? slice_eq_str(name, depth == 0 ? "changes" : "fields") &&
+                                              json_type(doc, k + 1) == JSON_ARRAY
+                                        : json_type(doc, k) == JSON_OBJECT;
+        if (leads_to_field && depth < FIELD_DEPTH)
+            copy_released(doc, k + is_object, depth + 1, out);
+        else
+            bytes_add_slice(out, json_verbatim(doc, k + is_object));
+    }
+    bytes_add_u8(out, is_object ? '}' : ']');
+}
+
+static int print_piped(struct cli *c, struct slice change)
 {
     struct json_doc doc = {0};
-    struct bytes rest = {0};
-    if (json_parse(&doc, bytes_slice(body), NULL, NULL) == 0 &&
-        json_get(&doc, 0, "access") != JSON_NONE) {
-        for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i + 1))
-            if (!slice_starts(json_raw(&doc, i), SLICE_LIT("access")))
-                bytes_printf(&rest, "%c%.*s:%.*s", rest.n ? ',' : '{',
-                             SLICE_FMT(json_verbatim(&doc, i)),
-                             SLICE_FMT(json_verbatim(&doc, i + 1)));
-        bytes_clear(body);
-        bytes_printf(body, "%.*s}", SLICE_FMT(bytes_slice(&rest)));
-    }
+    struct bytes text = {0};
+    if (json_parse(&doc, change, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT)
+        copy_released(&doc, 0, 0, &text);
+    int rc = output_value(c, text.n > 0 ? bytes_slice(&text) : change);
     json_free(&doc);
-    bytes_free(&rest);
+    bytes_free(&text);
+    return rc;
+}
+
+/* The lines of a plan say all about an update of a contract, and nothing about a new document. */
+static bool needs_text(const struct json_doc *doc, uint32_t document, struct arena *a)
+{
+    struct slice kind = json_get_text(doc, document, "kind", a);
+    struct slice name = json_get_text(doc, document, "name", a);
+    uint32_t list = json_get(doc, 0, "changes");
+    for (uint32_t i = json_first_item(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
+        if (json_string_is(doc, json_get(doc, i, "kind"), kind) &&
+            json_string_is(doc, json_get(doc, i, "name"), name))
+            return !slice_eq_str(kind, "Topic") ||
+                   !json_string_is(doc, json_get(doc, i, "action"), SLICE_LIT("update"));
+    return json_type(doc, list) != JSON_ARRAY;
+}
+
+static int print_request(const struct cli *c, const struct json_doc *doc, struct arena *a)
+{
+    uint32_t body = json_get(doc, 0, "body"), list = json_get(doc, body, "documents");
+    int rc = 0;
+    if (list == JSON_NONE && json_type(doc, body) == JSON_OBJECT)
+        rc = output_value(c, json_raw(doc, body));
+    for (uint32_t i = json_first_item(doc, list); rc == 0 && i != JSON_NONE;
+         i = json_sibling(doc, list, i))
+        if (needs_text(doc, i, a)) {
+            (void)printf("---\n");
+            rc = output_value(c, json_raw(doc, i));
+        }
+    return rc;
+}
+
+static int print_readable(const struct cli *c, struct answer *a)
+{
+    struct json_doc doc = {0};
+    if (json_parse(&doc, bytes_slice(&a->body), NULL, NULL) != 0) {
+        json_free(&doc);
+        return output_value(c, bytes_slice(&a->body));
+    }
+    const char *needs = needs_of(&doc, 0, ", ", &a->arena);
+    (void)printf("Change %s, requested by %s at %s, expires at %s\nNeeds: %s\n\n%s\n\n",
+                 c->argument[0], answer_text(a->json, "principal"),
+                 answer_text(a->json, "created_at"), answer_text(a->json, "expires_at"),
+                 needs[0] != '\0' ? needs : "a second person", answer_text(a->json, "summary"));
+    cli_print_changes(a);
+    cli_print_access(stdout, a);
+    (void)printf("\nRequest: %s %s (all of it with -o yaml)\n", answer_text(a->json, "method"),
+                 answer_text(a->json, "path"));
+    int rc = print_request(c, &doc, &a->arena);
+    json_free(&doc);
+    return rc;
 }
 
 int cli_change_show(struct cli *c)
@@ -75,12 +196,12 @@ int cli_change_show(struct cli *c)
     make_path(c, "", &path);
     int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
     enum cli_format asked = c->format;
-    if (rc == 0 && asked == CLI_TABLE && !isatty(STDOUT_FILENO))
-        drop_access(&a.body);
     if (asked == CLI_TABLE)
         c->format = CLI_YAML;
     if (rc == 0)
-        rc = output_value(c, bytes_slice(&a.body));
+        rc = asked != CLI_TABLE      ? output_value(c, bytes_slice(&a.body))
+             : isatty(STDOUT_FILENO) ? print_readable(c, &a)
+                                     : print_piped(c, bytes_slice(&a.body));
     c->format = asked;
     answer_free(&a);
     bytes_free(&path);

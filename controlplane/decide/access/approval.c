@@ -127,7 +127,8 @@ static void require_for_ended_deny(struct plan *p, const struct access_shift *s)
         return;
     plan_impact(p, IMPACT_NEEDS_CONSENT, c->kind, c->name, -1,
                 "it ends an administrator's deny: this change waits for an administrator");
-    p->marks.pending_note = "only an administrator can end an administrator's deny";
+    p->marks.pending_note = "only an administrator can end an administrator's deny, and every deny "
+                            "from before release 0.7.0 counts as one";
     waiting_need(p, &(struct need){.kind = c->kind, .name = c->name, .what = what});
 }
 

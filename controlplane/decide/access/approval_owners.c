@@ -9,6 +9,7 @@
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_waiting.h"
+#include "policy/access/ownership.h"
 
 struct requiring {
     struct plan *p;
@@ -42,7 +43,21 @@ static void require_team(struct requiring *a, struct slice team, const struct vi
 
 /* ---- what begins ---- */
 
-/* A topic without a contract, or a future topic (t is NULL), has no team that could approve. */
+/* The team of the topic from which one of this name would be derived, if no other team can take
+ * the name. */
+static struct slice team_of_future_topic(const struct plan *p, struct slice name)
+{
+    const struct view_resolved r = view_resolve(p->v, name);
+    const struct policy *owning = policy_owning(p->v->policy, p->v->policies_n, name);
+    const struct view_topic *of = r.is_offered ? view_topic_live(p->v, r.parent.topic) : r.of;
+    if (!of || view_topic_kept(p->v, name))
+        return SLICE_NULL;
+    struct slice team = view_topic_team(p->v, of);
+    return (owning ? slice_eq(owning->owner, team) : !r.is_offered) ? team : SLICE_NULL;
+}
+
+/* A topic without a contract, or another future topic (t is NULL), has no team that could approve.
+ */
 static void require_for_topic(struct requiring *a, struct slice pattern, const struct view_topic *t)
 {
     struct plan *p = a->p;
@@ -64,7 +79,14 @@ static void require_for_name(struct requiring *a, struct slice name)
 {
     struct plan *p = a->p;
     const struct view_topic *t = owners_next_topic(p->v, name, &(size_t){0});
-    if (!t || !owners_has_team(p, view_topic_team(p->v, t)))
+    struct slice team = t ? view_topic_team(p->v, t) : team_of_future_topic(p, name);
+    bool is_own = owners_has_team(p, team);
+    if (!is_own && !t && team.n) /* the need keeps the text that earlier releases have stored */
+        require_team(a, team, NULL,
+                     arena_printf(&p->arena, "%.*s, which no team owns", SLICE_FMT(name)),
+                     arena_printf(&p->arena, "%.*s, a future topic of the team %.*s",
+                                  SLICE_FMT(name), SLICE_FMT(team)));
+    else if (!is_own)
         require_for_topic(a, name, t);
     if (t && config_own_number(t, CONFIG_SUBJECTS_UNOWNED))
         require_team(
@@ -88,12 +110,11 @@ static bool changes_subjects(struct plan *p, const struct access_shift *s)
             !owners_has_names(p, (struct name_list){&name, 1}));
 }
 
-/* A Producer's team can add writers under a prefix that is reserved for it, even without a topic.
- */
+/* A team can give access under a prefix that is reserved for it, even without a topic. */
 static bool has_future_topics(struct plan *p, const struct access_shift *s)
 {
     return owners_has_future_topics(p, s->name, SLICE_NULL) ||
-           (s->change->kind == DOCUMENT_PRODUCER && prefix_is_own(p, s->name));
+           (s->cause == CAUSE_ALLOW && prefix_is_own(p, s->name));
 }
 
 /* Returns false if another holder could need further approvals for the same prefix. */

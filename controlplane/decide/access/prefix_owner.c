@@ -57,7 +57,11 @@ void prefix_check_contract(struct plan *p, int index, const struct contract *k,
 {
     const struct contract *was = old ? old->contract : NULL;
     const struct policy *policy = reserving(p, k->name);
-    if (policy && !slice_eq(policy->owner, k->team) && !(was && slice_eq(was->team, k->team)))
+    /* The owner of the prefix can give one of its topics away. */
+    bool may_stay =
+        was && policy &&
+        (slice_eq(was->team, k->team) || plan_is_member(p, policy->owner, p->r->principal));
+    if (policy && !slice_eq(policy->owner, k->team) && !may_stay)
         plan_violation(p, index, VIOLATION_OWNER_REQUIRED, "/team", "%s",
                        reservation_text(p, policy, k->name));
     if (!policy && !old)

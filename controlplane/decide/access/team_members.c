@@ -2,7 +2,9 @@
  * it. Under the edition, the team to which it is charged must therefore approve. */
 #include "access/rules.h"
 #include "catalogue/access/principal_teams.h"
+#include "decide/access/difference.h"
 #include "decide/decisions.h"
+#include "decide/plan_steps.h"
 #include "decide/plan_waiting.h"
 #include "policy/editions/edition.h"
 #include "policy/name_list.h"
@@ -47,8 +49,29 @@ static void wait_for_charged_teams(struct plan *p, struct principal_teams *teams
     }
 }
 
+/* A Grant's `principals` accept these forms, which suggests that `members` does too. */
+static void report_idle_member(struct plan *p, const struct team *team)
+{
+    for (size_t i = 0; i < team->members.n; i++) {
+        struct slice who = team->members.item[i];
+        if (!slice_eq_str(who, "*") && !slice_starts(who, SLICE_LIT("team:")) &&
+            !access_login_team(p->v->access, who).n)
+            continue;
+        plan_notice(p, NOTICE_MEMBER_IDLE, document_kind_name(DOCUMENT_TEAM), team->name,
+                    arena_printf(&p->arena,
+                                 "the member %.*s gets no access: members are single principals "
+                                 "other than team logins",
+                                 SLICE_FMT(who)),
+                    "list the people themselves, or give access with a Grant or Producer");
+        return;
+    }
+}
+
 void team_members_settle(struct plan *p)
 {
+    for (size_t i = 0; i < p->marks.changed_n; i++)
+        if (p->marks.changed[i].kind == DOCUMENT_TEAM && p->marks.changed[i].now)
+            report_idle_member(p, &p->marks.changed[i].now->team);
     if (!p->r->owner_checked || !edition_has(p->v->edition, EDITION_APPROVES_LISTING) ||
         p->out->code != ERR_OK || p->out->violations.n > 0)
         return;

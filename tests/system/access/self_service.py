@@ -57,9 +57,9 @@ def test_a_prefix_has_an_owner() -> None:
         apply(n, "bob", topic("shopping", "billing"), topic("shop.old", "billing", mode="quarantine"))
         apply(n, "sam", topic("shop.orders", "shop"))
         apply(n, "ada", topic("shop.lent", "billing"))
-        assert reserved in refusal(n, "both", topic("shop.orders", "billing"))
+        assert reserved in refusal(n, "both", topic("shop.new", "billing"))
         apply(n, "both", topic("shop.lent", "shop"))
-        assert send(n, "bob", "DELETE", "/v1/topics/shop.gone?accept=loses-records")[0] == 204
+        assert send(n, "ada", "DELETE", "/v1/topics/shop.gone?accept=loses-records")[0] == 204
         assert reserved in send(n, "bob", "POST", "/v1/topics/shop.gone/undelete")[1]["detail"]
         assert send(n, "ada", "POST", "/v1/topics/shop.gone/undelete")[0] == 200
 

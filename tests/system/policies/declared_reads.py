@@ -156,7 +156,7 @@ def test_each_team_approves() -> None:
         assert send(n, "stu", "GET", f"/v1/changes/{change}")[1]["teams"] == ["payments", "stock"]
         assert (accept(n, "sam", change), accept(n, "ada", change)) == ("change.other-person", "change.unknown")
         assert accept(n, "stu", change) == "change.waits" and "total" in fields_now(n)
-        assert accept(n, "stu", change) == "change.unknown"
+        assert accept(n, "stu", change) == "change.other-person"
         assert accept(n, "pam", change) == "done" and "sum" in fields_now(n)
         audit = json.dumps(n.http("GET", "/v1/audit")[1])
         assert all(text in audit for text in ("change.approve", '"accepted_by": "stu"', '"accepted_by": "pam"', "reads.broken"))

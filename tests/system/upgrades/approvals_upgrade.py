@@ -46,6 +46,21 @@ def test_changes_stay_pending_and_denies_get_their_authors() -> None:
 
 
 @needs("0.6.0")
+def test_teams_approve_their_parts_only_after_the_upgrade() -> None:
+    with Upgraded(3, "0.6.0") as c:
+        set_up(c, "ada sam bob eve", admins("ada"), team("shop", "sam"), team("billing", "bob"), team("hr", "eve"),
+               topic("shop.a", "shop"))
+        changes = [request(c, "eve", grant("before", "app", groups=["billing-x"]))]
+        for upgraded in 1, 2:
+            c.restart(upgraded)
+        changes.append(request(c, "eve", grant("during", "other", groups=["billing-x"])))
+        assert [accept(c, "sam", change) for change in changes] == ["change.other-person"] * 2
+        c.restart(3)
+        node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
+        assert [accept(c, who, change) for change in changes for who in ("sam", "bob")] == ["change.waits", "done"] * 2
+
+
+@needs("0.6.0")
 def test_an_earlier_request_keeps_its_groups() -> None:
     def requested(who: str) -> dict[str, Any]:
         return {"kind": "Grant", "name": f"access.{who}", "principals": [who], "role": "consumer", "topics": ["shop.a"],

@@ -43,7 +43,14 @@ export const WAITING_COLUMNS: Column<WaitingChange>[] = [
     ),
   },
   { id: "principal", label: "Requested by", width: "20%", cell: (change) => <Text>{change.principal}</Text> },
-  { id: "team", label: "Approving team", optional: true, cell: (change) => <Text>{change.team}</Text> },
+  {
+    id: "team",
+    label: "Approving team",
+    optional: true,
+    cell: ({ needs_administrator, teams, team }) => (
+      <Text>{needs_administrator ? "administrator" : (teams?.join(", ") ?? team)}</Text>
+    ),
+  },
   {
     id: "since",
     label: "Requested",

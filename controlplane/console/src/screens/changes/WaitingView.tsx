@@ -26,6 +26,7 @@ export interface WaitingChange extends AccessDifference {
   team: string | null;
   /** All teams that must still approve, if there are several. */
   teams?: string[];
+  needs_administrator?: boolean;
   summary: string;
   created_at: string;
   expires_at: string;
@@ -68,7 +69,8 @@ function WaitingImpact({ change, request }: { change: WaitingChange; request: Js
   );
 }
 
-function approverOf({ team, teams = [] }: WaitingChange): string {
+function approverOf({ team, teams = [], needs_administrator }: WaitingChange): string {
+  if (needs_administrator) return "An administrator";
   if (teams.length > 1) return `A member of each of the teams ${teams.join(", ")}`;
   return team ? `A member of the team ${team}` : "Another person with the permission";
 }

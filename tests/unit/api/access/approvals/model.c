@@ -158,7 +158,8 @@ static void check_members(struct review *r, enum person p)
                     person_names[p], team_names[t]);
 }
 
-/* An access request is for the groups of the requester's teams, also after further teams appear. */
+/* An access request is for the groups of the requester's teams, also after further teams appear.
+ * One that release 0.6.0 has granted keeps its groups. */
 static void check_requested_groups(struct review *r)
 {
     for (size_t t = 0; t < TEAMS; t++) {
@@ -171,6 +172,7 @@ static void check_requested_groups(struct review *r)
             q.name = slice_str(group_names[g]);
             access_decide(&q, &answer);
             if (answer.allowed && slice_starts(answer.rule, SLICE_LIT("access.")) &&
+                !map_get(&r->m->earlier_grants, answer.rule) &&
                 company_team_named(q.view, q.name) != t && !r->m->violation[0])
                 (void)snprintf(r->m->violation, sizeof r->m->violation,
                                "an access request of %s covers the group %s", team_names[t],
@@ -379,6 +381,7 @@ static void note_authors(struct model *m, const struct view *v, const struct dee
         const struct document *was = document_in(&m->before, d);
         if (is_unchanged(m->before.view, v, d))
             continue;
+        set_name(m, &m->earlier_grants, d->name, v->level < VIEW_LEVEL_SEVENTH);
         bool stays = was && was->grant.deny && map_get(&m->administrators_denies, d->name);
         set_name(m, &m->administrators_denies, d->name,
                  stays || deed->requester.person == ADA || v->level < VIEW_LEVEL_SEVENTH);
@@ -440,5 +443,6 @@ void model_close(struct model *m)
     view_unref(m->after.view);
     map_free(&m->administrators_denies);
     map_free(&m->vouched_webhooks);
+    map_free(&m->earlier_grants);
     arena_free(&m->arena);
 }

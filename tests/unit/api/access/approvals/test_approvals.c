@@ -1,5 +1,6 @@
 /* Members, logins and teams' tokens make random changes and approve each other's. The model must
- * find no gain of access without its approval, and no change that waits without a reason.
+ * find no gain of access without its approval, and no change that waits without a reason. The
+ * teams that a change names must be able to approve it.
  *
  *   test_api_approvals [FIRST_SEED COUNT [trace]] */
 #include "drafts.h"
@@ -21,7 +22,7 @@
 enum { STEPS = 150, CHANGES_MAX = 4 * STEPS, GATE_SEEDS = 12, PLANT_SEEDS_MAX = 200 };
 
 struct totals {
-    unsigned applied, approved, refused;
+    unsigned applied, approved, refused, in_parts;
 };
 
 struct history {
@@ -29,7 +30,8 @@ struct history {
     struct model model;
     uint64_t random;
     struct arena arena;
-    struct deed pending[CHANGES_MAX + 1]; /* by the change's number */
+    struct deed pending[CHANGES_MAX + 1];           /* by the change's number */
+    unsigned approved_for[CHANGES_MAX + 1][PEOPLE]; /* the teams for which each has approved it */
     bool traces;
     struct totals totals;
 };
@@ -73,17 +75,23 @@ static bool check(struct history *h, const struct deed *deed)
     return has_changed;
 }
 
-/* Anyone may try. Only a person's approval counts, and only for that person's teams. */
-static void approve(struct history *h, int32_t id, struct actor who, bool is_fresh)
+/* Anyone may try. Only a person's approval counts, and only for the teams in which that person was
+ * then and is still. */
+static struct call_result approve(struct history *h, int32_t id, struct actor who, bool is_fresh)
 {
     struct deed *deed = &h->pending[id];
     unsigned authority = who.token == NO_TEAM ? model_authority(&h->model, who) : 0;
     struct call_result reply =
         call(h, who, arena_printf(&h->arena, "POST /v1/changes/%d/accept", id), "{}");
     if ((reply.status < 300 || reply.pending == id) && who.person != deed->requester.person)
-        deed->approvers |= authority;
+        h->approved_for[id][who.person] |= authority;
+    deed->approvers = 0;
+    for (enum person p = 0; p < PEOPLE; p++)
+        deed->approvers |=
+            h->approved_for[id][p] & model_authority(&h->model, (struct actor){p, NO_TEAM});
     deed->has_waited = is_fresh;
     h->totals.approved += check(h, deed);
+    return reply;
 }
 
 static bool is_pending(const struct history *h, int32_t id)
@@ -94,13 +102,45 @@ static bool is_pending(const struct history *h, int32_t id)
     return found && !has_failed(h);
 }
 
+static bool lists_team(struct history *h, const struct view_change *c, size_t team)
+{
+    return slice_eq_str(c->team, team_names[team]) ||
+           strstr(arena_printf(&h->arena, "%.*s ", SLICE_FMT(c->teams)),
+                  arena_printf(&h->arena, " %s ", team_names[team]));
+}
+
+/* For a change that has just been requested. Its teams suffice unless it says otherwise. */
+static void approve_as_listed(struct history *h, int32_t id)
+{
+    const struct view *v = catalogue_view(h->company.catalogue);
+    const struct view_change *c = view_change_by_id(v, id);
+    unsigned approvals = 0;
+    for (size_t t = 0; v->level >= VIEW_LEVEL_SEVENTH && t < TEAMS && is_pending(h, id); t++) {
+        if (!lists_team(h, c, t))
+            continue;
+        struct actor witness = {(enum person)(FIRST_WITNESS + t), NO_TEAM};
+        bool has_approved = h->approved_for[id][witness.person] != 0;
+        struct call_result reply = approve(h, id, witness, true);
+        if (reply.status >= 300 && reply.pending != id && !has_approved)
+            (void)snprintf(h->model.violation, sizeof h->model.violation,
+                           "the team %s cannot approve its part", team_names[t]);
+        approvals++;
+    }
+    if (v->level >= VIEW_LEVEL_SEVENTH && !has_failed(h) &&
+        is_pending(h, id) != c->needs_administrator)
+        (void)snprintf(h->model.violation, sizeof h->model.violation,
+                       "a change is wrong about its need for an administrator");
+    h->totals.in_parts += approvals > 1 && !is_pending(h, id);
+    view_unref(v);
+}
+
 /* Most changes are decided at once, so that the model sees what the waiting was for. */
 static void decide_change(struct history *h, int32_t id, bool is_fresh)
 {
     for (int i = 0; i < 5 && is_pending(h, id); i++)
-        approve(h, id, pick_actor(h), is_fresh);
+        (void)approve(h, id, pick_actor(h), is_fresh);
     if (is_pending(h, id) && pick(h, 4) > 0)
-        approve(h, id, (struct actor){ADA, NO_TEAM}, is_fresh);
+        (void)approve(h, id, (struct actor){ADA, NO_TEAM}, is_fresh);
     if (is_pending(h, id))
         (void)call(h, (struct actor){ADA, NO_TEAM},
                    arena_printf(&h->arena, "POST /v1/changes/%d/refuse", id), "{}");
@@ -113,9 +153,13 @@ static void follow(struct history *h, struct deed deed, struct call_result reply
     if (!reply.pending)
         return;
     assert_true(reply.pending <= CHANGES_MAX);
-    deed.approvers = h->pending[reply.pending].approvers; /* a repeated request keeps them */
-    h->pending[reply.pending] = deed;
-    if (pick(h, 5) > 0)
+    h->pending[reply.pending] = deed; /* a repeated request keeps its approvals */
+    size_t how = pick(h, 10);
+    if (how == 0) /* this approval can become stale */
+        (void)approve(h, reply.pending, pick_actor(h), true);
+    if (how > 5 && !has_failed(h))
+        approve_as_listed(h, reply.pending);
+    if (how > 1)
         decide_change(h, reply.pending, true);
 }
 
@@ -331,8 +375,8 @@ static unsigned play_seeds(uint64_t first, uint64_t count, bool traces, struct t
                          (unsigned long long)seed);
         failed += *violation != '\0';
     }
-    (void)printf("%u changes applied, %u of them after an approval; %u refused\n", totals->applied,
-                 totals->approved, totals->refused);
+    (void)printf("%u changes applied, %u of them after an approval, %u after several; %u refused\n",
+                 totals->applied, totals->approved, totals->in_parts, totals->refused);
     return failed;
 }
 
@@ -342,6 +386,7 @@ static void test_every_gain_is_approved(void **state)
     struct totals totals = {0};
     assert_int_equal(play_seeds(1, GATE_SEEDS, false, &totals), 0);
     assert_true(totals.approved > GATE_SEEDS * 5 && totals.applied > 2 * totals.approved);
+    assert_true(totals.in_parts > 0);
 }
 
 /* `seed` has found it before. If a change alters what that plays, the search continues. */
@@ -360,8 +405,8 @@ static void expect_found(enum plant plant, uint64_t seed, const char *text)
 static void test_planted_bugs_are_found(void **state)
 {
     (void)state;
-    expect_found(PLANT_DENY_ENDS, 3, "an administrator's deny ends");
-    expect_found(PLANT_NEW_TOPIC, 14, "a webhook delivers personal data");
+    expect_found(PLANT_DENY_ENDS, 6, "an administrator's deny ends");
+    expect_found(PLANT_NEW_TOPIC, 17, "a webhook delivers personal data");
     expect_found(PLANT_FURTHER_WRITER, 1, "a gain");
 }
 

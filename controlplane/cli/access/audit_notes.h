@@ -1,0 +1,14 @@
+/* What writ audit adds to its table: who has approved a change, and whose access it has changed.
+ * Piped rows stay as they are. */
+#ifndef CLI_ACCESS_AUDIT_NOTES_H
+#define CLI_ACCESS_AUDIT_NOTES_H
+
+#include "cli/internal.h"
+
+/* Writes the entries, which are separated by commas, as an array. On a terminal, their "principal"
+ * also names the token and the approvers. */
+void audit_notes_name_people(struct slice entries, struct bytes *out);
+/* Explains the results of a search on standard error. `entries` is such an array. */
+void audit_notes_print(const struct cli *c, struct slice entries);
+
+#endif
