@@ -284,7 +284,7 @@ static bool asker_is_good(struct api_ctx *x, const struct view_change *c,
     if (call->caller.via == CALLER_TOKEN &&
         !view_change_admin_token_is_good(x->view, c, x->call->now_ms)) {
         api_problem(x, 409, "change.token-ended",
-                    "the admin token that requested this change has been replaced: reject the "
+                    "the admin token that requested this change has been replaced: refuse the "
                     "change and have it requested again");
         return false;
     }
@@ -294,7 +294,7 @@ static bool asker_is_good(struct api_ctx *x, const struct view_change *c,
     if (t && view_token_is_good(t, x->call->now_ms) && view_change_is_by_token(c, t))
         return true;
     api_problem(x, 409, "change.token-ended",
-                "the token %s, which requested this change, is revoked or expired: reject the "
+                "the token %s, which requested this change, is revoked or expired: refuse the "
                 "change and have it requested again",
                 call->caller.token);
     return false;
@@ -308,7 +308,7 @@ void api_accept_change(struct api_ctx *x)
     if (!c)
         return;
     if (x->consent.change || !api_call_decode(c->call, call, field)) {
-        api_problem(x, 409, "change.unknown", "the change cannot be read: reject it");
+        api_problem(x, 409, "change.unknown", "the change cannot be read: refuse it");
         return;
     }
     if (!asker_is_good(x, c, call))

@@ -18,14 +18,17 @@
 
 enum { ERRORS_TOLD = 100 }; /* by the node, at most */
 
-/* Scripts may read the lines of violations, so these further ones need a terminal, or an option
- * that is newer than they are. */
+/* Scripts may read a plan's lines, so further ones need a terminal, or an option that is as new. */
+static bool shows_details(const struct cli *c, int fd)
+{
+    return isatty(fd) || (strcmp(c->command->path, "plan") == 0 && cli_flag(c, "strict"));
+}
+
 static void print_incompatibility(const struct cli *c, const cJSON *violation)
 {
     enum { EXAMPLE_SHOWN_BYTES = 600 };
     const cJSON *about = output_member(violation, "incompatibility");
-    bool is_strict_plan = strcmp(c->command->path, "plan") == 0 && cli_flag(c, "strict");
-    if (!about || (!isatty(STDERR_FILENO) && !is_strict_plan))
+    if (!about || !shows_details(c, STDERR_FILENO))
         return;
     const char *example = answer_text(about, "example"), *advice = answer_text(about, "advice");
     example = example[0] ? example : answer_text(about, "undeclared_example");
@@ -278,7 +281,7 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
     if (lacking != NULL && lacking->n > 0)
         print_lacking(lacking);
     cli_print_changes(a);
-    if (isatty(STDOUT_FILENO))
+    if (shows_details(c, STDOUT_FILENO))
         cli_print_access(stdout, a);
     cli_tell_weaknesses(a->json);
     cli_tell_notices(a->json);

@@ -2,9 +2,12 @@
 
 #include "access/rules.h"
 #include "catalogue/access/disclosure.h"
+#include "catalogue/access/effective.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_rights.h"
+#include "catalogue/access/view_permits.h"
 #include "catalogue/internal.h"
+#include "catalogue/masks/view_personal.h"
 #include "catalogue/replies/relations.h"
 #include "policy/limits.h"
 #include "policy/masks/hidden_headers.h"
@@ -123,4 +126,33 @@ int view_relation_check(const struct view *v, const struct view_relation *r, str
         rc = check_topic(v, r, i, &a, err);
     arena_free(&a);
     return rc;
+}
+
+/* Such clearance depends on how a client connects. */
+static bool has_conditional_clearance(const struct view *v, struct slice topic)
+{
+    size_t from = 0, n = view_documents_of(v, DOCUMENT_GRANT, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct grant *g = &view_document_at(v, i)->document->grant;
+        if ((g->issuer_groups.n > 0 || g->hosts.n > 0) && access_grants_clearance(g, topic))
+            return true;
+    }
+    return false;
+}
+
+bool relation_is_masked(const struct view *v, const struct view_relation *r, struct arena *a)
+{
+    const struct view_topic *t = view_topic_live(v, r->reply->to);
+    const struct name_list principals = r->service->principals;
+    bool is_masked = v->access && t && view_mask_origin(v, t) && principals.n > 0;
+    for (size_t i = 0; is_masked && i < principals.n; i++) {
+        if (access_login_team(v->access, principals.item[i]).n > 0)
+            continue;
+        const struct access_question q =
+            effective_question(v, principals.item[i], (struct name_list){0}, a);
+        struct access_answer clearance;
+        view_decide_clearance(&q, t, &clearance);
+        is_masked = !clearance.allowed && !has_conditional_clearance(v, t->name);
+    }
+    return is_masked;
 }

@@ -62,6 +62,8 @@ static inline bool view_topic_has_replies(const struct view *v, const struct vie
 /* Fails, with the reason and the remedy, if the relation must not be checked: a topic is missing,
  * or the service lacks the permission or the clearance to read it. */
 int view_relation_check(const struct view *v, const struct view_relation *r, struct err *err);
+/* Is it certain that no principal of the service has clearance for the masked topic `to`? */
+bool relation_is_masked(const struct view *v, const struct view_relation *r, struct arena *a);
 /* The node that checks it, on which all nodes with this view agree; -1: none. */
 int32_t view_relation_node(const struct view *v, const struct view_relation *r);
 

@@ -205,6 +205,8 @@ static void decorate(cJSON *item)
     if (cJSON_IsNumber(times) && times->valuedouble > 1)
         (void)snprintf(why + strlen(why), sizeof why - strlen(why), " (%.0f times)",
                        times->valuedouble);
+    if (strcmp(answer_text(item, "action"), "change.approve") == 0)
+        from = ""; /* it is the requester's */
     cJSON_AddStringToObject(item, "from", from);
     cJSON_AddStringToObject(item, "why", why);
 }

@@ -3,6 +3,7 @@
 #include "audit/audit.h"
 #include "audit/effects.h"
 #include "base/json_value.h"
+#include "policy/access/caller.h"
 
 #include <unistd.h>
 
@@ -47,17 +48,35 @@ static const char *approvers_text(struct entries *e, uint32_t detail)
                       : "";
 }
 
+/* A refused call does not record the token's name. */
+static const char *token_text(struct entries *e, uint32_t entry)
+{
+    uint32_t by = json_get(&e->doc, json_get(&e->doc, entry, "detail"), "by");
+    struct slice token = text_of(e, by, "token");
+    if (token.n > 0)
+        return arena_printf(&e->arena, " with the token %.*s", SLICE_FMT(token));
+    return slice_eq_str(text_of(e, entry, "via"), caller_via_name(CALLER_NAMED_TOKEN))
+               ? " with a token"
+               : "";
+}
+
+/* An approval runs the request again, so its record has the requester as its principal. */
+static const char *people_text(struct entries *e, uint32_t entry)
+{
+    uint32_t detail = json_get(&e->doc, entry, "detail");
+    struct slice principal = text_of(e, entry, "principal");
+    if (slice_eq_str(text_of(e, entry, "action"), "change.approve"))
+        return arena_strdup(&e->arena, text_of(e, detail, "accepted_by"));
+    return isatty(STDOUT_FILENO) ? arena_printf(&e->arena, "%.*s%s%s", SLICE_FMT(principal),
+                                                token_text(e, entry), approvers_text(e, detail))
+                                 : arena_strdup(&e->arena, principal);
+}
+
 static void write_with_people(struct entries *e, uint32_t entry, struct json_writer *w)
 {
     const struct json_doc *doc = &e->doc;
-    uint32_t detail = json_get(doc, entry, "detail");
-    struct slice token = text_of(e, json_get(doc, detail, "by"), "token");
     json_begin_object(w);
-    json_member_cstr(w, "principal",
-                     arena_printf(&e->arena, "%s%s%.*s%s",
-                                  arena_strdup(&e->arena, text_of(e, entry, "principal")),
-                                  token.n > 0 ? " with the token " : "", SLICE_FMT(token),
-                                  approvers_text(e, detail)));
+    json_member_cstr(w, "principal", people_text(e, entry));
     for (uint32_t i = json_first(doc, entry); i != JSON_NONE; i = json_sibling(doc, entry, i + 1))
         if (!json_string_is(doc, i, SLICE_LIT("principal"))) {
             json_name(w, json_cstr(doc, i, &e->arena));
@@ -73,7 +92,7 @@ void audit_notes_name_people(struct slice entries, struct bytes *out)
     struct json_writer w;
     bytes_printf(&array, "[%.*s]", SLICE_FMT(entries));
     uint32_t i = entries_open(&e, bytes_slice(&array));
-    if (i == JSON_NONE || !isatty(STDOUT_FILENO)) {
+    if (i == JSON_NONE) {
         bytes_add_slice(out, bytes_slice(&array));
     } else {
         json_writer_init(&w, out);
@@ -129,6 +148,9 @@ static void print_entry(struct entries *e, uint32_t entry)
     struct slice seq = text_of(e, entry, "seq"), change = text_of(e, detail, "change");
     const char *approvers = approvers_text(e, detail);
     bool wants_all = e->target.n == 0 || slice_starts(e->target, SLICE_LIT("Change/"));
+    if (!isatty(STDOUT_FILENO) && token_text(e, entry)[0] != '\0')
+        (void)fprintf(stderr, "%s:%s\n", seq.n > 0 ? arena_strdup(&e->arena, seq) : "-",
+                      token_text(e, entry));
     if (approvers[0] != '\0')
         (void)fprintf(stderr, "%.*s: change %.*s%s\n", SLICE_FMT(seq), SLICE_FMT(change),
                       approvers);

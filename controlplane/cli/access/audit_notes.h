@@ -1,5 +1,5 @@
 /* What writ audit adds to its table: who has approved a change, and whose access it has changed.
- * Piped rows stay as they are. */
+ */
 #ifndef CLI_ACCESS_AUDIT_NOTES_H
 #define CLI_ACCESS_AUDIT_NOTES_H
 

@@ -224,8 +224,8 @@ static int tell_sample(struct planning *p, struct document *now)
         add_impact(p, IMPACT_SAMPLE, topic, bytes_cstr(&report.summary), report.refused);
     else if (rc == CLI_REFUSED)
         (void)cli_fail(CLI_REFUSED,
-                       "--sample could not read the records of %s, which a team's token never may; "
-                       "the plan itself works without --sample",
+                       "--sample could not read the records of %s; the plan itself works without "
+                       "--sample, as it must with a team's token",
                        topic);
     for (size_t i = 0; rc == 0 && i < report.rules_n; i++) {
         struct sample_rule *rule = &report.rule[i];

@@ -12,6 +12,8 @@
 #include <stdlib.h>
 
 enum {
+    METADATA_VERSION = 9,
+    CREATION_MAX_MS = 30000,
     PAGE_ITEMS = 1000,
     BATCH_BYTES = 128 << 10,
     SEEK_FROM_RECORDS = 10000, /* a shorter distance is read through */
@@ -35,6 +37,14 @@ static int64_t committed_offset(const struct overdue_redrive *r, int64_t partiti
         if (slice_eq_str(r->topic, row->topic) && row->partition == partition)
             return row->committed;
     return -1;
+}
+
+static bool has_offsets(const struct overdue_redrive *r)
+{
+    BODY_EACH (row, r->offsets)
+        if (slice_eq_str(r->topic, row->topic))
+            return true;
+    return false;
 }
 
 /* A reply can be rejected before the group commits, and the group then gets the record anyway. */
@@ -165,7 +175,8 @@ static int fail(int rc, const struct err *err)
     return rc == 0 ? 0 : cli_fail(CLI_REFUSED, "%s", err->msg);
 }
 
-static int check_page(const struct overdue_redrive *r, const struct body_overdue_list *page)
+/* A masked copy stays masked, so it suits only a service that has no clearance either. */
+static int check_page(struct overdue_redrive *r, const struct body_overdue_list *page)
 {
     const char *service = cli_value(r->c, "overdue");
     bool is_declared = false;
@@ -173,6 +184,7 @@ static int check_page(const struct overdue_redrive *r, const struct body_overdue
         if (!slice_eq(relation->to, r->topic))
             continue;
         is_declared = true;
+        r->k.accepts_masked = relation->masked;
         if (strcmp(relation->state, "checking") != 0)
             return cli_fail(strcmp(relation->state, "stopped") == 0 ? CLI_REFUSED : CLI_UNREACHABLE,
                             "the replies of %s are not being checked: %s", service, relation->why);
@@ -234,18 +246,46 @@ static void print_result(const struct overdue_redrive *r)
                       r->refused, r->refusal.msg);
 }
 
+/* Not every consumer creates a topic by subscribing to it. */
+static int create_retry_topic(struct overdue_redrive *r, struct err *err)
+{
+    struct wire_metadata_request_topic topic = {.name = r->retry_topic};
+    const struct wire_metadata_request request = {
+        .topics = &topic, .topics_n = 1, .allow_auto_topic_creation = true};
+    void *response = NULL;
+    int32_t leader;
+    int rc = kafka_call_any(&r->k, WIRE_METADATA, METADATA_VERSION, &request, &response, err);
+    const struct wire_metadata_response *m = response;
+    if (rc == 0 && m->topics_n == 1 && m->topics[0].error_code == WIRE_E_TOPIC_AUTHORIZATION_FAILED)
+        return err_set(err, ERR_DENIED, "writing to %.*s needs read on the group and on %.*s",
+                       SLICE_FMT(r->retry_topic), SLICE_FMT(r->topic));
+    if (rc == 0)
+        rc = kafka_metadata(&r->k, true, err);
+    const struct wire_metadata_response_topic *t = kafka_topic(&r->k, r->retry_topic);
+    if (rc == 0 && t == NULL)
+        return err_set(err, ERR_UNAVAILABLE, "%.*s was not created", SLICE_FMT(r->retry_topic));
+    for (int32_t i = 0; rc == 0 && i < t->partitions_n; i++)
+        rc = kafka_leader(&r->k, r->retry_topic, i, &leader, err);
+    return rc;
+}
+
 static int open_topics(struct overdue_redrive *r, struct err *err)
 {
+    int64_t since_ms = 0;
     int rc = kafka_metadata(&r->k, true, err);
     if (rc == 0)
         rc = reader_open(&r->reader, &r->k, r->topic, err);
     for (int32_t i = 0; rc == 0 && i < r->reader.partitions_n; i++)
         reader_seek(&r->reader.partition[i], 0, 0);
-    if (rc == 0 && kafka_topic(&r->k, r->retry_topic) == NULL)
-        return err_set(err, ERR_NOT_FOUND,
-                       "there is no topic %.*s that you may see: it is created when the group "
-                       "subscribes to it, and you need read on the group",
-                       SLICE_FMT(r->retry_topic));
+    if (rc != 0 || r->is_dry_run || kafka_topic(&r->k, r->retry_topic) != NULL)
+        return rc;
+    r->k.trouble_max_ms = CREATION_MAX_MS;
+    do
+        rc = create_retry_topic(r, err);
+    while (kafka_again(&r->k, rc, &since_ms));
+    if (rc == 0)
+        (void)fprintf(stderr, "note: %.*s is new; the group must subscribe to it\n",
+                      SLICE_FMT(r->retry_topic));
     return rc;
 }
 
@@ -266,9 +306,14 @@ int redrive_overdue(struct cli *c, struct slice retry_topic)
     kind_path(&path, "groups", cli_value(c, "group"));
     int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &group);
     if (rc == 0) {
-        r.offsets = ANSWER_READ(&group, group)->offsets;
+        const struct body_group *described = ANSWER_READ(&group, group);
+        if (strcmp(described->protocol_type, "share") != 0) /* a queue reads no retry topic */
+            r.offsets = described->offsets;
         rc = kafka_open(&r.k, cli_nodes(c));
     }
+    if (rc == 0 && !has_offsets(&r))
+        rc = cli_fail(CLI_REFUSED, "%s is no consumer group with committed offsets in %.*s",
+                      cli_value(c, "group"), SLICE_FMT(r.topic));
     if (rc == 0)
         rc = fail(open_topics(&r, &err), &err);
     if (rc == 0)

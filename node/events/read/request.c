@@ -68,7 +68,8 @@ bool read_is_allowed(struct exchange *x, const struct read_query *q, struct slic
         read_seen_note(x->gateway, &x->caller, need, name);
     if (!is_allowed)
         read_problem_set(problem, entered ? 403 : 401, entered ? "access.denied" : "token.required",
-                         "%.*s has no permission to read topic %.*s",
+                         "%s%.*s has no permission to read topic %.*s",
+                         x->caller.via == CALLER_NAMED_TOKEN ? "this token of " : "",
                          SLICE_FMT(caller_principal(&x->caller)), SLICE_FMT(name));
     else if (t == NULL || t->deleted)
         read_problem_set(problem, 404, "topic.unknown", "topic %.*s does not exist",

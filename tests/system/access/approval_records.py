@@ -1,6 +1,7 @@
 """Who can approve a change, who learns its outcome, and what an auditor finds of it later."""
 import contextlib
 import json
+import re
 import sys
 from collections.abc import Iterator
 from typing import Any
@@ -69,6 +70,7 @@ def test_two_teams_approve_their_parts(n: MemberNode) -> None:
     assert "change.waits" not in run(n, "aud", "audit", "--principal", "bob", "--target", f"Change/{change}")
     entries = audit(n, "--target", f"Change/{change}")
     assert [e["action"] for e in entries] == ["apply", "change.approve", "change.ask"]
+    assert re.search(r" bob +change.approve ", run(n, "aud", "audit", "--target", f"Change/{change}"))
     assert sorted(entries[0]["detail"]["approvers"]) == ["bob", "sam"]
     for words in ("--principal", "bob"), ("--action", "change.approve"), ("--target", "shop.two"):
         assert audit(n, *words)[:2] == entries[:2], words

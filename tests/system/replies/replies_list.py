@@ -130,6 +130,24 @@ def test_overdue_records_are_redriven(n: MemberNode) -> None:
         assert "declares no replies" in writ(n, "redrive", s.to, "--group", "billing", "--overdue", "web", code=1)
 
 
+def test_a_member_redrives_for_a_service_without_clearance(n: MemberNode) -> None:
+    def redrive() -> Any:
+        return writ_as(n, user("sue"), "redrive", s.to, "--group", "billing", "--overdue", s.name)
+
+    with Service(n, "unseen", asked={"retry": [], "personal": {"mode": "mask", "fields": ["/who"]}}, within="1s") as s:
+        wait(lambda: s.write(s.to, {"id": "a", "who": "secret"}) == 0)
+        s.commit(s.to, 1)
+        wait(lambda: send(n, None, "GET", "/v1/overdue?service=unseen&limit=0")[1]["overdue"])
+        refused = redrive()  # the service would get less than it has read
+        assert refused.returncode == 1 and "personal: true" in refused.stderr and "is new" in refused.stderr, refused
+        apply(n, None, grant("unseen", "uncleared", role="consumer", topics=[s.to, s.reply], groups=["billing"]))
+        s.declare(within="1s", principals=["uncleared"])
+        done = redrive()
+        assert done.stdout.startswith("1 record went into"), done
+        copy = writ(n, "read", f"{s.to}.retry-1.billing")
+        assert "writ-masked" in copy and "secret" not in copy, copy
+
+
 def test_queues(n: MemberNode) -> None:
     with Service(n, "queued") as s:
         s.ask("a", "b", "c", "d")

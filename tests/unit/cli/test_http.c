@@ -297,7 +297,8 @@ static void test_changes(void **state)
         "moved (if-version)");
     one("HTTP/1.1 204 No Content\r\nContent-Length: 0\r\n\r\n", "delete topic a.b --accept x", 0,
         "Deleted Topic a.b.", "");
-    assert_non_null(strstr(server.asked[0], "DELETE /v1/topics/a.b?accept=x HTTP/1.1\r\n"));
+    assert_non_null(
+        strstr(server.asked[0], "DELETE /v1/topics/a.b?accept=x&report=true HTTP/1.1\r\n"));
 }
 
 static void test_tokens(void **state)

@@ -397,6 +397,7 @@ export interface OverdueRelation {
   to: string;
   with: string[];
   within_ms: number;
+  masked?: boolean;
   node: number | null;
   state: "checking" | "starting" | "waiting" | "stopped" | "unavailable";
   why: string | null;
