@@ -10,12 +10,20 @@
 
 enum { ENDED_LISTED_MAX = 10 };
 
+/* Not merely because the requester is a colleague. */
+static bool sees_request(const struct api_ctx *x, const struct view_change *c)
+{
+    return slice_eq(c->principal, x->principal) || api_is_administrator(x) ||
+           api_sees_every_topic(x) || view_change_asks(x->view, c, x->principal);
+}
+
 /* Writes the effect as in a plan. A document's former values are shown only to callers who may
  * see it. */
 static void put_effect(struct api_ctx *x, struct json_writer *w, const struct view_change *c)
 {
     struct viewer viewer = api_viewer(x);
     struct json_doc doc = {0};
+    bool sees_topics = sees_request(x, c);
     json_name(w, "changes");
     if (!c->has_terms ||
         json_parse(&doc, c->changes, &(struct json_limits){.max_depth = 100}, NULL) != 0) {
@@ -29,8 +37,8 @@ static void put_effect(struct api_ctx *x, struct json_writer *w, const struct vi
         struct slice name = json_string(&doc, json_get(&doc, i, "name"), x->arena);
         enum document_kind kind = DOCUMENT_TOPIC;
         (void)document_kind_parse(json_raw(&doc, json_get(&doc, i, "kind")), &kind);
-        bool whole =
-            kind == DOCUMENT_TOPIC || api_sees_named(&viewer, kind, name) == VISIBLE_WHOLLY;
+        bool whole = kind == DOCUMENT_TOPIC ? sees_topics || api_sees_topic(x, name)
+                                            : api_sees_named(&viewer, kind, name) == VISIBLE_WHOLLY;
         json_begin_object(w);
         json_member_cstr(w, "action", action);
         json_member_cstr(w, "kind", document_kind_name(kind));
@@ -87,13 +95,6 @@ static void put_approving_teams(struct json_writer *w, struct slice teams)
     json_end_array(w);
 }
 
-/* Not merely because the requester is a colleague. */
-static bool sees_request(const struct api_ctx *x, const struct view_change *c)
-{
-    return slice_eq(c->principal, x->principal) || api_is_administrator(x) ||
-           api_sees_every_topic(x) || view_change_asks(x->view, c, x->principal);
-}
-
 /* With `whole`, for showing a single change, also writes its effect and the request body. */
 static void put_change(struct api_ctx *x, struct json_writer *w, const struct view_change *c,
                        bool whole)
@@ -145,6 +146,23 @@ static bool has_asked_by_token(const struct api_ctx *x, const struct view_change
            slice_eq_str(x->token->name, call.caller.token) && view_change_is_by_token(c, x->token);
 }
 
+/* A deny can hide a team's topic from one of its members. The summary is all that an ended change
+ * keeps, so its words are examined. */
+static bool names_hidden_topic(const struct api_ctx *x, const struct view_change *c)
+{
+    const struct slice text = c->summary;
+    for (size_t from = 0, to = 0; from < text.n; from = ++to) {
+        while (to < text.n && !strchr(" \n,:;()", text.p[to]))
+            to++;
+        const struct slice word = slice_of(text.p + from, to - from);
+        const struct view_topic *t = view_topic_by_name(x->view, word);
+        if (t && !t->deleted && slice_eq(view_topic_team(x->view, t), c->own_team) &&
+            !api_sees_topic(x, word))
+            return true;
+    }
+    return false;
+}
+
 /* A change names topics and contains their documents. It is visible to the requester and
  * its team, the approvers, and callers who may see all topics. */
 static bool sees(const struct api_ctx *x, const struct view_change *c)
@@ -155,7 +173,8 @@ static bool sees(const struct api_ctx *x, const struct view_change *c)
         return true;
     if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_CLUSTER}, SLICE_NULL))
         return false; /* the route is open to it only for its own access requests */
-    return sees_request(x, c) || view_team_has_member(x->view, c->own_team, x->principal);
+    return sees_request(x, c) ||
+           (view_team_has_member(x->view, c->own_team, x->principal) && !names_hidden_topic(x, c));
 }
 
 static const char *outcome_text(struct api_ctx *x, const struct ended_change *e)

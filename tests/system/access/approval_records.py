@@ -104,6 +104,18 @@ def test_colleagues_do_not_see_a_request_for_another_team(n: MemberNode) -> None
     assert needs(n, "bob", change) == ["hr"] and needs(n, "sam", change) == []
 
 
+def test_a_denied_colleague_does_not_see_the_change_of_a_topic(n: MemberNode) -> None:
+    apply(n, "sam", topic("shop.closed", "shop", value=value("EUR")), grant("closed", "team:billing", operations=["read"], topics=["shop.closed"]))
+    apply(n, "bob", {"kind": "Producer", "name": "closed", "team": "billing", "reads": [{"topic": "shop.closed", "fields": ["/currency"]}]})
+    wider = topic("shop.closed", "shop", value=value("EUR", "CHF"))
+    change = pending(send(n, "sam", "POST", "/v1/apply", {"documents": [wider], "accept": ["breaks-schema", "breaks-reader"]}))
+    assert "CHF" in json.dumps(send(n, "sue", "GET", f"/v1/changes/{change}")[1]["changes"])
+    apply(n, "ada", grant("not-sue", "sue", operations=["all"], topics=["shop.closed"], effect="deny"))
+    assert send(n, "sue", "GET", f"/v1/changes/{change}")[0] == 404
+    assert accept(n, "bob", change) == "done"
+    assert ["shop.closed" in json.dumps(send(n, who, "GET", "/v1/changes")[1]) for who in ("sam", "sue")] == [True, False]
+
+
 def test_clearance_is_found_after_its_grant_and_team_are_deleted(n: MemberNode) -> None:
     apply(n, "ada", team("gone", "dan", "hanna"))
     apply(n, "sam", topic("shop.people", "shop", value=value("EUR"), personal={"mode": "mask", "show": ["/currency"]}))
