@@ -85,6 +85,7 @@ static void report_effects(struct plan *p, const struct access_difference *writt
                         .before = p->v,
                         .operations.seed = p->documents.seed,
                         .probed.seed = p->documents.seed,
+                        .patterns.seed = p->documents.seed,
                         .samples_left = SAMPLES_MAX};
     collect_changes(&x);
     x.after = view_after(&x);
@@ -100,6 +101,7 @@ static void report_effects(struct plan *p, const struct access_difference *writt
     mem_free(x.waits);
     map_free(&x.operations);
     map_free(&x.probed);
+    map_free(&x.patterns);
     view_supposed_free(x.after);
 }
 

@@ -19,6 +19,7 @@ struct effects {
     size_t waits_cap;
     struct map operations; /* a direction, holder and name -> the bits that are shown for them */
     struct map probed;     /* holders and names */
+    struct map patterns;   /* a name or prefix -> the topics that it matches */
     size_t samples_left;
 };
 

@@ -114,21 +114,52 @@ static void sample_future_names(struct effects *x, const struct access_shift *s,
                     a);
 }
 
+/* Those that match a pattern in the second view. Of a prefix, only those that the requester may
+ * see. */
+struct matching_topics {
+    struct name_list all, masked;
+};
+
+/* Hidden topics use up no samples, so each pattern is searched once for all its holders. */
+static const struct matching_topics *topics_matching(struct effects *x, struct slice pattern)
+{
+    struct arena *a = &x->p->arena;
+    struct matching_topics *m = map_get(&x->patterns, pattern);
+    if (m)
+        return m;
+    size_t n = 0, at = 0;
+    while (owners_next_topic(x->after, pattern, &at))
+        n++;
+    m = arena_zalloc(a, 1, sizeof *m);
+    m->all.item = arena_zalloc(a, n + 1, sizeof *m->all.item);
+    m->masked.item = arena_zalloc(a, n + 1, sizeof *m->masked.item);
+    at = 0;
+    for (const struct view_topic *t; (t = owners_next_topic(x->after, pattern, &at));) {
+        if (pattern_is_prefix(pattern) && !plan_shows_topic(x->p, t->name))
+            continue;
+        m->all.item[m->all.n++] = t->name;
+        if (view_mask_origin(x->after, t))
+            m->masked.item[m->masked.n++] = t->name;
+    }
+    map_put(&x->patterns, pattern, m);
+    return m;
+}
+
 static void sample_prefix(struct effects *x, const struct access_shift *s, struct name_list hosts,
                           struct samples *a)
 {
     const struct slice stem = pattern_stem(s->name);
     const struct team *team;
-    const struct view_topic *t;
     sample_future_names(x, s, hosts, stem, a);
     for (size_t i = 0; s->resource != ACCESS_TOPIC && a->is_complete &&
                        (team = team_with_prefix(x->after, stem, i));
          i++)
         sample_future_names(x, s, hosts, team->name, a);
-    for (size_t at = 0; s->resource == ACCESS_TOPIC && a->is_complete &&
-                        (t = owners_next_topic(x->after, s->name, &at));)
-        if (plan_shows_topic(x->p, t->name))
-            sample_name(x, s, hosts, t->name, a);
+    if (s->resource != ACCESS_TOPIC || !a->is_complete)
+        return;
+    const struct name_list topics = topics_matching(x, s->name)->all;
+    for (size_t i = 0; i < topics.n && a->is_complete; i++)
+        sample_name(x, s, hosts, topics.item[i], a);
 }
 
 static struct name_list hosts_of(const struct access_shift *s)
@@ -423,16 +454,13 @@ void effects_add_clearance(struct effects *x)
 {
     for (size_t i = 0, n = x->shown.n; i < n && x->samples_left > 0; i++) {
         struct access_shift s = x->shown.item[i];
-        const struct slice pattern = s.name;
         if (s.resource != ACCESS_TOPIC || !(s.operations & READS) ||
             (s.direction != SHIFT_GAINS && s.direction != SHIFT_LOSES) || !may_sample(x->p, &s))
             continue;
-        size_t at = 0;
-        for (const struct view_topic *t; (t = owners_next_topic(x->after, pattern, &at));) {
-            s.name = t->name;
-            if (view_mask_origin(x->after, t) &&
-                (!pattern_is_prefix(pattern) || plan_shows_topic(x->p, t->name)))
-                add_clearance_on(x, s, x->waits[i]);
+        const struct name_list masked = topics_matching(x, s.name)->masked;
+        for (size_t k = 0; k < masked.n && x->samples_left > 0; k++) {
+            s.name = masked.item[k];
+            add_clearance_on(x, s, x->waits[i]);
         }
         x->samples_left -= x->samples_left > 0;
     }

@@ -3,6 +3,7 @@ import contextlib
 import json
 import re
 import sys
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -184,6 +185,20 @@ def test_a_team_gives_access_to_its_future_topics(n: MemberNode) -> None:
     apply(n, "sam", grant("future", "gus", operations=["read"], topics=["shop.eu.*"]))
     assert "shop.eu.*" in run(n, "sue", "get", "grants") and "shop.eu.*" not in run(n, "bob", "get", "grants")
     run(n, "sue", "delete", "grant", "future")
+
+
+def plan_seconds(n: Any, who: str, documents: list[dict[str, Any]]) -> float:
+    began = time.monotonic()
+    assert send(n, who, "POST", "/v1/plan", {"documents": documents})[0] == 200
+    return time.monotonic() - began
+
+
+def test_hidden_topics_are_searched_once_for_all_principals(n: MemberNode) -> None:
+    apply(n, "ada", *(topic(f"hr.many-{i}", "hr", partitions=1) for i in range(600)),
+          grant("one-of-many", "carol", operations=["read"], topics=["hr.many-0"]))
+    documents = [grant(f"wide-{k}", "", principals=[f"u{k}-{i}" for i in range(200)], operations=["read"], topics=["hr.many-*"]) for k in range(10)]
+    member, administrator = (min(plan_seconds(n, who, documents) for _ in range(5)) for who in ("carol", "ada"))
+    assert member < 5 * administrator, (member, administrator)
 
 
 def test_a_member_without_effect_is_reported(n: MemberNode) -> None:
