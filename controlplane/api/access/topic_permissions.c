@@ -135,7 +135,34 @@ static void put_document(const struct listing *l, const struct document *d, stru
         put_rule(l, "Grant", d->name, &d->grant.principals, operations, &d->grant);
 }
 
-/* Of the Grants, only those that deny and those of administrators have an effect. */
+static bool grant_includes(const struct view *v, const struct grant *g, struct slice who)
+{
+    for (size_t i = 0; i < g->principals.n; i++) {
+        struct slice holder = g->principals.item[i];
+        if (slice_eq(holder, who) || slice_eq_str(holder, "*") ||
+            (slice_take(&holder, "team:") && team_includes(v, holder, who)))
+            return true;
+    }
+    return false;
+}
+
+/* For those principals of the topic's Producer that are not of its team. */
+static void put_grant_for_outsiders(const struct listing *l, const struct document *d,
+                                    struct internal_topic of)
+{
+    const struct view *v = l->x->view;
+    const uint32_t stated = access_granted(&d->grant, l->topic->name);
+    for (size_t i = 0; stated && i < of.producer->principals.n; i++) {
+        struct slice who = of.producer->principals.item[i];
+        if (team_includes(v, of.team, who) || !grant_includes(v, &d->grant, who))
+            continue;
+        uint32_t operations = operations_of(l, who, stated, &d->grant);
+        if (operations)
+            put_row(l->w, "Grant", d->name, &(struct name_list){&who, 1}, operations, NULL);
+    }
+}
+
+/* Only Grants that deny, and those of administrators, apply to everybody whom they name. */
 static void put_for_internal(const struct listing *l, const struct document *d)
 {
     struct api_ctx *x = l->x;
@@ -151,6 +178,8 @@ static void put_for_internal(const struct listing *l, const struct document *d)
                (d->kind == DOCUMENT_GRANT &&
                 (d->grant.deny || access_makes_administrators(&d->grant)))) {
         put_document(l, d, of.team);
+    } else if (d->kind == DOCUMENT_GRANT && of.producer && x->view->access) {
+        put_grant_for_outsiders(l, d, of);
     }
 }
 

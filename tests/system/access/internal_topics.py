@@ -130,6 +130,8 @@ def test_a_user_from_outside_the_team_needs_a_grant_and_the_listing(n: Any) -> N
     assert not create(n, "bob", name) and not can(n, "eve", "read", name)
     n.kcat_as("bob", "-P", "-t", name, stdin="one\n")
     assert not error_of(n, "bob", "delete_records", TopicPartition(name, 0, 1))
+    rows = send(n, "sam", "GET", f"/v1/topics/{name}/rights")[1]["items"]
+    assert [row["principals"] for row in rows if row["document"]["name"] == "kept-app" and row["read"]] == [["bob"]], rows
     apply(n, "sam", producer)
     assert not can(n, "bob", "read", name)
 
