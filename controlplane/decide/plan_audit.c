@@ -65,7 +65,10 @@ void plan_audit_document(struct plan *p, const struct document *old, const struc
     struct bytes before = {0}, after = {0};
     if (!d || d->kind == DOCUMENT_POLICY || d->kind == DOCUMENT_QUOTA || d->kind == DOCUMENT_LINK)
         return;
-    write_access_fields(old, &before);
+    /* A plan omits the old form of a document that its requester may not see. */
+    const struct view_document *hidden =
+        old || d->kind == DOCUMENT_TOPIC ? NULL : view_document_by_name(p->v, d->kind, d->name);
+    write_access_fields(hidden ? hidden->document : old, &before);
     write_access_fields(now, &after);
     size_t size = m->documents_bytes[d->kind] + before.n + after.n;
     bool differs = !slice_eq(bytes_slice(&before), bytes_slice(&after));

@@ -138,6 +138,13 @@ def test_clearance_is_found_after_its_grant_and_team_are_deleted(n: MemberNode) 
     run(n, "aud", "audit", "verify")
 
 
+def test_a_narrowed_grant_that_the_requester_may_not_see_keeps_its_old_form(n: MemberNode) -> None:
+    apply(n, "ada", topic("shop.brief", "shop"), topic("hr.brief", "hr"), grant("both", "gus", operations=["read"], topics=["shop.brief", "hr.brief"]))
+    assert "hr.brief" not in run(n, "sam", "delete", "topic", "shop.brief", "--now", "--accept", "loses-records")
+    [document] = (d for d in audit(n, "--target", "Grant/both")[0]["detail"]["documents"] if d["new"])
+    assert document["old"] and document["old"]["topics"] == ["shop.brief", "hr.brief"], document
+
+
 def test_the_documents_of_an_entry_are_bounded_and_have_no_address(n: MemberNode) -> None:
     apply(n, "ada", policy("hr.hook", webhooks={"hosts": ["*"], "networks": ["127.0.0.0/8"]}), topic("hr.hook", "hr"),
           *(grant(f"many-{i}", "p" * 200, operations=["read"], topics=["hr.hook"]) for i in range(1000)),
