@@ -148,10 +148,11 @@ static void check_members(struct review *r, enum person p)
 {
     unsigned changed = r->before->teams[p] ^ r->after->teams[p];
     r->may_wait |= (changed & r->after->teams[p]) && may_be_charged_to_others(r, p);
-    /* A deny of the shared name also covers a topic, which is not observed. */
-    for (size_t h = 0; h < HOSTS; h++)
-        r->may_wait |= bits_of_teams(&r->before->denied, changed & r->before->teams[p], h,
-                                     SHARED_SUBJECT) != 0;
+    /* No team owns a topic that does not exist. A deny of the shared name also covers one. */
+    for (size_t x = 0; x < TOPIC_NAMES; x++)
+        for (size_t h = 0; h < HOSTS && !r->before->topic[x].exists; h++)
+            r->may_wait |=
+                bits_of_teams(&r->before->denied, changed & r->before->teams[p], h, x) != 0;
     for (size_t t = 0; t < TEAMS; t++)
         if (changed & 1U << t)
             require(r, r->deed->requester.token == NO_TEAM ? 1U << t : 0, "%s joins or leaves %s",
