@@ -104,6 +104,13 @@ void check_quarantine_readers(struct examination *e)
     }
 }
 
+/* Spring reads a retry topic in a group of its own, whose name has the same suffix. */
+static bool is_named_after(struct slice group, const struct view_topic *t)
+{
+    const struct slice suffix = slice_from(t->name, t->parent.topic.n);
+    return group.n > suffix.n && slice_eq(slice_from(group, group.n - suffix.n), suffix);
+}
+
 /* A group that reads only dead letters is presumably meant to. */
 void check_retry_readers(struct examination *e)
 {
@@ -113,8 +120,9 @@ void check_retry_readers(struct examination *e)
         char room[LADDER_NAME_SIZE];
         if (!t || !view_is_ladder(t) || slice_eq(ladder_group(&t->parent, room), f->id.name))
             continue;
-        if (view_is_rung(t) || (t != view_dead_letters(e->view, t->parent.topic, f->id.name) &&
-                                flow_of_parent(e->flows, e->view, f, t, e->now_ms)))
+        if (view_is_rung(t) ? !is_named_after(f->id.name, t)
+                            : t != view_dead_letters(e->view, t->parent.topic, f->id.name) &&
+                                  flow_of_parent(e->flows, e->view, f, t, e->now_ms))
             entry_add(e, f->id.name, t->name, "reads %.*s", SLICE_FMT(t->name))->topic = t->name;
     }
 }

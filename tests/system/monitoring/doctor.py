@@ -70,12 +70,16 @@ def test_a_cluster_is_reviewed():
         c.kcat("-L", "-t", "shop.orders.retry-1.billing", check=False)
         wait(lambda: c.http("GET", "/v1/topics/shop.orders.retry-1.billing")[0] == 200)
         assert names(c, "writes.anonymous") == ["shop.orders"]
-        with subprocess.Popen(["kcat", "-b", c.kafka, "-q", "-G", "sink", "-o", "beginning", "shop.orders", "shop.orders.quarantine",
-                               "shop.orders.retry-1.billing"], stdout=subprocess.DEVNULL) as sink:
+        consume = ["kcat", "-b", c.kafka, "-q", "-o", "beginning", "-G"]
+        retries, of_spring = "shop.orders.retry-1.billing", "billing.retry-1.billing"
+        with subprocess.Popen([*consume, of_spring, retries], stdout=subprocess.DEVNULL) as spring, \
+                subprocess.Popen([*consume, "sink", "shop.orders", "shop.orders.quarantine", retries], stdout=subprocess.DEVNULL) as sink:
             try:
+                wait(lambda: of_spring in json.dumps(c.http("GET", "/v1/flows")[1]), 120)
                 wait(lambda: names(c, "group.reads-quarantine") == names(c, "group.reads-retries") == ["sink"], 120)
             finally:
                 sink.terminate()
+                spring.terminate()
 
         writ(c, "doctor", "--finding", "replicas.none", code=1)
         writ(c, "doctor", "accept", "replicas.one", "shop.cache", code=2)
