@@ -129,6 +129,20 @@ static bool is_same_whole(enum schema_format format, struct slice a, struct slic
     return same;
 }
 
+bool version_is_whole_text(struct plan *p, const struct view_version *v, struct slice text)
+{
+    const enum schema_format format = v->schema->format;
+    struct schema_reference *refs;
+    struct bytes whole = {0};
+    size_t n, missing;
+    bool same = view_references(p->v, SLICE_LIT(""), v->schema->reference, v->schema->references_n,
+                                &p->arena, &refs, &n, &missing) &&
+                schema_bundle(format, view_schema_text(v->schema, &p->arena), refs, n, &whole) &&
+                is_same_whole(format, bytes_slice(&whole), text);
+    bytes_free(&whole);
+    return same;
+}
+
 /* Applications may have registered the contract's schema in another form: with references
  * instead of a single text, or as printed by their library. Returns that schema's ID, which the
  * contract then uses, or 0 if there is none. `now` is the compiled schema and may be NULL. */
@@ -136,21 +150,14 @@ static int32_t registered_id(struct plan *p, const struct view_subject *s, const
                              enum schema_format format, struct slice text, const struct schema *now)
 {
     const struct view_version *v = registered_latest(s);
-    struct schema_reference *refs;
-    struct bytes whole = {0};
-    size_t n, missing;
     if (!v || v->schema->format != format)
         return 0;
     const struct schema *theirs = now && !v->since ? version_compiled(p, v, k) : NULL;
     if (theirs && schema_likeness(now, theirs) == SCHEMA_SAME)
         return v->schema->id;
-    if ((!v->schema->references_n && (format != SCHEMA_AVRO || v->since)) ||
-        !view_references(p->v, SLICE_LIT(""), v->schema->reference, v->schema->references_n,
-                         &p->arena, &refs, &n, &missing))
+    if (!v->schema->references_n && (format != SCHEMA_AVRO || v->since))
         return 0;
-    bool same = schema_bundle(format, view_schema_text(v->schema, &p->arena), refs, n, &whole) &&
-                is_same_whole(format, bytes_slice(&whole), text);
-    bytes_free(&whole);
+    bool same = version_is_whole_text(p, v, text);
     if (!same && format == SCHEMA_JSON && theirs)
         same = schema_same_values(now, theirs);
     return same ? v->schema->id : 0;

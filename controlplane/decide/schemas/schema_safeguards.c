@@ -24,8 +24,10 @@ static bool step_has_text(struct plan *p, const struct schema_step *step,
                           const struct view_version *v)
 {
     const struct contract *k = step->contract;
-    return parsed_same_text(p->apply->parsed, v->schema->format,
-                            step->is_key ? k->key.schema_text : k->value.schema_text,
+    const struct slice text = step->is_key ? k->key.schema_text : k->value.schema_text;
+    if (v->schema->references_n > 0)
+        return version_is_whole_text(p, v, text);
+    return parsed_same_text(p->apply->parsed, v->schema->format, text,
                             view_schema_text(v->schema, &p->arena));
 }
 

@@ -48,6 +48,8 @@ const struct view_version *registered_latest(const struct view_subject *s);
  * NULL if it does not compile. */
 const struct schema *version_compiled(struct plan *p, const struct view_version *v,
                                       const struct contract *k);
+/* Is `text` the version's schema, together with those that it refers to? */
+bool version_is_whole_text(struct plan *p, const struct view_version *v, struct slice text);
 /* The newest version before `before`, among those that are accepted with it, that a new schema
  * cannot read or that is too far back to be compared. NULL: there is none. */
 const struct view_version *version_unreadable(struct plan *p, const struct view_version *before,
