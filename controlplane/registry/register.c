@@ -79,7 +79,8 @@ void registry_find_shared(const struct view *v, const struct registry_call *call
                       "schemas refer to, and none of them has this schema%s",
                       SLICE_FMT(registry_name_text(name.context, name.name, a)),
                       call->operation == REGISTRY_add_version
-                          ? "; a new version needs a Grant to write to this name"
+                          ? "; a new version needs a Grant to write to this name, or to a prefix "
+                            "of it if it contains a slash"
                           : "");
 }
 

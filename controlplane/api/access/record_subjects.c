@@ -12,10 +12,15 @@ static bool is_allowed_on_values(struct api_ctx *x, struct access_question q,
     return x->api->config.allows(&q);
 }
 
-static bool topics_decide(const struct access_question *q)
+static bool a_grant_could_allow(const struct access_question *q)
 {
     return (q->need.operation == ACCESS_WRITE || q->need.operation == ACCESS_DESCRIBE) &&
-           record_type_name_is_valid(q->name) && (q->rules == NULL || !access_denies(q));
+           (q->rules == NULL || !access_denies(q));
+}
+
+static bool topics_decide(const struct access_question *q)
+{
+    return record_type_name_is_valid(q->name) && a_grant_could_allow(q);
 }
 
 bool api_type_allows(struct api_ctx *x, const struct access_question *q)
@@ -29,19 +34,33 @@ bool api_type_allows(struct api_ctx *x, const struct access_question *q)
     return false;
 }
 
+static bool is_protobuf_file(struct slice subject)
+{
+    const struct slice suffix = SLICE_LIT(".proto");
+    return subject.n > suffix.n && slice_eq(slice_from(subject, subject.n - suffix.n), suffix) &&
+           subject.p[0] != '/' && !slice_find(subject, ':');
+}
+
+/* A name in a Grant cannot contain a slash. */
+static const char *pattern_for_file(struct api_ctx *x, struct slice path)
+{
+    const char *slash = memchr(path.p, '/', path.n);
+    return slash ? arena_printf(x->arena, "%.*s*", (int)(slash - (const char *)path.p), path.p)
+                 : arena_strdup(x->arena, path);
+}
+
 const char *api_type_denial(struct api_ctx *x, struct access_need need, struct slice subject,
                             const char *why)
 {
     const struct access_question q = api_access_question(x, need, subject);
-    if (!topics_decide(&q))
-        return why;
     if (api_type_allows(x, &q))
         return NULL;
-    const struct slice file = SLICE_LIT(".proto");
-    if (subject.n > file.n && slice_eq(slice_from(subject, subject.n - file.n), file))
+    if (need.operation == ACCESS_WRITE && a_grant_could_allow(&q) && is_protobuf_file(subject))
         return arena_printf(
-            x->arena, "%s; to register this imported file, it needs a Grant with topics: [%.*s]",
-            why, SLICE_FMT(subject));
+            x->arena, "%s; to register this imported file, it needs a Grant with topics: [%s]", why,
+            pattern_for_file(x, subject));
+    if (!topics_decide(&q))
+        return why;
     for (size_t i = 0; i < x->view->topics_n; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
         if (contract_lists_types(t->contract) && !t->deleted && is_allowed_on_values(x, q, t))

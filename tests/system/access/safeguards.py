@@ -139,6 +139,26 @@ def test_the_history_of_a_schema() -> None:
             writ(n, "send", f"shop.{framing}", '{"amount":1}')
 
 
+def test_a_return_to_a_version_with_references() -> None:
+    formats: dict[str, tuple[str, str, str, str]] = {
+        "protobuf": ("money.proto", 'syntax="proto3"; message Money { int64 cents=1; }',
+                     'syntax="proto3"; import "money.proto"; message E { Money m=1; %s}', "string note=2; "),
+        "avro": ("Money", '{"type":"record","name":"Money","fields":[{"name":"cents","type":"long"}]}',
+                 '{"type":"record","name":"E","fields":[{"name":"m","type":"Money"}%s]}', ',{"name":"note","type":"string","default":""}')}
+    with Node() as n:
+        apply(n, None, team("shop"), SAFE)
+        for kind, (name, shared, event, added) in formats.items():
+            body = {"schemaType": kind.upper(), "schema": shared}
+            wait(lambda kind=kind, body=body: n.http("POST", f"/subjects/{kind}/versions", body)[0] == 200)
+            body = {**body, "schema": event % "", "references": [{"name": name, "subject": kind, "version": 1}]}
+            assert n.http("POST", f"/subjects/shop.{kind}-value/versions", body)[0] == 200
+            first, second = (topic(f"shop.{kind}", "shop", value={"format": kind, "framing": "confluent", "schema": event % more,
+                                                                  "references": {name: f"{kind}@1"}}) for more in ("", added))
+            for document in first, first, second, second:
+                apply(n, None, document)
+            assert "reverts-schema" in refusal(n, None, first)
+
+
 def test_a_producer_finds_the_imports_of_its_contract() -> None:
     money = 'syntax="proto3"; package c; enum Kind { A=0; B=1; } message Money { int64 cents=1; }'
     event = 'syntax="proto3"; import "common/money.proto"; message E { c.Money m=1; c.Kind k=2; }'
@@ -157,6 +177,9 @@ def test_a_producer_finds_the_imports_of_its_contract() -> None:
         for who, text in (("bob", money), ("web", money.replace("cents", "euros")), ("web", money.replace("B=1", "B=2"))):
             assert post(who, f"{path}/versions", text)[0] == 403
         assert [send(n, who, "GET", f"{path}/versions")[0] for who in (None, "web")] == [404, 403]
+        assert "a Grant with topics: [common*]" in post("bob", f"{path}/versions", money)[1]["message"]
+        apply(n, None, {"kind": "Grant", "name": "imports", "principals": ["bob"], "operations": ["write"], "topics": ["common*"]})
+        assert post("bob", f"{path}/versions", money)[0] == 200
 
 
 if __name__ == "__main__":
