@@ -1,6 +1,9 @@
 /* Derives the states of groups and producers from what was observed in the two clusters. */
 #include "api/links/applications.h"
 
+#include "policy/frameworks.h"
+
+#include <stdlib.h>
 #include <string.h>
 
 const char *moving_group_state_name(enum moving_group_state state)
@@ -113,6 +116,28 @@ static bool depends_on_source(const struct moving_group *g)
            g->state == MOVING_GROUP_DIVERGED;
 }
 
+static int compare_with_group(const void *name, const void *group)
+{
+    return slice_cmp(*(const struct slice *)name, ((const struct moving_group *)group)->name);
+}
+
+/* Kafka Streams reads a changelog without committing offsets, so only the topic's name shows that
+ * it belongs to the application's group. */
+static bool is_state_of_group_at_source(const struct applications *a, const struct moving_topic *t)
+{
+    if (!frameworks_is_streams_internal(t->name))
+        return false;
+    for (size_t n = 1; n < t->name.n; n++) {
+        const struct slice id = slice_of(t->name.p, n);
+        const struct moving_group *g =
+            t->name.p[n] == '-' ? bsearch(&id, a->group, a->groups_n, sizeof *g, compare_with_group)
+                                : NULL;
+        if (g && depends_on_source(g))
+            return true;
+    }
+    return false;
+}
+
 void applications_assess(struct applications *a)
 {
     bool may_lack_groups = false;
@@ -127,4 +152,6 @@ void applications_assess(struct applications *a)
         for (size_t i = 0; i < g->topics_n; i++)
             g->topic[i]->awaits_groups |= depends_on_source(g);
     }
+    for (struct moving_topic *t = a->topic; t < a->topic + a->topics_n; t++)
+        t->awaits_groups |= is_state_of_group_at_source(a, t);
 }

@@ -14,6 +14,7 @@ enum moving_step {
     STEP_SELECT_GROUPS,
     STEP_SELECT_TOPICS,
     STEP_AWAIT_COPY,
+    STEP_STOP_LATE_GROUPS,
     STEP_STOP_GROUPS,
     STEP_SET_OFFSETS,
     STEP_AWAIT_OFFSETS,
@@ -63,6 +64,10 @@ static const struct step_text {
                             NULL, NULL},
     [STEP_AWAIT_COPY] = {"await-copy", "Wait until the copy of ", " has caught up.", "status",
                          NULL},
+    [STEP_STOP_LATE_GROUPS] = {"stop-groups", "Stop all members of ",
+                               " at the source, where they do not receive the new records of "
+                               "promoted topics.",
+                               NULL, NULL},
     [STEP_STOP_GROUPS] = {"stop-groups", "Stop all members of ", " at the source.", NULL, NULL},
     [STEP_SET_OFFSETS] = {"set-offsets", "Set the offsets of ",
                           " with writ group reset. The link copies no offsets of a topic that has "
@@ -106,6 +111,14 @@ static const struct step_text {
                               ", if there are any, with this cluster's address.", NULL, NULL},
 };
 
+static bool reads_promoted_topic(const struct moving_group *g)
+{
+    for (size_t i = 0; i < g->topics_n; i++)
+        if (g->topic[i]->is_listed && moving_topic_is(g->topic[i], LINK_PROMOTED))
+            return true;
+    return false;
+}
+
 static bool group_calls_for(const struct moving_group *g, enum moving_step step)
 {
     bool has_yet_to_move = g->state >= MOVING_GROUP_SOURCE && g->state <= MOVING_GROUP_READY;
@@ -119,7 +132,7 @@ static bool group_calls_for(const struct moving_group *g, enum moving_step step)
     case MOVING_GROUP_UNSELECTED:
         return step == STEP_SELECT_GROUPS;
     case MOVING_GROUP_SOURCE:
-        return step == STEP_STOP_GROUPS;
+        return step == (reads_promoted_topic(g) ? STEP_STOP_LATE_GROUPS : STEP_STOP_GROUPS);
     case MOVING_GROUP_STOPPED:
         return step == (g->is_abandoned ? STEP_SET_OFFSETS : STEP_AWAIT_OFFSETS);
     case MOVING_GROUP_READY:

@@ -18,6 +18,11 @@ bool cli_link_topic_is(const struct body_linked_topic *topic, const char *state)
 const char *cli_link_topic_note(const struct body_linked_topic *topic);
 void cli_link_print_topics(const struct body_linked_topic_array *topics);
 
+/* link_applications.c. Names the groups that still read one of the topics at the source. The keys
+ * of the map are the topics' names. */
+struct map;
+void cli_link_warn_of_readers(const struct cli *c, const struct map *topics);
+
 /* link_move.c. The link is the command's argument. */
 typedef int cli_schema_import(struct cli *c, const char *registry_url);
 int cli_link_promote(struct cli *c, cli_schema_import *import);

@@ -1,6 +1,7 @@
-/* writ link status --applications. */
+/* writ link status --applications, and what a promotion repeats of it. */
 #include "cli/links/link.h"
 
+#include "base/map.h"
 #include "cli/display.h"
 #include "cli/table.h"
 
@@ -198,4 +199,36 @@ int cli_link_applications(struct cli *c)
     answer_free(&a);
     bytes_free(&below);
     return rc;
+}
+
+static void warn_of_reader(const struct body_link_group *g, const struct map *topics,
+                           struct arena *a)
+{
+    struct body_slice_array read = {0};
+    BODY_EACH (topic, g->topics)
+        if (map_get(topics, *topic) != NULL)
+            *BODY_ADD(&read, a) = *topic;
+    if (read.n > 0 && (strcmp(g->state, "source") == 0 || strcmp(g->state, "both") == 0))
+        (void)fprintf(stderr,
+                      "writ: warning: the group %s still reads %s at the source, and receives no "
+                      "records that are written here until you move it\n",
+                      output_escaped(a, g->name), some_names(read, a));
+}
+
+/* A failure is not reported, because the promotion does not depend on this. */
+void cli_link_warn_of_readers(const struct cli *c, const struct map *topics)
+{
+    struct bytes path = {0};
+    struct answer a = {0};
+    struct err err;
+    kind_path(&path, "links", c->argument[0]);
+    bytes_add_str(&path, "/applications");
+    if (answer_fetch(c->target, "GET", bytes_cstr(&path), NULL, &a, &err) == 0 && a.status == 200) {
+        const struct body_link_applications *all = ANSWER_READ(&a, link_applications);
+        BODY_EACH (team, all->teams)
+            BODY_EACH (group, team->groups)
+                warn_of_reader(group, topics, &a.arena);
+    }
+    answer_free(&a);
+    bytes_free(&path);
 }

@@ -9,6 +9,8 @@
 #include "policy/plan_code.h"
 #include "policy/webhooks/webhook_group.h"
 
+#include <unistd.h>
+
 enum {
     MOVE_TIMEOUT_MS = 300000,
     MOVE_IDLE_TIMEOUT_MS = 3600000,
@@ -314,6 +316,8 @@ static int request_move(struct move *m)
     if (rc == 0 && m->is_revert) {
         warn_of_changelogs(m);
         warn_of_groups_and_schemas(m);
+    } else if (rc == 0 && !m->is_forced && isatty(STDERR_FILENO)) {
+        cli_link_warn_of_readers(m->c, &m->by_name);
     }
     return rc;
 }

@@ -1,6 +1,7 @@
 """writ link status --applications: where the groups and producers of a link's topics run, and what comes next."""
 import contextlib
 import json
+import pty
 import shlex
 import subprocess
 import sys
@@ -15,7 +16,7 @@ from support.link_node import LinkCluster, LinkNode
 from support.raw_client import ADD_PARTITIONS, Client, Transactions, one_partition
 from support.teams import admins, apply, send, set_up, team, topic
 
-from node import main, wait
+from node import BINARY, main, wait
 
 CASE_DEFAULTS = suite("gate")
 HOUR_MS = 3_600_000
@@ -113,6 +114,35 @@ def test_a_move_by_its_steps(source: LinkNode, n: LinkNode) -> None:
     source.produce("move.b", ["late"])
     wait(lambda: "move-late-producers" in steps(applications(n, "move")), 120)
     assert not applications(n, "move")["next"]
+
+
+def errors_on_terminal(n: LinkNode, *words: str) -> str:
+    screen, device = pty.openpty()
+    with open(screen, "rb", buffering=0) as reader, open(device, "wb", buffering=0) as writer:
+        subprocess.run([BINARY, *words, "--data", n.data], stdout=subprocess.DEVNULL, stderr=writer, timeout=300, check=True)
+        writer.write(b"\n")
+        return reader.read(4096).decode()
+
+
+def test_a_promotion_before_its_group_has_moved(source: LinkNode, n: LinkNode) -> None:
+    link(source, n, "late", "late.read", "late.unread")
+    with member(source, "slow", "late.read"):
+        expect(n, "late", {"slow": "source"})
+        promote = ("link", "promote", "late", "--topic")
+        assert "slow" not in errors_on_terminal(n, *promote, "late.unread") + n.command(*promote, "late.read", "--dry-run").stderr
+        assert "promoted topics" not in steps(applications(n, "late"))["stop-groups"]["text"]
+        for options in ["--dry-run"], []:
+            assert "the group slow still reads late.read at the source" in errors_on_terminal(n, *promote, "late.read", *options)
+        assert "promoted topics" in steps(applications(n, "late"))["stop-groups"]["text"]
+
+
+def test_the_internal_topics_of_streams_move_together(source: LinkNode, n: LinkNode) -> None:
+    internal = ["flow.my-app-sums-changelog", "flow.my-app-sums-repartition"]
+    link(source, n, "flow", *internal, "flow.other-sums-changelog")
+    with member(source, "flow.my-app", internal[1]):
+        found = steps(expect(n, "flow", {"flow.my-app": "source"}))
+        assert (found["await-groups"]["topics"], found["promote"]["topics"]) == (internal, ["flow.other-sums-changelog"])
+    assert len(steps(expect(n, "flow", {"flow.my-app": "ready"}))["promote"]["topics"]) == 3
 
 
 def test_waiting_producers(source: LinkNode, n: LinkNode) -> None:
