@@ -112,7 +112,7 @@ static void add_relation(struct listing *l, const struct view_relation *r,
     out.to = r->reply->to;
     out.with = (struct body_slice_array){0};
     out.within_ms = r->reply->within_ms;
-    out.masked = relation_is_masked(x->view, r, x->arena);
+    out.masked = relation_is_masked(x->view, r);
     out.node = node;
     for (size_t i = 0; i < r->reply->with.n; i++)
         if (viewer_sees_topic(&l->viewer, r->reply->with.item[i].topic))

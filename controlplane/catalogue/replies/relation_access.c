@@ -2,7 +2,6 @@
 
 #include "access/rules.h"
 #include "catalogue/access/disclosure.h"
-#include "catalogue/access/effective.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/view_permits.h"
@@ -128,31 +127,47 @@ int view_relation_check(const struct view *v, const struct view_relation *r, str
     return rc;
 }
 
-/* Such clearance depends on how a client connects. */
-static bool has_conditional_clearance(const struct view *v, struct slice topic)
+/* Can a principal have clearance that its name does not show? `is_anybody` counts every Grant, and
+ * otherwise only those count that depend on how a client connects. */
+static bool may_have_clearance(const struct view *v, struct slice topic, bool is_anybody)
 {
     size_t from = 0, n = view_documents_of(v, DOCUMENT_GRANT, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct grant *g = &view_document_at(v, i)->document->grant;
-        if ((g->issuer_groups.n > 0 || g->hosts.n > 0) && access_grants_clearance(g, topic))
+        if ((is_anybody || g->issuer_groups.n > 0 || g->hosts.n > 0) &&
+            access_grants_clearance(g, topic))
             return true;
     }
     return false;
 }
 
-bool relation_is_masked(const struct view *v, const struct view_relation *r, struct arena *a)
+static bool reads_masked(const struct view *v, const struct view_topic *t, struct slice principal)
+{
+    struct caller c = {.via = CALLER_PLAIN};
+    (void)snprintf(c.principal, sizeof c.principal, "%.*s", SLICE_FMT(principal));
+    return access_login_team(v->access, principal).n > 0 ||
+           (view_lacks_clearance(v, &c, t) &&
+            !may_have_clearance(v, t->name, slice_eq_str(principal, "*")));
+}
+
+/* `holder` is a principal, "*" or "team:NAME". */
+static bool all_read_masked(const struct view *v, const struct view_topic *t, struct slice holder)
+{
+    if (!slice_take(&holder, "team:"))
+        return reads_masked(v, t, holder);
+    const struct view_document *d = view_document_by_name(v, DOCUMENT_TEAM, holder);
+    for (size_t i = 0; d && i < d->document->team.members.n; i++)
+        if (!reads_masked(v, t, d->document->team.members.item[i]))
+            return false;
+    return true;
+}
+
+bool relation_is_masked(const struct view *v, const struct view_relation *r)
 {
     const struct view_topic *t = view_topic_live(v, r->reply->to);
     const struct name_list principals = r->service->principals;
     bool is_masked = v->access && t && view_mask_origin(v, t) && principals.n > 0;
-    for (size_t i = 0; is_masked && i < principals.n; i++) {
-        if (access_login_team(v->access, principals.item[i]).n > 0)
-            continue;
-        const struct access_question q =
-            effective_question(v, principals.item[i], (struct name_list){0}, a);
-        struct access_answer clearance;
-        view_decide_clearance(&q, t, &clearance);
-        is_masked = !clearance.allowed && !has_conditional_clearance(v, t->name);
-    }
+    for (size_t i = 0; is_masked && i < principals.n; i++)
+        is_masked = all_read_masked(v, t, principals.item[i]);
     return is_masked;
 }

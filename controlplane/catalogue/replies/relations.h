@@ -63,7 +63,7 @@ static inline bool view_topic_has_replies(const struct view *v, const struct vie
  * or the service lacks the permission or the clearance to read it. */
 int view_relation_check(const struct view *v, const struct view_relation *r, struct err *err);
 /* Is it certain that no principal of the service has clearance for the masked topic `to`? */
-bool relation_is_masked(const struct view *v, const struct view_relation *r, struct arena *a);
+bool relation_is_masked(const struct view *v, const struct view_relation *r);
 /* The node that checks it, on which all nodes with this view agree; -1: none. */
 int32_t view_relation_node(const struct view *v, const struct view_relation *r);
 

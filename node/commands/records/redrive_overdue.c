@@ -194,6 +194,45 @@ static int check_page(struct overdue_redrive *r, const struct body_overdue_list 
                                   service, SLICE_FMT(r->topic));
 }
 
+/* Not every consumer creates a topic by subscribing to it. */
+static int create_retry_topic(struct overdue_redrive *r, struct err *err)
+{
+    struct wire_metadata_request_topic topic = {.name = r->retry_topic};
+    const struct wire_metadata_request request = {
+        .topics = &topic, .topics_n = 1, .allow_auto_topic_creation = true};
+    void *response = NULL;
+    int32_t leader;
+    int rc = kafka_call_any(&r->k, WIRE_METADATA, METADATA_VERSION, &request, &response, err);
+    const struct wire_metadata_response *m = response;
+    if (rc == 0 && m->topics_n == 1 && m->topics[0].error_code == WIRE_E_TOPIC_AUTHORIZATION_FAILED)
+        return err_set(err, ERR_DENIED, "writing to %.*s needs read on the group and on %.*s",
+                       SLICE_FMT(r->retry_topic), SLICE_FMT(r->topic));
+    if (rc == 0)
+        rc = kafka_metadata(&r->k, true, err);
+    const struct wire_metadata_response_topic *t = kafka_topic(&r->k, r->retry_topic);
+    if (rc == 0 && t == NULL)
+        return err_set(err, ERR_UNAVAILABLE, "%.*s was not created", SLICE_FMT(r->retry_topic));
+    for (int32_t i = 0; rc == 0 && i < t->partitions_n; i++)
+        rc = kafka_leader(&r->k, r->retry_topic, i, &leader, err);
+    return rc;
+}
+
+static int ensure_retry_topic(struct overdue_redrive *r, struct err *err)
+{
+    int64_t since_ms = 0;
+    int rc;
+    if (r->is_dry_run || kafka_topic(&r->k, r->retry_topic) != NULL)
+        return 0;
+    r->k.trouble_max_ms = CREATION_MAX_MS;
+    do
+        rc = create_retry_topic(r, err);
+    while (kafka_again(&r->k, rc, &since_ms));
+    if (rc == 0)
+        (void)fprintf(stderr, "note: %.*s is new; the group must subscribe to it\n",
+                      SLICE_FMT(r->retry_topic));
+    return rc;
+}
+
 static int redrive_pages(struct overdue_redrive *r)
 {
     struct bytes after = {0}, path = {0};
@@ -210,7 +249,11 @@ static int redrive_pages(struct overdue_redrive *r)
         bytes_clear(&after);
         rc = answer_get(r->c, "GET", bytes_cstr(&path), NULL, &answer);
         const struct body_overdue_list *page = rc == 0 ? ANSWER_READ(&answer, overdue_list) : NULL;
-        if (rc == 0 && (rc = check_page(r, page)) == 0) {
+        if (rc == 0)
+            rc = check_page(r, page);
+        if (rc == 0)
+            rc = fail(ensure_retry_topic(r, &err), &err);
+        if (rc == 0) {
             bytes_add_str(&after, page->next);
             rc = fail(redrive_page(r, page->items, &answer.arena, &err), &err);
         }
@@ -246,46 +289,13 @@ static void print_result(const struct overdue_redrive *r)
                       r->refused, r->refusal.msg);
 }
 
-/* Not every consumer creates a topic by subscribing to it. */
-static int create_retry_topic(struct overdue_redrive *r, struct err *err)
+static int open_topic(struct overdue_redrive *r, struct err *err)
 {
-    struct wire_metadata_request_topic topic = {.name = r->retry_topic};
-    const struct wire_metadata_request request = {
-        .topics = &topic, .topics_n = 1, .allow_auto_topic_creation = true};
-    void *response = NULL;
-    int32_t leader;
-    int rc = kafka_call_any(&r->k, WIRE_METADATA, METADATA_VERSION, &request, &response, err);
-    const struct wire_metadata_response *m = response;
-    if (rc == 0 && m->topics_n == 1 && m->topics[0].error_code == WIRE_E_TOPIC_AUTHORIZATION_FAILED)
-        return err_set(err, ERR_DENIED, "writing to %.*s needs read on the group and on %.*s",
-                       SLICE_FMT(r->retry_topic), SLICE_FMT(r->topic));
-    if (rc == 0)
-        rc = kafka_metadata(&r->k, true, err);
-    const struct wire_metadata_response_topic *t = kafka_topic(&r->k, r->retry_topic);
-    if (rc == 0 && t == NULL)
-        return err_set(err, ERR_UNAVAILABLE, "%.*s was not created", SLICE_FMT(r->retry_topic));
-    for (int32_t i = 0; rc == 0 && i < t->partitions_n; i++)
-        rc = kafka_leader(&r->k, r->retry_topic, i, &leader, err);
-    return rc;
-}
-
-static int open_topics(struct overdue_redrive *r, struct err *err)
-{
-    int64_t since_ms = 0;
     int rc = kafka_metadata(&r->k, true, err);
     if (rc == 0)
         rc = reader_open(&r->reader, &r->k, r->topic, err);
     for (int32_t i = 0; rc == 0 && i < r->reader.partitions_n; i++)
         reader_seek(&r->reader.partition[i], 0, 0);
-    if (rc != 0 || r->is_dry_run || kafka_topic(&r->k, r->retry_topic) != NULL)
-        return rc;
-    r->k.trouble_max_ms = CREATION_MAX_MS;
-    do
-        rc = create_retry_topic(r, err);
-    while (kafka_again(&r->k, rc, &since_ms));
-    if (rc == 0)
-        (void)fprintf(stderr, "note: %.*s is new; the group must subscribe to it\n",
-                      SLICE_FMT(r->retry_topic));
     return rc;
 }
 
@@ -315,7 +325,7 @@ int redrive_overdue(struct cli *c, struct slice retry_topic)
         rc = cli_fail(CLI_REFUSED, "%s is no consumer group with committed offsets in %.*s",
                       cli_value(c, "group"), SLICE_FMT(r.topic));
     if (rc == 0)
-        rc = fail(open_topics(&r, &err), &err);
+        rc = fail(open_topic(&r, &err), &err);
     if (rc == 0)
         rc = redrive_pages(&r);
     if (rc == 0 || r.sent > 0)

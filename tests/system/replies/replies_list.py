@@ -134,10 +134,14 @@ def test_a_member_redrives_for_a_service_without_clearance(n: MemberNode) -> Non
     def redrive() -> Any:
         return writ_as(n, user("sue"), "redrive", s.to, "--group", "billing", "--overdue", s.name)
 
+    def is_masked() -> Any:
+        return send(n, None, "GET", "/v1/overdue?service=unseen&limit=0")[1]["relations"][0].get("masked")
+
     with Service(n, "unseen", asked={"retry": [], "personal": {"mode": "mask", "fields": ["/who"]}}, within="1s") as s:
         wait(lambda: s.write(s.to, {"id": "a", "who": "secret"}) == 0)
         s.commit(s.to, 1)
         wait(lambda: send(n, None, "GET", "/v1/overdue?service=unseen&limit=0")[1]["overdue"])
+        assert "is new" not in writ_as(n, user("sue"), "redrive", s.to, "--group", "billing", "--overdue", "misspelled").stderr
         refused = redrive()  # the service would get less than it has read
         assert refused.returncode == 1 and "personal: true" in refused.stderr and "is new" in refused.stderr, refused
         apply(n, None, grant("unseen", "uncleared", role="consumer", topics=[s.to, s.reply], groups=["billing"]))
@@ -146,6 +150,12 @@ def test_a_member_redrives_for_a_service_without_clearance(n: MemberNode) -> Non
         assert done.stdout.startswith("1 record went into"), done
         copy = writ(n, "read", f"{s.to}.retry-1.billing")
         assert "writ-masked" in copy and "secret" not in copy, copy
+        s.declare(within="1s", principals=["team:mail"])
+        assert is_masked()
+        apply(n, None, grant("unseen-clear", "mia", operations=["read"], topics=[s.to], personal=True))
+        for holder in "team:mail", "*":
+            s.declare(within="1s", principals=[holder])
+            assert not is_masked(), holder
 
 
 def test_queues(n: MemberNode) -> None:
