@@ -5,6 +5,8 @@
 #include "access/rules.h"
 #include "catalogue/schemas/record_subjects.h"
 
+#include <ctype.h>
+
 static bool is_allowed_on_values(struct api_ctx *x, struct access_question q,
                                  const struct view_topic *t)
 {
@@ -37,16 +39,19 @@ bool api_type_allows(struct api_ctx *x, const struct access_question *q)
 static bool is_protobuf_file(struct slice subject)
 {
     const struct slice suffix = SLICE_LIT(".proto");
-    return subject.n > suffix.n && slice_eq(slice_from(subject, subject.n - suffix.n), suffix) &&
-           subject.p[0] != '/' && !slice_find(subject, ':');
+    return subject.n > suffix.n && slice_eq(slice_from(subject, subject.n - suffix.n), suffix);
 }
 
-/* A name in a Grant cannot contain a slash. */
-static const char *pattern_for_file(struct api_ctx *x, struct slice path)
+/* A Grant names only what could be a topic, and a shorter prefix would also open topics. */
+static const char *advice_for_file(struct api_ctx *x, const char *why, struct slice path)
 {
-    const char *slash = memchr(path.p, '/', path.n);
-    return slash ? arena_printf(x->arena, "%.*s*", (int)(slash - (const char *)path.p), path.p)
-                 : arena_strdup(x->arena, path);
+    for (size_t i = 0; i < path.n; i++)
+        if (!isalnum(path.p[i]) && !slice_find(SLICE_LIT("._-"), (char)path.p[i]))
+            return arena_printf(x->arena, "%s; an administrator can register this imported file",
+                                why);
+    return arena_printf(x->arena,
+                        "%s; to register this imported file, it needs a Grant with topics: [%.*s]",
+                        why, SLICE_FMT(path));
 }
 
 const char *api_type_denial(struct api_ctx *x, struct access_need need, struct slice subject,
@@ -56,9 +61,7 @@ const char *api_type_denial(struct api_ctx *x, struct access_need need, struct s
     if (api_type_allows(x, &q))
         return NULL;
     if (need.operation == ACCESS_WRITE && a_grant_could_allow(&q) && is_protobuf_file(subject))
-        return arena_printf(
-            x->arena, "%s; to register this imported file, it needs a Grant with topics: [%s]", why,
-            pattern_for_file(x, subject));
+        return advice_for_file(x, why, subject);
     if (!topics_decide(&q))
         return why;
     for (size_t i = 0; i < x->view->topics_n; i++) {

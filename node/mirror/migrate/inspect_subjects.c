@@ -88,7 +88,7 @@ void inspect_write_subjects(struct inspection *x, struct json_writer *w)
                      edition_has(x->view->edition, EDITION_SHARES_REFERENCES)
                          ? "consumers can read the versions that their topics' schemas refer to, "
                            "but serializers that use these subjects may need a Grant that lists "
-                           "them, or a prefix before any slash, under topics"
+                           "them under topics"
                          : "serializers that use them, and consumers of schemas that refer to "
                            "them, need a Grant that lists them under topics");
     json_end_object(w);
