@@ -31,10 +31,24 @@ static bool step_has_text(struct plan *p, const struct schema_step *step,
                             view_schema_text(v->schema, &p->arena));
 }
 
+/* A first contract may repeat a version that applications have left behind. A change to one of
+ * their later versions then moves it forward. */
+static bool contract_is_behind(struct plan *p, const struct view_version *v)
+{
+    const struct view_version *current = view_contract_version(v->subject);
+    const struct slice text = view_schema_text(current->schema, &p->arena);
+    for (const struct view_version *older = v->subject->version; older < v; older++)
+        if (!older->deleted && older->schema->format == current->schema->format &&
+            (older->schema->id == current->schema->id ||
+             (older->schema->references_n > 0 && version_is_whole_text(p, older, text))))
+            return true;
+    return false;
+}
+
 static bool guard_revert(struct plan *p, const struct schema_step *step,
                          const struct view_version *v)
 {
-    if (!step_has_text(p, step, v))
+    if (!step_has_text(p, step, v) || (v->schema->references_n > 0 && contract_is_behind(p, v)))
         return false;
     plan_guard(p, step->index, GUARD_REVERTS_SCHEMA, step_pointer(step),
                "this is version %d, but the contract has moved on to version %d, which "

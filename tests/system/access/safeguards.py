@@ -157,6 +157,10 @@ def test_a_return_to_a_version_with_references() -> None:
             for document in first, first, second, second:
                 apply(n, None, document)
             assert "reverts-schema" in refusal(n, None, first)
+            for more in "", added:  # the contract follows versions that only applications have registered
+                assert n.http("POST", f"/subjects/shop.late-{kind}-value/versions", {**body, "schema": event % more})[0] == 200
+            for document in first, second:
+                apply(n, None, {**document, "name": f"shop.late-{kind}"})
 
 
 def test_a_producer_finds_the_imports_of_its_contract() -> None:
@@ -177,9 +181,10 @@ def test_a_producer_finds_the_imports_of_its_contract() -> None:
         for who, text in (("bob", money), ("web", money.replace("cents", "euros")), ("web", money.replace("B=1", "B=2"))):
             assert post(who, f"{path}/versions", text)[0] == 403
         assert [send(n, who, "GET", f"{path}/versions")[0] for who in (None, "web")] == [404, 403]
-        assert "a Grant with topics: [common*]" in post("bob", f"{path}/versions", money)[1]["message"]
-        apply(n, None, {"kind": "Grant", "name": "imports", "principals": ["bob"], "operations": ["write"], "topics": ["common*"]})
-        assert post("bob", f"{path}/versions", money)[0] == 200
+        assert "an administrator can register" in post("bob", f"{path}/versions", money)[1]["message"]
+        assert "a Grant with topics: [money.proto]" in post("bob", "/subjects/money.proto/versions", money)[1]["message"]
+        apply(n, None, {"kind": "Grant", "name": "imports", "principals": ["bob"], "operations": ["write"], "topics": ["money.proto"]})
+        assert post("bob", "/subjects/money.proto/versions", money)[0] == 200
 
 
 if __name__ == "__main__":
