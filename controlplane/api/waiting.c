@@ -3,6 +3,7 @@
 #include "api/handlers.h"
 #include "api/visible.h"
 
+#include "access/rules.h"
 #include "base/codec.h"
 #include "base/json_value.h"
 #include "base/json_write.h"
@@ -15,6 +16,14 @@ static bool sees_request(const struct api_ctx *x, const struct view_change *c)
 {
     return slice_eq(c->principal, x->principal) || api_is_administrator(x) ||
            api_sees_every_topic(x) || view_change_asks(x->view, c, x->principal);
+}
+
+/* A deny can hide a topic, also one that does not exist, from a colleague of the requester. */
+static bool is_denied_topic(const struct api_ctx *x, struct slice name)
+{
+    const struct access_question q =
+        api_access_question(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, name);
+    return q.rules && name.n > 0 && access_denies(&q);
 }
 
 /* Writes the effect as in a plan. A document's former values are shown only to callers who may
@@ -37,6 +46,8 @@ static void put_effect(struct api_ctx *x, struct json_writer *w, const struct vi
         struct slice name = json_string(&doc, json_get(&doc, i, "name"), x->arena);
         enum document_kind kind = DOCUMENT_TOPIC;
         (void)document_kind_parse(json_raw(&doc, json_get(&doc, i, "kind")), &kind);
+        if (kind == DOCUMENT_TOPIC && !sees_topics && is_denied_topic(x, name))
+            continue;
         bool whole = kind == DOCUMENT_TOPIC ? sees_topics || api_sees_topic(x, name)
                                             : api_sees_named(&viewer, kind, name) == VISIBLE_WHOLLY;
         json_begin_object(w);
@@ -53,18 +64,22 @@ static void put_effect(struct api_ctx *x, struct json_writer *w, const struct vi
 
 /* As in put_effect, what a stored document has said is only for those who may see it. */
 static bool sees_access_item(struct api_ctx *x, struct viewer *viewer, const struct json_doc *doc,
-                             uint32_t item)
+                             uint32_t item, bool sees_topics)
 {
     struct slice name = json_get_string(doc, item, "name", x->arena);
     enum access_resource resource = ACCESS_TEAM;
     (void)access_resource_parse(json_get_string(doc, item, "resource", x->arena), &resource);
+    if (resource == ACCESS_TOPIC && !sees_topics && is_denied_topic(x, name))
+        return false;
     return json_string_is(doc, json_get(doc, item, "change"), SLICE_LIT("gains")) ||
            json_type(doc, json_get(doc, item, "needs_approval")) == JSON_TRUE ||
            resource == ACCESS_TEAM || viewer_sees_pattern(viewer, resource, name);
 }
 
-static void put_access(struct api_ctx *x, struct json_writer *w, struct slice stored)
+static void put_access(struct api_ctx *x, struct json_writer *w, const struct view_change *c)
 {
+    const struct slice stored = c->access;
+    const bool sees_topics = sees_request(x, c);
     struct viewer viewer = api_viewer(x);
     struct json_doc doc = {0};
     if (stored.n > 0 && json_parse(&doc, stored, NULL, NULL) == 0) {
@@ -72,7 +87,7 @@ static void put_access(struct api_ctx *x, struct json_writer *w, struct slice st
         json_name(w, "access");
         json_begin_array(w);
         for (uint32_t i = json_first(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
-            if (sees_access_item(x, &viewer, &doc, i))
+            if (sees_access_item(x, &viewer, &doc, i, sees_topics))
                 json_put_raw(w, json_verbatim(&doc, i));
         json_end_array(w);
         if (omitted != JSON_NONE) {
@@ -118,7 +133,7 @@ static void put_change(struct api_ctx *x, struct json_writer *w, const struct vi
     json_member_string(w, "path", known ? call.path : SLICE_LIT(""));
     if (whole) {
         put_effect(x, w, c);
-        put_access(x, w, c->access);
+        put_access(x, w, c);
         json_name(w, "body");
         if (known && call.body.n && sees_request(x, c) &&
             json_parse(&doc, call.body, NULL, NULL) == 0)
@@ -146,18 +161,14 @@ static bool has_asked_by_token(const struct api_ctx *x, const struct view_change
            slice_eq_str(x->token->name, call.caller.token) && view_change_is_by_token(c, x->token);
 }
 
-/* A deny can hide a team's topic from one of its members. The summary is all that an ended change
- * keeps, so its words are examined. */
+/* The summary is all that an ended change keeps, so its words are examined. */
 static bool names_hidden_topic(const struct api_ctx *x, const struct view_change *c)
 {
     const struct slice text = c->summary;
     for (size_t from = 0, to = 0; from < text.n; from = ++to) {
         while (to < text.n && !strchr(" \n,:;()", text.p[to]))
             to++;
-        const struct slice word = slice_of(text.p + from, to - from);
-        const struct view_topic *t = view_topic_by_name(x->view, word);
-        if (t && !t->deleted && slice_eq(view_topic_team(x->view, t), c->own_team) &&
-            !api_sees_topic(x, word))
+        if (is_denied_topic(x, slice_of(text.p + from, to - from)))
             return true;
     }
     return false;

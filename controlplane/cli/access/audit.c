@@ -226,8 +226,13 @@ static void print_table(const struct cli *c, const struct bytes *items, size_t c
 
 static void print_line(const struct cli *c, struct slice raw, size_t columns_n)
 {
-    struct bytes cell = {0};
-    cJSON *item = c->format == CLI_TABLE ? cJSON_ParseWithLength((const char *)raw.p, raw.n) : NULL;
+    struct bytes cell = {0}, named = {0};
+    if (c->format == CLI_TABLE)
+        audit_notes_name_people(raw, &named);
+    /* The entry is the only item of that array. */
+    cJSON *item =
+        named.n > 2 ? cJSON_ParseWithLength((const char *)named.p + 1, named.n - 2) : NULL;
+    bytes_free(&named);
     if (item == NULL) {
         (void)printf("%s", c->format == CLI_YAML ? "---\n" : "");
         (void)output_value(c, raw);

@@ -170,7 +170,8 @@ static void print_entry(struct entries *e, uint32_t entry)
 void audit_notes_print(const struct cli *c, struct slice entries)
 {
     struct entries e = {.target = slice_str(cli_value(c, "target"))};
-    if (e.target.n == 0 && !cli_value(c, "principal") && !cli_value(c, "action"))
+    if (!isatty(STDERR_FILENO) ||
+        (e.target.n == 0 && !cli_value(c, "principal") && !cli_value(c, "action")))
         return;
     (void)fflush(stdout);
     for (uint32_t i = entries_open(&e, entries); i != JSON_NONE; i = json_sibling(&e.doc, 0, i))

@@ -8,7 +8,8 @@
 /* Writes the entries, which are separated by commas, as an array. On a terminal, their "principal"
  * also names the token and the approvers. */
 void audit_notes_name_people(struct slice entries, struct bytes *out);
-/* Explains the results of a search on standard error. `entries` is such an array. */
+/* Explains the results of a search on standard error, if that is a terminal. `entries` is such an
+ * array. */
 void audit_notes_print(const struct cli *c, struct slice entries);
 
 #endif

@@ -1,7 +1,9 @@
 """Who can approve a change, who learns its outcome, and what an auditor finds of it later."""
 import contextlib
 import json
+import os
 import re
+import subprocess
 import sys
 import time
 from collections.abc import Iterator
@@ -15,6 +17,7 @@ from support.teams import (
     apply,
     can,
     grant,
+    on_terminal,
     pending,
     policy,
     refusal,
@@ -24,9 +27,10 @@ from support.teams import (
     set_up,
     team,
     topic,
+    user,
 )
 
-from node import CHECK_SPEED, main
+from node import BINARY, CHECK_SPEED, main
 
 CASE_DEFAULTS = suite("gate")
 TEAMS = {"shop": ("sam", "sue", "bea"), "billing": ("bob", "bea"), "growth": ("carol", "dan"), "hr": ("hanna",)}
@@ -72,6 +76,12 @@ def test_two_teams_approve_their_parts(n: MemberNode) -> None:
     entries = audit(n, "--target", f"Change/{change}")
     assert [e["action"] for e in entries] == ["apply", "change.approve", "change.ask"]
     assert re.search(r" bob +change.approve ", run(n, "aud", "audit", "--target", f"Change/{change}"))
+    with subprocess.Popen([BINARY, "audit", "--follow", "--action", "change.approve", "--target", f"Change/{change}", "--server", n.me["admin"]],
+                          env=dict(os.environ, WRIT_TOKEN=user("aud")), stdout=subprocess.PIPE, text=True) as follower:
+        try:
+            assert re.search(r" bob +change.approve ", next(line for line in follower.stdout or () if "change.approve" in line))
+        finally:
+            follower.terminate()
     assert sorted(entries[0]["detail"]["approvers"]) == ["bob", "sam"]
     for words in ("--principal", "bob"), ("--action", "change.approve"), ("--target", "shop.two"):
         assert audit(n, *words)[:2] == entries[:2], words
@@ -117,6 +127,20 @@ def test_a_denied_colleague_does_not_see_the_change_of_a_topic(n: MemberNode) ->
     assert ["shop.closed" in json.dumps(send(n, who, "GET", "/v1/changes")[1]) for who in ("sam", "sue")] == [True, False]
 
 
+def test_a_colleague_learns_no_denied_name_from_a_change(n: MemberNode) -> None:
+    apply(n, "ada", topic("hr.layoffs", "hr"), topic("hr.open", "hr"),
+          grant("secrets", "sue", operations=["all"], topics=["shop.secret*", "hr.layoffs"], effect="deny"))
+    waits = grant("waits", "team:shop", operations=["read"], topics=["hr.open"])
+    for hidden, documents in (("hr.layoffs", [grant("waits", "team:shop", operations=["read"], topics=["hr.layoffs"])]),
+                              ("shop.secret-new", [waits, topic("shop.secret-new", "shop")]),
+                              ("shop.secret-last", [waits, *(topic(f"shop.plain-{i}", "shop") for i in range(25)), topic("shop.secret-last", "shop")])):
+        change = request(n, "sam", *documents)
+        shown = {who: json.dumps([send(n, who, "GET", f"/v1/changes{path}")[1] for path in ("", f"/{change}")]) for who in ("sam", "sue")}
+        assert hidden in shown["sam"] and hidden not in shown["sue"], shown
+        run(n, "sam", "change", "refuse", str(change))
+        assert hidden not in json.dumps(send(n, "sue", "GET", "/v1/changes")[1])
+
+
 def test_clearance_is_found_after_its_grant_and_team_are_deleted(n: MemberNode) -> None:
     apply(n, "ada", team("gone", "dan", "hanna"))
     apply(n, "sam", topic("shop.people", "shop", value=value("EUR"), personal={"mode": "mask", "show": ["/currency"]}))
@@ -128,13 +152,14 @@ def test_clearance_is_found_after_its_grant_and_team_are_deleted(n: MemberNode) 
     apply(n, "ada", grant("wide", "eve", operations=["read"], topics=["shop.p*"]))
     run(n, "ada", "delete", "grant", "clear")
     run(n, "ada", "delete", "team", "gone")
-    text = run(n, "aud", "audit", "--target", "shop.people")
+    text = on_terminal(n, "aud", "audit", "--target", "shop.people")
+    assert "gains" not in run(n, "aud", "audit", "--target", "shop.people")
     for line in (f"change {change}, approved by sam, ada", "team gone gains clearance on shop.people", "team gone loses clearance",
                  "eve gains read on shop.p*", "Grant/wide", '"role":"administrator"'):
         assert line in text, (line, text)
     deleted, created = (e["detail"]["documents"][0] for e in audit(n, "--target", "Team/gone"))
     assert deleted["old"]["members"] == created["new"]["members"] == ["dan", "hanna"]
-    assert "Grant/" not in run(n, "aud", "audit", "--target", "Topic/shop.people")
+    assert "Grant/" not in on_terminal(n, "aud", "audit", "--target", "Topic/shop.people")
     run(n, "aud", "audit", "verify")
 
 

@@ -1,7 +1,6 @@
 """What a team may do with what it owns under the edition, and where each of these rights ends."""
 import contextlib
 import json
-import os
 import pathlib
 import subprocess
 import sys
@@ -18,6 +17,7 @@ from support.teams import (
     apply,
     consume,
     delete,
+    on_terminal,
     request,
     run,
     send,
@@ -25,7 +25,7 @@ from support.teams import (
     team,
     topic,
 )
-from support.users import BINARY, user, writ, writ_as
+from support.users import user, writ, writ_as
 
 from access.self_service import ask_access, can, grant, policy, producer, refusal
 from node import main, wait
@@ -299,20 +299,6 @@ def denials(n: Any, who: str, login: str) -> dict[str, Any]:
 def client_error(n: Any, login: str, *words: str) -> str:
     settings = [word for pair in kafka_login(login).items() for word in ("-X", "=".join(pair))]
     return subprocess.run(["kcat", "-b", n.inside, *settings, *words], input="x", capture_output=True, text=True, timeout=60, check=False).stderr
-
-
-def on_terminal(n: Any, who: str, *words: str) -> str:
-    screen, terminal = os.openpty()
-    try:
-        subprocess.run([BINARY, *words, "--server", n.me["admin"]], env=dict(os.environ, WRIT_TOKEN=user(who)), stdout=terminal, timeout=60, check=True)
-        os.write(terminal, b"\0")
-        shown = b""
-        while not shown.endswith(b"\0"):
-            shown += os.read(screen, 4096)
-        return shown.decode()
-    finally:
-        os.close(screen)
-        os.close(terminal)
 
 
 def proposed_grant(denial: dict[str, Any]) -> Any:

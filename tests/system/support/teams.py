@@ -1,10 +1,13 @@
 """Teams with their administrators, and changes that need their approval."""
+import contextlib
 import json
+import os
 import re
+import subprocess
 from typing import Any
 from urllib.parse import quote
 
-from support.users import PASSWORD, ask, user, writ, writ_as
+from support.users import BINARY, PASSWORD, ask, user, writ, writ_as
 
 
 def team(name: str, *members: str) -> dict[str, Any]:
@@ -101,3 +104,17 @@ def run(n: Any, who: str, *words: str, code: int = 0) -> str:
 
 def consume(n: Any, who: str, group: str, name: str) -> str:
     return str(n.kcat_as(who, "-G", group, "-X", "auto.offset.reset=earliest", "-c", "1", "-q", name).stdout)
+
+
+def on_terminal(n: Any, who: str, *words: str) -> str:
+    """What a command that succeeds writes to both of its outputs."""
+    screen, device = os.openpty()
+    with open(screen, "rb", buffering=0) as reader, subprocess.Popen([BINARY, *words, "--server", n.me["admin"]], stdout=device, stderr=device,
+                                                                     env=dict(os.environ, WRIT_TOKEN=user(who))) as process:
+        os.close(device)
+        shown = b""
+        with contextlib.suppress(OSError):  # a closed terminal reports EIO
+            while data := reader.read(4096):
+                shown += data
+        assert process.wait(60) == 0, shown
+    return shown.decode()
