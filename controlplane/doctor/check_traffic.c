@@ -104,11 +104,18 @@ void check_quarantine_readers(struct examination *e)
     }
 }
 
-/* Spring reads a retry topic in a group of its own, whose name has the same suffix. */
-static bool is_named_after(struct slice group, const struct view_topic *t)
+/* Spring reads a retry topic in a group of its own: the listener's group, followed by the topic's
+ * suffix. With growing delays, that suffix names the listener's group and a number. */
+static bool is_springs_reader(struct slice group, const struct view_topic *t, struct slice owner)
 {
     const struct slice suffix = slice_from(t->name, t->parent.topic.n);
-    return group.n > suffix.n && slice_eq(slice_from(group, group.n - suffix.n), suffix);
+    if (group.n <= suffix.n || !slice_eq(slice_from(group, group.n - suffix.n), suffix))
+        return false;
+    const struct slice listener = slice_of(group.p, group.n - suffix.n);
+    if (!slice_starts(owner, listener))
+        return false;
+    struct slice number = slice_from(owner, listener.n);
+    return number.n == 0 || (slice_take(&number, "-") && slice_to_int(number, INT32_MAX) >= 0);
 }
 
 /* A group that reads only dead letters is presumably meant to. */
@@ -120,7 +127,7 @@ void check_retry_readers(struct examination *e)
         char room[LADDER_NAME_SIZE];
         if (!t || !view_is_ladder(t) || slice_eq(ladder_group(&t->parent, room), f->id.name))
             continue;
-        if (view_is_rung(t) ? !is_named_after(f->id.name, t)
+        if (view_is_rung(t) ? !is_springs_reader(f->id.name, t, ladder_group(&t->parent, room))
                             : t != view_dead_letters(e->view, t->parent.topic, f->id.name) &&
                                   flow_of_parent(e->flows, e->view, f, t, e->now_ms))
             entry_add(e, f->id.name, t->name, "reads %.*s", SLICE_FMT(t->name))->topic = t->name;

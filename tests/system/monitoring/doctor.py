@@ -1,4 +1,5 @@
 """writ doctor on running nodes: the command, the route and the metrics agree, and a bundle has no secret or record."""
+import contextlib
 import json
 import pathlib
 import re
@@ -70,16 +71,17 @@ def test_a_cluster_is_reviewed():
         c.kcat("-L", "-t", "shop.orders.retry-1.billing", check=False)
         wait(lambda: c.http("GET", "/v1/topics/shop.orders.retry-1.billing")[0] == 200)
         assert names(c, "writes.anonymous") == ["shop.orders"]
-        consume = ["kcat", "-b", c.kafka, "-q", "-o", "beginning", "-G"]
-        retries, of_spring = "shop.orders.retry-1.billing", "billing.retry-1.billing"
-        with subprocess.Popen([*consume, of_spring, retries], stdout=subprocess.DEVNULL) as spring, \
-                subprocess.Popen([*consume, "sink", "shop.orders", "shop.orders.quarantine", retries], stdout=subprocess.DEVNULL) as sink:
-            try:
-                wait(lambda: of_spring in json.dumps(c.http("GET", "/v1/flows")[1]), 120)
-                wait(lambda: names(c, "group.reads-quarantine") == names(c, "group.reads-retries") == ["sink"], 120)
-            finally:
-                sink.terminate()
-                spring.terminate()
+        c.kcat("-L", "-t", "shop.orders.retry-1.billing-0", check=False)
+        wait(lambda: c.http("GET", "/v1/topics/shop.orders.retry-1.billing-0")[0] == 200)
+        readers = {"sink": ["shop.orders", "shop.orders.quarantine", "shop.orders.retry-1.billing"],
+                   **{listener + suffix: ["shop.orders" + suffix]  # as Spring names its groups
+                      for listener, suffix in (("billing", ".retry-1.billing"), ("billing", ".retry-1.billing-0"), ("copy", ".retry-1.billing"))}}
+        with contextlib.ExitStack() as running:
+            for group, topics in readers.items():
+                reader = subprocess.Popen(["kcat", "-b", c.kafka, "-q", "-o", "beginning", "-G", group, *topics], stdout=subprocess.DEVNULL)
+                running.callback(running.enter_context(reader).terminate)
+            wait(lambda: all(f'"{group}"' in json.dumps(c.http("GET", "/v1/flows")[1]) for group in readers), 120)
+            wait(lambda: names(c, "group.reads-quarantine") == ["sink"] and names(c, "group.reads-retries") == ["copy.retry-1.billing", "sink"], 120)
 
         writ(c, "doctor", "--finding", "replicas.none", code=1)
         writ(c, "doctor", "accept", "replicas.one", "shop.cache", code=2)
