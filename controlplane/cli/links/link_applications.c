@@ -201,6 +201,12 @@ int cli_link_applications(struct cli *c)
     return rc;
 }
 
+static bool may_run_at_source(const char *state)
+{
+    return strcmp(state, "source") == 0 || strcmp(state, "both") == 0 ||
+           strcmp(state, "diverged") == 0 || strcmp(state, "unselected") == 0;
+}
+
 static void warn_of_reader(const struct body_link_group *g, const struct map *topics,
                            struct arena *a)
 {
@@ -208,10 +214,10 @@ static void warn_of_reader(const struct body_link_group *g, const struct map *to
     BODY_EACH (topic, g->topics)
         if (map_get(topics, *topic) != NULL)
             *BODY_ADD(&read, a) = *topic;
-    if (read.n > 0 && (strcmp(g->state, "source") == 0 || strcmp(g->state, "both") == 0))
+    if (read.n > 0 && may_run_at_source(g->state))
         (void)fprintf(stderr,
-                      "writ: warning: the group %s still reads %s at the source, and receives no "
-                      "records that are written here until you move it\n",
+                      "writ: warning: the group %s has not left the source, where it receives no "
+                      "new records of %s\n",
                       output_escaped(a, g->name), some_names(read, a));
 }
 

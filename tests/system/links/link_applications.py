@@ -125,14 +125,16 @@ def errors_on_terminal(n: LinkNode, *words: str) -> str:
 
 
 def test_a_promotion_before_its_group_has_moved(source: LinkNode, n: LinkNode) -> None:
-    link(source, n, "late", "late.read", "late.unread")
+    link(source, n, "late", "late.read", "late.unread", groups=["slow"])
+    commit(source, "unlisted", "late.read", 1)
     with member(source, "slow", "late.read"):
         expect(n, "late", {"slow": "source"})
         promote = ("link", "promote", "late", "--topic")
         assert "slow" not in errors_on_terminal(n, *promote, "late.unread") + n.command(*promote, "late.read", "--dry-run").stderr
         assert "promoted topics" not in steps(applications(n, "late"))["stop-groups"]["text"]
         for options in ["--dry-run"], []:
-            assert "the group slow still reads late.read at the source" in errors_on_terminal(n, *promote, "late.read", *options)
+            shown = errors_on_terminal(n, *promote, "late.read", *options)
+            assert all(f"the group {group} has not left the source" in shown for group in ("slow", "unlisted")), shown
         assert "promoted topics" in steps(applications(n, "late"))["stop-groups"]["text"]
 
 
