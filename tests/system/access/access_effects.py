@@ -278,7 +278,7 @@ def test_an_access_request_covers_no_groups_of_a_later_team(n: Any) -> None:
     assert accept(n, "sam", asked["change"]) == "done"
     assert can(n, "bob", "read", "billing-eu-app", "group")
     lines = planned(n, None, team("billing-eu"))
-    assert any(text.endswith(" loses read on groups named billing-eu*") for text, _ in lines), lines
+    assert ("team billing loses read, delete on groups named billing-eu*", False) in lines, lines
     apply(n, None, team("billing-eu"))
     assert not can(n, "bob", "read", "billing-eu-app", "group")
     assert can(n, "bob", "read", "billingapp", "group")
