@@ -78,6 +78,8 @@ static void add_copy(struct relation_page *p, struct body_overdue_record *record
     clue->reason = copy_header(a, c, ladder_header_name[LADDER_REASON]);
     clue->attempts =
         slice_to_int(copy_header(a, c, ladder_header_name[LADDER_ATTEMPTS]), INT32_MAX);
+    struct slice redrives = copy_header(a, c, ladder_header_name[LADDER_REDRIVES]);
+    clue->redrives = redrives.n > 0 ? slice_to_int(redrives, INT32_MAX) : 0;
 }
 
 static struct body_overdue_position position_of(const struct view_relation *r,

@@ -1,13 +1,20 @@
 #include "api/overdue/overdue.h"
 
-/* A copy can be handed on within a millisecond. A redrive keeps the number of attempts. */
+enum { CLOCKS_DIFFER_MS = 1000 }; /* at most, between the nodes that stored two copies */
+
+/* A copy can be handed on within a millisecond. */
 static bool is_newer(const struct body_overdue_clue *a, const struct body_overdue_clue *b)
 {
-    if (a->time_ms != b->time_ms)
-        return a->time_ms > b->time_ms;
-    if (a->attempts != b->attempts)
-        return a->attempts > b->attempts;
-    return a->kind == CLUE_RETRY && b->kind != CLUE_RETRY;
+    return a->time_ms != b->time_ms ? a->time_ms > b->time_ms : a->attempts > b->attempts;
+}
+
+/* A dead letter can follow its retry so soon that their times do not show the order. The retry is
+ * therefore the later one only if it is a redrive, or much newer. */
+static bool retry_follows(const struct body_overdue_clue *retry,
+                          const struct body_overdue_clue *dead)
+{
+    return retry->time_ms > dead->time_ms + CLOCKS_DIFFER_MS ||
+           (retry->redrives > dead->redrives && retry->time_ms >= dead->time_ms);
 }
 
 /* The newest clue of this kind about the same group, or NULL. */
@@ -26,7 +33,7 @@ static bool is_superseded(struct body_overdue_clue_array clues,
                           const struct body_overdue_clue *copy, enum overdue_clue_kind by)
 {
     const struct body_overdue_clue *other = newest_of_group(clues, copy, by);
-    return other && is_newer(other, copy);
+    return other && (by == CLUE_RETRY ? retry_follows(other, copy) : !retry_follows(copy, other));
 }
 
 static bool is_done(struct body_overdue_clue_array clues, const struct body_overdue_clue *copy)

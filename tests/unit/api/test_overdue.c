@@ -12,7 +12,7 @@ enum { CLUES_MAX = 4, NONE = -1 };
 struct given_clue {
     enum overdue_clue_kind kind;
     const char *group; /* NULL: the end of the list */
-    int64_t time_ms, offset, attempts;
+    int64_t time_ms, offset, attempts, redrives;
 };
 
 /* clang-format off */
@@ -25,35 +25,39 @@ static const struct cause_case {
     bool is_certain;
 } cases[] = {
     {"nothing is known", {{0}}, 0, OVERDUE_UNREAD, NONE, true},
-    {"committed", {{CLUE_PASSED, "a", 0, 0, 0}}, 0, OVERDUE_NO_REPLY, 0, true},
-    {"waits for a retry", {{CLUE_PASSED, "a", 0, 0, 0}, {CLUE_RETRY, "a", 5, 0, 1}}, 0, OVERDUE_RETRYING, 1, true},
-    {"the last failure", {{CLUE_RETRY, "a", 5, 0, 1}, {CLUE_RETRY, "a", 9, 1, 2}}, 0, OVERDUE_RETRYING, 1, true},
-    {"a retry succeeded", {{CLUE_RETRY, "a", 5, 3, 1}, {CLUE_RETRY_DONE, "a", 0, 3, 0}}, 0, OVERDUE_NO_REPLY, 1, true},
-    {"another copy is done", {{CLUE_RETRY, "a", 5, 3, 1}, {CLUE_RETRY_DONE, "a", 0, 2, 0}}, 0, OVERDUE_RETRYING, 0, true},
-    {"given up before the commit", {{CLUE_RETRY, "a", 5, 0, 1}, {CLUE_DEAD_LETTER, "a", 6, 0, 2}}, 0, OVERDUE_DEAD_LETTER, 1, true},
-    {"given up at once", {{CLUE_RETRY, "a", 5, 0, 1}, {CLUE_DEAD_LETTER, "a", 5, 0, 2}}, 0, OVERDUE_DEAD_LETTER, 1, true},
-    {"redriven", {{CLUE_DEAD_LETTER, "a", 6, 0, 2}, {CLUE_RETRY, "a", 7, 1, 2}}, 0, OVERDUE_RETRYING, 1, true},
-    {"redriven at once", {{CLUE_DEAD_LETTER, "a", 6, 0, 2}, {CLUE_RETRY, "a", 6, 1, 2}}, 0, OVERDUE_RETRYING, 1, true},
-    {"redriven and done", {{CLUE_DEAD_LETTER, "a", 6, 0, 2}, {CLUE_RETRY, "a", 7, 1, 2}, {CLUE_RETRY_DONE, "a", 0, 1, 0}}, 0, OVERDUE_NO_REPLY, 2, true},
-    {"another group still tries", {{CLUE_RETRY, "a", 5, 0, 1}, {CLUE_DEAD_LETTER, "b", 6, 0, 2}}, 0, OVERDUE_RETRYING, 0, true},
-    {"a queue holds it", {{CLUE_QUEUED, "q", 0, 0, 0}}, 0, OVERDUE_UNREAD, NONE, true},
-    {"a queue has failed", {{CLUE_FAILED, "q", 0, 0, 0}}, 0, OVERDUE_RETRYING, 0, true},
-    {"with its last reason", {{CLUE_FAILED, "q", 0, 0, 0}, {CLUE_ATTEMPT, "q", 8, 0, 0}, {CLUE_ATTEMPT, "q", 4, 0, 0}}, 0, OVERDUE_RETRYING, 1, true},
-    {"redriven to a queue", {{CLUE_QUEUED, "q", 0, 0, 0}, {CLUE_ATTEMPT, "q", 4, 0, 0}}, 0, OVERDUE_RETRYING, 1, true},
-    {"a queue succeeded later", {{CLUE_ATTEMPT, "q", 4, 0, 0}, {CLUE_PASSED, "q", 0, 0, 0}}, 0, OVERDUE_NO_REPLY, 1, true},
-    {"a queue gave up", {{CLUE_ATTEMPT, "q", 4, 0, 0}, {CLUE_PASSED, "q", 0, 0, 0}, {CLUE_DEAD_LETTER, "q", 5, 0, 1}}, 0, OVERDUE_DEAD_LETTER, 2, true},
-    {"a closed queue", {{CLUE_UNDECIDED, "q", 0, 0, 0}}, 0, OVERDUE_UNREAD, NONE, false},
-    {"its leader knows", {{CLUE_UNDECIDED, "q", 0, 0, 0}, {CLUE_PASSED, "q", 0, 0, 0}}, 0, OVERDUE_NO_REPLY, 1, true},
-    {"crashed on the rejection", {{CLUE_REJECTED, "", 3, 0, 0}}, 0, OVERDUE_REPLY_REJECTED, 0, true},
-    {"the last rejection", {{CLUE_PASSED, "a", 0, 0, 0}, {CLUE_REJECTED, "", 3, 0, 0}, {CLUE_REJECTED, "", 4, 0, 0}}, 0, OVERDUE_REPLY_REJECTED, 2, true},
-    {"retries after a rejection", {{CLUE_REJECTED, "", 9, 0, 0}, {CLUE_RETRY, "a", 5, 0, 1}}, 0, OVERDUE_RETRYING, 1, true},
+    {"committed", {{CLUE_PASSED, "a", 0, 0, 0, 0}}, 0, OVERDUE_NO_REPLY, 0, true},
+    {"waits for a retry", {{CLUE_PASSED, "a", 0, 0, 0, 0}, {CLUE_RETRY, "a", 5, 0, 1, 0}}, 0, OVERDUE_RETRYING, 1, true},
+    {"the last failure", {{CLUE_RETRY, "a", 5, 0, 1, 0}, {CLUE_RETRY, "a", 9, 1, 2, 0}}, 0, OVERDUE_RETRYING, 1, true},
+    {"a retry succeeded", {{CLUE_RETRY, "a", 5, 3, 1, 0}, {CLUE_RETRY_DONE, "a", 0, 3, 0, 0}}, 0, OVERDUE_NO_REPLY, 1, true},
+    {"another copy is done", {{CLUE_RETRY, "a", 5, 3, 1, 0}, {CLUE_RETRY_DONE, "a", 0, 2, 0, 0}}, 0, OVERDUE_RETRYING, 0, true},
+    {"given up before the commit", {{CLUE_RETRY, "a", 5, 0, 1, 0}, {CLUE_DEAD_LETTER, "a", 6, 0, 2, 0}}, 0, OVERDUE_DEAD_LETTER, 1, true},
+    {"given up at once", {{CLUE_RETRY, "a", 5, 0, 1, 0}, {CLUE_DEAD_LETTER, "a", 5, 0, 2, 0}}, 0, OVERDUE_DEAD_LETTER, 1, true},
+    {"without the retry's headers", {{CLUE_RETRY, "a", 5, 0, 1, 0}, {CLUE_DEAD_LETTER, "a", 5, 0, 1, 0}, {CLUE_RETRY_DONE, "a", 0, 0, 0, 0}}, 0, OVERDUE_DEAD_LETTER, 1, true},
+    {"at a node whose clock is behind", {{CLUE_RETRY, "a", 9, 0, 1, 0}, {CLUE_DEAD_LETTER, "a", 5, 0, 2, 0}}, 0, OVERDUE_DEAD_LETTER, 1, true},
+    {"read again, and retried", {{CLUE_DEAD_LETTER, "a", 5, 0, 2, 0}, {CLUE_RETRY, "a", 5000, 1, 1, 0}}, 0, OVERDUE_RETRYING, 1, true},
+    {"given up after a redrive", {{CLUE_RETRY, "a", 7, 1, 2, 1}, {CLUE_DEAD_LETTER, "a", 7, 1, 3, 1}}, 0, OVERDUE_DEAD_LETTER, 1, true},
+    {"redriven", {{CLUE_DEAD_LETTER, "a", 6, 0, 2, 0}, {CLUE_RETRY, "a", 7, 1, 2, 1}}, 0, OVERDUE_RETRYING, 1, true},
+    {"redriven at once", {{CLUE_DEAD_LETTER, "a", 6, 0, 2, 0}, {CLUE_RETRY, "a", 6, 1, 2, 1}}, 0, OVERDUE_RETRYING, 1, true},
+    {"redriven and done", {{CLUE_DEAD_LETTER, "a", 6, 0, 2, 0}, {CLUE_RETRY, "a", 7, 1, 2, 1}, {CLUE_RETRY_DONE, "a", 0, 1, 0, 0}}, 0, OVERDUE_NO_REPLY, 2, true},
+    {"another group still tries", {{CLUE_RETRY, "a", 5, 0, 1, 0}, {CLUE_DEAD_LETTER, "b", 6, 0, 2, 0}}, 0, OVERDUE_RETRYING, 0, true},
+    {"a queue holds it", {{CLUE_QUEUED, "q", 0, 0, 0, 0}}, 0, OVERDUE_UNREAD, NONE, true},
+    {"a queue has failed", {{CLUE_FAILED, "q", 0, 0, 0, 0}}, 0, OVERDUE_RETRYING, 0, true},
+    {"with its last reason", {{CLUE_FAILED, "q", 0, 0, 0, 0}, {CLUE_ATTEMPT, "q", 8, 0, 0, 0}, {CLUE_ATTEMPT, "q", 4, 0, 0, 0}}, 0, OVERDUE_RETRYING, 1, true},
+    {"redriven to a queue", {{CLUE_QUEUED, "q", 0, 0, 0, 0}, {CLUE_ATTEMPT, "q", 4, 0, 0, 0}}, 0, OVERDUE_RETRYING, 1, true},
+    {"a queue succeeded later", {{CLUE_ATTEMPT, "q", 4, 0, 0, 0}, {CLUE_PASSED, "q", 0, 0, 0, 0}}, 0, OVERDUE_NO_REPLY, 1, true},
+    {"a queue gave up", {{CLUE_ATTEMPT, "q", 4, 0, 0, 0}, {CLUE_PASSED, "q", 0, 0, 0, 0}, {CLUE_DEAD_LETTER, "q", 5, 0, 1, 0}}, 0, OVERDUE_DEAD_LETTER, 2, true},
+    {"a closed queue", {{CLUE_UNDECIDED, "q", 0, 0, 0, 0}}, 0, OVERDUE_UNREAD, NONE, false},
+    {"its leader knows", {{CLUE_UNDECIDED, "q", 0, 0, 0, 0}, {CLUE_PASSED, "q", 0, 0, 0, 0}}, 0, OVERDUE_NO_REPLY, 1, true},
+    {"crashed on the rejection", {{CLUE_REJECTED, "", 3, 0, 0, 0}}, 0, OVERDUE_REPLY_REJECTED, 0, true},
+    {"the last rejection", {{CLUE_PASSED, "a", 0, 0, 0, 0}, {CLUE_REJECTED, "", 3, 0, 0, 0}, {CLUE_REJECTED, "", 4, 0, 0, 0}}, 0, OVERDUE_REPLY_REJECTED, 2, true},
+    {"retries after a rejection", {{CLUE_REJECTED, "", 9, 0, 0, 0}, {CLUE_RETRY, "a", 5, 0, 1, 0}}, 0, OVERDUE_RETRYING, 1, true},
     {"no groups", {{0}}, DOUBT_NO_GROUPS, OVERDUE_UNREAD, NONE, false},
-    {"a node is missing", {{CLUE_PASSED, "a", 0, 0, 0}}, DOUBT_NODE, OVERDUE_NO_REPLY, 0, false},
-    {"a ledger has a gap", {{CLUE_PASSED, "a", 0, 0, 0}}, DOUBT_LEDGER, OVERDUE_NO_REPLY, 0, false},
+    {"a node is missing", {{CLUE_PASSED, "a", 0, 0, 0, 0}}, DOUBT_NODE, OVERDUE_NO_REPLY, 0, false},
+    {"a ledger has a gap", {{CLUE_PASSED, "a", 0, 0, 0, 0}}, DOUBT_LEDGER, OVERDUE_NO_REPLY, 0, false},
     {"a reply without an ID", {{0}}, DOUBT_NO_ID, OVERDUE_UNREAD, NONE, false},
-    {"further rejections change nothing", {{CLUE_REJECTED, "", 3, 0, 0}}, DOUBT_NODE | DOUBT_LEDGER | DOUBT_NO_ID | DOUBT_NO_GROUPS, OVERDUE_REPLY_REJECTED, 0, true},
-    {"a copy may be missing", {{CLUE_DEAD_LETTER, "a", 3, 0, 1}}, DOUBT_COPIES, OVERDUE_DEAD_LETTER, 0, false},
-    {"the copy may be done", {{CLUE_RETRY, "a", 3, 0, 1}}, DOUBT_GROUPS, OVERDUE_RETRYING, 0, false},
+    {"further rejections change nothing", {{CLUE_REJECTED, "", 3, 0, 0, 0}}, DOUBT_NODE | DOUBT_LEDGER | DOUBT_NO_ID | DOUBT_NO_GROUPS, OVERDUE_REPLY_REJECTED, 0, true},
+    {"a copy may be missing", {{CLUE_DEAD_LETTER, "a", 3, 0, 1, 0}}, DOUBT_COPIES, OVERDUE_DEAD_LETTER, 0, false},
+    {"the copy may be done", {{CLUE_RETRY, "a", 3, 0, 1, 0}}, DOUBT_GROUPS, OVERDUE_RETRYING, 0, false},
 };
 /* clang-format on */
 
@@ -70,7 +74,8 @@ static void check_case(const struct cause_case *c, bool is_reversed)
                                        .group = slice_str(c->clue[i].group),
                                        .time_ms = c->clue[i].time_ms,
                                        .offset = c->clue[i].offset,
-                                       .attempts = c->clue[i].attempts};
+                                       .attempts = c->clue[i].attempts,
+                                       .redrives = c->clue[i].redrives};
     struct overdue_decision d =
         overdue_decide_cause((struct body_overdue_clue_array){.item = clue, .n = n}, c->doubts);
     int decisive = d.clue ? (int)(is_reversed ? &clue[n - 1] - d.clue : d.clue - clue) : NONE;
