@@ -149,12 +149,15 @@ def send(topic, *orders):
 def refusal():
     if not steps.PLAIN_TOPIC:
         raise Skip("no contracts here")
-    said = send(steps.PLAIN_TOPIC, order(1), order(2, -5), order(3))
-    check(len(said) == 3, f"the batch with a negative total is refused: {said}")
-    check(send(steps.PLAIN_TOPIC, order(1), order(3)) == [], "the good ones are accepted alone")
-    mine = [s for s in said if "payload" in s] or said[1:2]
-    others = [s for s in said if s not in mine]
-    return f"bad record: {mine[0]}; others of its batch: {others[0] if others else mine[0]}"
+    topic, valid = steps.PLAIN_TOPIC, [order(9001), order(9003)]
+    before = ends(topic)
+    said = send(topic, valid[0], order(9002, -5), valid[1])
+    check(len(said) == 1 and "payload.invalid" in said[0], f"only the record with a negative total is refused: {said}")
+    after = ends(topic)
+    stored = [value for p in after if after[p] > before[p]
+              for value in consume(topic, after[p] - before[p], "--partition", str(p), "--offset", str(before[p]))]
+    check([value.encode() for value in stored if "900" in value] == valid, f"the others are stored once, in order: {stored}")
+    return f"bad record: {said[0]}; others of its batch: stored"
 
 
 def read_from(topic, offset, count):
