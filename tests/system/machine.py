@@ -149,12 +149,13 @@ def test_a_backup_warns_of_a_missing_mount() -> None:
 
 def test_the_memory_limit_follows_a_resized_container() -> None:
     enter_namespace()
-    with scratch() as d, mounted(f"--bind {d}", "/sys/fs/cgroup"):
+    with scratch() as d, mounted(f"--bind {d}", "/sys"):  # which is empty in a chroot
+        (d / "fs/cgroup").mkdir(parents=True)
         (d / "groups").write_text("0::/\n")
         with Served("sh", "-c", f'mount --bind {d}/groups /proc/$$/cgroup && exec "$@"', "sh", edition=2027) as n:
             for container_mib in 2048, 1024:
                 (d / "new").write_text(f"{container_mib * MIB}\n")
-                (d / "new").rename(d / "memory.max")
+                (d / "new").rename(d / "fs/cgroup/memory.max")
                 node.wait(lambda total=container_mib * MIB * 3 // 4: f'"memory_limit":{total},' in n.log(), seen=n.log)
 
 
