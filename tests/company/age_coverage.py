@@ -16,7 +16,6 @@ EXEMPT_KINDS = {
     "Each is one row that drops its oldest content.": "LINEAGE AUDIT_PAGE",
     "There is at most one for each Grant, Policy or Webhook, and it ends with that.": "TEAM_AUTHOR",
     "They are kept for each team's last 1,000 deleted topics that a Grant or Producer named.": "FORMER_ACCESS",
-    "There are at most 1,000, and a later one replaces an earlier one.": "ENDED_CHANGE",
     "There is one for each item of a Producer's replies, and it ends with that.": "RELATION",
     "It is one row, which writ restore --open removes.": "HOLD",
     "Operators add them one at a time, and they end with their objects.": "ACCEPTED",

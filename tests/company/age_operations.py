@@ -93,7 +93,7 @@ def refused_proposal(c, i):
     c.call("POST", f"/v1/proposals/{c.call('GET', '/v1/proposals')['items'][0]['id']}/refuse", {})
 
 
-@operation(DAYS, "CHANGE", "change refuse", at_once=1, most=16)
+@operation(DAYS, "CHANGE ENDED_CHANGE", "change refuse", at_once=1, most=16, row_bytes=150, kept=limit("ENDED_CHANGES_MAX"))
 def refused_change(c, _):
     c.call("DELETE", f"/v1/topics/{LOG}?accept=loses-records", is_rejected=True)
     c.call("POST", f"/v1/changes/{c.call('GET', '/v1/changes')['items'][0]['id']}/refuse", {})
