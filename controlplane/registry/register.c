@@ -74,15 +74,14 @@ void registry_find_shared(const struct view *v, const struct registry_call *call
     if (found != NULL && registry_may_read(&x, found))
         registry_put_version(&x, found->subject, found);
     else if (found != NULL || !defer_search(&x))
-        registry_fail(
-            &x, SUBJECT_DENIED,
-            "Of the subject %.*s, you may read only the versions that your topics' "
-            "schemas refer to, and none of them has this schema%s",
-            SLICE_FMT(registry_name_text(name.context, name.name, a)),
-            call->operation == REGISTRY_add_version
-                ? "; a new version needs an administrator, or a Grant to write to this name "
-                  "if it has no slash"
-                : "");
+        registry_fail(&x, SUBJECT_DENIED,
+                      "Of the subject %.*s, you may read only the versions that your topics' "
+                      "schemas refer to, and none of them has this schema%s",
+                      SLICE_FMT(registry_name_text(name.context, name.name, a)),
+                      call->operation == REGISTRY_add_version
+                          ? "; a new version needs a Grant to write to this name, or an "
+                            "administrator if the name has a slash"
+                          : "");
 }
 
 /* Returns false after responding. An administrator's import brings what exists elsewhere. */
