@@ -9,9 +9,10 @@ from pathlib import Path
 from confluent_kafka import Producer
 from probes import PULSE, SILENT, read
 from sites import PATIENCE_S, Site, settings_text
+from support.ports import port_stem
 from support.site_proxy import Balancer
 
-from node import port_stem, wait
+from node import wait
 
 ROUND_TRIP_S, PIECES_IN_FLIGHT_MAX = 0.1, 256
 LEGACY = "legacy.events"

@@ -12,6 +12,7 @@ import threading
 import time
 
 from suites import suite
+from support.ports import free_address, free_ports
 
 from node import BINARY, Node, main, wait
 
@@ -251,12 +252,6 @@ def test_a_restarted_controller_is_not_believed(c):
     assert listed == {3}, listed
     assert "there is no node 9" in c.writ("node", "wait", "9", check=False).stderr
     recover(c)
-
-
-def free_address():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{s.getsockname()[1]}"
 
 
 def move(c, number):
@@ -569,10 +564,7 @@ class Begun(Cluster):
 
     def __enter__(self):
         os.mkdir(self.dir)
-        ports = [socket.create_server(("127.0.0.1", 0)) for _ in range(10)]
-        self.port = [p.getsockname()[1] for p in ports]
-        for p in ports:
-            p.close()
+        self.port = free_ports(10)
         self.process = {}
         subprocess.run([BINARY, "init", "--voters", ",".join(f"{i}@{self.peer(i)}" for i in (1, 2, 3)),
                         "--out", self.dir], check=True, stdout=subprocess.DEVNULL)

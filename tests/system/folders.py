@@ -7,6 +7,8 @@ import subprocess
 import sys
 import tempfile
 
+from support.ports import free_address
+
 import node
 
 
@@ -102,11 +104,9 @@ def status_table(n):
 def test_a_cluster_that_began_and_a_node_that_joined():
     """The first may be an island of a node that lost its folder, and says so while it is alone. The other one,
     started again without peer-listen, would wait for the others for ever."""
-    with node.Node("--governance", "off", "--set", "peer-listen=127.0.0.1:0") as n, \
-            socket.create_server(("127.0.0.1", 0)) as free:
+    with node.Node("--governance", "off", "--set", "peer-listen=127.0.0.1:0") as n:
         token = n.http("POST", "/v1/join-tokens", {})[1]["token"]
-        data, peer = os.path.join(n.base, "late"), f"127.0.0.1:{free.getsockname()[1]}"
-        free.close()
+        data, peer = os.path.join(n.base, "late"), free_address()
         told = f"a new cluster ({n.status['cluster_id']}) began with this node alone"
         status, ready, _ = n.http("GET", "/readyz", token=False)
         assert status == 200 and ready["ready"] and told in ready["note"], ready
@@ -123,9 +123,8 @@ def test_a_cluster_that_began_and_a_node_that_joined():
 
 
 def test_a_node_that_nobody_can_reach_takes_nobody():
-    with tempfile.TemporaryDirectory() as base, socket.create_server(("127.0.0.1", 0)) as free:
-        data, admin = os.path.join(base, "lone"), f"127.0.0.1:{free.getsockname()[1]}"
-        free.close()
+    with tempfile.TemporaryDirectory() as base:
+        data, admin = os.path.join(base, "lone"), free_address()
         with subprocess.Popen([node.BINARY, "serve", "--data", data, "--kafka-listen", "127.0.0.1:0",
                                "--admin-listen", admin], stderr=subprocess.DEVNULL) as p:
             def add():
@@ -166,11 +165,9 @@ def test_a_refused_join_keeps_nothing():
 def test_a_join_passes_silent_nodes_over():
     """A frozen node takes connections and never answers: the next one is asked, and SIGTERM is heard."""
     with node.Node("--governance", "off", "--set", "peer-listen=127.0.0.1:0") as n, \
-            socket.create_server(("127.0.0.1", 0)) as silent, \
-            socket.create_server(("127.0.0.1", 0)) as free:
+            socket.create_server(("127.0.0.1", 0)) as silent:
         token = n.http("POST", "/v1/join-tokens", {"node": 4})[1]["token"]
-        peer = f"127.0.0.1:{free.getsockname()[1]}"
-        free.close()
+        peer = free_address()
         flags = ["--join-token", token, "--peer-listen", peer, "--kafka-listen", "127.0.0.1:0",
                  "--admin-listen", "127.0.0.1:0"]
         data, frozen = os.path.join(n.base, "late"), f"http://127.0.0.1:{silent.getsockname()[1]}"

@@ -4,9 +4,7 @@ import gc
 import http.client
 import json
 import os
-import random
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -166,33 +164,6 @@ def kcat_is_refused(reason, *args):
             return done.returncode != 0
     print(done.stderr, file=sys.stderr)
     return False
-
-
-def is_free(port):
-    with socket.socket() as s:
-        return s.connect_ex(("127.0.0.1", port)) != 0
-
-
-STEMS = iter(random.sample(range(1100, 2000), 900))
-RESERVED = []
-
-
-def reserve(stem):
-    """Keeps other test processes from the stem until this one ends, by an abstract socket of that name."""
-    s = socket.socket(socket.AF_UNIX)
-    try:
-        s.bind(f"\0writ-test-ports-{stem}")
-    except OSError:
-        s.close()
-        return False
-    RESERVED.append(s)
-    return True
-
-
-def port_stem():
-    """With 1, 2 or 3 behind it a free port, and another one each time. They lie below those of deploy/dev-cluster,
-    whose nodes may be down just now."""
-    return next(stem for stem in STEMS if reserve(stem) and all(is_free(stem * 10 + n) for n in (1, 2, 3)))
 
 
 def parse(data):

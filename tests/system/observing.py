@@ -9,6 +9,7 @@ import sys
 import node
 from connections import tls
 from suites import suite
+from support.ports import port_stem
 
 CASE_DEFAULTS = suite("gate")
 SAMPLE = re.compile(r'^([a-zA-Z_:][a-zA-Z0-9_:]*)(\{(?:[a-zA-Z_][a-zA-Z0-9_]*="(?:[^"\\]|\\.)*",?)*\})? '
@@ -59,7 +60,7 @@ def test_alarms_are_made_of_metrics():
     rules = os.path.join(node.ROOT, "deploy", "alarms.yaml")
     with open(rules, encoding="utf-8") as f:
         expressions = re.findall(r"^ +expr: (.*)$", f.read(), re.M)
-    issuer = {"oauth_issuer": f"http://127.0.0.1:{node.port_stem()}1", "oauth_audience": "writ"}
+    issuer = {"oauth_issuer": f"http://127.0.0.1:{port_stem()}1", "oauth_audience": "writ"}
     with node.Node("--governance", "off", "--tier", *tls.settings(tls.files(), "outside=127.0.0.1:0 tls=on", **issuer)) as n:
         source = {"kind": "kafka", "servers": [n.kafka], "tls": "off"}
         n.http("PUT", "/v1/links/old", {"source": source, "topics": ["none"]})

@@ -13,7 +13,8 @@ import uuid
 from collections.abc import Iterator
 from typing import Any
 
-from governed import CANNOT, JAVA, PATIENCE_S, ROOT, Scene, free_port, postgres
+from governed import CANNOT, JAVA, PATIENCE_S, ROOT, Scene, postgres
+from support.ports import free_port
 
 SAMPLES = ROOT / "deploy/samples/connectors"
 HOST = "127.0.0.1"

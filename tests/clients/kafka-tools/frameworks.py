@@ -2,12 +2,12 @@
 import json
 import os
 import shutil
-import socket
 import subprocess
 import sys
 import threading
 import urllib.request
 
+from governed import free_port
 from steps import BOOTSTRAP, PREFIX, check, until, words_of
 
 WORK = os.environ["CLIENTS_WORK"]
@@ -30,9 +30,7 @@ class Worker:
     """One of a group of Connect workers."""
 
     def __init__(self, number, name="connect", **more):
-        with socket.socket() as s:
-            s.bind(("127.0.0.1", 0))
-            self.url = f"http://127.0.0.1:{s.getsockname()[1]}"
+        self.url = f"http://127.0.0.1:{free_port()}"
         converter = "org.apache.kafka.connect.storage.StringConverter"
         settings = {"bootstrap.servers": BOOTSTRAP, "group.id": PREFIX + name, "listeners": self.url,
                     "key.converter": converter, "value.converter": converter, "offset.flush.interval.ms": 1000,

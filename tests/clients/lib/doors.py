@@ -8,8 +8,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "tests" / "harness"), str(ROOT / "tests" / "system")]
 import certificates
 from support import issuer
-
-from node import port_stem
+from support.ports import port_stem
 
 USER, ADMINISTRATOR = "alice", "ada"  # with one password
 MECHANISMS = {"scram-sha-512": "SCRAM-SHA-512", "scram-sha-256": "SCRAM-SHA-256", "plain": "PLAIN"}

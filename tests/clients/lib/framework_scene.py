@@ -7,9 +7,10 @@ import urllib.request
 from typing import Any
 
 import production
-from governed import ROOT, free_port
+from governed import ROOT
 from production import DOCUMENT_LINES_MAX, document_lines
 from support.examples import example
+from support.ports import free_port
 
 CONVERTER = "io.apicurio.registry.utils.converter.AvroConverter"
 AS_CONFLUENT = {"apicurio.registry.schema-resolver": "RegistryResolver", "apicurio.registry.as-confluent": "true",

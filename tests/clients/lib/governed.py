@@ -4,7 +4,6 @@ import json
 import os
 import pathlib
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -13,18 +12,15 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "system"))
+from support.ports import free_port
+
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 KAFKA_VERSION = "4.3.1"
 JAVA = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
 PATIENCE_S = 400
 CANNOT = 77
 EDITION = os.environ.get("CLIENTS_EDITION")
-
-
-def free_port() -> int:
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return int(s.getsockname()[1])
 
 
 class Program:

@@ -15,6 +15,7 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parents[1] / "system"), str(HERE.parents[1] / "harness")]
 import certificates
+from support.ports import is_free, port_stem
 
 import node
 
@@ -47,7 +48,7 @@ class Kafka:
         self.work, self.version, self.secure, self.settings = pathlib.Path(work), version, secure, settings or {}
         self.java = java(class_path(work, "broker", version), jvm)
         self.has_zookeeper = version.startswith("2.")
-        self.stems = {number: node.port_stem() for number in range(1, brokers + 1)}
+        self.stems = {number: port_stem() for number in range(1, brokers + 1)}
         self.bootstrap = ",".join(f"127.0.0.1:{stem}1" for stem in self.stems.values())
         self.secure_servers = [f"127.0.0.1:{stem}2" for stem in self.stems.values()]
         self.controller = f"127.0.0.1:{self.stems[1]}3"
@@ -132,7 +133,7 @@ class Kafka:
         """The number of brokers that this one knows to be running."""
         assert self.processes[number].poll() is None, self.log(number).read_text()[-3000:]
         port = self.stems[number] * 10 + 1
-        if node.is_free(port):
+        if is_free(port):
             return 0
         return subprocess.run(["kcat", "-L", "-b", f"127.0.0.1:{port}"], capture_output=True, text=True, timeout=PATIENCE_S,
                               check=False).stdout.count("\n  broker ")

@@ -17,9 +17,10 @@ from unittest import mock
 import pytest
 from cluster import Cluster
 from support.examples import example
+from support.ports import port_stem
 from support.transcripts import typed
 
-from node import port_stem, wait
+from node import wait
 
 CLIENTS, ORDERS_BETWEEN_KILLS = 16, 100
 PAGE = "docs/start/first-application.md"

@@ -9,6 +9,7 @@ from typing import Any
 
 from cluster import Cluster
 from suites import suite
+from support.ports import port_stem
 
 import node
 
@@ -36,7 +37,7 @@ def is_refused(server: str, password: str, mechanism: str = "PLAIN") -> bool:
 
 
 def test_logins_while_a_node_dies() -> None:
-    base = node.port_stem()
+    base = port_stem()
     servers = ",".join(f"127.0.0.1:{base}{i}" for i in (1, 2, 3))
     with Cluster("--governance", "off", "--set", f"listener=inside=127.0.0.1:{base}%i {LOGIN}") as c:
         password = c.writ("user", "add", "alice").stdout.strip()
@@ -67,7 +68,7 @@ def test_logins_while_a_node_dies() -> None:
 @suite("quick")
 def test_backup_has_users() -> None:
     """And whether rights count: what comes back is not open to everybody."""
-    port = node.port_stem() * 10 + 1
+    port = port_stem() * 10 + 1
     listener = ("--governance", "off", "--set", f"listener=inside=127.0.0.1:{port} {LOGIN}")
     server = f"127.0.0.1:{port}"
 

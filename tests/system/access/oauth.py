@@ -11,6 +11,7 @@ from kafka import KafkaConsumer, KafkaProducer
 from kafka.errors import KafkaError
 from suites import suite
 from support.issuer import Issuer
+from support.ports import free_address
 
 from node import BINARY, Node, main, wait
 
@@ -42,8 +43,7 @@ class Cluster(Node):
     """A node with a listener that takes such tokens only."""
 
     def __init__(self, issuer: Issuer) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.outside = f"127.0.0.1:{free.getsockname()[1]}"
+        self.outside = free_address()
         settings = {"oauth-issuer": issuer.url, "oauth-audience": "writ",
                     "listener": f"outside={self.outside} login=oauthbearer"}
         super().__init__(*(word for k, v in settings.items() for word in ("--set", f"{k}={v}")))

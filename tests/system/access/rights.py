@@ -12,6 +12,7 @@ from typing import Any
 
 from cluster import Cluster
 from suites import suite
+from support.ports import free_address
 from support.users import PASSWORD, ask, user, writ, writ_as
 
 from node import BINARY, Node, main, wait
@@ -367,8 +368,7 @@ def test_who_proposes_sees_the_proposal() -> None:
 
 
 def test_everybody_asks_about_itself() -> None:
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        address = f"127.0.0.1:{free.getsockname()[1]}"
+    address = free_address()
     with Node("--set", f"listener=inside={address} login=plain") as n:
         company(n)
         for name in ("till", "bob"):

@@ -7,6 +7,7 @@ from typing import Any
 from cluster import Cluster
 from suites import suite
 from support.framework_requests import ask_for, create, offer
+from support.ports import port_stem
 from support.teams import (
     accept,
     admins,
@@ -25,7 +26,7 @@ from support.teams import (
 )
 from support.users import PASSWORD, ask, user, writ, writ_as
 
-from node import Node, main, port_stem, wait
+from node import Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 POLICY_VIOLATION = 44

@@ -16,8 +16,9 @@ from support.browser_sessions import Browser, CodeIssuer
 from support.events_node import EventsCluster, EventsNode, Reply
 from support.events_reader import apply, writ
 from support.issuer import Key
+from support.ports import port_stem
 
-from node import BINARY, main, port_stem, wait
+from node import BINARY, main, wait
 
 CASE_DEFAULTS = suite("gate")
 RECORDS = "/v1/topics/shop.t/records"

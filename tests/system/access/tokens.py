@@ -15,10 +15,11 @@ import tempfile
 import threading
 import time
 
-from cluster import Cluster, free_address
+from cluster import Cluster
 from support.issuer import Issuer
+from support.ports import free_address, port_stem
 
-from node import BINARY, CHECK_SPEED, ROOT, Node, main, port_stem, wait
+from node import BINARY, CHECK_SPEED, ROOT, Node, main, wait
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "harness"))
 import certificates

@@ -1,8 +1,8 @@
 """Kafka requests, in every version that the previous release serves."""
 from support.browser_sessions import PASSWORD
 from support.kafka_messages import Connection, Message
+from support.ports import port_stem
 
-import node
 from comparison import wire
 from comparison.shop import open_shop, order, produce, topic
 from comparison.side import Side
@@ -25,7 +25,7 @@ def offered_versions(response: Message) -> Message:
 
 
 def logins(s: Side) -> None:
-    address = s.alias(f"127.0.0.1:{node.port_stem()}1", "listener with logins")
+    address = s.alias(f"127.0.0.1:{port_stem()}1", "listener with logins")
     open_shop(s, "--governance", "optional", "--set", f"listener=users={address} login=plain", "--set", "client-telemetry-interval=1m")
     s.run("user add sam --password-file -", PASSWORD)
     for version in rounds("SaslAuthenticate"):

@@ -11,11 +11,12 @@ from collections.abc import Iterator
 from typing import Any
 
 from suites import suite
+from support.ports import port_stem
 from support.serving import Served
 from support.users import PASSWORD, user
 
 from connections.key_files import company, issue
-from node import main, port_stem, wait
+from node import main, wait
 
 
 def secured(name: str) -> dict[str, str]:

@@ -5,7 +5,6 @@ import os
 import pathlib
 import re
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -14,6 +13,7 @@ import time
 from collections.abc import Iterator
 
 from support.examples import example
+from support.ports import free_ports
 
 from node import BINARY, ROOT, wait
 
@@ -22,14 +22,6 @@ import certificates
 
 GUIDE = "docs/how-to/secure-a-cluster.md"
 NODES = (1, 2, 3)
-
-
-def free_ports(count: int) -> list[int]:
-    with contextlib.ExitStack() as stack:
-        found = [stack.enter_context(socket.socket()) for _ in range(count)]
-        for one in found:
-            one.bind(("127.0.0.1", 0))
-        return [int(one.getsockname()[1]) for one in found]
 
 
 class Company:

@@ -16,10 +16,11 @@ from typing import Any
 
 from suites import suite
 from support.examples import example
+from support.ports import is_free, port_stem
 from support.serving import Served, run
 
 from connections.key_files import company
-from node import Node, is_free, main, port_stem, wait
+from node import Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 PAGE = "docs/how-to/tls.md"

@@ -12,8 +12,9 @@ import urllib.parse
 from typing import Any
 
 from suites import suite
+from support.ports import port_stem
 
-from node import BINARY, Node, main, port_stem
+from node import BINARY, Node, main
 
 CASE_DEFAULTS = suite("gate")
 RECORDS = sorted(f"record-{p}-{i}" for p in range(3) for i in range(2))

@@ -7,7 +7,6 @@ import os
 import pathlib
 import re
 import shutil
-import socket
 import ssl
 import subprocess
 import sys
@@ -21,6 +20,7 @@ from node import BINARY, ROOT, Node, kcat_is_refused, main, wait
 sys.path.insert(0, os.path.join(ROOT, "tests", "harness"))
 import certificates
 from suites import suite
+from support.ports import free_ports
 
 CASE_DEFAULTS = suite("gate")
 RULE = "RULE:^CN=(.*?),.*$/$1/"
@@ -240,11 +240,7 @@ def test_joining_by_https() -> None:
             wait(ready)
             return status
 
-        with socket.socket() as one, socket.socket() as two:
-            ports = []
-            for s in (one, two):
-                s.bind(("127.0.0.1", 0))
-                ports.append(s.getsockname()[1])
+        ports = free_ports(2)
         first = serve("1", "--peer-listen", f"127.0.0.1:{ports[0]}")
         assert first["admin"].startswith("https://"), first
         token = (folder / "1" / "token").read_text().strip()

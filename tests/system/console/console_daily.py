@@ -4,7 +4,6 @@ import json
 import os
 import pathlib
 import re
-import socket
 import subprocess
 import sys
 import tempfile
@@ -12,6 +11,7 @@ import tempfile
 from suites import suite
 from support.console_browser import Shop, browser, expect
 from support.events_node import EventsCluster
+from support.ports import free_port
 from support.webhook_receiver import POLICY, Receiver, apply
 
 from console.console_tour import VIEWS
@@ -30,15 +30,14 @@ TOO_WIDE = """() => [...document.querySelectorAll("body *")].filter(e => {
 @contextlib.contextmanager
 def proxy(target):
     """nginx, which serves the node below /tools/writ and nothing else."""
-    with tempfile.TemporaryDirectory() as directory, socket.create_server(("127.0.0.1", 0)) as listener:
-        port = listener.getsockname()[1]
+    with tempfile.TemporaryDirectory() as directory:
+        port = free_port()
         paths = "".join(f"{kind}_temp_path {directory};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         config = pathlib.Path(directory, "nginx.conf")
         config.write_text(f"""daemon off; master_process off; pid {directory}/pid; events {{}}
             http {{ access_log off; {paths} server {{ listen 127.0.0.1:{port}; location / {{ return 404; }}
                 location /tools/writ/ {{ proxy_pass {target}/; proxy_http_version 1.1; proxy_buffering off;
                     proxy_set_header Host $http_host; proxy_cookie_path / /tools/writ/; }} }} }}""")
-        listener.close()
         with subprocess.Popen(["/usr/sbin/nginx", "-e", "stderr", "-c", config]) as nginx:
             try:
                 wait(pathlib.Path(directory, "pid").exists)

@@ -6,6 +6,7 @@ import sys
 
 from suites import suite
 from support.examples import example
+from support.ports import is_free, port_stem
 
 import node
 
@@ -15,7 +16,7 @@ TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
 
 
 def test_rsyslog() -> None:
-    port = int(f"{node.port_stem()}1")
+    port = int(f"{port_stem()}1")
     with node.Node() as n:
         def writ(*words: str, stdin: str = "") -> str:
             return subprocess.run([node.BINARY, *words, "--data", n.data], input=stdin, stdout=subprocess.PIPE, text=True, check=True).stdout
@@ -32,7 +33,7 @@ def test_rsyslog() -> None:
             f.write(example(PAGE, "rsyslog").replace("5514", str(port)).replace("127.0.0.1:9092", n.kafka))
         with subprocess.Popen(["/usr/sbin/rsyslogd", "-n", "-i", "NONE", "-f", config]) as rsyslog:
             try:
-                node.wait(lambda: not node.is_free(port))
+                node.wait(lambda: not is_free(port))
                 command = example(PAGE, "logs-search").splitlines()[0].replace("5514", str(port))
                 subprocess.run(command.replace(f"trace_id={TRACE}", '"no ID"') + " && " + command, shell=True, check=True)
                 node.wait(lambda: len(stored()) == 2)

@@ -17,9 +17,10 @@ from suites import suite
 from support.events_node import EventsCluster, EventsNode
 from support.events_reader import Stream, apply
 from support.examples import example
+from support.ports import is_free, port_stem
 
 from gateway.events_gateway import threads
-from node import is_free, main, port_stem, wait
+from node import main, wait
 
 CASE_DEFAULTS = suite("soak")
 MANUAL = "docs/how-to/http.md"

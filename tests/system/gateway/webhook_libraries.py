@@ -11,10 +11,11 @@ from manual.pages_operations import typed
 from suites import needs, suite
 from support.events_node import EventsNode
 from support.examples import example
+from support.ports import port_stem
 from support.team_member import MemberNode
 from support.webhook_receiver import POLICY, Delivery, Receiver, apply, writ
 
-from node import main, port_stem, wait
+from node import main, wait
 
 CASE_DEFAULTS = needs("confluent")
 VALUES = ['{"name": "Müller \U0001f600", "n": 1.10}'.encode(), b"plain text\n", b"\xff\x00", b"[]"]

@@ -19,6 +19,7 @@ import node
 sys.path.insert(0, os.path.join(node.ROOT, "tests", "harness"))
 import certificates
 from suites import suite
+from support.ports import port_stem
 
 CASE_DEFAULTS = suite("gate")
 LOGIN = {"mechanism": "scram-sha-512", "user": "mover"}
@@ -77,7 +78,7 @@ def clusters() -> Iterator[Move]:
         files = pathlib.Path(directory)
         certificates.make(files)
         unused.bind(("127.0.0.1", 0))
-        closed, misled = f"127.0.0.1:{unused.getsockname()[1]}", f"127.0.0.1:{node.port_stem()}1"
+        closed, misled = f"127.0.0.1:{unused.getsockname()[1]}", f"127.0.0.1:{port_stem()}1"
         listeners = ["secure=127.0.0.1:0 advertise=localhost:0 tls=on login=plain,scram-sha-256,scram-sha-512",
                      "mutual=127.0.0.1:0 tls=on certificates=required",
                      "both=127.0.0.1:0 tls=on certificates=required login=scram-sha-512",

@@ -8,6 +8,7 @@ from typing import Any
 
 from suites import suite
 from support.link_node import LinkNode
+from support.ports import port_stem
 from support.teams import (
     admins,
     apply,
@@ -21,7 +22,7 @@ from support.teams import (
     topic,
 )
 
-from node import main, port_stem
+from node import main
 
 CASE_DEFAULTS = suite("gate")
 

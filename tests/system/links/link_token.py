@@ -18,6 +18,7 @@ import node
 sys.path.insert(0, str(pathlib.Path(node.ROOT, "tests", "harness")))
 import certificates
 from suites import suite
+from support.ports import port_stem
 
 CASE_DEFAULTS = suite("gate")
 
@@ -55,7 +56,7 @@ class Scene:
 @contextlib.contextmanager
 def shared():
     with Issuer("EdDSA") as issuer, tempfile.TemporaryDirectory() as directory:
-        files, server = pathlib.Path(directory), f"127.0.0.1:{node.port_stem()}1"
+        files, server = pathlib.Path(directory), f"127.0.0.1:{port_stem()}1"
         certificates.make(files)
         settings = {"oauth-issuer": issuer.url, "oauth-audience": "writ", "oauth-clock-skew": "0s", "tls-certificate": files / "server.crt",
                     "tls-key": files / "server.key", "listener": f"tokens={server} tls=on login=oauthbearer"}

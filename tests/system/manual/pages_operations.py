@@ -11,10 +11,11 @@ import tempfile
 
 from suites import suite
 from support.examples import example, examples
+from support.ports import port_stem
 from support.shell import typed
 from support.transcripts import assert_shown
 
-from node import BINARY, ROOT, Node, main, port_stem, wait
+from node import BINARY, ROOT, Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 # A row of `writ describe topic` in which only the nodes 2 and 3 lead and are in sync. Both grep -E and Python read it.

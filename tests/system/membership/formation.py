@@ -11,8 +11,9 @@ import urllib.error
 import urllib.request
 
 from suites import suite
+from support.ports import port_stem
 
-from node import BINARY, main, port_stem, wait
+from node import BINARY, main, wait
 
 CASE_DEFAULTS = suite("gate")
 PATIENCE_S = 120

@@ -6,8 +6,9 @@ import sys
 
 from storage.rescue import Cluster
 from suites import suite
+from support.ports import port_stem
 
-from node import BINARY, main, port_stem, wait
+from node import BINARY, main, wait
 
 CASE_DEFAULTS = suite("gate")
 

@@ -8,6 +8,7 @@ import sys
 from cluster import Cluster
 from suites import suite
 from support.backups import Place, text_of, writ
+from support.ports import port_stem
 
 import node
 
@@ -76,7 +77,7 @@ def test_upgrade_replaces_another_build_of_the_same_version() -> None:
 def test_a_node_that_advertises_the_wildcard_address_starts_with_a_warning() -> None:
     """It listens on loopback only, which is where Linux sends a connection to 0.0.0.0."""
     with Place() as place:
-        port = node.port_stem() * 10 + 1
+        port = port_stem() * 10 + 1
         with open(place / "writ.conf", "w", encoding="utf-8") as f:
             f.write(f"data: {place / 'data'}\nlog-file: {place / 'log'}\ngovernance: off\nadmin-listen: 127.0.0.1:0\n"
                     f"kafka-listen: 127.0.0.1:{port}\nkafka-advertise: 0.0.0.0:{port}\n")

@@ -31,6 +31,7 @@ from support.command_line import apply, writ
 from support.issuer import Issuer
 from support.link_node import LinkNode
 from support.object_stores import SmallStore
+from support.ports import port_stem
 from support.prometheus import TESTED, Altered, Prometheus, fires, rule_groups
 from support.raw_client import Client, Transactions, text
 from support.share_worker import Worker
@@ -414,7 +415,7 @@ def test_clocks_and_certificates() -> set[str]:
             p.fire("WritClientCertificateEnds", by=lambda: os.replace(Authority(directory).issue("node", "127.0.0.1", ends_in_s=600), file))
             p.fire("WritTlsReloadFailed", by=lambda: Path(file).write_text("no certificate", "utf-8"))
             tls = tls_settings(directory, 90)[1]
-            nobody = f"http://127.0.0.1:{node.port_stem()}1"
+            nobody = f"http://127.0.0.1:{port_stem()}1"
             p.fire("WritIssuerUnreachable", by=lambda: restart(n, oauth_issuer=nobody, oauth_audience="writ", **tls))
 
             def found_long_ago() -> None:

@@ -13,6 +13,7 @@ from cluster import Cluster
 from faults import Faulty
 from kafka import KafkaProducer
 from suites import needs, suite
+from support.ports import port_stem
 
 import node
 
@@ -162,7 +163,7 @@ def test_fatal_error_of_the_control_thread_reaches_a_peer() -> None:
 @suite("soak")
 def test_unread_output_blocks_nothing() -> None:
     """Standard error is a pipe that nobody reads."""
-    stem = node.port_stem()
+    stem = port_stem()
     with tempfile.TemporaryDirectory() as data, subprocess.Popen(
             [node.BINARY, "serve", "--data", data, "--kafka-listen", f"127.0.0.1:{stem}1", "--admin-listen", f"127.0.0.1:{stem}2",
              "--log-level", "debug"], stderr=subprocess.PIPE) as p:

@@ -13,6 +13,7 @@ from opentelemetry.instrumentation.confluent_kafka import ConfluentKafkaInstrume
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from suites import needs, suite
+from support.ports import port_stem
 
 import node
 from monitoring.otlp import BAD, GOOD, apply_contracts
@@ -74,7 +75,7 @@ def check(url: str, output: str) -> None:
 
 
 def test_real_collector() -> None:
-    port = f"{node.port_stem()}1"
+    port = f"{port_stem()}1"
     with tempfile.TemporaryDirectory() as work:
         config, output = os.path.join(work, "config.yaml"), os.path.join(work, "output")
         with open(config, "w", encoding="utf-8") as f:

@@ -10,6 +10,7 @@ from typing import Any
 
 from suites import suite
 from support.framework_requests import ID, NOTE, record
+from support.ports import port_stem
 from support.teams import (
     accept,
     admins,
@@ -27,7 +28,7 @@ from support.teams import (
 )
 from support.users import PASSWORD, user, writ, writ_as
 
-from node import Node, main, port_stem, wait
+from node import Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 LOGIN = "team/shop/cdc"

@@ -12,12 +12,13 @@ import sys
 
 from suites import suite
 from support.events_node import connect, request
+from support.ports import port_stem
 from support.raw_client import Client, text
 from support.site_proxy import Balancer
 from support.standby_node import SiteNode, pair
 from support.tls_door import Authority
 
-from node import main, port_stem, wait
+from node import main, wait
 from standby.standby_roles import (
     NOT_ENOUGH_REPLICAS,
     OPTIONAL,

@@ -5,9 +5,10 @@ import pathlib
 import subprocess
 import tempfile
 
-from node import BINARY, ROOT, port_stem
+from node import BINARY, ROOT
 from support.events_node import EventsCluster, EventsNode
 from support.issuer import Issuer
+from support.ports import port_stem
 
 # It needs an escape in each format. Spring would replace ${HOME}.
 PASSWORD = "a \"b\" 'c' \\d \\${HOME} ${HOME} #e=f;g:h,é😀\\"

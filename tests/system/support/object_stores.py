@@ -26,6 +26,7 @@ from xml.etree import ElementTree
 
 import node
 from support import small_s3
+from support.ports import free_port, free_ports
 
 INSTALLED = Path(os.environ.get("WRIT_STORE_TOOLS") or Path(node.ROOT, "build", "object-stores"))
 BUCKET, PREFIX = "bucket", "tier"
@@ -172,10 +173,6 @@ class SmallStore(BucketStore):
         self.server.store(f"{PREFIX}/{name}", None)
 
 
-def free_ports(n: int) -> list[int]:
-    return [stem * 10 + last for stem in (node.port_stem() for _ in range(0, n, 3)) for last in (1, 2, 3)][:n]
-
-
 class MotoStore(BucketStore):
     """moto from PyPI. It verifies signatures after the three calls that create a user."""
 
@@ -185,7 +182,7 @@ class MotoStore(BucketStore):
 
     def start(self) -> None:
         subprocess.run([Path(node.ROOT, "tests/lib/venv"), INSTALLED / "moto", "moto[server]==5.2.7"], check=True)
-        self.port = free_ports(1)[0]
+        self.port = free_port()
         self.spawn(INSTALLED / "moto/bin/python", "-m", "moto.server", "-H", "127.0.0.1", "-p", self.port, INITIAL_NO_AUTH_ACTION_COUNT="3")
         self.await_server(lambda: socket.create_connection(("127.0.0.1", self.port)).close() is None)
         self.iam("CreateUser")
@@ -216,7 +213,7 @@ class MinioStore(BucketStore):
     secret = "long-secret"
 
     def start(self) -> None:
-        program, self.port = install("minio", "minio-server=2025.01.20.14.49.07", "minio"), free_ports(1)[0]
+        program, self.port = install("minio", "minio-server=2025.01.20.14.49.07", "minio"), free_port()
         self.spawn(program, "server", "--address", f"127.0.0.1:{self.port}", "--certs-dir", self.base / "certs", self.base / "objects",
                    MINIO_ROOT_USER=self.key, MINIO_ROOT_PASSWORD=self.secret, MINIO_UPDATE="off", MINIO_BROWSER="off", MINIO_CI_CD="on",
                    MINIO_DOMAIN="localhost", MINIO_KMS_SECRET_KEY="writ:" + base64.b64encode(os.urandom(32)).decode())
@@ -228,7 +225,7 @@ class RcloneStore(BucketStore):
     """rclone serve s3, on a local directory."""
 
     def start(self) -> None:
-        program, self.port = install("rclone", "rclone=1.73.3", "rclone"), free_ports(1)[0]
+        program, self.port = install("rclone", "rclone=1.73.3", "rclone"), free_port()
         (self.base / "objects" / BUCKET).mkdir(parents=True)
         self.spawn(program, "serve", "s3", "--config", "", "--addr", f"127.0.0.1:{self.port}", "--auth-key", f"{self.key},{self.secret}",
                    "--vfs-cache-mode", "off", self.base / "objects")

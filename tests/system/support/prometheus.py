@@ -15,6 +15,7 @@ from typing import Any, Self
 import yaml
 
 import node
+from support.ports import port_stem
 
 RULES = Path(node.ROOT, "deploy/alarms.yaml")
 # Thresholds that a test cannot wait for or afford to reach: (as shipped, as tested).
@@ -52,7 +53,7 @@ class Prometheus:
 
     def __init__(self, *urls: str) -> None:
         self.directory = Path(tempfile.mkdtemp(prefix="writ-prometheus-"))
-        self.address = f"127.0.0.1:{node.port_stem()}1"
+        self.address = f"127.0.0.1:{port_stem()}1"
         self.targets = [url.removeprefix("http://") for url in urls]
         self.fired: set[str] = set()
         (self.directory / "alarms.yaml").write_text(quickened(), "utf-8")

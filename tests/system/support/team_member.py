@@ -6,8 +6,8 @@
 import pathlib
 from typing import Any
 
-from node import port_stem
 from support.events_node import EventsNode
+from support.ports import port_stem
 from support.users import PASSWORD, user, writ
 
 MEMBER = "sam"

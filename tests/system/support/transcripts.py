@@ -3,7 +3,8 @@ import os
 import re
 import subprocess
 
-from node import BINARY, ROOT, port_stem
+from node import BINARY, ROOT
+from support.ports import port_stem
 
 BUILDS = re.compile(r"^(\./deploy/install-packages|cmake|export PATH=).*\n", re.MULTILINE)
 TIME = r"\d{4}-\d\d-\d\dT[\d:.]+Z"

@@ -15,7 +15,9 @@ import threading
 import urllib.error
 import urllib.request
 
-from node import BINARY, is_free, main, parse, wait
+from support.ports import is_free
+
+from node import BINARY, main, parse, wait
 
 ORDERS = """kind: Topic
 name: shop.orders

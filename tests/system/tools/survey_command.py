@@ -18,6 +18,7 @@ from cryptography.hazmat.primitives.serialization import pkcs12
 from suites import suite
 from support.issuer import Issuer
 from support.link_node import LinkNode
+from support.ports import port_stem
 from support.raw_client import Client, Transactions
 from support.tls_door import Authority, Door
 
@@ -50,7 +51,7 @@ class Relay(socketserver.StreamRequestHandler):
 def shared():
     with (Issuer("EdDSA") as issuer, tempfile.TemporaryDirectory() as directory,
           socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay) as relay):
-        ca, stem = Authority(directory), node.port_stem()
+        ca, stem = Authority(directory), port_stem()
         s = types.SimpleNamespace(issuer=issuer, files=pathlib.Path(directory), ca=ca, relay=relay, login=f"127.0.0.1:{stem}1",
                                   mutual=f"127.0.0.1:{stem}2", relayed=f"127.0.0.1:{relay.server_address[1]}")
         relay.target, relay.keys, relay.daemon_threads = ("127.0.0.1", int(f"{stem}3")), set(), True

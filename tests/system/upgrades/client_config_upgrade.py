@@ -10,9 +10,10 @@ from support.client_config_cluster import (
     make_keys,
     settings,
 )
+from support.ports import port_stem
 from support.releases import Upgraded
 
-from node import main, port_stem
+from node import main
 
 
 @suite("soak")

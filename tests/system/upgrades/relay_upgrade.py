@@ -3,9 +3,10 @@ import sys
 
 from connections.relay import RECORDS, fill, read, settings, writ
 from suites import needs
+from support.ports import port_stem
 from support.releases import Upgraded
 
-from node import main, port_stem, wait
+from node import main, wait
 
 
 @needs("0.3.0")

@@ -6,6 +6,8 @@
 #include "control/control.h"
 #include "runtime/runtime.h"
 
+#include "../../lib/free_port.h"
+
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -161,17 +163,6 @@ static void on_http(void *arg, int32_t from, struct slice call, struct link_answ
 }
 
 /* ---- Life ---- */
-
-static int free_port(void)
-{
-    struct sockaddr_in a = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t n = sizeof a;
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    assert_int_equal(bind(fd, (struct sockaddr *)&a, n), 0);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&a, &n), 0);
-    close(fd);
-    return ntohs(a.sin_port);
-}
 
 static void begin(struct node *n)
 {

@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 
+#include "../../lib/free_port.h"
 #include "../../lib/speed.h"
 
 #include <arpa/inet.h>
@@ -308,17 +309,6 @@ static void test_flood_does_not_keep_nodes_out(void **state)
 }
 
 /* ---- Dialling ---- */
-
-static int free_port(void)
-{
-    struct sockaddr_in sa = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t n = sizeof sa;
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    assert_int_equal(bind(fd, (struct sockaddr *)&sa, n), 0);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&sa, &n), 0);
-    close(fd);
-    return ntohs(sa.sin_port);
-}
 
 static pid_t run_server(struct world *w, const char *more, int port)
 {
