@@ -1,4 +1,5 @@
-/* A port for a program that a test starts later. tests/system/support/ports.py has the same protocol and its reason. */
+/* A port for a program that a test starts later. tests/system/support/ports.py has the same
+ * protocol and its reason. */
 #ifndef TEST_FREE_PORT_H
 #define TEST_FREE_PORT_H
 
@@ -28,8 +29,9 @@ static inline bool port_stem_reserve(int stem)
 
 static inline bool port_can_be_bound(int port)
 {
-    struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct sockaddr_in address = {.sin_family = AF_INET,
+                                  .sin_port = htons((uint16_t)port),
+                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     bool is_bound = bind(fd, (struct sockaddr *)&address, sizeof address) == 0;
     close(fd);

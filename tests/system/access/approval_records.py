@@ -76,7 +76,8 @@ def test_two_teams_approve_their_parts(n: MemberNode) -> None:
     entries = audit(n, "--target", f"Change/{change}")
     assert [e["action"] for e in entries] == ["apply", "change.approve", "change.ask"]
     assert re.search(r" bob +change.approve ", run(n, "aud", "audit", "--target", f"Change/{change}"))
-    with subprocess.Popen([BINARY, "audit", "--follow", "--action", "change.approve", "--target", f"Change/{change}", "--server", n.me["admin"]],
+    with subprocess.Popen(["timeout", "60", BINARY, "audit", "--follow", "--action", "change.approve", "--target", f"Change/{change}",
+                           "--server", n.me["admin"]],
                           env=dict(os.environ, WRIT_TOKEN=user("aud")), stdout=subprocess.PIPE, text=True) as follower:
         try:
             assert re.search(r" bob +change.approve ", next(line for line in follower.stdout or () if "change.approve" in line))
