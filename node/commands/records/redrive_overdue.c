@@ -27,6 +27,8 @@ struct overdue_redrive {
     struct body_group_offset_array offsets; /* of the group */
     bool is_dry_run;
     uint64_t sent, refused;
+    int64_t not_due;    /* unanswered records, as of the last page */
+    bool lacks_records; /* a page has left out overdue records that could not be read */
     struct err refusal; /* the first */
     struct wire_batch_builder copies;
 };
@@ -52,8 +54,7 @@ static bool needs_copy(const struct overdue_redrive *r, const struct body_overdu
 {
     bool is_lost =
         strcmp(item->cause, "no-reply") == 0 || strcmp(item->cause, "reply-rejected") == 0;
-    return is_lost && slice_eq(item->topic, r->topic) &&
-           item->offset < committed_offset(r, item->partition);
+    return is_lost && item->offset < committed_offset(r, item->partition);
 }
 
 static int by_position(const void *left, const void *right)
@@ -175,23 +176,29 @@ static int fail(int rc, const struct err *err)
     return rc == 0 ? 0 : cli_fail(CLI_REFUSED, "%s", err->msg);
 }
 
+/* The first page counts the overdue records even if the caller may not see them. */
+static bool hides_all_records(const struct body_overdue_list *page)
+{
+    return page->complete && page->overdue > 0 && page->items.n == 0 && *page->next == '\0' &&
+           page->hidden.n > 0;
+}
+
 /* A masked copy stays masked, so it suits only a service that has no clearance either. */
 static int check_page(struct overdue_redrive *r, const struct body_overdue_list *page)
 {
     const char *service = cli_value(r->c, "overdue");
-    bool is_declared = false;
+    r->not_due = page->pending;
+    r->lacks_records |= !page->complete;
     BODY_EACH (relation, page->relations) {
-        if (!slice_eq(relation->to, r->topic))
-            continue;
-        is_declared = true;
         r->k.accepts_masked = relation->masked;
         if (strcmp(relation->state, "checking") != 0)
             return cli_fail(strcmp(relation->state, "stopped") == 0 ? CLI_REFUSED : CLI_UNREACHABLE,
                             "the replies of %s are not being checked: %s", service, relation->why);
     }
-    return is_declared ? 0
-                       : cli_fail(CLI_REFUSED, "%s declares no replies to %.*s: see writ overdue",
-                                  service, SLICE_FMT(r->topic));
+    return page->relations.n > 0
+               ? 0
+               : cli_fail(CLI_REFUSED, "%s declares no replies to %.*s: see writ overdue", service,
+                          SLICE_FMT(r->topic));
 }
 
 /* Not every consumer creates a topic by subscribing to it. */
@@ -245,12 +252,16 @@ static int redrive_pages(struct overdue_redrive *r)
         bytes_clear(&path);
         bytes_printf(&path, "/v1/overdue?limit=%d", PAGE_ITEMS);
         query_add(&path, "service", cli_value(r->c, "overdue"));
+        query_add(&path, "topic", r->c->argument[0]);
         query_add(&path, "after", after.n > 0 ? bytes_cstr(&after) : NULL);
+        const bool is_first = after.n == 0;
         bytes_clear(&after);
         rc = answer_get(r->c, "GET", bytes_cstr(&path), NULL, &answer);
         const struct body_overdue_list *page = rc == 0 ? ANSWER_READ(&answer, overdue_list) : NULL;
         if (rc == 0)
             rc = check_page(r, page);
+        if (rc == 0 && is_first && hides_all_records(page))
+            rc = cli_fail(CLI_REFUSED, "you may not list the overdue records: see writ overdue");
         if (rc == 0)
             rc = fail(ensure_retry_topic(r, &err), &err);
         if (rc == 0) {
@@ -263,6 +274,8 @@ static int redrive_pages(struct overdue_redrive *r)
     progress_end(&progress);
     bytes_free(&after);
     bytes_free(&path);
+    if (rc == 0 && r->lacks_records)
+        rc = fail(err_set(&err, ERR_UNAVAILABLE, "some overdue records could not be read"), &err);
     return rc;
 }
 
@@ -287,6 +300,9 @@ static void print_result(const struct overdue_redrive *r)
     if (r->refused > 0)
         (void)fprintf(stderr, "%" PRIu64 " rejected, and still overdue. The first: %s\n",
                       r->refused, r->refusal.msg);
+    if (r->sent + r->refused == 0 && r->not_due > 0)
+        (void)fprintf(stderr, "note: %" PRId64 " unanswered record%s not due yet\n", r->not_due,
+                      r->not_due == 1 ? " is" : "s are");
 }
 
 static int open_topic(struct overdue_redrive *r, struct err *err)

@@ -117,7 +117,8 @@ def test_overdue_records_are_redriven(n: MemberNode) -> None:
         s.fail("dead", 1, "dead", "gave up")
         s.commit(s.to, 3 + len(ids))
         s.listed()
-        assert redrive()["accepted"] == 0  # nothing is due yet
+        early = writ_as(n, user("bob"), "redrive", s.to, "--group", "billing", "--overdue", s.name)
+        assert early.stdout.startswith("0 records") and f"{4 + len(ids)} unanswered records are not due yet" in early.stderr, early
         s.declare(within="1s")
         wait(lambda: redrive("--dry-run")["accepted"] == 1 + len(ids), seen=lambda: redrive("--dry-run"))
         strict = {**VALUE, "schema": {"type": "object", "properties": {"id": {"type": "string", "not": {"const": "o-7"}}}}}
@@ -233,6 +234,11 @@ def test_a_caller_sees_what_a_trace_would_show(n: MemberNode) -> None:
     with Service(n, "chosen", asked={"personal": {"mode": "mask", "fields": ["/who"]}}, replies=replies) as s:
         s.ask("a")
         assert [(len(s.listed(who)["items"]), s.listed(who)["overdue"]) for who in ("bob", "sue")] == [(1, 1), (0, 1)]
+        s.declare(replies=[{**replies[0], "within": "1s"}])
+        s.commit(s.to, 1)
+        wait(lambda: send(n, None, "GET", "/v1/overdue?service=chosen&limit=0")[1]["overdue"])
+        refused = writ_as(n, user("sue"), "redrive", s.to, "--group", "billing", "--overdue", s.name)
+        assert refused.returncode == 1 and "you may not list" in refused.stderr, refused
 
 
 def test_well_known_headers_are_ids(n: MemberNode) -> None:
