@@ -123,7 +123,7 @@ static int compare_with_group(const void *name, const void *group)
 
 /* Kafka Streams reads a changelog without committing offsets, so only the topic's name shows that
  * it belongs to the application's group. */
-static bool is_state_of_group_at_source(const struct applications *a, const struct moving_topic *t)
+static bool is_internal_to_unmoved_group(const struct applications *a, const struct moving_topic *t)
 {
     if (!frameworks_is_streams_internal(t->name))
         return false;
@@ -153,5 +153,5 @@ void applications_assess(struct applications *a)
             g->topic[i]->awaits_groups |= depends_on_source(g);
     }
     for (struct moving_topic *t = a->topic; t < a->topic + a->topics_n; t++)
-        t->awaits_groups |= is_state_of_group_at_source(a, t);
+        t->awaits_groups |= is_internal_to_unmoved_group(a, t);
 }

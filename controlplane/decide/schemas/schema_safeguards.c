@@ -32,7 +32,9 @@ static bool step_has_text(struct plan *p, const struct schema_step *step,
 }
 
 /* A first contract may repeat a version that applications have left behind. A change to one of
- * their later versions then moves it forward. */
+ * their later versions then moves it forward. Only versions with references are exempted for that,
+ * because release 0.6.0 lets them pass. The others stay guarded: the same history also results from
+ * an accepted return, after which the later version is an outdated file's. */
 static bool contract_is_behind(struct plan *p, const struct view_version *v)
 {
     const struct view_version *current = view_contract_version(v->subject);

@@ -499,7 +499,7 @@ static void announce(struct subscription *s)
 }
 
 /* As bits. */
-static uint32_t topics_read_for_reasons(const struct subscription *s)
+static uint32_t topics_read_without_values(const struct subscription *s)
 {
     uint32_t topics = 0;
     for (size_t i = 0; i < s->request.topics_n; i++)
@@ -510,11 +510,12 @@ static uint32_t topics_read_for_reasons(const struct subscription *s)
 
 /* The exchange, which owns the query, may have ended. */
 static void count_flows(struct subscription *s, struct gateway *g, const struct caller *c,
-                        uint32_t for_reasons)
+                        uint32_t without_values)
 {
     for (size_t i = 0; i < s->request.topics_n; i++) {
         const struct view_topic *t = s->topic[i]->topic;
-        if (t != NULL && (s->uncounted[i].records > 0 || !s->counted) && !(for_reasons & 1U << i))
+        if (t != NULL && (s->uncounted[i].records > 0 || !s->counted) &&
+            !(without_values & 1U << i))
             read_flows_count(g, c, t, s->uncounted[i]);
         s->uncounted[i] = (struct flow_counts){0};
     }
@@ -530,7 +531,7 @@ static size_t run(struct subscription *s)
     s->must_check |= !view_lease_is_whole(gateway_view(g), gateway_lease(g));
     if (!s->must_check || check_topics(s)) {
         struct caller caller = s->exchange->caller; /* the sink can end the exchange */
-        const uint32_t for_reasons = topics_read_for_reasons(s);
+        const uint32_t without_values = topics_read_without_values(s);
         if (!s->started) {
             s->started = true;
             s->opened_ms = now_of(s);
@@ -538,7 +539,7 @@ static size_t run(struct subscription *s)
             announce(s);
         }
         work += deliver(s);
-        count_flows(s, s->service->fetcher.gateway, &caller, for_reasons);
+        count_flows(s, s->service->fetcher.gateway, &caller, without_values);
     }
     s->running = false;
     if (s->closed)
