@@ -16,11 +16,12 @@ static struct slice team_awaiting_topic(const struct view *v, const struct view_
 }
 
 /* An administrator has chosen both what the Link copies and who owns the prefix. Any other topic
- * without a contract may be older than the Policy, and hold somebody else's records. */
+ * without a contract may be older than the Policy, and hold somebody else's records. A name that
+ * only resembles the prefix is reserved for its owner, but was not chosen. */
 static struct slice team_of_copy(const struct view *v, const struct view_topic *t)
 {
     const struct policy *owning = policy_owning(v->policy, v->policies_n, view_topic_name(t));
-    return owning ? owning->owner : SLICE_NULL;
+    return owning && slice_starts(view_topic_name(t), owning->prefix) ? owning->owner : SLICE_NULL;
 }
 
 struct slice view_topic_team(const struct view *v, const struct view_topic *t)
