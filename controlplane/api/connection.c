@@ -37,7 +37,7 @@ static enum connect_copies copies_of(const struct view *v, struct slice user)
     struct access_question q = {
         .principal = user, .need = {ACCESS_WRITE, ACCESS_TOPIC}, .rules = v->access, .view = v};
     bool has_copy = false, writes_any = team_login_team(user).n > 0;
-    bool writes_copy = false, writes_murmur2 = false;
+    bool writes_copy = false, writes_other = false;
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         if (t->deleted || t->kind != TOPIC_PLAIN || t->internal || t->partitions_n < 2)
@@ -49,9 +49,9 @@ static enum connect_copies copies_of(const struct view *v, struct slice user)
         has_copy |= is_copy;
         writes_any |= may_write;
         writes_copy |= may_write && is_copy;
-        writes_murmur2 |= may_write && is_murmur2 && !t->link;
+        writes_other |= may_write && !is_copy && !view_is_of_application(t);
     }
-    if ((writes_copy && writes_murmur2) || (has_copy && !writes_any))
+    if ((writes_copy && writes_other) || (has_copy && !writes_any))
         return CONNECT_COPIES_MIXED;
     return writes_copy ? CONNECT_COPIES_ONLY : CONNECT_COPIES_NONE;
 }

@@ -30,12 +30,12 @@ CASE_DEFAULTS = suite("gate")
 @contextlib.contextmanager
 def shared() -> Iterator[LinkNode]:
     with LinkNode() as source, LinkNode("--edition", "2027", "--set", f"listener=inside=127.0.0.1:{port_stem()}1 login=plain") as n:
-        for name in "shop.keyed", "shop.app-repartition", "shop.app-reset", "hr.people":
+        for name in "shop.keyed", "shop.app-repartition", "shop.app-reset", "hr.people", "shop_payroll":
             source.new_topic(name, 3)
         source.kcat("-P", "-t", "shop.keyed", "-K", ":", stdin="".join(f"c-{i}:x\n" for i in range(40)))
         source.change("POST", "/subjects/shop.keyed-value/versions", {"schema": '"string"'})
         n.new_topic("shop.older")
-        n.link(source, ["shop.keyed", "shop.app-*", "hr.*"], registry=source.me["admin"], follow=["schemas"])
+        n.link(source, ["shop.keyed", "shop.app-*", "hr.*", "shop_payroll"], registry=source.me["admin"], follow=["schemas"])
         n.await_copy(source, "shop.keyed")
         n.command("link", "promote", "old", "--topic", "shop.app-*")
         set_up(n, "ada sam eve app", admins("ada"), team("shop", "sam"), team("other", "eve"), policy("shop.", owner="shop", governance="optional"))
@@ -47,7 +47,7 @@ def test_the_owner_of_the_prefix_owns_the_copies(n: LinkNode) -> None:
     for words in ("status", "old"), ("promote", "old", "--topic", "shop.keyed"), ("promote", "old", "--topic", "shop.keyed", "--when-idle"):
         assert "only an administrator" in run(n, "sam", "link", *words, code=1)
         assert "there is no Link" in run(n, "eve", "link", *words, code=1)
-    assert [can(n, "sam", "read", name) for name in ("shop.keyed", "shop.older", "hr.people")] == [True, False, False]
+    assert [can(n, "sam", "read", name) for name in ("shop.keyed", "shop.older", "hr.people", "shop_payroll")] == [True, False, False, False]
     assert "needs an administrator" in run(n, "sam", "adopt", "shop.older", "--team", "shop", code=1)
     drafts = pathlib.Path(n.base, "drafts.yaml")
     drafts.write_text(run(n, "sam", "adopt", "shop.keyed", "--team", "shop", "--mode", "shadow"), "utf-8")
@@ -83,6 +83,10 @@ def test_client_settings_move_no_keys(n: LinkNode) -> None:
     assert warned == [True, False, True] and partitioner("--user", "both", "--topic", "hr.people") is None
     assert partitioner("--user", "both", "--topic", "shop.new") == "murmur2_random"
     n.command("client-config", "java", "--user", "both")
+    apply(n, None, topic("shop.any", "shop", partitions=3, key={"partitioner": "any"}),
+          topic("shop_payroll", "other", partitions=3, mode="shadow", key={"partitioner": "murmur2"}),
+          *(grant(f"also-{i}", f"also-{i}", operations=["write"], topics=["hr.*", name]) for i, name in enumerate(("shop.any", "shop_payroll"))))
+    assert [partitioner("--user", f"also-{i}") for i in (0, 1)] == ["murmur2_random"] * 2
 
 
 if __name__ == "__main__":
