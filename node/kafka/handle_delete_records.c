@@ -46,7 +46,9 @@ static bool is_protected(const struct broker *b, const struct request_row *row,
                          const struct topic_row *t)
 {
     const struct view_topic *v = t->view;
-    bool by_contract = v->contract && !frameworks_trims_topic(t->name, v->cleanup, v->retention_ms);
+    bool by_contract =
+        v->contract && !(frameworks_trims_topic(t->name, v->cleanup, v->retention_ms) &&
+                         access_is_writer(b, row, t->name));
     return !restore_by(b, row) &&
            (by_contract || view_is_object_store(v) || link_suspends_retention(v->link) ||
             (topic_needs_second(b, t->name) && !is_redrive(b, row, t)));

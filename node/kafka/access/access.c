@@ -396,6 +396,11 @@ bool access_is_administrator(const struct broker *b, const struct request_row *r
     return access_shows(b, row, (struct access_need){ACCESS_ALTER, ACCESS_POLICY}, SLICE_NULL);
 }
 
+bool access_is_writer(const struct broker *b, const struct request_row *row, struct slice topic)
+{
+    return row->conn && view_principal_may_write(b->view, conn_principal(row->conn), topic);
+}
+
 bool access_is_gateway(const struct request_row *row)
 {
     return row->conn && row->conn->caller.via == CALLER_SOCKET &&

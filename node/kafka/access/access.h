@@ -57,6 +57,8 @@ bool access_would_hand_back(const struct broker *b, const struct request_row *ro
 bool access_only_hands_back(const struct broker *b, const struct request_row *row);
 /* May the client change any permission, not only those on resources that its teams own? */
 bool access_is_administrator(const struct broker *b, const struct request_row *row);
+/* Does the topic's contract let the client write, as a Producer's principal or for its team? */
+bool access_is_writer(const struct broker *b, const struct request_row *row, struct slice topic);
 /* Is the client the gateway itself, acting for a webhook or a link? */
 bool access_is_gateway(const struct request_row *row);
 /* May the client redrive the topic's rejected records? Only via the admin listener (writ

@@ -137,7 +137,11 @@ def test_a_user_from_outside_the_team_needs_a_grant_and_the_listing(n: Any) -> N
 
 
 def test_streams_trims_a_repartition_topic_that_has_a_contract(n: Any) -> None:
-    found(n, "trim")
+    _, producer = found(n, "trim")
+    apply(n, "sam", topic("trim.ledger-repartition", "trim", retention={"time": "forever"}),
+          {**producer, "principals": ["bob"], "internal": [], "topics": ["trim.a-*", "trim.b-*"]})
+    n.kcat_as("sam", "-P", "-t", "trim.ledger-repartition", stdin="one\n")
+    assert "POLICY_VIOLATION" in error_of(n, "bob", "delete_records", TopicPartition("trim.ledger-repartition", 0, 1)), "bob is no writer"
     for name, time, is_protected in (("a-repartition", "forever", False), ("b-repartition", "7d", True), ("a-changelog", "forever", True)):
         apply(n, "sam", topic(f"trim.{name}", "trim", retention={"time": time}))
         n.kcat_as("sam", "-P", "-t", f"trim.{name}", stdin="one\n")
