@@ -80,16 +80,23 @@ static void put_retention(const struct exam *x, const struct needs *n, struct js
     json_end_object(w);
 }
 
-/* Omits the field if the setting is unknown, or is the default of both Kafka and a contract. */
-static void put_duration(const struct exam *x, const char *setting, const char *field,
-                         int64_t default_ms, struct json_writer *w)
+struct duration_field {
+    const char *setting, *name;
+    int64_t default_ms; /* of both Kafka and a contract */
+    int64_t least_ms;   /* that a contract accepts */
+};
+
+/* Omits the field if the setting is unknown or the default. Returns what it has written, or 0. */
+static int64_t put_duration(const struct exam *x, struct duration_field f, struct json_writer *w)
 {
-    int64_t ms = slice_to_int(exam_setting(x, setting), INT64_MAX);
+    int64_t ms = slice_to_int(exam_setting(x, f.setting), INT64_MAX);
     char text[TIME_TEXT_SIZE];
-    if (ms < 0 || ms == default_ms)
-        return;
-    duration_text(ms > CENTURY_MS ? CENTURY_MS : ms > 0 ? max_i64(ms, RETENTION_MIN_MS) : 0, text);
-    json_member_cstr(w, field, text);
+    if (ms < 0 || ms == f.default_ms)
+        return 0;
+    ms = min_i64(max_i64(ms, max_i64(f.least_ms, ms > 0 ? RETENTION_MIN_MS : 0)), CENTURY_MS);
+    duration_text(ms, text);
+    json_member_cstr(w, f.name, text);
+    return ms;
 }
 
 static void put_compaction(struct exam *x, struct json_writer *w)
@@ -102,9 +109,14 @@ static void put_compaction(struct exam *x, struct json_writer *w)
         (void)json_double(&doc, 0, &dirty);
     json_free(&doc);
     begin_group(w, "compaction");
-    put_duration(x, "min.compaction.lag.ms", "min_lag", 0, w);
-    put_duration(x, "max.compaction.lag.ms", "max_lag", INT64_MAX, w);
-    put_duration(x, "delete.retention.ms", "delete_retention", -1, w);
+    int64_t min_lag_ms =
+        put_duration(x, (struct duration_field){"min.compaction.lag.ms", "min_lag", 0, 0}, w);
+    (void)put_duration(x,
+                       (struct duration_field){"max.compaction.lag.ms", "max_lag", INT64_MAX,
+                                               max_i64(min_lag_ms, RETENTION_MIN_MS)},
+                       w);
+    (void)put_duration(x, (struct duration_field){"delete.retention.ms", "delete_retention", -1, 0},
+                       w);
     if (dirty >= 0 && dirty <= 1 && dirty != 0.5)
         json_member_int(w, "dirty_percent", (int64_t)(dirty * 100 + 0.5));
     json_end_object(w);
@@ -122,7 +134,8 @@ static void put_timestamp(const struct exam *x, const struct needs *n, struct js
         (n->has_future || slice_to_int(exam_setting(x, future), INT64_MAX) > CENTURY_MS))
         json_member_cstr(w, "future", "forever");
     else if (!n->has_append_time)
-        put_duration(x, future, "future", HOUR_MS, w);
+        (void)put_duration(x, (struct duration_field){future, "future", HOUR_MS, RETENTION_MIN_MS},
+                           w);
     json_end_object(w);
 }
 

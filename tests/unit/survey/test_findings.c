@@ -576,6 +576,42 @@ static void test_metadata(void **state)
     assert_int_equal(w.draft.n, 0);
 }
 
+static void test_any_settings_have_a_draft(void **state)
+{
+    static const char *const names[] = {"retention.ms",
+                                        "retention.bytes",
+                                        "min.compaction.lag.ms",
+                                        "max.compaction.lag.ms",
+                                        "delete.retention.ms",
+                                        "min.cleanable.dirty.ratio",
+                                        "message.timestamp.after.max.ms",
+                                        "max.message.bytes"};
+    static const char *const values[] = {"-1",      "0",          "1",
+                                         "2000000", "2147483647", "9223372036854775807"};
+    enum {
+        VALUES = sizeof values / sizeof *values,
+        CHOICES = VALUES * (sizeof names / sizeof *names)
+    };
+    (void)state;
+    begin("set", 0);
+    w.topic.records_n = 1;
+    w.record[0].value = SLICE_LIT("SECRET");
+    for (size_t a = 0; a < CHOICES; a++) {
+        for (size_t b = a; b < CHOICES; b++) {
+            const struct survey_setting settings[] = {
+                {SLICE_LIT("cleanup.policy"), SLICE_LIT("compact,delete")},
+                {slice_str(names[a / VALUES]), slice_str(values[a % VALUES])},
+                {slice_str(names[b / VALUES]), slice_str(values[b % VALUES])}};
+            w.topic.setting = settings;
+            w.topic.settings_n = 3;
+            (void)run();
+            if (w.draft.n == 0 || strstr(bytes_cstr(&w.draft), "too large"))
+                fail_msg("no draft for %s=%s and %s=%s", names[a / VALUES], values[a % VALUES],
+                         names[b / VALUES], values[b % VALUES]);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -593,6 +629,7 @@ int main(void)
         cmocka_unit_test(test_drafts_keep_the_level),
         cmocka_unit_test(test_drafts_keep_the_hash),
         cmocka_unit_test(test_metadata),
+        cmocka_unit_test(test_any_settings_have_a_draft),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }
