@@ -203,7 +203,7 @@ void writer_describe(const struct written_type *of, const struct schema_problem 
     struct verdict v = {.code = VERDICT_PAYLOAD_INVALID};
     struct slice rule = slice_str(problem->rule);
     writer_put_pointer(of, slice_str(problem->path), out);
-    if (of->writer->source->format == SCHEMA_PROTOBUF && strcmp(problem->rule, "unknown") == 0) {
+    if (of->writer->source->format == SCHEMA_PROTOBUF && slice_eq_str(rule, "unknown")) {
         bytes_add_str(out, " has a field that its schema does not declare");
         return;
     }

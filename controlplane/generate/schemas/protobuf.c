@@ -135,6 +135,7 @@ static bool read_source(struct schema_export *e, struct source *s)
     struct slice rest = arena_copy(&e->arena, bytes_slice(&set));
     while (is_read && next_field(&rest, &descriptor) != 0)
         add_file(e, s, descriptor, &embedded, rest.n == 0);
+    ASSERT(!is_read || s->file != NULL);
     map_free(&embedded);
     bytes_free(&set);
     return is_read;
