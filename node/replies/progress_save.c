@@ -72,9 +72,10 @@ static void save_lanes(const struct progress *p, const struct id_entries *oldest
 
 static void thin_marks(const struct progress *p, size_t all_n, struct bookmark *c)
 {
-    size_t marks_n = max_u64(min_u64(all_n / c->n, LANE_MARKS_MAX), 2);
-    for (size_t i = 0; i < c->n; i++)
+    for (size_t i = 0; i < c->n; i++) {
+        size_t marks_n = max_u64(min_u64(all_n / c->n, LANE_MARKS_MAX), 2);
         time_marks_thin(&c->lane[i].marks, marks_n, p->join.within_ms);
+    }
 }
 
 /* The lanes of `to` come first. */
