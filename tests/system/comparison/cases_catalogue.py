@@ -186,7 +186,8 @@ def deletion(s: Side) -> None:
     s.get("/v1/topics/shop.orders/offsets")
     s.run("delete topic shop.orders", fails=True)
     s.apply({"kind": "Policy", "name": "grace", "prefix": "shop.", "deletion": {"grace": "1d"}})
-    s.http("POST /v1/topics/shop.orders/delete-plan?accept=loses-records")
+    s.http("POST /v1/topics/shop.orders/delete-plan?accept=loses-records", is_query=True,
+           until=lambda plan: plan["impact"][0]["records"] == 1)  # the leader reports the cut a little later
     s.run(f"delete topic shop.orders {LOSES}")
     s.show("topic list --deleted")
     s.get("/v1/deleted-topics")
