@@ -18,6 +18,11 @@ int thread_start(pthread_t *out, const char *name, void *(*run)(void *arg), void
     pthread_attr_init(&attr);
     pthread_attr_setstacksize(&attr, THREAD_STACK_BYTES);
     sigfillset(&all);
+    /* A fault whose signal is blocked ends the process without a sanitizer's report. */
+    sigdelset(&all, SIGSEGV);
+    sigdelset(&all, SIGBUS);
+    sigdelset(&all, SIGFPE);
+    sigdelset(&all, SIGILL);
     pthread_sigmask(SIG_SETMASK, &all, &old);
     int rc = pthread_create(out, &attr, run, arg);
     pthread_sigmask(SIG_SETMASK, &old, NULL);

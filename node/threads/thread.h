@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A joinable thread with a small stack and all signals blocked (they go to the main thread). Its
+/* A joinable thread with a small stack. Signals other than faults go to the main thread. Its
  * name has at most 15 characters. */
 int thread_start(pthread_t *out, const char *name, void *(*run)(void *arg), void *arg,
                  struct err *err);

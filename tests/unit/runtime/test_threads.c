@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -381,13 +382,31 @@ static void test_histogram(void **state)
     bytes_free(&text);
 }
 
+static void *read_signal_mask(void *out)
+{
+    pthread_sigmask(SIG_SETMASK, NULL, out);
+    return NULL;
+}
+
+static void test_faults_are_not_blocked(void **state)
+{
+    pthread_t thread;
+    sigset_t blocked;
+    (void)state;
+    assert_int_equal(thread_start(&thread, "test", read_signal_mask, &blocked, NULL), 0);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_true(sigismember(&blocked, SIGTERM) && sigismember(&blocked, SIGHUP));
+    assert_false(sigismember(&blocked, SIGSEGV) || sigismember(&blocked, SIGBUS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_writer_order),   cmocka_unit_test(test_writer_age),
-        cmocka_unit_test(test_writer_failure), cmocka_unit_test(test_writer_stop_finishes),
-        cmocka_unit_test(test_direct_writes),  cmocka_unit_test(test_reader),
-        cmocka_unit_test(test_reader_yields),  cmocka_unit_test(test_histogram),
+        cmocka_unit_test(test_writer_order),           cmocka_unit_test(test_writer_age),
+        cmocka_unit_test(test_writer_failure),         cmocka_unit_test(test_writer_stop_finishes),
+        cmocka_unit_test(test_direct_writes),          cmocka_unit_test(test_reader),
+        cmocka_unit_test(test_reader_yields),          cmocka_unit_test(test_histogram),
+        cmocka_unit_test(test_faults_are_not_blocked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
