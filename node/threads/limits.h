@@ -5,7 +5,13 @@
 enum {
     INBOX_MESSAGES_KEPT = 4096, /* memory kept between turns */
     THREAD_NICE = 5,            /* of threads that yield to others */
-    THREAD_STACK_BYTES = 512 * 1024,
+/* The deepest recursion, at FILL_FRAMES_MAX, takes 500 KiB, and several times that with a
+ * sanitizer. A stack below 2 MiB never gets a huge page, so only its used part takes memory. */
+#ifdef WRIT_POISON
+    THREAD_STACK_BYTES = 16 * 1024 * 1024,
+#else
+    THREAD_STACK_BYTES = 1536 * 1024,
+#endif
 
     LOG_LIMITS = 64,            /* limits whose events are counted separately */
     LOG_LIMIT_LINES = 5,        /* written of each, */

@@ -64,6 +64,23 @@ def schema_tree(s: Session, form: str) -> None:
     s.writ("delete", "topic", name, "--accept", "loses-records", "--now")
 
 
+def deepest_mask(s: Session) -> None:
+    """The search for this replacement recurses as deeply as the limits allow, on the stack of a node's thread."""
+    levels, name = 120, f"{s.name}.deep"
+    definitions: dict[str, Any] = {
+        f"d{i}": {"type": "object", "required": ["x"], "properties": {"x": {"$ref": f"#/$defs/d{i + 1}"}}} for i in range(levels)}
+    definitions[f"d{levels}"] = {"type": "string", "allOf": [{"minLength": 1}] * 750}
+    schema = {"type": "object", "required": ["hidden"], "$defs": definitions,
+              "properties": {"hidden": {"$ref": "#/$defs/d0"}, "shown": {"type": "string"}}}
+    s.write_yaml("topic.yaml", {"kind": "Topic", "name": name, "team": s.name, "personal": {"mode": "mask", "show": ["/shown"]},
+                                "value": {"format": "json", "schema": json.dumps(schema)}})
+    s.writ("apply", "-f", "topic.yaml")
+    s.writ("send", name, stdin='{"shown":"a","hidden":' + '{"x":' * levels + '"secret"' + "}" * (levels + 1))
+    reader = s.http("POST", "/v1/tokens", {"name": s.name, "role": "consumer"}, 201)["token"]
+    masked = json.loads(s.writ("read", name, "--from", "start", "-o", "json", token=reader))["value"]
+    assert masked["shown"] == "a" and "x" in masked["hidden"] and "secret" not in json.dumps(masked)
+
+
 def asyncapi(s: Session) -> None:
     """Channels with several messages, whose schemas are components or files, and whose headers are in traits."""
     r, is_3 = s.r, s.r.random() < 0.5
