@@ -252,7 +252,9 @@ static bool take_staged(struct slice *image, struct staged *out)
         return false;
     const uint8_t *p = end - size;
     for (end -= STAGED_TAIL_BYTES; p < end;) {
-        size_t n = end - p >= 4 ? be32_get(p) : SIZE_MAX;
+        if (end - p < 4)
+            return false;
+        size_t n = be32_get(p);
         if (n > (size_t)(end - p) - 4)
             return false;
         staged_add(out, id, out->n, slice_of(p + 4, n));

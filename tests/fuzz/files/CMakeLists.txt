@@ -1,1 +1,2 @@
-writ_fuzzer(NAME small_files SOURCES fuzz_small_files.c USES backup cli clientconfig link otlp httpclient base)
+writ_fuzzer(NAME small_files SOURCES fuzz_small_files.c USES backup commands cli clientconfig diagnostics
+            link member placement otlp httpclient alarm base)

@@ -1,4 +1,5 @@
 /* Small files and responses that commands and nodes read. The first byte chooses the parser. */
+#include "alarm/alarms.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "cli/contracts/export_history.h"
@@ -7,9 +8,14 @@
 #include "clientconfig/description.h"
 #include "commands/backup/manifest.h"
 #include "commands/backup/offsets.h"
+#include "commands/records/send_repair.h"
+#include "diagnostics/internal.h"
 #include "httpclient/response.h"
 #include "link/identity.h"
+#include "member/member.h"
 #include "otlp/decode.h"
+#include "placement/clock_note.h"
+#include "placement/usage.h"
 
 static struct slice manifest_text;
 
@@ -110,12 +116,104 @@ static void read_response(struct slice in)
     bytes_free(&body);
 }
 
+static void count_topic(void *arg, const struct topic_id *id, struct slice name)
+{
+    (void)id, (void)name;
+    ++*(size_t *)arg;
+}
+
+static void read_image(struct slice in)
+{
+    struct slice state;
+    uint64_t index;
+    size_t topics_n = 0;
+    if (member_image_read(in, &index, &state, NULL) == 0)
+        ASSERT(state.n < in.n);
+    catalogue_image_topics(in, count_topic, &topics_n);
+    ASSERT(topics_n <= in.n);
+}
+
+static void read_usage(struct slice in)
+{
+    static struct usage_replica replica[USAGE_REPLICAS_MAX];
+    struct usage_report report = {.replica = replica};
+    struct bytes again = {0};
+    if (usage_decode(in, &report)) {
+        size_t n = report.replicas_n;
+        usage_encode(&report, &again);
+        ASSERT(usage_decode(bytes_slice(&again), &report) && report.replicas_n == n);
+    }
+    bytes_free(&again);
+}
+
+static void read_clock(struct slice in)
+{
+    char *text = mem_strndup((const char *)in.p, in.n), encoded[CLOCK_NOTE_BYTES + 1] = "";
+    struct clock_note note, note_again;
+    struct clock_word word;
+    struct bytes again = {0};
+    if (clock_note_decode(text, "boot", 1000, &note) != CLOCK_NOTE_DAMAGED) {
+        clock_note_encode(&note, "boot", encoded);
+        ASSERT(clock_note_decode(encoded, "boot", 1000, &note_again) != CLOCK_NOTE_DAMAGED);
+        ASSERT(note_again.own_ms == note.own_ms);
+    }
+    if (clock_word_decode(in, &word)) {
+        clock_word_encode(&word, &again);
+        ASSERT(clock_word_decode(bytes_slice(&again), &word));
+    }
+    bytes_free(&again);
+    mem_free(text);
+}
+
+static void read_log_line(struct slice in)
+{
+    struct line line;
+    if (line_parse(in, &line))
+        ASSERT(line.seq >= 0 && line.node >= 1 && line.level <= LOG_ERROR && line.time.n < in.n);
+}
+
+static void read_older_alarms(struct slice in)
+{
+    struct json_doc doc = {0};
+    struct alarms all = {0};
+    struct bytes text = {0};
+    struct json_writer w;
+    if (json_parse(&doc, in, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_ARRAY) {
+        alarms_read_older(&all, &doc, 0);
+        json_writer_init(&w, &text);
+        json_begin_object(&w);
+        alarms_write_named(&all, "alarms", 1, &w);
+        json_end_object(&w);
+        ASSERT(json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0);
+    }
+    json_free(&doc);
+    alarms_free(&all);
+    bytes_free(&text);
+}
+
+/* writ send validates a repaired value, but a repeated command has to produce the same one. */
+static void read_rule(struct slice in)
+{
+    struct bytes value[2] = {0};
+    for (size_t i = 0; i < 2; i++) {
+        struct repair_hints *hints = repair_hints_new(in);
+        uint64_t random = in.n;
+        bytes_add_str(&value[i], "{\"total\":1,\"state\":\"new\",\"items\":[{\"price\":0.5}]}");
+        repair_value(hints, &random, &value[i]);
+        repair_hints_free(hints);
+    }
+    ASSERT(slice_eq(bytes_slice(&value[0]), bytes_slice(&value[1])));
+    bytes_free(&value[0]);
+    bytes_free(&value[1]);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static void (*const parsers[])(struct slice) = {read_manifest, read_offsets, read_subjects,
-                                                    read_history,  read_keys,    read_connection,
-                                                    read_response};
+    static void (*const parsers[])(struct slice) = {
+        read_manifest,   read_offsets,      read_subjects, read_history, read_keys,
+        read_connection, read_response,     read_image,    read_usage,   read_clock,
+        read_log_line,   read_older_alarms, read_rule};
     if (size > 0)
         parsers[(size_t)(data[0] & 15) % (sizeof parsers / sizeof *parsers)](
             slice_of(data + 1, size - 1));
