@@ -129,7 +129,10 @@ static int take_time(struct scan *s, int64_t *ms)
     const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &t);
     if (rest == NULL)
         return 0;
-    *ms = (int64_t)timegm(&t) * 1000 + (*rest == '.' ? strtol(rest + 1, NULL, 10) : 0);
+    *ms = (int64_t)timegm(&t) * 1000;
+    if (*rest++ == '.')
+        for (int64_t unit = 100; unit > 0 && *rest >= '0' && *rest <= '9'; unit /= 10)
+            *ms += unit * (*rest++ - '0');
     return 1;
 }
 
