@@ -14,3 +14,5 @@ if(TARGET fuzz_llhttp)
   target_compile_definitions(fuzz_http_parse PRIVATE HAVE_LLHTTP)
   target_link_libraries(fuzz_http_parse PRIVATE fuzz_llhttp)
 endif()
+
+add_subdirectory(fields)

@@ -1,5 +1,6 @@
-/* Calls of the registry and the admin API, one on each line: "METHOD PATH BODY". The catalogue
- * keeps its invariants, and each rejection is JSON with a code. */
+/* Calls of the registry and the admin API, one on each line: "METHOD PATH BODY". A line
+ * "name: value" sets a header field for the calls that follow. The catalogue keeps its invariants,
+ * and each rejection is JSON with a code. */
 #include "../../unit/registry/calls.h"
 #include "base/check.h"
 #include "base/json.h"
@@ -27,6 +28,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     calls_raise_level(w, VIEW_LEVEL_LAST);
     for (int i = 0; i < CALLS_MAX && (line = strsep(&rest, "\n")) != NULL; i++) {
         char *path = strchr(line, ' '), *body = path ? strchr(path + 1, ' ') : NULL;
+        if (path != NULL && path > line && path[-1] == ':')
+            w->field =
+                (struct api_field){slice_of(line, (size_t)(path - 1 - line)), slice_str(path + 1)};
         if (path == NULL || path[1] != '/')
             continue;
         if (body != NULL)

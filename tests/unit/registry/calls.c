@@ -88,19 +88,22 @@ static void gather(struct calls *w, const struct view *v, struct api_outcome *ou
 
 static int send_once(struct calls *w, const char *line, const char *body, bool *has_moved)
 {
-    static const struct api_field field[] = {
-        {SLICE_LIT("authorization"), SLICE_LIT("Basic YW55OnNlY3JldA==")}, /* any:secret */
-        {SLICE_LIT("content-type"), SLICE_LIT("application/json")},
-        {SLICE_LIT("idempotency-key"), SLICE_LIT("1")}}; /* all clients send the same one */
+    static const struct api_field token = {SLICE_LIT("authorization"),
+                                           SLICE_LIT("Basic YW55OnNlY3JldA==")}; /* any:secret */
+    static const struct api_field key = {SLICE_LIT("idempotency-key"),
+                                         SLICE_LIT("1")}; /* all clients send the same one */
     bool trusted = *line == '*';
+    const struct api_field field[] = {trusted ? token : key,
+                                      {SLICE_LIT("content-type"), SLICE_LIT("application/json")},
+                                      w->field};
     const char *path = strchr(line, ' ') + 1, *query = strchr(path, '?');
     struct api_call call = {.method = slice_of(line + trusted, (size_t)(path - 1 - line) - trusted),
                             .path =
                                 query ? slice_of(path, (size_t)(query - path)) : slice_str(path),
                             .query = query ? slice_str(query + 1) : SLICE_NULL,
                             .body = body ? slice_str(body) : SLICE_NULL,
-                            .field = trusted ? field : field + 1,
-                            .fields_n = 2,
+                            .field = field,
+                            .fields_n = w->field.name.n ? 3 : 2,
                             .now_ms = 1790000000000,
                             .controller = 1};
     struct api_outcome out;

@@ -11,8 +11,9 @@ struct calls {
     uint64_t index;
     uint8_t random;
     int64_t later_ms;
-    struct bytes text; /* of the last response */
-    bool was_lookup;   /* it came from API_STAGE_LOOKUP */
+    struct api_field field; /* a further header field of each call, if it has a name */
+    struct bytes text;      /* of the last response */
+    bool was_lookup;        /* it came from API_STAGE_LOOKUP */
 };
 
 struct calls *calls_new(void);
