@@ -19,12 +19,7 @@ struct world_conn *world_conn_find(const struct world *w, uint64_t id)
     return NULL;
 }
 
-uint64_t world_connect(struct world *w)
-{
-    return world_connect_as(w, (struct broker_visitor){0});
-}
-
-uint64_t world_connect_as(struct world *w, struct broker_visitor visitor)
+static uint64_t open_conn(struct world *w, struct broker_visitor visitor, int32_t node)
 {
     struct world_conn *c = MEM_NEW(struct world_conn);
     char peer[64];
@@ -37,8 +32,23 @@ uint64_t world_connect_as(struct world *w, struct broker_visitor visitor)
                                    .conn = c->id,
                                    .peer = slice_str(peer),
                                    .visitor = visitor,
-                                   .node = PEER_CLIENT});
+                                   .node = node});
     return c->id;
+}
+
+uint64_t world_connect(struct world *w)
+{
+    return world_connect_as(w, (struct broker_visitor){0});
+}
+
+uint64_t world_connect_as(struct world *w, struct broker_visitor visitor)
+{
+    return open_conn(w, visitor, PEER_CLIENT);
+}
+
+uint64_t world_connect_as_node(struct world *w, int32_t node)
+{
+    return open_conn(w, (struct broker_visitor){0}, node);
 }
 
 void world_disconnect(struct world *w, uint64_t conn)

@@ -106,6 +106,7 @@ void world_hold_catalogue(struct world *w, bool hold);
 
 uint64_t world_connect(struct world *w);
 uint64_t world_connect_as(struct world *w, struct broker_visitor visitor);
+uint64_t world_connect_as_node(struct world *w, int32_t node);
 void world_disconnect(struct world *w, uint64_t conn);
 bool world_closed(const struct world *w, uint64_t conn); /* by the broker */
 /* Why it was closed; "" when it is open. */
