@@ -1,1 +1,1 @@
-writ_fuzzer(NAME fields SOURCES fuzz_fields.c USES fields base)
+writ_fuzzer(NAME fields SOURCES fuzz_fields.c USES fields generate schema json base)

@@ -1,1 +1,1 @@
-writ_fuzzer(NAME texts SOURCES fuzz_texts.c USES protovalidate httpclient policy base)
+writ_fuzzer(NAME texts SOURCES fuzz_texts.c USES cli apiclient catalogue protovalidate httpclient policy base)

@@ -1,11 +1,16 @@
-/* Times, sizes, addresses and URLs, as they appear in flags, documents and records. What is
+/* Times, sizes, addresses, URLs and other short texts of flags, documents and records. What is
  * accepted can be printed and read again, and addresses mean what they mean to the C library. */
+#include "apiclient/client.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/ip.h"
 #include "base/mem.h"
 #include "base/uri.h"
+#include "base/uri_secrets.h"
+#include "catalogue/groups/group_settings.h"
+#include "cli/upgrade/release.h"
 #include "httpclient/proxy.h"
+#include "policy/masks/subjects.h"
 #include "policy/webhooks/destination.h"
 #include "protovalidate/addresses.h"
 
@@ -74,6 +79,48 @@ static void check_urls(struct slice s, const char *text, const char *other)
     arena_free(&a);
 }
 
+static void check_flags(const char *text, const char *other)
+{
+    static struct client_target target;
+    struct release running, wanted;
+    struct err err = {0};
+    if (client_target_parse(&target, text, &err) == 0)
+        ASSERT(target.host[0] && target.port[0] && client_target_count(&target) > 0);
+    else
+        ASSERT(err.msg[0]);
+    if (release_parse(text, &running)) {
+        ASSERT(release_satisfies(&running, &running));
+        if (release_parse(other, &wanted))
+            (void)release_satisfies(&running, &wanted);
+    }
+}
+
+/* The text is shown as it is, but never as the password of a URL. */
+static void check_secrets(struct slice s)
+{
+    struct bytes url = {0}, shown = {0};
+    uri_add_without_secrets(&shown, s);
+    ASSERT(slice_find(s, ':') || slice_eq(bytes_slice(&shown), s));
+    bytes_clear(&shown);
+    bytes_add_str(&url, "s://user:");
+    for (size_t i = 0; i < s.n; i++)
+        bytes_add_u8(&url, s.p[i] > ' ' ? s.p[i] : 'x');
+    bytes_add_str(&url, "@host");
+    uri_add_without_secrets(&shown, bytes_slice(&url));
+    ASSERT(slice_eq_str(bytes_slice(&shown), "s://...@host") ||
+           slice_eq_str(bytes_slice(&shown), "s://...@..."));
+    bytes_free(&url);
+    bytes_free(&shown);
+}
+
+static void check_settings(struct slice s, struct slice lines)
+{
+    struct view_share share = {0};
+    for (int i = 0; i < SHARE_SETTINGS; i++)
+        (void)share_setting_set(&share, (enum view_share_setting)i, s);
+    ASSERT(subject_items_split(lines).n <= INDEX_ITEMS_MAX);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -86,6 +133,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_quantities(slice_of(exact, n), text);
     check_addresses(slice_of(exact, n), text);
     check_urls(slice_of(exact, n), text, other);
+    check_flags(text, other);
+    check_secrets(slice_of(exact, n));
+    check_settings(slice_of(exact, n), slice_of(data, size));
     mem_free(exact);
     mem_free(text);
     mem_free(other);
