@@ -14,8 +14,11 @@
 #include "link/identity.h"
 #include "member/member.h"
 #include "otlp/decode.h"
+#include "otlp/settings.h"
 #include "placement/clock_note.h"
 #include "placement/usage.h"
+
+#include <stdlib.h>
 
 static struct slice manifest_text;
 
@@ -207,13 +210,47 @@ static void read_rule(struct slice in)
     bytes_free(&value[1]);
 }
 
+/* setenv would keep a copy of every value. */
+static void put_variable(struct bytes *text, const char *name, const char *value)
+{
+    bytes_printf(text, "%s=%s", name, value);
+    ASSERT(putenv((char *)bytes_cstr(text)) == 0);
+}
+
+/* No entry of the list can add a second header line, or end the request's head. */
+static void read_otlp_pairs(struct slice in)
+{
+    char *list = mem_strndup((const char *)in.p, in.n);
+    struct otlp_target target = {0};
+    struct bytes resource = {0}, headers = {0}, attributes = {0};
+    size_t entries_n = 1, lines_n = 0;
+    setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "http://collector.example", 1); /* it is only parsed */
+    put_variable(&headers, "OTEL_EXPORTER_OTLP_HEADERS", list);
+    put_variable(&attributes, "OTEL_RESOURCE_ATTRIBUTES", list);
+    (void)otlp_read_target(OTLP_LOGS, &target);
+    otlp_read_resource(1, "cluster", &resource);
+    for (const char *p = list; *p; p++)
+        entries_n += *p == ',';
+    for (size_t i = 0; i < target.fields.n; i++)
+        lines_n += target.fields.p[i] == '\n';
+    ASSERT(lines_n <= 1 + entries_n && !strstr(bytes_cstr(&target.fields), "\n\r"));
+    unsetenv("OTEL_EXPORTER_OTLP_HEADERS");
+    unsetenv("OTEL_RESOURCE_ATTRIBUTES");
+    bytes_free(&headers);
+    bytes_free(&attributes);
+    bytes_free(&target.url);
+    bytes_free(&target.fields);
+    bytes_free(&resource);
+    mem_free(list);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static void (*const parsers[])(struct slice) = {
-        read_manifest,   read_offsets,      read_subjects, read_history, read_keys,
-        read_connection, read_response,     read_image,    read_usage,   read_clock,
-        read_log_line,   read_older_alarms, read_rule};
+        read_manifest,   read_offsets,      read_subjects, read_history,   read_keys,
+        read_connection, read_response,     read_image,    read_usage,     read_clock,
+        read_log_line,   read_older_alarms, read_rule,     read_otlp_pairs};
     if (size > 0)
         parsers[(size_t)(data[0] & 15) % (sizeof parsers / sizeof *parsers)](
             slice_of(data + 1, size - 1));

@@ -1,7 +1,11 @@
 /* Any bytes as a request's target, and as each header field that is read before a login. */
+#include "admin/passwords.h"
 #include "admin/proxies.h"
 #include "base/check.h"
+#include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/catalogue.h"
+#include "catalogue/development.h"
 #include "console/serve.h"
 #include "events/loop/state.h"
 #include "http/parse.h"
@@ -65,12 +69,50 @@ static void check_console(struct slice path, struct slice field)
     bytes_free(&response.body);
 }
 
+static void note_password(void *is_right, bool right, const struct caller *claimed)
+{
+    (void)claimed;
+    *(bool *)is_right = right;
+}
+
+/* On a node of writ dev, the field must have the claimed user, and only one password is right. */
+static void check_password(struct slice field)
+{
+    static struct development development;
+    static struct catalogue *catalogue;
+    static uv_loop_t loop;
+    if (!catalogue) {
+        ASSERT(catalogue_open(&catalogue, NULL) == 0 && uv_loop_init(&loop) == 0);
+        development_init(&development, GOVERNANCE_OFF, false);
+        catalogue_set_development(catalogue, &development);
+    }
+    const struct view *v = catalogue_view(catalogue);
+    struct passwords *passwords = passwords_new();
+    struct caller claimed = {0};
+    struct bytes pair = {0};
+    bool is_right = false;
+    if (passwords_check(passwords, &loop, v, field, &claimed, note_password, &is_right) !=
+        PASSWORD_ABSENT) {
+        uv_run(&loop, UV_RUN_DEFAULT);
+        struct slice user = caller_principal(&claimed);
+        ASSERT(base64_get(slice_from(field, strlen("Basic ")), &pair));
+        ASSERT(slice_starts(bytes_slice(&pair), user) && pair.p[user.n] == ':');
+        /* HMAC pads its key with zero bytes, so trailing ones make no difference. */
+        const char *password = bytes_cstr(&pair) + user.n + 1;
+        ASSERT(!is_right || strcmp(password, DEVELOPMENT_PASSWORD) == 0);
+    }
+    bytes_free(&pair);
+    passwords_free(passwords);
+    view_unref(v);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct slice in = slice_of(data, size);
     check_target(in);
     check_forwarded_for(in);
+    check_password(in);
     check_console(SLICE_LIT("/"), in);
     check_console(SLICE_LIT("/console/"), in);
     check_console(in, SLICE_LIT("gzip"));
