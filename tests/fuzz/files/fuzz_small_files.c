@@ -8,7 +8,6 @@
 #include "clientconfig/description.h"
 #include "commands/backup/manifest.h"
 #include "commands/backup/offsets.h"
-#include "commands/records/send_repair.h"
 #include "diagnostics/internal.h"
 #include "httpclient/response.h"
 #include "link/identity.h"
@@ -194,22 +193,6 @@ static void read_older_alarms(struct slice in)
     bytes_free(&text);
 }
 
-/* writ send validates a repaired value, but a repeated command has to produce the same one. */
-static void read_rule(struct slice in)
-{
-    struct bytes value[2] = {0};
-    for (size_t i = 0; i < 2; i++) {
-        struct repair_hints *hints = repair_hints_new(in);
-        uint64_t random = in.n;
-        bytes_add_str(&value[i], "{\"total\":1,\"state\":\"new\",\"items\":[{\"price\":0.5}]}");
-        repair_value(hints, &random, &value[i]);
-        repair_hints_free(hints);
-    }
-    ASSERT(slice_eq(bytes_slice(&value[0]), bytes_slice(&value[1])));
-    bytes_free(&value[0]);
-    bytes_free(&value[1]);
-}
-
 /* setenv would keep a copy of every value. */
 static void put_variable(struct bytes *text, const char *name, const char *value)
 {
@@ -248,9 +231,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static void (*const parsers[])(struct slice) = {
-        read_manifest,   read_offsets,      read_subjects, read_history,   read_keys,
-        read_connection, read_response,     read_image,    read_usage,     read_clock,
-        read_log_line,   read_older_alarms, read_rule,     read_otlp_pairs};
+        read_manifest,   read_offsets,      read_subjects,  read_history, read_keys,
+        read_connection, read_response,     read_image,     read_usage,   read_clock,
+        read_log_line,   read_older_alarms, read_otlp_pairs};
     if (size > 0)
         parsers[(size_t)(data[0] & 15) % (sizeof parsers / sizeof *parsers)](
             slice_of(data + 1, size - 1));

@@ -1,0 +1,1 @@
+writ_fuzzer(NAME send_generate SOURCES fuzz_generate.c USES commands schema base)
