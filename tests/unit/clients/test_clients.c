@@ -292,7 +292,10 @@ static void test_key_file(void **state)
     static const char good[] =
         "{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"kid\":\"shop/k1\",\"x\":\"AA\","
         "\"d\":\"nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A\"}";
-    const char *texts[] = {good, "{\"kty\":\"EC\"}", "{}", "", "{\"kty\":\"OKP\",\"d\":\"AA\"}"};
+    static const char no_seed[] =
+        "{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"kid\":\"shop/k1\",\"kid\":\"shop/k1\"}";
+    const char *texts[] = {good, no_seed, "{\"kty\":\"EC\"}",
+                           "{}", "",      "{\"kty\":\"OKP\",\"d\":\"AA\"}"};
     char kid[WRIT_KID_SIZE], path[] = "/tmp/writ-key-XXXXXX";
     unsigned char secret[64];
     (void)state;
