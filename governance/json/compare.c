@@ -7,7 +7,7 @@
 
 enum state { OPEN = 1, HOLDS, FAILS };
 
-/* The nesting limit. A level uses 1 KB of stack, and threads have 512 KB. */
+/* The nesting limit. A level uses 1 KB of stack. */
 enum { COMPARE_DEPTH_MAX = 120 };
 
 struct goal {

@@ -5,9 +5,9 @@
 enum {
     INBOX_MESSAGES_KEPT = 4096, /* memory kept between turns */
     THREAD_NICE = 5,            /* of threads that yield to others */
-/* The deepest recursion, at FILL_FRAMES_MAX, takes 500 KiB, and several times that with a
- * sanitizer. A stack below 2 MiB never gets a huge page, so only its used part takes memory. */
-#ifdef WRIT_POISON
+/* The deepest recursion, at FILL_FRAMES_MAX, takes 500 KiB, and several times that in builds for
+ * debugging. A stack below 2 MiB never gets a huge page, so only its used part takes memory. */
+#if defined(WRIT_POISON) || !defined(__OPTIMIZE__)
     THREAD_STACK_BYTES = 16 * 1024 * 1024,
 #else
     THREAD_STACK_BYTES = 1536 * 1024,

@@ -88,8 +88,8 @@ static void test_spelled_out(void **state)
         bytes_free(&out[i]);
 }
 
-/* What a node's threads have. Without optimisation, and with sanitizers, frames are up to seven
- * times as large. */
+/* Less than a node's threads have. Without optimisation, and with sanitizers, frames are up to
+ * seven times as large. */
 #ifdef __OPTIMIZE__
 enum { STACK_BYTES = 512 << 10 };
 #else
