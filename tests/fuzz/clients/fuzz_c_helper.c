@@ -48,8 +48,19 @@ static void check_keys(char *text)
     struct producer producer = {0};
     bool is_valid = take_keys(text, &producer);
     for (size_t i = 0; is_valid && i < producer.keys_n; i++)
-        ASSERT(key_of(&producer, producer.key[i].id) != NULL);
+        ASSERT(strnlen(producer.key[i].id, WRIT_KID_SIZE) < WRIT_KID_SIZE);
     free(producer.key);
+}
+
+/* The digits at the start of the text, as the fraction of a second. */
+static void check_fraction(const char *text)
+{
+    char time[64], thousandths[] = "000";
+    int n = (int)strspn(text, "0123456789");
+    int64_t ms;
+    memcpy(thousandths, text, n < 3 ? (size_t)n : 3);
+    (void)snprintf(time, sizeof time, "\"1970-01-01T00:00:01.%.*sZ\"", n < 30 ? n : 30, text);
+    ASSERT(take_time(&(struct scan){time, 0}, &ms) && ms == 1000 + strtol(thousandths, NULL, 10));
 }
 
 static void check_key_file(struct slice in)
@@ -74,6 +85,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_key_file(slice_of(data, size));
     writ_refusal(&refusal, INVALID_RECORD, text, 1);
     ASSERT(strstr(text, refusal.code) != NULL);
+    check_fraction(text);
     check_keys(text);
     mem_free(text);
     return 0;

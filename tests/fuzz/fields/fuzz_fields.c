@@ -6,6 +6,8 @@
 #include "schema/proto_splice.h"
 #include "json/place.h"
 
+static const struct json_limits any_schema = {.max_depth = 512};
+
 static void check_export(enum schema_format format, struct slice text)
 {
     struct exported_schema schema[] = {{.topic = SLICE_LIT("a"), .format = format, .text = text},
@@ -16,7 +18,8 @@ static void check_export(enum schema_format format, struct slice text)
     schema_export_make(&e, schema, 2);
     for (size_t i = 0; !e.error && i < e.files_n; i++) {
         ASSERT(export_path_is_safe(slice_str(e.file[i].path)));
-        ASSERT(format == SCHEMA_PROTOBUF || json_parse(&doc, e.file[i].text, NULL, NULL) == 0);
+        ASSERT(format == SCHEMA_PROTOBUF ||
+               json_parse(&doc, e.file[i].text, &any_schema, NULL) == 0);
     }
     json_free(&doc);
     schema_export_free(&e);
@@ -26,7 +29,7 @@ static void check_places(struct slice text)
 {
     static const struct slice step[] = {SLICE_LIT("a"), SLICE_LIT("0"), SLICE_LIT("b")};
     struct json_doc doc = {0};
-    ASSERT(json_parse(&doc, text, NULL, NULL) == 0);
+    ASSERT(json_parse(&doc, text, &any_schema, NULL) == 0);
     for (size_t n = 1; n <= sizeof step / sizeof *step; n++)
         ASSERT(json_find_place(&doc, (struct place_path){step, n}).kinds < PLACE_OBJECT << 1);
     json_free(&doc);

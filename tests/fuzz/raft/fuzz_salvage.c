@@ -1,5 +1,5 @@
 /* Any bytes as a log file and a snapshot of a damaged Raft directory. If the first byte is even,
- * the checksums of the groups are corrected, so that the input gets past them. */
+ * the checksums of groups and of a snapshot's header are corrected, so that it gets past them. */
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/crc32c.h"
@@ -10,7 +10,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static void correct_checksums(uint8_t *p, size_t n)
+static void correct_snapshot(uint8_t *p, size_t n)
+{
+    size_t head_bytes = n >= 12 ? be32_get(p + 8) : 0;
+    if (head_bytes >= 12 && head_bytes <= n)
+        be32_put(p + 4, crc32c(0, p + 8, head_bytes - 8));
+}
+
+static void correct_groups(uint8_t *p, size_t n)
 {
     struct raft_group g;
     while (raft_group_peek(p, n, &g) && g.size_bytes <= n) {
@@ -57,10 +64,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size < 2)
         return 0;
     bytes_add(&content, data + 1, size - 1);
-    if (data[0] % 2 == 0)
-        correct_checksums(content.p, content.n);
+    bool is_snapshot = data[0] % 3 == 1;
+    if (data[0] % 2 == 0 && is_snapshot)
+        correct_snapshot(content.p, content.n);
+    else if (data[0] % 2 == 0)
+        correct_groups(content.p, content.n);
     ASSERT(mkdtemp(directory) != NULL);
-    (void)snprintf(path, sizeof path, "%s/%s-1", directory, data[0] % 3 == 1 ? "snap" : "log");
+    (void)snprintf(path, sizeof path, "%s/%s-1", directory, is_snapshot ? "snap" : "log");
     write_file(path, &content);
     ASSERT(raft_salvage_read(directory, &fsm, &found, &(struct err){0}) == 0);
     ASSERT(unlink(path) == 0 && rmdir(directory) == 0);
