@@ -294,8 +294,16 @@ static void test_key_file(void **state)
         "\"d\":\"nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A\"}";
     static const char no_seed[] =
         "{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"kid\":\"shop/k1\",\"kid\":\"shop/k1\"}";
-    const char *texts[] = {good, no_seed, "{\"kty\":\"EC\"}",
-                           "{}", "",      "{\"kty\":\"OKP\",\"d\":\"AA\"}"};
+    static const char accepted_by_releases[] =
+        "{\"kty\":\"OKP\",\"kty\":\"OKP\",\"kid\":\"shop/k1\","
+        "\"d\":\"nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A\"}";
+    const char *texts[] = {good,
+                           accepted_by_releases,
+                           no_seed,
+                           "{\"kty\":\"EC\"}",
+                           "{}",
+                           "",
+                           "{\"kty\":\"OKP\",\"d\":\"AA\"}"};
     char kid[WRIT_KID_SIZE], path[] = "/tmp/writ-key-XXXXXX";
     unsigned char secret[64];
     (void)state;
@@ -304,7 +312,7 @@ static void test_key_file(void **state)
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         assert_int_equal(ftruncate(fd, 0), 0);
         assert_int_equal(pwrite(fd, texts[i], strlen(texts[i]), 0), strlen(texts[i]));
-        assert_int_equal(writ_key_file(path, kid, secret), i == 0);
+        assert_int_equal(writ_key_file(path, kid, secret), i < 2);
     }
     assert_string_equal(kid, "shop/k1");
     (void)close(fd);
