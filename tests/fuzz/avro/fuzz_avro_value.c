@@ -15,12 +15,11 @@ static void run(const struct avro_schema *s, struct slice value)
     ASSERT(verdict == SCHEMA_VALID || (!printed && text.n == 0));
     /* A map may have a key twice; as JSON it may not. */
     if (printed && avro_encode(s, bytes_slice(&text), &other, &p) == SCHEMA_VALID) {
-        /* A shorter encoding is allowed fewer steps, which matters for an array of nulls. */
-        if (avro_judge(s, bytes_slice(&other), scratch, &p) != SCHEMA_VALID) {
-            ASSERT(strcmp(p.rule, "limit") == 0 && other.n < value.n);
-        } else {
-            ASSERT(avro_print(s, bytes_slice(&other), scratch, &again));
+        if (avro_print(s, bytes_slice(&other), scratch, &again)) {
             ASSERT(slice_eq(bytes_slice(&text), bytes_slice(&again)));
+        } else { /* A shorter encoding is allowed fewer steps, as in an array of nulls. */
+            ASSERT(avro_judge(s, bytes_slice(&other), scratch, &p) != SCHEMA_VALID);
+            ASSERT(strcmp(p.rule, "limit") == 0 && other.n < value.n);
         }
     }
     bytes_free(&text);

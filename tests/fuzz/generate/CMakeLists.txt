@@ -1,1 +1,1 @@
-writ_fuzzer(NAME send_generate SOURCES fuzz_generate.c USES commands schema base)
+writ_fuzzer(NAME send_generate SOURCES fuzz_generate.c USES commands schema avro base)

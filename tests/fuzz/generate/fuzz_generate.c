@@ -1,11 +1,12 @@
 /* The records of writ send --generate. The first byte chooses the record's index, and whether the
  * rest is a schema of some format or a rule. A generated record prints as JSON. */
+#include "avro/limits.h"
 #include "base/check.h"
 #include "base/json.h"
 #include "commands/records/send_repair.h"
 #include "schema/generator.h"
 
-static const struct json_limits any_record = {.max_depth = 512};
+static const struct json_limits any_record = {.max_depth = AVRO_JSON_DEPTH_MAX};
 
 static void check_schema(enum schema_format format, struct slice text, uint64_t index)
 {

@@ -1,8 +1,6 @@
 /* Raft's files with any bytes in them. The checksums are made right first, so that what lies behind
  * them is reached too. The first byte says which of the formats the rest is. */
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "raft/format.h"
+#include "checksums.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,9 +10,7 @@ static void group(uint8_t *p, size_t n)
     struct raft_group g;
 
     (void)raft_group_scan(p, n, 1, 1);
-    if (!raft_group_peek(p, n, &g) || g.size_bytes > n)
-        return;
-    be32_put(p + 4, crc32c(0, p + 8, g.size_bytes - 8));
+    correct_group_checksums(p, n);
     if (!raft_group_check(p, n, &g) || g.entries_n == 0)
         return;
     struct raft_entry *e = calloc(g.entries_n, sizeof *e);
@@ -36,8 +32,7 @@ static void snapshot(uint8_t *p, size_t n)
     struct raft_configuration conf;
     struct err e;
 
-    if (n >= 16 && be32_get(p + 8) >= 16 && be32_get(p + 8) <= n)
-        be32_put(p + 4, crc32c(0, p + 8, be32_get(p + 8) - 8));
+    correct_snapshot_checksum(p, n);
     raft_configuration_init(&conf);
     if (raft_snapshot_head_decode(p, n, &h, &conf, &e) == 0) {
         uint32_t last = raft_snapshot_chunks(&h);

@@ -1,31 +1,20 @@
-/* Any bytes as a log file and a snapshot of a damaged Raft directory. If the first byte is even,
- * the checksums of groups and of a snapshot's header are corrected, so that it gets past them. */
+/* Any bytes as a log file or a snapshot of a damaged Raft directory. If the first byte is even, the
+ * checksums of groups and of a snapshot's header are corrected. A log gives the same entries after
+ * one byte of its intact first group has changed. */
+#include "checksums.h"
+
 #include "base/check.h"
-#include "base/codec.h"
-#include "base/crc32c.h"
-#include "raft/format.h"
 #include "raft/salvage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-static void correct_snapshot(uint8_t *p, size_t n)
-{
-    size_t head_bytes = n >= 12 ? be32_get(p + 8) : 0;
-    if (head_bytes >= 12 && head_bytes <= n)
-        be32_put(p + 4, crc32c(0, p + 8, head_bytes - 8));
-}
-
-static void correct_groups(uint8_t *p, size_t n)
-{
-    struct raft_group g;
-    while (raft_group_peek(p, n, &g) && g.size_bytes <= n) {
-        be32_put(p + 4, crc32c(0, p + 8, g.size_bytes - 8));
-        p += g.size_bytes;
-        n -= g.size_bytes;
-    }
-}
+struct outcome {
+    uint64_t applied;
+    uint32_t checksum; /* of all entries and images */
+    size_t corrected_bytes;
+};
 
 static void write_file(const char *path, const struct bytes *content)
 {
@@ -35,16 +24,17 @@ static void write_file(const char *path, const struct bytes *content)
 
 static void read_entry(void *arg, struct slice entry)
 {
-    (void)arg, (void)crc32c(0, entry.p, entry.n);
+    struct outcome *o = arg;
+    o->checksum = crc32c(o->checksum, entry.p, entry.n);
 }
 
 static void apply(void *arg, uint64_t index, uint64_t term, struct slice entry)
 {
-    uint64_t *applied = arg;
+    struct outcome *o = arg;
     (void)term;
-    ASSERT(index > *applied);
-    *applied = index;
-    read_entry(arg, entry);
+    ASSERT(index > o->applied);
+    o->applied = index;
+    read_entry(o, entry);
 }
 
 static int restore(void *arg, struct slice image, struct err *e)
@@ -53,27 +43,50 @@ static int restore(void *arg, struct slice image, struct err *e)
     return image.n % 2 ? err_set(e, ERR_CORRUPT, "damaged") : 0;
 }
 
+static struct outcome salvage(const char *name, const struct bytes *content)
+{
+    char directory[] = "salvage-XXXXXX", path[64];
+    struct outcome o = {0};
+    struct raft_node_fsm fsm = {.arg = &o, .apply = apply, .restore = restore};
+    struct raft_salvage found = {.stranded = read_entry};
+    ASSERT(mkdtemp(directory) != NULL);
+    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
+    write_file(path, content);
+    ASSERT(raft_salvage_read(directory, &fsm, &found, &(struct err){0}) == 0);
+    ASSERT(unlink(path) == 0 && rmdir(directory) == 0);
+    o.corrected_bytes = found.corrected_bytes;
+    return o;
+}
+
+static void check_log(struct bytes *content)
+{
+    struct raft_group first;
+    struct outcome before = salvage("log-1", content);
+    if (!raft_group_check(content->p, content->n, &first))
+        return;
+    uint32_t choice = crc32c(0, content->p, content->n);
+    content->p[(choice >> 8) % first.size_bytes] ^= (uint8_t)(1 + choice % UINT8_MAX);
+    struct outcome after = salvage("log-1", content);
+    ASSERT(after.applied == before.applied && after.checksum == before.checksum);
+    ASSERT(after.corrected_bytes == before.corrected_bytes + 1);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char directory[] = "salvage-XXXXXX", path[64];
     struct bytes content = {0};
-    uint64_t applied = 0;
-    struct raft_node_fsm fsm = {.arg = &applied, .apply = apply, .restore = restore};
-    struct raft_salvage found = {.stranded = read_entry};
     if (size < 2)
         return 0;
     bytes_add(&content, data + 1, size - 1);
-    bool is_snapshot = data[0] % 3 == 1;
-    if (data[0] % 2 == 0 && is_snapshot)
-        correct_snapshot(content.p, content.n);
-    else if (data[0] % 2 == 0)
-        correct_groups(content.p, content.n);
-    ASSERT(mkdtemp(directory) != NULL);
-    (void)snprintf(path, sizeof path, "%s/%s-1", directory, is_snapshot ? "snap" : "log");
-    write_file(path, &content);
-    ASSERT(raft_salvage_read(directory, &fsm, &found, &(struct err){0}) == 0);
-    ASSERT(unlink(path) == 0 && rmdir(directory) == 0);
+    if (data[0] % 3 == 1) {
+        if (data[0] % 2 == 0)
+            correct_snapshot_checksum(content.p, content.n);
+        salvage("snap-1", &content);
+    } else {
+        if (data[0] % 2 == 0)
+            correct_group_checksums(content.p, content.n);
+        check_log(&content);
+    }
     bytes_free(&content);
     return 0;
 }

@@ -2,6 +2,7 @@
  * deterministic world, which checks its invariants after each step. Every call must be answered.
  * The input is a sequence of: form and kind (3 and 5 bits), length, payload. In a payload, the
  * strings in `placeholder` stand for the IDs of the topic "t" and of its object store. */
+#include "../../steps.h"
 #include "harness/client.h"
 #include "harness/inside.h"
 
@@ -252,11 +253,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     set_up();
     struct slice rest = slice_of(data, size);
-    for (int32_t id = 1; id <= CALLS_MAX && rest.n >= 2; id++) {
-        size_t n = rest.p[1] < rest.n - 2 ? rest.p[1] : rest.n - 2;
-        play(rest.p[0], id, slice_of(rest.p + 2, n));
-        rest = slice_from(rest, 2 + n);
-    }
+    struct fuzz_step step;
+    for (int32_t id = 1; id <= CALLS_MAX && fuzz_take_step(&rest, &step); id++)
+        play(step.kind, id, step.payload);
     int64_t end_ms = world_now_ms(world) + ANSWER_MS;
     do {
         ASSERT(world_now_ms(world) < end_ms);
