@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/compare.h"
+#include "base/saturate.h"
 
 #include <stdlib.h>
 
@@ -107,18 +108,12 @@ void activity_ask_scan(struct api_ctx *x, struct api_pending *p)
     api_ask(x, p);
 }
 
-int64_t activity_sum(int64_t a, int64_t b)
-{
-    int64_t sum;
-    return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
-}
-
 void activity_add_rates(const struct flow *f, int64_t now_ms, int64_t rate[ACTIVITY_COUNTS])
 {
     struct flow_rates r = flow_rates(f, now_ms);
     const double value[ACTIVITY_COUNTS] = {r.records, r.bytes, r.rejected};
     for (size_t i = 0; i < ACTIVITY_COUNTS; i++)
-        rate[i] = activity_sum(rate[i], value[i] < 1e15 ? (int64_t)(value[i] * 1000) : INT64_MAX);
+        rate[i] = saturated_sum(rate[i], value[i] < 1e15 ? (int64_t)(value[i] * 1000) : INT64_MAX);
 }
 
 void activity_put_thousandths(struct json_writer *w, int64_t value)

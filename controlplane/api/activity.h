@@ -45,6 +45,5 @@ enum activity_count { ACTIVITY_RECORDS, ACTIVITY_BYTES, ACTIVITY_REJECTED, ACTIV
 void activity_add_rates(const struct flow *f, int64_t now_ms, int64_t rate[ACTIVITY_COUNTS]);
 void activity_put_rates(struct json_writer *w, const int64_t rate[ACTIVITY_COUNTS]);
 void activity_put_thousandths(struct json_writer *w, int64_t value); /* negative: null */
-int64_t activity_sum(int64_t a, int64_t b);                          /* saturates */
 
 #endif

@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/compare.h"
 #include "base/map.h"
+#include "base/saturate.h"
 #include "catalogue/access/team_quotas.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/groups/view_groups.h"
@@ -82,8 +83,8 @@ static void add_dead_rows(const struct map *by_name, struct slice rows)
         struct slice name = slice_of(rows.p + 1, rows.p[0]);
         struct dead_topic *d = map_get(by_name, name);
         for (size_t i = 0; d && i < DEAD_ROW_NUMBERS; i++)
-            d->number[i] = activity_sum(d->number[i],
-                                        (int64_t)be64_get(name.p + name.n + sizeof(int64_t) * i));
+            d->number[i] = saturated_sum(d->number[i],
+                                         (int64_t)be64_get(name.p + name.n + sizeof(int64_t) * i));
         rows = slice_from(rows, 1 + name.n + numbers_bytes);
     }
 }
@@ -152,7 +153,7 @@ static void on_dead_rows(struct api_ctx *x, struct api_pending *p, const struct 
             continue;
         more |= may_be_more(d);
         fewer |= may_be_fewer(d);
-        list.records = activity_sum(list.records, d->number[DEAD_ROW_RECORDS]);
+        list.records = saturated_sum(list.records, d->number[DEAD_ROW_RECORDS]);
         q->item[n++] = *d;
     }
     qsort(q->item, n, sizeof *q->item, by_most_records);

@@ -5,6 +5,7 @@
 #include "api/access/internal.h"
 #include "base/codec.h"
 #include "base/compare.h"
+#include "base/saturate.h"
 
 #include <stdlib.h>
 
@@ -63,7 +64,7 @@ static void add_flow(const struct query *q, const struct flow *f, struct series 
         if (counts) {
             s->curve[ACTIVITY_RECORDS][i] += m.records;
             s->curve[ACTIVITY_REJECTED][i] += m.rejected;
-            *bytes = activity_sum(*bytes, (int64_t)(m.bytes & INT64_MAX));
+            *bytes = saturated_sum(*bytes, (int64_t)(m.bytes & INT64_MAX));
         }
         /* A group's lag is the sum over its topics; a topic's is the largest of its groups. */
         raise_to(lag, q->names.of_groups && *lag && m.lag_records ? *lag + m.lag_records - 1
@@ -102,11 +103,11 @@ static void scan_flows(const void *arg, const struct flows *table, struct bytes 
 static void merge(struct series *s, const uint8_t *in)
 {
     for (size_t i = 0; i < ACTIVITY_COUNTS; i++, in += 8)
-        s->rate[i] = activity_sum(s->rate[i], (int64_t)be64_get(in));
+        s->rate[i] = saturated_sum(s->rate[i], (int64_t)be64_get(in));
     for (size_t k = 0; k < CURVES; k++)
         for (size_t i = 0; i < FLOW_MINUTES; i++, in += 8) {
             int64_t value = (int64_t)be64_get(in);
-            raise_to(&s->curve[k][i], k < LAG ? activity_sum(s->curve[k][i], value) : value);
+            raise_to(&s->curve[k][i], k < LAG ? saturated_sum(s->curve[k][i], value) : value);
         }
 }
 

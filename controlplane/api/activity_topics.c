@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "base/json_write.h"
 #include "base/map.h"
+#include "base/saturate.h"
 #include "catalogue/features.h"
 #include "policy/deprecation.h"
 
@@ -97,7 +98,7 @@ static void scan_partitions(const void *arg, const struct report *report, struct
             if (!p->leads)
                 continue;
             if (p->high_watermark > p->log_start_offset)
-                number[1] = activity_sum(number[1], p->high_watermark - p->log_start_offset);
+                number[1] = saturated_sum(number[1], p->high_watermark - p->log_start_offset);
             number[2] += p->total_bytes;
             number[3]++;
         }
@@ -216,12 +217,12 @@ static void add_row(const struct table *topics, const struct table *groups, cons
         return;
     if (number_at(row, 0) == 0) {
         for (size_t i = 0; i <= REJECTED_HOUR; i++)
-            item->value[i] = activity_sum(item->value[i], number_at(row, 1 + i));
+            item->value[i] = saturated_sum(item->value[i], number_at(row, 1 + i));
     } else if (number_at(row, 0) == ROW_HIDDEN) {
         item->has_hidden_groups = true;
     } else if (number_at(row, 0) == ROW_SIZES) {
         for (size_t i = STORED; i <= PARTITIONS; i++)
-            item->value[i] = activity_sum(item->value[i], number_at(row, 1 + i - STORED));
+            item->value[i] = saturated_sum(item->value[i], number_at(row, 1 + i - STORED));
     } else {
         struct slot *s = table_slot(groups, row);
         if (!s->key || number_at(s->key, 1) < number_at(row, 1))

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/json_read.h"
 #include "base/json_write.h"
+#include "base/saturate.h"
 #include "catalogue/access/team_quotas.h"
 
 #include <stdlib.h>
@@ -45,7 +46,7 @@ static void add_usage_members(struct usage_item *to, const struct json_doc *doc,
     for (size_t i = 0; i < TEAM_MEMBERS; i++) {
         int64_t value;
         if (json_int64(doc, json_find(doc, item, usage_members[i]), &value))
-            to->of[i] += value;
+            to->of[i] = saturated_sum(to->of[i], value);
     }
 }
 

@@ -4,6 +4,7 @@
 #include "api/standby/site_status.h"
 
 #include "base/codec.h"
+#include "base/saturate.h"
 
 #define GUARD "loses-offsets"
 
@@ -26,7 +27,7 @@ static void found_add(struct api_ctx *x, struct found *f, const struct json_doc 
                       const char *name)
 {
     uint32_t object = json_get(doc, 0, name), list = json_get(doc, object, "examples");
-    f->n += number_at(doc, object, "count");
+    f->n = saturated_sum(f->n, number_at(doc, object, "count"));
     for (uint32_t item = json_first_item(doc, list);
          item != JSON_NONE && f->examples_n < EXAMPLES_MAX; item = json_sibling(doc, list, item))
         f->example[f->examples_n++] = arena_copy(x->arena, json_verbatim(doc, item));
@@ -58,7 +59,7 @@ static void on_all(struct api_ctx *x, struct api_pending *p, const struct api_pa
         if (api_part_parse(&part[i], &doc)) {
             found_add(x, &groups, &doc, "groups");
             found_add(x, &ids, &doc, "transactional_ids");
-            examined += number_at(&doc, 0, "examined");
+            examined = saturated_sum(examined, number_at(&doc, 0, "examined"));
             has_more |= json_type(&doc, json_get(&doc, 0, "more")) == JSON_TRUE;
         }
         json_free(&doc);

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "base/saturate.h"
 
 #include <stdio.h>
 
@@ -245,9 +246,9 @@ void lag_add_told(struct bytes *out, const struct lag_told *t)
 static void take_one(struct lag_row *r, const uint8_t *p)
 {
     int64_t first = (int64_t)be64_get(p + 17), time_ms = (int64_t)be64_get(p + 25);
-    r->known = p[0] == 1;
     r->start = (int64_t)be64_get(p + 1);
     r->end = (int64_t)be64_get(p + 9);
+    r->known = p[0] == 1 && r->start >= 0 && r->end >= 0;
     if (first != r->first || time_ms >= 0)
         r->time_ms = time_ms;
     r->first = first;
@@ -294,8 +295,8 @@ struct lag_sums lag_sum(const struct lag *l, const struct lag_group *g, int64_t 
         int64_t active_ms = r->is_queue ? r->advanced_ms : r->committed_ms;
         s.has_recent_commit |= active_ms > 0 && now_ms - active_ms < HEALTH_RECENT_COMMIT_MS;
         s.uncommitted += lag_uncommitted(r) > 0;
-        s.uncommitted_records += lag_uncommitted(r);
-        s.records += n > 0 ? n : 0;
+        s.uncommitted_records = saturated_sum(s.uncommitted_records, lag_uncommitted(r));
+        s.records = saturated_sum(s.records, max_i64(n, 0));
         s.ms = ms > s.ms ? ms : s.ms;
         has_untimed |= n > 0 && ms < 0;
     }

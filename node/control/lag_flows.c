@@ -1,6 +1,7 @@
 #include "control/lag_flows.h"
 
 #include "base/mem.h"
+#include "base/saturate.h"
 #include "broker/broker.h"
 #include "flows/flows.h"
 
@@ -30,7 +31,7 @@ static void add_row(struct measurement *m, const struct lag_row *r, int64_t now_
         m->lag.offsets += (uint64_t)(r->offset + r->finished);
         m->lag.partitions++;
     }
-    m->lag.records += records > 0 ? records : 0;
+    m->lag.records = saturated_sum(m->lag.records, records > 0 ? records : 0);
     m->lag.ms = ms > m->lag.ms ? ms : m->lag.ms;
     m->uncertain |= records < 0 && (!r->known || lag_uncommitted(r) > 0);
     m->untimed |= records > 0 && ms < 0;

@@ -2,6 +2,7 @@
 
 #include "alarm/table.h"
 #include "base/json_write.h"
+#include "base/saturate.h"
 
 /* The next topic of a link that this node supervises, or NULL. */
 static const struct view_topic *next_supervised(const struct view *v, const struct mirror_report *r,
@@ -253,7 +254,8 @@ static void alarm_progress(struct monitored_link *l, const struct mirror_report 
     for (size_t i = 0; i < r->topics_n; i++) {
         code = code ? code : r->topic[i].problem.code;
         is_behind |= r->topic[i].lag_ms > MONITOR_LAG_MS;
-        lag_records += r->topic[i].lag_ms > MONITOR_LAG_MS ? r->topic[i].lag_records : 0;
+        lag_records = saturated_sum(
+            lag_records, r->topic[i].lag_ms > MONITOR_LAG_MS ? r->topic[i].lag_records : 0);
     }
     if (!is_behind || !l->is_behind || now_ms - l->sampled_ms >= MONITOR_LAG_MS) {
         l->stays_behind = is_behind && l->is_behind && lag_records >= l->lag_records;

@@ -12,6 +12,7 @@
 #include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/saturate.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/access/view_permits.h"
@@ -410,7 +411,7 @@ static void add_deed(struct api_ctx *x, struct deeds *all, const struct deed *d)
         return;
     }
     struct deed *known = &all->item[at - 1];
-    known->times += d->times;
+    known->times = saturated_sum(known->times, d->times);
     if (slice_cmp(known->last, d->last) < 0)
         known->last = d->last;
 }

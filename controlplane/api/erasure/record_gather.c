@@ -3,6 +3,7 @@
 #include "api/bodies.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "base/saturate.h"
 #include "catalogue/erasure/search_people.h"
 
 #include <stdlib.h>
@@ -159,8 +160,8 @@ void record_gather_merge(const struct view *v, const struct record_search *s,
         if (part[i].status != 200)
             continue;
         search_report_decode(&u, s->places_n, &report);
-        out->done += u.failed ? 0 : report.done;
-        out->total += u.failed ? 0 : report.total;
+        out->done = saturated_sum(out->done, u.failed ? 0 : report.done);
+        out->total = saturated_sum(out->total, u.failed ? 0 : report.total);
         if (!u.failed && report.is_finished)
             merge_report(v, s, part[i].node, &report, out);
         else if (!u.failed)

@@ -6,6 +6,7 @@
 #include "api/visible.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "base/saturate.h"
 #include "catalogue/links/links.h"
 
 #include <stdlib.h>
@@ -71,10 +72,10 @@ static void take_topic_report(struct merged_status *s, const struct body_link_to
     struct topic_status *t = s->site ? map_get(&s->by_name, r->name) : topic_status_of(s, r->name);
     if (!t)
         return;
-    t->measured += r->measured;
-    t->reached += r->reached;
-    s->reported_records += r->lag_records;
-    t->lag.records += r->lag_records;
+    t->measured = saturated_sum(t->measured, r->measured);
+    t->reached = saturated_sum(t->reached, r->reached);
+    s->reported_records = saturated_sum(s->reported_records, r->lag_records);
+    t->lag.records = saturated_sum(t->lag.records, r->lag_records);
     t->lag.ms = max_i64(t->lag.ms, r->lag_ms);
     take_reason(&r->problem, &t->problem);
     take_reason(&r->waiting, &t->waiting);
@@ -207,7 +208,8 @@ static struct lag lag_of_link(const struct merged_status *s)
         if (t->lag.ms < 0)
             return unknown;
         sum.ms = t->lag.ms > sum.ms ? t->lag.ms : sum.ms;
-        sum.records = t->lag.records < 0 || sum.records < 0 ? -1 : sum.records + t->lag.records;
+        sum.records =
+            t->lag.records < 0 || sum.records < 0 ? -1 : saturated_sum(sum.records, t->lag.records);
     }
     return sum.ms < 0 ? unknown : sum;
 }

@@ -3,6 +3,7 @@
 
 #include "api/masks/clearance.h"
 #include "base/codec.h"
+#include "base/saturate.h"
 
 enum { KEY_DIGITS = 16 };
 
@@ -29,7 +30,7 @@ static void on_clues(struct api_ctx *x, struct api_pending *p, const struct api_
             doubts |= DOUBT_NODE;
             continue;
         }
-        shards += found->shards;
+        shards = saturated_sum(shards, found->shards);
         for (size_t k = 0; k < records.n; k++) {
             records.item[k].clues.json = SLICE_NULL;
             records.item[k].doubts |= found->records.item[k].doubts;

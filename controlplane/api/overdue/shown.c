@@ -2,6 +2,7 @@
 #include "api/overdue/internal.h"
 
 #include "api/masks/clearance.h"
+#include "base/saturate.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/replies/relation_access.h"
@@ -93,7 +94,7 @@ static struct body_overdue_relation unreported(struct listing *l, const struct v
 
 static void add_known(int64_t *sum, int64_t count)
 {
-    *sum += count > 0 ? count : 0;
+    *sum = saturated_sum(*sum, count > 0 ? count : 0);
 }
 
 static void add_relation(struct listing *l, const struct view_relation *r,

@@ -3,6 +3,8 @@
 #include "api/trace/trace.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
+#include "base/saturate.h"
 
 #include <stdlib.h>
 
@@ -89,7 +91,7 @@ bool trace_merge_pages(struct api_ctx *x, struct slice id, const struct api_trac
             continue;
         add_candidates(&c, &doc[i], json_get(&doc[i], 0, "items"), "position", prefer_decided);
         more |= trace_is_true(&doc[i], 0, "more");
-        total += trace_number(&doc[i], 0, "count");
+        total = saturated_sum(total, trace_number(&doc[i], 0, "count"));
         int64_t own = trace_number(&doc[i], 0, "shared_count");
         shared = own > shared ? own : shared;
     }
@@ -107,7 +109,7 @@ bool trace_merge_pages(struct api_ctx *x, struct slice id, const struct api_trac
     json_end_array(&w);
     json_member_text(&w, "next",
                      shown && (more || shown < c.n) ? c.item[shown - 1].key : SLICE_NULL);
-    json_member_int(&w, "total", total + shared > (int64_t)c.n ? total + shared : (int64_t)c.n);
+    json_member_int(&w, "total", max_i64(saturated_sum(total, shared), (int64_t)c.n));
     api_put_missing(&w, part, n);
     trace_put_not_covered(x, &w, part, doc, n, q->since_ms, now_ms);
     json_end_object(&w);

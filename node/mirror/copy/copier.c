@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "base/saturate.h"
 #include "mirror/copy/copy.h"
 
 /* ---- Following the view ---- */
@@ -210,7 +211,7 @@ void copier_describe(const struct copier *c, struct mirror_topic_report *out)
         out->partitions_n++;
         out->reached_n += p->lag.has_reached;
         out->unknown_n += p->lag.source_end < 0;
-        out->lag_records += max_i64(p->lag.source_end - end, 0);
+        out->lag_records = saturated_sum(out->lag_records, max_i64(p->lag.source_end - end, 0));
         out->lag_ms = max_i64(out->lag_ms, lag_age_ms(&p->lag, now_ms));
         if (p->problem && !out->problem.code && now_ms - p->problem_ms >= MIRROR_TROUBLE_MS)
             out->problem = *p->problem;

@@ -1,6 +1,7 @@
 /* What the control thread of another node sends. The first byte chooses the decoder. */
+#include "../steps.h"
 #include "control/internal.h"
-#include "control/lag.h"
+#include "control/lag_flows.h"
 #include "harness/client.h"
 #include "member/internal.h"
 #include "raft/wire.h"
@@ -62,12 +63,11 @@ static void read_feed(struct slice in)
         return;
     struct follower f = {.member = member_new(&(struct member_config){
                              .self = {.id = SELF, .raft_id = SELF}, .linked = true})};
-    while (in.n >= 2) {
-        size_t n = in.p[1] < in.n - 2 ? in.p[1] : in.n - 2;
-        struct buf *body = buf_from(in.p + 2, n); /* so that a read beyond its end is detected */
-        feed_message(&f, in.p[0] % 3, buf_bytes(body));
+    for (struct fuzz_step step; fuzz_take_step(&in, &step);) {
+        /* A copy, so that a read beyond its end is detected. */
+        struct buf *body = buf_from(step.payload.p, step.payload.n);
+        feed_message(&f, step.kind % 3, buf_bytes(body));
         buf_unref(body);
-        in = slice_from(in, 2 + n);
     }
     member_free(f.member);
 }
@@ -180,10 +180,13 @@ static void read_lag(struct slice in)
     }
     lag_add_group(told, SLICE_LIT("g"), SLICE_LIT("consumer"), "Stable", 1);
     uint32_t topic = lag_add_topic(told, SLICE_LIT("t"), (uint8_t[16]){0});
-    for (int32_t i = 0; i < 3; i++)
-        lag_add_row(told, topic, i, i == 1 ? SELF : PEER, i, 0);
+    for (int32_t i = 0; i < 3; i++) /* the first has no committed offset */
+        lag_add_row(told, topic, i, i == 1 ? SELF : PEER, i - 1, 0);
     bool is_taken = lag_take_told(told, PEER, in);
     ASSERT(!told->row[1].known && (is_taken || lag_unknown(told) == told->rows_n));
+    struct lag_sums sums = lag_sum(told, told->group, 1000);
+    ASSERT(sums.records >= -1 && sums.uncommitted_records >= 0);
+    lag_flows_apply(lag_flows_new(told, 1000), NULL);
     bytes_free(&again);
     lag_free(asked);
     lag_free(told);

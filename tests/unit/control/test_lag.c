@@ -407,6 +407,24 @@ static void test_one_holder_displaces_no_other(void **state)
     }
 }
 
+/* Offsets that a link has kept, or that a faulty node reports, can be of any size. */
+static void test_sums_do_not_overflow(void **state)
+{
+    (void)state;
+    struct lag *l = lag_new();
+    uint32_t t = lag_add_topic(l, SLICE_LIT("t"), id_a);
+    lag_add_group(l, SLICE_LIT("g"), SLICE_LIT("consumer"), "Stable", 1);
+    for (int i = 0; i < 4; i++) {
+        assert_true(lag_add_row(l, t, i, 1, i < 2 ? 0 : -1, 0));
+        l->row[i].known = true;
+        l->row[i].end = INT64_MAX - 1;
+    }
+    struct lag_sums sums = lag_sum(l, l->group, 1000);
+    assert_int_equal(sums.records, INT64_MAX);
+    assert_int_equal(sums.uncommitted_records, INT64_MAX);
+    lag_free(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -417,6 +435,7 @@ int main(void)
         cmocka_unit_test(test_text),
         cmocka_unit_test(test_names_that_are_no_text),
         cmocka_unit_test(test_uncommitted),
+        cmocka_unit_test(test_sums_do_not_overflow),
         cmocka_unit_test(test_health),
         cmocka_unit_test(test_series_are_bounded),
         cmocka_unit_test(test_one_holder_displaces_no_other),

@@ -1,0 +1,14 @@
+/* Sums of numbers that come from outside the process. */
+#ifndef BASE_SATURATE_H
+#define BASE_SATURATE_H
+
+#include <stdint.h>
+
+/* INT64_MAX if the sum is out of range. */
+static inline int64_t saturated_sum(int64_t a, int64_t b)
+{
+    int64_t sum;
+    return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
+}
+
+#endif
