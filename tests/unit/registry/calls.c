@@ -5,6 +5,8 @@
 
 #include <openssl/sha.h>
 
+enum { GATHER_ROUNDS_MAX = 4 };
+
 static void settle(struct calls *w, struct request *r, struct result *result)
 {
     struct bytes facts = {0}, audit = {0};
@@ -23,7 +25,7 @@ static void settle(struct calls *w, struct request *r, struct result *result)
     bytes_free(&audit);
 }
 
-static void must(struct calls *w, struct request *r)
+void calls_decide(struct calls *w, struct request *r)
 {
     struct result result = {0};
     settle(w, r, &result);
@@ -32,21 +34,26 @@ static void must(struct calls *w, struct request *r)
     request_free(r);
 }
 
+void calls_add_node(struct calls *w, int32_t id)
+{
+    struct request *r = request_new(REQUEST_NODE_REGISTER);
+    r->registration.node = (struct view_node){.id = id,
+                                              .kafka_host = SLICE_LIT("127.0.0.1"),
+                                              .kafka_port = 9091 + id,
+                                              .admin_url = SLICE_LIT("http://127.0.0.1:8080"),
+                                              .role = SLICE_LIT("voter"),
+                                              .state = SLICE_LIT("active")};
+    calls_decide(w, r);
+}
+
 struct calls *calls_new(void)
 {
     struct calls *w = MEM_NEW(struct calls);
     struct api_config config = {.token_required = true, .node_id = 1};
     SHA256((const uint8_t *)"secret", 6, config.token_sha256);
     ASSERT(catalogue_open(&w->catalogue, NULL) == 0);
-    must(w, request_new(REQUEST_BOOTSTRAP));
-    struct request *r = request_new(REQUEST_NODE_REGISTER);
-    r->registration.node = (struct view_node){.id = 1,
-                                              .kafka_host = SLICE_LIT("127.0.0.1"),
-                                              .kafka_port = 9092,
-                                              .admin_url = SLICE_LIT("http://127.0.0.1:8080"),
-                                              .role = SLICE_LIT("voter"),
-                                              .state = SLICE_LIT("active")};
-    must(w, r);
+    calls_decide(w, request_new(REQUEST_BOOTSTRAP));
+    calls_add_node(w, 1);
     catalogue_allow_levels_to(w->catalogue, VIEW_LEVEL_ONCE, NULL, 0);
     w->api = api_new(&config);
     return w;
@@ -60,7 +67,7 @@ void calls_free(struct calls *w)
     mem_free(w);
 }
 
-/* The other nodes run this release, so each responds as this one does on /healthz. */
+/* Without w->reply, each node responds as this one does on /healthz. */
 static void gather(struct calls *w, const struct view *v, struct api_outcome *out,
                    struct api_outcome *next)
 {
@@ -70,6 +77,10 @@ static void gather(struct calls *w, const struct view *v, struct api_outcome *ou
     struct api_call health = {.method = SLICE_LIT("GET"), .path = SLICE_LIT("/healthz")}, call;
     for (size_t i = 0; i < out->parts_n; i++) {
         struct api_outcome response;
+        if (w->reply) {
+            w->reply(&out->part[i]);
+            continue;
+        }
         api_call(w->api, v, &health, &response);
         out->part[i].status = response.response.status;
         out->part[i].body = response.response.body;
@@ -80,6 +91,7 @@ static void gather(struct calls *w, const struct view *v, struct api_outcome *ou
         return;
     }
     ASSERT(api_call_decode(bytes_slice(&again), &call, field));
+    call.own = true;
     call.controller = 1;
     call.now_ms = 1790000000000;
     api_call(w->api, v, &call, next);
@@ -117,7 +129,7 @@ static int send_once(struct calls *w, const char *line, const char *body, bool *
         call.stage = API_STAGE_REST;
         api_call(w->api, v, &call, &out);
     }
-    if (out.next == API_GATHER) {
+    for (int round = 0; round < GATHER_ROUNDS_MAX && out.next == API_GATHER; round++) {
         struct api_outcome gathered = out;
         gather(w, v, &gathered, &out);
     }
@@ -163,5 +175,5 @@ void calls_raise_level(struct calls *w, enum view_level level)
 {
     w->later_ms += 1000;
     catalogue_allow_levels_to(w->catalogue, level, NULL, 0);
-    must(w, request_new(REQUEST_LEVEL));
+    calls_decide(w, request_new(REQUEST_LEVEL));
 }

@@ -14,10 +14,13 @@ struct calls {
     struct api_field field; /* a further header field of each call, if it has a name */
     struct bytes text;      /* of the last response */
     bool was_lookup;        /* it came from API_STAGE_LOOKUP */
+    void (*reply)(struct api_part *part); /* for a node that is asked; may be NULL */
 };
 
 struct calls *calls_new(void);
 void calls_free(struct calls *w);
+void calls_decide(struct calls *w, struct request *r); /* takes it; it must succeed */
+void calls_add_node(struct calls *w, int32_t id);
 void calls_raise_level(struct calls *w, enum view_level level);
 /* `line` is like "GET /subjects?deleted=true". If a star precedes it, the call has the admin token.
  * Returns the status, or 0 if the call needs a running node. The response is in w->text. */
