@@ -1,7 +1,7 @@
 /* What the nodes reply when the admin API asks several of them. The input is a line
- * "METHOD PATH BODY", and then the replies, separated by SEPARATOR. A reply begins with a digit that
- * chooses its status, and the last reply is repeated. "<ID of X.......>" stands for the ID of the
- * topic X. If every reply is JSON, so is the response. */
+ * "METHOD PATH BODY", and then the replies, separated by SEPARATOR. A reply begins with a digit
+ * that chooses its status, and the last reply is repeated. "<ID of X.......>" stands for the ID of
+ * the topic X. If every reply is JSON, so is the response. */
 #include "../../../unit/registry/calls.h"
 #include "base/check.h"
 #include "base/json.h"
