@@ -395,6 +395,7 @@ int json_parse(struct json_doc *doc, struct slice text, const struct json_limits
         doc->scratch = new_scratch();
     if (text.p == NULL)
         text = SLICE_LIT("");
+    unpoison_region(doc->node, doc->cap * sizeof *doc->node);
     doc->text = text;
     doc->n = 0;
     doc->error = NULL;
@@ -413,6 +414,8 @@ int json_parse(struct json_doc *doc, struct slice text, const struct json_limits
         fail_limit(&ps, text.p, "text too long");
     else
         parse_document(&ps);
+    if (POISONING && doc->n < doc->cap)
+        poison_region(doc->node + doc->n, (doc->cap - doc->n) * sizeof *doc->node);
     if (ps.rc != 0)
         err_set(err, (enum err_code)ps.rc, "malformed JSON at byte %u: %s", doc->error_offset,
                 doc->error);
