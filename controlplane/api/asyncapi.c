@@ -289,13 +289,13 @@ static struct slice with_declared_readers(struct api_ctx *x, const struct asynca
     if (scope->observed.n && !json_parse(&seen, scope->observed, NULL, NULL)) {
         uint32_t flows = json_get(&seen, 0, "flows");
         JSON_EACH (i, &seen, flows)
-            json_put_raw(&w, json_raw(&seen, i));
+            json_put_raw(&w, json_verbatim(&seen, i));
         missing = json_get(&seen, 0, "missing");
     }
     json_end_array(&w);
     if (missing != JSON_NONE) {
         json_name(&w, "missing");
-        json_put_raw(&w, json_raw(&seen, missing));
+        json_put_raw(&w, json_verbatim(&seen, missing));
     }
     json_end_object(&w);
     struct slice result = arena_copy(x->arena, bytes_slice(&text));

@@ -246,7 +246,7 @@ static void on_pages(struct api_ctx *x, struct api_pending *p, const struct api_
         struct page *best = next_page(g, n, p->ascending);
         if (!best)
             break;
-        json_put_raw(&w, json_raw(&best->doc, best->item));
+        json_put_raw(&w, json_verbatim(&best->doc, best->item));
         best->last = number_of(best, best->item);
         best->item = json_sibling(&best->doc, best->list, best->item);
     }
@@ -387,8 +387,9 @@ static void on_status(struct api_ctx *x, struct api_pending *p, const struct api
     struct json_writer w;
     api_json(x, 200, &w);
     json_begin_object(&w);
-    if (own < n && part[own].body.n > 2) { /* an object, so it stands between braces */
-        bytes_add(w.out, part[own].body.p + 1, part[own].body.n - 2);
+    if (own < n && json_first(&doc[own], 0) != JSON_NONE) {
+        struct slice object = json_raw(&doc[own], 0);
+        bytes_add(w.out, object.p + 1, object.n - 2); /* without its braces */
         w.need_comma = true;
     }
     json_name(&w, "nodes");

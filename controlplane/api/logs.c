@@ -61,15 +61,19 @@ static void add_part(struct merge *m, const struct api_part *part, size_t limit)
          i = json_sibling(&doc, list, i))
         m->item[m->n++] =
             (struct item){number_at(&doc, json_get(&doc, i, "seq")),
-                          number_at(&doc, json_get(&doc, i, "node")), json_raw(&doc, i)};
+                          number_at(&doc, json_get(&doc, i, "node")), json_verbatim(&doc, i)};
     if (m->n > first && json_type(&doc, json_get(&doc, 0, "more")) == JSON_TRUE) {
         if (!m->more || compare(&m->item[m->n - 1], &m->bound) * m->direction < 0)
             m->bound = m->item[m->n - 1];
         m->more = true;
     }
     list = json_get(&doc, 0, "newest");
-    for (uint32_t i = json_first(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
-        raise_position(m->newest, &m->newest_n, number_at(&doc, i + 1), number_at(&doc, i + 2));
+    for (uint32_t i = json_first(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i)) {
+        uint32_t node = json_first_item(&doc, i);
+        uint32_t after = node == JSON_NONE ? JSON_NONE : json_sibling(&doc, i, node);
+        if (after != JSON_NONE)
+            raise_position(m->newest, &m->newest_n, number_at(&doc, node), number_at(&doc, after));
+    }
     json_free(&doc);
 }
 

@@ -225,7 +225,7 @@ static void on_offsets(struct api_ctx *x, struct api_pending *p, const struct ap
     for (int32_t i = 0; i < t->partitions_n; i++) {
         const struct told *leader = told_by(told, n, t->partition[i].leader, i);
         if (leader)
-            json_put_raw(&w, json_raw(&leader->doc, leader->item[i]));
+            json_put_raw(&w, json_verbatim(&leader->doc, leader->item[i]));
     }
     end_list(&w, part, n);
     free_all(told, n);

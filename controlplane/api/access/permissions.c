@@ -606,7 +606,7 @@ static void on_own_deeds(struct api_ctx *x, struct api_pending *p, const struct 
         api_begin_list(x, &w);
         for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i))
             if (read_deed(x, &doc, i, &d) && sees_deed(x, &d.q, sees_nameless))
-                json_put_raw(&w, json_raw(&doc, i));
+                json_put_raw(&w, json_verbatim(&doc, i));
         api_end_list(&w);
     } else {
         api_problem(x, 500, "internal", "the list of client operations is too large or malformed");

@@ -119,7 +119,7 @@ static bool put_visible(struct api_ctx *x, struct json_writer *w, const struct j
             else if (hides_reasons)
                 put_without_reason(w, doc, i, x->arena);
             else
-                json_put_raw(w, json_raw(doc, i));
+                json_put_raw(w, json_verbatim(doc, i));
         }
         json_end_array(w);
     }

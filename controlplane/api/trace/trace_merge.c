@@ -49,6 +49,8 @@ static void add_candidates(struct candidates *c, const struct json_doc *doc, uin
 {
     TRACE_EACH(i, doc, array)
     {
+        if (json_type(doc, i) != JSON_OBJECT)
+            continue;
         MEM_ROOM(c->item, c->n, c->cap, 64);
         c->item[c->n++] = (struct candidate){trace_text(doc, i, key), doc, i, prefer};
     }
