@@ -73,7 +73,7 @@ static void take_topic_report(struct merged_status *s, const struct body_link_to
     if (!t)
         return;
     t->measured = saturated_sum(t->measured, r->measured);
-    t->reached = saturated_sum(t->reached, r->reached);
+    t->reached = saturated_sum(t->reached, max_i64(r->reached, 0));
     s->reported_records = saturated_sum(s->reported_records, r->lag_records);
     t->lag.records = saturated_sum(t->lag.records, r->lag_records);
     t->lag.ms = max_i64(t->lag.ms, r->lag_ms);
@@ -263,7 +263,7 @@ static struct body_linked_topic describe_linked_topic(const struct merged_status
 static struct body_site_uncopied describe_uncopied(const struct merged_status *s)
 {
     int64_t ms = lag_of_link(s).ms;
-    int64_t versions = s->partner.catalogue_version - (int64_t)s->site->copied_version;
+    int64_t versions = max_i64(s->partner.catalogue_version, 0) - (int64_t)s->site->copied_version;
     struct body_site_uncopied out = {.is_present = true,
                                      .records = s->reported_records,
                                      .catalogue_versions =

@@ -1,5 +1,7 @@
 #include "api/overdue/overdue.h"
 
+#include "base/saturate.h"
+
 enum { CLOCKS_DIFFER_MS = 1000 }; /* at most, between the nodes that stored two copies */
 
 /* A copy can be handed on within a millisecond. */
@@ -13,7 +15,7 @@ static bool is_newer(const struct body_overdue_clue *a, const struct body_overdu
 static bool retry_follows(const struct body_overdue_clue *retry,
                           const struct body_overdue_clue *dead)
 {
-    return retry->time_ms > dead->time_ms + CLOCKS_DIFFER_MS ||
+    return retry->time_ms > saturated_sum(dead->time_ms, CLOCKS_DIFFER_MS) ||
            (retry->redrives > dead->redrives && retry->time_ms >= dead->time_ms);
 }
 

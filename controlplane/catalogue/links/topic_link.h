@@ -98,7 +98,8 @@ struct topic_link {
 
 static inline struct partition_link link_partition(const struct topic_link *l, int32_t partition)
 {
-    return l && partition < l->partitions_n ? l->partition[partition] : (struct partition_link){0};
+    return l && partition >= 0 && partition < l->partitions_n ? l->partition[partition]
+                                                              : (struct partition_link){0};
 }
 
 static inline bool link_copies(const struct topic_link *l)

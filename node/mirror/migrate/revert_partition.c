@@ -162,6 +162,8 @@ static void on_produced(void *arg)
     struct wire_produce_response_partition result = {.error_code = WIRE_E_UNKNOWN_SERVER_ERROR};
     if (r && r->responses_n == 1 && r->responses->partition_responses_n == 1)
         result = *r->responses->partition_responses;
+    if (result.error_code == 0 && result.base_offset > INT64_MAX - p->records_n)
+        result.error_code = WIRE_E_UNKNOWN_SERVER_ERROR;
     if (reply_has_failed(p) || source_has_failed(p, result.error_code, "Write") ||
         finds_other_records(p, merges(p) ? result.base_offset < p->source_offset
                                          : result.base_offset != p->source_offset))

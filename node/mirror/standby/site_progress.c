@@ -43,7 +43,8 @@ static uint64_t count_missing_offsets(struct site_progress *s)
         const site_end *target = &s->target[i], *copy = site_ends_find(&s->other, target);
         if (target->start_offset >= target->end_offset || site_end_is_reached(target, copy))
             continue;
-        missing += (uint64_t)max_i64(target->end_offset - (copy ? copy->high_watermark : 0), 1);
+        int64_t copied = copy ? max_i64(copy->high_watermark, 0) : 0;
+        missing += (uint64_t)max_i64(target->end_offset - copied, 1);
         s->target[kept++] = *target;
     }
     s->targets_n = kept;

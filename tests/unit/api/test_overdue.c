@@ -34,6 +34,7 @@ static const struct cause_case {
     {"given up at once", {{CLUE_RETRY, "a", 5, 0, 1, 0}, {CLUE_DEAD_LETTER, "a", 5, 0, 2, 0}}, 0, OVERDUE_DEAD_LETTER, 1, true},
     {"without the retry's headers", {{CLUE_RETRY, "a", 5, 0, 1, 0}, {CLUE_DEAD_LETTER, "a", 5, 0, 1, 0}, {CLUE_RETRY_DONE, "a", 0, 0, 0, 0}}, 0, OVERDUE_DEAD_LETTER, 1, true},
     {"at a node whose clock is behind", {{CLUE_RETRY, "a", 9, 0, 1, 0}, {CLUE_DEAD_LETTER, "a", 5, 0, 2, 0}}, 0, OVERDUE_DEAD_LETTER, 1, true},
+    {"at the end of time", {{CLUE_RETRY, "a", 9, 0, 1, 0}, {CLUE_DEAD_LETTER, "a", INT64_MAX, 0, 2, 0}}, 0, OVERDUE_DEAD_LETTER, 1, true},
     {"read again, and retried", {{CLUE_DEAD_LETTER, "a", 5, 0, 2, 0}, {CLUE_RETRY, "a", 5000, 1, 1, 0}}, 0, OVERDUE_RETRYING, 1, true},
     {"given up after a redrive", {{CLUE_RETRY, "a", 7, 1, 2, 1}, {CLUE_DEAD_LETTER, "a", 7, 1, 3, 1}}, 0, OVERDUE_DEAD_LETTER, 1, true},
     {"redriven", {{CLUE_DEAD_LETTER, "a", 6, 0, 2, 0}, {CLUE_RETRY, "a", 7, 1, 2, 1}}, 0, OVERDUE_RETRYING, 1, true},

@@ -148,6 +148,7 @@ static void open_linked(struct world *w)
 static void assert_first_row(struct world *w)
 {
     struct partition_link r = link_partition(topic_of(w)->link, 1);
+    assert_int_equal(link_partition(topic_of(w)->link, INT32_MIN).version, 0);
     assert_true(r.version == 1 && r.first_offset == 2 && r.source_epoch == 3 &&
                 r.tombstones_ms == 4 && r.end_offset == 5 && r.returning.from == 6 &&
                 r.returning.to == 7 && r.returning.source_offset == 8);
