@@ -186,7 +186,7 @@ static void read_lag(struct slice in)
     ASSERT(!told->row[1].known && (is_taken || lag_unknown(told) == told->rows_n));
     struct lag_sums sums = lag_sum(told, told->group, 1000);
     ASSERT(sums.records >= -1 && sums.uncommitted_records >= 0);
-    lag_flows_apply(lag_flows_new(told, 1000), NULL);
+    lag_flows_apply(lag_flows_new(told, 1000), NULL); /* without a broker, it only frees them */
     bytes_free(&again);
     lag_free(asked);
     lag_free(told);

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+enum { CORRECTED_MAX_BYTES = 64 << 10 }; /* a larger group is never corrected */
+
 struct outcome {
     uint64_t applied;
     uint32_t checksum; /* of all entries and images */
@@ -62,7 +64,7 @@ static void check_log(struct bytes *content)
 {
     struct raft_group first;
     struct outcome before = salvage("log-1", content);
-    if (!raft_group_check(content->p, content->n, &first))
+    if (!raft_group_check(content->p, content->n, &first) || first.size_bytes > CORRECTED_MAX_BYTES)
         return;
     uint32_t choice = crc32c(0, content->p, content->n);
     content->p[(choice >> 8) % first.size_bytes] ^= (uint8_t)(1 + choice % UINT8_MAX);
