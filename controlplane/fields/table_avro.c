@@ -76,8 +76,10 @@ static const char *details_of(struct fields *f, uint32_t node)
     uint32_t symbols = fields_member(f, node, "symbols");
     FIELDS_EACH (f, i, node, JSON_ARRAY)
         text = fields_join(f, text, "; ", details_of(f, i));
-    FIELDS_EACH (f, i, symbols, JSON_ARRAY)
-        text = fields_join(f, text, ", ", json_cstr(&f->doc, i, &f->arena));
+    FIELDS_EACH (f, i, symbols, JSON_ARRAY) {
+        const char *symbol = json_cstr(&f->doc, i, &f->arena); /* only an enum's are validated */
+        text = fields_join(f, text, ", ", symbol ? symbol : "");
+    }
     for (size_t k = 0; k < sizeof valued / sizeof valued[0]; k++) {
         uint32_t v = fields_member(f, node, valued[k]);
         if (v != JSON_NONE)

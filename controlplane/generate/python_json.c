@@ -24,6 +24,13 @@ static uint32_t get(const struct typing *t, uint32_t node, const char *name)
     return json_get(t->doc, node, name);
 }
 
+/* Returns JSON_NONE unless "properties" is an object. */
+static uint32_t properties_of(const struct typing *t, uint32_t node)
+{
+    uint32_t all = get(t, node, "properties");
+    return json_type(t->doc, all) == JSON_OBJECT ? all : JSON_NONE;
+}
+
 static struct slice text_at(struct typing *t, uint32_t node, const char *name)
 {
     uint32_t i = get(t, node, name);
@@ -150,7 +157,7 @@ static bool is_known(const struct typing *t, const struct sources *s, size_t bef
                      struct slice name)
 {
     for (size_t k = 0; k < before; k++) {
-        uint32_t all = get(t, s->item[k].node, "properties");
+        uint32_t all = properties_of(t, s->item[k].node);
         uint32_t found = json_get_slice(t->doc, all, name);
         if (found != JSON_NONE && json_type(t->doc, found) != JSON_FALSE)
             return true;
@@ -160,7 +167,7 @@ static bool is_known(const struct typing *t, const struct sources *s, size_t bef
 
 static uint32_t property_of(const struct typing *t, uint32_t source, struct slice name)
 {
-    uint32_t found = json_get_slice(t->doc, get(t, source, "properties"), name);
+    uint32_t found = json_get_slice(t->doc, properties_of(t, source), name);
     return json_type(t->doc, found) == JSON_FALSE ? JSON_NONE : found;
 }
 
@@ -285,7 +292,7 @@ static void put_fields(struct typing *t, const struct sources *s, struct module_
 {
     struct names scope = {0};
     for (size_t k = 0; k < s->n; k++) {
-        uint32_t all = get(t, s->item[k].node, "properties");
+        uint32_t all = properties_of(t, s->item[k].node);
         for (uint32_t i = json_first(t->doc, all); i != JSON_NONE;) {
             uint32_t value = json_sibling(t->doc, all, i);
             struct slice name = json_string(t->doc, i, t->m->arena);
@@ -320,7 +327,7 @@ static void put_fields(struct typing *t, const struct sources *s, struct module_
 static bool has_fields(struct typing *t, const struct sources *s, bool sure)
 {
     for (size_t k = 0; k < s->n; k++) {
-        uint32_t all = get(t, s->item[k].node, "properties");
+        uint32_t all = properties_of(t, s->item[k].node);
         if ((!sure || s->item[k].sure) && json_first(t->doc, all) != JSON_NONE)
             return true;
     }
