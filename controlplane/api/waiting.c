@@ -45,7 +45,7 @@ static void put_effect(struct api_ctx *x, struct json_writer *w, const struct vi
         const char *action = json_cstr(&doc, json_get(&doc, i, "action"), x->arena);
         struct slice name = json_string(&doc, json_get(&doc, i, "name"), x->arena);
         enum document_kind kind = DOCUMENT_TOPIC;
-        (void)document_kind_parse(json_raw(&doc, json_get(&doc, i, "kind")), &kind);
+        (void)document_kind_parse(json_string(&doc, json_get(&doc, i, "kind"), x->arena), &kind);
         if (kind == DOCUMENT_TOPIC && !sees_topics && is_denied_topic(x, name))
             continue;
         bool whole = kind == DOCUMENT_TOPIC ? sees_topics || api_sees_topic(x, name)
@@ -55,7 +55,8 @@ static void put_effect(struct api_ctx *x, struct json_writer *w, const struct vi
         json_member_cstr(w, "kind", document_kind_name(kind));
         json_member_text(w, "name", name);
         json_name(w, "fields");
-        json_put_raw(w, whole ? json_raw(&doc, json_get(&doc, i, "fields")) : SLICE_LIT("[]"));
+        uint32_t fields = whole ? json_get(&doc, i, "fields") : JSON_NONE;
+        json_put_raw(w, fields != JSON_NONE ? json_verbatim(&doc, fields) : SLICE_LIT("[]"));
         json_end_object(w);
     }
     json_end_array(w);

@@ -6,6 +6,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/json_read.h"
 #include "base/json_write.h"
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/access/team_shares.h"
@@ -56,18 +57,24 @@ static void add_content(struct plan *p, const struct effect_item *e, struct byte
         bytes_add_be64(out, (uint64_t)soft_delete_time(p, e->name));
 }
 
+static void add_value(const struct json_doc *doc, uint32_t value, struct bytes *out)
+{
+    if (value != JSON_NONE)
+        bytes_add_slice(out, json_verbatim(doc, value));
+}
+
+/* Any member can be missing, because a stored change can come from a backup. */
 static void read_effect(struct plan *p, const struct json_doc *doc, uint32_t i,
                         struct effect_item *e)
 {
-    e->action = slice_str(json_cstr(doc, json_get(doc, i, "action"), &p->arena));
-    e->name = slice_str(json_cstr(doc, json_get(doc, i, "name"), &p->arena));
-    (void)document_kind_parse(json_raw(doc, json_get(doc, i, "kind")), &e->kind);
+    e->action = arena_copy(&p->arena, json_string(doc, json_get(doc, i, "action"), &p->arena));
+    e->name = arena_copy(&p->arena, json_string(doc, json_get(doc, i, "name"), &p->arena));
+    (void)document_kind_parse(json_string(doc, json_get(doc, i, "kind"), &p->arena), &e->kind);
     struct bytes values = {0};
-    uint32_t fields = json_get(doc, i, "fields");
-    for (uint32_t k = json_first_item(doc, fields); k != JSON_NONE;
-         k = json_sibling(doc, fields, k))
-        bytes_printf(&values, "%.*s%.*s", SLICE_FMT(json_verbatim(doc, json_get(doc, k, "old"))),
-                     SLICE_FMT(json_verbatim(doc, json_get(doc, k, "new"))));
+    JSON_EACH (field, doc, json_get(doc, i, "fields")) {
+        add_value(doc, json_get(doc, field, "old"), &values);
+        add_value(doc, json_get(doc, field, "new"), &values);
+    }
     e->values = arena_copy(&p->arena, bytes_slice(&values));
     bytes_free(&values);
 }
@@ -80,7 +87,7 @@ static struct effect_list stored_effect(struct plan *p, const struct view_change
     if (v && v->has_terms &&
         json_parse(&doc, v->changes, &(struct json_limits){.max_depth = 100}, NULL) == 0) {
         list.item = arena_zalloc(&p->arena, doc.node[0].count + 1, sizeof *list.item);
-        for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i))
+        JSON_EACH (i, &doc, 0)
             read_effect(p, &doc, i, &list.item[list.n++]);
     }
     json_free(&doc);
