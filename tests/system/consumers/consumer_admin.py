@@ -155,6 +155,7 @@ def test_abort():
                 (name, "Ongoing", [{"topic": "payments", "partitions": [1]}]) for name in ("by-id", "by-offset")], listed
             assert "payments:1" in writ(c, "transaction", "list")
             assert "does not exist" in writ(c, "transaction", "abort", "unknown", code=1)
+            assert "longer than" in writ(c, "transaction", "abort", "x" * 40000, code=1)
             writ(c, "transaction", "abort", "by-id", "-t", "payments", code=2)
             at = ["transaction", "abort", "-t", "payments", "-p", "1", "--start-offset"]
             assert "no open transaction starts" in writ(c, *at, "999999", code=1)
