@@ -131,7 +131,7 @@ static int read_at(struct overdue_redrive *r, struct reader_partition *p, int64_
 static int add_copy(struct overdue_redrive *r, const struct body_overdue_item *item,
                     struct arena *a, struct err *err)
 {
-    if (item->partition >= r->reader.partitions_n)
+    if (item->partition < 0 || item->partition >= r->reader.partitions_n)
         return 0;
     struct reader_partition *p = &r->reader.partition[item->partition];
     int rc = read_at(r, p, item->offset, err);

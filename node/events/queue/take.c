@@ -214,6 +214,13 @@ static int16_t note_error(struct take *t, int16_t error, struct slice message)
     return temporary ? 0 : error;
 }
 
+/* A leader names only partitions that it was asked for. The topic may have been deleted since. */
+static bool has_partition(const struct take *t, int32_t index)
+{
+    const struct view_topic *topic = view_topic_by_id(gateway_view(t->gateway), &t->topic);
+    return index >= 0 && (topic == NULL || index < topic->partitions_n);
+}
+
 static int16_t read_response(struct take *t, const struct wire_queue_take_response *r)
 {
     int16_t error = 0;
@@ -224,6 +231,10 @@ static int16_t read_response(struct take *t, const struct wire_queue_take_respon
     t->opened |= r->opened;
     for (const struct wire_share_fetch_response_partition *p = r->partitions;
          r->partitions_n > 0 && p < r->partitions + r->partitions_n; p++) {
+        if (!has_partition(t, p->partition_index)) {
+            failed = true;
+            continue;
+        }
         failed |= p->error_code != 0;
         if (p->error_code != 0 && error == 0)
             error = note_error(t, p->error_code, p->error_message);
