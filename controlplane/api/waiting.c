@@ -5,6 +5,7 @@
 
 #include "access/rules.h"
 #include "base/codec.h"
+#include "base/json_read.h"
 #include "base/json_value.h"
 #include "base/json_write.h"
 #include "catalogue/access/team_names.h"
@@ -41,7 +42,7 @@ static void put_effect(struct api_ctx *x, struct json_writer *w, const struct vi
         return;
     }
     json_begin_array(w);
-    for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
+    JSON_EACH (i, &doc, 0) {
         const char *action = json_cstr(&doc, json_get(&doc, i, "action"), x->arena);
         struct slice name = json_string(&doc, json_get(&doc, i, "name"), x->arena);
         enum document_kind kind = DOCUMENT_TOPIC;

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-/* INT64_MAX if the sum is out of range, also below it. */
+/* Returns INT64_MAX on overflow in either direction. */
 static inline int64_t saturated_sum(int64_t a, int64_t b)
 {
     int64_t sum;

@@ -196,9 +196,12 @@ int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, cons
                                     .correlation_id = ++n->correlation_id,
                                     .client_id = slice_str(k->client_id)};
     size_t start = wire_begin_request(&text, &h);
-    if (wire_encode_request(api, version, request, &text) != 0) {
+    rc = wire_encode_request(api, version, request, &text);
+    ASSERT(rc != ERR_UNSUPPORTED);
+    if (rc != 0) {
         bytes_free(&text);
-        return err_set(err, ERR_LIMIT, "a name or a text is longer than the Kafka protocol allows");
+        return err_set(err, ERR_INVALID,
+                       "a name or a text is longer than the Kafka protocol allows");
     }
     wire_end_frame(&text, start, 0);
     int32_t correlation_id;

@@ -214,7 +214,7 @@ static int16_t note_error(struct take *t, int16_t error, struct slice message)
     return temporary ? 0 : error;
 }
 
-/* A leader names only partitions that it was asked for. The topic may have been deleted since. */
+/* The number is used as an index later. The topic may have been deleted since the request. */
 static bool has_partition(const struct take *t, int32_t index)
 {
     const struct view_topic *topic = view_topic_by_id(gateway_view(t->gateway), &t->topic);
@@ -232,7 +232,8 @@ static int16_t read_response(struct take *t, const struct wire_queue_take_respon
     for (const struct wire_share_fetch_response_partition *p = r->partitions;
          r->partitions_n > 0 && p < r->partitions + r->partitions_n; p++) {
         if (!has_partition(t, p->partition_index)) {
-            failed = true;
+            note_why(t, "the broker responded for a partition that does not exist");
+            failed = t->troubled = true;
             continue;
         }
         failed |= p->error_code != 0;

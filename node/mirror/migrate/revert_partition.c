@@ -342,6 +342,10 @@ static void on_searched(void *arg)
     struct wire_fetch_response_partition got = fetched(p);
     for (struct slice in = got.records; !got.error_code && !wire_batch_parse(in, &batch, NULL);
          in = slice_from(in, batch.bytes.n)) {
+        if (batch.base_offset >= INT64_MAX - INT32_MAX) { /* its end could overflow */
+            got.error_code = WIRE_E_UNKNOWN_SERVER_ERROR;
+            break;
+        }
         if (batch.producer_id == p->topic->link->status.producer_id &&
             batch.base_offset >= p->source_offset) {
             continue_after(p, &batch);

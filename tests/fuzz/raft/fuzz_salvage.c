@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { CORRECTED_MAX_BYTES = 64 << 10 }; /* a larger group is never corrected */
+enum { CORRECTED_MAX_BYTES = 64 << 10 }; /* of a group, as in raft/salvage.c */
 
 struct outcome {
     uint64_t applied;

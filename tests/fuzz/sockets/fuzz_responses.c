@@ -6,7 +6,7 @@
 #include "gateway/thread.h"
 #include "policy/contract.h"
 
-enum { FOREIGN_FRAME_MAX_BYTES = 256 << 20 };
+enum { FOREIGN_FRAME_MAX_BYTES = 256 << 20 }; /* as in gateway/upstream.c */
 
 static struct gateway_thread thread;
 static struct upstream *upstream;

@@ -52,10 +52,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct json_doc doc = {0};
+    enum python_behaviour other = (enum python_behaviour)(size % PYTHON_BEHAVIOURS);
     if (json_parse(&doc, slice_of(data, size), NULL, NULL) == 0 &&
         json_type(&doc, 0) == JSON_ARRAY) {
         check_python(&doc, PYTHON_BEHAVIOUR_0_7, false);
-        check_python(&doc, (enum python_behaviour)(size % PYTHON_BEHAVIOURS), size % 2 == 0);
+        check_python(&doc, other, size % 2 == 0 && other > PYTHON_BEHAVIOUR_0_4);
         check_tables(&doc);
     }
     json_free(&doc);
