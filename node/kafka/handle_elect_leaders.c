@@ -6,7 +6,7 @@
 enum { ELECT_PREFERRED = 0, ELECT_UNCLEAN = 1 };
 
 struct elect_topic {
-    const struct view_topic *view; /* NULL: unknown */
+    const struct view_topic *view; /* NULL: unknown; not valid once the request waits */
     struct slice name;
     const int32_t *partition; /* NULL: all, from 0 on */
     int32_t n;
@@ -33,7 +33,8 @@ static size_t elect_topics(const struct broker *b, struct request_row *row, bool
     for (size_t i = 0; i < b->view->topics_n && !refused; i++) {
         const struct view_topic *t = view_topic_at(b->view, i);
         if (!t->deleted)
-            (*out)[n++] = (struct elect_topic){t, t->name, NULL, t->partitions_n};
+            (*out)[n++] =
+                (struct elect_topic){t, arena_copy(&row->arena, t->name), NULL, t->partitions_n};
     }
     return n;
 }

@@ -259,6 +259,28 @@ static void test_election_that_is_not_needed(void **state)
     world_free(w);
 }
 
+/* The view that had the topic's name is released while the request waits. */
+static void test_election_of_all_outlives_a_topic(void **state)
+{
+    uint64_t c;
+    struct world *w = world_with_topic(&c);
+    struct slice name = SLICE_LIT("t");
+    (void)state;
+    struct wire_delete_topics_request deletion = {
+        .topic_names = &name, .topic_names_n = 1, .timeout_ms = 60000};
+    struct wire_elect_leaders_request req = {.topic_partitions_n = -1, .timeout_ms = 60000};
+    world_hold_catalogue(w, true);
+    world_send(w, world_connect(w), WIRE_DELETE_TOPICS, 5, &deletion);
+    world_run_ms(w, 10);
+    world_send(w, c, WIRE_ELECT_LEADERS, 2, &req);
+    world_run_ms(w, 10);
+    world_hold_catalogue(w, false);
+    struct wire_elect_leaders_response *r = world_receive(w, c);
+    assert_int_equal(r->replica_election_results_n, 1);
+    assert_true(slice_eq(r->replica_election_results[0].topic, name));
+    world_free(w);
+}
+
 static void test_usage_reports_only_what_changed(void **state)
 {
     static struct usage_replica x[USAGE_REPLICAS_MAX];
@@ -303,6 +325,7 @@ int main(void)
         cmocka_unit_test(test_epoch_end),
         cmocka_unit_test(test_local_offsets),
         cmocka_unit_test(test_log_dirs),
+        cmocka_unit_test(test_election_of_all_outlives_a_topic),
         cmocka_unit_test(test_usage_reports_only_what_changed),
         cmocka_unit_test(test_usage_omits_the_reserve_of_the_file_system),
         cmocka_unit_test(test_no_moves),
