@@ -312,6 +312,7 @@ static void broker_switch_view(struct broker *b, const struct view *view)
     bool is_first = !b->view;
     struct view_site before = is_first ? view->site : b->view->site;
     bool erases = !is_first && view_erasure_sequence(view) != view_erasure_sequence(b->view);
+    conn_view_moves(b);
     if (principal_teams_follow(&b->teams, view)) {
         account_regroup(b->account);
         quotas_teams_moved(b);

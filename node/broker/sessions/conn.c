@@ -126,6 +126,7 @@ static void conn_send(struct broker *b, struct conn *c, struct request_row *row)
 
 static void row_begin(struct broker *b, struct request_row *row)
 {
+    ASSERT(!b->sessions.is_switching_view);
     row->state = ROW_ACTIVE;
     row->handler->begin(b, row);
 }
@@ -159,6 +160,11 @@ static void conn_pump(struct broker *b, struct conn *c)
     while (c->first && !c->closing) {
         struct request_row *row = c->first;
         if (row->state == ROW_QUEUED) {
+            if (b->sessions.is_switching_view) {
+                if (!idmap_get(&b->sessions.postponed, c->id))
+                    idmap_put(&b->sessions.postponed, c->id, c);
+                break;
+            }
             if (quotas_hold_request(b, c, row->header.api_key))
                 break;
             row_begin(b, row);
@@ -302,12 +308,10 @@ static void conn_resume_polls(struct broker *b)
     idmap_free(&polls);
 }
 
-void conn_view_moved(struct broker *b)
+static void conn_turn_away_all(struct broker *b)
 {
     size_t at = 0, n = 0;
     struct conn *c;
-    login_view_moved(b);
-    conn_resume_polls(b);
     if (b->view->restore != RESTORE_ALONE && b->view->hold.cluster != HOLD_ALL)
         return;
     while ((c = idmap_next(&b->sessions.conns, &at)))
@@ -315,6 +319,23 @@ void conn_view_moved(struct broker *b)
     if (n)
         log_event(LOG_INFO, "broker", "clients are sent away while a backup is restored",
                   LOG_I("connections", n));
+}
+
+void conn_view_moves(struct broker *b)
+{
+    b->sessions.is_switching_view = true;
+}
+
+void conn_view_moved(struct broker *b)
+{
+    size_t at = 0;
+    login_view_moved(b);
+    conn_resume_polls(b);
+    conn_turn_away_all(b);
+    b->sessions.is_switching_view = false;
+    for (struct conn *c; (c = idmap_next(&b->sessions.postponed, &at));)
+        conn_pump(b, c);
+    idmap_free(&b->sessions.postponed);
 }
 
 void conn_open(struct broker *b, const struct event *ev)

@@ -158,6 +158,8 @@ struct handler {
 void conn_open(struct broker *b, const struct event *ev);
 /* The connection's listener; NULL for the first listener and for connections of nodes. */
 const struct broker_listener *conn_listener(const struct broker *b, const struct conn *c);
+/* No request begins until conn_view_moved, because some topics still belong to the old view. */
+void conn_view_moves(struct broker *b);
 void conn_view_moved(struct broker *b); /* may disconnect or readmit clients */
 void conn_gone(struct broker *b, uint64_t id);
 void conn_request(struct broker *b, uint64_t id, struct buf *frame);

@@ -85,6 +85,8 @@ struct sessions {
 
     /* For the handlers in node/kafka. */
     struct idmap view_polls; /* request rows that are resumed with the next view, by ID */
+    bool is_switching_view;  /* from conn_view_moves to conn_view_moved */
+    struct idmap postponed;  /* connections whose next request begins after that, by ID */
     struct txn_ids ids;
     struct request_row *ids_first, *ids_last; /* InitProducerId requests that wait for a block */
     struct unknown_topic unknown[BROKER_UNKNOWN_TOPICS];

@@ -445,6 +445,40 @@ static void test_a_job_of_an_older_view_is_not_sent(void **state)
     assert_true(overtaken > SEEDS);
 }
 
+/* Removing "t2" fails the write, and so gives the Fetch its turn while "t" has its old state. The
+ * seed decides which topic is removed first. */
+static void test_a_fetch_does_not_begin_between_two_views(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        struct world *w = open_with((struct world_options){.seed = seed, .sync_us = 200000}, EMAIL);
+        struct consumer *k = consumer_new(w, world_connect(w));
+        struct client_producer none = CLIENT_PRODUCER_NONE;
+        struct bytes batch = {0};
+        world_apply(w, "[{\"kind\":\"Topic\",\"name\":\"t2\",\"team\":\"a\",\"value\":"
+                       "{\"format\":\"bytes\"}},{\"kind\":\"Producer\",\"name\":\"p2\",\"team\":"
+                       "\"a\",\"topics\":[\"t2\"],\"principals\":[\"anonymous\"]}]");
+        append(w, 0, 0, "xx");
+        assert_int_equal(fetch_from(k, 0).records, 2);
+        client_batch(w, &none, &(struct client_record){.value = SLICE_LIT("x")}, 1, &batch);
+        client_send_batch(w, k->c, "t2", 0, bytes_slice(&batch), -1, 9);
+        k->partition->fetch_offset = 0;
+        send_fetch(k);
+        world_run_ms(w, 10);
+        assert_int_equal(broker_conn_pending(world_broker(w), k->c), 2);
+
+        struct slice accepted = SLICE_LIT("loses-records");
+        struct request *r = request_new(REQUEST_APPLY);
+        r->apply = (struct request_apply){.prune = true, .prune_scope = SLICE_LIT("t")};
+        r->accept = (struct name_list){&accepted, 1};
+        succeed(w, r);
+        assert_int_not_equal(client_outcome(world_receive(w, k->c)).error, 0);
+        assert_int_equal(receive(k)->error_code, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
+        bytes_free(&batch);
+        world_free(w);
+    }
+}
+
 /* The log is not rewritten while the transaction is open. */
 static void test_erased_records_go_before_the_rewrite(void **state)
 {
@@ -725,6 +759,7 @@ int main(void)
         cmocka_unit_test(test_many_readers_take_turns),
         cmocka_unit_test(test_a_waiting_fetch_follows_the_view),
         cmocka_unit_test(test_a_job_of_an_older_view_is_not_sent),
+        cmocka_unit_test(test_a_fetch_does_not_begin_between_two_views),
         cmocka_unit_test(test_erased_records_go_before_the_rewrite),
         cmocka_unit_test(test_aborted_records_stay_aborted),
         cmocka_unit_test(test_a_queue_gives_up_withheld_records),
