@@ -30,6 +30,17 @@ static void put_length(struct writer *w, size_t width, int64_t n)
         bytes_add_be32(w->out, (uint32_t)n);
 }
 
+/* An error message may repeat a client's string, which can have the greatest length itself. */
+static struct slice cut_if_message(const struct wire_field *f, struct slice s)
+{
+    if (!strstr(f->name, "error_message"))
+        return s;
+    s.n = STRING_MAX_BYTES;
+    while (s.n > 0 && (s.p[s.n] & 0xc0) == 0x80) /* not within a character */
+        s.n--;
+    return s;
+}
+
 static int encode_slice(struct writer *w, const struct wire_field *f, bool nullable,
                         const uint8_t *in)
 {
@@ -40,6 +51,8 @@ static int encode_slice(struct writer *w, const struct wire_field *f, bool nulla
         put_length(w, width, -1);
         return 0;
     }
+    if (width == 2 && s.n > STRING_MAX_BYTES)
+        s = cut_if_message(f, s);
     if (s.n > (width == 2 ? STRING_MAX_BYTES : INT32_MAX))
         return ERR_LIMIT;
     put_length(w, width, (int64_t)s.n);

@@ -12,7 +12,7 @@ bool connect_prepares_dead_letters(const struct request_row *row)
 bool connect_would_lose_dead_letters(const struct broker *b, const struct request_row *row,
                                      struct slice name)
 {
-    if (!connect_prepares_dead_letters(row))
+    if (!connect_prepares_dead_letters(row) || !topic_name_valid(name))
         return false;
     const struct topic_row *t = topic_by_name(b, name);
     return t ? t->closed : view_new_topic_would_wait(b->view, name);

@@ -62,6 +62,7 @@ def test_a_sink_does_not_start_without_a_place_for_dead_letters() -> None:
         for name in ("app.new", "app.existing"):
             assert b"set errors.deadletterqueue.topic.name to TOPIC.dead.GROUP" in prepare(name)
         assert n.http("GET", "/v1/topics/app.new")[0] == 404
+        assert b"errors.deadletterqueue" not in prepare("app.".ljust(32767, "x")), "not a topic name"
         node.wait(lambda: "app.new" in writ(n, "status").stdout)
         assert prepare("app.free").endswith(b"\0\0\xff\xff") and prepare("app.free") == b""
         apply(n, {"kind": "Topic", "name": "app.existing", "team": "data", "value": {"format": "bytes"}})

@@ -353,6 +353,23 @@ static void long_strings_are_refused(void **state)
     bytes_free(&out);
 }
 
+static void long_error_messages_are_cut(void **state)
+{
+    (void)state;
+    struct bytes text = {0}, out = {0}, expected = {0};
+    for (int i = 0; i < 20000; i++)
+        bytes_add_str(&text, "\xc3\xa9");
+    struct wire_describe_cluster_response r = wire_describe_cluster_response_default;
+    r.error_message = bytes_slice(&text);
+    assert_int_equal(wire_encode_response(WIRE_DESCRIBE_CLUSTER, 0, &r, &out), 0);
+    r.error_message.n = 32766; /* not within a character */
+    assert_int_equal(wire_encode_response(WIRE_DESCRIBE_CLUSTER, 0, &r, &expected), 0);
+    assert_true(slice_eq(bytes_slice(&out), bytes_slice(&expected)));
+    bytes_free(&text);
+    bytes_free(&out);
+    bytes_free(&expected);
+}
+
 static void fetch_response(struct wire_fetch_response *r, struct wire_fetch_response_topic *t,
                            struct wire_fetch_response_partition p[3])
 {
@@ -535,6 +552,7 @@ int main(void)
         cmocka_unit_test(counts_are_checked_before_memory),
         cmocka_unit_test(unknown_versions_are_refused),
         cmocka_unit_test(long_strings_are_refused),
+        cmocka_unit_test(long_error_messages_are_cut),
         cmocka_unit_test(records_can_be_cut_out),
         cmocka_unit_test(headers_go_both_ways),
         cmocka_unit_test(bad_headers_are_refused),
