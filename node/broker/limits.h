@@ -53,6 +53,8 @@ enum {
     BROKER_REFUSALS_AUDITED = 20, /* things of one request that the audit log names */
     /* Topics described by one DescribeConfigs, in a cluster that has so many: 50 to 75 ms. */
     BROKER_DESCRIBE_CONFIGS_MAX = 10000,
+    /* Memory for a response in which each item of the request can produce a long list. */
+    BROKER_LISTED_BYTES = 64 << 20,
     /* Partitions that one topic may have. */
     BROKER_DEFAULT_REPLICAS_MAX = 3,
     BROKER_TOPIC_PARTITIONS_MAX = 1000, /* as the catalogue's and the policies' */
@@ -166,10 +168,9 @@ enum {
     BROKER_TXN_ASK_MS = 1000,
     BROKER_TXN_ASK_AGAIN_MS = 100,
     BROKER_TXN_ASK_SOON_MS = 2,
-    BROKER_TXN_POSTS_MAX = 2000,        /* in one frame */
-    BROKER_TXN_PATTERN_WORK = 1 << 19,  /* of a pattern in ListTransactions: group/pattern.h */
-    BROKER_TXN_ABORTS_MAX = 100,        /* partitions in an operator's WriteTxnMarkers */
-    BROKER_TXN_LISTED_BYTES = 64 << 20, /* of an answer that describes producers or transactions */
+    BROKER_TXN_POSTS_MAX = 2000,           /* in one frame */
+    BROKER_TXN_PATTERN_WORK = 1 << 19,     /* of a pattern in ListTransactions: group/pattern.h */
+    BROKER_TXN_ABORTS_MAX = 100,           /* partitions in an operator's WriteTxnMarkers */
     BROKER_CLEAN_MEMORY_BYTES = 128 << 20, /* for the keys of a round of compaction */
     BROKER_CLEAN_STEP_BYTES = 4 << 20,     /* read by it between two looks of the broker */
     BROKER_CLEAN_TELL_BYTES = 16 << 20,    /* a round that has read so much is worth a line */

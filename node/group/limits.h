@@ -23,6 +23,7 @@ enum {
     GROUP_SPLIT_MAX_BYTES = 256 << 20, /* up to this size */
     GROUP_TOPIC_MAX_BYTES = 249,       /* of a topic's name, as in Kafka */
     GROUP_ITEMS_MAX = 100000,          /* partitions in one commit */
+    GROUP_FETCH_MAX_BYTES = 64 << 20,  /* of a response that repeats offsets */
     GROUP_PENDING_MEMBERS_MAX = 10000, /* ids given out (KIP-394) and not used yet, of one group */
     GROUP_REWRITE_STEP_BYTES = 64 << 10, /* of one batch while a rewrite goes on */
     GROUP_STEP_ROWS = 4096,              /* rows looked at in one step of a rewrite, or of expiry */

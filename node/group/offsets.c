@@ -185,6 +185,29 @@ static void fetch_partition(const struct offset_row *row, int32_t partition, str
         p->metadata = arena_copy(a, row->committed.metadata);
 }
 
+static size_t metadata_bytes(const struct offset_row *row)
+{
+    return row && row->has_committed ? row->committed.metadata.n : 0;
+}
+
+/* A request can name a partition again and again, and each time gets its metadata. One without
+ * repetitions is never too large, because it asks for no more than the group has. */
+static bool fetch_is_too_large(const struct group *g,
+                               const struct wire_offset_fetch_request_group *req, size_t used_bytes)
+{
+    size_t asked_bytes = 0, stored_bytes = 0;
+    for (int32_t i = 0; i < req->topics_n; i++) {
+        const struct wire_offset_fetch_request_group_topic *t = &req->topics[i];
+        for (int32_t k = 0; k < t->partition_indexes_n; k++)
+            asked_bytes += metadata_bytes(row_find(g, t->name, t->partition_indexes[k]));
+    }
+    if (used_bytes + asked_bytes <= GROUP_FETCH_MAX_BYTES)
+        return false;
+    for (const struct offset_row *row = g->first_row; row; row = row->next)
+        stored_bytes += metadata_bytes(row);
+    return asked_bytes > stored_bytes;
+}
+
 static void fetch_named(const struct group *g, const struct wire_offset_fetch_request_group *req,
                         struct arena *a, struct wire_offset_fetch_response_group *resp)
 {
@@ -242,7 +265,9 @@ void group_offset_fetch(const struct group_shard *s,
     const struct group *g = group_find(s, req->group_id);
     *resp = wire_offset_fetch_response_group_default;
     resp->group_id = req->group_id;
-    if (req->topics_n >= 0)
+    if (g && fetch_is_too_large(g, req, a->used_bytes))
+        resp->error_code = WIRE_E_INVALID_REQUEST;
+    else if (req->topics_n >= 0)
         fetch_named(g, req, a, resp);
     else if (g)
         fetch_all(g, a, resp);

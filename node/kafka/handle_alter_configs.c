@@ -220,20 +220,19 @@ static bool list_has(struct slice list, struct slice word)
     return false;
 }
 
-static struct slice list_add(struct arena *a, struct slice list, struct slice word)
-{
-    return slice_str(
-        arena_printf(a, "%.*s%s%.*s", SLICE_FMT(list), list.n ? "," : "", SLICE_FMT(word)));
-}
-
 /* The list `now` with the words of `change` (APPEND), or without them. */
 static struct slice list_change(struct arena *a, struct slice now, struct slice change, bool append)
 {
     struct slice from = append ? change : now, other = append ? now : change;
-    struct slice out = append ? now : SLICE_LIT(""), word;
+    struct bytes list = {0};
+    struct slice word;
+    if (append)
+        bytes_add_slice(&list, now);
     for (size_t at = 0; list_next(from, &at, &word);)
         if (word.n && !list_has(other, word))
-            out = list_add(a, out, word);
+            bytes_printf(&list, "%s%.*s", list.n ? "," : "", SLICE_FMT(word));
+    struct slice out = slice_str(arena_strdup(a, bytes_slice(&list)));
+    bytes_free(&list);
     return out;
 }
 

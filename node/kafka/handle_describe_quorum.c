@@ -60,6 +60,10 @@ static void quorum_answer(struct broker *b, struct request_row *row, int16_t err
                 o->error_code = WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
                 continue;
             }
+            if (row->arena.used_bytes > BROKER_LISTED_BYTES) {
+                o->error_code = WIRE_E_INVALID_REQUEST;
+                continue;
+            }
             o->leader_id = (int32_t)number(doc, 0, "leader");
             o->leader_epoch = (int32_t)number(doc, 0, "term");
             o->high_watermark = number(doc, 0, "committed");

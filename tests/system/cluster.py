@@ -13,6 +13,7 @@ import time
 
 from suites import suite
 from support.ports import free_address, free_ports
+from support.raw_client import Client
 
 from node import BINARY, Node, main, wait
 
@@ -689,6 +690,15 @@ def test_quorum_is_told_by_every_node(c):
         leader, voters = describe_quorum(n["kafka"])
         assert leader == c.status["controller"], (leader, c.status["controller"])
         assert set(voters) == {1, 2, 3} and voters[leader] == max(voters.values()), voters
+
+
+def test_quorum_is_not_repeated_without_limit():
+    topic, times = b"__cluster_metadata", 1 << 18
+    count = bytes([0x81, 0x80, 0x10])  # times + 1
+    with Node() as n, Client(n) as client:
+        response = client.send(55, 0, b"\0\2" + bytes([len(topic) + 1]) + topic + count + bytes(5 * times) + b"\0\0")
+    assert struct.unpack_from(">ih", response, response.index(topic) + len(topic) + len(count)) == (0, 0)
+    assert response[-27:-21] == struct.pack(">ih", 0, 42), "the last one has INVALID_REQUEST and no members"
 
 
 def test_commands_in_any_state(c):

@@ -323,6 +323,11 @@ static void delete_one(struct broker *b, struct request_row *row,
         o->error_message = slice_str(no_filter);
         return;
     }
+    if (row->arena.used_bytes > BROKER_LISTED_BYTES) {
+        o->error_code = WIRE_E_INVALID_REQUEST;
+        o->error_message = SLICE_LIT("the response would be too large: send fewer filters");
+        return;
+    }
     search(b, row, &s);
     o->matching_acls = arena_alloc(&row->arena, (s.n + 1) * sizeof *o->matching_acls);
     for (size_t i = 0; i < s.n; i++)

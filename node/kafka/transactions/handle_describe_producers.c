@@ -55,7 +55,7 @@ static void describe_partition(const struct broker *b, struct request_row *row, 
     size_t n = txn_producers_count(p->producers);
     if (p->outcomes)
         txn_outcomes_each_open(p->outcomes, count_open, &n);
-    if (row->arena.used_bytes + n * sizeof *out->active_producers > BROKER_TXN_LISTED_BYTES) {
+    if (row->arena.used_bytes + n * sizeof *out->active_producers > BROKER_LISTED_BYTES) {
         out->error_code = WIRE_E_INVALID_REQUEST;
         out->error_message = SLICE_LIT("the response would be too large: request fewer partitions");
         return;

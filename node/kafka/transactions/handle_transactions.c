@@ -42,7 +42,7 @@ static int16_t describe_one(struct broker *b, struct request_row *row,
         return WIRE_E_TRANSACTIONAL_ID_NOT_FOUND;
     if ((error = transactions_find(b, o->transactional_id, &c)))
         return error;
-    if (row->arena.used_bytes > BROKER_TXN_LISTED_BYTES)
+    if (row->arena.used_bytes > BROKER_LISTED_BYTES)
         return WIRE_E_INVALID_REQUEST;
     if (!txn_describe(c->transactions, o->transactional_id, &row->arena, &f, &partition, &n))
         return WIRE_E_TRANSACTIONAL_ID_NOT_FOUND;
