@@ -297,8 +297,10 @@ static void put_difference(struct plan *p, struct json_writer *w, const struct j
 static void put_fields(struct plan *p, struct json_writer *w, struct slice name, struct slice list,
                        bool is_readable)
 {
+    /* A value is one level deeper in the list than in its document. */
+    static const struct json_limits limits = {.max_depth = JSON_DEPTH_DEFAULT + 1};
     struct json_doc doc = {0};
-    int rc = json_parse(&doc, list, NULL, NULL);
+    int rc = json_parse(&doc, list, &limits, NULL);
     ASSERT(rc == 0);
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
         json_begin_object(w);

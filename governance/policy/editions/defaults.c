@@ -117,13 +117,36 @@ static void add_default(struct parse *p, struct defaults *to, const char *path, 
     bytes_free(&text);
 }
 
+static void check_as_contract(struct parse *p, uint32_t node)
+{
+    struct contract scratch = {0};
+    parse_some_fields(p, field_table_of(DOCUMENT_TOPIC), &scratch, node, "/defaults");
+}
+
+/* Every node must be able to read the stored form, in which 1e20 takes 21 bytes. */
+static void check_canonical_form(const struct parse *p, uint32_t node)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    struct parse stored = *p;
+    stored.doc = &doc;
+    json_canonical(p->doc, node, &text);
+    if (json_parse(&doc, bytes_slice(&text), &limits, NULL) == 0)
+        check_as_contract(&stored, 0);
+    else
+        parse_invalid(&stored, "/defaults", doc.error);
+    json_free(&doc);
+    bytes_free(&text);
+}
+
 void defaults_read(struct parse *p, uint32_t node, struct policy *policy)
 {
     struct defaults *to = &policy->defaults;
-    struct contract scratch = {0};
     if (json_type(p->doc, node) != JSON_OBJECT)
         return;
-    parse_some_fields(p, field_table_of(DOCUMENT_TOPIC), &scratch, node, "/defaults");
+    check_as_contract(p, node);
+    if (!p->errors->n)
+        check_canonical_form(p, node);
     to->paths.item = arena_zalloc(p->arena, POLICY_DEFAULTS_MAX, sizeof *to->paths.item);
     to->values.item = arena_zalloc(p->arena, POLICY_DEFAULTS_MAX, sizeof *to->values.item);
     for (uint32_t i = json_first(p->doc, node); i != JSON_NONE && !p->errors->n;

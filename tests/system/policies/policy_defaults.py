@@ -101,5 +101,31 @@ def test_adoption_prefers_the_creators_settings():
         assert got == [("compact", "append", "1KiB", "string", "1h"), ("delete", "create", "1MiB", "avro", None)], got
 
 
+def test_defaults_are_validated_as_they_are_stored():
+    def example_of(count):  # 1e20 is stored with 21 digits
+        return '{"prefix": "p.", "defaults": {"key": {"examples": [[%s]]}}}' % ",".join(["1e20"] * count)
+
+    with node.Node(*GOVERNED) as n:
+        error = n.change("PUT", "/v1/policies/p", example_of(200), (422,))["errors"][0]
+        assert error["pointer"] == "/defaults/key/examples/0" and "4401 bytes" in error["detail"], error
+        assert n.change("PUT", "/v1/policies/p", example_of(100), (201,))["document"]["defaults"]["key"]["examples"] == [[1e20] * 100]
+
+
+def test_most_deeply_nested_defaults_can_be_changed():
+    def nested(depth):
+        return json.loads("[" * depth + "]" * depth)
+
+    deep = {"value": {"schema": nested(61)}}
+    contract = {"team": "data", "description": "stated", "value": {"format": "bytes"}}
+    with node.Node(*GOVERNED) as n:
+        run(n, "apply", TEAM)
+        n.change("PUT", "/v1/policies/p", {"prefix": "p."}, (201,))
+        assert n.change("PUT", "/v1/policies/p", {"prefix": "p.", "defaults": deep})["document"]["defaults"] == deep
+        assert "/defaults" in run(n, "apply", {"kind": "Policy", "name": "p", "prefix": "p."})
+        n.change("PUT", "/v1/topics/t", contract, (201,))
+        n.change("PUT", "/v1/topics/t", {**contract, "policy_defaults": {"description": nested(62)}})
+        assert document(n, "t")["policy_defaults"] == {"description": nested(62)}
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])
