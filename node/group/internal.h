@@ -558,6 +558,8 @@ void write_group_again(struct group *g);
  * called exactly once, in write order, when the record is committed or times out, unless the
  * shard has resigned. */
 bool write_group(struct group *g, bool told);
+/* For a caller that has checked the record's size and the room for it before changing the group. */
+void write_admitted_group(struct group *g);
 /* Sends a reply when everything written so far is committed. */
 void write_await(struct group_shard *s, const struct group_call *call);
 void write_await_late(struct group_shard *s, const struct group_call *call,

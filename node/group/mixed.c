@@ -194,14 +194,16 @@ bool mixed_downgrade(struct group *g)
         if (m->modern->epoch != g->generation || m->modern->syncs || !m->modern->fits ||
             m->modern->seq > g->shard->store->committed_seq)
             return false;
+    uint64_t most_bytes = g->modern->record_bytes + RECORD_SLACK_BYTES;
+    if (most_bytes > GROUP_RECORD_MAX_BYTES && !group_has_room(g->shard, most_bytes))
+        return false;
     for (struct member *m = g->first; m; m = m->next) {
         arena_reset(&g->shard->arena);
         member_assign(m, ownership_as_classic(m, &g->shard->arena));
     }
     modern_end(g);
     g->protocol = slice_own(protocol_select(g));
-    bool written = write_group(g, false); /* this record supersedes the members' own */
-    ASSERT(written);
+    write_admitted_group(g); /* this record supersedes the members' own */
     for (const struct member *m = g->first; m; m = m->next)
         modern_write_member_gone(m);
     consumed_read_wanted(g);

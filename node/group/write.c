@@ -304,15 +304,36 @@ static bool large_record_fits(const struct group *g, size_t record_n)
            write_has_room(s->store, GROUP_RECORD_MAX_BYTES, GROUP_PENDING_MAX_BYTES);
 }
 
-bool write_group(struct group *g, bool told)
+/* Into the store's key and value. */
+static bool encode_group(const struct group *g)
 {
-    struct group_shard *s = g->shard;
-    struct store *st = s->store;
+    struct store *st = g->shard->store;
     struct wire_group_metadata_value v = wire_group_metadata_value_default;
     arena_reset(&st->arena);
     members_encode(g, &st->arena, &v);
     record_group_key(&st->key, g->id);
-    if (record_group_value(&st->value, &v) != 0)
+    return record_group_value(&st->value, &v) == 0;
+}
+
+static void write_encoded_group(struct group *g)
+{
+    struct store *st = g->shard->store;
+    size_t n = write_group_record(g, bytes_slice(&st->value));
+    group_set_record(g, bytes_slice(&st->value), n, st->next_seq - 1);
+}
+
+void write_admitted_group(struct group *g)
+{
+    bool is_encoded = encode_group(g);
+    ASSERT(is_encoded);
+    write_encoded_group(g);
+}
+
+bool write_group(struct group *g, bool told)
+{
+    struct group_shard *s = g->shard;
+    struct store *st = s->store;
+    if (!encode_group(g))
         return false;
     size_t n = record_bytes(st->key.n, st->value.n);
     /* Without members in it, it is small, and goes with a member that comes or goes. */
@@ -320,8 +341,7 @@ bool write_group(struct group *g, bool told)
     if (n > GROUP_RECORD_MAX_BYTES ? !large_record_fits(g, n)
                                    : !is_small && !write_has_room(st, n, GROUP_PENDING_MAX_BYTES))
         return false;
-    n = write_group_record(g, bytes_slice(&st->value));
-    group_set_record(g, bytes_slice(&st->value), n, st->next_seq - 1);
+    write_encoded_group(g);
     if (told) {
         g->pending_n++;
         wait_push(s, (struct write_wait){.group = g, .generation = g->generation});

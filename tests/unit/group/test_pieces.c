@@ -217,6 +217,77 @@ static void test_a_large_subscription_of_the_consumer_protocol(void **state)
     close_fixture(&f);
 }
 
+static void beat_as_modern(struct fixture *f, int32_t epoch)
+{
+    struct wire_consumer_group_heartbeat_request req =
+        wire_consumer_group_heartbeat_request_default;
+    struct wire_consumer_group_heartbeat_response response;
+    req.group_id = SLICE_LIT("g");
+    req.member_id = SLICE_LIT("m");
+    req.member_epoch = epoch;
+    req.rebalance_timeout_ms = 60000;
+    req.topic_partitions_n = req.subscribed_topic_names_n = 0;
+    group_consumer_heartbeat(f->s, &(struct group_call){.version = 1}, &req, NOW_MS, &f->arena,
+                             &response, &f->out);
+    settle(f);
+    assert_int_equal(response.error_code, 0);
+}
+
+/* Joins and syncs with a subscription to no topic, which has this much user data. */
+static void enter_as_classic(struct fixture *f, struct slice member_id, size_t user_bytes)
+{
+    struct bytes subscription = {0};
+    bytes_add_be16(&subscription, 0);
+    bytes_add_be32(&subscription, 0);
+    bytes_add_be32(&subscription, (uint32_t)user_bytes);
+    bytes_add_slice(&subscription, filled(f, user_bytes, 0));
+    struct wire_join_group_request_protocol p = {SLICE_LIT("range"), bytes_slice(&subscription)};
+    struct wire_join_group_request join = wire_join_group_request_default;
+    join.group_id = SLICE_LIT("g");
+    join.member_id = member_id;
+    join.session_timeout_ms = join.rebalance_timeout_ms = 60000;
+    join.protocol_type = SLICE_LIT("consumer");
+    join.protocols = &p;
+    join.protocols_n = 1;
+    group_join(f->s, &(struct group_call){.version = 3}, &join, NOW_MS + 20, &f->out);
+    settle(f);
+    const struct member *m = group_find(f->s, join.group_id)->last;
+    struct wire_sync_group_request sync = wire_sync_group_request_default;
+    sync.group_id = join.group_id;
+    sync.member_id = m->id;
+    sync.generation_id = m->modern->epoch;
+    group_sync(f->s, &(struct group_call){.version = 3}, &sync, NOW_MS + 20, &f->out);
+    settle(f);
+    bytes_free(&subscription);
+}
+
+static void test_a_large_group_becomes_classic_only_if_memory_allows(void **state)
+{
+    enum { MEMORY_BYTES = 16 << 20, USER_BYTES = 2 << 20, LEAVES = -1 };
+    (void)state;
+    struct fixture f;
+    open_fixture(&f, MEMORY_BYTES);
+    beat_as_modern(&f, 0);
+    enter_as_classic(&f, SLICE_LIT(""), USER_BYTES);
+    beat_as_modern(&f, LEAVES);
+    struct group *g = group_find(f.s, SLICE_LIT("g"));
+    enter_as_classic(&f, g->first->id, USER_BYTES);
+    struct wire_heartbeat_request beat = wire_heartbeat_request_default;
+    beat.group_id = g->id;
+    beat.member_id = g->first->id;
+    beat.generation_id = g->generation;
+
+    group_account(g, 2 * MEMORY_BYTES); /* as if other groups had grown */
+    assert_int_equal(group_heartbeat(f.s, &beat, NOW_MS + 20), 0);
+    assert_non_null(g->modern);
+    group_account(g, -2 * MEMORY_BYTES);
+    assert_int_equal(group_heartbeat(f.s, &beat, NOW_MS + 20), WIRE_E_REBALANCE_IN_PROGRESS);
+    assert_null(g->modern);
+    settle(&f);
+    assert_int_equal(members_loaded_from(&f, 0, f.log.end), 1);
+    close_fixture(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +296,7 @@ int main(void)
         cmocka_unit_test(test_the_largest_group_loads_after_rewrites),
         cmocka_unit_test(test_limits),
         cmocka_unit_test(test_a_large_subscription_of_the_consumer_protocol),
+        cmocka_unit_test(test_a_large_group_becomes_classic_only_if_memory_allows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
