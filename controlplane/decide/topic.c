@@ -222,6 +222,11 @@ bool topic_placed_ok(struct plan *p, int32_t from, int32_t to, int32_t replicas,
                  r->topic.assignments_n);
         return false;
     }
+    if (replicas > CATALOGUE_REPLICAS_MAX) {
+        snprintf(why, 160, "%d replicas; a partition can have at most %d", replicas,
+                 CATALOGUE_REPLICAS_MAX);
+        return false;
+    }
     for (int32_t i = 0; i < to - from; i++) {
         const struct request_partition *asked = &r->topic.assignment[i];
         if (asked->partition != from + i) {

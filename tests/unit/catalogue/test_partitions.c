@@ -692,6 +692,22 @@ static void test_placed_by_hand(void **state)
     world_close(&w);
 }
 
+static void test_too_many_replicas_by_hand(void **state)
+{
+    enum { NODES = 70 };
+    struct world w;
+    (void)state;
+    cluster_open(&w, NODES);
+    struct request *r = create_placed(&w, "x", 1, "1");
+    int32_t *id = arena_zalloc(&r->arena, NODES, sizeof *id);
+    for (int32_t i = 0; i < NODES; i++)
+        id[i] = i + 1;
+    r->topic.assignment = &(struct request_partition){.replica = id, .replicas_n = NODES};
+    r->topic.replicas = NODES;
+    cluster_refused(&w, r, ERR_INVALID, "assignment.invalid");
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -709,6 +725,7 @@ int main(void)
         cmocka_unit_test(test_unfit),
         cmocka_unit_test(test_counts),
         cmocka_unit_test(test_placed_by_hand),
+        cmocka_unit_test(test_too_many_replicas_by_hand),
         cmocka_unit_test(test_spread),
         cmocka_unit_test(test_racks),
         cmocka_unit_test(test_too_many),
