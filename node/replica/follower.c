@@ -17,9 +17,9 @@ static struct replica_decision decide_truncation(const struct replica_answer *a,
     bool deleted = a->diverging_epoch < 0 && a->diverging_end <= a->leader_start;
     int64_t own = deleted ? log->end : log->own_end;
     int64_t to = min_i64(min_i64(own, a->diverging_end), log->end);
-    /* Nothing would change: neither records nor an epoch without records goes. The leader's answer
-     * makes no sense, and asking again at once would not end. */
-    if (to == log->end && log->own_epoch == log->last_epoch)
+    /* There is no such offset, or nothing would change: neither records nor an epoch without
+     * records goes. The leader's answer makes no sense, and asking again at once would not end. */
+    if (to < 0 || (to == log->end && log->own_epoch == log->last_epoch))
         return (struct replica_decision){.step = REPLICA_WAIT};
     /* What the leader does not keep itself is not lost: its epochs are gone with it, so this log
      * may have to step back further than where the two have parted. */

@@ -196,7 +196,8 @@ static void choose_endings(const struct site_checkpoint *c, const struct checkpo
     for (size_t i = 0; i < all->endings_n; i++) {
         const struct checkpoint_item *e = &all->ending[i];
         bool is_open = bsearch(e, open, all->opens_n, sizeof *open, by_place_and_producer) != NULL;
-        if ((is_open || !lists_all) && ending_survives(out, all, e))
+        if (e->producer_id != CHECKPOINT_LOG_START && (is_open || !lists_all) &&
+            ending_survives(out, all, e))
             list[n++] = *e;
     }
     for (size_t i = 0; i < all->endings_n; i++) /* last, because a long list is cut off */

@@ -146,6 +146,21 @@ static void test_log_starts_are_listed_without_work_for_their_partitions(void **
     arena_free(&a);
 }
 
+/* The list has room for each reported item once. */
+static void test_log_start_is_not_also_listed_as_a_commit(void **state)
+{
+    const struct checkpoint_item start = {place_of(1), CHECKPOINT_LOG_START, 0, 46, 0};
+    const struct checkpoint_producer faulty = {.id = CHECKPOINT_LOG_START, .whole = 1};
+    const struct site_checkpoint c = {.state = CHECKPOINT_AWAITED};
+    struct checkpoint_report all = {
+        .producer = &faulty, .producers_n = 1, .ending = &start, .endings_n = 1};
+    struct arena a;
+    (void)state;
+    arena_init(&a, 0);
+    assert_int_equal(survivors_decide(&c, &all, false, &a).endings_n, 1);
+    arena_free(&a);
+}
+
 static void test_commits_survive_with_offsets_that_cannot_be_taken_back(void **state)
 {
     const struct checkpoint_producer last = {.id = 1, .whole = 4};
@@ -172,6 +187,7 @@ int main(void)
         cmocka_unit_test(test_what_readers_have_seen_survives),
         cmocka_unit_test(test_a_commit_with_a_marker_is_finished),
         cmocka_unit_test(test_log_starts_are_listed_without_work_for_their_partitions),
+        cmocka_unit_test(test_log_start_is_not_also_listed_as_a_commit),
         cmocka_unit_test(test_commits_survive_with_offsets_that_cannot_be_taken_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -115,6 +115,7 @@ static void test_senseless_divergence(void **state)
     assert_int_equal(diverging(4, 50, log_with(4, 50)).step, REPLICA_WAIT);
     assert_int_equal(diverging(4, 90, log_with(4, 50)).step, REPLICA_WAIT);
     assert_int_equal(diverging(9, 90, log_with(4, 50)).step, REPLICA_WAIT);
+    assert_int_equal(diverging(4, -1, log_with(4, 50)).step, REPLICA_WAIT);
 }
 
 /* Never by the own high watermark; when it goes below, that is said. */
