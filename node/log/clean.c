@@ -138,7 +138,7 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
             need.end = need.keys_end = g[1].base;
         }
     }
-    int64_t age_ms = from < p->end.offset ? time_ms - dirty->created_ms : 0;
+    int64_t age_ms = from < p->end.offset ? max_i64(time_ms - dirty->created_ms, 0) : 0;
     need.late_ms = max_i64(age_ms - max_i64(rules->max_lag_ms, rules->min_lag_ms), 0);
     if (need.dirty_bytes) {
         /* A round is due if one was requested or left unfinished, if enough bytes are dirty, or if

@@ -122,7 +122,7 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
         o->timed = !plog_time_at(s, p, from, &o->first_ms, NULL);
         o->again_ms = o->timed ? 0 : now_ms + LOG_OVERDUE_AGAIN_MS;
     }
-    if (!o->timed || o->first_ms < 0) {
+    if (!o->timed || o->first_ms < 0 || o->first_ms > time_ms) {
         return;
     }
     /* No record gets this old in a segment that was sized for the current limit. */

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 enum { PURSES_SWEPT_FROM = 1024 };
 
@@ -305,5 +306,6 @@ uint64_t quota_most(const struct quota_payer *payer, enum quota_kind kind)
     const struct quota_purse *p = payer->purse[kind], *team = payer->team[kind];
     if (!p || (team && team->rate < p->rate))
         p = team;
-    return p ? (uint64_t)p->rate * (QUOTA_BURST_MS / 1000) : UINT64_MAX;
+    const int64_t burst_s = QUOTA_BURST_MS / 1000;
+    return p ? (uint64_t)(min_i64(p->rate, INT64_MAX / burst_s) * burst_s) : UINT64_MAX;
 }

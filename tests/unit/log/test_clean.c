@@ -106,6 +106,16 @@ static void test_ratio_and_lags(void **state)
     model_free(m);
 }
 
+static void test_not_late_when_the_clock_was_set_back(void **state)
+{
+    (void)state;
+    struct model *m = model_new(3);
+    m->rules.max_lag_ms = INT64_MAX;
+    write_keys(m, 1, 101, false);
+    assert_int_equal(plog_clean_need(m->p, &m->rules, m->fx.now_ms - 3600000).late_ms, 0);
+    model_free(m);
+}
+
 static void test_keys_that_do_not_fit_take_several_rounds(void **state)
 {
     (void)state;
@@ -285,6 +295,7 @@ int main(void)
         cmocka_unit_test(test_the_newest_stays),
         cmocka_unit_test(test_tombstones_stay_for_their_time),
         cmocka_unit_test(test_ratio_and_lags),
+        cmocka_unit_test(test_not_late_when_the_clock_was_set_back),
         cmocka_unit_test(test_keys_that_do_not_fit_take_several_rounds),
         cmocka_unit_test(test_what_needs_no_change_is_not_written),
         cmocka_unit_test(test_transactions),

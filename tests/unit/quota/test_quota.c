@@ -54,7 +54,10 @@ static void test_most_exact_rule(void **state)
         assert_int_equal(rate_of(q, "web", "w1"), n - i);
         assert_int_equal(quota_is_empty(q), i == n);
     }
-    quota_set_rules(q, rules, 1, NOW_MS); /* of another kind, or another name: none */
+    struct quota_rule huge = rule("web", "", QUOTA_PRODUCE, (int64_t)(UINT64_MAX / 10 + 1));
+    quota_set_rules(q, &huge, 1, NOW_MS);
+    assert_true(rate_of(q, "web", "w1") > UINT32_MAX); /* its burst has more than 64 bits */
+    quota_set_rules(q, rules, 1, NOW_MS);              /* of another kind, or another name: none */
     struct quota_payer p = payer(q, "web", "w1", NOW_MS);
     assert_true(quota_most(&p, QUOTA_FETCH) == UINT64_MAX);
     quota_leave(&p);
