@@ -1,6 +1,7 @@
 /* Rejected changes and logins, buffered here and written by the ledger thread. */
 #include "auditstore/refusals.h"
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
@@ -160,13 +161,14 @@ static bool same(const struct waiting *a, const struct waiting *b)
 /* Finds or adds the buffered entry in which w is counted. */
 static struct waiting *place_of(struct refusals *r, struct waiting *w)
 {
-    if (r->n == REFUSALS_WAITING_MAX - 1)
+    if (r->n >= REFUSALS_WAITING_MAX - 1) /* the last entry is for all others */
         make_common(w);
     for (size_t i = 0; i < r->n; i++)
         if (same(&r->waiting[i], w))
             return &r->waiting[i];
     if (!r->waiting)
         r->waiting = mem_zalloc(REFUSALS_WAITING_MAX, sizeof *r->waiting);
+    ASSERT(r->n < REFUSALS_WAITING_MAX);
     r->waiting[r->n] = *w;
     return &r->waiting[r->n++];
 }

@@ -2,6 +2,7 @@
  */
 #include "auditstore/ledger.h"
 #include "auditstore/ledger_gaps.h"
+#include "auditstore/refusals.h"
 #include "broker/trace_note.h"
 
 #include <semaphore.h>
@@ -335,9 +336,44 @@ static void test_earlier_topics_of_a_name(void **state)
     ledger_stop(l);
 }
 
+static void find_refusals(void *arg, struct ledger *l)
+{
+    struct ask *a = arg;
+    struct err err;
+    a->rc = refusals_find(ledger_refusals(l), &(struct refusals_query){.after = -1, .limit = 1000},
+                          &a->out, &a->next, &err);
+    a->done = true;
+}
+
+static void test_a_burst_of_refusals_is_merged(void **state)
+{
+    (void)state;
+    struct ledger *l = start(1000, INT64_C(1000000000000000));
+    struct ask a = {0};
+    char target[32];
+    sem_init(&held, 0, 0);
+    sem_init(&released, 0, 0);
+    assert_true(ledger_run(l, hold, NULL));
+    sem_wait(&held);
+    for (int i = 0; i < REFUSALS_WAITING_MAX + 44; i++) {
+        (void)snprintf(target, sizeof target, "Topic/t%d", i);
+        refusals_add(ledger_refusals(l),
+                     &(struct refusal){.time_ms = 1700000000000, .target = slice_str(target)});
+    }
+    assert_true(ledger_run(l, find_refusals, &a));
+    sem_post(&released);
+    while (!a.done)
+        usleep(200);
+    assert_int_equal(count(bytes_slice(&a.out), "Topic/t"), REFUSALS_WAITING_MAX - 1);
+    assert_int_equal(count(bytes_slice(&a.out), "\"times\":45"), 1);
+    bytes_free(&a.out);
+    ledger_stop(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_burst_of_refusals_is_merged, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_find, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_earlier_topics_of_a_name, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_bounds, set_up, tear_down),
