@@ -24,8 +24,11 @@ void timeline_clear(struct timeline *t)
     drop_from(t, 0);
     mem_free((void *)t->item);
     bytes_free(&t->gaps);
-    *t = (struct timeline){
-        .after = t->after, .since_ms = t->since_ms, .until_ms = t->until_ms, .limit = t->limit};
+    *t = (struct timeline){.after = t->after,
+                           .since_ms = t->since_ms,
+                           .until_ms = t->until_ms,
+                           .limit = t->limit,
+                           .caller = t->caller};
 }
 
 static int by_position(const void *a, const void *b)

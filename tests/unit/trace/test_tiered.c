@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "events/record_ids.h"
+#include "policy/access/caller.h"
 #include "tier/ids.h"
 #include "tier/manifest.h"
 #include "trace/tiered.h"
@@ -319,10 +320,21 @@ static void test_a_time_before_1970_is_shown(void **state)
     timeline_clear(&t);
 }
 
+/* A search without a caller ignores masks. */
+static void test_a_repeated_search_keeps_its_caller(void **state)
+{
+    const struct caller caller = {0};
+    struct timeline t = {.caller = &caller};
+    (void)state;
+    timeline_clear(&t);
+    assert_ptr_equal(t.caller, &caller);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_record_is_found_once),
+        cmocka_unit_test(test_a_repeated_search_keeps_its_caller),
         cmocka_unit_test(test_a_time_before_1970_is_shown),
         cmocka_unit_test(test_a_limited_search_can_be_continued),
         cmocka_unit_test(test_only_pieces_with_the_id_are_read),
