@@ -66,7 +66,6 @@ enum {
     CATALOGUE_CREDENTIALS_MAX = 20000,
     CATALOGUE_CREDENTIALS_ASKED_MAX = 1000, /* in one request */
     CATALOGUE_ROW_CELLS_MAX = 20,
-    CATALOGUE_REASON_MAX_BYTES = 1000, /* why a key was revoked */
 };
 
 #endif

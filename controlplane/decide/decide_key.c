@@ -1,5 +1,6 @@
 /* One key more, or one revoked: the producer's document with that change. */
 #include "decide/key_retirement.h"
+#include "policy/limits.h"
 
 static const struct view_document *producer_of(struct plan *p)
 {
@@ -61,9 +62,9 @@ void decide_key_add(struct plan *p)
 void decide_key_revoke(struct plan *p)
 {
     p->action = "key.revoke";
-    if (p->r->key.reason.n > CATALOGUE_REASON_MAX_BYTES) {
+    if (p->r->key.reason.n > POLICY_KEY_REASON_MAX) {
         plan_violation(p, -1, VIOLATION_VALUE_INVALID, "/reason", "longer than %d bytes",
-                       CATALOGUE_REASON_MAX_BYTES);
+                       POLICY_KEY_REASON_MAX);
         return;
     }
     if (retirement_revoke(p))

@@ -13,6 +13,7 @@ enum {
     POLICY_HOST_MAX = 64,             /* an address */
     POLICY_TEXT_MAX = 4000,
     POLICY_TYPE_MAX = 200,
+    POLICY_KEY_REASON_MAX = 1000, /* why a key was revoked */
     POLICY_HEADER_NAME_MAX = 120,
     POLICY_HEADERS_MAX = 32, /* names in headers.required */
     POLICY_LIST_MAX = 200,

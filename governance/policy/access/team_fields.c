@@ -113,7 +113,7 @@ static const struct field key_fields[] = {
      .about = "Set by `writ key revoke`. Revocation is permanent."},
     {"revoked_at", FIELD_TIME, AT(producer_key, revoked_at_ms), .standard = "null",
      .about = "When it was revoked."},
-    {"reason", FIELD_TEXT, AT(producer_key, reason), .most = POLICY_TYPE_MAX, .standard = "",
+    {"reason", FIELD_TEXT, AT(producer_key, reason), .most = POLICY_KEY_REASON_MAX, .standard = "",
      .about = "Why it was revoked."},
 };
 

@@ -163,6 +163,32 @@ static void test_ids_outlive_the_producer(void **state)
     world_close(&w);
 }
 
+static void test_the_longest_reason_can_be_applied_again(void **state)
+{
+    (void)state;
+    struct world w;
+    struct bytes text = {0};
+    char doc[1024];
+    world_open(&w);
+    world_must(&w, "[" TEAM("t") "]", true);
+    world_must(&w, with_key(doc, "k1", 1), true);
+    struct request *r = world_request(&w, REQUEST_KEY_REVOKE);
+    r->name = SLICE_LIT("p");
+    r->key.id = SLICE_LIT("k1");
+    r->key.reason = slice_str(arena_printf(&r->arena, "%01000d", 0));
+    struct result out = world_do(&w, r);
+    assert_int_equal(out.code, ERR_OK);
+    result_free(&out);
+    const struct view *v = catalogue_view(w.a);
+    bytes_add_u8(&text, '[');
+    document_write(view_document_by_name(v, DOCUMENT_PRODUCER, SLICE_LIT("p"))->document, &text);
+    bytes_add_u8(&text, ']');
+    view_unref(v);
+    world_must(&w, bytes_cstr(&text), false);
+    bytes_free(&text);
+    world_close(&w);
+}
+
 static void test_the_last_team_revokes(void **state)
 {
     (void)state;
@@ -277,6 +303,7 @@ int main(void)
         cmocka_unit_test(test_add_and_revoke),
         cmocka_unit_test(test_refused),
         cmocka_unit_test(test_ids_outlive_the_producer),
+        cmocka_unit_test(test_the_longest_reason_can_be_applied_again),
         cmocka_unit_test(test_the_last_team_revokes),
         cmocka_unit_test(test_grants),
         cmocka_unit_test(test_rotation_has_no_end),
