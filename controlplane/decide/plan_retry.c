@@ -197,12 +197,14 @@ void plan_ladders(struct plan *p, int index, const struct contract *k)
 
 bool ladder_is_named(struct plan *p, int index, struct slice name)
 {
-    struct ladder_name l;
-    if (!ladder_name_parse(name, &l))
-        return false;
-    const struct request_document *d = plan_document(p, DOCUMENT_TOPIC, l.topic);
-    if (!view_resolve(p->v, name).hands_back && !(d && d->document->topic.retry.n > 0))
-        return false;
+    struct view_resolved named = view_resolve(p->v, name);
+    struct ladder_name l = named.parent;
+    if (!named.hands_back) { /* but the request may reserve the name */
+        const struct request_document *d =
+            ladder_name_parse(name, &l) ? plan_document(p, DOCUMENT_TOPIC, l.topic) : NULL;
+        if (!d || d->document->topic.retry.n == 0)
+            return false;
+    }
     plan_violation(p, index, VIOLATION_RETRY_TAKEN, "/name",
                    "%.*s is a retry or dead-letter topic of %.*s and cannot have a contract",
                    SLICE_FMT(name), SLICE_FMT(l.topic));

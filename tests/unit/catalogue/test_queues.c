@@ -82,16 +82,34 @@ static void test_delays_against_retention(void **state)
     world_close(&w);
 }
 
-static void ask_for_dead_letters(struct world *w, int group)
+static void ask_for_topic(struct world *w, const char *name)
 {
-    char name[32];
-    (void)snprintf(name, sizeof name, "a.dead.g%d", group);
     struct request *r = world_request(w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, name);
     r->topic.partitions = REQUEST_DEAD_LETTERS_ONLY;
     struct result out = world_do(w, r);
     assert_int_equal(out.code, ERR_OK);
     result_free(&out);
+}
+
+static void ask_for_dead_letters(struct world *w, int group)
+{
+    char name[32];
+    (void)snprintf(name, sizeof name, "a.dead.g%d", group);
+    ask_for_topic(w, name);
+}
+
+static void test_dead_letters_under_a_fallback_name_get_no_contract(void **state)
+{
+    struct world w;
+    (void)state;
+    open_world(&w);
+    world_must(&w, TOPIC(RETRY), true);
+    ask_for_topic(&w, "a.dead.g_x");
+    ask_for_topic(&w, "a.dead.g.x");
+    world_refused(&w, "[" BYTES_TOPIC("a.dead.g--2Ex", ",\"partitions\":2") "]", "retry.taken",
+                  "/documents/0/name");
+    world_close(&w);
 }
 
 static void test_a_queue_gets_its_dead_letter_topic(void **state)
@@ -122,6 +140,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_order),
         cmocka_unit_test(test_a_queue_gets_its_dead_letter_topic),
+        cmocka_unit_test(test_dead_letters_under_a_fallback_name_get_no_contract),
         cmocka_unit_test(test_dead_letters),
         cmocka_unit_test(test_delays_against_retention),
     };
