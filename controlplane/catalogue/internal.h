@@ -392,5 +392,8 @@ void digest_of(struct slice s, uint8_t out[DIGEST_BYTES]);
 struct document *document_of(struct slice text);
 /* Without schema and examples. doc: memory that is used again, the caller's to free. */
 struct document *document_of_cut(struct json_doc *doc, struct slice skeleton);
+/* What those two do, but returns NULL and the errors where they would assert. */
+struct document *document_try_stored(struct json_doc *doc, struct slice text, bool cut,
+                                     struct document_errors *errors);
 
 #endif

@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "catalogue/internal.h"
+#include "policy/plan_code.h"
 
 #include <sodium.h>
 #include <zstd.h>
@@ -235,13 +236,19 @@ bool text_used(struct catalogue *c, struct slice digest)
     return used;
 }
 
+struct document *document_try_stored(struct json_doc *doc, struct slice text, bool cut,
+                                     struct document_errors *errors)
+{
+    if (json_parse(doc, text, NULL, NULL) == 0)
+        return cut ? document_parse_cut(doc, 0, errors) : document_parse(doc, 0, errors);
+    document_errors_add(errors, VIOLATION_VALUE_INVALID, "", "%s", doc->error);
+    return NULL;
+}
+
 static struct document *parse_stored(struct json_doc *doc, struct slice text, bool cut)
 {
     struct document_errors errors = {0};
-    int rc = json_parse(doc, text, NULL, NULL);
-    struct document *d = rc != 0 ? NULL
-                         : cut   ? document_parse_cut(doc, 0, &errors)
-                                 : document_parse(doc, 0, &errors);
+    struct document *d = document_try_stored(doc, text, cut, &errors);
     if (!d && errors.n)
         log_event(LOG_ERROR, "catalogue", "a stored document is not valid",
                   LOG_T("code", errors.item[0].code), LOG_T("pointer", errors.item[0].pointer),

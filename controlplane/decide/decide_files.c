@@ -32,7 +32,8 @@ struct contract_files *contract_files_open(struct plan *p, const struct subject_
     subject_split(s->row.cell[SUBJECT_KEY].b, &context, &f->subject);
     for (size_t i = 1; i < f->n; i++) {
         struct slice name = file_subject(p, f->subject, f->file[i].name);
-        if (!subject_name_ok(SLICE_NULL, name))
+        /* In a schema's row, an empty text means that it was deleted. */
+        if (f->file[i].text.n == 0 || !subject_name_ok(SLICE_NULL, name))
             return NULL; /* the registry then serves a single text */
         f->edit[i] = subject_open(p, SLICE_NULL, name);
     }

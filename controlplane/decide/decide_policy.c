@@ -46,6 +46,7 @@ bool plan_put_document(struct plan *p, const struct document *d)
     struct row row = document_row(d->kind, d->name);
     document_row_updated(&row)->i = p->r->now_ms;
     document_row_text(&row)->b = text;
+    plan_check_stored(p, -1, text, false);
     if (row.table->id == TABLE_DOCUMENT)
         row.cell[DOCUMENT_ROW_UNCHECKED].b = plan_unchecked(p);
     facts_put(&p->facts, &row, old ? old->version : 0);

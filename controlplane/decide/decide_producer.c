@@ -259,6 +259,7 @@ static void put_producer(struct plan *p, const struct document *d, uint64_t expe
     row.cell[PRODUCER_UPDATED].i = p->r->now_ms;
     row.cell[PRODUCER_TEAM].b = d->producer.team;
     row.cell[PRODUCER_DOCUMENT].b = arena_copy(&p->arena, bytes_slice(&text));
+    plan_check_stored(p, -1, bytes_slice(&text), false);
     bytes_free(&text);
     facts_put(&p->facts, &row, expected);
 }

@@ -409,6 +409,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     const struct document *d = rd->document;
     if (!old)
         check_name(p, index, d->name);
+    plan_check_stored(p, index, pre->skeleton, true);
     check_references(p, index, &d->topic);
     check_placement(p, index, &d->topic, old);
     check_policy(p, index, d, pre);

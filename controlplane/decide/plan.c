@@ -142,6 +142,15 @@ void plan_violations(struct plan *p, int index, struct document_errors *errors)
     document_errors_free(errors);
 }
 
+void plan_check_stored(struct plan *p, int index, struct slice text, bool cut)
+{
+    struct json_doc doc = {0};
+    struct document_errors errors = {0};
+    document_free(document_try_stored(&doc, text, cut, &errors));
+    plan_violations(p, index, &errors);
+    json_free(&doc);
+}
+
 void plan_note_accepted(struct plan *p, enum plan_code guard)
 {
     const char *quoted = arena_printf(&p->arena, "\"%s\"", plan_code_name(guard));

@@ -231,6 +231,8 @@ static void encode(struct plan *p, struct bytes *entry)
 void plan_finish(struct plan *p, struct bytes *entry)
 {
     struct result *out = p->out;
+    if (out->code == ERR_OK && p->next_schema_id - 1 > INT32_MAX)
+        outcome_set(out, ERR_LIMIT, "limit.schemas", "no schema ids are left");
     if (out->code != ERR_OK || !waiting_settle(p))
         return;
     bool changed = p->facts.ops_n > 0;

@@ -179,7 +179,7 @@ void registry_check_version(struct registry_ctx *x)
 /* A client may always specify the number of the next version. */
 static bool is_next(const struct view_subject *s, int32_t version)
 {
-    return version == (s && s->versions_n ? s->version[s->versions_n - 1].version + 1 : 1);
+    return version == (s && s->versions_n ? (int64_t)s->version[s->versions_n - 1].version + 1 : 1);
 }
 
 static bool may_register(struct registry_ctx *x, struct registry_name name,

@@ -57,7 +57,11 @@ static int compare_reference(const void *a, const void *b)
     cmp = cmp ? cmp : slice_cmp(x->to->subject, y->to->subject);
     cmp = cmp ? cmp : compare_number(x->to->version, y->to->version);
     cmp = cmp ? cmp : compare_number(x->from->v.id, y->from->v.id);
-    return cmp ? cmp : slice_cmp(x->to->name, y->to->name);
+    cmp = cmp ? cmp : slice_cmp(x->to->name, y->to->name);
+    /* An imported schema may repeat a reference, but the list's keys must be distinct. */
+    return cmp ? cmp
+               : compare_number((int32_t)(x - x->from->reference),
+                                (int32_t)(y - y->from->reference));
 }
 
 static int compare_proposal(const void *a, const void *b)

@@ -61,6 +61,7 @@ static void put_narrowed(struct plan *p, const struct view_document *d, const st
     document_write(&bare, &text);
     document_row_text(&row)->b = arena_copy(&p->arena, bytes_slice(&text));
     document_row_updated(&row)->i = p->r->now_ms;
+    plan_check_stored(p, -1, bytes_slice(&text), false);
     bytes_free(&text);
     facts_put(&p->facts, &row, d->version);
     bool is_shown = viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_WHOLLY;

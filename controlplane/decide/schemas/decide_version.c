@@ -230,8 +230,10 @@ static void make_room(struct plan *p, const struct subject_edit *s)
             continue; /* its versions are numbered independently */
         struct subject_edit e = subject_open(p, SLICE_NULL, file->name);
         for (size_t n = 0; n < file->versions_n; n++)
-            if (file->version[n].version == is->version[i].version)
+            if (file->version[n].version == is->version[i].version) {
                 drop_version(p, &e, &file->version[n]);
+                subject_close(p, &e, file->versions_n - 1);
+            }
     }
 }
 
@@ -258,6 +260,10 @@ static void add_version(struct plan *p, struct subject_edit *s, const struct con
     int64_t *last = &s->row.cell[SUBJECT_LAST].i, given = contract_files_last(files);
     if (given > *last) /* a file's subject already has later versions */
         *last = given;
+    if (*last >= INT32_MAX) {
+        outcome_set(p->out, ERR_LIMIT, "limit.versions", "no version numbers are left");
+        return;
+    }
     int32_t version = (int32_t)*last + 1;
     since = proposal_keeps_since(p, s->is, since);
     contract_version_put(p, s, of, since ? since : version, time_ms);

@@ -32,7 +32,8 @@ static void keeper_add(struct keeper *k, int32_t id, bool is_adopted, bool share
     struct slice key = slice_of(&id, sizeof id);
     if (view_kept_type(k->p->v, k->topic, id) != NULL || map_get(&k->added, key) != NULL)
         return;
-    k->is_full = k->versions_n >= CATALOGUE_SUBJECT_VERSIONS_MAX;
+    k->is_full = k->versions_n >= CATALOGUE_SUBJECT_VERSIONS_MAX ||
+                 k->writers.row.cell[SUBJECT_LAST].i >= INT32_MAX;
     if (k->is_full)
         return;
     struct row row = row_new(TABLE_VERSION);

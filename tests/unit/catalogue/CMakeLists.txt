@@ -6,7 +6,8 @@ writ_test(NAME catalogue_erased_identity SOURCES erasure/test_erased_identity.c 
 writ_test(NAME catalogue_values SOURCES test_values.c codecs.c USES api catalogue base ALONE)
 if(TARGET writ_schema)
   foreach(name config consent disclosure documents grants graves keys kafka quarantine restore schemas staged subjects
-          production subject_edges threads users growth once permits queues rules webhooks key_model kinds)
+          production subject_edges threads users growth once permits queues rules webhooks key_model kinds
+          stored)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} help.c USES decide catalogue access sign base
               LIBS libsodium)

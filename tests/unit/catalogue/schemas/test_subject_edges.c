@@ -73,6 +73,48 @@ static void test_room(void **state)
     world_close(&w);
 }
 
+#define PROTO_TOPIC(imports, files)                                                                \
+    "[{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":\"protobuf\","       \
+    "\"compatibility\":\"NONE\",\"schema\":\"" imports                                             \
+    "message A { optional int32 n = %d; }" files "\"}}]"
+#define IMPORT(name)  "import \\\"" name ".proto\\\"; "
+#define FILE_OF(name) "\\n//// file " name ".proto\\nmessage M" name " {}"
+
+static size_t versions_of(struct world *w, const char *subject)
+{
+    const struct view *v = catalogue_view(w->b);
+    const struct view_subject *s = view_subject_by_name(v, SLICE_NULL, slice_str(subject));
+    size_t n = s ? s->versions_n : 0;
+    view_unref(v);
+    return n;
+}
+
+/* The oldest version takes those of its files with it. Only it imports b; the newest imports c
+ * again, and all import d. */
+static void test_room_of_files(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    contracts(&w, "[" TEAM("t") "]", 0, 0);
+    w.check = false;
+    contracts(
+        &w,
+        PROTO_TOPIC(IMPORT("b") IMPORT("c") IMPORT("d"), FILE_OF("b") FILE_OF("c") FILE_OF("d")), 1,
+        0);
+    for (int i = 2; i <= CATALOGUE_SUBJECT_VERSIONS_MAX; i++)
+        contracts(&w, PROTO_TOPIC(IMPORT("d"), FILE_OF("d")), i, 0);
+    w.check = true;
+    contracts(&w, PROTO_TOPIC(IMPORT("c") IMPORT("d"), FILE_OF("c") FILE_OF("d")), 1, 0);
+    assert_int_equal(versions_of(&w, "a-value/b.proto"), 0);
+    assert_int_equal(versions_of(&w, "a-value/c.proto"), 1);
+    assert_int_equal(versions_of(&w, "a-value/d.proto"), CATALOGUE_SUBJECT_VERSIONS_MAX);
+    struct result out = world_delete(&w, DOCUMENT_TOPIC, "a", "loses-records");
+    assert_int_equal(out.code, ERR_OK);
+    result_free(&out);
+    world_close(&w);
+}
+
 /* Who puts a proposed schema into a contract does not take back what others changed meanwhile. */
 static void test_contract_moved(void **state)
 {
@@ -219,9 +261,13 @@ static void test_files_come_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_room),           cmocka_unit_test(test_contract_moved),
-        cmocka_unit_test(test_contract_came),  cmocka_unit_test(test_late_key),
-        cmocka_unit_test(test_strange_backup), cmocka_unit_test(test_files_come_back),
+        cmocka_unit_test(test_room),
+        cmocka_unit_test(test_room_of_files),
+        cmocka_unit_test(test_contract_moved),
+        cmocka_unit_test(test_contract_came),
+        cmocka_unit_test(test_late_key),
+        cmocka_unit_test(test_strange_backup),
+        cmocka_unit_test(test_files_come_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
