@@ -17,11 +17,13 @@ void groups_done(struct broker *b, uint64_t id, int16_t error)
     e->error = error;
 }
 
+/* A reply can begin the next request of its connection, which needs an empty list of its own. */
 static void groups_deliver(struct broker *b)
 {
-    struct group_out *out = &b->coordinators.replies;
-    for (size_t i = 0; i < out->n; i++) {
-        const struct group_reply *reply = &out->reply[i];
+    struct group_out out = b->coordinators.replies;
+    b->coordinators.replies = (struct group_out){0};
+    for (size_t i = 0; i < out.n; i++) {
+        const struct group_reply *reply = &out.reply[i];
         if (reply->request & GROUPS_ASKED_BY_EVENT)
             groups_done(b, reply->request & ~GROUPS_ASKED_BY_EVENT,
                         reply->error == WIRE_E_NOT_COORDINATOR ? WIRE_E_COORDINATOR_NOT_AVAILABLE
@@ -29,7 +31,10 @@ static void groups_deliver(struct broker *b)
         else
             b->coordinators.deliver(b, reply);
     }
-    group_out_clear(out);
+    ASSERT(b->coordinators.replies.n == 0);
+    group_out_free(&b->coordinators.replies);
+    group_out_clear(&out);
+    b->coordinators.replies = out; /* its memory is used again */
 }
 
 void coordinator_mark(struct broker *b, struct coordinator *c)

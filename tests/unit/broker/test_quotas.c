@@ -347,6 +347,70 @@ static void test_empty_name_is_not_an_absent_name(void **state)
     world_free(w);
 }
 
+/* The metadata is the member's ID, so that the second join causes a rebalance. */
+static void send_join(struct world *w, uint64_t c, struct slice member)
+{
+    struct wire_join_group_request req = wire_join_group_request_default;
+    struct wire_join_group_request_protocol p = {SLICE_LIT("p"), member};
+    req.group_id = SLICE_LIT("g");
+    req.session_timeout_ms = req.rebalance_timeout_ms = 300000;
+    req.member_id = member;
+    req.protocol_type = SLICE_LIT("test");
+    req.protocols = &p;
+    req.protocols_n = 1;
+    world_send(w, c, WIRE_JOIN_GROUP, 3, &req);
+}
+
+/* The last join answers all three. Its own response gives the SyncGroup its turn, while the first
+ * member's response still waits behind another request. */
+static void test_held_group_requests_are_answered_once(void **state)
+{
+    enum { MEMBERS = 3 };
+    (void)state;
+    struct world *w = open_world(QUOTA("q", "principal", "*", "fetch", "1024"));
+    uint64_t c[MEMBERS];
+    struct slice member[MEMBERS];
+    struct client_fetched got[20];
+    for (int i = 0; i < MEMBERS; i++)
+        c[i] = world_connect(w);
+    world_call(w, c[0], WIRE_FIND_COORDINATOR, 3,
+               &(struct wire_find_coordinator_request){.key = SLICE_LIT("g")});
+    world_run_ms(w, 100);
+    for (int i = 0; i < MEMBERS; i++) {
+        send_join(w, c[i], SLICE_LIT(""));
+        world_run_ms(w, 10);
+    }
+    for (int i = 0; i < MEMBERS; i++)
+        member[i] = ((struct wire_join_group_response *)world_receive(w, c[i]))->member_id;
+
+    struct wire_fetch_request_partition p = wire_fetch_request_partition_default;
+    struct wire_fetch_request_topic idle = {
+        .topic = SLICE_LIT("idle"), .partitions = &p, .partitions_n = 1};
+    struct wire_fetch_request poll = wire_fetch_request_default;
+    poll.max_wait_ms = 30000;
+    poll.min_bytes = poll.topics_n = 1;
+    poll.topics = &idle;
+    client_create_topic(w, c[0], "idle", 1);
+    produce(w, c[1], 20);
+    world_send(w, c[0], WIRE_FETCH, 4, &poll);
+    send_join(w, c[0], member[0]);
+    world_run_ms(w, 10);
+    assert_int_equal(client_read_all(w, c[1], "t", 0, 0, got, 20), 20);
+
+    uint64_t held = world_connect(w);
+    struct wire_sync_group_request sync = wire_sync_group_request_default;
+    sync.group_id = SLICE_LIT("g");
+    sync.member_id = SLICE_LIT("unknown");
+    world_send(w, held, WIRE_FETCH, 4, &wire_fetch_request_default);
+    send_join(w, held, member[1]);
+    send_join(w, held, member[2]);
+    world_send(w, held, WIRE_SYNC_GROUP, 3, &sync);
+    world_run_ms(w, 60000);
+    assert_int_equal(world_answers_waiting(w, held), 4);
+    assert_int_equal(world_answers_waiting(w, c[0]), 2);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -355,6 +419,7 @@ int main(void)
         cmocka_unit_test(test_connections_are_paced),
         cmocka_unit_test(test_each_quota_throttles_its_own_kind),
         cmocka_unit_test(test_raised_quota_counts_at_once),
+        cmocka_unit_test(test_held_group_requests_are_answered_once),
         cmocka_unit_test(test_reconnecting_consumer_keeps_to_its_rate),
         cmocka_unit_test(test_reconnecting_producer_keeps_to_its_rate),
         cmocka_unit_test(test_raised_quota_ends_a_long_debt),
