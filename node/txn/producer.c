@@ -248,6 +248,21 @@ bool txn_find_by_sequence(const struct txn_producers *t, struct txn_batch b, str
     return false;
 }
 
+int32_t txn_stored_suffix_n(const struct txn_producers *t, const struct txn_batch *b)
+{
+    const struct producer *p = find(t, b->producer_id);
+    int32_t longest = 0;
+    for (uint8_t i = 0; p && i < p->n; i++) {
+        const struct stored *s = stored_at(p, i);
+        int64_t left_out = (int64_t)b->records_n - s->records_n;
+        if (left_out > 0 && s->records_n > longest &&
+            ((b->base_sequence + left_out) & INT32_MAX) == s->base_sequence) {
+            longest = s->records_n;
+        }
+    }
+    return longest;
+}
+
 enum txn_answer txn_check(struct txn_producers *t, const struct txn_batch *b, int64_t now_ms,
                           struct txn_stored *stored)
 {

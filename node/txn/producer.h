@@ -57,6 +57,8 @@ struct txn_stored {
 /* Finds a remembered batch that begins with the same sequence number, whatever its size. */
 bool txn_find_by_sequence(const struct txn_producers *t, struct txn_batch b,
                           struct txn_stored *out);
+/* Returns the size of the longest remembered batch that is a proper suffix of this one, or 0. */
+int32_t txn_stored_suffix_n(const struct txn_producers *t, const struct txn_batch *b);
 /* stored may be NULL; filled for TXN_DUPLICATE. */
 enum txn_answer txn_check(struct txn_producers *t, const struct txn_batch *b, int64_t now_ms,
                           struct txn_stored *stored);

@@ -267,16 +267,19 @@ void once_stored(struct broker *b, struct produce_part *part)
 bool once_is_stored_rest(const struct broker *b, const struct produce_part *part,
                          struct txn_stored *stored)
 {
+    struct partition *p = part->partition;
     struct wire_batch rest = part->batch;
-    for (int32_t left_out = 1; part->partition->once && rest.last_offset_delta > 0; left_out++) {
-        rest.base_sequence = (int32_t)(((int64_t)rest.base_sequence + 1) & INT32_MAX);
-        rest.last_offset_delta--;
-        if (sequence_is_stored(b, part->partition, &rest, stored)) {
-            stored->base_offset -= left_out < stored->base_offset ? left_out : stored->base_offset;
-            return true;
-        }
-    }
-    return false;
+    struct txn_batch whole = sequence_batch(&rest);
+    int32_t rest_n = p->once ? txn_stored_suffix_n(p->producers, &whole) : 0;
+    if (rest_n == 0)
+        return false;
+    int32_t left_out = whole.records_n - rest_n;
+    rest.base_sequence = (int32_t)(((int64_t)rest.base_sequence + left_out) & INT32_MAX);
+    rest.last_offset_delta -= left_out;
+    if (!sequence_is_stored(b, p, &rest, stored))
+        return false;
+    stored->base_offset -= left_out < stored->base_offset ? left_out : stored->base_offset;
+    return true;
 }
 
 int64_t once_offset_again(const struct broker *b, const struct produce_part *part, int64_t offset)

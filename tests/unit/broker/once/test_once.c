@@ -468,11 +468,34 @@ static void test_repeats_are_no_lag(void **state)
     world_free(s.w);
 }
 
+/* Only decompression shows that the count is wrong. Trying each suffix would take minutes. */
+static void test_a_claimed_count_causes_no_work(void **state)
+{
+    enum { LAST_OFFSET_DELTA_AT = 23, RECORDS_COUNT_AT = 57 };
+    (void)state;
+    struct shop s = paid_open(10, BY_KEY);
+    struct client_producer p = client_init_producer(s.w, s.conn);
+    struct bytes batch = {0};
+    assert_int_equal(send_as(&s, &p, 0, "a", 0), 0);
+    p.sequence = 5;
+    p.codec = WIRE_CODEC_GZIP;
+    make(&s, &p, "b", 0, &batch);
+    be32_put(batch.p + LAST_OFFSET_DELTA_AT, INT32_MAX - 1);
+    be32_put(batch.p + RECORDS_COUNT_AT, INT32_MAX);
+    wire_batch_set_crc(batch.p, batch.n);
+    for (int i = 0; i < 100; i++)
+        assert_true(client_produce_batch(s.w, s.conn, PAID, 0, bytes_slice(&batch)).error);
+    expect(&s, 0, "a");
+    bytes_free(&batch);
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_repeats_and_new_ones),
         cmocka_unit_test(test_sequences),
+        cmocka_unit_test(test_a_claimed_count_causes_no_work),
         cmocka_unit_test(test_window),
         cmocka_unit_test(test_records_from_before),
         cmocka_unit_test(test_full),
