@@ -38,8 +38,8 @@ int admit_objects(const struct wire_batch *batch, struct admit_scratch *scratch,
     if (batch->records_count == 0 || (batch->attributes & WIRE_BATCH_CONTROL))
         return 0;
     /* The headers that the quarantine adds make a batch larger than it was when produced. */
-    int code = wire_batch_records(batch, 2 * (size_t)ADMIT_RECORDS_MAX_BYTES, scratch->codec,
-                                  &scratch->records[0], &records, err);
+    int code = wire_batch_stored_records(batch, 2 * (size_t)ADMIT_RECORDS_MAX_BYTES, scratch->codec,
+                                         &scratch->records[0], &records, err);
     if (!code)
         code = records_objects(batch, records, seen, arg, err);
     *size_bytes = WIRE_BATCH_HEADER_BYTES + records.n;

@@ -8,8 +8,8 @@ static int stored_open(struct slice bytes, struct admit_scratch *scratch, int wh
 {
     int code = wire_batch_parse(bytes, batch, err);
     return code ? code
-                : wire_batch_records(batch, ADMIT_RECORDS_MAX_BYTES, scratch->codec,
-                                     &scratch->records[which], records, err);
+                : wire_batch_stored_records(batch, ADMIT_RECORDS_MAX_BYTES, scratch->codec,
+                                            &scratch->records[which], records, err);
 }
 
 bool admit_own_signature(struct slice topic, const struct wire_record *record,

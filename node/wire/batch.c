@@ -252,11 +252,18 @@ int wire_batch_records(const struct wire_batch *b, size_t max_bytes,
     return unpack_records(b, false, max_bytes, codec, scratch, out, err);
 }
 
+int wire_batch_stored_records(const struct wire_batch *b, size_t max_bytes,
+                              struct wire_codec_scratch *codec, struct bytes *scratch,
+                              struct slice *out, struct err *err)
+{
+    return unpack_records(b, true, max_bytes, codec, scratch, out, err);
+}
+
 int wire_record_iter_open(struct wire_record_iter *it, const struct wire_batch *b, size_t max_bytes,
                           struct wire_codec_scratch *codec, struct bytes *scratch, struct err *err)
 {
     struct slice records;
-    int rv = unpack_records(b, true, max_bytes, codec, scratch, &records, err);
+    int rv = wire_batch_stored_records(b, max_bytes, codec, scratch, &records, err);
     if (rv == 0)
         wire_record_iter_init(it, records, b, false);
     else

@@ -133,6 +133,10 @@ bool wire_batch_rest(const struct wire_batch *b, int64_t offset, size_t max_byte
 int wire_batch_records(const struct wire_batch *b, size_t max_bytes,
                        struct wire_codec_scratch *codec, struct bytes *scratch, struct slice *out,
                        struct err *err);
+/* The same for a stored batch, which may have any compression ratio. */
+int wire_batch_stored_records(const struct wire_batch *b, size_t max_bytes,
+                              struct wire_codec_scratch *codec, struct bytes *scratch,
+                              struct slice *out, struct err *err);
 
 struct wire_record {
     int32_t index;           /* in the batch */
@@ -179,8 +183,7 @@ struct wire_record_iter {
 
 void wire_record_iter_init(struct wire_record_iter *it, struct slice records,
                            const struct wire_batch *b, bool consecutive);
-/* wire_batch_records and wire_record_iter_init in one, for a stored batch, which may have gaps
- * and any compression ratio.
+/* wire_batch_stored_records and wire_record_iter_init in one. The batch may have gaps.
  * wire_record_next repeats an error and leaves *err as it is, so checking there is enough. */
 int wire_record_iter_open(struct wire_record_iter *it, const struct wire_batch *b, size_t max_bytes,
                           struct wire_codec_scratch *codec, struct bytes *scratch, struct err *err);

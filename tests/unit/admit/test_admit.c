@@ -310,6 +310,29 @@ static void test_cursors(void **state)
     world_free(s.w);
 }
 
+/* A link may copy such a batch, and a quarantine may make one from a part of a client's. */
+static void test_stored_batches_may_have_any_ratio(void **state)
+{
+    enum { ZEROS_BYTES = 16 << 20 };
+    (void)state;
+    struct shop s = shop_open_seed(5);
+    uint8_t *zeros = mem_zalloc(1, ZEROS_BYTES);
+    struct client_record r = {.value = slice_of(zeros, ZEROS_BYTES)};
+    struct bytes b = make_batch(s.w, WIRE_CODEC_ZSTD, &r, 1);
+    struct admit_scratch *scratch = admit_scratch_new();
+    struct admit_cursor cursor;
+    struct wire_batch batch;
+    size_t size_bytes;
+    assert_true(admit_cursor_open(&cursor, scratch, 0, bytes_slice(&b)));
+    assert_int_equal(wire_batch_parse(bytes_slice(&b), &batch, NULL), 0);
+    assert_int_equal(admit_objects(&batch, scratch, NULL, NULL, &size_bytes, NULL), 0);
+    assert_true(size_bytes > ZEROS_BYTES);
+    admit_scratch_free(scratch);
+    bytes_free(&b);
+    mem_free(zeros);
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -321,6 +344,7 @@ int main(void)
         cmocka_unit_test(test_the_largest_time_is_the_records),
         cmocka_unit_test(test_signatures_of_accepted_records),
         cmocka_unit_test(test_stored_signatures_are_the_judged_ones),
+        cmocka_unit_test(test_stored_batches_may_have_any_ratio),
         cmocka_unit_test(test_cursors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
