@@ -259,8 +259,10 @@ static bool deletion_is_ready(struct broker *b, struct tier_call *call)
     struct tier_leader *l = d->leader;
     ASSERT(call->request->kind == TIER_OP_DELETE);
     enum tier_deletion_verdict verdict = deletion_decide(b, d);
-    if (verdict == TIER_DELETION_BEGINS)
+    if (verdict == TIER_DELETION_BEGINS) {
+        tier_call_cancel(b, &d->probe.call); /* pending only if the topic was deleted meanwhile */
         return true;
+    }
     if (verdict == TIER_DELETION_WAITS)
         return false;
 
@@ -282,7 +284,7 @@ static void deletion_begin(struct broker *b, struct tier_garbage *g, struct tier
 {
     struct tier_file_name file;
     struct queued q;
-    ASSERT(g->n > 0 && !tier_call_is_pending(&d->call));
+    ASSERT(g->n > 0 && !tier_call_is_pending(&d->call) && tier_probe_is_idle(&d->probe));
     ASSERT(tier_is_usable(b) && b->partitions.tiering->twin_search.is_alone);
     const char *name = garbage_take(&g->names, &g->at, &q);
     g->n--;

@@ -745,14 +745,15 @@ static void test_queued_files_stay_when_their_topic_has_returned(void **state)
     site_free(s);
 }
 
-static bool denies_deletions;
+static bool denies_deletions, denies_reads;
 
 void __real_sim_store_execute(struct sim_store *s, struct tier_op *op);
 void __wrap_sim_store_execute(struct sim_store *s, struct tier_op *op);
 
 void __wrap_sim_store_execute(struct sim_store *s, struct tier_op *op)
 {
-    if (denies_deletions && op->kind == TIER_OP_DELETE)
+    if ((denies_deletions && op->kind == TIER_OP_DELETE) ||
+        (denies_reads && op->kind == TIER_OP_GET))
         tier_op_fail(op, TIER_DENIED, "a simulated fault");
     else
         __real_sim_store_execute(s, op);
@@ -842,6 +843,35 @@ static void test_a_refill_waits_for_an_upload(void **state)
     site_free(s);
 }
 
+/* Once the topic is gone, the deletion no longer needs the footer. */
+static void test_a_deletion_ends_the_read_of_its_footer(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+    const struct tier_deletion *d = world_broker(s->w)->partitions.tiering->garbage.deletion;
+    struct slice topic = SLICE_LIT("t");
+    struct wire_delete_topics_request removal = {
+        .topic_names = &topic, .topic_names_n = 1, .timeout_ms = 1000};
+    struct buf *body = buf_from("late", sizeof "late");
+    char name[TIER_NAME_MAX];
+    (void)state;
+    tier_name(replica(s)->tier->prefix,
+              &(struct tier_entry){.level = TIER_LEVEL_OBJECT, .block_bytes = 1}, false, name);
+    end_tiering(s);
+    world_run_ms(s->w, TIER_LATE_PUT_MS + 4 * SETTLE_MS);
+    denies_reads = true;
+    (void)sim_store_put(&s->store, name, body);
+    for (int i = 0; i < 12 * SETTLE_MS && tier_probe_is_idle(&d->probe); i += 10)
+        world_run_ms(s->w, 10);
+    assert_false(tier_probe_is_idle(&d->probe));
+    (void)world_call(s->w, s->conn, WIRE_DELETE_TOPICS, 4, &removal);
+    world_run_ms(s->w, SETTLE_MS);
+    denies_reads = false;
+    world_run_ms(s->w, 12 * SETTLE_MS);
+    assert_null(sim_store_find(&s->store, name));
+    buf_unref(body);
+    site_free(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -862,6 +892,7 @@ int main(void)
         cmocka_unit_test(test_the_purge_of_a_live_topic_deletes_nothing),
         cmocka_unit_test(test_queued_files_stay_when_their_topic_has_returned),
         cmocka_unit_test(test_files_of_an_untiered_partition_stay_unless_its_log_covers_them),
+        cmocka_unit_test(test_a_deletion_ends_the_read_of_its_footer),
         cmocka_unit_test(test_a_late_upload_is_deleted_after_tiering_has_ended),
         cmocka_unit_test(test_the_store_loses_an_object_that_an_erasure_has_just_written),
         cmocka_unit_test(test_a_refill_waits_for_an_upload),
