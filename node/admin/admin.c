@@ -180,7 +180,7 @@ void flight_finish(struct flight *f, struct api_response *r)
         relay_part(f->gather, f->part, r);
     else if (f->to)
         relay_answer(f, r);
-    else if (a->ended || f->on_response)
+    else if (a->ended || !a->http || f->on_response)
         api_response_free(r); /* there is no client */
     else
         answer(a, f, r);
@@ -609,6 +609,7 @@ void admin_stop(struct admin *a, unsigned grace_ms)
 
 void admin_free(struct admin *a)
 {
+    a->ended = true; /* the loop below handles messages too, and the control thread is gone */
     if (a->http)
         http_server_stop(a->http, 0, on_http_stopped, a);
     if (a->sock)
@@ -617,7 +618,6 @@ void admin_free(struct admin *a)
         sock_close(a->admin_sock);
     while (a->http)
         uv_run(&a->loop, UV_RUN_DEFAULT);
-    a->ended = true;
     inbox_drain(&a->inbox);
     admission_close(a->admission);
     relay_close(a);

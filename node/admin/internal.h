@@ -17,7 +17,6 @@
 #include <sys/queue.h>
 
 struct gather;
-struct passed;
 struct received;
 struct link_answer;
 
@@ -206,6 +205,15 @@ void relay_gather(struct flight *f, struct api_part *part, size_t n);
 void relay_part(struct gather *g, size_t part, struct api_response *r);
 /* Responds to the node that forwarded the call. Takes ownership of the response. */
 void relay_answer(struct flight *f, struct api_response *r);
+/* What is sent to another node, and what came back. */
+struct passed {
+    struct admin *admin;
+    struct gather *gather; /* of a part; NULL: of a relay */
+    size_t part;
+    uint64_t relay_id;
+    enum err_code code;
+    struct bytes body;
+};
 /* Message handlers. They take ownership of the message. */
 void relay_passed(struct admin *a, struct passed *p);
 void relay_received(struct admin *a, struct received *got);

@@ -165,10 +165,16 @@ static void on_broker(void *arg, struct broker *b)
     struct clue_search *s = arg;
     size_t budget = PROGRESS_CHECKS_MAX;
     struct err err;
-    for (size_t i = 0; b != NULL && i < s->records.n; i++)
+    if (!b) { /* the admin API has been freed */
+        flight_drop(s->ask->flight);
+        arena_free(&s->arena);
+        mem_free(s);
+        return;
+    }
+    for (size_t i = 0; i < s->records.n; i++)
         find_progress(s, b, i, &budget);
-    s->found.shards = b != NULL ? broker_count_coordinators(b) : 0;
-    if (b != NULL && ledger_run(s->ask->config->ledger, on_ledger, s))
+    s->found.shards = broker_count_coordinators(b);
+    if (ledger_run(s->ask->config->ledger, on_ledger, s))
         return;
     err_set(&err, ERR_UNAVAILABLE, "the node is stopping or busy: try again");
     finish(s, &err);

@@ -37,16 +37,6 @@ struct gather {
     struct bytes again;           /* or the call that begins anew */
 };
 
-/* What is sent to another node, and what came back. */
-struct passed {
-    struct admin *admin;
-    struct gather *gather; /* of a part; NULL: of a relay */
-    size_t part;
-    uint64_t relay_id;
-    enum err_code code;
-    struct bytes body;
-};
-
 static int64_t now_ms(void)
 {
     return (int64_t)(thread_clock_ns() / 1000000u);
@@ -307,6 +297,8 @@ static void relay_answered(struct admin *a, const struct passed *p)
     struct api_response r = {0};
     if (!f)
         return; /* it was given up, or another node has it */
+    if (a->ended)
+        return; /* the control thread has been freed; relay_close ends the call */
     if (p->code == ERR_UNAVAILABLE && message_is_compressed(bytes_slice(&f->relay.call)) &&
         slice_eq_str(bytes_slice(&p->body), CANNOT)) {
         char detail[200];

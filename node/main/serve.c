@@ -83,9 +83,9 @@ static void stop(struct node *n)
     ledger_eraser_free(n->ledger_eraser);
     if (n->control)
         control_free(n->control);
+    doors_join(n); /* until then, its threads pass clients to the admin API and the gateway */
     if (n->admin)
         admin_free(n->admin);
-    doors_join(n); /* whose threads still bring guests */
     if (gateway)
         gateway_free(gateway);
     if (n->runtime)

@@ -34,9 +34,24 @@ static void test_no_answer_goes_to_a_thread_that_is_gone(void **state)
     assert_int_equal(answers, 1);
 }
 
+/* A 503 normally asks the control thread whether the controller has changed. */
+static void test_no_refusal_asks_a_thread_that_is_gone(void **state)
+{
+    struct admin admin = {.ended = true};
+    struct flight flight = {.admin = &admin, .relay.id = 7};
+    struct passed *late = MEM_NEW(struct passed);
+    (void)state;
+    LIST_INSERT_HEAD(&admin.relaying, &flight, relay.link);
+    late->relay_id = flight.relay.id;
+    api_response_encode(&(struct api_response){.status = 503}, &late->body);
+    relay_passed(&admin, late);
+    assert_ptr_equal(LIST_FIRST(&admin.relaying), &flight); /* relay_close ends it */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_no_refusal_asks_a_thread_that_is_gone),
         cmocka_unit_test(test_no_answer_goes_to_a_thread_that_is_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
