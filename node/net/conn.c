@@ -354,6 +354,7 @@ void conn_bury(struct conn *c)
 {
     if (c->stalled)
         c->net->stats.stalled--;
+    c->stalled = false; /* it keeps its slot until the handle is closed */
     if (c->half == HALF_SOCKET) {
         c->net->slot[conn_slot(c->id)] = NULL;
         uv_close((uv_handle_t *)&c->poll, on_half_closed);

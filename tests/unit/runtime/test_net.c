@@ -747,6 +747,30 @@ static void test_many_small_requests(void **state)
     bytes_free(&payload);
 }
 
+static void test_a_closed_connection_is_not_resumed(void **state)
+{
+    (void)state;
+    struct world w;
+    int other[2];
+    set_up(&w, 2 << 20, 1000);
+    w.kept[w.kept_n++] = budget_buf_forced(&w.budget, 8 << 20);
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, other), 0);
+    net_adopt(w.net, other[0], NULL, SLICE_LIT("other"), &(struct broker_visitor){0});
+    static const uint8_t start[32] = {0, 0x10}; /* of a frame of 1 MiB */
+    assert_int_equal(send(w.peer, start, sizeof start, 0), sizeof start);
+    assert_int_equal(send(other[1], start, sizeof start, 0), sizeof start);
+    for (int i = 0; i < 1000 && net_stats(w.net)->stalled < 2; i++)
+        spin_ms(&w, 1);
+    assert_int_equal(net_stats(w.net)->stalled, 2);
+    shutdown(w.peer, SHUT_RDWR);
+    net_close(w.net, w.conn, "test");
+    (void)net_turn(w.net, false);
+    net_budget_returned(w.net);
+    assert_int_equal(net_stats(w.net)->stalled, 1);
+    tear_down(&w);
+    close(other[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -757,6 +781,7 @@ int main(void)
         cmocka_unit_test(test_promise_after_a_large_request),
         cmocka_unit_test(test_slow_request_is_closed),
         cmocka_unit_test(test_too_large_request_is_logged),
+        cmocka_unit_test(test_a_closed_connection_is_not_resumed),
         cmocka_unit_test(test_budget_stalls_and_resumes),
         cmocka_unit_test(test_pipelining_is_bounded),
         cmocka_unit_test(test_requests_outlast_their_client),
