@@ -33,6 +33,8 @@ bool site_reply_problem(const struct task_reply *reply, struct mirror_problem *o
     const struct wire_site_response *r = reply->response;
     if (reply->problem)
         *out = *reply->problem;
+    else if (!r)
+        mirror_problem_set(out, "link.unreachable", "the site has not responded yet");
     else if (r->error_code)
         mirror_problem_set(out, "link.source", "the site responds with %s: %.*s",
                            wire_error_name(r->error_code), SLICE_FMT(r->error_message));
