@@ -206,6 +206,9 @@ void store_times_look(struct store *s, int64_t now_ms, struct disk_ops *ops)
     if (!g || !timing_step(s, p, g, LOG_TIMES_SLICE_BYTES) || !g->index || g->dirty) {
         return; /* the next checkpoint saves the index of a dirty one */
     }
+    if (g->index->from > 0) {
+        return; /* the scan has failed, and left the partial index */
+    }
     char path[DISK_PATH_MAX];
     struct buf *b = log_index_encode(p, g, g->size);
     log_path_segment(&p->id, g->base, g->generation, ".index", path);
