@@ -1,6 +1,8 @@
 /* Calls that other nodes pass on to this one, while it stops. */
 #include "admin/internal.h"
 
+#include "base/mem.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -747,28 +747,47 @@ static void test_many_small_requests(void **state)
     bytes_free(&payload);
 }
 
-static void test_a_closed_connection_is_not_resumed(void **state)
+static void await_stalled(struct world *w, uint32_t n)
 {
-    (void)state;
+    for (int i = 0; i < 5000 && net_stats(w->net)->stalled != n; i++)
+        spin_ms(w, 1);
+    assert_int_equal(net_stats(w->net)->stalled, n);
+}
+
+/* The number of earlier resumptions decides which of the two connections is visited first. */
+static void close_one_of_two_stalled(int resumptions_n)
+{
+    static const uint8_t start[32] = {0, 0x10}; /* of a frame of 1 MiB */
     struct world w;
     int other[2];
     set_up(&w, 2 << 20, 1000);
+    for (int i = 0; i < resumptions_n; i++)
+        net_budget_returned(w.net);
     w.kept[w.kept_n++] = budget_buf_forced(&w.budget, 8 << 20);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, other), 0);
-    net_adopt(w.net, other[0], NULL, SLICE_LIT("other"), &(struct broker_visitor){0});
-    static const uint8_t start[32] = {0, 0x10}; /* of a frame of 1 MiB */
+    uint64_t other_conn =
+        net_adopt(w.net, other[0], NULL, SLICE_LIT("other"), &(struct broker_visitor){0});
     assert_int_equal(send(w.peer, start, sizeof start, 0), sizeof start);
     assert_int_equal(send(other[1], start, sizeof start, 0), sizeof start);
-    for (int i = 0; i < 1000 && net_stats(w.net)->stalled < 2; i++)
-        spin_ms(&w, 1);
-    assert_int_equal(net_stats(w.net)->stalled, 2);
-    shutdown(w.peer, SHUT_RDWR);
-    net_close(w.net, w.conn, "test");
+    await_stalled(&w, 2);
+    net_refuse(w.net, w.conn);
     (void)net_turn(w.net, false);
     net_budget_returned(w.net);
-    assert_int_equal(net_stats(w.net)->stalled, 1);
+    for (int i = 0; i < 5000 && !w.closed; i++)
+        spin_ms(&w, 1);
+    assert_int_equal(w.closed, 1);
+    w.conn = other_conn;
+    w.closed = 0;
+    await_stalled(&w, 1); /* the other one is resumed, and finds no memory */
     tear_down(&w);
     close(other[1]);
+}
+
+static void test_a_closed_connection_is_not_resumed(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 8; i++)
+        close_one_of_two_stalled(i);
 }
 
 int main(void)

@@ -866,6 +866,7 @@ static void test_a_deletion_ends_the_read_of_its_footer(void **state)
     (void)world_call(s->w, s->conn, WIRE_DELETE_TOPICS, 4, &removal);
     world_run_ms(s->w, SETTLE_MS);
     denies_reads = false;
+    assert_true(tier_probe_is_idle(&d->probe));
     world_run_ms(s->w, 12 * SETTLE_MS);
     assert_null(sim_store_find(&s->store, name));
     buf_unref(body);
