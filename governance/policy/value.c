@@ -4,16 +4,12 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/field_path.h"
-#include "base/minmax.h"
 #include "policy/deprecation.h"
 #include "policy/editions/edition.h"
 #include "policy/pattern.h"
 #include "sign/sign.h"
 
 #include <stdio.h>
-
-/* 9999-12-31T23:59:59.999Z. An offset or a leap second can give a later time, which has no text. */
-#define LAST_TIME_MS INT64_C(253402300799999)
 
 static bool length_ok(struct parse *p, const char *pointer, size_t n, int64_t least, int64_t most)
 {
@@ -198,7 +194,7 @@ static void set_text(struct parse *p, const struct field *f, void *base, const c
                                        "2027-06-30T09:00:00Z"
                                      : wanted(FIELD_TIME));
         else
-            PUT(int64_t, base, f->offset) = min_i64(v, LAST_TIME_MS);
+            PUT(int64_t, base, f->offset) = v;
         return;
     case FIELD_PUBLIC_KEY:
         set_public_key(p, f, base, pointer, text);

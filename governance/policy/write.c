@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "policy/deprecation.h"
 #include "policy/editions/edition.h"
 
@@ -17,8 +18,12 @@ static void write_list(struct json_writer *w, struct name_list list)
     json_end_array(w);
 }
 
+/* 9999-12-31T23:59:59.999Z. An offset or a leap second can give a later time, which has no text. */
+#define LAST_TIME_MS INT64_C(253402300799999)
+
 static void write_time(struct json_writer *w, const struct field *f, int64_t ms)
 {
+    ms = min_i64(ms, LAST_TIME_MS);
     if (ms == 0)
         json_put_null(w);
     else
