@@ -147,6 +147,7 @@ void plan_check_stored(struct plan *p, int index, struct slice text, bool cut)
     struct json_doc doc = {0};
     struct document_errors errors = {0};
     document_free(document_try_stored(&doc, text, cut, &errors));
+    p->marks.has_unreadable |= errors.n > 0;
     plan_violations(p, index, &errors);
     json_free(&doc);
 }

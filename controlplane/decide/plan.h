@@ -124,7 +124,7 @@ void plan_violation(struct plan *p, int index, enum plan_code code, const char *
                     const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 /* Takes errors over, pointers prefixed, and frees them. */
 void plan_violations(struct plan *p, int index, struct document_errors *errors);
-/* Call for the text of every document row. One that cannot be parsed would end every node, so it
+/* Call for the text of a document row. One that cannot be parsed would end every node, so it
  * is a violation. `cut`: a contract without schema and examples. */
 void plan_check_stored(struct plan *p, int index, struct slice text, bool cut);
 /* A guard: true when it was overridden by name, which the audit record then says; else a violation

@@ -78,6 +78,7 @@ struct plan_marks {
     struct slice access;         /* as view_change.access */
     struct slice approver_lines; /* the end of the approved change's summary */
     const char *pending_note;    /* for the requester of a change that waits */
+    bool has_unreadable;         /* a document has failed plan_check_stored */
 
     /* For the audit record: JSON values, separated by commas. Owned. */
     struct bytes approvers, need_topics, ended_changes, documents;

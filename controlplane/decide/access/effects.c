@@ -108,7 +108,7 @@ static void report_effects(struct plan *p, const struct access_difference *writt
 void effects_settle(struct plan *p)
 {
     struct access_difference *written = p->marks.difference;
-    if (p->marks.written_n > 0 && p->out->code == ERR_OK)
+    if (p->marks.written_n > 0 && p->out->code == ERR_OK && !p->marks.has_unreadable)
         report_effects(p, written);
     else if (written && p->v->access) /* a Kafka ACL */
         approval_report(p, written, p->marks.difference_waits);

@@ -46,6 +46,20 @@ static void test_tag_does_not_store_an_invalid_field(void **state)
     world_must(*state, TOPIC(",\"tags\":{\"writ.timestamp\":\"past=5ms\"}"), true);
 }
 
+/* A plan then also builds a view with the request's documents. */
+static void enforce_access(struct world *w)
+{
+    world_must(
+        w,
+        "[{\"kind\":\"Grant\",\"name\":\"g\",\"principals\":[\"ada\"],\"role\":\"administrator\"}]",
+        true);
+    struct request *r = world_request(w, REQUEST_ACCESS);
+    r->access.enforce = true;
+    struct result out = world_do(w, r);
+    assert_int_equal(out.code, ERR_OK);
+    result_free(&out);
+}
+
 /* The document is changed after it was parsed, as by a fault in the program. */
 static void test_document_that_cannot_be_parsed_is_rejected(void **state)
 {
@@ -54,6 +68,7 @@ static void test_document_that_cannot_be_parsed_is_rejected(void **state)
         "[{\"kind\":\"Producer\",\"name\":\"p\",\"team\":\"t\"}]",
     };
     world_must(*state, "[" TEAM("t") "]", true);
+    enforce_access(*state);
     for (size_t i = 0; i < sizeof documents / sizeof *documents; i++) {
         struct request *r = world_documents(*state, documents[i]);
         struct document *d = r->apply.documents[0].document;
@@ -66,7 +81,7 @@ static void test_document_that_cannot_be_parsed_is_rejected(void **state)
 }
 
 #define PROTOBUF(schema)                                                                           \
-    "[" TEAM("t") ",{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":"        \
+    "[" TEAM("t") ",{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":"      \
                   "\"protobuf\",\"schema\":\"" schema "\"}}]"
 
 static void test_schema_may_import_an_empty_file(void **state)
@@ -89,7 +104,8 @@ static void change_subject(struct world *w, struct request_subject change)
 }
 
 /* One version of a JSON schema, which names the first version of "x" so many times. */
-static void restore_subject(struct world *w, const char *name, int id, int version, int references_n)
+static void restore_subject(struct world *w, const char *name, int id, int version,
+                            int references_n)
 {
     struct bytes text = {0};
     bytes_printf(&text,
@@ -100,7 +116,8 @@ static void restore_subject(struct world *w, const char *name, int id, int versi
     for (int i = 0; i < references_n; i++)
         bytes_printf(&text, "%s{\"name\":\"r\",\"subject\":\"x\",\"version\":1}", i ? "," : "");
     bytes_add_str(&text, "]}]}]}");
-    change_subject(w, (struct request_subject){.change = SUBJECT_RESTORE, .text = bytes_slice(&text)});
+    change_subject(w,
+                   (struct request_subject){.change = SUBJECT_RESTORE, .text = bytes_slice(&text)});
     bytes_free(&text);
 }
 
@@ -124,7 +141,8 @@ static void expect_limit(struct world *w, const char *documents, const char *rea
 
 static void test_contract_gets_no_id_beyond_the_last(void **state)
 {
-    change_subject(*state, (struct request_subject){.change = SUBJECT_RESERVE, .id = INT32_MAX - 1});
+    change_subject(*state,
+                   (struct request_subject){.change = SUBJECT_RESERVE, .id = INT32_MAX - 1});
     world_must(*state, "[" TEAM("t") "," JSON_TOPIC("a", "{}", "") "]", true);
     expect_limit(*state, "[" JSON_TOPIC("b", "{\"type\":\"object\"}", "") "]", "limit.schemas");
 }
@@ -132,7 +150,8 @@ static void test_contract_gets_no_id_beyond_the_last(void **state)
 static void test_contract_gets_no_version_beyond_the_last(void **state)
 {
     restore_subject(*state, "a-value", 1, INT32_MAX, 0);
-    expect_limit(*state, "[" TEAM("t") "," JSON_TOPIC("a", "{\"title\":\"a\"}", "") "]", "limit.versions");
+    expect_limit(*state, "[" TEAM("t") "," JSON_TOPIC("a", "{\"title\":\"a\"}", "") "]",
+                 "limit.versions");
 }
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, open_world, close_world)
