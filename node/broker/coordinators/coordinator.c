@@ -414,6 +414,7 @@ void coordinator_end(struct broker *b, struct coordinator *c)
     if (c->state == COORDINATOR_SERVES) {
         queue_shard_resign(b, c);
         group_shard_resign(c->shard, &b->coordinators.replies);
+        c->state = COORDINATOR_FAILED; /* a reply can begin a request, which must not wait here */
         groups_deliver(b);
     }
     coordinator_drop_shard(b, c);
