@@ -1,6 +1,8 @@
 /* Valid requests whose responses, or the work for them, would be out of all proportion. */
 #include "harness/client.h"
 
+#include "base/mem.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,7 @@
 /* A committed change that a node cannot apply would end every node, again at each start. */
 #include "help.h"
 
+#include "base/mem.h"
 #include "catalogue/schemas/subjects.h"
 
 #include <setjmp.h>
