@@ -1,4 +1,4 @@
-/* The state that producer.c and producer_holders.c have in common. */
+/* The state that producer.c, producer_holders.c and producer_note.c have in common. */
 #ifndef TXN_PRODUCER_TABLE_H
 #define TXN_PRODUCER_TABLE_H
 
@@ -47,6 +47,14 @@ struct txn_producers {
     struct share *share; /* owned; only while a good part of the table is in use */
 };
 
+static inline const struct stored *stored_at(const struct producer *p, uint8_t i)
+{
+    return &p->stored[(p->first + i) % TXN_BATCHES];
+}
+
+/* Like txn_record, but adds the producer even if the table is full. */
+void producers_restore(struct txn_producers *t, const struct txn_batch *b, int64_t base_offset,
+                       int64_t append_time_ms, int64_t now_ms);
 /* Counts a producer that is added (1) or is about to be removed (-1). */
 void producers_count(struct txn_producers *t, struct producer *p, int64_t change);
 void producers_set_holder(struct txn_producers *t, struct producer *p, struct holder *h);
