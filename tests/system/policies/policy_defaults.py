@@ -103,7 +103,7 @@ def test_adoption_prefers_the_creators_settings():
 
 def test_defaults_are_validated_as_they_are_stored():
     def example_of(count):  # 1e20 is stored with 21 digits
-        return '{"prefix": "p.", "defaults": {"key": {"examples": [[%s]]}}}' % ",".join(["1e20"] * count)
+        return '{"prefix": "p.", "defaults": {"key": {"examples": [[' + ",".join(["1e20"] * count) + "]]}}}"
 
     with node.Node(*GOVERNED) as n:
         error = n.change("PUT", "/v1/policies/p", example_of(200), (422,))["errors"][0]
