@@ -255,8 +255,20 @@ static bool set_replicas(struct partition_state *s, const struct node_set *repli
     return true;
 }
 
+bool partition_can_hold(const struct partition_state *s, const struct node_set *target)
+{
+    struct node_set kept = s->replicas;
+    kept.n -= s->adding;
+    int32_t total = kept.n;
+    for (int32_t i = 0; i < target->n; i++)
+        total += !node_set_has(&kept, target->id[i]);
+    return total <= NODE_SET_MAX;
+}
+
 bool partition_reassign(struct partition_state *s, const struct node_set *target)
 {
+    if (!partition_can_hold(s, target))
+        return false;
     struct node_set replicas = s->replicas;
     replicas.n -= s->adding;
     int32_t before = replicas.n;

@@ -68,7 +68,9 @@ bool partition_elect_unclean(struct partition_state *s, const struct members *m)
 /* `node` has every record of the leader, and more. It becomes the whole ISR. If it is no replica,
  * it is one until the others have caught up. The caller elects a leader. */
 void partition_yield(struct partition_state *s, int32_t node, int32_t min_insync);
-/* Starts towards target; false: that would leave no member of the ISR. */
+/* Whether the replicas and those of `target` together fit into a node_set. */
+bool partition_can_hold(const struct partition_state *s, const struct node_set *target);
+/* Starts towards target; false: they do not fit, or that would leave no member of the ISR. */
 bool partition_reassign(struct partition_state *s, const struct node_set *target);
 /* Back to the replicas that there were; false likewise. */
 bool partition_cancel(struct partition_state *s);

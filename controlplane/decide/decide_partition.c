@@ -299,7 +299,8 @@ static void yield(struct placing *g, struct judged *j)
 static const char *target_unfit(struct placing *g, const struct judged *j,
                                 const struct node_set *target)
 {
-    if (target->n > CATALOGUE_REPLICAS_MAX || j->t->min_insync_replicas > target->n)
+    if (target->n > CATALOGUE_REPLICAS_MAX || j->t->min_insync_replicas > target->n ||
+        !partition_can_hold(&j->old, target))
         return "replicas.invalid";
     for (int32_t i = 0; i < target->n; i++) {
         const struct member *m = members_find(&g->members, target->id[i]);

@@ -222,9 +222,9 @@ bool topic_placed_ok(struct plan *p, int32_t from, int32_t to, int32_t replicas,
                  r->topic.assignments_n);
         return false;
     }
-    if (replicas > CATALOGUE_REPLICAS_MAX) {
-        snprintf(why, 160, "%d replicas; a partition can have at most %d", replicas,
-                 CATALOGUE_REPLICAS_MAX);
+    if (replicas > NODE_SET_MAX) { /* releases accept more than CATALOGUE_REPLICAS_MAX here */
+        snprintf(why, 160, "%d replicas; an assignment can have at most %d", replicas,
+                 NODE_SET_MAX);
         return false;
     }
     for (int32_t i = 0; i < to - from; i++) {

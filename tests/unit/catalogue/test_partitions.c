@@ -692,19 +692,31 @@ static void test_placed_by_hand(void **state)
     world_close(&w);
 }
 
+/* A topic with one partition on the nodes 1 to `replicas`. */
+static struct request *create_wide(struct world *w, int32_t replicas)
+{
+    struct request *r = create_placed(w, "x", 1, "1");
+    struct request_partition *p = arena_zalloc(&r->arena, 1, sizeof *p);
+    int32_t *id = arena_zalloc(&r->arena, (size_t)replicas, sizeof *id);
+    for (int32_t i = 0; i < replicas; i++)
+        id[i] = i + 1;
+    *p = (struct request_partition){.replica = id, .replicas_n = replicas};
+    r->topic.assignment = p;
+    r->topic.replicas = replicas;
+    return r;
+}
+
 static void test_too_many_replicas_by_hand(void **state)
 {
-    enum { NODES = 70 };
     struct world w;
     (void)state;
-    cluster_open(&w, NODES);
-    struct request *r = create_placed(&w, "x", 1, "1");
-    int32_t *id = arena_zalloc(&r->arena, NODES, sizeof *id);
-    for (int32_t i = 0; i < NODES; i++)
-        id[i] = i + 1;
-    r->topic.assignment = &(struct request_partition){.replica = id, .replicas_n = NODES};
-    r->topic.replicas = NODES;
-    cluster_refused(&w, r, ERR_INVALID, "assignment.invalid");
+    cluster_open(&w, 70);
+    cluster_refused(&w, create_wide(&w, 65), ERR_INVALID, "assignment.invalid");
+    cluster_do(&w, create_wide(&w, 64), true);
+    /* During a reassignment, the partition has its old and its new replicas. */
+    cluster_outcome(&w, cluster_ask(&w, REQUEST_REASSIGN, "x", 0, "1,2,65"), ERR_INVALID,
+                    "replicas.invalid");
+    cluster_outcome(&w, cluster_ask(&w, REQUEST_REASSIGN, "x", 0, "1,2,3"), ERR_OK, "");
     world_close(&w);
 }
 
