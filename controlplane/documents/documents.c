@@ -412,6 +412,7 @@ static int add_document(struct loading *l, const struct json_doc *doc, uint32_t 
                    ? 0
                    : err_set(err, ERR_INVALID, "%s has no documents", l->file);
     l->may_put_off = false;
+    l->grown_n = 0;
     if (json_type(doc, node) != JSON_OBJECT)
         return err_set(err, ERR_INVALID, "%s:%u: a document must be a map with kind and name",
                        l->file, l->line[node]);
@@ -422,7 +423,6 @@ static int add_document(struct loading *l, const struct json_doc *doc, uint32_t 
         return rc;
     json_writer_init(&w, &d->json);
     arena_init(&a, 0);
-    l->grown_n = 0;
     size_t from = d->json.n;
     rc = put_object(l, doc, node, AT_TOP, &a, &w, err);
     if (rc == 0)

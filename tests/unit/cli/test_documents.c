@@ -484,6 +484,27 @@ static void test_places_in_bundles(void **state)
     documents_free(&d);
 }
 
+static void test_asyncapi_after_a_bundle(void **state)
+{
+    struct documents d = {.team = "t"};
+    struct err err = {0};
+    struct bytes text = {0};
+    (void)state;
+    help_file("money.json", "{\"type\":\"number\"}");
+    bytes_add_str(&text, "kind: Topic\nvalue:\n  format: json\n  schema:\n    properties:\n");
+    for (int i = 0; i < 50; i++)
+        bytes_printf(&text, "      p%d: {$ref: ./money.json}\n", i);
+    bytes_add_str(&text, "---\nasyncapi: 3.0.0\nchannels: {c: {address: t.a}}\n");
+    help_file("a.yaml", bytes_cstr(&text));
+    assert_int_equal(documents_add(&d, "a.yaml", &err), 0);
+    assert_int_equal(d.n, 2);
+    bytes_clear(&text);
+    documents_put_place(&d, "/documents/1/name", &text);
+    assert_string_equal(bytes_cstr(&text), "a.yaml:58 /name");
+    bytes_free(&text);
+    documents_free(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -506,6 +527,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_protobuf_bundle, enter, leave),
         cmocka_unit_test_setup_teardown(test_large_protobuf_tree, enter, leave),
         cmocka_unit_test_setup_teardown(test_places_in_bundles, enter, leave),
+        cmocka_unit_test_setup_teardown(test_asyncapi_after_a_bundle, enter, leave),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
