@@ -18,6 +18,7 @@ struct listed {
     struct view_erasure e;
     struct erasure_step *step;
     size_t steps_n, steps_cap;
+    struct arena merged; /* the union of the steps, which `e` borrows; each merge replaces it */
 };
 
 struct erasure_list {
@@ -27,6 +28,12 @@ struct erasure_list {
     bool needs_kinds;
     struct map known; /* an erasure's key, or that and the hash of a step -> struct listed */
 };
+
+static void listed_free(struct listed *x)
+{
+    mem_free(x->step);
+    arena_free(&x->merged);
+}
 
 struct erasure_list *erasure_list_new(void)
 {
@@ -41,7 +48,7 @@ void erasure_list_free(struct erasure_list *l)
     if (!l)
         return;
     for (size_t i = 0; i < l->n; i++)
-        mem_free(l->item[i]->step);
+        listed_free(l->item[i]);
     mem_free((void *)l->item);
     map_free(&l->known);
     arena_free(&l->arena);
@@ -57,6 +64,7 @@ static struct listed *add_head(struct erasure_list *l, const struct view_erasure
         return x;
     x = arena_zalloc(&l->arena, 1, sizeof *x);
     x->e = *e;
+    arena_init(&x->merged, 0);
     struct slice *text[] = {&x->e.reference,    &x->e.requester,     &x->e.approver,
                             &x->e.more_digests, &x->e.kind,          &x->e.spared,
                             &x->e.members.keys, &x->e.members.index, &x->e.members.receipts};
@@ -71,12 +79,13 @@ static struct listed *add_head(struct erasure_list *l, const struct view_erasure
     return x;
 }
 
-static void merge_steps(struct erasure_list *l, struct listed *x)
+static void merge_steps(struct listed *x)
 {
     if ((size_t)x->e.steps == x->steps_n)
         return;
+    arena_free(&x->merged);
     const struct erasure_step merged =
-        x->steps_n == 1 ? x->step[0] : erasure_steps_merge(x->step, x->steps_n, &l->arena);
+        x->steps_n == 1 ? x->step[0] : erasure_steps_merge(x->step, x->steps_n, &x->merged);
     erasure_take_steps(&x->e, &merged, x->steps_n);
 }
 
@@ -85,7 +94,7 @@ static void add_step(struct erasure_list *l, const struct view_erasure *e, struc
     struct listed *x = add_head(l, e);
     uint8_t key[ERASURE_KEY_BYTES + ERASURE_HASH_BYTES];
     if (erasure_is_summary(e) && x->steps_n > 0) { /* its step is shortened as records expire */
-        merge_steps(l, x);
+        merge_steps(x);
         if (erasure_includes(&x->e, step.topic, step.topics_n))
             return;
     }
@@ -111,7 +120,7 @@ static void add_stored(struct erasure_list *l, const struct view_erasure *e, siz
         arena_reset(&a);
     }
     if (from < to)
-        merge_steps(l, add_head(l, e));
+        merge_steps(add_head(l, e));
     arena_free(&a);
 }
 
@@ -119,7 +128,7 @@ void erasure_list_extend(struct erasure_list *l, const struct view_erasure *e,
                          const struct erasure_step *step)
 {
     add_step(l, e, *step);
-    merge_steps(l, add_head(l, e));
+    merge_steps(add_head(l, e));
 }
 
 void erasure_list_add_step(struct erasure_list *l, const struct view_erasure *e, size_t step)
@@ -136,7 +145,7 @@ static void forget_listed(struct erasure_list *l, struct listed *x)
         erasure_step_hash(&x->step[i], key + ERASURE_KEY_BYTES);
         map_remove(&l->known, slice_of(key, sizeof key));
     }
-    mem_free(x->step);
+    listed_free(x);
 }
 
 /* Otherwise the list in a backup's location would keep every erasure in full. */
@@ -197,12 +206,17 @@ static int32_t read_partition_number(struct reading *r, uint32_t object)
     return r->invalid ? 0 : (int32_t)value;
 }
 
-static struct slice read_text(struct reading *r, uint32_t object, const char *name)
+/* An optional string of any length. */
+static struct slice read_long_text(struct reading *r, uint32_t i, const char *name)
 {
-    uint32_t i = member(r, object, name);
     enum json_type type = json_type(&r->d, i);
     require(r, type == JSON_STRING || type == JSON_NULL, name);
-    struct slice text = type == JSON_STRING ? json_string(&r->d, i, &r->arena) : SLICE_NULL;
+    return type == JSON_STRING ? json_string(&r->d, i, &r->arena) : SLICE_NULL;
+}
+
+static struct slice read_text(struct reading *r, uint32_t object, const char *name)
+{
+    struct slice text = read_long_text(r, member(r, object, name), name);
     require(r, text.n <= TEXT_MAX_BYTES, name);
     return text;
 }
@@ -270,7 +284,7 @@ static struct erasure_partition read_partition(struct reading *r, uint32_t objec
 static struct erasure_topic read_topic(struct reading *r, uint32_t object)
 {
     struct erasure_topic t = {.name = read_text(r, object, "name")};
-    t.subject = read_text(r, object, "subject");
+    t.subject = read_long_text(r, member(r, object, "subject"), "subject");
     read_hex(r, object, "id", t.id.bytes, sizeof t.id.bytes);
     read_hex(r, object, "origin", t.origin.bytes, sizeof t.origin.bytes);
     t.created_ms = read_int(r, object, "created_ms");
@@ -301,14 +315,6 @@ static struct erasure_step read_step(struct reading *r, uint32_t object)
     s.gap = gap;
     require(r, r->invalid || !erasure_step_problem(&s), "steps");
     return s;
-}
-
-/* An optional string of any length. */
-static struct slice read_long_text(struct reading *r, uint32_t i, const char *name)
-{
-    enum json_type type = json_type(&r->d, i);
-    require(r, type == JSON_STRING || type == JSON_NULL, name);
-    return type == JSON_STRING ? json_string(&r->d, i, &r->arena) : SLICE_NULL;
 }
 
 static struct slice read_base64(struct reading *r, uint32_t i, const char *name)
@@ -398,7 +404,7 @@ static int read_list(struct erasure_list *l, struct reading *r, struct err *err)
         arena_reset(&r->arena);
     }
     for (size_t i = 0; i < l->n; i++)
-        merge_steps(l, l->item[i]);
+        merge_steps(l->item[i]);
     drop_superseded(l);
     return 0;
 }

@@ -3,6 +3,7 @@ writ_test(NAME catalogue_sessions SOURCES access/test_sessions.c USES catalogue 
 writ_test(NAME catalogue_coder SOURCES test_coder.c USES catalogue base)
 writ_test(NAME catalogue_history_chain SOURCES test_history_chain.c USES catalogue base)
 writ_test(NAME catalogue_erased_identity SOURCES erasure/test_erased_identity.c USES catalogue base)
+writ_test(NAME catalogue_erasure_list SOURCES erasure/test_erasure_list.c USES catalogue base)
 writ_test(NAME catalogue_values SOURCES test_values.c codecs.c USES api catalogue base ALONE)
 if(TARGET writ_schema)
   foreach(name config consent disclosure documents grants graves keys kafka quarantine restore schemas staged subjects
