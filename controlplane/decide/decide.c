@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "catalogue/links/links.h"
 #include "decide/plan.h"
+#include "decide/plan_caller.h"
 #include "decide/standby/site_import.h"
 
 /* Nodes, partitions and tokens move the catalogue's version too, all the time: who names a version
@@ -84,6 +85,7 @@ struct decision *decision_begin(struct catalogue *c, const struct request *r, si
         .request_id = r->id, .version = c->version, .type = request_result_type(r->kind)};
     d->decided = decide_answered(c, r, out);
     plan_open(&d->p, c, r, out);
+    d->decided = d->decided || !plan_token_holds(&d->p);
     d->p.facts.part_bytes = part_bytes;
     arena_reset(&c->scratch);
     return d;

@@ -10,6 +10,16 @@ const struct view_token *plan_token(const struct plan *p)
     return c->via == CALLER_NAMED_TOKEN ? view_token_by_name(p->v, slice_str(c->token)) : NULL;
 }
 
+bool plan_token_holds(struct plan *p)
+{
+    const struct view_token *t = plan_token(p);
+    if (p->r->caller.via != CALLER_NAMED_TOKEN || (t && !view_token_is_revoked(t)))
+        return true;
+    outcome_set(p->out, ERR_DENIED, "access.denied", "the token %s was revoked",
+                p->r->caller.token);
+    return false;
+}
+
 struct slice plan_token_team(const struct plan *p)
 {
     const struct caller *c = &p->r->caller;

@@ -8,6 +8,9 @@
 
 /* The named token of the request; NULL if the caller authenticated in another way. */
 const struct view_token *plan_token(const struct plan *p);
+/* False, with the outcome set, if the caller's named token was revoked after the request had been
+ * authenticated. The token's bounds, which limit the request, are no longer known then. */
+bool plan_token_holds(struct plan *p);
 /* The team whose token has made the request; else empty. */
 struct slice plan_token_team(const struct plan *p);
 /* Determines what the response may reveal to the caller. Owned by the plan. */

@@ -1,0 +1,61 @@
+/* Requests of a named token that is revoked between their authentication and their decision. */
+#include "../help.h"
+
+#include "catalogue/access/tokens.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+static void expect(struct world *w, struct request *r, enum err_code code)
+{
+    struct result out = world_do(w, r);
+    assert_int_equal(out.code, code);
+    assert_int_equal(out.changed, code == ERR_OK);
+    result_free(&out);
+}
+
+static struct request *add_token(struct world *w, const char *name)
+{
+    static const struct view_config set[] = {{SLICE_LIT(TOKEN_SET_PRINCIPAL), SLICE_LIT("ci")},
+                                             {SLICE_LIT(TOKEN_SET_ROLE), SLICE_LIT("owner")}};
+    struct request *r = world_request(w, REQUEST_TOKEN_ADD);
+    r->name = slice_str(name);
+    r->token.digest = slice_of(r->random, VIEW_TOKEN_DIGEST_BYTES);
+    r->token.config = set;
+    r->token.config_n = sizeof set / sizeof *set;
+    return r;
+}
+
+static struct request *by_token(struct request *r, const char *name)
+{
+    assert_true(caller_enter(&r->caller, CALLER_NAMED_TOKEN, SLICE_LIT("ci")));
+    (void)snprintf(r->caller.token, sizeof r->caller.token, "%s", name);
+    return r;
+}
+
+static void test_a_revoked_token_changes_nothing(void **state)
+{
+    struct world w;
+    (void)state;
+    world_open(&w);
+    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
+    catalogue_allow_levels_to(w.b, VIEW_LEVEL_ONCE, NULL, 0);
+    expect(&w, add_token(&w, "job"), ERR_OK);
+    expect(&w, by_token(add_token(&w, "before"), "job"), ERR_OK);
+    struct request *revoke = world_request(&w, REQUEST_TOKEN_REVOKE);
+    revoke->name = SLICE_LIT("job");
+    expect(&w, by_token(revoke, "job"), ERR_OK);
+    expect(&w, by_token(add_token(&w, "after"), "job"), ERR_DENIED);
+    /* A revoked token is forgotten when a new one needs its place. */
+    expect(&w, by_token(add_token(&w, "after"), "forgotten"), ERR_DENIED);
+    world_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_revoked_token_changes_nothing)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
