@@ -130,21 +130,27 @@ static bool is_rejected(struct topic_types *t, uint32_t node, bool has_names)
 
 static const char *choose_key(struct topic_types *t, const char *name, uint64_t hash)
 {
-    const char *key = name, *prefix = json_name_from_text(t->contract->name, &t->arena);
+    const char *prefix = json_name_from_text(t->contract->name, &t->arena);
+    struct bytes key = {0};
     struct name_use *use;
-    for (size_t i = 1; (use = map_get(&t->names->by_name, slice_str(key))) != NULL; i++) {
-        if (use->hash == hash && use->repeats_n < UNDERSCORES_MAX) {
-            char underscores[UNDERSCORES_MAX];
-            memset(underscores, '_', sizeof underscores);
-            return arena_printf(&t->arena, "%s%.*s", key, ++use->repeats_n, underscores);
-        }
-        key = i == 1 ? arena_printf(&t->arena, "%s%s", prefix, name)
-                     : arena_printf(&t->arena, "%s%s%zu", prefix, name, i);
+    bytes_add_str(&key, name);
+    for (size_t i = 1; (use = map_get(&t->names->by_name, bytes_slice(&key))) != NULL; i++) {
+        if (use->hash == hash && use->repeats_n < UNDERSCORES_MAX)
+            break;
+        json_name_alternative(prefix, name, i, &key);
     }
-    use = mem_alloc(sizeof *use);
-    *use = (struct name_use){.hash = hash};
-    map_put(&t->names->by_name, slice_str(key), use);
-    return key;
+    if (use) {
+        use->repeats_n++;
+        for (int i = 0; i < use->repeats_n; i++)
+            bytes_add_u8(&key, '_');
+    } else {
+        use = mem_alloc(sizeof *use);
+        *use = (struct name_use){.hash = hash};
+        map_put(&t->names->by_name, bytes_slice(&key), use);
+    }
+    const char *chosen = arena_strdup(&t->arena, bytes_slice(&key));
+    bytes_free(&key);
+    return chosen;
 }
 
 static void put_named_type(struct asyncapi_names *names, const char *key, struct slice reference)

@@ -376,7 +376,7 @@ static void put_part(struct bundle *b, size_t i, const char *defs, struct slice 
                      struct bytes *out)
 {
     const struct part *p = &b->part[i];
-    struct splice *edit = arena_zalloc(&b->arena, b->refs_n + 2, sizeof *edit);
+    struct splice *edit = mem_zalloc(b->refs_n + 2, sizeof *edit);
     size_t n = 0;
     for (size_t k = 0; k < b->refs_n; k++) {
         const struct reference *r = &b->ref[k];
@@ -402,6 +402,7 @@ static void put_part(struct bundle *b, size_t i, const char *defs, struct slice 
     if (more.n)
         edit[n++] = (struct splice){begin, 0, more};
     splice_apply(p->doc.text, edit, n, out);
+    mem_free(edit);
 }
 
 /* All parts but the first, as members of $defs. */

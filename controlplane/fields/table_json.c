@@ -52,14 +52,19 @@ static uint32_t find_resource(struct fields *f, const char *uri, size_t n)
     return JSON_NONE;
 }
 
+static bool member_is(struct fields *f, uint32_t node, const char *name, const char *text)
+{
+    uint32_t value = fields_member(f, node, name);
+    return json_type(&f->doc, value) == JSON_STRING &&
+           json_string_is(&f->doc, value, slice_str(text));
+}
+
 static uint32_t find_anchor(struct fields *f, uint32_t resource, const char *fragment)
 {
-    struct slice name = slice_str(fragment + 1);
     for (uint32_t i = resource; contains(f, resource, i) && fields_spend(f, 1); i++)
         if (json_type(&f->doc, i) == JSON_OBJECT &&
-            (slice_eq_str(name, fields_text(f, i, "$anchor")) ||
-             slice_eq_str(name, fields_text(f, i, "$dynamicAnchor")) ||
-             strcmp(fragment, fields_text(f, i, "$id")) == 0))
+            (member_is(f, i, "$anchor", fragment + 1) ||
+             member_is(f, i, "$dynamicAnchor", fragment + 1) || member_is(f, i, "$id", fragment)))
             return i;
     return JSON_NONE;
 }

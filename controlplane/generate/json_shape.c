@@ -12,9 +12,14 @@ static const char *const definition_lists[] = {"$defs", "definitions", NULL};
 
 static struct slice resource_uri(struct json_shapes *s, uint32_t resource)
 {
+    if (!s->uri)
+        s->uri = arena_zalloc(s->arena, s->doc->n, sizeof *s->uri);
+    if (s->uri[resource].p)
+        return s->uri[resource];
     struct slice root = json_get_text(s->doc, 0, "$id", s->arena), uri, fragment;
     struct slice own = json_get_text(s->doc, resource, "$id", s->arena);
     uri_split(resource > 0 && root.n ? uri_resolve(root, own, s->arena) : own, &uri, &fragment);
+    s->uri[resource] = uri;
     return uri;
 }
 

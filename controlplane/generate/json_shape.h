@@ -8,7 +8,8 @@
 struct json_shapes {
     const struct json_doc *doc;
     struct arena *arena;
-    uint64_t **known; /* by node, and then by the number of references that led to it */
+    uint64_t **known;  /* by node, and then by the number of references that led to it */
+    struct slice *uri; /* by node: the resolved $id of an embedded file, once it was needed */
 };
 
 /* Returns the target of the node's "$ref", also in a file that is embedded with its $id, or

@@ -128,14 +128,15 @@ struct slice name_choose(struct names *scope, enum name_kind kind, struct slice 
 {
     struct bytes spelt = {0};
     spell(kind, text, &spelt);
-    struct slice name = arena_copy(a, bytes_slice(&spelt));
+    size_t stem_n = spelt.n;
+    if (is_reserved(bytes_slice(&spelt)) && kind != NAME_CLASS)
+        bytes_add_u8(&spelt, '_');
+    for (unsigned i = 2; is_taken(scope, bytes_slice(&spelt)); i++) {
+        spelt.n = stem_n;
+        bytes_printf(&spelt, kind == NAME_CLASS ? "%u" : "_%u", i);
+    }
+    struct slice name = slice_str(arena_strdup(a, bytes_slice(&spelt)));
     bytes_free(&spelt);
-    struct slice first = name;
-    if (is_reserved(name) && kind != NAME_CLASS)
-        name = slice_str(arena_printf(a, "%.*s_", SLICE_FMT(first)));
-    for (unsigned i = 2; is_taken(scope, name); i++)
-        name = slice_str(
-            arena_printf(a, kind == NAME_CLASS ? "%.*s%u" : "%.*s_%u", SLICE_FMT(first), i));
     MEM_ROOM(scope->item, scope->n, scope->cap, 16);
     scope->item[scope->n++] = name;
     return name;

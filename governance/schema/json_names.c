@@ -42,3 +42,11 @@ const char *json_name_from_type(struct slice type, struct arena *a)
                                     after_last(slice_of(type.p, type.n - name.n - 1), '.').n);
     return json_name_from_text(name, a);
 }
+
+void json_name_alternative(const char *prefix, const char *name, size_t attempt, struct bytes *out)
+{
+    bytes_clear(out);
+    bytes_printf(out, "%s%s", prefix, name);
+    if (attempt > 1)
+        bytes_printf(out, "%zu", attempt);
+}

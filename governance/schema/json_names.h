@@ -4,6 +4,7 @@
 #define SCHEMA_JSON_NAMES_H
 
 #include "base/arena.h"
+#include "base/bytes.h"
 
 enum { JSON_NAME_MAX_BYTES = 80 };
 
@@ -14,5 +15,8 @@ const char *json_name_from_text(struct slice text, struct arena *a);
 const char *json_name_from_key(struct slice key, struct arena *a);
 /* A contract's type: "com.example.OrderPlaced.v1" -> "OrderPlacedV1" */
 const char *json_name_from_type(struct slice type, struct arena *a);
+/* Replaces `out` with the alternative to a name that is in use: "ShopMoney" at attempt 1, then
+ * "ShopMoney2" and so on. */
+void json_name_alternative(const char *prefix, const char *name, size_t attempt, struct bytes *out);
 
 #endif

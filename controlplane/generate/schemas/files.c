@@ -45,11 +45,13 @@ const char *export_stem(struct schema_export *e, struct slice name)
 
 bool export_reserve(struct schema_export *e, const char *path)
 {
-    char *lower = arena_strdup(&e->arena, slice_str(path));
+    char *lower = mem_strdup(path);
     for (char *c = lower; *c != '\0'; c++)
         if (*c >= 'A' && *c <= 'Z')
             *c = (char)(*c - 'A' + 'a');
-    return map_put(&e->paths, slice_str(lower), e) == NULL;
+    bool is_free = map_put(&e->paths, slice_str(lower), e) == NULL;
+    mem_free(lower);
+    return is_free;
 }
 
 void export_place(struct schema_export *e, struct exported_schema *s, const char *directory,

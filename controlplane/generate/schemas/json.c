@@ -320,9 +320,12 @@ static void read_source(struct source *s)
 /* A title is in use if its path is. The title of a root reserves a path that stays unused. */
 static bool reserve_title(const struct source *s, const char *title, bool is_root)
 {
-    const char *path = arena_printf(&s->export->arena, "json/%s" SUFFIX, title);
-    return export_reserve(s->export, path) ||
-           (is_root && slice_eq_nocase(slice_str(path), slice_str(s->schema->path)));
+    struct bytes path = {0};
+    bytes_printf(&path, "json/%s" SUFFIX, title);
+    bool is_free = export_reserve(s->export, bytes_cstr(&path)) ||
+                   (is_root && slice_eq_nocase(bytes_slice(&path), slice_str(s->schema->path)));
+    bytes_free(&path);
+    return is_free;
 }
 
 static void name_type(struct source *s, struct type *t, struct map *by_hash)
@@ -333,9 +336,13 @@ static void name_type(struct source *s, struct type *t, struct map *by_hash)
     if (t->written)
         return;
     const char *title = t->name, *prefix = topic_name(s);
-    for (size_t i = 1; !reserve_title(s, title, is_root); i++)
-        title = i == 1 ? arena_printf(a, "%s%s", prefix, t->name)
-                       : arena_printf(a, "%s%s%zu", prefix, t->name, i);
+    struct bytes other = {0};
+    for (size_t i = 1; !reserve_title(s, title, is_root); i++) {
+        json_name_alternative(prefix, t->name, i, &other);
+        title = bytes_cstr(&other);
+    }
+    title = title == t->name ? title : arena_strdup(a, bytes_slice(&other));
+    bytes_free(&other);
     if (title != t->name)
         bytes_printf(&s->export->notes, "note: the name %s is in use, so that type of %.*s is %s\n",
                      t->name, SLICE_FMT(s->schema->topic), title);

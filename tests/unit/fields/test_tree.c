@@ -2,6 +2,7 @@
 #include "fields/tree.h"
 
 #include "base/json_text.h"
+#include "fields/fields.h"
 #include "schema/bundle.h"
 
 #include <setjmp.h>
@@ -286,6 +287,27 @@ static void test_protobuf_names_are_counted(void **state)
     bytes_free(&field);
 }
 
+static void test_the_table_copies_no_anchors(void **state)
+{
+    enum { ANCHORS = 300, FIELDS = 30 };
+    static struct fields_table table;
+    struct bytes s = {0};
+    (void)state;
+    bytes_add_str(&s, "{\"properties\":{");
+    for (int i = 0; i < FIELDS; i++)
+        bytes_printf(&s, "%s\"p%d\":{\"$ref\":\"#a%d\"}", i ? "," : "", i, ANCHORS - 1);
+    bytes_add_str(&s, "},\"$defs\":{");
+    for (int i = 0; i < ANCHORS; i++)
+        bytes_printf(&s, "%s\"d%d\":{\"$anchor\":\"a%d\",\"type\":\"string\"}", i ? "," : "", i, i);
+    bytes_add_str(&s, "}}");
+    assert_true(fields_make_table("json", bytes_slice(&s), SLICE_NULL, &table));
+    assert_int_equal(table.n, 1 + FIELDS); /* with the root */
+    assert_string_equal(table.row[FIELDS].type, "string");
+    assert_in_range(table.arena.used_bytes, 1, 10 * s.n);
+    arena_free(&table.arena);
+    bytes_free(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_json_references_and_containers),
@@ -300,6 +322,7 @@ int main(void)
                                        cmocka_unit_test(test_pointers_are_counted),
                                        cmocka_unit_test(test_equal_hashes_are_counted),
                                        cmocka_unit_test(test_an_entry_must_fit),
+                                       cmocka_unit_test(test_the_table_copies_no_anchors),
                                        cmocka_unit_test(test_protobuf_names_are_counted)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

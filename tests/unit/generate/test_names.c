@@ -42,6 +42,22 @@ static void test_names(void **state)
     names_free(&modules);
 }
 
+static void test_only_chosen_names_are_kept(void **state)
+{
+    enum { NAMES = 200, NAME_BYTES = 16 };
+    struct names scope = {0};
+    struct arena a;
+    struct slice name = SLICE_NULL;
+    (void)state;
+    arena_init(&a, 0);
+    for (int i = 0; i < NAMES; i++)
+        name = name_choose(&scope, NAME_CLASS, SLICE_LIT("data"), &a);
+    assert_true(slice_eq_str(name, "Data200"));
+    assert_in_range(a.used_bytes, 1, NAMES * NAME_BYTES);
+    names_free(&scope);
+    arena_free(&a);
+}
+
 static void test_texts(void **state)
 {
     struct bytes out = {0};
@@ -58,6 +74,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_names),
+        cmocka_unit_test(test_only_chosen_names_are_kept),
         cmocka_unit_test(test_texts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
