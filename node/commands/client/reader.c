@@ -5,8 +5,9 @@
 #include "os/clock.h"
 
 enum {
-    FETCH_VERSION = 12,        /* the first with tagged fields */
-    PART_MIN_BYTES = 64 << 10, /* per partition and response, when there are many */
+    FETCH_VERSION = 12,           /* the first with tagged fields */
+    PART_MIN_BYTES = 64 << 10,    /* per partition and response, when there are many */
+    FETCHED_MAX_BYTES = 32 << 20, /* of all partitions, which are merged and so are held together */
     BATCH_PLAIN_MAX_BYTES = 128 << 20,
     METADATA_AGE_MS = 5000, /* of a reader that adds partitions */
     PROGRESS_WAIT_MS = 500, /* wait for records that are known to exist */
@@ -269,6 +270,22 @@ static int take_answer(struct reader *r, const struct wire_fetch_response *answe
     return rc == 0 && deleted != NULL ? pass_deleted(r, deleted, err) : rc;
 }
 
+/* Frees the buffers of the partitions that have ended. Returns each other one's share of memory. */
+static int32_t share_memory(struct reader *r)
+{
+    int32_t unfinished_n = 0;
+    for (struct reader_partition *p = r->partition; p < r->partition + r->partitions_n; p++) {
+        if (p->ready || p->next < p->end) {
+            unfinished_n++;
+            continue;
+        }
+        reader_seek(p, p->next, p->end);
+        bytes_free(&p->batches);
+        bytes_free(&p->plain);
+    }
+    return FETCHED_MAX_BYTES / (unfinished_n > 0 ? unfinished_n : 1);
+}
+
 /* Sends one Fetch to a node for all the wanted partitions that it leads. */
 static int fetch_at(struct reader *r, int32_t node, struct wire_fetch_request_partition *list,
                     int32_t n, int64_t wait_ms, bool *came, struct err *err)
@@ -276,9 +293,9 @@ static int fetch_at(struct reader *r, int32_t node, struct wire_fetch_request_pa
     struct wire_fetch_request_topic t = wire_fetch_request_topic_default;
     struct wire_fetch_request req = wire_fetch_request_default;
     void *response;
-    int32_t most = RECORDS_FETCH_BYTES / n;
+    int64_t most = min_i64(RECORDS_FETCH_BYTES / n, share_memory(r));
     for (int32_t i = 0; i < n; i++)
-        list[i].partition_max_bytes = most > PART_MIN_BYTES ? most : PART_MIN_BYTES;
+        list[i].partition_max_bytes = (int32_t)max_i64(most, PART_MIN_BYTES);
     t.topic = slice_str(r->topic);
     t.partitions = list;
     t.partitions_n = n;

@@ -1,12 +1,14 @@
 #include "commands/records/internal.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 
 enum {
-    WINDOW_MIN = 1000, /* offsets per partition in the first scan */
-    WINDOW_TIMES = 8,  /* growth factor when too few records matched */
+    WINDOW_MIN = 1000,   /* offsets per partition in the first scan */
+    WINDOW_TIMES = 8,    /* growth factor when too few records matched */
+    RECORDS_MIN = 50000, /* a window's first step is sized for at least so many records */
 };
 
 struct mark {
@@ -30,18 +32,32 @@ static int compare_marks(const void *a, const void *b)
 /* How much of a partition has been scanned, and where its chosen records begin. */
 struct part {
     int64_t start, end; /* the whole offset range */
+    int64_t window;     /* the lowest offset that the current window includes */
     int64_t seen;       /* scanned from this offset on */
     size_t first, left; /* indexes of marks; chosen from `left` on */
 };
 
-/* Moves each partition to its next window, towards the start. Returns false if everything has
- * been scanned. */
-static bool step_back(struct reader *r, struct part *part, int64_t window)
+/* Extends each partition's window towards the start. Returns false if everything has been
+ * scanned. */
+static bool widen(struct part *part, int32_t parts_n, int64_t offsets)
+{
+    bool more = false;
+    for (struct part *p = part; p < part + parts_n; p++) {
+        p->window = p->seen - p->start > offsets ? p->seen - offsets : p->start;
+        more |= p->window < p->seen;
+    }
+    return more;
+}
+
+/* Selects the next offsets of the windows. A partition with a mark that was not chosen needs none,
+ * because its earlier records cannot be chosen either. Returns false if no partition needs any. */
+static bool step_back(struct reader *r, struct part *part, int64_t offsets)
 {
     bool more = false;
     for (int32_t i = 0; i < r->partitions_n; i++) {
         int64_t to = part[i].seen;
-        part[i].seen = to - part[i].start > window ? to - window : part[i].start;
+        if (part[i].left == part[i].first)
+            part[i].seen = to - part[i].window > offsets ? to - offsets : part[i].window;
         reader_seek(&r->partition[i], part[i].seen, to);
         more |= part[i].seen < to;
     }
@@ -64,7 +80,7 @@ static void choose(struct part *part, int32_t parts_n, const struct marks *m, si
     }
 }
 
-static void place(struct reader *r, struct part *part, struct marks *m, size_t n)
+static void choose_again(const struct reader *r, struct part *part, struct marks *m, size_t n)
 {
     size_t at = 0;
     if (m->n > 0)
@@ -76,11 +92,20 @@ static void place(struct reader *r, struct part *part, struct marks *m, size_t n
         part[i].left = at;
     }
     choose(part, r->partitions_n, m, n);
+}
+
+static void place(struct reader *r, const struct part *part, const struct marks *m)
+{
     for (int32_t i = 0; i < r->partitions_n; i++) {
         size_t end = i + 1 < r->partitions_n ? part[i + 1].first : m->n;
         reader_seek(&r->partition[i],
                     part[i].left < end ? m->item[part[i].left].offset : part[i].end, part[i].end);
     }
+}
+
+static int64_t times(int64_t offsets, int64_t factor)
+{
+    return offsets > INT64_MAX / factor ? offsets : offsets * factor;
 }
 
 int last_find(struct reader *r, size_t n,
@@ -98,20 +123,25 @@ int last_find(struct reader *r, size_t n,
         part[i].end = part[i].seen = r->partition[i].end;
     }
     progress_start(&progress, "finding the last records");
-    while (rc == 0 && m.n < n && step_back(r, part, window)) {
-        const struct reader_record *found;
-        while ((rc = reader_next(r, 0, &found, err)) == 1) {
-            progress_step(&progress, ++seen, 0);
-            if (wanted != NULL && !wanted(arg, found))
-                continue;
-            MEM_ROOM(m.item, m.n, m.cap, 64);
-            m.item[m.n++] = (struct mark){found->partition, found->offset, found->time_ms};
+    while (rc == 0 && m.n < n && widen(part, r->partitions_n, window)) {
+        /* Twice a partition's even share is usually enough. */
+        int64_t step = times(max_i64((int64_t)n, RECORDS_MIN) / r->partitions_n, 2) + 1;
+        for (; rc == 0 && step_back(r, part, step); step = times(step, 2)) {
+            const struct reader_record *found;
+            while ((rc = reader_next(r, 0, &found, err)) == 1) {
+                progress_step(&progress, ++seen, 0);
+                if (wanted != NULL && !wanted(arg, found))
+                    continue;
+                MEM_ROOM(m.item, m.n, m.cap, 64);
+                m.item[m.n++] = (struct mark){found->partition, found->offset, found->time_ms};
+            }
+            choose_again(r, part, &m, n);
         }
-        window = window > INT64_MAX / WINDOW_TIMES ? window : window * WINDOW_TIMES;
+        window = times(window, WINDOW_TIMES);
     }
     progress_end(&progress);
     if (rc == 0)
-        place(r, part, &m, n);
+        place(r, part, &m);
     mem_free(m.item);
     mem_free(part);
     return rc;
