@@ -59,10 +59,16 @@ struct shown_sample {
 
 /* ---- the texts of a record ---- */
 
+/* Each text has a copy of its place, so a small record can have very large texts. */
+static bool has_room(const struct shown_sample *s)
+{
+    return s->arena.used_bytes < COMPARED_MAX_BYTES;
+}
+
 static void add_text(struct shown_sample *s, struct sampled_texts *to, struct slice place,
                      struct slice text)
 {
-    if (text.n < HIDDEN_MIN_BYTES)
+    if (text.n < HIDDEN_MIN_BYTES || !has_room(s))
         return;
     MEM_ROOM(to->item, to->n, to->cap, 64);
     to->item[to->n++] = (struct sampled_text){
@@ -305,8 +311,8 @@ void shown_sample_add(struct shown_sample *s, const struct reader_record *r)
     s->records++;
     s->real.n = s->masked.n = 0;
     add_header_texts(s, r);
-    s->skipped +=
-        !add_part_texts(s, r, false) || !add_part_texts(s, r, true) || !compare_texts(s, r);
+    s->skipped += !add_part_texts(s, r, false) || !add_part_texts(s, r, true) || !has_room(s) ||
+                  !compare_texts(s, r);
     arena_reset(&s->arena);
 }
 

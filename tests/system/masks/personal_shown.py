@@ -216,6 +216,13 @@ def test_a_sample_names_places_that_repeat_a_hidden_value(n: EventsNode) -> None
     assert named == ["/note", "/url", "key", "header:baggage"] and MARKER not in told.lower(), told
 
 
+def test_a_sample_skips_a_record_with_many_values_below_a_long_key(n: EventsNode) -> None:
+    document = topic("long", of_json("note"), show=["/note"])
+    apply(n, document)
+    n.produce("shop.long", [json.dumps({"k" * 100_000: ["abc"] * 4000})])
+    assert "were not searched for hidden values" in writ(n, "plan", "-f", "-", "--sample", "10", stdin=json.dumps(document))
+
+
 def test_a_sample_prints_no_key_of_a_map(n: EventsNode) -> None:
     schema = {"type": "object", "properties": {"note": TEXT, "seats": {"type": "object", "additionalProperties": of_json("mail")["schema"]}}}
     document = topic("keyed", {"format": "json", "compatibility": "NONE", "schema": schema}, show=["/note"])
