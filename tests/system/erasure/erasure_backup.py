@@ -146,6 +146,8 @@ def test_an_older_backup_brings_nothing_back():
         with Store() as store:
             store.objects[store.base + "new/erasures.json"] = pathlib.Path(listed).read_bytes()
             assert "Applied 2" in writ("backup", place / "old", "--erasures", "s3://bucket/new/erasures.json", env=store.env).stdout
+            too_long = writ("backup", place / "old", "--erasures", "s3://bucket/new/" + "x" * 600, env=store.env, check=False)
+            assert too_long.returncode == 2 and "at most 511 bytes" in too_long.stderr, too_long
         for encoding in "utf-8-sig", "utf-16":
             pathlib.Path(place / "saved.json").write_text(pathlib.Path(listed).read_text(), encoding=encoding)
             assert "Applied 2 erasures" in writ("backup", place / "old", "--erasures", place / "saved.json").stdout

@@ -32,6 +32,9 @@ static int adapter_put(struct location *p, const char *name, struct slice data, 
 static int read_into(struct adapter *a, struct location_reading *r, struct bytes *out,
                      struct err *err)
 {
+    if (strlen(r->name) >= TIER_OP_NAME_MAX)
+        return err_set(err, ERR_INVALID, "a file's name can have at most %d bytes",
+                       TIER_OP_NAME_MAX - 1);
     struct location_guard *g = location_guard_of(a, r->name);
     int rc = location_probe(a, err);
     if (rc == 0)
