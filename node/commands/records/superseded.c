@@ -70,6 +70,8 @@ static int read_histories(struct superseded *s, const struct cli *c, struct byte
     bytes_add_str(topic_path, "/partitions");
     int rc = answer_any(c, "GET", bytes_cstr(topic_path), NULL, &a);
     const cJSON *items = cJSON_GetObjectItemCaseSensitive(a.json, "items");
+    mem_free(s->history); /* a redrive that is denied starts again as a backup */
+    s->histories_n = 0;
     s->history = mem_zalloc((size_t)cJSON_GetArraySize(items) + 1, sizeof *s->history);
     cJSON_ArrayForEach(partition, items)
     {
