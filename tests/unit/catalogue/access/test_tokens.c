@@ -36,7 +36,14 @@ static struct request *by_token(struct request *r, const char *name)
     return r;
 }
 
-static void test_a_revoked_token_changes_nothing(void **state)
+static struct request *add_team(struct world *w, const char *name)
+{
+    char documents[80];
+    (void)snprintf(documents, sizeof documents, "[{\"kind\":\"Team\",\"name\":\"%s\"}]", name);
+    return world_documents(w, documents);
+}
+
+static void test_a_revoked_token_applies_nothing(void **state)
 {
     struct world w;
     (void)state;
@@ -44,18 +51,22 @@ static void test_a_revoked_token_changes_nothing(void **state)
     catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
     catalogue_allow_levels_to(w.b, VIEW_LEVEL_ONCE, NULL, 0);
     expect(&w, add_token(&w, "job"), ERR_OK);
-    expect(&w, by_token(add_token(&w, "before"), "job"), ERR_OK);
+    expect(&w, by_token(add_team(&w, "before"), "job"), ERR_OK);
     struct request *revoke = world_request(&w, REQUEST_TOKEN_REVOKE);
     revoke->name = SLICE_LIT("job");
     expect(&w, by_token(revoke, "job"), ERR_OK);
-    expect(&w, by_token(add_token(&w, "after"), "job"), ERR_DENIED);
+    expect(&w, by_token(add_team(&w, "after"), "job"), ERR_DENIED);
     /* A revoked token is forgotten when a new one needs its place. */
-    expect(&w, by_token(add_token(&w, "after"), "forgotten"), ERR_DENIED);
+    expect(&w, by_token(add_team(&w, "after"), "forgotten"), ERR_DENIED);
+    /* What it has done is still recorded. */
+    struct request *note = world_request(&w, REQUEST_RECORDS_READ);
+    note->name = SLICE_LIT("a");
+    expect(&w, by_token(note, "job"), ERR_OK);
     world_close(&w);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_revoked_token_changes_nothing)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_revoked_token_applies_nothing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
