@@ -119,7 +119,7 @@ bool caller_read(struct slice text, struct caller *out)
         return false;
     if (!slice_eq_str(address, "-"))
         caller_set_address(&c, address);
-    if (!slice_eq_str(token, "-"))
+    if (c.via == CALLER_NAMED_TOKEN || !slice_eq_str(token, "-")) /* "-" is a valid name */
         copy(c.token, CALLER_TOKEN_MAX, token);
     *out = c;
     return true;

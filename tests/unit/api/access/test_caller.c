@@ -53,6 +53,8 @@ static void test_text(void **state)
         assert_true(caller_read(slice_str(text), &got));
         assert_memory_equal(&got, &c, sizeof c);
     }
+    assert_true(caller_read(SLICE_LIT("named-token - - ci"), &got));
+    assert_string_equal(got.token, "-");
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
         assert_false(caller_read(slice_str(wrong[i]), &got));
 }
@@ -84,6 +86,8 @@ static void test_passed_on(void **state)
         struct caller who = {0};
         if (via != CALLER_LISTENER)
             who = of((enum caller_via)via, "admin");
+        if (via == CALLER_NAMED_TOKEN)
+            snprintf(who.token, sizeof who.token, "ci");
         api_call_encode(&c, &who, SLICE_NULL, &text);
         bool root = via == CALLER_TOKEN || via == CALLER_SOCKET;
         assert_true(slice_eq_str(old_principal(&text), root ? "admin" : "anonymous"));
