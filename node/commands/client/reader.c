@@ -275,7 +275,7 @@ static int32_t share_memory(struct reader *r)
 {
     int32_t unfinished_n = 0;
     for (struct reader_partition *p = r->partition; p < r->partition + r->partitions_n; p++) {
-        if (p->ready || p->next < p->end) {
+        if (r->keeps_ended || p->ready || p->next < p->end) {
             unfinished_n++;
             continue;
         }

@@ -45,6 +45,7 @@ struct reader {
     uint64_t fetches;               /* how many have brought records */
     bool adds_partitions;           /* while it follows all; they are read from their start */
     bool reads_uncommitted;         /* it also returns aborted and open transactions */
+    bool keeps_ended;               /* ended partitions keep their buffers: `end` may rise */
     int64_t metadata_ms;            /* when it last looked for them */
     struct reader_partition *taken; /* partition of the record last returned */
 };

@@ -310,6 +310,7 @@ static int open_topic(struct overdue_redrive *r, struct err *err)
     int rc = kafka_metadata(&r->k, true, err);
     if (rc == 0)
         rc = reader_open(&r->reader, &r->k, r->topic, err);
+    r->reader.keeps_ended = true;
     for (int32_t i = 0; rc == 0 && i < r->reader.partitions_n; i++)
         reader_seek(&r->reader.partition[i], 0, 0);
     return rc;
