@@ -152,13 +152,26 @@ def guide(site: Site) -> None:
 
 # ---- Power ----
 
-def check_cache_is_lost(machine: Machine, cut: Callable[[], None]) -> None:
-    """Behind the file system of an unused volume, a flushed block must survive the cut, and a later one must not."""
+@contextlib.contextmanager
+def check_sync_is_kept(machine: Machine) -> Iterator[None]:
+    """Around a cut: what was synced last on an unused volume must survive. Otherwise the disk is at fault, and not Writ."""
+    mark, volume = os.urandom(4096), machine.files / "volume"
+    machine.run(f"sudo mount -o noinit_itable {VOLUME} /mnt; sudo rm -f /mnt/mark; sudo fallocate -l 4096 /mnt/mark; sudo sync /mnt/mark; "
+                "sudo dd of=/mnt/mark bs=4096 count=1 iflag=fullblock conv=notrunc,fdatasync", mark)
+    yield
+    subprocess.run(["e2fsck", "-p", volume], capture_output=True, check=False)  # replays the journal
+    found = subprocess.run(["debugfs", "-R", "cat /mark", volume], capture_output=True, check=True).stdout
+    assert found == mark, "the emulated disk has lost a write that was synced"
+
+
+@contextlib.contextmanager
+def check_cache_is_lost(machine: Machine) -> Iterator[None]:
+    """Around a cut: behind the file system of an unused volume, a flushed block must survive, and a later one must not."""
     write = f"sudo dd of={VOLUME} bs=4096 count=1 iflag=fullblock oflag=direct"
     first, mark = (VOLUME_MIB - 1) * 256, os.urandom(4096)
     machine.run(f"{write} seek={first} conv=fsync", mark)
     machine.run(f"{write} seek={first + 1}", mark)
-    cut()
+    yield
     with open(machine.files / "volume", "rb") as volume:
         volume.seek(first * 4096)
         assert [volume.read(4096) == mark for _ in range(2)] == [True, False], "the cut is no loss of power"
@@ -203,9 +216,11 @@ def power(site: Site) -> None:
     on_each(site.machines, Machine.boot)
     site.wait_until_whole()
     for kind in TOPICS:
-        with site.load() as histories:
-            check_cache_is_lost(site.machines[-1], lambda kind=kind, histories=histories: (
-                cut_while_compacting(site) if kind == "compaction" else cut_while_committing(site, histories[kind])))
+        with site.load() as histories, check_sync_is_kept(site.machines[1]), check_cache_is_lost(site.machines[2]):
+            if kind == "compaction":
+                cut_while_compacting(site)
+            else:
+                cut_while_committing(site, histories[kind])
         on_each(site.machines, Machine.boot)
         site.check(f"all machines lost power during {kind}")
     cut_controller(site)

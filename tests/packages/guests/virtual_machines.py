@@ -13,11 +13,11 @@ import node
 NETWORK = "10.78.0"
 NUMBERS = (1, 2, 3)
 PATIENCE_S = 1200  # emulation on a busy host is a hundred times slower than a real machine
-VOLUME = "/dev/nvme0n2"
+VOLUME = "/dev/vdb"
 VOLUME_MIB = 256
 # No kernel needs protection here, and emulating it would double the time.
-KERNEL_OPTIONS = ("root=/dev/nvme0n1 ro rootwait console=ttyS0 quiet mitigations=off no_timer_check cryptomgr.notests net.ifnames=0 "
-                  f"nvme_core.io_timeout={PATIENCE_S} systemd.default_timeout_start_sec={PATIENCE_S}")
+KERNEL_OPTIONS = ("ro console=ttyS0 quiet mitigations=off no_timer_check cryptomgr.notests net.ifnames=0 "
+                  f"systemd.default_timeout_start_sec={PATIENCE_S}")
 STARTED = time.monotonic()
 
 
@@ -48,11 +48,13 @@ class Machine:
         return sorted(self.sockets.glob("*.pid"))  # qemu comes first
 
     def serve_disk(self, name: str) -> list[str]:
-        """Returns qemu's options. A flush writes to the file, which need not be synced because the host stays up."""
+        """Returns qemu's options. A flush writes to the file, which need not be synced because the host stays up.
+
+        The device is not NVMe: qemu's leaves a write with Force Unit Access in the cache, and ext4 commits with such writes."""
         socket = self.sockets / name
         call("env", f"TMPDIR={self.files}", "nbdkit", "--unix", socket, "--pidfile", f"{socket}.pid", "--filter=cache", "--filter=fua",
              "file", self.files / name, "cache=writeback", "cache-min-block-size=4096", "fuamode=discard")
-        return ["-drive", f"id={name},if=none,format=raw,file=nbd+unix://?socket={socket}", "-device", f"nvme-ns,drive={name}"]
+        return ["-drive", f"id={name},if=none,format=raw,file=nbd+unix://?socket={socket}", "-device", f"virtio-blk-pci,drive={name}"]
 
     def boot(self) -> None:
         if not (self.files / "system").exists():
@@ -63,9 +65,10 @@ class Machine:
             call("taskset", "-c", max(os.sched_getaffinity(0)),  # the other processors are left to the clients
                  "qemu-system-x86_64", "-accel", "tcg", "-cpu", "Westmere", "-m", "1G", "-nodefaults", "-display", "none",
                  "-daemonize", "-pidfile", self.sockets / "qemu.pid", "-serial", f"file:{self.files}/console",
-                 "-device", "virtio-rng-pci", "-device", "nvme,serial=disks", *self.serve_disk("system"), *self.serve_disk("volume"),
+                 "-device", "virtio-rng-pci", *self.serve_disk("system"), *self.serve_disk("volume"),
                  "-netdev", f"tap,id=lan,ifname={self.name},script=no,downscript=no",
                  "-device", f"virtio-net-pci,netdev=lan,romfile=,mac=52:54:00:00:00:0{self.number}", "-kernel", self.image / "kernel",
+                 "-initrd", self.image / "initrd",
                  "-append", f"{KERNEL_OPTIONS} systemd.hostname={self.name} ip={NETWORK}.{self.number}:::255.255.255.0::eth0:none")
             call("ip", "link", "set", self.name, "master", "lan", "up")
         node.wait(lambda: self.ssh("true").returncode == 0 or time.sleep(2), PATIENCE_S, lambda: (self.files / "console").read_text()[-2000:])
