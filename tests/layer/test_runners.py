@@ -166,6 +166,17 @@ class Runners(unittest.TestCase):
                                ("CMakeLists.txt", " ".join(tests))):
             self.assertEqual(changed.select(tests, [path]), {"layer", *expected.split()}, path)
 
+    def test_a_pin_counts_only_for_its_own_environment(self):
+        check = ROOT / "tests/pins/check", self.directory
+        self.assertEqual(status(*check), 1)
+        self.write("named/requested-1", "Confluent_Kafka[avro]==2.16.2\n")
+        self.write("named/lib/python3.11/site-packages/confluent_kafka-2.16.2.dist-info/METADATA", "")
+        self.assertEqual(status(*check), 0)
+        self.write("indirect/lib/python3.11/site-packages/confluent_kafka-2.16.2.dist-info/METADATA", "")
+        self.assertEqual(status(*check), 1)
+        self.write("indirect/requested-2", "confluent-kafka==2.16.2\n")
+        self.assertEqual(status(*check), 0)
+
     def test_reach_finds_what_never_runs(self):
         root = self.directory
         for name in (*reach.ENTRY_POINTS, "tests/run"):
