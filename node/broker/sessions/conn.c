@@ -174,6 +174,8 @@ static void conn_pump(struct broker *b, struct conn *c)
         if (row->state != ROW_DONE)
             break;
         conn_send(b, c, row);
+        if (row->close_reason)
+            conn_end(b, c, arena_strdup(&b->fx->arena, slice_str(row->close_reason)));
         c->first = row->next;
         if (!c->first)
             c->last = NULL;

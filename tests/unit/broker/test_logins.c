@@ -222,6 +222,29 @@ static void test_wrong(void **state)
     world_free(w);
 }
 
+/* A client that sends two passwords without waiting must not learn whether the second is right. */
+static void test_pipelined(void **state)
+{
+    const struct wire_sasl_handshake_request again = {.mechanism = SLICE_LIT("PLAIN")};
+    const struct wire_sasl_authenticate_request wrong = {.auth_bytes = SLICE_LIT("\0alice\0mule")},
+                                                right = {.auth_bytes = SLICE_LIT("\0alice\0horse")};
+    struct world *w = open_world(0);
+    (void)state;
+    set_password(w, "alice", "horse", 2);
+    assert_int_equal(login_plain(w, connect_to(w, 1), "alice", "horse")->error_code, 0);
+    uint64_t c = connect_to(w, 1);
+    assert_int_equal(handshake(w, c, "PLAIN"), 0);
+    world_send(w, c, WIRE_SASL_AUTHENTICATE, 2, &wrong);
+    world_send(w, c, WIRE_SASL_HANDSHAKE, 1, &again);
+    world_send(w, c, WIRE_SASL_AUTHENTICATE, 2, &right);
+    const struct wire_sasl_authenticate_response *r = world_receive(w, c);
+    assert_non_null(r);
+    assert_int_equal(r->error_code, WIRE_E_SASL_AUTHENTICATION_FAILED);
+    assert_null(world_receive(w, c));
+    assert_int_equal(world_broker(w)->metrics.logins, 1);
+    world_free(w);
+}
+
 /* Who has been here, who has not, and who does not exist: a wrong password of any takes as long. */
 static void test_no_hint(void **state)
 {
@@ -454,12 +477,13 @@ static void test_crowd(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_scram),  cmocka_unit_test(test_wrong),
-        cmocka_unit_test(test_plain),  cmocka_unit_test(test_token),
-        cmocka_unit_test(test_offer),  cmocka_unit_test(test_bare),
-        cmocka_unit_test(test_limits), cmocka_unit_test(test_changed),
-        cmocka_unit_test(test_again),  cmocka_unit_test(test_no_hint),
-        cmocka_unit_test(test_guard),  cmocka_unit_test(test_crowd),
+        cmocka_unit_test(test_scram),     cmocka_unit_test(test_wrong),
+        cmocka_unit_test(test_plain),     cmocka_unit_test(test_token),
+        cmocka_unit_test(test_offer),     cmocka_unit_test(test_bare),
+        cmocka_unit_test(test_limits),    cmocka_unit_test(test_changed),
+        cmocka_unit_test(test_again),     cmocka_unit_test(test_no_hint),
+        cmocka_unit_test(test_guard),     cmocka_unit_test(test_crowd),
+        cmocka_unit_test(test_pipelined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
