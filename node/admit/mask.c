@@ -368,9 +368,10 @@ int admit_mask_batches(struct admit_masking *m, struct slice batches, struct adm
                                  .max_bytes = ADMIT_RECORDS_MAX_BYTES,
                                  .codec = scratch->codec};
     int code = 0;
+    m->rest_offset = 0;
     if (m->origin)
         begin_masking(&k);
-    while (code == 0 && has_whole_batch(batches)) {
+    while (code == 0 && !filter.rest_delta && has_whole_batch(batches)) {
         struct wire_batch b;
         code = wire_batch_parse(batches, &b, err);
         if (code == 0) /* a new CRC must not vouch for damaged bytes */
@@ -379,6 +380,8 @@ int admit_mask_batches(struct admit_masking *m, struct slice batches, struct adm
             code = wire_batch_filter(&filter, &b, out, err);
         if (code == 0)
             batches = slice_from(batches, b.bytes.n);
+        if (code == 0 && filter.rest_delta)
+            m->rest_offset = b.base_offset + filter.rest_delta;
     }
     wire_filter_free(&filter);
     view_mask_close(k.mask);

@@ -25,12 +25,14 @@ struct admit_masking {
     void *arg;
 
     uint64_t plain_bytes; /* grows by each record that is read, decompressed */
+    int64_t rest_offset;  /* 0, or the offset within a batch before which the last call ended */
 };
 
 /* Appends one batch to `out` for each whole batch in `batches`, and ignores a partial one at the
- * end. The result may be larger than the input. Returns 0, or ERR_CORRUPT, ERR_INVALID, ERR_LIMIT
- * or ERR_UNSUPPORTED if a batch is damaged or cannot be decompressed. `out` then ends with the
- * batch before it. */
+ * end. The result may be larger than the input. If a batch's records would exceed
+ * ADMIT_RECORDS_MAX_BYTES, `out` ends with a batch of those that fit, and rest_offset is set.
+ * Returns 0, or ERR_CORRUPT, ERR_INVALID, ERR_LIMIT or ERR_UNSUPPORTED if a batch is damaged or
+ * cannot be decompressed. `out` then ends with the batch before it. */
 int admit_mask_batches(struct admit_masking *m, struct slice batches, struct admit_scratch *scratch,
                        struct bytes *out, struct err *err);
 

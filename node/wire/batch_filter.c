@@ -53,6 +53,22 @@ void wire_filter_free(struct wire_filter *f)
     bytes_free(&f->built);
 }
 
+/* Returns false, and adds nothing, if the record is left to a later result. */
+static bool add_replacement(const struct wire_filter *f, struct wire_batch_builder *bb,
+                            const struct wire_record *record, int64_t time_ms,
+                            const struct wire_replacement *with)
+{
+    size_t before = bb->records.n;
+    bb->offsets = record->offset_delta;
+    wire_batch_builder_add(bb, time_ms, with->key, with->value, with->header, with->headers_n);
+    if (bb->records.n <= f->max_bytes || bb->records_count == 1) {
+        return true;
+    }
+    bb->records.n = before;
+    bb->records_count--;
+    return false;
+}
+
 /* Passes each record to `decide`. Sets *newest to the largest time of those that remain. */
 static int filter_records(struct wire_filter *f, const struct wire_batch *b,
                           struct wire_batch_builder *bb, int64_t *newest, struct err *err)
@@ -77,9 +93,11 @@ static int filter_records(struct wire_filter *f, const struct wire_batch *b,
             wire_rebuild_keep(bb, b, &record);
         } else {
             ASSERT(action == WIRE_FILTER_REPLACE);
+            if (!add_replacement(f, bb, &record, time_ms, &with)) {
+                f->rest_delta = record.offset_delta;
+                return 0;
+            }
             f->replaced++;
-            bb->offsets = record.offset_delta;
-            wire_batch_builder_add(bb, time_ms, with.key, with.value, with.header, with.headers_n);
         }
         *newest = time_ms > *newest ? time_ms : *newest;
     }
@@ -90,7 +108,7 @@ int wire_batch_filter(struct wire_filter *f, const struct wire_batch *b, struct 
                       struct err *err)
 {
     ASSERT(f->decide && f->max_bytes);
-    f->kept = f->dropped = f->replaced = 0;
+    f->kept = f->dropped = f->replaced = f->rest_delta = 0;
     if ((b->attributes & WIRE_BATCH_CONTROL) || !b->records_count) {
         bytes_add_slice(out, b->bytes);
         return 0;
@@ -104,15 +122,20 @@ int wire_batch_filter(struct wire_filter *f, const struct wire_batch *b, struct 
     bb.records = f->built;
     bytes_clear(&bb.records);
     int e = filter_records(f, b, &bb, &newest, err);
-    if (!e && !f->dropped && !f->replaced) {
+    bool lacks_records = f->dropped || f->rest_delta;
+    if (!e && !lacks_records && !f->replaced) {
         bytes_add_slice(out, b->bytes);
     } else if (!e && !bb.records_count) {
         wire_batch_add_emptied(b, out);
     } else if (!e) {
-        if (f->dropped && !(b->attributes & WIRE_BATCH_LOG_APPEND_TIME)) {
+        struct wire_batch header = *b;
+        if (f->rest_delta) {
+            header.last_offset_delta = f->rest_delta - 1;
+        }
+        if (lacks_records && !(b->attributes & WIRE_BATCH_LOG_APPEND_TIME)) {
             bb.max_timestamp = newest;
         }
-        e = wire_rebuild_finish(&bb, b, out, err);
+        e = wire_rebuild_finish(&bb, &header, out, err);
     }
     f->built = bb.records;
     return e;

@@ -1,6 +1,6 @@
 /* Rebuilds a stored batch without some of its records, or with other contents in them. The result
  * has the same offsets, leader epoch, producer, sequence and codec, and each record that remains
- * keeps its offset and time. */
+ * keeps its offset and time. Only replacements that exceed the size limit make it end earlier. */
 #ifndef WIRE_BATCH_FILTER_H
 #define WIRE_BATCH_FILTER_H
 
@@ -21,12 +21,13 @@ typedef int wire_filter_fn(void *ctx, const struct wire_batch *b, const struct w
 
 /* Zero it and set the first group of fields. It can be used for any number of batches. */
 struct wire_filter {
-    wire_filter_fn *decide; /* called once for each record, in order */
+    wire_filter_fn *decide; /* called once for each record, in order, until the result ends */
     void *ctx;
-    size_t max_bytes;                 /* of a batch's decompressed records */
+    size_t max_bytes;                 /* of the decompressed records of a batch and of its result */
     struct wire_codec_scratch *codec; /* borrowed; may be NULL */
 
     int32_t kept, dropped, replaced; /* records of the last batch */
+    int32_t rest_delta;              /* 0, or the offset delta before which its result ends */
 
     struct bytes records, built; /* owned scratch space */
 };
@@ -38,6 +39,10 @@ void wire_filter_free(struct wire_filter *f);
  * of the others. If none is left, the result is an empty batch without a codec or timestamps, which
  * is still transactional if the batch was. Dropping records in several steps therefore gives the
  * same bytes as dropping them in one.
+ *
+ * The result ends before a replaced record that would take it beyond max_bytes, unless that would
+ * be its only record. To get the rest, filter the batch again and drop the records before
+ * rest_delta.
  *
  * The caller has verified the CRC; the result gets a new one. It can be larger than the batch,
  * because the producer may have compressed better. Errors are those of wire_record_next,

@@ -131,11 +131,63 @@ static void markers_stay_and_errors_add_nothing(void **state)
     bytes_free(&in);
 }
 
+static int enlarge(void *ctx, const struct wire_batch *b, const struct wire_record *record,
+                   struct wire_replacement *with)
+{
+    static const char value[200];
+    const int64_t *from = ctx;
+    with->value = slice_of(value, sizeof value);
+    return wire_record_offset(b, record) < *from ? WIRE_FILTER_DROP : WIRE_FILTER_REPLACE;
+}
+
+/* Asserts that the result has all records from `from` to its end, which it returns. */
+static int64_t filter_rest(const struct wire_batch *in, int64_t from, size_t max_bytes)
+{
+    struct wire_filter f = {.decide = enlarge, .ctx = &from, .max_bytes = max_bytes};
+    struct bytes out = {0}, scratch = {0};
+    struct wire_record_iter it;
+    struct wire_record r;
+    size_t size_bytes = 0;
+    int64_t next = from;
+    assert_int_equal(wire_batch_filter(&f, in, &out, NULL), 0);
+    struct wire_batch b = parsed(&out);
+    wire_record_iter_open(&it, &b, MAX_BYTES, NULL, &scratch, NULL);
+    while (wire_record_next(&it, &r, NULL) == 1) {
+        assert_int_equal(wire_record_offset(&b, &r), next++);
+        size_bytes += r.bytes.n;
+    }
+    assert_true(next > from && (size_bytes <= max_bytes || next == from + 1));
+    assert_int_equal(wire_batch_last_offset(&b), next - 1);
+    assert_int_equal(b.max_timestamp, TIME + next - 1 - BASE);
+    assert_int_equal(f.rest_delta, (next - BASE) % RECORDS);
+    assert_true(!f.rest_delta || size_bytes + r.bytes.n > max_bytes);
+    wire_filter_free(&f);
+    bytes_free(&out);
+    bytes_free(&scratch);
+    return next;
+}
+
+static void large_replacements_come_in_parts(void **state)
+{
+    (void)state;
+    for (int codec = 0; codec < WIRE_CODECS_N; codec++) {
+        struct bytes in = sample(codec);
+        struct wire_batch b = parsed(&in);
+        for (size_t max_bytes = 200; max_bytes < 1400; max_bytes += 13) {
+            for (int64_t from = BASE; from < BASE + RECORDS;) {
+                from = filter_rest(&b, from, max_bytes);
+            }
+        }
+        bytes_free(&in);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_subset_in_one_step_or_two),
         cmocka_unit_test(markers_stay_and_errors_add_nothing),
+        cmocka_unit_test(large_replacements_come_in_parts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,7 +32,8 @@ struct redact_item {
     struct queue_acquired *only;
     size_t only_n;
 
-    /* The result. It has all batches up to next_offset; some of them may have become empty. */
+    /* The result. It has all batches up to next_offset; some of them may have become empty, and
+     * the last may end before the stored one does (admit/mask.h). */
     struct buf *result; /* owned; NULL: the job ended before the item's first batch */
     int64_t next_offset;
     bool is_damaged;                 /* the batch after the result has a wrong CRC */

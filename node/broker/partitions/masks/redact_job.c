@@ -120,8 +120,8 @@ static void redact_item(struct redact_job *job, struct redact_item *item, uint64
         if (is_repeated || item->is_damaged)
             break;
         rest = slice_from(rest, batch.bytes.n);
-        item->next_offset = wire_batch_last_offset(&batch) + 1;
-        is_full = out.n >= item->room || out.n >= *room ||
+        item->next_offset = m.rest_offset ? m.rest_offset : wire_batch_last_offset(&batch) + 1;
+        is_full = m.rest_offset || out.n >= item->room || out.n >= *room ||
                   *plain_bytes + m.plain_bytes + out.n >= REDACT_PLAIN_BYTES;
     }
     *plain_bytes += m.plain_bytes + out.n;

@@ -362,6 +362,32 @@ static void test_the_work_of_a_response_is_bounded(void **state)
     world_free(w);
 }
 
+/* The stored batch is just within the limit, and the header of masked records exceeds it. */
+static void test_a_batch_that_outgrows_the_limit_is_sent_in_parts(void **state)
+{
+    (void)state;
+    enum { RECORDS = 16000, KEY_BYTES = ADMIT_RECORDS_MAX_BYTES / RECORDS - 16 };
+    struct world *w = open_with((struct world_options){.seed = 1, .large_journal = true}, EMAIL);
+    struct consumer *k = consumer_new(w, world_connect(w));
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    struct client_record *record = arena_zalloc(world_arena(w), RECORDS, sizeof *record);
+    const char *key = arena_printf(world_arena(w), "%*s", KEY_BYTES, "");
+    for (int i = 0; i < RECORDS; i++)
+        record[i] = (struct client_record){.key = key, .value = SLICE_LIT("{}")};
+    none.codec = WIRE_CODEC_LZ4;
+    assert_int_equal(client_produce(w, k->c, "t", 0, &none, record, RECORDS).error, 0);
+    append(w, 0, 0, "x");
+    struct seen first = fetch_from(k, 0);
+    assert_in_range(first.next, RECORDS / 2, RECORDS - 1);
+    assert_int_equal(first.records, first.next);
+    struct seen second = fetch_from(k, first.next);
+    assert_int_equal(second.next, RECORDS);
+    assert_int_equal(second.records, RECORDS - first.records);
+    assert_string_equal(fetch_from(k, second.next).offsets, "16000");
+    assert_int_equal(withheld(w), 0);
+    world_free(w);
+}
+
 static void test_many_readers_take_turns(void **state)
 {
     (void)state;
@@ -756,6 +782,7 @@ int main(void)
         cmocka_unit_test(test_withheld_records_are_gaps),
         cmocka_unit_test(test_batches_that_grow_respect_the_limits),
         cmocka_unit_test(test_the_work_of_a_response_is_bounded),
+        cmocka_unit_test(test_a_batch_that_outgrows_the_limit_is_sent_in_parts),
         cmocka_unit_test(test_many_readers_take_turns),
         cmocka_unit_test(test_a_waiting_fetch_follows_the_view),
         cmocka_unit_test(test_a_job_of_an_older_view_is_not_sent),
