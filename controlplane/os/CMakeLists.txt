@@ -1,1 +1,1 @@
-writ_room(NAME os SOURCES clock.c command.c files.c mounts.c owner.c resources.c USES base)
+writ_room(NAME os SOURCES clock.c command.c files.c mapped_file.c mounts.c owner.c resources.c USES base)

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "commands/restore/steps.h"
+#include "os/mapped_file.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -303,6 +304,9 @@ static int repair_all(struct repair *r)
     if (exit == 0 && left < at_first)
         (void)printf("Repaired %s/%d%s.\n", r->topic, r->partition, left > 0 ? " in part" : "");
     (void)fflush(stdout);
+    if (mapped_file_unreadable_bytes() > 0)
+        (void)fprintf(stderr, "%zu bytes of %s could not be read, and were skipped.\n",
+                      mapped_file_unreadable_bytes(), r->where);
     if (exit == 0)
         exit = rc != 0 ? parts_fail(&err) : tell_remaining(r);
     return exit != 0 ? exit : tell_lost_tier(r);

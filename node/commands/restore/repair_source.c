@@ -1,25 +1,8 @@
 #include "commands/restore/steps.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include "os/mapped_file.h"
 
-static int map_file(struct repair_source *s, const char *path, size_t size, struct err *err)
-{
-    if (size == 0)
-        return err_set(err, ERR_INVALID, "%s is empty", path);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    void *p = fd < 0 ? MAP_FAILED : mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
-    int rc =
-        p == MAP_FAILED ? err_set(err, ERR_IO, "cannot read %s: %s", path, strerror(errno)) : 0;
-    if (fd >= 0)
-        close(fd);
-    if (rc == 0)
-        s->file = slice_of(p, size);
-    return rc;
-}
+#include <sys/stat.h>
 
 int repair_source_open(struct repair_source *s, const struct cli *c, const char *where,
                        const char *topic, int32_t partition, struct err *err)
@@ -28,7 +11,7 @@ int repair_source_open(struct repair_source *s, const struct cli *c, const char 
     *s = (struct repair_source){0};
     manifest_init(&s->m);
     if (stat(where, &st) == 0 && S_ISREG(st.st_mode))
-        return map_file(s, where, (size_t)st.st_size, err);
+        return mapped_file_open(where, &s->file, err);
     int rc = location_open_when_free(c, where, &s->location, err);
     rc = rc != 0 ? rc : manifest_read(s->location, MANIFEST_DONE, &s->m, err);
     if (rc == ERR_NOT_FOUND)
@@ -45,7 +28,7 @@ int repair_source_open(struct repair_source *s, const struct cli *c, const char 
 void repair_source_close(struct repair_source *s)
 {
     if (s->file.n > 0)
-        munmap((void *)s->file.p, s->file.n);
+        mapped_file_close();
     if (s->location != NULL)
         s->location->close(s->location);
     manifest_free(&s->m);
@@ -91,8 +74,12 @@ static void collect(struct slice file, int64_t from, int64_t to, size_t enough_b
 int repair_source_read(struct repair_source *s, int64_t from, int64_t to, size_t enough_bytes,
                        struct bytes *out, struct err *err)
 {
-    bytes_clear(out);
-    collect(s->file, from, to, enough_bytes, out);
+    size_t unreadable_bytes;
+    do { /* a page may have become zeros between its batch's check and its copy */
+        unreadable_bytes = mapped_file_unreadable_bytes();
+        bytes_clear(out);
+        collect(s->file, from, to, enough_bytes, out);
+    } while (mapped_file_unreadable_bytes() > unreadable_bytes);
     for (size_t i = 0; s->partition != NULL && i < s->partition->chunks_n && out->n < enough_bytes;
          i++) {
         const struct manifest_chunk *c = &s->partition->chunk[i];

@@ -1,6 +1,9 @@
 """writ topic repair takes damaged batches from a backup or a copy of a segment, and nothing else."""
+import os
 import pathlib
 import shutil
+import signal
+import subprocess
 import sys
 from typing import Any
 
@@ -60,6 +63,29 @@ def test_only_damaged_batches_that_belong_are_taken() -> None:
         damage(n, remove=file)
         assert "nothing shows that" in repair(n, shutil.copy(snapshot / file.name, copy), 1)
         repair(n, snapshot / file.name)
+        assert n.consume("t") == LINES
+
+
+@suite("gate")
+def test_the_readable_part_of_a_failing_copy_is_used() -> None:
+    """The pages that a mapped file loses cannot be read, like those on a bad sector."""
+    with node.Node(*FLAGS) as n:
+        produce(n, "t", LINES)
+        file, at = segment_with(n.data, LINES[600])
+        copy, spare = (shutil.copy(file, f"{n.base}/{name}.log") for name in ("copy", "spare"))
+        damage(n, 50, 600)
+        os.kill(n.pid(), signal.SIGSTOP)
+        with subprocess.Popen([node.BINARY, "topic", "repair", "t", "0", "--from", copy, "--data", n.data],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as command:
+            try:
+                node.wait(lambda: copy in pathlib.Path(f"/proc/{command.pid}/maps").read_text())
+                os.truncate(copy, at // 2)
+            finally:
+                os.kill(n.pid(), signal.SIGCONT)
+            output = command.communicate(timeout=300)[0]
+        assert command.returncode == 1 and "Repaired t/0 in part" in output, (command.returncode, output)
+        assert f"of {copy} could not be read" in output and "offsets 600-604" in output, output
+        repair(n, spare)
         assert n.consume("t") == LINES
 
 
