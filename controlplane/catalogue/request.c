@@ -25,6 +25,29 @@ enum result_type request_result_type(enum request_kind kind)
     return kind < REQUEST_KINDS ? kinds[kind].result : RESULT_NONE;
 }
 
+bool request_is_bookkeeping(const struct request *r)
+{
+    switch (r->kind) {
+    case REQUEST_RESTORE:
+        return r->restore.step == RESTORE_STEP_SAVED;
+    case REQUEST_AUDIT_READ:
+    case REQUEST_RECORDS_READ:
+    case REQUEST_PERSONAL_READ:
+    case REQUEST_GROUP_RESET:
+    case REQUEST_GROUPS_DELETED:
+    case REQUEST_UNUSED_DELETED:
+    case REQUEST_TRANSACTION_ABORTED:
+    case REQUEST_SESSION_END:
+    case REQUEST_LINK_USE:
+    case REQUEST_PRODUCER_IDS:
+    case REQUEST_GROUPS_TOPIC:
+    case REQUEST_RELATION_SAVE:
+        return true;
+    default:
+        return false;
+    }
+}
+
 const struct request_apply *request_as_apply(const struct request *r)
 {
     static const struct request_apply empty;

@@ -13,8 +13,9 @@ const struct view_token *plan_token(const struct plan *p)
 bool plan_token_holds(struct plan *p)
 {
     const struct view_token *t = plan_token(p);
-    bool needs_bounds = p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_KEY_REVOKE;
-    if (!needs_bounds || p->r->caller.via != CALLER_NAMED_TOKEN || (t && !view_token_is_revoked(t)))
+    if (p->r->caller.via != CALLER_NAMED_TOKEN || (t && !view_token_is_revoked(t)))
+        return true;
+    if (request_is_bookkeeping(p->r) || p->r->kind == REQUEST_DAMAGE)
         return true;
     outcome_set(p->out, ERR_DENIED, "access.denied", "the token %s was revoked",
                 p->r->caller.token);

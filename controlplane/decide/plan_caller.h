@@ -8,9 +8,9 @@
 
 /* The named token of the request; NULL if the caller authenticated in another way. */
 const struct view_token *plan_token(const struct plan *p);
-/* False, with the outcome set, if the token's bounds limit what the request changes, and are no
- * longer known because the token was revoked after the authentication. Other requests pass: some
- * only record in the audit log what the caller has already done. */
+/* False, with the outcome set, if the caller's named token was revoked after the authentication.
+ * Its bounds and sponsors are no longer known then. Bookkeeping and reports of damage pass, because
+ * the audit log must record what the caller has already done. */
 bool plan_token_holds(struct plan *p);
 /* The team whose token has made the request; else empty. */
 struct slice plan_token_team(const struct plan *p);

@@ -215,36 +215,12 @@ static bool has_restored_credential(struct plan *p)
     return false;
 }
 
-/* These requests only record what has happened, or are a part of logging in, reading or writing. */
-static bool is_bookkeeping(const struct request *r)
-{
-    switch (r->kind) {
-    case REQUEST_RESTORE:
-        return r->restore.step == RESTORE_STEP_SAVED;
-    case REQUEST_AUDIT_READ:
-    case REQUEST_RECORDS_READ:
-    case REQUEST_PERSONAL_READ:
-    case REQUEST_GROUP_RESET:
-    case REQUEST_GROUPS_DELETED:
-    case REQUEST_UNUSED_DELETED:
-    case REQUEST_TRANSACTION_ABORTED:
-    case REQUEST_SESSION_END:
-    case REQUEST_LINK_USE:
-    case REQUEST_PRODUCER_IDS:
-    case REQUEST_GROUPS_TOPIC:
-    case REQUEST_RELATION_SAVE:
-        return true;
-    default:
-        return false;
-    }
-}
-
 /* After any decision: rejects it if the hold protects the catalogue from the caller. A failover
  * restores no credentials. */
 void hold_guard(struct plan *p)
 {
     if (!view_hold_protects(p->v) || p->v->hold.is_after_recovery || p->r->dry_run ||
-        is_bookkeeping(p->r) || !has_restored_credential(p))
+        request_is_bookkeeping(p->r) || !has_restored_credential(p))
         return;
     document_errors_free(&p->out->violations);
     outcome_set(p->out, ERR_CONFLICT, "restore.held",

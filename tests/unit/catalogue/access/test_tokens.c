@@ -43,7 +43,7 @@ static struct request *add_team(struct world *w, const char *name)
     return world_documents(w, documents);
 }
 
-static void test_a_revoked_token_applies_nothing(void **state)
+static void test_a_revoked_token_changes_nothing(void **state)
 {
     struct world w;
     (void)state;
@@ -56,6 +56,11 @@ static void test_a_revoked_token_applies_nothing(void **state)
     revoke->name = SLICE_LIT("job");
     expect(&w, by_token(revoke, "job"), ERR_OK);
     expect(&w, by_token(add_team(&w, "after"), "job"), ERR_DENIED);
+    expect(&w, by_token(add_token(&w, "successor"), "job"), ERR_DENIED);
+    struct request *deletion = world_request(&w, REQUEST_DELETE);
+    deletion->name = SLICE_LIT("before");
+    deletion->deletion.kind = DOCUMENT_TEAM;
+    expect(&w, by_token(deletion, "forgotten"), ERR_DENIED);
     /* A revoked token is forgotten when a new one needs its place. */
     expect(&w, by_token(add_team(&w, "after"), "forgotten"), ERR_DENIED);
     /* What it has done is still recorded. */
@@ -67,6 +72,6 @@ static void test_a_revoked_token_applies_nothing(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_revoked_token_applies_nothing)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_revoked_token_changes_nothing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
