@@ -4,12 +4,14 @@
 # usage: jsonschema_2020_12.sh BUILD [WORK]
 set -eu
 build=$(cd "$1" && pwd)
+pins=$(cd "$(dirname "$0")/../pins" && pwd)
 work=${2:-$(mktemp -d)}
 [ $# -ge 2 ] || trap 'rm -rf "$work"' EXIT
 mkdir -p "$work"
 cd "$work"
 if [ ! -d jsonschema-4.26.0 ]; then
-    python3 -m pip download -q --disable-pip-version-check --no-binary jsonschema --no-deps \
+    PIP_CONSTRAINT="$pins/python.txt $pins/jsonschema-build.txt" \
+        python3 -m pip download -q --disable-pip-version-check --no-binary jsonschema --no-deps \
         jsonschema==4.26.0
     tar xzf jsonschema-4.26.0.tar.gz
 fi
