@@ -66,7 +66,7 @@ def test_only_damaged_batches_that_belong_are_taken() -> None:
         assert n.consume("t") == LINES
 
 
-@suite("gate")
+@suite("soak")  # the command waits only 5 s for the stopped node
 def test_the_readable_part_of_a_failing_copy_is_used() -> None:
     """The pages that a mapped file loses cannot be read, like those on a bad sector."""
     with node.Node(*FLAGS) as n:

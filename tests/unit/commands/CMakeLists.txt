@@ -1,6 +1,7 @@
 writ_test(NAME backup_manifest SOURCES backup/test_manifest.c USES backup cli wire base)
 writ_test(NAME backup_cut SOURCES backup/test_cut.c USES backup txn wire base)
 writ_test(NAME backup_salvage SOURCES restore/test_salvage.c USES backup wire base)
+writ_test(NAME backup_repair_source SOURCES restore/test_repair_source.c USES backup os wire base)
 writ_test(NAME backup_overlap SOURCES backup/test_overlap.c USES backup wire base)
 writ_test(NAME backup_kept SOURCES backup/test_kept.c USES backup cli wire base)
 writ_test(NAME commands_send_input SOURCES records/test_send_input.c USES commands)
