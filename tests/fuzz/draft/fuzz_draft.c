@@ -7,18 +7,11 @@
 #include "draft/draft.h"
 #include "draft/foreign.h"
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void draft_from(struct slice text, enum source_kind kind, bool is_model)
 {
-    struct slice text = slice_of(data, size);
-    struct draft_source source = {0};
+    struct draft_source source = {.is_model = is_model};
     struct bytes out = {0};
-    if (utf8_valid(text)) {
-        (void)draft_foreign_explain(SLICE_LIT("-"), text, "a", &out);
-        (void)draft_foreign_explain(text, SLICE_LIT("class A:"), "a", &out);
-    }
-    if (utf8_valid(text) && draft_source_read(&source, draft_source_detect(SLICE_LIT("-"), text),
-                                              text, 0, NULL, &out)) {
+    if (draft_source_read(&source, kind, text, 0, NULL, &out)) {
         struct draft *d = MEM_NEW(struct draft);
         d->name = d->file = d->team = "a";
         d->source = &source;
@@ -30,5 +23,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     draft_source_free(&source);
     bytes_free(&out);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct slice text = slice_of(data, size);
+    struct bytes out = {0};
+    if (!utf8_valid(text))
+        return 0;
+    (void)draft_foreign_explain(SLICE_LIT("-"), text, "a", &out);
+    (void)draft_foreign_explain(text, SLICE_LIT("class A:"), "a", &out);
+    bytes_free(&out);
+    enum source_kind kind = draft_source_detect(SLICE_LIT("-"), text);
+    draft_from(text, kind, false);
+    if (kind == SOURCE_JSON_SCHEMA)
+        draft_from(text, kind, true);
     return 0;
 }
