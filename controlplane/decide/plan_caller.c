@@ -10,16 +10,22 @@ const struct view_token *plan_token(const struct plan *p)
     return c->via == CALLER_NAMED_TOKEN ? view_token_by_name(p->v, slice_str(c->token)) : NULL;
 }
 
+/* An empty name stands for another way to authenticate. */
+static bool token_holds(struct plan *p, struct slice name)
+{
+    const struct view_token *t = name.n > 0 ? view_token_by_name(p->v, name) : NULL;
+    if (name.n == 0 || (t && !view_token_is_revoked(t)))
+        return true;
+    outcome_set(p->out, ERR_DENIED, "access.denied", "the token %.*s was revoked", SLICE_FMT(name));
+    return false;
+}
+
 bool plan_token_holds(struct plan *p)
 {
-    const struct view_token *t = plan_token(p);
-    if (p->r->caller.via != CALLER_NAMED_TOKEN || (t && !view_token_is_revoked(t)))
+    const struct request *r = p->r;
+    if (request_is_bookkeeping(r) || r->kind == REQUEST_DAMAGE)
         return true;
-    if (request_is_bookkeeping(p->r) || p->r->kind == REQUEST_DAMAGE)
-        return true;
-    outcome_set(p->out, ERR_DENIED, "access.denied", "the token %s was revoked",
-                p->r->caller.token);
-    return false;
+    return token_holds(p, slice_str(r->caller.token)) && token_holds(p, r->consent.token);
 }
 
 struct slice plan_token_team(const struct plan *p)

@@ -8,9 +8,10 @@
 
 /* The named token of the request; NULL if the caller authenticated in another way. */
 const struct view_token *plan_token(const struct plan *p);
-/* False, with the outcome set, if the caller's named token was revoked after the authentication.
- * Its bounds and sponsors are no longer known then. Bookkeeping and reports of damage pass, because
- * the audit log must record what the caller has already done. */
+/* False, with the outcome set, if the named token of the caller or of the approver was revoked
+ * after the authentication. Its bounds and sponsors are no longer known then. Requests carry only a
+ * token's name, so a new token of that name counts as the same. Bookkeeping and reports of damage
+ * pass, because the audit log must record what the caller has already done. */
 bool plan_token_holds(struct plan *p);
 /* The team whose token has made the request; else empty. */
 struct slice plan_token_team(const struct plan *p);

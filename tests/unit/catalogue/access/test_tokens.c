@@ -29,6 +29,21 @@ static struct request *add_token(struct world *w, const char *name)
     return r;
 }
 
+static struct request *revoke_token(struct world *w, const char *name)
+{
+    struct request *r = world_request(w, REQUEST_TOKEN_REVOKE);
+    r->name = slice_str(name);
+    return r;
+}
+
+static void open_with_token(struct world *w, const char *name)
+{
+    world_open(w);
+    catalogue_allow_levels_to(w->a, VIEW_LEVEL_ONCE, NULL, 0);
+    catalogue_allow_levels_to(w->b, VIEW_LEVEL_ONCE, NULL, 0);
+    expect(w, add_token(w, name), ERR_OK);
+}
+
 static struct request *by_token(struct request *r, const char *name)
 {
     assert_true(caller_enter(&r->caller, CALLER_NAMED_TOKEN, SLICE_LIT("ci")));
@@ -47,31 +62,51 @@ static void test_a_revoked_token_changes_nothing(void **state)
 {
     struct world w;
     (void)state;
-    world_open(&w);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
-    catalogue_allow_levels_to(w.b, VIEW_LEVEL_ONCE, NULL, 0);
-    expect(&w, add_token(&w, "job"), ERR_OK);
+    open_with_token(&w, "job");
     expect(&w, by_token(add_team(&w, "before"), "job"), ERR_OK);
-    struct request *revoke = world_request(&w, REQUEST_TOKEN_REVOKE);
-    revoke->name = SLICE_LIT("job");
-    expect(&w, by_token(revoke, "job"), ERR_OK);
+    expect(&w, by_token(revoke_token(&w, "job"), "job"), ERR_OK);
     expect(&w, by_token(add_team(&w, "after"), "job"), ERR_DENIED);
     expect(&w, by_token(add_token(&w, "successor"), "job"), ERR_DENIED);
+    /* A revoked token is forgotten when a new one needs its place. */
     struct request *deletion = world_request(&w, REQUEST_DELETE);
     deletion->name = SLICE_LIT("before");
     deletion->deletion.kind = DOCUMENT_TEAM;
     expect(&w, by_token(deletion, "forgotten"), ERR_DENIED);
-    /* A revoked token is forgotten when a new one needs its place. */
     expect(&w, by_token(add_team(&w, "after"), "forgotten"), ERR_DENIED);
     /* What it has done is still recorded. */
     struct request *note = world_request(&w, REQUEST_RECORDS_READ);
     note->name = SLICE_LIT("a");
     expect(&w, by_token(note, "job"), ERR_OK);
+    struct request *skip = world_request(&w, REQUEST_DAMAGE);
+    skip->name = SLICE_LIT("a");
+    skip->damage = (struct request_damage){.event = DAMAGE_EVENT_SKIPPED,
+                                           .partition = &(struct request_partition){.partition = 0},
+                                           .partitions_n = 1};
+    expect(&w, by_token(skip, "job"), ERR_OK);
+    world_close(&w);
+}
+
+static struct request *approved_by_token(struct request *r, const char *name)
+{
+    r->consent = (struct consent){.principal = SLICE_LIT("ci"), .token = slice_str(name)};
+    return r;
+}
+
+static void test_a_revoked_token_approves_nothing(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with_token(&w, "job");
+    expect(&w, approved_by_token(add_team(&w, "before"), "job"), ERR_OK);
+    expect(&w, revoke_token(&w, "job"), ERR_OK);
+    expect(&w, approved_by_token(add_team(&w, "after"), "job"), ERR_DENIED);
+    expect(&w, approved_by_token(add_team(&w, "after"), "forgotten"), ERR_DENIED);
     world_close(&w);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_revoked_token_changes_nothing)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_revoked_token_changes_nothing),
+                                       cmocka_unit_test(test_a_revoked_token_approves_nothing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
