@@ -53,8 +53,8 @@ static bool is_multiple(const struct decimal *d, const struct decimal *step)
     return places_of(d) <= places && remainder_of(d, places, remainder_of(step, places, 100)) == 0;
 }
 
-static bool keeps_limit(const struct decimal *d, const struct slice limit[DECIMAL_LIMITS],
-                        enum decimal_limit which)
+static bool satisfies_limit(const struct decimal *d, const struct slice limit[DECIMAL_LIMITS],
+                            enum decimal_limit which)
 {
     struct decimal bound = decimal_of(limit[which]);
     int order = decimal_cmp(d, &bound);
@@ -79,11 +79,11 @@ static bool keeps_limit(const struct decimal *d, const struct slice limit[DECIMA
     }
 }
 
-static bool keeps_limits(const char *number, const struct slice limit[DECIMAL_LIMITS])
+static bool satisfies_limits(const char *number, const struct slice limit[DECIMAL_LIMITS])
 {
     struct decimal d = decimal_of(slice_str(number));
     for (enum decimal_limit i = 0; i < DECIMAL_LIMITS; i++)
-        if (limit[i].n > 0 && !keeps_limit(&d, limit, i))
+        if (limit[i].n > 0 && !satisfies_limit(&d, limit, i))
             return false;
     return true;
 }
@@ -120,7 +120,7 @@ static void assert_exact(const struct slice limit[DECIMAL_LIMITS])
             (void)snprintf(quoted, sizeof quoted, "\"%s\"", number);
             bool is_valid =
                 schema_validate(schema, slice_str(quoted), scratch, &problem) == SCHEMA_VALID;
-            if (is_valid != keeps_limits(number, limit))
+            if (is_valid != satisfies_limits(number, limit))
                 fail_msg("%s is %s by %s", number, is_valid ? "accepted" : "rejected",
                          bytes_cstr(&text));
         }
