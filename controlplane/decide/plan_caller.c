@@ -10,11 +10,12 @@ const struct view_token *plan_token(const struct plan *p)
     return c->via == CALLER_NAMED_TOKEN ? view_token_by_name(p->v, slice_str(c->token)) : NULL;
 }
 
-/* An empty name stands for another way to authenticate. */
 static bool token_holds(struct plan *p, struct slice name)
 {
-    const struct view_token *t = name.n > 0 ? view_token_by_name(p->v, name) : NULL;
-    if (name.n == 0 || (t && !view_token_is_revoked(t)))
+    if (name.n == 0) /* no named token was used */
+        return true;
+    const struct view_token *t = view_token_by_name(p->v, name);
+    if (t && !view_token_is_revoked(t))
         return true;
     outcome_set(p->out, ERR_DENIED, "access.denied", "the token %.*s was revoked", SLICE_FMT(name));
     return false;

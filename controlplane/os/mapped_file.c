@@ -1,6 +1,7 @@
 #include "os/mapped_file.h"
 
 #include "base/check.h"
+#include "base/minmax.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,12 +26,11 @@ static void replace_page(int number, siginfo_t *info, void *context)
     int saved_errno = errno;
     size_t at = (uintptr_t)info->si_addr - (uintptr_t)mapping.start;
     size_t page_at = at - at % mapping.page_bytes;
-    if (info->si_code > 0 && at < mapping.size_bytes &&
+    bool is_fault = info->si_code > 0; /* a signal that a process has sent has no address */
+    if (is_fault && at < mapping.size_bytes &&
         mmap(mapping.start + page_at, mapping.page_bytes, PROT_READ,
              MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) != MAP_FAILED) {
-        size_t rest_bytes = mapping.size_bytes - page_at;
-        mapping.unreadable_bytes +=
-            rest_bytes < mapping.page_bytes ? rest_bytes : mapping.page_bytes;
+        mapping.unreadable_bytes += min_u64(mapping.page_bytes, mapping.size_bytes - page_at);
     } else {
         (void)sigaction(number, &mapping.previous, NULL);
         (void)raise(number);

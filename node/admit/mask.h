@@ -25,7 +25,7 @@ struct admit_masking {
     void *arg;
 
     uint64_t plain_bytes; /* grows by each record that is read, decompressed */
-    int64_t rest_offset;  /* 0, or the offset within a batch before which the last call ended */
+    int64_t rest_offset;  /* the first offset that did not fit into the last result; 0: all did */
 };
 
 /* Appends one batch to `out` for each whole batch in `batches`, and ignores a partial one at the

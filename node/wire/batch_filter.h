@@ -1,6 +1,6 @@
 /* Rebuilds a stored batch without some of its records, or with other contents in them. The result
  * has the same offsets, leader epoch, producer, sequence and codec, and each record that remains
- * keeps its offset and time. Only replacements that exceed the size limit make it end earlier. */
+ * keeps its offset and time. If replacements make it too large, it has only the first offsets. */
 #ifndef WIRE_BATCH_FILTER_H
 #define WIRE_BATCH_FILTER_H
 
@@ -27,7 +27,7 @@ struct wire_filter {
     struct wire_codec_scratch *codec; /* borrowed; may be NULL */
 
     int32_t kept, dropped, replaced; /* records of the last batch */
-    int32_t rest_delta;              /* 0, or the offset delta before which its result ends */
+    int32_t rest_delta;              /* offset delta of the first that did not fit; 0: all did */
 
     struct bytes records, built; /* owned scratch space */
 };

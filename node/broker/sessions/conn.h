@@ -121,7 +121,7 @@ struct request_row {
     uint32_t left;                 /* parts that are not yet settled */
     uint32_t catalogue_waits;      /* its pending requests to the catalogue */
     bool no_answer;                /* not in the connection's list; see handler.unanswered */
-    const char *close_reason;      /* if set, its response is the connection's last */
+    const char *close_reason;      /* in the arena; if set, close after this response */
     struct request_row *wait_next; /* in the queue for producer IDs */
     struct send_part *send;        /* the response, in the arena */
     size_t send_n;

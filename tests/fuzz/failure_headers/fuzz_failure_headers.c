@@ -1,5 +1,5 @@
-/* The headers of a record that Spring or Connect has given up on. The steps of the input are names
- * and values in turn, and the kind of a value says how often it is repeated. */
+/* The headers that Spring or Connect adds to a failed record. The steps of the input (steps.h) are
+ * names and values in turn. A value is its step's payload, repeated `kind` times. */
 #include "../steps.h"
 
 #include "base/check.h"
