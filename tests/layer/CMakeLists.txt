@@ -10,11 +10,6 @@ add_test(NAME layer_service_calls COMMAND ${CMAKE_SOURCE_DIR}/tests/packages/cal
 set_tests_properties(layer_service_calls PROPERTIES LABELS "layer" TIMEOUT 300 SKIP_RETURN_CODE 77)
 add_test(NAME layer_release COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_release.py)
 set_tests_properties(layer_release PROPERTIES LABELS "layer" TIMEOUT 300)
-add_test(NAME layer_editions COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_editions.py)
-set_tests_properties(layer_editions PROPERTIES LABELS "layer" TIMEOUT 300)
-# The test compiles it with another table. This target applies the project's warnings and linter to it.
-add_library(trial_edition OBJECT trial_edition.c)
-writ_link(trial_edition USES policy)
 add_test(NAME layer_reach COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/reach.py
          ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 add_test(NAME layer_runners COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_runners.py
@@ -32,7 +27,3 @@ writ_document(docs/reference/plan-codes.md ${CMAKE_CURRENT_SOURCE_DIR}/plan_code
 writ_document(docs/reference/http-api.md ${CMAKE_CURRENT_SOURCE_DIR}/problems.py)
 writ_document(docs/reference/alarms.md ${CMAKE_CURRENT_SOURCE_DIR}/alarm_pages.py index)
 writ_document(deploy/alarms.yaml ${CMAKE_CURRENT_SOURCE_DIR}/alarm_pages.py rules)
-foreach(file controlplane/api/components.json deploy/helm/writ/values.schema.json deploy/helm/writ/values.yaml
-        deploy/helm/writ/templates/NOTES.txt)
-  writ_document(${file} ${CMAKE_CURRENT_SOURCE_DIR}/edition_files.py ${file})
-endforeach()
