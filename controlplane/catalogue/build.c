@@ -386,10 +386,10 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     full->v.development = c->development;
     if (c->development)
         full->v.governance = c->development->governance;
-    if (meta_get(c, meta_name(META_KEY_EDITION), &r)) {
-        full->v.edition = (enum edition)r.cell[META_NUMBER].i;
-        full->v.edition_since_ms = slice_to_int(r.cell[META_CONTENT].b, INT64_MAX);
-    }
+    full->v.edition = EDITION_2027;
+    full->v.upgraded_ms = meta_get(c, meta_name(META_KEY_EDITION), &r)
+                              ? slice_to_int(r.cell[META_CONTENT].b, INT64_MAX)
+                              : INT64_MAX;
     build_restore(c, &full->v);
     full->v.site = site_read(c);
     full->v.tier_store_id = (uint64_t)meta_number(c, meta_name(META_KEY_TIER_STORE), 0);

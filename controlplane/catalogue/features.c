@@ -23,5 +23,5 @@ enum feature feature_of_word(const char *word)
 
 bool view_allows(const struct view *v, enum feature feature)
 {
-    return v->level >= rows[feature].level;
+    return rows[feature].level <= VIEW_LEVEL_LIVE || v->level >= rows[feature].level;
 }

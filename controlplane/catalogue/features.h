@@ -14,7 +14,10 @@ enum view_level {
     VIEW_LEVEL_FIFTH,   /* release 0.5.0 */
     VIEW_LEVEL_SIXTH,   /* release 0.6.0 */
     VIEW_LEVEL_SEVENTH, /* release 0.7.0 */
-    VIEW_LEVEL_LAST = VIEW_LEVEL_SEVENTH,
+    VIEW_LEVEL_EIGHTH,  /* release 0.8.0 */
+    /* The lowest level of a running cluster. Lower ones occur only in stored data. */
+    VIEW_LEVEL_LIVE = VIEW_LEVEL_SEVENTH,
+    VIEW_LEVEL_LAST = VIEW_LEVEL_EIGHTH,
 };
 
 enum feature {

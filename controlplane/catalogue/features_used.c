@@ -16,7 +16,8 @@
 
 /* ---- releases ---- */
 
-static const char releases[][8] = {"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"};
+static const char releases[][8] = {"0.1.0", "0.2.0", "0.3.0", "0.4.0",
+                                   "0.5.0", "0.6.0", "0.7.0", "0.8.0"};
 _Static_assert(sizeof releases / sizeof releases[0] == VIEW_LEVEL_LAST + 1,
                "name the release of the new level");
 

@@ -276,7 +276,9 @@ struct view {
     int64_t backup_ms;         /* when the last complete backup finished; 0: there was none */
     enum view_level level;
     enum edition edition;
-    int64_t edition_since_ms; /* when the cluster moved to it; 0: it began with it */
+    /* When a cluster of an earlier release took on the rules that it has now. 0: it began with
+     * them. INT64_MAX: it is being upgraded, and the time is not recorded yet. */
+    int64_t upgraded_ms;
     struct view_hold hold;
     struct view_site site;
     const struct access_rules *access; /* who may do what; NULL: access is off */

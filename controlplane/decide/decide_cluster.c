@@ -12,18 +12,6 @@ static struct slice number(struct plan *p, int64_t v)
 
 enum { CLUSTER_ID_BYTES = 22, PEM_MAX_BYTES = 8192 };
 
-/* No node has reported its level yet, but earlier releases reject the bundles of such a cluster. */
-static void put_first_level(struct plan *p)
-{
-    const struct request_bootstrap *b = &p->r->bootstrap;
-    if (b->edition == EDITION_NONE && !b->is_production)
-        return;
-    p->raised_to =
-        b->edition != EDITION_NONE ? feature_row(FEATURE_EDITION)->level : VIEW_LEVEL_FIFTH;
-    struct row level = meta_row(META_KEY_LEVEL, p->raised_to, SLICE_LIT(""));
-    facts_put(&p->facts, &level, 0);
-}
-
 void decide_bootstrap(struct plan *p)
 {
     const struct request *r = p->r;
@@ -46,6 +34,7 @@ void decide_bootstrap(struct plan *p)
     struct row rows[] = {
         /* Releases before 0.5.0 stored 0 as the number, and do not read it. */
         meta_row(META_KEY_CLUSTER_ID, VIEW_LEVEL_LAST, name),
+        meta_row(META_KEY_LEVEL, VIEW_LEVEL_LAST, SLICE_LIT("")),
         meta_row(META_KEY_GOVERNANCE,
                  r->bootstrap.governance_off +
                      (r->bootstrap.governance_off && r->bootstrap.governance_optional),
@@ -58,6 +47,7 @@ void decide_bootstrap(struct plan *p)
     for (size_t i = 0; i < r->bootstrap.voters_n; i++)
         if (!node_ok(p, &r->bootstrap.voter[i]))
             return;
+    p->raised_to = VIEW_LEVEL_LAST;
     for (size_t i = 0; i < n; i++)
         facts_put(&p->facts, &rows[i], 0);
     if (r->bootstrap.is_standby) {
@@ -72,11 +62,7 @@ void decide_bootstrap(struct plan *p)
     }
     for (size_t i = 0; i < r->bootstrap.voters_n; i++)
         node_awaited(p, &r->bootstrap.voter[i]);
-    put_first_level(p);
-    if (r->bootstrap.edition != EDITION_NONE) {
-        plan_put_edition(p, r->bootstrap.edition, 0);
-        bytes_printf(&p->detail, ",\"edition\":%d", (int)r->bootstrap.edition);
-    }
+    plan_put_edition(p, EDITION_2027, 0);
     if (r->bootstrap.is_production)
         production_begin(p);
     p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(name)));

@@ -57,7 +57,7 @@ static void end_retired_keys(struct plan *p)
 
 bool plan_needs_level(struct plan *p, enum view_level level, const char *what)
 {
-    if (p->v->level >= level || p->raised_to >= level)
+    if (level <= VIEW_LEVEL_LIVE || p->v->level >= level || p->raised_to >= level)
         return true;
     if (!none_older(p, &p->c->below_level[level], what))
         return false;
@@ -67,7 +67,8 @@ bool plan_needs_level(struct plan *p, enum view_level level, const char *what)
     if (p->raised_to >= feature_row(FEATURE_LEGACY_END)->level &&
         !view_allows(p->v, FEATURE_LEGACY_END))
         record_legacy_end(p);
-    origin_mark_all(p);
+    if (p->v->upgraded_ms == INT64_MAX)
+        plan_put_edition(p, EDITION_2027, p->r->now_ms);
     return true;
 }
 

@@ -13,7 +13,7 @@ from typing import TypeVar
 
 # The commit of each release. The gate builds only the last one.
 RELEASES = {"0.1.0": "bb47573", "0.2.0": "a6785ca", "0.3.0": "64f4ee2d", "0.4.0": "e132e98f", "0.5.0": "8f56890a",
-            "0.6.0": "e4f5f0c87"}
+            "0.6.0": "e4f5f0c87", "0.7.0": "4874ba3fd"}
 PREVIOUS = list(RELEASES)[-1]
 
 SUITES = ("quick", "gate", "soak")

@@ -16,7 +16,7 @@ static inline bool view_topic_precedes_edition(const void *view, struct slice to
 {
     const struct view *v = view;
     const struct view_topic *t = view_topic_by_name(v, topic);
-    return t && !t->deleted && (v->edition == EDITION_NONE || t->created_ms < v->edition_since_ms);
+    return t && !t->deleted && (v->edition == EDITION_NONE || t->created_ms < v->upgraded_ms);
 }
 
 /* A voter that has yet to start or is being replaced counts for a new topic, so that this is

@@ -327,7 +327,7 @@ int catalogue_save_for(struct catalogue *c, struct archive_readers readers, stru
         return rc;
     out->n--; /* remove the closing brace */
     if (cat_view(c)->edition != EDITION_NONE)
-        bytes_printf(out, ",\"edition_since_ms\":%lld", (long long)cat_view(c)->edition_since_ms);
+        bytes_printf(out, ",\"edition_since_ms\":%lld", (long long)cat_view(c)->upgraded_ms);
     put_pseudonym_stamp(cat_view(c), out);
     put_restoring(cat_view(c), out);
     put_erasures(cat_view(c), out);

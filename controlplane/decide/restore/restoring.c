@@ -157,7 +157,7 @@ static bool restore_edition(struct restoring *x, const struct row *r)
         return false;
     if (edition < x->p->v->edition ||
         (edition == x->p->v->edition &&
-         slice_to_int(r->cell[META_CONTENT].b, INT64_MAX) == x->p->v->edition_since_ms))
+         slice_to_int(r->cell[META_CONTENT].b, INT64_MAX) == x->p->v->upgraded_ms))
         return true;
     restoring_put(x, r);
     restoring_tell(x, ARCHIVE_SETTING, r->cell[META_NAME].b, ARCHIVE_ADDED, NULL);

@@ -1,7 +1,7 @@
 # The signing helper in C as a library of its own: `cmake --install`, then pkg-config writ-sign or
 # find_package(WritSign); or FetchContent with SOURCE_SUBDIR governance/clients/c. Target: Writ::sign.
 cmake_minimum_required(VERSION 3.18)
-project(writ_sign VERSION 0.7.0 LANGUAGES C)
+project(writ_sign VERSION 0.8.0 LANGUAGES C)
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>writ</groupId>
   <artifactId>writ-sign</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <name>writ-sign</name>
   <description>Signs and verifies Kafka records for Writ, and tells what to do about refused ones</description>
   <licenses>

@@ -121,7 +121,8 @@ static void test_each_level_since_0_5_0_has_a_format(void **state)
     assert_int_equal(format_at(VIEW_LEVEL_FIFTH), 2);
     assert_int_equal(format_at(VIEW_LEVEL_SIXTH), 3);
     assert_int_equal(format_at(VIEW_LEVEL_SEVENTH), 4);
-    assert_int_equal(format_at(VIEW_LEVEL_FIFTH), 4);
+    assert_int_equal(format_at(VIEW_LEVEL_EIGHTH), 5);
+    assert_int_equal(format_at(VIEW_LEVEL_FIFTH), 5);
 }
 
 static void test_foreign_folder(void **state)

@@ -82,7 +82,7 @@ static void test_edition_replaces_the_policy(void **state)
     world_open_empty(&w);
     expect_outcome(begin_production(&w, "ada", EDITION_2027), ERR_OK, true);
     const struct view *v = catalogue_view(w.b);
-    assert_true(v->edition == EDITION_2027 && v->edition_since_ms == 0);
+    assert_true(v->edition == EDITION_2027 && v->upgraded_ms == 0);
     assert_true(view_allows(v, FEATURE_EDITION));
     assert_true(access_administers(v->access, SLICE_LIT("ada")));
     assert_int_equal(v->policies_n, 0);
