@@ -31,7 +31,7 @@ struct topic_part {
 
 static uint32_t setting(const struct topic_module *t, const char *group, const char *name)
 {
-    return json_get(t->doc, json_get(t->doc, t->contract, group), name);
+    return contract_field(t->doc, t->contract, group, name);
 }
 
 static struct slice setting_text(const struct topic_module *t, const char *group, const char *name)
@@ -310,11 +310,7 @@ const char *async_topic_write(struct async_topics *all, const struct json_doc *d
 {
     static const char *const taken[] = {"Field", "TOPIC", "UUID"};
     struct topic_module t = {.all = all,
-                             .m = {.arena = all->arena,
-                                   .models = true,
-                                   .keeps_0_5 = all->keeps_0_5,
-                                   .is_exact = all->is_exact,
-                                   .shared = all->shared},
+                             .m = {.arena = all->arena, .models = true, .shared = all->shared},
                              .doc = doc,
                              .contract = contract,
                              .name = json_get_text(doc, contract, "name", all->arena)};

@@ -13,8 +13,7 @@ struct async_topics {
     struct proto_files protos;
     struct slice notes; /* lines for the user about the latest module */
     bool uses[ASYNC_FORMATS];
-    struct map *shared;       /* as in struct module */
-    bool keeps_0_5, is_exact; /* as in struct module */
+    struct map *shared; /* as in struct module */
 };
 
 /* Appends the module for the Topic document `contract`. Returns NULL, or why its schema cannot be

@@ -21,8 +21,6 @@ void messages_open(struct messages *ms, struct module *m, const struct json_doc 
     struct slice text = json_string_or_null(doc, schema, m->arena), list = SLICE_NULL;
     enum schema_format format;
     *ms = (struct messages){.m = m};
-    if (m->is_exact)
-        return;
     if (stated != JSON_NONE)
         list = json_verbatim(doc, stated);
     else if (schema != JSON_NONE &&
@@ -239,11 +237,6 @@ const char *messages_type_of(struct messages *ms, const struct json_doc *schema,
         is_avro ? type_of_avro(m, schema, hint) : types_of_json(m, schema, hint, known);
     bool is_untyped = strcmp(type, "Any") == 0;
     ms->is_json = !is_avro;
-    if (is_untyped && ms->is_json && m->keeps_0_5 && m->made && ms->n > 0) {
-        bytes_add_str(&ms->notes, "its messages arrive as dicts, as before release 0.6.0; with "
-                                  "--behaviour 0.6, each has its own class\n");
-        ms->n = 0;
-    }
     for (size_t i = 0; i < ms->n && !is_avro; i++)
         bind_json(ms, &ms->item[i], schema, known);
     for (const struct module_class *c = m->made; c && ms->n > 0; c = c->next) {
@@ -414,8 +407,6 @@ const char *messages_declare(struct messages *ms, struct slice module_name)
     }
     for (const struct nested_class *c = ms->nested; c; c = c->next)
         name_nested(ms, c, &scope);
-    if (ms->m->keeps_0_5)
-        bytes_add_str(&ms->subtypes, "        keeps_given_headers=True,\n");
     const char *declaration = is_needed && text.n
                                   ? arena_printf(a, "_messages.Messages(\n%s%s    )",
                                                  bytes_cstr(&text), bytes_cstr(&ms->subtypes))

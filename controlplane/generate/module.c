@@ -1,5 +1,7 @@
 #include "generate/module.h"
 
+#include <stdio.h>
+
 static void add_one(struct choices *c, struct slice type)
 {
     if (slice_eq_str(type, "Any") || c->n == CHOICES_MAX)
@@ -12,6 +14,17 @@ static void add_one(struct choices *c, struct slice type)
 }
 
 /* The members of a union are added one by one, so that none appears twice. */
+uint32_t contract_field(const struct json_doc *doc, uint32_t contract, const char *group,
+                        const char *name)
+{
+    char path[64];
+    uint32_t stated = json_get(doc, json_get(doc, contract, group), name);
+    if (json_type(doc, stated) != JSON_NULL)
+        return stated;
+    (void)snprintf(path, sizeof path, "%s.%s", group, name);
+    return json_get(doc, json_get(doc, contract, "policy_defaults"), path);
+}
+
 void choices_add(struct choices *c, const char *type)
 {
     const char *from = type, *p = type;

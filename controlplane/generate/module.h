@@ -26,20 +26,18 @@ struct module {
     struct bytes text;         /* source of the classes */
     /* The imports that it needs. */
     bool any, literal, class_var, date, datetime, decimal, field, runtime, uuid;
-    /* As in release 0.5.0: values without a type are dicts, optional constants have no default, and
-     * the headers that a sender gives are not replaced. */
-    bool keeps_0_5;
-    /* With keeps_0_5, the classes are exactly those of release 0.5.0: messages have none of their
-     * own, required constants have no default, and no member is narrowed or takes a UUID. */
-    bool is_exact;
-    bool has_narrowed; /* a member has a constant in place of its envelope's type */
-    bool models;       /* pydantic models (models.h) instead of dataclasses */
-    const char *codec; /* with models: the variable that has the schema's codec */
-    /* With behaviour 0.7, the package's classes (sharing.h); otherwise NULL. */
-    struct map *shared;
+    bool has_narrowed;    /* a member has a constant in place of its envelope's type */
+    bool models;          /* pydantic models (models.h) instead of dataclasses */
+    const char *codec;    /* with models: the variable that has the schema's codec */
+    struct map *shared;   /* the package's classes (sharing.h) */
     struct bytes imports; /* of the modules that declare some of its classes */
     bool has_shared;      /* some of the standard imports may then be unused */
 };
+
+/* Returns the value of a field such as key.partitioner in the Topic document `contract`: the one
+ * that it states, or else that of its policy_defaults, or else JSON_NONE. */
+uint32_t contract_field(const struct json_doc *doc, uint32_t contract, const char *group,
+                        const char *name);
 
 /* Builds a union type annotation such as "str | None". Zero-initialize. */
 enum { CHOICES_MAX = 32 };

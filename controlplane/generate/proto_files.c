@@ -436,7 +436,7 @@ static const char *prefix_of(const struct source *s)
     return arena_printf(s->files->arena, "writ_%.*s.", SLICE_FMT(s->name));
 }
 
-/* With shares_types, files are the same only if they also import the same files. */
+/* Files are the same only if they also import the same files. */
 static void add_imports_to_content(const struct source *s, struct source_file *f)
 {
     struct bytes content = {0};
@@ -450,25 +450,23 @@ static void add_imports_to_content(const struct source *s, struct source_file *f
 static void add_source_file(const struct source *s, struct source_file *f, struct slice hint)
 {
     struct proto_files *p = s->files;
-    bool is_shared = !f->prefix[0], shares_types = p->shares_types && !is_googles(f);
-    if (shares_types) {
+    if (!is_googles(f)) {
         add_imports_to_content(s, f);
         find_homes(s, f);
     }
-    struct source_file *known = is_shared ? map_get(&p->by_content, f->content) : NULL;
+    struct source_file *known = map_get(&p->by_content, f->content);
     if (known) {
         f->module = known->module;
         put_path(s, f, known);
         return;
     }
-    if (shares_types && visit_names(s, f, false))
+    if (!is_googles(f) && visit_names(s, f, false))
         f->prefix = prefix_of(s);
     if (is_googles(f))
         p->needs_google_apis |= !slice_starts(f->name, SLICE_LIT("google/protobuf/"));
     else
         f->module = name_choose(&p->modules, NAME_MODULE, hint, p->arena);
-    if (is_shared)
-        map_put(&p->by_content, f->content, f);
+    map_put(&p->by_content, f->content, f);
     if (!f->prefix[0])
         (void)visit_names(s, f, true);
     put_path(s, f, f);
@@ -477,15 +475,9 @@ static void add_source_file(const struct source *s, struct source_file *f, struc
 
 static void add_source_files(struct source *s)
 {
-    bool has_conflict = false;
-    for (size_t i = 0; i < s->n && !s->files->shares_types; i++)
-        has_conflict |= !map_get(&s->files->by_content, s->file[i].content) &&
-                        visit_names(s, &s->file[i], false);
     for (size_t i = 0; i < s->n; i++) {
         struct slice stem = s->file[i].name;
         stem.n -= stem.n > strlen(".proto") ? strlen(".proto") : 0;
-        if (has_conflict && !is_googles(&s->file[i]))
-            s->file[i].prefix = prefix_of(s);
         add_source_file(s, &s->file[i], i + 1 == s->n ? s->name : stem);
     }
 }
@@ -580,10 +572,9 @@ static void find_classes(const struct source *s, const struct proto_request *r,
     }
 }
 
-void proto_files_init(struct proto_files *p, struct slice package, bool shares_types,
-                      struct arena *a)
+void proto_files_init(struct proto_files *p, struct slice package, struct arena *a)
 {
-    *p = (struct proto_files){.arena = a, .package = package, .shares_types = shares_types};
+    *p = (struct proto_files){.arena = a, .package = package};
     map_init(&p->by_content, 0);
     map_init(&p->by_name, 0);
 }

@@ -2,10 +2,10 @@
  *
  * Each file is renamed to PACKAGE/proto/MODULE.proto, so that the generated modules import one
  * another within the package. python/aio/_proto_pool.py registers it under its import path.
- * Python keeps all types of a process in one pool. Identical files are therefore shared, and a
- * schema that defines a name again gets a prefix before its Protobuf packages. With `shares_types`,
- * a file instead imports the types that an earlier one has in the same form, and only a file with a
- * different type gets the prefix. Files below google/ come from Google's Python packages. */
+ * Python keeps all types of a process in one pool. Identical files are therefore shared, a
+ * file imports the types that an earlier one has in the same form, and a file that defines a name
+ * again with a different type gets a prefix before its Protobuf package. Files below google/ come
+ * from Google's Python packages. */
 #ifndef GENERATE_PROTO_FILES_H
 #define GENERATE_PROTO_FILES_H
 
@@ -19,9 +19,9 @@ struct proto_files {
     struct names modules;           /* of the files that protoc must generate, without "_pb2" */
     struct map by_content, by_name; /* the files in `set`; the top-level names that they define */
     struct bytes set;               /* a FileDescriptorSet */
-    struct map by_signature;        /* with shares_types: the top-level types in `set` */
+    struct map by_signature;        /* the top-level types in `set` */
     struct bytes paths;             /* the items of a Python dict from new to original names */
-    bool shares_types, needs_google_apis;
+    bool needs_google_apis;
 };
 
 struct proto_class {
@@ -45,8 +45,7 @@ struct proto_request {
     bool lists_types;  /* value.subjects: record */
 };
 
-void proto_files_init(struct proto_files *p, struct slice package, bool shares_types,
-                      struct arena *a);
+void proto_files_init(struct proto_files *p, struct slice package, struct arena *a);
 /* Returns false with the reason in *error if the schema is not valid or has no message. */
 bool proto_files_add(struct proto_files *p, const struct proto_request *r,
                      struct proto_classes *out, struct proto_text_error *error);

@@ -19,9 +19,6 @@ static const uint8_t registry_text[] = {
 static const uint8_t fields_text[] = {
 #include "fields.inc"
 };
-static const uint8_t loops_text[] = {
-#include "loops.inc"
-};
 static const uint8_t messages_text[] = {
 #include "messages.inc"
 };
@@ -53,7 +50,6 @@ struct package {
     struct generated *out;
     struct slice name;
     struct names modules;
-    enum python_behaviour behaviour;
     struct map shared; /* as in struct module */
     bool avro, framed;
 };
@@ -82,12 +78,6 @@ static void add_note(struct package *p, struct slice topic, const char *text)
 
 /* ---- A contract's fields ---- */
 
-static uint32_t field(const struct json_doc *doc, uint32_t contract, const char *group,
-                      const char *name)
-{
-    return json_get(doc, json_get(doc, contract, group), name);
-}
-
 static bool is_true(const struct json_doc *doc, uint32_t i)
 {
     return i != JSON_NONE && json_type(doc, i) == JSON_TRUE;
@@ -114,29 +104,26 @@ static void put_names(const struct json_doc *doc, uint32_t list, struct slice mo
     bytes_add_str(out, n == 1 ? ",),\n" : "),\n");
 }
 
-/* A file that states an edition need not repeat its default. */
 static struct slice partitioner_of(const struct json_doc *doc, uint32_t k, struct arena *a)
 {
-    struct slice hash = json_string_or_null(doc, field(doc, k, "key", "partitioner"), a);
-    uint32_t edition = json_get(doc, k, "edition");
-    bool has_edition =
-        json_type(doc, edition) != JSON_NULL && !json_string_is(doc, edition, SLICE_LIT("none"));
-    return !hash.n && has_edition ? SLICE_LIT("murmur2") : hash;
+    struct slice hash = json_string_or_null(doc, contract_field(doc, k, "key", "partitioner"), a);
+    return hash.n ? hash : SLICE_LIT("murmur2");
 }
 
 void generated_note_partitioner(struct generated *g, const struct json_doc *doc, uint32_t contract)
 {
     struct arena *a = &g->arena;
     struct slice hash = partitioner_of(doc, contract, a);
-    struct slice format = json_string_or_null(doc, field(doc, contract, "key", "format"), a);
+    struct slice format =
+        json_string_or_null(doc, contract_field(doc, contract, "key", "format"), a);
     struct slice cleanup =
-        json_string_or_null(doc, field(doc, contract, "retention", "cleanup"), a);
+        json_string_or_null(doc, contract_field(doc, contract, "retention", "cleanup"), a);
     bool is_keyed = (format.n && !slice_eq_str(format, "any") && !slice_eq_str(format, "none")) ||
-                    is_true(doc, field(doc, contract, "key", "required")) ||
+                    is_true(doc, contract_field(doc, contract, "key", "required")) ||
                     slice_starts(cleanup, SLICE_LIT("compact"));
-    if (is_keyed && (!hash.n || slice_eq_str(hash, "any")))
+    if (is_keyed && slice_eq_str(hash, "any"))
         generated_note(g, json_get_text(doc, contract, "name", a),
-                       SLICE_LIT("it has keys but no key.partitioner, so one key can go to two "
+                       SLICE_LIT("it has keys and key.partitioner: any, so one key can go to two "
                                  "partitions: the default package hashes keys with CRC-32, and "
                                  "the package for asyncio with murmur2"));
 }
@@ -145,22 +132,27 @@ void generated_note_partitioner(struct generated *g, const struct json_doc *doc,
 static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
 {
     int64_t most;
-    struct slice limit = json_string_or_null(doc, field(doc, k, "limits", "record"), a);
-    struct slice cleanup = json_string_or_null(doc, field(doc, k, "retention", "cleanup"), a);
-    if (slice_eq_str(json_string_or_null(doc, field(doc, k, "value", "formats"), a), "assert"))
+    struct slice limit = json_string_or_null(doc, contract_field(doc, k, "limits", "record"), a);
+    struct slice cleanup =
+        json_string_or_null(doc, contract_field(doc, k, "retention", "cleanup"), a);
+    if (!json_string_is(doc, contract_field(doc, k, "value", "formats"), SLICE_LIT("annotate")))
         bytes_add_str(out, "    formats_count=True,\n");
-    if (is_true(doc, field(doc, k, "key", "required")))
+    if (is_true(doc, contract_field(doc, k, "key", "required")))
         bytes_add_str(out, "    key_required=True,\n");
-    if (slice_eq_str(json_string_or_null(doc, field(doc, k, "key", "format"), a), "string"))
+    if (slice_eq_str(json_string_or_null(doc, contract_field(doc, k, "key", "format"), a),
+                     "string"))
         bytes_add_str(out, "    key_text=True,\n");
-    put_names(doc, field(doc, k, "headers", "required"),
-              json_string_or_null(doc, field(doc, k, "once", "header"), a), "headers", a, out);
-    if (is_true(doc, field(doc, k, "signing", "required")))
+    put_names(doc, contract_field(doc, k, "headers", "required"),
+              json_string_or_null(doc, contract_field(doc, k, "once", "header"), a), "headers", a,
+              out);
+    if (is_true(doc, contract_field(doc, k, "signing", "required")))
         bytes_add_str(out, "    signed=True,\n");
-    put_names(doc, field(doc, k, "signing", "headers"), SLICE_NULL, "signed_headers", a, out);
+    put_names(doc, contract_field(doc, k, "signing", "headers"), SLICE_NULL, "signed_headers", a,
+              out);
     if (limit.p && size_parse(limit, &most) && most > 0)
         bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
-    struct slice tombstones = json_string_or_null(doc, field(doc, k, "value", "tombstones"), a);
+    struct slice tombstones =
+        json_string_or_null(doc, contract_field(doc, k, "value", "tombstones"), a);
     if (tombstones.n ? slice_eq_str(tombstones, "allow")
                      : slice_starts(cleanup, SLICE_LIT("compact")))
         bytes_add_str(out, "    deletes=True,\n");
@@ -223,13 +215,14 @@ struct coding {
 static struct coding coding_of(const struct json_doc *doc, uint32_t k, const char *group,
                                struct arena *a)
 {
-    uint32_t schema = field(doc, k, group, "schema");
-    struct coding c = {.format = json_string_or_null(doc, field(doc, k, group, "format"), a),
-                       .framing = json_string_or_null(doc, field(doc, k, group, "framing"), a),
-                       .schema = json_string_or_null(doc, schema, a),
-                       .type = "bytes"};
+    uint32_t schema = contract_field(doc, k, group, "schema");
+    struct coding c = {
+        .format = json_string_or_null(doc, contract_field(doc, k, group, "format"), a),
+        .framing = json_string_or_null(doc, contract_field(doc, k, group, "framing"), a),
+        .schema = json_string_or_null(doc, schema, a),
+        .type = "bytes"};
     c.is_resolvable =
-        json_string_is(doc, field(doc, k, "value", "accept"), SLICE_LIT("resolvable"));
+        json_string_is(doc, contract_field(doc, k, "value", "accept"), SLICE_LIT("resolvable"));
     if (!c.schema.p && schema != JSON_NONE && json_type(doc, schema) != JSON_NULL)
         c.schema = json_raw(doc, schema); /* the schema is inline JSON */
     /* Protobuf's framing also identifies the message type, so its bytes are passed through. */
@@ -284,10 +277,7 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
                        struct slice topic)
 {
     struct arena *a = &p->out->arena;
-    struct module m = {.arena = a,
-                       .keeps_0_5 = p->behaviour < PYTHON_BEHAVIOUR_0_6,
-                       .is_exact = python_behaviour_is_exact(p->behaviour),
-                       .shared = p->behaviour >= PYTHON_BEHAVIOUR_0_7 ? &p->shared : NULL};
+    struct module m = {.arena = a, .shared = &p->shared};
     struct slice name = name_choose(&p->modules, NAME_MODULE, topic, a);
     struct bytes text = {0};
     struct coding value = coding_of(doc, k, "value", a), key = coding_of(doc, k, "key", a);
@@ -322,8 +312,8 @@ static void put_topic(struct package *p, const struct json_doc *doc, uint32_t k)
 {
     struct arena *a = &p->out->arena;
     struct slice topic = json_get_string(doc, k, "name", a);
-    struct slice format = json_string_or_null(doc, field(doc, k, "value", "format"), a);
-    struct slice framing = json_string_or_null(doc, field(doc, k, "value", "framing"), a);
+    struct slice format = json_string_or_null(doc, contract_field(doc, k, "value", "format"), a);
+    struct slice framing = json_string_or_null(doc, contract_field(doc, k, "value", "framing"), a);
     if (slice_eq_str(format, "protobuf") && framing.n && !slice_eq_str(framing, "none"))
         add_note(p, topic,
                  "its values are bytes here, as Protobuf serializers for registries write them");
@@ -361,59 +351,26 @@ static const char package_text[] =
     "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Producer\", \"Record\", "
     "\"StillSending\", \"Topic\", \"Unsent\"]\n";
 
-/* The command of release 0.6.0 searches the whole text for "0.4", "0.5" and "0.6". */
-static const char behaviour_text[] =
-    "\"\"\"`writ generate python` keeps these values, unless it is given --behaviour.\"\"\"\n"
-    "BEHAVIOUR: str = \"%s\"  # an older command reads it as %s\n"
-    "IS_EXACT: bool = %s  # whether the package lacks later additions that change results\n"
-    "DELIVERS_UNKNOWN: bool = %s  # whether a handler can get the payload of an unknown message\n";
-
-const char *python_behaviour_name(enum python_behaviour behaviour)
+bool generated_is_runtime_file(const char *name)
 {
-    static const char *const names[PYTHON_BEHAVIOURS] = {"0.4.0", "0.4", "0.5.0", "0.5",
-                                                         "0.6",   "0.6", "0.7"};
-    return names[behaviour];
-}
-
-enum python_behaviour python_behaviour_extended(enum python_behaviour behaviour)
-{
-    if (behaviour == PYTHON_BEHAVIOUR_0_4_0)
-        return PYTHON_BEHAVIOUR_0_4;
-    return behaviour == PYTHON_BEHAVIOUR_0_5_0 ? PYTHON_BEHAVIOUR_0_5 : behaviour;
-}
-
-bool python_behaviour_is_exact(enum python_behaviour behaviour)
-{
-    return python_behaviour_extended(behaviour) != behaviour;
-}
-
-static enum python_behaviour nearest_of_0_6_0(enum python_behaviour behaviour)
-{
-    return behaviour > PYTHON_BEHAVIOUR_0_6 ? PYTHON_BEHAVIOUR_0_6
-                                            : python_behaviour_extended(behaviour);
-}
-
-struct slice python_behaviour_file(enum python_behaviour behaviour, struct arena *a)
-{
-    const char *name = python_behaviour_name(python_behaviour_extended(behaviour));
-    const char *is_exact = python_behaviour_is_exact(behaviour) ? "True" : "False";
-    const char *nearest = python_behaviour_name(nearest_of_0_6_0(behaviour));
-    const char *delivers_unknown = behaviour > PYTHON_BEHAVIOUR_0_6 ? "True" : "False";
-    return slice_str(arena_printf(a, behaviour_text, name, nearest, is_exact, delivers_unknown));
+    static const char *const names[] = {
+        "_avro.py",     "_behaviour.py", "_behaviour.txt", "_fields.py",   "_loops.py",
+        "_messages.py", "_outbox.py",    "_progress.py",   "_registry.py", "_routing.py",
+        "_sending.py",  "_sign.py",      "_validation.py", "_values.py",   "_writ.py"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(name, names[i]) == 0)
+            return true;
+    return false;
 }
 
 static void put_rest(struct package *p)
 {
     struct generated *g = p->out;
     struct bytes text = {0};
-    /* First, so that the behaviour is not lost if the remaining files cannot be written. */
-    add_file(p, "_behaviour.py", python_behaviour_file(p->behaviour, &g->arena));
-    add_file(p, PYTHON_BEHAVIOUR_COPY, python_behaviour_file(p->behaviour, &g->arena));
     add_file(p, "__init__.py", slice_str(package_text));
     add_file(p, "py.typed", SLICE_LIT(""));
     add_file(p, "_writ.py", slice_of(runtime_text, sizeof runtime_text));
     add_file(p, "_fields.py", slice_of(fields_text, sizeof fields_text));
-    add_file(p, "_loops.py", slice_of(loops_text, sizeof loops_text));
     add_file(p, "_messages.py", slice_of(messages_text, sizeof messages_text));
     add_file(p, "_outbox.py", slice_of(outbox_text, sizeof outbox_text));
     add_file(p, "_progress.py", slice_of(progress_text, sizeof progress_text));
@@ -434,59 +391,9 @@ static void put_rest(struct package *p)
                                                  SLICE_FMT(p->name), SLICE_FMT(p->name)))};
 }
 
-static bool has_text(struct slice text, const char *part)
+void generate_python(const struct json_doc *documents, struct slice package, struct generated *out)
 {
-    return text.n > 0 && memmem(text.p, text.n, part, strlen(part)) != NULL;
-}
-
-/* Reads a _behaviour.py. That of release 0.6.0 has only BEHAVIOUR. */
-static enum python_behaviour stated_behaviour(struct slice text)
-{
-    bool is_exact = has_text(text, "IS_EXACT: bool = True");
-    if (has_text(text, "0.4"))
-        return is_exact ? PYTHON_BEHAVIOUR_0_4_0 : PYTHON_BEHAVIOUR_0_4;
-    if (has_text(text, "0.5"))
-        return is_exact ? PYTHON_BEHAVIOUR_0_5_0 : PYTHON_BEHAVIOUR_0_5;
-    if (has_text(text, "0.7"))
-        return PYTHON_BEHAVIOUR_0_7;
-    if (has_text(text, "0.6") && !has_text(text, "DELIVERS_UNKNOWN: bool = True"))
-        return PYTHON_BEHAVIOUR_0_6;
-    return PYTHON_BEHAVIOUR_DEFAULT;
-}
-
-/* Each release leaves the files that only another one writes, so their presence proves nothing. */
-enum python_behaviour python_behaviour_find(struct slice package, python_read_fn *read,
-                                            void *context, bool *is_restored)
-{
-    struct arena a;
-    struct names scope = {0};
-    arena_init(&a, 0);
-    struct slice name = name_choose(&scope, NAME_MODULE, package, &a);
-    struct slice init = read(context, arena_printf(&a, "%.*s/__init__.py", SLICE_FMT(name)));
-    struct slice runtime = read(context, arena_printf(&a, "%.*s/_writ.py", SLICE_FMT(name)));
-    struct slice stated = read(context, arena_printf(&a, "%.*s/_behaviour.py", SLICE_FMT(name)));
-    struct slice copy =
-        read(context, arena_printf(&a, "%.*s/" PYTHON_BEHAVIOUR_COPY, SLICE_FMT(name)));
-    names_free(&scope);
-    arena_free(&a);
-    *is_restored = false;
-    bool is_async = has_text(init, GENERATED_ASYNC_MARK);
-    if (is_async && !has_text(stated, GENERATED_ASYNC_MARK))
-        return PYTHON_BEHAVIOUR_0_5_0;
-    if (!is_async && has_text(runtime, "class Consumer(") &&
-        !has_text(runtime, "._behaviour import"))
-        return has_text(runtime, "._progress import") ? PYTHON_BEHAVIOUR_0_5_0
-                                                      : PYTHON_BEHAVIOUR_0_4_0;
-    enum python_behaviour now = stated_behaviour(stated), earlier = stated_behaviour(copy);
-    *is_restored = copy.n > 0 && !has_text(stated, "IS_EXACT") && earlier != now &&
-                   nearest_of_0_6_0(earlier) == now;
-    return *is_restored ? earlier : now;
-}
-
-void generate_python(const struct json_doc *documents, struct slice package,
-                     enum python_behaviour behaviour, struct generated *out)
-{
-    struct package p = {.out = out, .behaviour = behaviour};
+    struct package p = {.out = out};
     struct names scope = {0};
     size_t n = documents->node[0].count;
     *out = (struct generated){0};

@@ -14,7 +14,7 @@ struct runtime_file {
 
 enum {
     RUNTIME_FILES = sizeof runtime_files / sizeof *runtime_files,
-    OTHER_FILES = 5, /* _behaviour.py, its copy, py.typed, pyproject.toml and proto/__init__.py */
+    OTHER_FILES = 3, /* py.typed, pyproject.toml and proto/__init__.py */
 };
 
 static const struct {
@@ -123,25 +123,18 @@ static void add_protos(struct generated_async *out, struct slice package,
 }
 
 void generate_python_async(const struct json_doc *documents, struct slice package,
-                           enum python_behaviour behaviour, struct generated_async *out)
+                           struct generated_async *out)
 {
     struct generated *g = &out->package;
     struct map shared = {0};
-    struct async_topics all = {.arena = &g->arena,
-                               .shared = behaviour >= PYTHON_BEHAVIOUR_0_7 ? &shared : NULL,
-                               .keeps_0_5 = behaviour < PYTHON_BEHAVIOUR_0_6,
-                               .is_exact = python_behaviour_is_exact(behaviour)};
+    struct async_topics all = {.arena = &g->arena, .shared = &shared};
     struct names packages = {0}, modules = {0};
     size_t most = (size_t)documents->node[0].count + RUNTIME_FILES + OTHER_FILES;
     *out = (struct generated_async){0};
     arena_init(&g->arena, 0);
     g->file = arena_zalloc(&g->arena, most, sizeof *g->file);
     package = name_choose(&packages, NAME_MODULE, package, &g->arena);
-    add_marked_file(g, path_in(g, package, "_behaviour.py"),
-                    python_behaviour_file(behaviour, &g->arena));
-    add_marked_file(g, path_in(g, package, PYTHON_BEHAVIOUR_COPY),
-                    python_behaviour_file(behaviour, &g->arena));
-    proto_files_init(&all.protos, package, all.shared != NULL, &g->arena);
+    proto_files_init(&all.protos, package, &g->arena);
     (void)name_choose(&modules, NAME_MODULE, SLICE_LIT("faststream"), &g->arena);
     (void)name_choose(&modules, NAME_MODULE, SLICE_LIT("proto"), &g->arena);
     for (uint32_t i = json_first(documents, 0); i != JSON_NONE && !out->error;

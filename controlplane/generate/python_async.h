@@ -20,9 +20,8 @@ struct generated_async {
     size_t protos_n;
 };
 
-/* The arguments are those of generate_python, but the behaviour cannot be 0.4.0 or 0.4. Free
- * out->package with generated_free. */
+/* The arguments are those of generate_python. Free out->package with generated_free. */
 void generate_python_async(const struct json_doc *documents, struct slice package,
-                           enum python_behaviour behaviour, struct generated_async *out);
+                           struct generated_async *out);
 
 #endif

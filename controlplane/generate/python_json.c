@@ -4,7 +4,6 @@
 
 #include "base/json_value.h"
 #include "base/mem.h"
-#include "base/uri.h"
 #include "generate/json_shape.h"
 
 enum { DEPTH_MAX = 60, SOURCES_MAX = 64 };
@@ -35,22 +34,6 @@ static struct slice text_at(struct typing *t, uint32_t node, const char *name)
 {
     uint32_t i = get(t, node, name);
     return json_string_or_null(t->doc, i, t->m->arena);
-}
-
-/* Returns the target of the node's "$ref", or JSON_NONE if it has none or it is external. */
-static uint32_t refers_to(struct typing *t, uint32_t node, struct slice *last)
-{
-    struct slice to = text_at(t, node, "$ref"), pointer;
-    if (t->m->shared)
-        return json_shape_target(&t->shapes, node, last);
-    if (!to.n || to.p[0] != '#' || !uri_decode(slice_of(to.p + 1, to.n - 1), t->m->arena, &pointer))
-        return JSON_NONE;
-    size_t from = pointer.n;
-    while (from > 0 && pointer.p[from - 1] != '/')
-        from--;
-    if (pointer.n)
-        *last = slice_of(pointer.p + from, pointer.n - from);
-    return json_at(t->doc, 0, pointer);
 }
 
 static bool is_literal(const struct json_doc *doc, uint32_t i)
@@ -129,7 +112,7 @@ static void gather(struct typing *t, uint32_t node, bool sure, struct sources *s
             return;
     s->item[s->n].sure = sure;
     s->item[s->n++].node = node;
-    gather(t, refers_to(t, node, &ignored), sure, s);
+    gather(t, json_shape_target(&t->shapes, node, &ignored), sure, s);
     for (size_t k = 0; k < 3; k++) {
         uint32_t list = get(t, node, lists[k]);
         for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
@@ -176,8 +159,6 @@ static const char *type_narrowed(struct typing *t, const struct sources *s, stru
                                  const char *type)
 {
     struct sources own = {.n = 0};
-    if (t->m->is_exact)
-        return type;
     if (strcmp(type, "str") != 0 && strcmp(type, "int") != 0 && strcmp(type, "bool") != 0 &&
         strcmp(type, "Any") != 0 && strncmp(type, "Literal[", strlen("Literal[")) != 0)
         return type;
@@ -242,7 +223,7 @@ static uint32_t only_value_of(struct typing *t, const struct sources *s, struct 
 static bool identifies(struct typing *t, uint32_t object, struct slice name, uint32_t value)
 {
     struct slice ignored = SLICE_NULL;
-    uint32_t root = refers_to(t, 0, &ignored);
+    uint32_t root = json_shape_target(&t->shapes, 0, &ignored);
     root = root != JSON_NONE ? root : 0;
     uint32_t list = get(t, root, get(t, root, "anyOf") != JSON_NONE ? "anyOf" : "oneOf");
     bool is_alternative = false, has_rival = false;
@@ -265,12 +246,10 @@ static bool identifies(struct typing *t, uint32_t object, struct slice name, uin
 static uint32_t constant_of(struct typing *t, const struct sources *s, struct slice name)
 {
     uint32_t value = only_value_of(t, s, name);
-    if (t->m->is_exact || json_type(t->doc, value) == JSON_NULL)
+    if (json_type(t->doc, value) == JSON_NULL)
         return JSON_NONE;
     if (is_required(t, s, name))
         return t->m->models ? value : JSON_NONE;
-    if (t->m->keeps_0_5)
-        return JSON_NONE;
     if (t->m->models && json_type(t->doc, keyword_of(t, s, name, "const")) == JSON_STRING)
         return value;
     return is_literal(t->doc, value) && identifies(t, s->item[0].node, name, value) ? value
@@ -353,7 +332,7 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
     bool is_named = t->is_named;
     c->identity = name_of_class(is_named || !title.n ? hint : title, t->m->arena);
     c->parent = is_named || title.n ? NULL : outer;
-    c->shape = t->m->shared ? json_shape_of(&t->shapes, node) : 0;
+    c->shape = json_shape_of(&t->shapes, node);
     t->known[node] = arena_strdup(t->m->arena, name);
     if (t->m->models)
         model_begin(t->m, &text, name, "Object", about.n ? about : title);
@@ -372,7 +351,7 @@ static const char *type_of_text(struct typing *t, uint32_t node)
 {
     struct slice format = text_at(t, node, "format");
     bool is_uuid = slice_starts(format, SLICE_LIT("uuid")); /* pydantic also has uuid4 */
-    if (is_uuid && t->m->models && !t->m->is_exact)
+    if (is_uuid && t->m->models)
         return "_models.Uuid";
     return slice_eq_str(format, "date-time") ? "datetime"
            : slice_eq_str(format, "date")    ? "date"
@@ -454,7 +433,7 @@ static const char *type_found(struct typing *t, uint32_t node, struct slice hint
 {
     struct choices c = {.n = 0};
     struct slice last = hint;
-    uint32_t type = get(t, node, "type"), to = refers_to(t, node, &last);
+    uint32_t type = get(t, node, "type"), to = json_shape_target(&t->shapes, node, &last);
     if (to != JSON_NONE && get(t, node, "properties") == JSON_NONE &&
         get(t, node, "allOf") == JSON_NONE) {
         bool was_named = t->is_named;

@@ -89,7 +89,7 @@ void sharing_apply(struct module *m, struct slice module_name)
     struct class_graph g = {0};
     struct bytes text = {0};
     size_t end = 0;
-    if (!m->shared || !m->made)
+    if (!m->made)
         return;
     graph_build(&g, m);
     for (size_t i = 0; i < g.n; i++) {

@@ -8,7 +8,7 @@
 
 #include "generate/module.h"
 
-/* Call it when the module has the classes of its schemas. Does nothing without m->shared. */
+/* Call it when the module has the classes of its schemas. */
 void sharing_apply(struct module *m, struct slice module_name);
 
 #endif

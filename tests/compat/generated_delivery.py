@@ -26,7 +26,7 @@ RULED = {"value": {"format": "json", "schema": ORDER}, "rules": [{"name": "limit
 TOPICS = {
     **dict.fromkeys(("callers", "tasks", "exits", "threads", "slow", "green", "read"), RULED),
     "signed": {**RULED, "partitions": 3, "signing": {"required": True}},
-    **{name: {**RULED, "partitions": 5, "key": {"partitioner": name}} for name in ("murmur2", "crc32")},
+    **{name: {**RULED, "partitions": 5, "key": {"partitioner": name}} for name in ("murmur2", "crc32", "any")},
     "unstated": {**RULED, "partitions": 5},
     "twins": {"value": {"format": "json", "schema": {"type": "object", "properties": {
         "aB": {"type": "integer"}, "a_b": {"type": "integer"}}}}},
@@ -226,7 +226,7 @@ with Producer(SERVERS) as p:
 
 def test_the_partitioner_of_the_contract(n):
     package, _ = modules(n, "crc32")
-    expected = {"murmur2": "murmur2_random", "crc32": "consistent_random", "unstated": "fnv1a"}
+    expected = {"murmur2": "murmur2_random", "crc32": "consistent_random", "any": "fnv1a", "unstated": "murmur2_random"}
     with package.Producer({"bootstrap.servers": n.kafka, "partitioner": "fnv1a"}) as producer:
         for topic, i in itertools.product(expected, range(20)):
             m = modules(n, topic)[1]

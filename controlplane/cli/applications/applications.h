@@ -23,8 +23,7 @@ int client_partitioner_find(const struct cli *c, bool is_for_jvm, enum contract_
 int generate_with_protoc(const char *directory, const struct generated_async *g);
 
 /* generate_fetch.c: appends the contracts that --team and --topic select, separated by commas.
- * With `is_extended`, that includes every --topic, and the topics that the team's Producers name.
- */
-int generate_fetch_topics(const struct cli *c, bool is_extended, struct bytes *out);
+ * With --team alone, that includes the topics that the team's Producers name. */
+int generate_fetch_topics(const struct cli *c, struct bytes *out);
 
 #endif

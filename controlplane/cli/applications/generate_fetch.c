@@ -11,7 +11,6 @@ static const struct json_limits limits = {.max_depth = 512};
 
 struct fetching {
     const struct cli *c;
-    bool is_extended;
     struct map seen; /* names of topics */
     struct json_doc producers;
     struct arena arena;
@@ -65,17 +64,17 @@ static void fetch_named(struct fetching *f, uint32_t item)
     const char *name = arena_printf(&f->arena, "%.*s", SLICE_FMT(json_raw(doc, text)));
     if (f->rc != 0 || name[0] == '\0' || strchr(name, '*') || map_get(&f->seen, slice_str(name)))
         return;
-    if (f->is_extended)
-        fetch_selected(f, NULL, name);
+    fetch_selected(f, NULL, name);
     if (f->rc != 0)
         (void)cli_fail(CLI_REFUSED,
                        "a Producer of the team names %s: get access to it (writ access request), "
                        "or remove it there",
                        name);
     else if (map_put(&f->seen, slice_str(name), f) == NULL)
-        (void)fprintf(stderr, "note: %s, which a Producer of the team names, is left out%s\n", name,
-                      f->is_extended ? ", because it has no contract"
-                                     : "; --behaviour 0.7 includes other teams' topics");
+        (void)fprintf(stderr,
+                      "note: %s, which a Producer of the team names, is left out, because it has "
+                      "no contract\n",
+                      name);
 }
 
 static void fetch_listed(struct fetching *f, uint32_t object, const char *member)
@@ -119,23 +118,17 @@ static void fetch_of_producers(struct fetching *f, const char *team)
     answer_free(&a);
 }
 
-int generate_fetch_topics(const struct cli *c, bool is_extended, struct bytes *out)
+int generate_fetch_topics(const struct cli *c, struct bytes *out)
 {
-    struct fetching f = {.c = c, .is_extended = is_extended, .out = out};
-    const char *team = cli_value(c, "team"), *last = cli_value(c, "topic");
-    for (size_t i = 0; f.rc == 0 && cli_value_at(c, "topic", i + 1) != NULL; i++) {
-        if (is_extended)
-            fetch_selected(&f, team, cli_value_at(c, "topic", i));
-        else
-            (void)fprintf(stderr,
-                          "note: --topic %s is ignored, because only the last --topic applies; use "
-                          "a pattern such as 'shop.*', or --behaviour 0.7\n",
-                          cli_value_at(c, "topic", i));
+    struct fetching f = {.c = c, .out = out};
+    const char *team = cli_value(c, "team"), *topic;
+    for (size_t i = 0; f.rc == 0 && (topic = cli_value_at(c, "topic", i)) != NULL; i++)
+        fetch_selected(&f, team, topic);
+    if (cli_value(c, "topic") == NULL) {
+        fetch_selected(&f, team, NULL);
+        if (f.rc == 0 && team != NULL)
+            fetch_of_producers(&f, team);
     }
-    if (f.rc == 0)
-        fetch_selected(&f, team, last);
-    if (f.rc == 0 && team != NULL && last == NULL)
-        fetch_of_producers(&f, team);
     map_free(&f.seen);
     return f.rc;
 }

@@ -79,15 +79,10 @@ static const struct cli_option export_options[] = {
 static const struct cli_option generate_options[] = {
     {"file", 'f', "PATH",
      "read contracts or an AsyncAPI document from PATH instead of the cluster; can be repeated"},
-    {"team", 0, "TEAM",
-     "only topics of this team and, with behaviour 0.7, those that its Producers name"},
-    {"topic", 't', "TOPIC",
-     "only this topic, or a pattern such as 'shop.*'; with behaviour 0.7, it can be repeated"},
+    {"team", 0, "TEAM", "only topics of this team and those that its Producers name"},
+    {"topic", 't', "TOPIC", "only this topic, or a pattern such as 'shop.*'; can be repeated"},
     {"package", 0, "NAME", "name of the Python package (default: the directory name)"},
     {"asyncio", 0, NULL, "generate pydantic models, and a producer and a consumer for asyncio"},
-    {"behaviour", 0, "RELEASE",
-     "0.7, which declares equal types once, or one of 0.4.0, 0.4, 0.5.0, 0.5 and 0.6 (default: "
-     "that of the package in DIR)"},
     PARAMETER_OPTION,
     END_OF_OPTIONS,
 };
@@ -277,10 +272,6 @@ static const struct cli_command commands[] = {
      "Writes a producer, a consumer, and one module for each topic with a class for its values. "
      "Values that the cluster would reject are rejected before they are sent. Run the command "
      "again after contracts change.\n\n"
-     "A package keeps its behaviour when it is generated again, and the default for an empty "
-     "directory never changes. Behaviours 0.4.0 and 0.5.0 give the results of those releases, and "
-     "0.4, 0.5 and 0.6 give those of release 0.6.0 with the same option. The default is 0.6, "
-     "except that handlers can get unknown messages, as with 0.7.\n\n"
      "With --asyncio, the cluster validates each record, and each send returns the record's offset "
      "or reports why it was rejected. Protobuf schemas then need protoc, or a python3 that has "
      "grpcio-tools.\n\n"

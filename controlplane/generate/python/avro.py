@@ -16,7 +16,6 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import Any
 
-from ._behaviour import BEHAVIOUR
 from ._values import Invalid, _Branch, _instance, _kept, _members, _name
 
 _PRIMITIVES = ("null", "boolean", "int", "long", "float", "double", "bytes", "string")
@@ -410,7 +409,7 @@ class _Reader:
         """For types with different full names. Namespaces are ignored, unless the writer's union has both types."""
         if t.kind != written.kind:
             return t.kind in _PROMOTIONS.get(written.kind, ())
-        if BEHAVIOUR in ("0.4", "0.5") or _short(written.name) in map(_short, t.schema.get("aliases", ())):
+        if _short(written.name) in map(_short, t.schema.get("aliases", ())):
             return True
         return (self._resolvable or _short(written.name) == _short(t.name)) and all(b.name != t.name for b in branches)
 

@@ -1,33 +1,14 @@
 """The base of the generated classes. It does not import pydantic, which is optional."""
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import functools
 import sys
 from typing import Any
 
-from ._behaviour import BEHAVIOUR
-
 
 def _schema_names(kind: Any) -> dict[str, str]:
     return {f.name: f.metadata.get("name", f.name) for f in getattr(kind, "__dataclass_fields__", {}).values()}
-
-
-def _accept_schema_names(kind: Any, source: Any, handler: Any) -> Any:
-    """Lets pydantic read a field by its name in the schema too, and changes nothing else. A configuration would keep the class
-    from inheriting that of a model around it."""
-    schema, names = handler(source), _schema_names(kind)
-    with contextlib.suppress(LookupError):  # a reference to a class that is still being described
-        part = handler.resolve_ref_schema(schema)
-        while part["type"] != "dataclass-args":
-            part = part["schema"]
-        taken = [*names, *(field.get("validation_alias") for field in part["fields"])]
-        for field in part["fields"]:
-            usual, name = field.get("validation_alias") or field["name"], names[field["name"]]
-            if isinstance(usual, str) and name not in taken:
-                field["validation_alias"] = [[usual], [name]]
-    return schema
 
 
 class _PydanticConfig:
@@ -70,11 +51,7 @@ def hide_from_pydantic(kind: Any, name: str) -> None:
 
 
 class Fields:
-    """Tells pydantic, and so FastAPI and FastStream, the names that the fields have in the schema. With behaviour 0.4,
-    it reads those names, but writes the Python names."""
+    """Tells pydantic, and so FastAPI and FastStream, the names that the fields have in the schema."""
 
-    if BEHAVIOUR == "0.4":
-        __get_pydantic_core_schema__: Any = classmethod(_accept_schema_names)
-    else:
-        __pydantic_config__ = _PydanticConfig()
-        __pydantic_serializer__ = _PydanticSerializer()
+    __pydantic_config__ = _PydanticConfig()
+    __pydantic_serializer__ = _PydanticSerializer()

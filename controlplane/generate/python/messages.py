@@ -13,7 +13,6 @@ import typing
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Literal
 
-from ._behaviour import BEHAVIOUR
 from ._values import (
     Invalid,
     _is_class,
@@ -101,17 +100,13 @@ def _compare_as_base(kind: Any, base: Any) -> None:
 def _reject_contradiction(messages: Sequence[Message], headers: Sequence[Header]) -> None:
     """For a record that is none of these messages: raises Invalid if its payload alone could select a class that its
     headers exclude."""
-    if BEHAVIOUR in ("0.4", "0.5"):
-        return
     for name, value in dict(headers).items():
         if any(message._headers.get(name, value) != value for message in messages):
             raise Invalid("payload.invalid", "", f"no message of this package has both this payload and this value of the header {name}")
 
 
 class Messages:
-    """`keeps_given_headers`: programs for earlier releases choose the message by its headers, whatever the value's class."""
-
-    def __init__(self, *messages: Message, keeps_given_headers: bool = False) -> None:
+    def __init__(self, *messages: Message) -> None:
         self._all: list[Message] = []
         for message in messages:
             kinds = _alternatives(message.kind)
@@ -120,7 +115,6 @@ class Messages:
                 _compare_as_base(message.kind, message.base)
         self._by_class = {m.kind: m for m in reversed(self._all) if m.base is not None or _is_class(m.kind) or hasattr(m.kind, "DESCRIPTOR")}
         self._has_headers = any(message.headers for message in self._all)
-        self._keeps_given_headers = keeps_given_headers
 
     def classes(self) -> list[type]:
         return list(self._by_class)
@@ -134,9 +128,9 @@ class Messages:
         # An application's own model stands for the generated class of its name.
         message = message or next((m for own in type(value).__mro__ for kind, m in self._by_class.items()
                                    if kind.__name__ == own.__name__), None)
-        if not message and not self._keeps_given_headers and hasattr(value, "model_dump") and not _is_class(type(value)):
+        if not message and hasattr(value, "model_dump") and not _is_class(type(value)):
             message = self._message_of_model(value, headers)
-        if message and not (self._keeps_given_headers and any(name in message.headers for name, _ in headers)):
+        if message:
             headers[:] = [*(header for header in headers if header[0] not in message.headers), *message._headers.items()]
 
     def _message_of_model(self, model: Any, headers: Sequence[Header]) -> Message | None:
@@ -179,7 +173,7 @@ class Messages:
         """Whether the discriminator of a decoded value names none of the messages, and neither a header nor a member is
         particular to its class."""
         own = self._by_class.get(type(value))
-        if BEHAVIOUR in ("0.4", "0.5") or not own or not own.selector or own.headers or not _is_class(own.kind):
+        if not own or not own.selector or own.headers or not _is_class(own.kind):
             return False
         member = next((member for member in _members(own.kind) if member.name == own.selector[0]), None)
         given = getattr(value, member.attribute) if member else None

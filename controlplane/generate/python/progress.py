@@ -6,11 +6,10 @@ import logging
 import re
 import sys
 from collections.abc import Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 import confluent_kafka
 
-T = TypeVar("T")
 _NOT_ASSIGNED = (-172, -190)  # librdkafka's STATE and UNKNOWN_PARTITION
 _NO_OFFSET = -168
 _LEFT_MAX = 3  # times in a row that a record is left unconfirmed before that is an error
@@ -67,13 +66,6 @@ class Progress:
         self.iterator = iterator
         return self.message
 
-    def delivered(self, record: object) -> None:
-        """The application is about to get this record, for the message that next has returned."""
-
-    def watch(self, records: Iterator[T], iterator: object) -> Iterator[T]:
-        """Returns what the application iterates over."""
-        return records
-
     def handled(self) -> None:
         if self.message is not None:
             with _ignoring(*_NOT_ASSIGNED):
@@ -93,12 +85,7 @@ class Progress:
             self.handled()
 
     def close(self) -> None:
-        self._close(is_handled=False)
-
-    def _close(self, is_handled: bool) -> None:
         try:
-            if is_handled:
-                self.handled()
             self._abandon(has_failed=sys.exc_info()[0] is not None)
         finally:
             self._client.close()

@@ -25,10 +25,8 @@ from typing import Any, Generic, TypeVar
 
 import confluent_kafka
 
-from ._behaviour import BEHAVIOUR
 from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
 from ._fields import hide_from_pydantic
-from ._loops import LoopProgress
 from ._messages import Messages
 from ._outbox import FLUSH_S, Outbox, Unsent
 from ._outbox import NotSent as NotSent  # noqa: PLC0414 (exported)
@@ -282,8 +280,7 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
     """Reads a topic as a member of a consumer group, from its beginning when the group is new. servers: as for
     Producer. Ends when it is closed. A record is committed once it is handled: at commit, or when its iterator is
     resumed; if poll has returned it, when the next one is asked for or the with block ends without an exception. Any
-    other record is delivered again, and RuntimeError is raised when it is left for the third time in a row. With
-    behaviour 0.4 (see _behaviour.py), the last record of a loop or poll that ends without an exception is handled too."""
+    other record is delivered again, and RuntimeError is raised when it is left for the third time in a row."""
 
     def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T], *,
                  registry: RegistrySettings | None = None) -> None:
@@ -295,8 +292,7 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
                                                  "enable.auto.offset.store": False})
         self._client.subscribe([topic.name])
         self._topic = topic
-        kind = LoopProgress if BEHAVIOUR == "0.4" else Progress
-        self._progress = kind(self._client, str(own.get("enable.auto.commit", True)).lower() in ("true", "t", "1"))
+        self._progress = Progress(self._client, str(own.get("enable.auto.commit", True)).lower() in ("true", "t", "1"))
         self._closed = False
 
     def poll(self, timeout: float = 1) -> Record[T] | None:
@@ -309,18 +305,12 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
             return None
         time = _EPOCH + datetime.timedelta(milliseconds=message.timestamp()[1])
         headers: Any = message.headers() or ()
-        record = Record(self._topic, message.partition() or 0, message.offset() or 0,
-                        time, _bytes(message.key()), _bytes(message.value()), tuple((n, _bytes(v)) for n, v in headers),
-                        self._registry)
-        self._progress.delivered(record)
-        return record
+        return Record(self._topic, message.partition() or 0, message.offset() or 0,
+                      time, _bytes(message.key()), _bytes(message.value()), tuple((n, _bytes(v)) for n, v in headers),
+                      self._registry)
 
     def __iter__(self) -> Iterator[Record[T]]:
         iterator = object()
-        records: Iterator[Record[T]] = self._progress.watch(self._records(iterator), iterator)
-        return records
-
-    def _records(self, iterator: object) -> Iterator[Record[T]]:
         while not self._closed:
             if record := self._next(iterator, 1):
                 yield record

@@ -57,19 +57,18 @@ async def exchange(package, settings, modules):
     return found
 
 
-@pytest.mark.parametrize(("origin", "has_edition", "version"), [("file", False, 3), ("file", True, 2), ("cluster", True, 3)])
-def test_each_message_has_its_class(cluster, tmp_path, origin, has_edition, version):
+@pytest.mark.parametrize(("origin", "version"), [("file", 3), ("file", 2), ("cluster", 3)])
+def test_each_message_has_its_class(cluster, tmp_path, origin, version):
     def run(*arguments):
         subprocess.run(["writ", *arguments], cwd=tmp_path, check=True, timeout=120)
 
     name, node = f"{origin}{version}", ("--data", cluster.data)
-    # Without an edition, a Protobuf file has one type.
-    topics = [topic for topic in TOPICS if topic != "protobuf-types" or origin == "cluster"]
+    topics = [topic for topic in TOPICS if topic != "protobuf-types" or version == 3]
     given = document({topic: CHANNELS[topic] for topic in topics}, name + ".")
     text = json.dumps(in_version_2(given) if version == 2 else given)
     (tmp_path / "api.json").write_text(text.replace("package ", f"package {name}."))  # a process has one pool of Protobuf types
     (tmp_path / "owners.json").write_text(json.dumps(OWNERS))
-    run("apply", "-f", "owners.json", "-f", "api.json", "--team", "t", "--edition", "2027" if has_edition else "none", *node)
+    run("apply", "-f", "owners.json", "-f", "api.json", "--team", "t", *node)
     run("generate", "python", name, "--asyncio", "--team", "t", *(("-f", "api.json") if origin == "file" else ("--topic", name + ".*", *node)))
     sys.path.insert(0, str(tmp_path / name))
     modules = {topic: importlib.import_module(f"{name}.{name}_{topic.replace('-', '_')}") for topic in topics}
@@ -80,18 +79,14 @@ def test_each_message_has_its_class(cluster, tmp_path, origin, has_edition, vers
             subprocess.run([sys.executable, "-m", *checker], cwd=tmp_path / name, check=True, timeout=600)
 
 
-@pytest.mark.parametrize("behaviour", ["0.5", "0.6"])
-def test_no_event_arrives_as_another_class(tmp_path, behaviour):
-    name, topics = "strict" + behaviour[-1], ("headers", "avro", "inline")
+def test_no_event_arrives_as_another_class(tmp_path):
+    name, topics = "strict", ("headers", "avro", "inline")
     (tmp_path / "api.json").write_text(json.dumps(document({topic: CHANNELS[topic] for topic in topics})))
-    subprocess.run(["writ", "generate", "python", name, "--asyncio", "--team", "t", "-f", "api.json", "--behaviour", behaviour],
+    subprocess.run(["writ", "generate", "python", name, "--asyncio", "--team", "t", "-f", "api.json"],
                    cwd=tmp_path, check=True, timeout=120)
     sys.path.insert(0, str(tmp_path / name))
     package = importlib.import_module(name)
     headers, avro, inline = (importlib.import_module(f"{name}.{topic}") for topic in topics)
-
-    def fails(error):
-        return pytest.raises(error) if behaviour == "0.6" else contextlib.nullcontext()
 
     def subscribe(module, annotation):
         async def handler(event: annotation): ...
@@ -100,17 +95,17 @@ def test_no_event_arrives_as_another_class(tmp_path, behaviour):
         return consumer._subscriptions[module.TOPIC.name].topic.convert or (lambda event: event)
 
     for module, data, kind in (headers, b'{"id":"a"}', b"new"), (headers, b'{"id":"a"}', b"note"), (avro, b"\0\2", b"new"):
-        with fails(package.Undecodable):
+        with pytest.raises(package.Undecodable):
             module.TOPIC.value.decode_record(data, [("kind", kind)])
     for module, annotation in (inline, inline.Created), (inline, avro.Refunded), (avro, avro.Charged | avro.Refunded):
-        with fails(TypeError):
+        with pytest.raises(TypeError):
             subscribe(module, annotation)
     charged, unidentified = (avro.TOPIC.value.decode_record(b"\0\2", given) for given in ([("kind", b"charged")], []))
     for annotation in object, typing.Any, typing.TypeVar("T"), avro.Charge | avro.Refunded:
         assert subscribe(avro, annotation)(unidentified) is unidentified
     deliver = subscribe(avro, avro.Charged | avro.Recharged | avro.Refunded)
     assert deliver(charged) is charged
-    with fails(package.Undecodable):
+    with pytest.raises(package.Undecodable):
         deliver(unidentified)
 
 
@@ -191,14 +186,14 @@ def test_the_annotation_must_allow_an_unknown_message(newer):
 
 
 @pytest.mark.parametrize("flags", [(), ("--asyncio",)] if HAS_ALL_FORMATS else [("--asyncio",)])
-@pytest.mark.parametrize(("behaviour", "accept"), [("0.5", "compatible"), ("0.6", "compatible"), ("0.6", "resolvable")])
-def test_names_of_avro_types(tmp_path, flags, behaviour, accept):
-    name, added = f"{accept}{behaviour[-1]}{len(flags)}", record("Added", n="int")
+@pytest.mark.parametrize("accept", ["compatible", "resolvable"])
+def test_names_of_avro_types(tmp_path, flags, accept):
+    name, added = f"{accept}{len(flags)}", record("Added", n="int")
     added["schema"]["aliases"] = ["Put"]
     given = document({"cart": {"Added": framed(added)}})
     given["channels"]["cart"]["x-writ"] = {"value": {"accept": accept}}
     (tmp_path / "api.json").write_text(json.dumps(given))
-    subprocess.run(["writ", "generate", "python", name, *flags, "--team", "t", "-f", "api.json", "--behaviour", behaviour],
+    subprocess.run(["writ", "generate", "python", name, *flags, "--team", "t", "-f", "api.json"],
                    cwd=tmp_path, check=True, timeout=120)
     sys.path.insert(0, str(tmp_path / name))
     package, cart = importlib.import_module(name), importlib.import_module(name + ".cart")
@@ -212,8 +207,8 @@ def test_names_of_avro_types(tmp_path, flags, behaviour, accept):
         return False
 
     assert is_read("Put") and is_read("other.Added") and is_read("Removed", "Added")
-    assert is_read("Added", "Removed") == is_read("Added", "other.Added") == (behaviour == "0.5")
-    assert is_read("Removed") == (behaviour == "0.5" or accept == "resolvable")
+    assert not is_read("Added", "Removed") and not is_read("Added", "other.Added")
+    assert is_read("Removed") == (accept == "resolvable")
 
 
 def test_a_package_that_is_ahead_of_the_cluster(cluster, tmp_path):

@@ -44,13 +44,13 @@ def base(tmp_path_factory):
     (found / "all.yaml").write_text("\n---\n".join(json.dumps({"kind": "Topic", "name": name, "team": "t", "type": "Toll" if name == "inline" else "Fare", "value": {
         "format": "protobuf", "framing": "confluent", "schema": f"./acme/v1/{name}.proto"}}) for name in FILES if name != "money"))
     with_grpc_tools = os.pathsep.join(os.path.dirname(program) for program in (sys.executable, shutil.which("writ")))  # and no other protoc
-    for name, behaviour, path in ("old", "0.6", os.environ["PATH"]), ("new", "0.7", with_grpc_tools):
-        writ("generate", "python", name, "--asyncio", "-f", "all.yaml", "--behaviour", behaviour, cwd=found, env=os.environ | {"PATH": path})
+    for name, path in ("first", os.environ["PATH"]), ("second", with_grpc_tools):
+        writ("generate", "python", name, "--asyncio", "-f", "all.yaml", cwd=found, env=os.environ | {"PATH": path})
     return found
 
 
 @pytest.mark.parametrize("implementation", ["upb", "python"])
-@pytest.mark.parametrize("package", ["old", "new"])
+@pytest.mark.parametrize("package", ["first", "second"])
 def test_the_package_is_imported_beside_own_modules(base, tmp_path, package, implementation):
     own = compile_own(tmp_path, money=MONEY, fare=FILES["fare"])
     ours, theirs = f"from {package} import fare; from {package}.proto import acme_v1_money_pb2 as released", "from acme.v1 import money_pb2, fare_pb2"
@@ -62,24 +62,24 @@ def test_the_package_is_imported_beside_own_modules(base, tmp_path, package, imp
 
 
 def test_other_versions_of_a_file(base, tmp_path):
-    source = "import old.fare, new.fare, acme.v1.money_pb2"
+    source = "import first.fare, second.fare, acme.v1.money_pb2"
     later = compile_own(tmp_path / "later", money="message First {} " + MONEY.replace("enum", "string note = 3; enum"))
-    assert not python(source, base / "old", base / "new", later)
-    assert not python(source, base / "old", base / "new", compile_own(tmp_path / "unrelated", money="message Coin {}"))
-    paths = base / "old", base / "new", compile_own(tmp_path / "other", money=MONEY.replace("int64", "string"))
+    assert not python(source, base / "first", base / "second", later)
+    assert not python(source, base / "first", base / "second", compile_own(tmp_path / "unrelated", money="message Coin {}"))
+    paths = base / "first", base / "second", compile_own(tmp_path / "other", money=MONEY.replace("int64", "string"))
     assert "Money.whole_cents differs" in python(f"import acme.v1.money_pb2; {source}", *paths)
-    assert not python("import old.fare; old.fare.Fare().price.whole_cents = 1", *paths), "a module that is not used does no harm"
+    assert not python("import first.fare; first.fare.Fare().price.whole_cents = 1", *paths), "a module that is not used does no harm"
 
 
 def test_equal_types_are_one_class(base):
-    assert not python("""from new import fare, inline, tip, wide
+    assert not python("""from second import fare, inline, tip, wide
 price = fare.Fare().price
 assert type(price) is inline.Money is type(tip.Fare(tip=price).tip) is type(inline.Toll(price=price).price) is not wide.Money
 assert len({fare.Fare, tip.Fare, wide.Fare}) == 3 and type(wide.Fare().price) is wide.Money
 assert inline.TOPIC.value.message_index(inline.Toll()) == bytes([2, 2])
-""", base / "new")
+""", base / "second")
 
 
 def test_the_version_of_protobuf_is_that_of_the_modules(base):
-    needed = re.search(r"Protobuf Python Version: (\S+)", (base / "new/new/proto/fare_pb2.py").read_text())[1]
-    assert f'"protobuf>={needed}"' in (base / "new/pyproject.toml").read_text()
+    needed = re.search(r"Protobuf Python Version: (\S+)", (base / "second/second/proto/fare_pb2.py").read_text())[1]
+    assert f'"protobuf>={needed}"' in (base / "second/pyproject.toml").read_text()

@@ -1,4 +1,4 @@
-"""Equal named types are one class with --behaviour 0.7, and Avro's unions are chosen by name. Needs no cluster."""
+"""Equal named types are one class, and Avro's unions are chosen by name. Needs no cluster."""
 import enum
 import importlib
 import json
@@ -70,7 +70,6 @@ def directory(tmp_path_factory):
 
 
 def test_equal_named_types_are_one_class(directory):
-    generate(directory, "once", "--asyncio", "--behaviour", "0.7")
     generate(directory, "once", "--asyncio")
     m = modules("once", *reversed(JSON), *AVRO)
     assert (m.orders.Money, m.orders.Tree, m.orders.Tax, m.orders.Basis) == (m.invoices.Money, m.invoices.Tree, m.invoices.Vat, m.invoices.Basis)
@@ -90,14 +89,8 @@ def test_equal_named_types_are_one_class(directory):
             subprocess.run(checker, cwd=directory / "once", check=True, timeout=600)
 
 
-def test_earlier_behaviours_keep_their_classes(directory):
-    generate(directory, "apart", "--asyncio")
-    m = modules("apart", "orders", "invoices", "sales", "refunds")
-    assert m.orders.Money is not m.invoices.Money and m.sales.Money is not m.refunds.Money
-
-
 def test_the_default_package_shares_types_too(directory):
-    generate(directory, "blocking", "--behaviour", "0.7")
+    generate(directory, "blocking")
     text = (directory / "blocking/blocking/invoices.py").read_text()
     assert "\nMoney = _of_orders.Money\n" in text and "class Money" not in text
 
@@ -107,7 +100,7 @@ def test_messages_are_equal_only_under_one_name(tmp_path):
     other = {"payload": obj(count={"type": "integer"})}
     channels = {"one": {"Placed": payload, "Counted": other}, "two": {"Cancelled": payload, "Counted": other}}
     (tmp_path / "all.yaml").write_text(json.dumps(document(channels, "")))
-    generate(tmp_path, "sent", "--asyncio", "--team", "t", "--behaviour", "0.7")
+    generate(tmp_path, "sent", "--asyncio", "--team", "t")
     m = modules("sent", *channels)
     assert m.one.Counted is m.two.Counted and m.two.Cancelled.__name__ == "Cancelled"
     assert type(m.two.TOPIC.value.decode(b'{"count":1}')) is m.one.Counted
@@ -140,15 +133,14 @@ class Sale(BaseModel):
     colour: Light | Paint
 
 
-@pytest.mark.parametrize("behaviour", ["0.5", "0.6", "0.7"])
-def test_own_models_get_the_branch_of_their_name(tmp_path, behaviour):
+def test_own_models_get_the_branch_of_their_name(tmp_path):
     either, optional = ["Card", "Voucher"], ["null", "Card", "Voucher"]
     write_topics(tmp_path, avro={"sales": record(
         "Sale", paid=[record(name, code="string") for name in either], parts={"type": "array", "items": either},
         by_name={"type": "map", "values": {"type": "array", "items": optional}}, held=[record(name, best=optional) for name in ("Wallet", "Purse")],
         colour=[{"type": "enum", "name": name, "symbols": ["RED"]} for name in ("Light", "Paint")])})
-    name = "branches" + behaviour.replace(".", "")
-    generate(tmp_path, name, "--asyncio", "--behaviour", behaviour)
+    name = "branches"
+    generate(tmp_path, name, "--asyncio")
     m = modules(name, "sales", "_own", "_errors")
     card, voucher, topic = Card(code="c"), Voucher(code="v"), m.sales.TOPIC
     sale = Sale(paid=voucher, parts=[voucher, card], by_name={"a": [None, voucher, card]}, held=Purse(best=voucher), colour=Paint.RED)

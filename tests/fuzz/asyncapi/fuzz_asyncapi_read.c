@@ -18,23 +18,16 @@ static void make_python(const struct asyncapi_reading *r)
     }
     bytes_add_u8(&all, ']');
     if (!json_parse(&doc, bytes_slice(&all), &limits, NULL)) { /* else: too deep, or a name twice */
-        generate_python(&doc, SLICE_LIT("p"), PYTHON_BEHAVIOUR_0_6, &g);
+        generate_python(&doc, SLICE_LIT("p"), &g);
         ASSERT(g.files_n > 4);
         generated_free(&g);
         struct generated_async for_asyncio;
-        generate_python_async(&doc, SLICE_LIT("p"), PYTHON_BEHAVIOUR_0_6, &for_asyncio);
+        generate_python_async(&doc, SLICE_LIT("p"), &for_asyncio);
         ASSERT(for_asyncio.package.files_n > 4);
         generated_free(&for_asyncio.package);
     }
     json_free(&doc);
     bytes_free(&all);
-}
-
-static enum edition last_edition(void *context, struct slice topic)
-{
-    (void)context;
-    (void)topic;
-    return EDITION_LAST;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -45,8 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct asyncapi_reading r;
         bool refused = false;
         const struct asyncapi_options options = {.team = size % 2 ? "t" : NULL,
-                                                 .lists_messages = size % 3 == 0,
-                                                 .edition_of = size % 4 == 1 ? last_edition : NULL};
+                                                 .lists_messages = size % 3 == 0};
         asyncapi_read_with(&doc, &options, &r);
         for (size_t i = 0; i < r.notes_n; i++) {
             ASSERT(r.note[i].node < doc.n && r.note[i].text[0]);

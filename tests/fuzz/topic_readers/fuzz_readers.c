@@ -6,13 +6,13 @@
 #include "generate/python_async.h"
 #include "schema/schema.h"
 
-static void check_python(const struct json_doc *doc, enum python_behaviour behaviour, bool is_async)
+static void check_python(const struct json_doc *doc, bool is_async)
 {
     struct generated_async all = {0};
     if (is_async)
-        generate_python_async(doc, SLICE_LIT("p"), behaviour, &all);
+        generate_python_async(doc, SLICE_LIT("p"), &all);
     else
-        generate_python(doc, SLICE_LIT("p"), behaviour, &all.package);
+        generate_python(doc, SLICE_LIT("p"), &all.package);
     for (size_t i = 0; i < all.package.files_n; i++)
         ASSERT(all.package.file[i].path[0] != '/' && !strstr(all.package.file[i].path, "../"));
     generated_free(&all.package);
@@ -52,11 +52,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct json_doc doc = {0};
-    enum python_behaviour other = (enum python_behaviour)(size % PYTHON_BEHAVIOURS);
     if (json_parse(&doc, slice_of(data, size), NULL, NULL) == 0 &&
         json_type(&doc, 0) == JSON_ARRAY) {
-        check_python(&doc, PYTHON_BEHAVIOUR_0_7, false);
-        check_python(&doc, other, size % 2 == 0 && other > PYTHON_BEHAVIOUR_0_4);
+        check_python(&doc, false);
+        check_python(&doc, true);
         check_tables(&doc);
     }
     json_free(&doc);

@@ -1,4 +1,4 @@
-"""The generated Python package: which behaviour it gets, what behaviour 0.4 confirms, and its Producer during an outage."""
+"""The generated Python package: its files, the defaults that it assumes, and its Producer during an outage."""
 import concurrent.futures
 import contextlib
 import importlib
@@ -15,9 +15,7 @@ import tempfile
 import threading
 
 import confluent_kafka
-import pydantic
 from confluent_kafka.admin import AdminClient, NewTopic
-from pydantic.alias_generators import to_pascal
 from suites import needs
 
 import node
@@ -32,18 +30,16 @@ GOOD, BAD = 5, 5000
 _packages = itertools.count()
 
 
-def generate(directory, *flags, status=0):
-    """Returns the standard error."""
+def generate(directory, *flags, topics=TOPICS):
     file = pathlib.Path(directory).with_suffix(".json")
-    file.write_text(json.dumps(TOPICS))
+    file.write_text(json.dumps(topics))
     done = subprocess.run([node.BINARY, "generate", "python", directory, "-f", file, *flags], capture_output=True, text=True, check=False)
-    assert done.returncode == status and len(done.stdout.splitlines()) == (status == 0), done
-    return done.stderr
+    assert done.returncode == 0 and len(done.stdout.splitlines()) == 1, done
 
 
 def install(n):
     n.directory = os.path.join(n.base, f"package{next(_packages)}")
-    generate(n.directory, "--behaviour", "0.4")
+    generate(n.directory)
     sys.path.insert(0, n.directory)
     n.package = importlib.import_module(os.path.basename(n.directory))
     n.module = lambda name: importlib.import_module(f"{n.package.__name__}.{name}")
@@ -53,7 +49,6 @@ def install(n):
 def shared():
     with node.Node("--set", "group-initial-rebalance-delay=0s", "--set", "groups-partitions=1") as n:
         n.change("POST", "/v1/apply", {"documents": OWNERS + TOPICS})
-        n.produce("read", [json.dumps({"id": i, "totalCents": GOOD}) for i in range(8)])
         install(n)
         yield n
 
@@ -78,190 +73,29 @@ def no_cluster():
         yield {"bootstrap.servers": f"127.0.0.1:{closed.getsockname()[1]}", "log_level": 0}
 
 
-def test_a_directory_keeps_its_behaviour():
+def test_the_output_does_not_depend_on_the_directory():
+    def files(directory, *flags, topics=TOPICS):
+        generate(directory, "--package", "p", *flags, topics=topics)
+        return {path.relative_to(directory): path.is_file() and path.read_bytes() for path in directory.rglob("*")}
+
+    framed = {"kind": "Topic", "name": "rows", "team": "t", "value": {"format": "avro", "framing": "confluent", "schema": {"type": "long"}}}
     with tempfile.TemporaryDirectory() as base:
-        directory = pathlib.Path(base, "My-Contracts")
-        package = directory / "my_contracts"
-
-        def outcome(*flags):
-            has_note = "keeps the behaviour" in generate(directory, *flags)
-            scope = {}
-            exec((package / "_behaviour.py").read_text(), scope)  # noqa: S102
-            return scope["BEHAVIOUR"] + ".0" * scope["IS_EXACT"], has_note
-
-        def write_runtime_of(commit):
-            (package / "_writ.py").write_bytes(subprocess.check_output(
-                ["git", "-C", node.ROOT, "show", f"{commit}:controlplane/generate/python/runtime.py"]))
-
-        assert outcome() == outcome() == ("0.6", False), "the default behaviour must never change"
-        for commit in "a6785ca", "64f4ee2d", "e132e98f":
-            write_runtime_of(commit)
-            assert outcome() == outcome() == ("0.4.0", True)
-            assert outcome("--behaviour", "0.5") == outcome() == ("0.5", False)
-        assert (outcome("--behaviour", "0.4"), outcome()) == (("0.4", False), ("0.4", True))
-        write_runtime_of("8f56890a")
-        assert (outcome("--behaviour", "0.5"), outcome()) == (("0.5.0", False), ("0.5.0", True))
-        assert "--behaviour 0.4.0 or 0.5.0" in generate(directory, "--behaviour", "0.4")
-        assert not generate(directory, "--package", "other")
-        assert "--behaviour" in generate(directory, "--behaviour", "0.3", status=2)
-        assert all("asyncio" in generate(directory, "--behaviour", name, "--asyncio", status=2) for name in ("0.4", "0.4.0"))
-        assert "cannot keep" in generate(directory, "--asyncio") and not generate(directory, "--asyncio")
-        assert outcome() == ("0.5", False)
-        assert outcome("--asyncio", "--behaviour", "0.6") == outcome("--asyncio") == outcome() == ("0.6", False)
-        assert outcome("--behaviour", "0.7") == outcome("--asyncio") == outcome() == ("0.7", False)
-        outcome("--asyncio")
-        (package / "_behaviour.py").unlink()  # as in a package of 0.5.0
-        assert outcome("--asyncio") == outcome("--asyncio") == ("0.5.0", True)
-        stated = package / "_behaviour.py"
-        stated.write_text(stated.read_text().partition("IS_EXACT")[0])  # as after release 0.6.0 has generated it again
-        (package / "_behaviour.txt").unlink()
-        assert outcome("--asyncio") == outcome("--asyncio") == ("0.5", False)
-        assert outcome("--asyncio", "--behaviour", "0.5.0") == ("0.5.0", False)
-        stated.unlink()
-        (package / "__init__.py").unlink()
-        (package / "_writ.py").unlink(missing_ok=True)
-        assert outcome("--asyncio") == ("0.6", False), "the default behaviour must never change"
+        for number, (old, new) in enumerate(itertools.product(((), ("--asyncio",)), repeat=2)):
+            used, fresh = pathlib.Path(base, f"used{number}"), pathlib.Path(base, f"fresh{number}")
+            files(used, *old, topics=[*TOPICS, framed])
+            (used / "p/_mine.py").write_bytes(b"mine")
+            assert files(used, *new) == files(fresh, *new) | {pathlib.Path("p/_mine.py"): b"mine"}, (old, new)
 
 
-def test_pydantic_writes_python_names_and_reads_both(n):
-    m = n.module("read")
-    adapter, order = pydantic.TypeAdapter(m.Order), m.Order(total_cents=1, next_order=m.Order(total_cents=2))
-    written = {"total_cents": 1, "next_order": {"total_cents": 2}}
-    assert adapter.dump_python(order, by_alias=True, exclude_none=True) == written
-    assert adapter.validate_python(written) == adapter.validate_json(m.TOPIC.encode(order)) == order
-    assert all("totalCents" not in json.dumps(adapter.json_schema(mode=mode)) for mode in ("validation", "serialization"))
-    body = pydantic.create_model("Body", order=(m.Order, ...), __config__={"alias_generator": to_pascal})
-    assert body(Order={"TotalCents": 3}).model_dump(by_alias=True, exclude_none=True) == {"Order": {"TotalCents": 3}}
-
-
-def committed(n, group):
-    with contextlib.closing(confluent_kafka.Consumer({"bootstrap.servers": n.kafka, "group.id": group})) as client:
-        return max(client.committed([confluent_kafka.TopicPartition("read", 0)], 60)[0].offset, 0)
-
-
-def handle(record):
-    if record.offset == 2:
-        raise LookupError
-
-
-def loop(records):
-    for record in records:
-        handle(record)
-
-
-def leave(records):
-    for record in records:
-        if record.offset == 2:
-            break
-
-
-def poll(consumer):
-    return list(itertools.islice(filter(None, (consumer.poll() for _ in range(100))), 3))[-1]
-
-
-def passed_on(records):
-    for record in records:  # noqa: UP028 (this is what is tested)
-        yield record
-
-
-def caught(call, *arguments):
-    with contextlib.suppress(LookupError):
-        call(*arguments)
-
-
-def fail_in_a_handler(consumer):
-    for record in consumer:
-        try:
-            handle(record)
-        except LookupError as error:
-            raise KeyError from error
-
-
-def fail_in_a_chunk(consumer):
-    for record in itertools.islice(consumer, 3):
-        with contextlib.nullcontext():
-            handle(record)
-
-
-def fail_behind_a_generator(consumer):
-    for record in passed_on(consumer):
-        handle(record)
-
-
-def caught_by_name(call):
-    try:
-        call()
-    except LookupError as error:
-        assert not error.args
-
-
-def leave_and_fail(consumer):
-    leave(consumer)
-    raise LookupError
-
-
-def close_from_a_thread(consumer, then):
-    for record in consumer:
-        if record.offset == 2:
-            closer = threading.Thread(target=consumer.close)
-            closer.start()
-            closer.join()
-        then(record)
-
-
-def test_a_last_record_is_confirmed_unless_it_has_failed(n):
-    """Each way reads up to offset 2, in a with block and before a close in a finally clause."""
-    confirming = [leave, leave_and_fail, poll, lambda c: leave(iter(c)), lambda c: leave(passed_on(c)),
-                  lambda c: [next(iter(c)) for _ in range(3)], lambda c: [record for record in itertools.islice(c, 3)],
-                  lambda c: next(record for record in c if record.offset == 2), lambda c: (caught(loop, c), leave(c)),
-                  lambda c: close_from_a_thread(c, id)]
-    failing = [loop, lambda c: loop(iter(c)), lambda c: handle(poll(c)), lambda c: list(map(handle, c)),
-               lambda c: handle(list(itertools.islice(c, 3))[-1]), lambda c: [caught(loop, c) for _ in range(2)],
-               lambda c: caught(fail_in_a_handler, c), lambda c: caught(fail_in_a_chunk, c),
-               lambda c: caught(fail_behind_a_generator, c), lambda c: close_from_a_thread(c, handle),
-               lambda c: caught(lambda: loop(itertools.islice(c, 5))), lambda c: caught_by_name(lambda: loop(r for r in c)),
-               lambda c: caught(lambda: list(map(handle, c)))]
-
-    def play(number, way, block):
-        group = f"way-{number}-{block.__name__}"
-        with contextlib.suppress(LookupError), block(n.package.Consumer(
-                {"bootstrap.servers": n.kafka, "fetch.wait.max.ms": 50}, group, n.module("read").TOPIC)) as consumer:
-            way(consumer)
-        return committed(n, group)
-
-    with concurrent.futures.ThreadPoolExecutor(10) as pool:
-        for block in lambda consumer: consumer, contextlib.closing:
-            found = list(pool.map(play, itertools.count(), confirming + failing, itertools.repeat(block)))
-            assert found == [3] * len(confirming) + [2] * len(failing), found
-
-
-def test_a_generator_that_owns_its_consumer(n):
-    def records(group):
-        with n.package.Consumer(n.kafka, group, n.module("read").TOPIC) as consumer:
-            yield from consumer
-
-    for record in records("owned-left"):
-        if record.offset == 2:
-            break
-    with contextlib.suppress(LookupError):
-        for record in records("owned-failed"):
-            handle(record)
-    caught(loop, records("owned-kept"))
-    assert [committed(n, f"owned-{end}") for end in ("left", "failed", "kept")] == [3, 2, 2]
-
-
-def test_a_signal_handler_closes_the_consumer(n):
-    for group, then, expected in ("signal-stays", "None", 3), ("signal-exits", "sys.exit()", 2):
-        done = script(n, f"""
-import signal
-from {n.package.__name__}.read import TOPIC
-consumer = Consumer(SERVERS, {group!r}, TOPIC)
-signal.signal(signal.SIGTERM, lambda *_: (consumer.close(), {then}))
-for record in consumer:
-    if record.offset == 2:
-        signal.raise_signal(signal.SIGTERM)
-""")
-        assert done.returncode == 0 and committed(n, group) == expected, done.stderr
+def test_a_package_has_the_defaults_of_its_contracts():
+    kept = {"key.partitioner": "any", "value.formats": "annotate"}
+    topics = [TOPICS[0], TOPICS[1] | {"policy_defaults": kept}, TOPICS[2] | {"policy_defaults": kept, "key": {"partitioner": "crc32"}}]
+    with tempfile.TemporaryDirectory() as base:
+        generate(os.path.join(base, "p"), topics=topics)
+        plain, keeping, stating = (pathlib.Path(base, "p/p", topic["name"] + ".py").read_text() for topic in topics)
+    assert 'partitioner="murmur2"' in plain and "formats_count=True" in plain
+    assert "partitioner" not in keeping and "formats_count" not in keeping
+    assert 'partitioner="crc32"' in stating
 
 
 def test_keys_go_where_librdkafka_puts_them(n):
@@ -336,7 +170,7 @@ def test_other_partitions_proceed_while_one_is_offline():
         install(n)
         m, settings = n.module("spread"), {"bootstrap.servers": n.kafka, "log_level": 0, "batch.num.messages": 10}
         keys = {i: f"k{i % 23}" for i in range(300)}
-        away = {i for i, key in keys.items() if n.module("_routing").key_hash("consistent", key.encode()) % 7 == 6}
+        away = {i for i, key in keys.items() if n.module("_routing").key_hash("murmur2", key.encode()) % 7 == 6}
         bad = {*sorted(away)[3::11], *range(7, 300, 41)}
 
         def send(producer, numbers):

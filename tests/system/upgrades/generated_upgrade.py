@@ -1,5 +1,5 @@
-"""The programs in comparison/programs.py and programs_asyncio.py give the same results after their package has been generated
-again, whether in its directory or in an empty one."""
+"""The programs in comparison/programs.py and programs_asyncio.py give the same results with a package of the previous
+release and with one of this release, which replaces the earlier package whole."""
 import contextlib
 import itertools
 import json
@@ -26,7 +26,7 @@ ORDER = {"type": "object", "required": ["orderId"], "properties": {
     "placedAt": {"type": "string", "format": "date-time"}, "lines": {"type": "array", "items": LINE}}}
 TOPICS = [{"kind": "Topic", "team": "shop", **topic} for topic in (
     {"name": "numbers", "value": {"format": "json", "schema": {"type": "object", "properties": {"id": {"type": "integer"}}}}},
-    {"name": "clicks", "partitions": 4, "value": {"format": "bytes"}},
+    {"name": "clicks", "partitions": 4, "key": {"partitioner": "any"}, "value": {"format": "bytes"}},
     {"name": "orders", "type": "com.example.Order", "value": {"format": "json", "schema": ORDER}},
     {"name": "shipments", "value": {"format": "json", "schema": {"oneOf": [{"$ref": "#/$defs/Cancelled"}, {"$ref": "#/$defs/Placed"}], "$defs": {
         name.title(): having(type={"const": name}, id={"type": "string", "format": "uuid"}) for name in ("cancelled", "placed")}}}},
@@ -40,34 +40,6 @@ CHANNELS = {
 # The last record of `events` and of `envelopes` is a message that CHANNELS lacks.
 EVENTS = (("created", '{"id":"a"}'), ("updated", '{"id":"b"}'), ("paid", '{"cents":5}'), ("imported", '{"id":"c"}'))
 ENVELOPES = [json.dumps({"type": name, "itemId": "a"}) for name in ("added", "removed", "moved")]
-
-# The results in which behaviour 0.4 differs from 0.5. The gate does not build a release that has it.
-RESULTS_0_4 = {
-    "reads_in_chunks": [[1, 2, 3], [4, 5, 6], [7, 8, 9]],
-    "polls_once_in_each_run": [1, 2],
-    "leaves_its_loop": 4,
-    "closes_in_its_loop": [[1, 2], 2],
-    "returns_its_own_json": ['{"order_id":"o-1","total_cents":990}', *[["lines", "order_id", "placed_at", "total_cents"]] * 2, {"row_id": 1}]}
-# Likewise, those in which 0.5.0 differs from 0.6.
-RESULTS_0_5_0 = {
-    "finds_handlers_by_class": ["Order ordered", "Order ordered", "Payment paid", "Order ordered"],
-    "reads_envelopes": ["Payload", "Payload"],
-    "sends_a_message": ["run"]}
-RESULTS_0_5_0_ASYNCIO = RESULTS_0_5_0 | {
-    "annotates_its_own_model": ["Order", "Order", "Payment", "Order"],
-    "reads_envelopes": ["Payload added a", "Payload removed a", "Payload moved a"],
-    "returns_an_awaitable": True,
-    "looks_at_sigterm": True,
-    "validates_requests": ["placed", "invalid", "invalid"],
-    "sends_its_own_model": True}
-# Release 0.6.0 delivered nothing to a handler of BaseModel. With behaviour 0.5, the last record is not an unknown message.
-CORRECTED_0_5 = {"archives_any_model": [value for _, value in EVENTS]}
-CORRECTED_0_6 = {"archives_any_model": [value for _, value in EVENTS[:-1]]}
-# A build from nothing may be that of a program of 0.5.0, which expects all records.
-UNKNOWN_DELIVERED = {
-    "finds_handlers_by_class": ["OrderCreated None", "OrderUpdated None", "OrderPaid paid", "Order ordered"],
-    "archives_any_model": [value for _, value in EVENTS],
-    "reads_envelopes": ["Added added a", "Removed removed a", "Payload moved a"]}
 _runs = itertools.count()
 
 
@@ -95,9 +67,9 @@ def program_of(release: str) -> str:
     return os.path.abspath(node.BINARY if release == MAIN else os.path.join(releases, RELEASES[release], "build", "release", "writ"))
 
 
-def results(n: node.Node, release: str, directory: str, *flags: str, has_channels: bool = True) -> dict[str, Any]:
+def results(n: node.Node, release: str, directory: str, *flags: str) -> dict[str, Any]:
     """Generates the package with a release's program, and runs the programs on it."""
-    files = ["-f", "topics.json", *(("-f", "api.json", "--team", "shop") if has_channels else ())]
+    files = ["-f", "topics.json", "-f", "api.json", "--team", "shop"]
     subprocess.run([program_of(release), "generate", "python", directory, "--package", "contracts", *files, *flags],
                    cwd=n.base, check=True, capture_output=True)
     programs = COMPARISON / ("programs_asyncio.py" if ASYNCIO in flags else "programs.py")
@@ -116,60 +88,39 @@ def test_results_agree() -> None:
     with shop() as n:
         old = results(n, PREVIOUS, "same")
         assert_same(old, results(n, MAIN, "same"))
-        assert_same(old, results(n, MAIN, "empty"))  # the defaults never change
-        assert_same(results(n, PREVIOUS, "older", "--behaviour", "0.4"), results(n, MAIN, "older"))
-        assert_same(old | RESULTS_0_5_0 | RESULTS_0_4, results(n, MAIN, "chosen", "--behaviour", "0.4.0"))
 
 
 @needs("previous release")
 def test_results_agree_for_asyncio() -> None:
     with shop() as n:
-        old = results(n, PREVIOUS, "same", ASYNCIO) | CORRECTED_0_6
+        old = results(n, PREVIOUS, "same", ASYNCIO)
         assert_same(old, results(n, MAIN, "same", ASYNCIO))
-        assert_same(old, results(n, MAIN, "pinned", ASYNCIO, "--behaviour", "0.6"))
-        old |= UNKNOWN_DELIVERED
-        assert_same(old, results(n, MAIN, "empty", ASYNCIO))  # the defaults never change
-        assert_same(results(n, PREVIOUS, "older", ASYNCIO, "--behaviour", "0.5") | CORRECTED_0_5, results(n, MAIN, "older", ASYNCIO))
-        assert_same(old | RESULTS_0_5_0_ASYNCIO, results(n, MAIN, "chosen", ASYNCIO, "--behaviour", "0.5.0"))
 
 
-@needs("previous release")
-def test_the_previous_command_takes_the_nearest_behaviour() -> None:
+def assert_is_replaced(release: str, *kinds: tuple[str, ...]) -> None:
     with tempfile.TemporaryDirectory() as base:
         pathlib.Path(base, "topics.json").write_text(json.dumps(TOPICS))
 
-        def generate(release: str, name: str, *flags: str) -> tuple[str, bool]:
-            done = subprocess.run([program_of(release), "generate", "python", name, "-f", "topics.json", *flags],
-                                  cwd=base, check=True, capture_output=True, text=True)
-            return pathlib.Path(base, name, name, "_behaviour.py").read_text(), "restored" in done.stderr
+        def generate(release: str, name: str, *flags: str) -> dict[pathlib.Path, bytes]:
+            subprocess.run([program_of(release), "generate", "python", name, "--package", "contracts", "-f", "topics.json", *flags],
+                           cwd=base, check=True, capture_output=True)
+            directory = pathlib.Path(base, name)
+            return {path.relative_to(directory): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
 
-        for kind in (), (ASYNCIO,):
-            for asked, nearest in ("0.7", "0.6"), ("", "0.6"), ("0.6", "0.6"), ("0.5.0", "0.5"), ("0.5", "0.5"):
-                name = f"package{next(_runs)}"
-                first, _ = generate(MAIN, name, *kind, *(("--behaviour", asked) if asked else ()))
-                assert f'= "{nearest}"' in generate(PREVIOUS, name, *kind)[0], (kind, asked)
-                assert generate(MAIN, name, *kind) == (first, asked != nearest), (kind, asked)
-                assert generate(MAIN, name, *kind) == (first, False), (kind, asked)
-                other = "0.5" if nearest == "0.6" else "0.6"  # a choice that is made with the older command stays
-                generate(PREVIOUS, name, *kind, "--behaviour", other)
-                assert f'= "{other}"' in generate(MAIN, name, *kind)[0], (kind, asked)
+        for old, new in itertools.product(kinds, ((), (ASYNCIO,))):
+            name = f"package{next(_runs)}"
+            generate(release, name, *old)
+            assert generate(MAIN, name, *new) == generate(MAIN, name + "-fresh", *new), (old, new)
 
 
-@needs("0.5.0")
-def test_a_package_of_0_5_0() -> None:
-    with shop() as n:
-        for directory, flags, stated in ("blocking", (), RESULTS_0_5_0), ("asyncio", (ASYNCIO,), RESULTS_0_5_0_ASYNCIO):
-            old = results(n, "0.5.0", directory, *flags)
-            assert_same(old | stated, old)
-            assert_same(old, results(n, MAIN, directory, *flags))
+@needs("previous release")
+def test_a_package_of_the_previous_release_is_replaced() -> None:
+    assert_is_replaced(PREVIOUS, (), (ASYNCIO,))
 
 
 @needs("0.4.0")
-def test_a_package_of_0_4_0() -> None:
-    with shop() as n:
-        old = results(n, "0.4.0", "same", has_channels=False)
-        assert_same(old | RESULTS_0_4, old)
-        assert_same(old, results(n, MAIN, "same", has_channels=False))
+def test_a_package_of_0_4_0_is_replaced() -> None:
+    assert_is_replaced("0.4.0", ())
 
 
 if __name__ == "__main__":

@@ -11,7 +11,6 @@ from typing import Any
 from pydantic_core import to_jsonable_python
 
 from . import _payloads
-from ._behaviour import IS_EXACT
 from ._errors import Rejected, Undecodable, unknown_message
 from ._messages import Message, Messages
 from ._models import Model, ObjectWithDefaults, parse_json
@@ -68,7 +67,7 @@ class Json(Codec):
 
     def encode(self, value: Any) -> bytes:
         try:
-            return self._serialize(to_data(value, self._shapes) if is_own(type(value)) and not IS_EXACT else value)
+            return self._serialize(to_data(value, self._shapes) if is_own(type(value)) else value)
         except Invalid as error:
             raise Rejected(error.code, error.why, error.path, "value.format") from None
         except (ValueError, TypeError, OverflowError) as error:

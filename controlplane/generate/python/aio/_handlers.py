@@ -9,8 +9,6 @@ import time
 from collections.abc import Callable, Hashable
 from typing import Any
 
-from ._behaviour import IS_EXACT
-
 TURN_SECONDS = 0.01
 FREE_ITERATIONS = 10  # of the event loop between two turns; a request and its response need several
 THREADS_MAX = 40  # for each handler
@@ -48,14 +46,13 @@ class ThreadedHandler:
     """Calls a handler that is not `async def` in a thread.
 
     A lambda, method or other callable object may only return the awaitable that does the work. It is called in the
-    event loop from the moment at which it returns one, or fails for lack of a loop. With behaviour 0.5.0, it is always
-    called there.
+    event loop from the moment at which it returns one, or fails for lack of a loop.
     """
 
     def __init__(self, handler: Callable[..., object]) -> None:
         self._handler = handler
         self._is_plain_function = inspect.isfunction(handler) and handler.__name__ != "<lambda>"
-        self._needs_loop = IS_EXACT and not self._is_plain_function
+        self._needs_loop = False
         # The loop's own threads resolve names and call the registry, which must not wait for handlers.
         self._threads = concurrent.futures.ThreadPoolExecutor(THREADS_MAX, "writ-handler")
         self._last_calls: dict[Hashable, concurrent.futures.Future[object]] = {}

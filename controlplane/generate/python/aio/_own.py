@@ -16,7 +16,6 @@ from typing import Any, ClassVar, Protocol, Self
 
 from pydantic import BaseModel, RootModel, TypeAdapter
 
-from ._behaviour import BEHAVIOUR, DELIVERS_UNKNOWN, IS_EXACT
 from ._errors import Undecodable
 from ._hints import _alternatives, field_names
 from ._models import Model
@@ -180,7 +179,7 @@ def _restricted(topic: Topic[Any], kinds: list[Any]) -> Topic[Any]:
     """Returns a topic that delivers only these types. Raises TypeError if they leave out one of its messages."""
     named = topic.messages.classes() if topic.messages else []
     events = named + [base for base in topic.value.event_classes() if not any(issubclass(kind, base) for kind in named)]
-    if BEHAVIOUR == "0.5" or not events or Any in kinds or inspect.Parameter.empty in kinds:
+    if not events or Any in kinds or inspect.Parameter.empty in kinds:
         return topic
     allowed = tuple(typing.get_origin(kind) or kind for kind in kinds)
     try:
@@ -206,13 +205,11 @@ def _with_unknown_messages(topic: Topic[Any], kinds: list[Any]) -> Topic[Any]:
     allowed: tuple[type, ...] = tuple(kind for kind in kinds if kind is BaseModel or (isinstance(kind, type) and issubclass(kind, Model)))
     if any(kind in (Any, object, inspect.Parameter.empty) for kind in kinds):
         allowed = (object,)
-    return dataclasses.replace(topic, payload_types=allowed) if allowed and DELIVERS_UNKNOWN else topic
+    return dataclasses.replace(topic, payload_types=allowed) if allowed else topic
 
 
 def topics_for(handler: Callable[..., object], topics: Sequence[Topic[Any]], *, is_batch: bool = False) -> tuple[Topic[Any], ...]:
     """Returns the topics as they deliver to this handler, which takes one event or else a list of them."""
-    if IS_EXACT:
-        return tuple(topics)
     hint = _event_hint(handler)
     if is_batch and hint is not _Unreadable:
         hint = next(iter(typing.get_args(hint)), Any)

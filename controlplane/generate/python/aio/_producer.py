@@ -11,7 +11,6 @@ from collections.abc import AsyncIterator, Iterable, Mapping
 from typing import Any, NamedTuple, Self, TypeAlias, TypeVar
 
 from . import _config, _tracing
-from ._behaviour import BEHAVIOUR
 from ._errors import NotSent, Rejected
 from ._framing import Encoder, Registry
 from ._own import OwnModel
@@ -60,7 +59,7 @@ def _encode_key(encoder: Encoder, key: object, headers: list[Header]) -> bytes:
 def _partition_of_id(topic: Topic[Any], jti: bytes | None, headers: list[Header]) -> int | None:
     """Each partition remembers its own IDs, so all copies of a record without a key must go to the same one."""
     identifier = dict(headers).get(topic.once_header) if topic.once_header else jti
-    return None if identifier is None or BEHAVIOUR == "0.5" else zlib.crc32(identifier)
+    return None if identifier is None else zlib.crc32(identifier)
 
 
 class Producer:

@@ -9,8 +9,6 @@ import threading
 from collections.abc import Callable, Iterator
 from typing import Any, cast
 
-from ._behaviour import IS_EXACT
-
 
 class _Delay:
     def __init__(self) -> None:
@@ -55,7 +53,7 @@ def _current_delay() -> _Delay | None:
 def stopping_on_sigterm(stop: Callable[[], object]) -> Iterator[None]:
     """Calls `stop` from a signal handler. The signal takes effect when the last such block ends, because the
     program's other tasks would otherwise keep the process alive."""
-    delay = None if IS_EXACT else _current_delay()
+    delay = _current_delay()
     if delay is None:
         yield
         return

@@ -1,6 +1,6 @@
 """Takes orders over HTTP, charges each at a bank, and sends its invoice. Generate the package `contracts` first:
 
-    writ generate python package --package contracts --asyncio --behaviour 0.7 -f documents/
+    writ generate python package --package contracts --asyncio -f documents/
 """
 import contextlib
 from collections.abc import AsyncIterator, Callable
