@@ -176,8 +176,7 @@ static void put_reference(struct copy *c, uint32_t object, uint32_t value, bool 
     const struct json_doc *doc = b->t->doc;
     uint32_t to = taking_target(b->t, object), inner = taking_wrapped(b->t, to);
     bool inside = is_within(doc, to, b->root), verbatim = b->own && inside;
-    bool base = may_extend && !verbatim && !b->t->options.legacy &&
-                extends(b, object, inner != JSON_NONE ? inner : to);
+    bool base = may_extend && !verbatim && extends(b, object, inner != JSON_NONE ? inner : to);
     replace(c, value, "\"");
     if (to == JSON_NONE) {
         taking_note_unresolved(b->t, object);
@@ -389,7 +388,7 @@ static bool is_one_of(struct slice word, const char *const *list)
 
 static bool is_verbatim(const struct copy *c)
 {
-    return c->b->t->options.legacy || (c->b->own && c->of.node == c->b->root);
+    return c->b->own && c->of.node == c->b->root;
 }
 
 static void copy_member(struct copy *c, uint32_t schema, uint32_t name, bool is_choice)

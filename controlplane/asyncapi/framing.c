@@ -67,7 +67,7 @@ static const char *implied_framing(struct taking *t, const struct taking_values 
     uint32_t registry = v->is_export ? JSON_NONE : find_registry(t, v->channel);
     const char *why = NULL;
     if (registry == JSON_NONE) {
-        if (!v->is_export && strcmp(v->format, "avro") == 0 && taking_has_edition(t, v))
+        if (!v->is_export && strcmp(v->format, "avro") == 0)
             taking_note(t, v->message[0]->node, false,
                         "these Avro values carry no schema ID, so no field can be added later. "
                         "For a new topic, add schemaIdLocation: payload to each message's Kafka "
@@ -81,9 +81,6 @@ static const char *implied_framing(struct taking *t, const struct taking_values 
     else if (!taking_is_binary(v) && !kafka_word(t, v->message[0], "schemaLookupStrategy").n)
         why = "The server has a schema registry. If the producers use it, add schemaIdLocation: "
               "payload to the message's Kafka binding";
-    else if (!v->needs_types && !taking_has_edition(t, v))
-        why = "The server has a schema registry. Add schemaIdLocation: payload to the message's "
-              "Kafka binding, or an edition to the channel's x-writ";
     if (why)
         taking_note(t, v->message[0]->node, false,
                     "value.framing is missing, so values with a schema ID are rejected. %s", why);
@@ -118,15 +115,12 @@ static void take_subjects(struct taking *t, struct settings *s, const struct tak
     }
     if (v->is_export || settings_have(s, "value.subjects") || (!wants_types && stated == JSON_NONE))
         return;
-    bool is_possible = wants_types && has_named_types(t, v);
-    if (is_possible && (v->needs_types || taking_has_edition(t, v)))
+    if (wants_types && has_named_types(t, v))
         settings_put_text(s, "value.subjects", SLICE_LIT("record"));
     else if (stated != JSON_NONE)
         taking_note(t, stated, false,
                     "schemaLookupStrategy is not imported: the subject is named after the topic%s",
-                    is_possible   ? ". Add value.subjects: record to x-writ, or an edition"
-                    : wants_types ? ", because not every payload is a record or has a title"
-                                  : "");
+                    wants_types ? ", because not every payload is a record or has a title" : "");
 }
 
 static const char *find_framing(struct taking *t, const struct taking_values *v,

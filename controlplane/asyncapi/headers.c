@@ -23,10 +23,6 @@ static void gather(struct taking *t, uint32_t node, struct sources *s)
             return;
     if (node == JSON_NONE)
         return;
-    if (t->options.legacy) {
-        s->node[s->n++] = node;
-        return;
-    }
     bool avro = s->n == 0 && json_get(t->doc, node, "fields") != JSON_NONE &&
                 slice_eq_str(taking_text(t, node, "type"), "record");
     if (s->n == SOURCES_MAX || (!avro && !taking_is_json_format(format))) {

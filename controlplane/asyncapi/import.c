@@ -4,7 +4,6 @@
 #include "base/json_value.h"
 #include "base/mem.h"
 #include "base/uri.h"
-#include "policy/editions/edition.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -139,16 +138,6 @@ bool taking_is_binary(const struct taking_values *v)
     return strcmp(v->format, "avro") == 0 || strcmp(v->format, "protobuf") == 0;
 }
 
-bool taking_has_edition(struct taking *t, const struct taking_values *v)
-{
-    enum edition edition = EDITION_NONE;
-    if (v->edition.n)
-        (void)edition_parse(v->edition, &edition); /* the plan reports any other value */
-    else if (t->options.edition_of)
-        edition = t->options.edition_of(t->options.context, v->topic);
-    return edition_has(edition, EDITION_IMPORTS_MESSAGES);
-}
-
 uint32_t taking_file_of(const struct taking *t, uint32_t node)
 {
     if (node == JSON_NONE || t->files == JSON_NONE || node <= t->files)
@@ -163,8 +152,6 @@ uint32_t taking_file_of(const struct taking *t, uint32_t node)
 uint32_t taking_wrapped(struct taking *t, uint32_t node)
 {
     uint32_t inner = json_get(t->doc, node, "schema");
-    if (t->options.legacy)
-        return JSON_NONE;
     bool alone = json_type(t->doc, inner) == JSON_OBJECT && t->doc->node[node].count == 1;
     return alone || taking_text(t, node, "schemaFormat").n ? inner : JSON_NONE;
 }

@@ -94,22 +94,20 @@ struct taking_schema {
 /* The values of a topic. */
 struct taking_values {
     uint32_t channel;
-    struct slice topic, edition; /* the edition that the channel states, if any */
-    const char *format;          /* value.format; NULL: Writ cannot validate it */
-    struct slice schema;         /* empty: none, or given in x-writ */
-    bool own;                    /* x-writ has the format, so the schema is not translated */
-    bool is_export;              /* the schema is a contract's, so nothing is added or inferred */
-    bool needs_types;            /* there are several Protobuf schemas */
-    bool lists_types;            /* value.subjects: record */
-    size_t n;                    /* of the messages that have a payload */
+    struct slice topic;
+    const char *format;  /* value.format; NULL: Writ cannot validate it */
+    struct slice schema; /* empty: none, or given in x-writ */
+    bool own;            /* x-writ has the format, so the schema is not translated */
+    bool is_export;      /* the schema is a contract's, so nothing is added or inferred */
+    bool needs_types;    /* there are several Protobuf schemas */
+    bool lists_types;    /* value.subjects: record */
+    size_t n;            /* of the messages that have a payload */
     const struct taking_message *message[TAKING_MESSAGES_MAX];
     struct taking_schema payload[TAKING_MESSAGES_MAX];
     struct slice name[TAKING_MESSAGES_MAX];
 };
 
 bool taking_is_binary(const struct taking_values *v); /* Avro or Protobuf */
-/* May ask the cluster, so call it only where the result matters. */
-bool taking_has_edition(struct taking *t, const struct taking_values *v);
 
 /* framing.c: sets value.framing and value.subjects. Returns the framing if it has set one. */
 const char *taking_framing(struct taking *t, struct settings *s, const struct taking_values *v,

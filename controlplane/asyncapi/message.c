@@ -45,9 +45,7 @@ static const char *format_of_type(struct slice type)
 static void find_behind(struct taking *t, uint32_t node, bool own, struct taking_schema *out)
 {
     node = taking_follow(t, node);
-    out->node = t->options.legacy && taking_text(t, node, "schemaFormat").n
-                    ? json_get(t->doc, node, "schema")
-                    : taking_wrapped(t, node);
+    out->node = taking_wrapped(t, node);
     if (out->node == JSON_NONE) {
         out->node = node;
         return;
@@ -71,8 +69,6 @@ static const char *find_schema(struct taking *t, const struct taking_message *me
         type = taking_text(t, 0, "defaultContentType");
     if (out->node == JSON_NONE)
         return "bytes";
-    if (t->options.legacy && taking_has(out->format, "openapi"))
-        return NULL;
     if (taking_has(out->format, "avro") || (!out->format.n && avro_defines_type(t->doc, out->node)))
         return "avro";
     if (taking_has(out->format, "protobuf"))
@@ -107,14 +103,13 @@ static void find_types(struct taking *t, struct taking_values *v)
     }
 }
 
-/* The contract's `type` selects a channel's single Protobuf message. Without an edition, only the
- * message's `name` sets that field. */
+/* The contract's `type` selects a channel's single Protobuf message. */
 static void select_message(struct taking *t, struct settings *s, struct taking_values *v)
 {
     struct slice type = settings_word(s, "type");
     type = type.n ? type : taking_word(t, TAKING_MEMBER(t, v->message[0], "name"));
     struct slice selected = taking_protobuf_type(t, v->schema, type);
-    if (!type.n && !slice_eq(selected, v->payload[0].place) && taking_has_edition(t, v))
+    if (!type.n && !slice_eq(selected, v->payload[0].place))
         settings_put_text(s, "type", v->payload[0].place);
     else
         v->payload[0].place = selected;
@@ -156,7 +151,7 @@ static void take_identities(struct taking *t, struct settings *s, struct taking_
     struct slice list = taking_identities(t, v);
     if (list.n && t->options.lists_messages)
         settings_put(s, SCHEMA_MESSAGES, list);
-    if (list.n && v->schema.n && (v->needs_types || taking_has_edition(t, v))) {
+    if (list.n && v->schema.n) {
         schema_messages_set(format, v->schema, list, &text);
         settings_replace_text(s, "value.schema", bytes_slice(&text));
     }
@@ -303,8 +298,7 @@ static struct key key_of(struct taking *t, const struct taking_message *message,
     struct slice type = taking_text(t, key.node, "type");
     if (key.node == JSON_NONE)
         return key;
-    if (taking_has(schema.format, "avro") ||
-        (!schema.format.n && !t->options.legacy && is_avro_key(t, key.node, v)))
+    if (taking_has(schema.format, "avro") || (!schema.format.n && is_avro_key(t, key.node, v)))
         key.format = "avro";
     else if (taking_has(schema.format, "protobuf"))
         key.format = "protobuf";
@@ -335,7 +329,6 @@ static void take_key(struct taking *t, struct settings *s, const struct taking_m
                      size_t n, const struct taking_values *v, const char *framing)
 {
     struct key key = {.node = JSON_NONE};
-    n = t->options.legacy ? 1 : n;
     for (size_t i = 0; i < n && !settings_have(s, "key.format"); i++) {
         struct key other = key_of(t, &message[i], v);
         if (key.node == JSON_NONE) {
@@ -368,7 +361,6 @@ void taking_messages(struct taking *t, struct settings *s, uint32_t channel,
             taking_note_others(t, message[i].layer[k], known, COUNT(known) - !t->has_replies);
     struct taking_values v = {.channel = channel,
                               .topic = settings_word(s, "name"),
-                              .edition = settings_word(s, "edition"),
                               .own = settings_have(s, "value.format")};
     take_value(t, s, message, n, &v);
     if (!n)

@@ -115,8 +115,7 @@ static unsigned put_http_server(struct json_writer *w, const struct connect_desc
     return schemes;
 }
 
-unsigned asyncapi_put_servers(struct json_writer *w, const struct connect_description *d,
-                              bool admin_serves_events)
+unsigned asyncapi_put_servers(struct json_writer *w, const struct connect_description *d)
 {
     char name[SERVER_NAME_BYTES];
     unsigned schemes = 0;
@@ -129,7 +128,7 @@ unsigned asyncapi_put_servers(struct json_writer *w, const struct connect_descri
         (void)snprintf(name, sizeof name, "node-%d-events-%zu", d->events[i].node, count);
         schemes |= put_http_server(w, d, name, d->events[i], HTTP_USAGE);
     }
-    for (size_t i = 0; admin_serves_events && i < d->registry_n; i++) {
+    for (size_t i = 0; i < d->registry_n; i++) {
         struct connect_http admin = d->registry[i];
         admin.anonymous = false; /* only the registry's routes can be */
         (void)snprintf(name, sizeof name, "node-%d-http", admin.node);

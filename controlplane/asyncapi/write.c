@@ -122,7 +122,7 @@ static void put_servers_and_components(struct document_writer *d, const struct v
     arena_init(&a, 0);
     (void)connect_read(scope->connection, &a, &cluster);
     json_writer_init(&w, &d->part);
-    unsigned schemes = asyncapi_put_servers(&w, &cluster, view_allows(v, FEATURE_HTTP_FORWARDING));
+    unsigned schemes = asyncapi_put_servers(&w, &cluster);
     put_part(d, 0, SLICE_LIT("servers"));
     json_writer_init(&w, &d->part);
     json_begin_object(&w);

@@ -66,7 +66,7 @@ class Checkout:
             (self.directory / name).write_bytes(text if name == path else git(self.repository, "show", blob))
         self.written = blobs
         value = {"format": "json", "compatibility": "FULL", "schema": f"./{path}"}
-        topic = {"kind": "Topic", "name": "team.events", "team": "team", "edition": 2027, "value": value}
+        topic = {"kind": "Topic", "name": "team.events", "team": "team", "value": value}
         documents = [{"kind": "Team", "name": "team"}, topic]
         self.contract.write_text("\n---\n".join(json.dumps(document) for document in documents))
 

@@ -20,7 +20,6 @@ KAFKA_VERSION = "4.3.1"
 JAVA = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
 PATIENCE_S = 400
 CANNOT = 77
-EDITION = os.environ.get("CLIENTS_EDITION")
 
 
 class Program:
@@ -76,7 +75,6 @@ class Scene(Program):
 
     def up(self, contracts: pathlib.Path, *settings: str) -> None:
         options = [word for setting in ("group-initial-rebalance-delay=0ms", *settings) for word in ("--set", setting)]
-        options += ["--edition", EDITION] if EDITION else []
         self.status = self.dev("up", "--nodes", "3", "--governance", "on", *options)
         self.writ("apply", "-f", str(contracts))
 

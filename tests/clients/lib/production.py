@@ -1,4 +1,4 @@
-"""A production cluster as its teams meet it: three nodes with the edition, TLS and logins.
+"""A production cluster as its teams meet it: three nodes with TLS and logins.
 
     with Scene("billing", work, "shop", "billing") as s:     # each team has a member, a prefix and team logins
         shop, billing = s.member("shop"), s.member("billing")
@@ -95,7 +95,7 @@ class Scene(governed.Program):
 
     def __enter__(self) -> Self:
         try:
-            self.machines.type("""writ init --production --edition 2027 --out prod --hosts broker-1,broker-2,broker-3
+            self.machines.type("""writ init --production --out prod --hosts broker-1,broker-2,broker-3
                                   for host in broker-1 broker-2 broker-3; do ssh $host sudo sh < prod/$host.sh; done""")
             self.admit_teams()
         except BaseException:

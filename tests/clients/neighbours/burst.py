@@ -50,7 +50,7 @@ class Shop(governed.Scene):
         self.up(documents)
 
     def create(self, name: str, schema: Any = None, **fields: Any) -> str:
-        contract = {"kind": "Topic", "name": f"shop.{name}", "team": "shop", "edition": 2027, "partitions": 1, "mode": "enforce",
+        contract = {"kind": "Topic", "name": f"shop.{name}", "team": "shop", "partitions": 1, "mode": "enforce",
                     "value": {"format": "json", "schema": schema or SCHEMA}, **fields}
         self.writ("apply", "-f", "-", stdin=json.dumps(contract))
         return f"shop.{name}"

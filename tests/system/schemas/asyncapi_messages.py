@@ -1,4 +1,4 @@
-"""The messages of an AsyncAPI channel through import and export, with and without an edition."""
+"""The messages of an AsyncAPI channel through import and export."""
 import contextlib
 import importlib
 import json
@@ -27,7 +27,6 @@ from support.message_documents import (
 import node
 
 TEAM = [{"kind": "Team", "name": "t"}, {"kind": "Producer", "name": "p", "team": "t", "topics": ["*"], "principals": ["anonymous"]}]
-EDITION = ("--edition", "2027")
 
 
 @contextlib.contextmanager
@@ -63,7 +62,7 @@ def identities(channel):
 
 def test_names_survive_export_and_import(n):
     given = document(CHANNELS, "kept.")
-    assert "told apart" not in writ(n, "apply", *EDITION, given=given).stderr
+    assert "told apart" not in writ(n, "apply", given=given).stderr
     assert is_unchanged(n, given) and is_unchanged(n, in_version_2(document({"headers": CHANNELS["headers"]}, "kept.")))
     export = exported(n, "kept.*")
     found = {name.removeprefix("kept."): identities(channel) for name, channel in export["channels"].items()}
@@ -77,25 +76,15 @@ def test_names_survive_export_and_import(n):
     foreign = json.loads(json.dumps(export).replace("kept.", "again."))  # as another tool would pass it on
     for channel in foreign["channels"].values():
         del channel["x-writ"]
-    writ(n, "apply", *EDITION, given=foreign)
+    writ(n, "apply", given=foreign)
     assert {name.removeprefix("again."): identities(c) for name, c in exported(n, "again.*")["channels"].items()} == found
 
 
-def test_contracts_change_only_with_the_edition(n):
-    channels = {"json": CHANNELS["inline"], "avro": {"Won": {"payload": record("Won", id="string")}},
-                "protobuf": {"Opened": {"payload": proto("message Other {}\nmessage Opened {}"), "headers": header("a")}}}
-    given = document(channels, "old.", servers=REGISTRY)
-    assert writ(n, "apply", given=given).stderr.count("value.framing is missing") == 3
-    for topic in channels:
-        assert "x-writ-messages" not in json.dumps(value_of(n, "old." + topic)) and value_of(n, "old." + topic).get("framing", "none") == "none"
-    assert is_unchanged(n, given, *EDITION)  # which is that of new topics
-    with tempfile.NamedTemporaryFile("w", suffix=".yaml") as baseline:
-        baseline.write(writ(n, "export").stdout)
-        baseline.flush()
-        assert "/value" not in writ(None, "check", "--against", baseline.name, *EDITION, given=given).stdout
-
-    del channels["json"], channels["protobuf"]["Opened"]["headers"]
-    writ(n, "apply", *EDITION, given=document(channels, "new.", servers=REGISTRY))
+def test_the_registry_of_a_server_implies_a_framing(n):
+    channels = {"avro": {"Won": {"payload": record("Won", id="string")}},
+                "protobuf": {"Opened": {"payload": proto("message Other {}\nmessage Opened {}")}}}
+    assert "value.framing is missing" in writ(n, "plan", given=document({"json": CHANNELS["inline"]}, "new.", servers=REGISTRY)).stderr
+    writ(n, "apply", given=document(channels, "new.", servers=REGISTRY))
     assert [value_of(n, "new." + topic)["framing"] for topic in channels] == ["confluent", "confluent"]
     assert n.http("GET", "/v1/topics/new.protobuf")[1]["document"]["type"] == "Opened"
     with tempfile.NamedTemporaryFile("w", suffix=".yaml") as baseline:
@@ -107,21 +96,27 @@ def test_contracts_change_only_with_the_edition(n):
     assert identities(exported(n, "new.protobuf")["channels"]["new.protobuf"]) == [("Opened", "b")]
 
 
+def test_an_export_of_0_7_0_is_imported(n):
+    given = document({"inline": CHANNELS["inline"]}, "marked.")
+    writ(n, "apply", given=given)
+    given["channels"]["inline"]["x-writ"] = {"edition": 2027}
+    assert is_unchanged(n, given)
+
+
 def test_registry(n):
     """A serializer's schema lacks the names of the messages."""
     won = record("Won", id="string")
     elsewhere = document({"elsewhere": {"Won": {"payload": won}}}, "r.", servers=REGISTRY | {"test": {"host": "a", "protocol": "kafka"}})
     elsewhere["channels"]["elsewhere"]["servers"] = [{"$ref": "#/servers/test"}]
-    writ(n, "apply", *EDITION, given=elsewhere)
+    writ(n, "apply", given=elsewhere)
     assert value_of(n, "r.elsewhere").get("framing", "none") == "none"
-    writ(n, "apply", *EDITION, given=document({"avro": {"Won": {"payload": won}}, "json": {"M": framed(having(id=TEXT))},
+    writ(n, "apply", given=document({"avro": {"Won": {"payload": won}}, "json": {"M": framed(having(id=TEXT))},
                                                "types": CHANNELS["avro-types"]}, "r.", servers=REGISTRY))
     assert value_of(n, "r.types")["subjects"] == "record"
     plain = {"$schema": "http://json-schema.org/draft-07/schema#", **having(id=TEXT)}
     for subject, kind, text in (("r.avro-value", "AVRO", won["schema"]), ("r.json-value", "JSON", plain), ("r.types-shop.Won", "AVRO", won["schema"])):
         status, found, _ = n.http("POST", f"/subjects/{subject}/versions", {"schemaType": kind, "schema": json.dumps(text)})
         assert status == 200, (subject, found)
-    assert "value.subjects: record" in writ(n, "plan", given=document({"types": CHANNELS["avro-types"]}, "none.")).stderr
     unframed = {name: {"payload": m["payload"]} for name, m in CHANNELS["protobuf-files"].items()}
     assert "different Protobuf schemas" in writ(n, "plan", given=document({"c": unframed}), status=2).stderr
 
@@ -144,12 +139,10 @@ def test_unframed_avro_keeps_its_layout(n):
     wider["schema"]["fields"].append({"name": "note", "type": ["null", "string"], "default": None})
     changes = {"shop.Added has changed position": (removed, added), "the field note is new": (wider, removed),
                "older consumers cannot decode it": (event("Added", "L"), removed)}
-    assert "carry no schema ID" in writ(n, "apply", *EDITION, given=channel("plain", added, removed)).stderr
-    assert "carry no schema ID" not in writ(n, "apply", given=channel("older", added, removed)).stderr
-    writ(n, "apply", *EDITION, given=channel("framed", added, removed, framing="confluent"))
+    assert "carry no schema ID" in writ(n, "apply", given=channel("plain", added, removed)).stderr
+    writ(n, "apply", given=channel("framed", added, removed, framing="confluent"))
     for reason, payloads in changes.items():
         assert reason in refusal(channel("plain", *payloads))
-        writ(n, "plan", given=channel("older", *payloads))
         writ(n, "plan", given=channel("framed", *payloads, framing="confluent"))
     assert "another framing" in refusal(channel("plain", wider, removed, framing="confluent"))
     assert "another framing" in refusal(channel("framed", added, removed))
@@ -165,20 +158,18 @@ def test_framings_and_constant_headers_are_kept(n):
         return given
 
     for name, payload in ("json", schema("Order")), ("avro", record("A")), ("protobuf", proto("message A {}")):
-        writ(n, "apply", *EDITION, given=channel(name, payload))
-        writ(n, "apply", given=channel("old" + name, payload))
+        writ(n, "apply", given=channel(name, payload))
         for change in {"framing": "none"}, {"framing": "header"}, {"kinds": "ac"}, {"kinds": "ba"}:
             done = writ(n, "apply", given=channel(name, payload, **change), status=1)
             assert ("constant header kind of M" if "kinds" in change else "another framing") in done.stdout + done.stderr, done
             writ(n, "plan", "--accept", "breaks-schema", given=channel(name, payload, **change))
-            writ(n, "plan", given=channel("old" + name, payload, **change))
         writ(n, "apply", given=channel(name, payload, "abc"))
 
 
 def test_any_list_of_messages_can_be_compared(n):
     twins = [{"name": "a", "headers": {"k": value}} for value in "12"]
     for listed in twins, twins[::-1], [1, {}, {"name": 1, "headers": {"k": []}}, {"name": "a", "headers": ["k"]}], twins[:1], 1, twins[1:]:
-        n.change("POST", "/v1/apply", {"documents": [{"kind": "Topic", "name": "edited", "team": "t", "edition": 2027, "value": {
+        n.change("POST", "/v1/apply", {"documents": [{"kind": "Topic", "name": "edited", "team": "t", "value": {
             "format": "json", "schema": {"type": "object", "x-writ-messages": listed}}}]})
 
 
@@ -192,12 +183,12 @@ def test_messages_that_look_alike(n):
 
 
 def test_notes_of_the_generator(n):
-    keys = {"loose": {"format": "string"}, "hashed": {"format": "string", "partitioner": "crc32"}, "keyless": {}}
+    keys = {"loose": {"format": "string", "partitioner": "any"}, "usual": {"format": "string"}, "hashed": {"format": "string", "partitioner": "crc32"}, "keyless": {}}
     n.change("POST", "/v1/apply", {"documents": [{"kind": "Topic", "name": "keys." + name, "team": "t", "key": key, "value": {"format": "bytes"}}
                                                  for name, key in keys.items()]})
     for flags in ((), ("--asyncio",)):
-        told = writ(n, "generate", "python", os.path.join(n.base, "keys"), "--topic", "other", "--topic", "keys.*", *flags).stderr.splitlines()
-        assert len(told) == 2 and "--topic other is ignored" in told[0] and told[1].startswith("keys.loose: it has keys but no key.partitioner"), told
+        told = writ(n, "generate", "python", os.path.join(n.base, "keys"), "--topic", "keys.loose", "--topic", "keys.*", *flags).stderr.splitlines()
+        assert len(told) == 1 and told[0].startswith("keys.loose: it has keys and key.partitioner: any"), told
 
 
 def generate(directory, name, given, *flags):
@@ -211,7 +202,7 @@ def test_default_package():
     channels = {name: messages for name, messages in CHANNELS.items() if not name.startswith(("protobuf", "msgpack"))}
     with node.Node("--set", "group-initial-rebalance-delay=0s", "--set", "groups-partitions=1") as n:
         n.change("POST", "/v1/apply", {"documents": TEAM})
-        writ(n, "apply", *EDITION, given=document(channels))
+        writ(n, "apply", given=document(channels))
         module = generate(n.base, "blocking", document(channels))
         package = importlib.import_module("blocking")
         registry = {"url": n.me["admin"], "bearer.auth.token": n.status["token"]}
@@ -253,19 +244,6 @@ def test_optional_constants_that_identify():
         chat = generate(directory, "optional", document({"chat": CHANNELS["chat"]}))("chat")
         assert chat.TOPIC.encode(chat.Goodbye()) == b'{"event":"goodbye"}'
         assert chat.TOPIC.encode(chat.Goodbye(event=None)) == chat.TOPIC.encode(chat.TOPIC.decode(b"{}")) == b"{}"
-
-
-@needs("generated")
-def test_behaviour_0_5():
-    """What a program for that release sends and receives stays the same."""
-    with tempfile.TemporaryDirectory() as directory:
-        topics = ("many", "chat", "headers")
-        many, chat, headers = map(generate(directory, "kept", document({t: CHANNELS[t] for t in topics}), "--behaviour", "0.5"), topics)
-        assert json.dumps(many.TOPIC.decode(b'{"kind":7}')) == '{"kind": 7}'
-        assert chat.TOPIC.encode(chat.Payload2()) == b"{}"
-        received, sent = headers.TOPIC.decode(b'{"id":"a"}', headers=[("kind", b"created")]), [("kind", b"updated")]
-        headers.TOPIC.messages.add_headers(received, sent)
-        assert sent == [("kind", b"updated")]
 
 
 if __name__ == "__main__":
