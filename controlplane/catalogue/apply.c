@@ -226,11 +226,9 @@ static void finish(struct catalogue *c, struct applying *a, struct result *out, 
 static void warn_size(struct catalogue *c)
 {
     size_t n = catalogue_size_bytes(c);
-    size_t limit =
-        catalogue_had_parts(c) ? CATALOGUE_STATE_MAX_BYTES : CATALOGUE_STATE_OLDER_MAX_BYTES;
-    if (n > limit / 4 * 3)
+    if (n > (size_t)CATALOGUE_STATE_MAX_BYTES / 4 * 3)
         log_event(LOG_WARN, "catalogue", "the state nears its limit", LOG_I("bytes", n),
-                  LOG_I("limit", limit));
+                  LOG_I("limit", CATALOGUE_STATE_MAX_BYTES));
 }
 
 /* --- staged changes ------------------------------------------------------------------------------

@@ -26,13 +26,13 @@ struct view_change {
     struct slice call;      /* as encoded by api_call_encode */
     int64_t created_ms, expires_ms;
     uint64_t rev;
-    /* The terms, which are lines after the action in the cell CHANGE_KIND. Release 0.2.0 keeps that
-     * cell without reading it, and its own changes have no terms. */
+    /* The terms, which are lines after the action in the cell CHANGE_KIND. Changes of release
+     * 0.2.0 have none. */
     bool has_terms;
     bool requests_access;
     struct slice credential; /* the credential used to request it */
     struct slice teams;      /* after the action: all that must still approve, each after a space */
-    /* From FEATURE_AUTHORS on, these follow `teams`, each after a tab. */
+    /* Since release 0.7.0, these follow `teams`, each after a tab. */
     bool needs_administrator;
     struct slice approved_teams; /* like `teams` */
     struct slice own_team;       /* for which the requester has asked; may be empty */

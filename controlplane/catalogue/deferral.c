@@ -13,14 +13,13 @@ static bool is_being_restored(const struct view *v, const struct view_topic *t)
 bool deferral_is_allowed(const struct view *v, const struct view_topic *t)
 {
     return t->contract && t->contract->flush == FLUSH_REPLICATED && t->min_insync_replicas >= 2 &&
-           view_allows(v, FEATURE_DEFERRED_SYNC) && site_accepts_writes(&v->site) &&
-           !link_forbids_writes(t->link) && !t->kept_until_ms && !is_being_restored(v, t);
+           site_accepts_writes(&v->site) && !link_forbids_writes(t->link) && !t->kept_until_ms &&
+           !is_being_restored(v, t);
 }
 
 bool deferral_conditions_differ(const struct view *a, const struct view *b)
 {
-    return a->level != b->level || a->restore != b->restore ||
-           a->site.status.role != b->site.status.role;
+    return a->restore != b->restore || a->site.status.role != b->site.status.role;
 }
 
 uint64_t deferral_version(const struct view_topic *t, int32_t node)

@@ -9,8 +9,7 @@ enum {
     /* Up to which anybody may register schemas, not counting erasures: the rest is for contracts
        and topics. */
     CATALOGUE_REGISTRY_MAX_BYTES = 80 << 20,
-    CATALOGUE_STATE_OLDER_MAX_BYTES = 32 << 20, /* while a node of the first release is there */
-    CATALOGUE_UPKEEP_RESERVE_BYTES = 16 << 20,  /* for erasures, links and the tier */
+    CATALOGUE_UPKEEP_RESERVE_BYTES = 16 << 20, /* for erasures, links and the tier */
     /* Once for the erasures that have begun, and once more for changes of permissions. */
     CATALOGUE_FURTHER_RESERVE_BYTES = 8 << 20,
     CATALOGUE_ENTRY_MAX_BYTES = 4 << 20, /* one Raft entry, compressed */

@@ -71,7 +71,7 @@ struct request_partition {
 /* In place of `partitions`, for a group's dead-letter topic: create it without retry topics. */
 enum { REQUEST_DEAD_LETTERS_ONLY = -1000 };
 /* In place of `partitions`, for a name that is offered (view_resolved): create the group's topic,
- * not an ordinary one. It needs FEATURE_GROUP_TOPICS. */
+ * not an ordinary one. */
 enum { REQUEST_GROUP_TOPIC = -1001 };
 
 struct request_topic {

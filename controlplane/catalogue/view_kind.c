@@ -39,7 +39,7 @@ const struct view_topic *view_parent(const struct view *v, const struct view_top
 static bool is_offered(const struct view *v, const struct view_topic *of, struct slice name,
                        int rung)
 {
-    if (rung > 1 || !view_allows(v, FEATURE_GROUP_TOPICS))
+    if (rung > 1)
         return false;
     const struct view_topic *kept = view_topic_kept(v, name);
     const struct policy *owning = policy_owning(v->policy, v->policies_n, name);

@@ -14,7 +14,7 @@ void chosen_role_record(struct plan *p)
 {
     const struct view_node *n = view_node_by_id(p->v, p->r->node.id);
     struct row row;
-    if (!n || slice_eq(n->role, p->r->node.role) || !view_allows(p->v, FEATURE_PLACEMENT))
+    if (!n || slice_eq(n->role, p->r->node.role))
         return;
     bool found = chosen_role_get(p->c, n->id, &p->arena, &row);
     if (!slice_eq_str(p->r->principal, "controller")) {

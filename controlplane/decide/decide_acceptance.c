@@ -92,7 +92,7 @@ void decide_finding_accept(struct plan *p)
         outcome_set(p->out, ERR_LIMIT, "limit.acceptances",
                     "the accepted causes of this object exceed %d bytes: accept all causes instead",
                     ACCEPTANCE_MAX_BYTES);
-    } else if (plan_needs(p, FEATURE_FINDINGS)) {
+    } else {
         audit_acceptance(p, &a);
         facts_put_any(&p->facts, &row);
     }

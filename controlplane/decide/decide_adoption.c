@@ -232,8 +232,6 @@ void adoption_at_registration(struct plan *p)
 
 void adoption_check_policy(struct plan *p, int index, const struct policy *policy)
 {
-    if (!plan_needs(p, FEATURE_ADOPTION))
-        return;
     if (!plan_has(p, DOCUMENT_TEAM, policy->adopt.team))
         plan_violation(p, index, VIOLATION_REFERENCE_TEAM_UNKNOWN, "/adopt/team",
                        "there is no team %.*s, neither in the catalogue nor in this set",

@@ -108,9 +108,6 @@ static bool limits_hold(struct plan *p)
                     "a condition on one resource requires exactly one document");
         return false;
     }
-    for (size_t i = 0; i < p->apply->documents_n; i++)
-        if (!plan_allows_document(p, &p->apply->documents[i]))
-            return false;
     uint64_t version =
         p->apply->documents_n == 1 ? version_of(p, p->apply->documents[0].document) : 0;
     if (p->apply->made_of && p->apply->made_of != version) {
@@ -279,7 +276,6 @@ bool decide_documents(struct plan *p, size_t work)
         p->at = p->step == 1 && p->apply->prune ? view_topic_find(p->v, p->apply->prune_scope) : 0;
         if (++p->step == STEPS_N) {
             clearance_tell_readers(p);
-            plan_tell_older_commands_of_documents(p);
             return false;
         }
     }

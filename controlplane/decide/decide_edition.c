@@ -69,7 +69,6 @@ static void tell_topics(struct plan *p, enum edition to)
 
 void decide_edition(struct plan *p)
 {
-    const struct feature_row *feature = feature_row(FEATURE_EDITION);
     enum edition to;
     int32_t year = p->r->edition.year;
     p->action = "cluster.edition";
@@ -94,8 +93,6 @@ void decide_edition(struct plan *p)
     bytes_printf(&p->detail, ",\"edition\":%d", (int)to);
     tell_at_once(p, to);
     tell_topics(p, to);
-    plan_tell_older_commands(
-        p, (struct feature_use){feature->level, feature->description, "Cluster", p->v->cluster_id});
 }
 
 /* ---- The production Policy of a cluster without an edition ---- */

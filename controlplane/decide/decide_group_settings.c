@@ -85,9 +85,7 @@ void decide_group_settings(struct plan *p)
     struct slice share = share_settings_encode(&g.share, &p->arena);
     struct slice share_was = share_settings_encode(&was.share, &p->arena);
     if ((number_of(&g) == number_of(&was) && slice_eq(share, share_was)) ||
-        !settings_ok(p, &g, number_of(&was) == 0 && share_was.n == 0) ||
-        !plan_needs(p, share.n ? FEATURE_QUEUES : FEATURE_GROUP_SETTINGS) ||
-        (g.share.text[SHARE_ASSIGN_ALL].p && !plan_needs(p, FEATURE_SHARE_ASSIGNMENT)))
+        !settings_ok(p, &g, number_of(&was) == 0 && share_was.n == 0))
         return;
     p->target = slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->name)));
     for (enum view_group_setting s = GROUP_SESSION_TIMEOUT; s < GROUP_SETTINGS; s++)

@@ -8,7 +8,7 @@ void decide_groups_deleted(struct plan *p)
     const struct request *r = p->r;
     struct row now;
     p->action = "group.delete";
-    if (!r->audit.values_n || !plan_needs(p, FEATURE_ACCESS))
+    if (!r->audit.values_n)
         return;
     for (size_t i = 0; i < r->audit.values_n; i++) {
         struct json_writer w;
@@ -44,8 +44,6 @@ void decide_audited(struct plan *p)
     struct json_writer w;
     struct row now;
     p->action = action;
-    if (!plan_needs(p, FEATURE_ACCESS))
-        return;
     p->target = arena_copy(&p->arena, r->name);
     bytes_add_str(&p->detail, ",\"values\":");
     json_writer_init(&w, &p->detail);

@@ -10,8 +10,6 @@ static void put(struct plan *p, struct slice topic_id, int32_t partition,
                 const struct history_list *list)
 {
     struct bytes text = {0};
-    if (!view_allows(p->v, FEATURE_HISTORY))
-        return;
     history_write(history_of(list), plan_level(p), &text);
     struct row r = partition_state_row(topic_id, TOPIC_STATE_HISTORY, partition, bytes_slice(&text),
                                        &p->arena);
@@ -45,7 +43,7 @@ static void put_for_view(struct plan *p, const struct view_topic *t, int32_t par
         return;
     put(p, topic_id_slice(&t->id), partition, list);
     update_link(p, t, partition, history_of(list));
-    if (view_allows(p->v, FEATURE_HISTORY) && p->history_topic != t)
+    if (p->history_topic != t)
         placing_touch(p, t);
     p->history_topic = t;
 }
@@ -61,14 +59,6 @@ static void keep_tiered(const struct plan *p, const struct view_topic *t, int32_
         *offset = max_i64(*offset, min_i64(end, row.end));
 }
 
-static void append_change(struct plan *p, struct history_list *list, int32_t leader_epoch,
-                          enum history_cause cause)
-{
-    if (p->v->level < VIEW_LEVEL_SIXTH) /* an older node reads nothing after a pending change */
-        list->n = history_settled_count(history_of(list));
-    history_append(list, leader_epoch, cause, p->r->now_ms);
-}
-
 void history_begin(struct plan *p, const struct view_topic *t, int32_t partition,
                    int32_t leader_epoch, enum history_cause cause)
 {
@@ -81,7 +71,7 @@ void history_begin(struct plan *p, const struct view_topic *t, int32_t partition
             return;
         leader_epoch = last->leader_epoch;
     }
-    append_change(p, &list, leader_epoch, cause);
+    history_append(&list, leader_epoch, cause, p->r->now_ms);
     put_for_view(p, t, partition, &list);
 }
 
@@ -154,9 +144,7 @@ bool history_rewind(struct plan *p, const struct view_topic *t, int32_t partitio
 {
     struct history_list list;
     history_copy(&list, view_history(t, partition));
-    /* An older leader ignores opens_session, and would acknowledge a batch without storing it. */
-    if (p->v->level < VIEW_LEVEL_SIXTH || !list.refilling ||
-        history_is_pending(history_of(&list)) ||
+    if (!list.refilling || history_is_pending(history_of(&list)) ||
         !history_changed_since(history_of(&list), saved_epoch) ||
         (list.n > 1 && list.change[list.n - 2].leader_epoch > saved_epoch) ||
         offset < view_tier(t, partition).end)
@@ -188,7 +176,7 @@ void history_recovered(struct plan *p, const struct view_topic *t, int32_t parti
     history_copy(&list, view_history(t, partition));
     list.refilling |= holds;
     (void)loosen_restore(p, &list, holds ? INT64_MAX : 0);
-    append_change(p, &list, leader_epoch, HISTORY_BY_RECOVERY);
+    history_append(&list, leader_epoch, HISTORY_BY_RECOVERY, p->r->now_ms);
     history_settle(&list, end, last_epoch);
     keep_tiered(p, t, partition, end, &list);
     put_for_view(p, t, partition, &list);
@@ -199,7 +187,7 @@ void history_failed_over(struct plan *p, const struct view_topic *t, int32_t par
 {
     struct history_list list;
     history_copy(&list, view_history(t, partition));
-    append_change(p, &list, leader_epoch, HISTORY_BY_FAILOVER);
+    history_append(&list, leader_epoch, HISTORY_BY_FAILOVER, p->r->now_ms);
     if (end)
         history_settle(&list, copied_end(p, t, partition, end->offset, end->last_epoch),
                        end->last_epoch);
@@ -233,8 +221,7 @@ void history_retire_epochs(struct plan *p)
                 highest = t->partition[k].leader_epoch;
     }
     struct row r = meta_row(META_KEY_UNUSED_EPOCH, (int64_t)highest + 1, SLICE_LIT(""));
-    if (view_allows(p->v, FEATURE_HISTORY) && highest >= history_unused_epoch(p) &&
-        highest < INT32_MAX / 2)
+    if (highest >= history_unused_epoch(p) && highest < INT32_MAX / 2)
         facts_put_any(&p->facts, &r);
 }
 
@@ -242,6 +229,6 @@ void history_note_lost(struct plan *p, enum lost_cause cause, int32_t node)
 {
     struct row r = lost_history_row((struct lost_history){p->r->now_ms, node, cause}, plan_level(p),
                                     &p->arena);
-    if (view_allows(p->v, FEATURE_LOST_HISTORY) && p->r->now_ms >= view_lost_history(p->v).time_ms)
+    if (p->r->now_ms >= view_lost_history(p->v).time_ms)
         facts_put_any(&p->facts, &r);
 }

@@ -1,5 +1,5 @@
-/* Records the changes of a partition's history (catalogue/history/partition_history.h). Below the
- * cluster level of FEATURE_HISTORY, nothing is recorded. A decision calls at most one of these
+/* Records the changes of a partition's history (catalogue/history/partition_history.h). A
+ * decision calls at most one of these
  * functions for a partition, because each starts from the view. */
 #ifndef DECIDE_DECIDE_HISTORY_H
 #define DECIDE_DECIDE_HISTORY_H

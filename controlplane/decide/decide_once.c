@@ -77,6 +77,6 @@ void plan_once(struct plan *p, const struct contract *k, const struct view_topic
     }
     bool same = was && was->once.id == k->once.id && slice_eq(was->once.header, k->once.header) &&
                 was->once.window_ms == k->once.window_ms && was->once.replay == k->once.replay;
-    if (plan_needs(p, FEATURE_ONCE) && !same)
+    if (!same)
         tell_asked(p, k);
 }

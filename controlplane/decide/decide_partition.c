@@ -7,7 +7,6 @@
 #include "decide/decisions.h"
 #include "decide/exclusion.h"
 #include "decide/placing.h"
-#include "policy/editions/edition.h"
 
 #include <stdio.h>
 
@@ -187,8 +186,8 @@ static bool ends_wait_for_saving(const struct view *v, const struct judged *j)
 {
     const struct request_partition *a = j->asked;
     struct partition_history h = view_history(j->t, a->partition);
-    if (!edition_has(v->edition, EDITION_REPORTS_DISCARDED) || !site_originates(&v->site) ||
-        a->replicas_n == 0 || a->replica[0] != j->old.leader || h.n == 0)
+    if (!site_originates(&v->site) || a->replicas_n == 0 || a->replica[0] != j->old.leader ||
+        h.n == 0)
         return false;
     enum history_cause cause = h.change[h.n - 1].cause;
     return view_tier(j->t, a->partition).version > 0 &&
@@ -255,7 +254,7 @@ static void start_history(struct placing *g, struct judged *j)
 static bool successor_may_lack_records(const struct view *v, const struct judged *j, int32_t node)
 {
     return !node_set_has(&j->old.isr, node) && !node_set_has(&j->old.elr, node) &&
-           v->level >= VIEW_LEVEL_SIXTH && deferral_can_compare(v, j->t);
+           deferral_can_compare(v, j->t);
 }
 
 /* The leader has resigned, so its epoch ends even if the other replica cannot take over. */
@@ -452,7 +451,7 @@ void decide_yield(struct plan *p)
                                                           "partition.leader-outdated",
                                                       [YIELD_CONFLICT] = "partition.conflict"};
     unsigned cause = (unsigned)p->r->partitions.cause;
-    if (cause >= YIELD_CAUSES || !actions[cause] || !view_allows(p->v, FEATURE_HISTORY)) {
+    if (cause >= YIELD_CAUSES || !actions[cause]) {
         outcome_set(p->out, ERR_INVALID, "request.invalid", "the request to yield is malformed");
         return;
     }

@@ -185,10 +185,6 @@ static void tell_unmatched_host(struct plan *p, const struct document *d, struct
     if (why)
         plan_impact(p, WARNING_HOST_UNMATCHED, d->kind, d->name, -1,
                     "the host %.*s can match no client: %s", SLICE_FMT(host), why);
-    else if (is_range && !view_allows(p->v, FEATURE_HOST_RANGES))
-        plan_impact(p, WARNING_HOST_UNMATCHED, d->kind, d->name, -1,
-                    "the range %.*s matches no client on nodes that run a release before 0.3.0",
-                    SLICE_FMT(host));
 }
 
 /* Could this change remove an administrator? Only then must all Grants be searched for one. */

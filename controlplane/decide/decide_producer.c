@@ -167,7 +167,7 @@ static struct document merge(struct plan *p, int index, const struct document *d
         if (added->state == KEY_REVOKED && added->revoked_at_ms == 0)
             added->revoked_at_ms = p->r->now_ms;
     }
-    if (old && view_allows(p->v, FEATURE_RETIRED_KEYS))
+    if (old)
         make_room(to, old);
     if (to->keys_n > CATALOGUE_KEYS_PER_PRODUCER_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_KEYS, "/keys",
@@ -241,7 +241,7 @@ static void retire_keys(struct plan *p, const struct producer *was, const struct
         facts_put_any(&p->facts, &r);
         any = true;
     }
-    if (any && view_allows(p->v, FEATURE_RETIRED_KEYS)) {
+    if (any) {
         struct row r = deleted_producer_row(was, p->r->now_ms, &p->arena);
         facts_put_any(&p->facts, &r);
     }

@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "decide/plan.h"
-#include "policy/editions/edition.h"
 
 /* Bundles contain verifiers with this number, so it cannot change. */
 enum { FIRST_PASSWORD_ITERATIONS = 4096 };
@@ -90,11 +89,4 @@ void production_begin(struct plan *p)
                                        "\"principals\":[\"%.*s\"],\"role\":\"administrator\"}",
                                        SLICE_FMT(b->administrator)));
     bytes_printf(&p->detail, ",\"administrator\":\"%.*s\"", SLICE_FMT(b->administrator));
-    if (b->edition != EDITION_NONE)
-        return;
-    struct bytes policy = {0};
-    edition_write_production_policy(&policy);
-    put_first_document(p, bytes_cstr(&policy));
-    bytes_free(&policy);
-    p->policies_moved = true;
 }

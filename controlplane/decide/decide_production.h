@@ -1,5 +1,5 @@
-/* What a production cluster has from its first entry on: access control, an administrator and,
- * without an edition, a root Policy. They are part of the entry that creates the cluster, so no
+/* What a production cluster has from its first entry on: access control and an administrator.
+ * They are part of the entry that creates the cluster, so no
  * version of the catalogue lacks them, and nothing writes them a second time. */
 #ifndef DECIDE_DECIDE_PRODUCTION_H
 #define DECIDE_DECIDE_PRODUCTION_H
@@ -7,7 +7,7 @@
 #include "base/slice.h"
 
 enum {
-    PRODUCTION_NODES_MIN = 3, /* for the replicas that the Policy requires */
+    PRODUCTION_NODES_MIN = 3, /* for the replicas that a contract has by default */
     PRODUCTION_SALTS_BYTES = 48,
     PRODUCTION_VERIFIERS_BYTES = 240,
 };

@@ -4,7 +4,7 @@
 #include "decide/plan.h"
 
 /* The meta row holds the turn's owner, as "<node> <broker epoch>", and its expiry. A node that
- * has registered since then has used its turn. Older releases replicate the row but ignore it. */
+ * has registered since then has used its turn. */
 static const enum meta_key row_key = META_KEY_RESTART_TURN;
 enum {
     TURN_MS = 5 * 60 * 1000, /* expiry if the holder does not restart */

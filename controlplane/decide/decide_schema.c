@@ -7,7 +7,6 @@
 #include "decide/schemas/constant_headers.h"
 #include "decide/schemas/incompatibility.h"
 #include "decide/schemas/schemas.h"
-#include "policy/editions/edition.h"
 #include "schema/comparisons.h"
 #include "schema/from_json.h"
 #include "schema/numbers.h"
@@ -205,12 +204,9 @@ static enum schema_format format_of(const struct contract *k, bool is_key)
     return is_key ? contract_key_schema(k) : k->value.format;
 }
 
-/* An outdated file may also state an outdated edition. */
 static bool keeps_layout(const struct change *of, const struct contract *was)
 {
-    return (edition_has(of->k->edition, EDITION_KEEPS_ENCODING) ||
-            edition_has(was->edition, EDITION_KEEPS_ENCODING)) &&
-           format_of(was, of->is_key) != SCHEMA_BYTES &&
+    return format_of(was, of->is_key) != SCHEMA_BYTES &&
            format_of(was, of->is_key) == format_of(of->k, of->is_key);
 }
 
@@ -305,8 +301,7 @@ static const char *old_name(const struct change *of)
 /* Is the older schema accepted regardless of its version? Mirrors view_topic_takes. */
 static bool is_still_accepted(const struct change *of, const struct schema *older)
 {
-    return (view_allows(of->p->v, FEATURE_INTERCHANGEABLE_SCHEMAS) &&
-            schema_interchangeable(older, of->now)) ||
+    return schema_interchangeable(older, of->now) ||
            (of->k->value.accept == ACCEPT_RESOLVABLE && schema_resolves(of->now, older));
 }
 
@@ -352,14 +347,11 @@ static bool accepts_older_versions(const struct change *of)
             (format != SCHEMA_JSON && format != SCHEMA_MSGPACK));
 }
 
-/* A version is retired only for a conflict, or if the request overrides this guard. Release 0.6.0
- * has no such guard, so it waits for the cluster level, and `writ check`, which has no controller
- * and retires nothing, only reports the impact. */
+/* A version is retired only for a conflict, or if the request overrides this guard. */
 static void guard_retirement(const struct change *of, const char *versions)
 {
     const struct plan *p = of->p;
-    if (accepts_older_versions(of) && p->r->kind == REQUEST_APPLY && !p->apply->keeps_versions &&
-        p->v->level >= VIEW_LEVEL_SEVENTH && p->c->controller >= 0)
+    if (accepts_older_versions(of) && p->r->kind == REQUEST_APPLY && !p->apply->keeps_versions)
         plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
                    "the change could not be proved safe for %s, because the comparison exceeds the "
                    "work limit; producers that still send %s would be rejected",
@@ -598,14 +590,14 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
     if (!schema_level_is_backward(level) && exceeds_work_limit(of->now, of->was.schema) &&
         !is_still_accepted(of, of->was.schema))
         guard_retirement(of, of->was.name);
-    safeguards_check_schema(of->p,
-                            &(struct schema_step){.index = of->index,
-                                                  .contract = of->k,
-                                                  .is_key = of->is_key,
-                                                  .is_compatibility_required = level != LEVEL_NONE,
-                                                  .now = of->now,
-                                                  .was = of->was.schema,
-                                                  .subject = of->subject});
+    past_versions_check_schema(
+        of->p, &(struct schema_step){.index = of->index,
+                                     .contract = of->k,
+                                     .is_key = of->is_key,
+                                     .is_compatibility_required = level != LEVEL_NONE,
+                                     .now = of->now,
+                                     .was = of->was.schema,
+                                     .subject = of->subject});
     tell_users(of);
     if (old && v && old->contract->value.accept != ACCEPT_LATEST &&
         of->k->value.accept != ACCEPT_LATEST)
@@ -666,7 +658,7 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
     plan_signed_headers(p, &d->topic);
     if (old) {
         plan_producers(p, old->contract, &d->topic);
-        safeguards_check_accept(p, index, &d->topic, old);
+        past_versions_check_accept(p, index, &d->topic, old);
         check_framing(&values, old->contract);
         check_framing(&keys, old->contract);
     }

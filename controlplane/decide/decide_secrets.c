@@ -1,5 +1,5 @@
 /* Online rotation of the cluster's own secrets: the admin token and the nodes' certificate
- * authority. Both are stored in `meta`, which every release replicates. The old secret stays
+ * authority. Both are stored in `meta`. The old secret stays
  * valid alongside the new one for a while, so that no one is locked out. */
 #include "catalogue/access/secrets.h"
 #include "catalogue/access/ticket_key.h"
@@ -31,7 +31,7 @@ void decide_admin_token(struct plan *p)
     bool found = meta_get(p->c, token_row, &now);
     p->action = r->admin_token.secrets.n ? "token.rotate" : "token.end-old";
     p->target = SLICE_LIT("Token/admin");
-    if (!plan_owner(p, -1, SLICE_NULL) || !plan_needs(p, FEATURE_ACCESS))
+    if (!plan_owner(p, -1, SLICE_NULL))
         return;
     if (r->admin_token.keep_ms < 0 ||
         r->admin_token.keep_ms > TOKEN_KEEP_MAX_DAYS * INT64_C(86400000) ||
@@ -114,7 +114,7 @@ void decide_authority(struct plan *p)
     int64_t step = found ? next.cell[META_NUMBER].i : 0;
     p->action = AUDIT_ACTION_ROTATE;
     p->target = SLICE_LIT("Cluster/authority");
-    if (!plan_owner(p, -1, SLICE_NULL) || !plan_needs(p, FEATURE_ACCESS))
+    if (!plan_owner(p, -1, SLICE_NULL))
         return;
     if ((int)p->r->authority.step != (int)step + 1) {
         outcome_set(p->out, ERR_CONFLICT, "authority.moved",

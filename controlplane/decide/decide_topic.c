@@ -23,7 +23,6 @@
 #include "decide/readers/plan_readers.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/tier.h"
-#include "policy/editions/edition.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -273,21 +272,17 @@ static int32_t put_topic(struct plan *p, const struct request_document *rd,
     return id;
 }
 
-/* A word for who plans: retention goes by the records' own times, so old ones go right after they
- * were acknowledged, unless the contract says something about times. */
-static void tell_times(struct plan *p, const struct contract *k, bool is_new)
+/* Retention goes by the records' own timestamps. */
+static void tell_times(struct plan *p, const struct contract *k)
 {
-    bool none = k->timestamp.source == TIMESTAMP_UNSET && k->timestamp.past_ms < 0 &&
-                !edition_has(k->edition, EDITION_REJECTS_EXPIRED);
-    bool wide = k->timestamp.past_ms > k->retention.time_ms;
-    enum plan_code code = wide ? IMPACT_TIMESTAMP_PAST : IMPACT_TIMESTAMP_UNSET;
     if (!p->r->dry_run || k->retention.time_ms < 0 || k->retention.cleanup == CLEANUP_COMPACT ||
-        !((none && is_new) || wide) || !plan_lists(p, code, SLICE_NULL, &p->times_told, 1))
+        k->timestamp.past_ms <= k->retention.time_ms ||
+        !plan_lists(p, IMPACT_TIMESTAMP_PAST, SLICE_NULL, &p->times_told, 1))
         return;
-    plan_impact(p, code, DOCUMENT_TOPIC, k->name, -1,
+    plan_impact(p, IMPACT_TIMESTAMP_PAST, DOCUMENT_TOPIC, k->name, -1,
                 "records with a timestamp older than retention.time are accepted and deleted "
-                "minutes later; %s, or timestamp.source: append gives them the cluster's time",
-                wide ? "a shorter timestamp.past rejects them" : "timestamp.past rejects them");
+                "minutes later; a shorter timestamp.past rejects them, or timestamp.source: append "
+                "gives them the cluster's time");
 }
 
 static void adopted(struct plan *p, const struct contract *k, const struct view_topic *old)
@@ -387,8 +382,7 @@ void topic_tell_nobody(struct plan *p, const struct contract *k)
             k->mode == MODE_SHADOW       ? "will count as a contract violation"
             : k->mode == MODE_QUARANTINE ? "will go to the quarantine"
                                          : "will be rejected",
-            p->v->access && p->v->edition != EDITION_NONE ? "their logins as its principals"
-                                                          : "principals: [anonymous]");
+            p->v->access ? "their logins as its principals" : "principals: [anonymous]");
 }
 
 /* One replica is a choice for one node; among several it is mostly a field that was left out. */
@@ -449,11 +443,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     plan_once(p, &d->topic, old);
     deferral_plan(p, &d->topic, old);
     plan_tell_queues(p, &d->topic, old);
-    if (d->topic.value.format == SCHEMA_PROTOBUF)
-        (void)plan_takes_protobuf(p, d->topic.value.schema_text);
-    if (d->topic.key.schema_text.n && contract_key_schema(&d->topic) == SCHEMA_PROTOBUF)
-        (void)plan_takes_protobuf(p, d->topic.key.schema_text);
-    tell_times(p, &d->topic, !old || !old->contract);
+    tell_times(p, &d->topic);
     plan_future_limit(p, old, &d->topic);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_TOPICS, "", "more than %d topics",

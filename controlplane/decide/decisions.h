@@ -47,15 +47,13 @@ void topic_alter_linked(struct plan *p, const struct view_topic *t);
 bool plan_needs(struct plan *p, enum feature feature);
 /* Likewise for a level, where `what` describes what needs it. */
 bool plan_needs_level(struct plan *p, enum view_level level, const char *what);
-/* Likewise for the features that are apparent from the document alone. */
-bool plan_allows_document(struct plan *p, const struct request_document *d);
 /* Likewise for the features of a Protobuf schema: release 0.2.0 cannot compile editions. */
 bool plan_takes_protobuf(struct plan *p, struct slice text);
 
 /* ---- decide_once.c: Contracts that store a record once (docs/how-to/exactly-once.md). */
 struct plan;
 
-/* Rejects `once` until all nodes support it, and reports the impact on producers. */
+/* Reports the impact on producers. */
 void plan_once(struct plan *p, const struct contract *k, const struct view_topic *old);
 
 /* ---- decide_origin.c: Writes and deletes the marks of catalogue/editions/origin.h. None is

@@ -110,8 +110,7 @@ void placing_skip_epochs(const struct placing *g, const struct partition_state *
 {
     bool ends_outage =
         now->leader >= 0 && (old->leader < 0 || !node_set_has(&old->isr, now->leader));
-    if (ends_outage && now->replicas.n > 1 && old->leader_epoch < SKIP_BELOW_EPOCH &&
-        view_allows(g->p->v, FEATURE_HISTORY))
+    if (ends_outage && now->replicas.n > 1 && old->leader_epoch < SKIP_BELOW_EPOCH)
         now->leader_epoch = old->leader_epoch + OUTAGE_SKIP_LEAST_EPOCHS +
                             (int32_t)((uint64_t)g->p->r->now_ms % SKIP_SPREAD);
 }

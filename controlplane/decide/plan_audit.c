@@ -99,8 +99,6 @@ static void write_list(const char *member, const struct bytes *list, struct byte
 void plan_audit_write(const struct plan *p, struct bytes *out)
 {
     const struct plan_marks *m = &p->marks;
-    if (!view_allows(p->v, FEATURE_AUTHORS))
-        return;
     write_list("approvers", &m->approvers, out);
     write_list("topics_of_approval", &m->need_topics, out);
     write_list("ended_changes", &m->ended_changes, out);

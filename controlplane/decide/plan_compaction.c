@@ -39,7 +39,7 @@ bool compaction_may_begin(struct plan *p, const struct view_topic *t,
     if (!mark || !slice_eq_str(mark->value, "on") || t->compaction.on)
         return true;
     if (!consent_for_loss(p, t->name))
-        return plan_needs(p, FEATURE_COMPACTION);
+        return true;
     outcome_set(p->out, ERR_DENIED, "topic.governed",
                 "a policy requires a second person's approval to reduce what %.*s keeps: apply a "
                 "contract with retention.cleanup (writ apply) and have the change approved",
@@ -74,8 +74,6 @@ void compaction_check_contract(struct plan *p, int index, const struct contract 
         .retention_bytes = k->retention.size_bytes,
         .compaction.min_lag_ms = k->compaction.min_lag_ms > 0 ? k->compaction.min_lag_ms : 0,
     };
-    if (now.cleanup != CLEANUP_DELETE && !plan_needs(p, FEATURE_COMPACTION))
-        return;
     bool compacts = old && now.cleanup != CLEANUP_DELETE && !old->compaction.on;
     if (!old || (!compacts && !compaction_keeps_less(old, &now)))
         return;

@@ -28,16 +28,13 @@ static void write_body(struct plan *p, bool changed, struct bytes *out)
         bytes_printf(out, ",\"impact_omitted\":%zu", p->impacts - CATALOGUE_IMPACTS_MAX);
     w.depth = 1; /* the object is already open */
     w.need_comma = true;
-    /* The response to a change is stored with it. */
-    if (p->r->dry_run || !changed || view_allows(p->v, FEATURE_OMISSIONS)) {
-        if (p->weaknesses.n)
-            bytes_printf(out, ",\"weaknesses\":[%.*s]", SLICE_FMT(bytes_slice(&p->weaknesses)));
-        if (p->notices.n)
-            bytes_printf(out, ",\"notices\":[%.*s]", SLICE_FMT(bytes_slice(&p->notices)));
-        if (p->marks.access.n) /* its members join the plan's */
-            bytes_printf(out, ",%.*s", (int)p->marks.access.n - 2, p->marks.access.p + 1);
-        omissions_write(&p->omitted, &w);
-    }
+    if (p->weaknesses.n)
+        bytes_printf(out, ",\"weaknesses\":[%.*s]", SLICE_FMT(bytes_slice(&p->weaknesses)));
+    if (p->notices.n)
+        bytes_printf(out, ",\"notices\":[%.*s]", SLICE_FMT(bytes_slice(&p->notices)));
+    if (p->marks.access.n) /* its members join the plan's */
+        bytes_printf(out, ",%.*s", (int)p->marks.access.n - 2, p->marks.access.p + 1);
+    omissions_write(&p->omitted, &w);
     bytes_add_str(out, "}");
 }
 
@@ -181,9 +178,8 @@ static void encode(struct plan *p, struct bytes *entry)
     write_detail(p, &detail);
     if (p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_DELETE ||
         p->r->kind == REQUEST_LINK_COMMAND || p->r->kind == REQUEST_SITE_COMMAND ||
-        p->r->kind == REQUEST_EDITION || (p->r->kind == REQUEST_UNDELETE && p->impact.n) ||
-        (p->r->kind == REQUEST_CREDENTIALS && p->marks.has_departures &&
-         view_allows(p->v, FEATURE_AUTHORS)))
+        (p->r->kind == REQUEST_UNDELETE && p->impact.n) ||
+        (p->r->kind == REQUEST_CREDENTIALS && p->marks.has_departures))
         write_body(p, true, &body);
     bytes_add_slice(&body, bytes_slice(&p->body));
     outcome_pack_partitions(p->out, &outcomes);
@@ -252,8 +248,6 @@ void plan_finish(struct plan *p, struct bytes *entry)
         final_body(p, false);
         return;
     }
-    if (p->facts.version >= FACTS_VERSION_NEWER && !plan_needs(p, FEATURE_ACCESS))
-        return;
     if (!nodes_stand(p)) {
         outcome_set(out, ERR_CONFLICT, "state.moved", "the set of nodes changed: try again");
         return;

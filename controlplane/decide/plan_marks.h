@@ -53,7 +53,7 @@ enum plan_mark {
 enum departure {
     DEPARTURE_PRINCIPAL,
     DEPARTURE_TOPIC,
-    /* These two exist only under the cluster's edition, and never for a derived topic. */
+    /* These two never exist for a derived topic. */
     DEPARTURE_NAME,      /* the name becomes free */
     DEPARTURE_NAME_KEPT, /* it does so when a grace period ends */
     DEPARTURES

@@ -3,7 +3,6 @@
 
 #include "base/codec.h"
 #include "policy/conversion.h"
-#include "policy/editions/edition.h"
 #include "policy/partitioner.h"
 
 struct tightening {
@@ -49,8 +48,7 @@ static void check_values(const struct tightening *t)
         tell(t, "value.accept", "records whose schema only resolves to the contract's");
     if (was->value.accept != ACCEPT_LATEST && now->value.accept == ACCEPT_LATEST)
         tell(t, "value.accept", "records written with an older version of the schema");
-    if (now->edition != EDITION_NONE && now->value.accept != ACCEPT_LATEST &&
-        (loses_fallback(t, false) || loses_fallback(t, true)))
+    if (now->value.accept != ACCEPT_LATEST && (loses_fallback(t, false) || loses_fallback(t, true)))
         tell(t, "value.fallback", "records that are valid only for an older version of the schema");
     if (now->value.check_formats && !was->value.check_formats)
         tell(t, "value.formats", "records with a string that does not match its format");

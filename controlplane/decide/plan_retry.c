@@ -180,8 +180,6 @@ void plan_ladders(struct plan *p, int index, const struct contract *k)
 {
     const struct view_topic *old = view_topic_live(p->v, k->name), *t;
     size_t before = old && old->contract ? old->contract->retry.n : 0, at = 0;
-    if (k->retry.n > 0 && before == 0 && !plan_needs(p, FEATURE_RETRY))
-        return;
     while ((t = next_named(p, k->name, false, &at))) {
         if (view_is_ladder(t)) {
             fit(p, index, k, t, t->parent.rung);
@@ -248,8 +246,6 @@ static bool name_is_free(struct plan *p, struct slice name)
  * administrator or a node, which act for others. */
 static struct slice creating_team(struct plan *p, const struct ladder_name *l)
 {
-    if (!view_allows(p->v, FEATURE_TEAM_QUOTAS))
-        return SLICE_NULL;
     char room[LADDER_NAME_SIZE];
     const struct request_topic *asked = &p->r->topic;
     bool has_worker = asked->partitions == REQUEST_DEAD_LETTERS_ONLY && asked->config_n == 1 &&
@@ -438,8 +434,7 @@ bool decide_ladder(struct plan *p)
     struct ladder_name l = named.parent;
     const struct view_topic *of = named.hands_back ? named.of : NULL;
     if (p->r->topic.partitions == REQUEST_DEAD_LETTERS_ONLY) {
-        if (plan_needs(p, FEATURE_QUEUES))
-            make_dead_letters(p);
+        make_dead_letters(p);
         return true;
     }
     if (p->r->topic.partitions == REQUEST_GROUP_TOPIC && named.is_offered) {

@@ -102,7 +102,7 @@ static size_t class_limit(const struct plan *p, enum room_class room)
     case ROOM_REGISTRY:
         return registry < CATALOGUE_STATE_MAX_BYTES ? registry : CATALOGUE_STATE_MAX_BYTES;
     case ROOM_ORDINARY:
-        return p->facts.part_bytes ? CATALOGUE_STATE_MAX_BYTES : CATALOGUE_STATE_OLDER_MAX_BYTES;
+        return CATALOGUE_STATE_MAX_BYTES;
     case ROOM_UPKEEP:
         return upkeep;
     case ROOM_ENDING:

@@ -47,14 +47,6 @@ bool object_store_is_not(struct plan *p, const struct view_topic *t);
 /* Returns why a topic of this name cannot have an object store, or NULL if it can. */
 const char *object_store_obstacle(struct plan *p, struct slice topic);
 
-/* ---- plan_older_commands.c: Notices about the backup jobs and checks of earlier releases that a
- * change will stop. */
-/* For a change that uses this feature. It says nothing of commands that have already stopped, or of
- * releases that the cluster has never met. */
-void plan_tell_older_commands(struct plan *p, struct feature_use use);
-/* The same for the documents of the request. */
-void plan_tell_older_commands_of_documents(struct plan *p);
-
 /* ---- plan_partitioner.c: What it means for an existing topic that `key.partitioner` is set,
  * changed or removed. */
 /* `old` is NULL for a new topic, and may have no contract. */

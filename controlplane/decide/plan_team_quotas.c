@@ -8,11 +8,7 @@
 void team_quota_tell_idle(struct plan *p, const struct quota *q)
 {
     struct slice team = quota_team(q);
-    if (!view_quota_applies(p->v, q))
-        plan_impact(p, WARNING_QUOTA_IDLE, DOCUMENT_QUOTA, q->name, -1,
-                    "it limits nobody: a Quota for a team needs the field storage or partitions, "
-                    "or a cluster with edition 2027");
-    else if (team.n && !plan_has(p, DOCUMENT_TEAM, team))
+    if (team.n && !plan_has(p, DOCUMENT_TEAM, team))
         plan_impact(p, WARNING_QUOTA_IDLE, DOCUMENT_QUOTA, q->name, -1,
                     "it limits nobody: there is no team %.*s", SLICE_FMT(team));
 }

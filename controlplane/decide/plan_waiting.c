@@ -244,8 +244,6 @@ static struct name_list grantees_of(const struct document *d)
 /* Whoever a changed document names is stored among the needs, for waiting_withdraw_naming. */
 static void note_grantees(struct plan *p, const struct effect_list *effect)
 {
-    if (view_policy(p->v, SLICE_LIT("")).safeguards.permissions != 1)
-        return;
     for (size_t i = 0; i < effect->n; i++) {
         const struct request_document *d =
             plan_document(p, effect->item[i].kind, effect->item[i].name);
@@ -302,8 +300,7 @@ static void write_changes(struct plan *p, const struct effect_list *effect, stru
     for (const struct effect_item *e = effect->item; e < effect->item + effect->n; e++) {
         const struct request_document *d = plan_document(p, e->kind, e->name);
         const struct view_topic *t = view_topic_live(p->v, e->name);
-        if (e->kind != DOCUMENT_TOPIC || !d || !t || !t->contract || e->values.n == 0 ||
-            !view_allows(p->v, FEATURE_AUTHORS)) {
+        if (e->kind != DOCUMENT_TOPIC || !d || !t || !t->contract || e->values.n == 0) {
             json_put_raw(&w, e->json);
             continue;
         }
@@ -336,7 +333,7 @@ static struct slice terms_of(struct plan *p, const struct effect_list *effect,
         bytes_add_slice(&text, effect->item[i].digest);
     bytes_printf(&text, "\n%.*s\n", SLICE_FMT(bytes_slice(&p->needs)));
     write_changes(p, effect, &text);
-    if (p->marks.access.n && view_allows(p->v, FEATURE_AUTHORS))
+    if (p->marks.access.n)
         bytes_printf(&text, "\n%.*s", SLICE_FMT(p->marks.access));
     struct slice terms = arena_copy(&p->arena, bytes_slice(&text));
     bytes_free(&text);
@@ -377,8 +374,7 @@ static void store_change(struct plan *p, struct row *row, uint64_t rev)
 /* The cell CHANGE_TEAM. A team that cannot decide alone is among view_change.teams instead. */
 static struct slice deciding_team(const struct plan *p)
 {
-    bool is_listed = p->marks.needs_administrator && view_allows(p->v, FEATURE_AUTHORS);
-    return p->waits_team.n > 0 && !is_listed ? p->waits_team : SLICE_LIT("");
+    return p->waits_team.n > 0 && !p->marks.needs_administrator ? p->waits_team : SLICE_LIT("");
 }
 
 static void tell_pending(struct plan *p, int64_t id, const char *approvers)
@@ -492,7 +488,7 @@ static void advance_change(struct plan *p)
                               v->id, waiting_approvers(p));
 }
 
-/* --- safeguards.changes --- */
+/* --- replacement by a later apply --- */
 
 static bool get_change_row(struct plan *p, const struct view_change *v, struct row *row)
 {
@@ -512,8 +508,7 @@ static bool is_superseded(struct plan *p, const struct view_change *v)
     for (size_t i = 0; i < shown.n; i++) {
         const struct effect_item *e = &shown.item[i];
         const struct request_document *d = plan_document(p, e->kind, e->name);
-        if ((d ? !d->denied : p->apply->prune && slice_starts(e->name, p->apply->prune_scope)) &&
-            view_policy(p->v, e->name).safeguards.changes == 1)
+        if (d ? !d->denied : p->apply->prune && slice_starts(e->name, p->apply->prune_scope))
             return get_change_row(p, v, &row) &&
                    slice_starts(row.cell[CHANGE_KIND].b, SLICE_LIT("apply"));
     }

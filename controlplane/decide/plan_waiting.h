@@ -14,8 +14,8 @@ struct need {
     const char *what;
     const char *shown; /* replaces `what` if that has hidden names; may be NULL */
     bool strict;       /* deletion.approval: independent */
-    /* Before FEATURE_AUTHORS, only a change with such a need collects the approvals of several
-     * teams one by one. */
+    /* Its approval is recorded even if the approver does not count as a second person for another
+     * need. */
     bool is_collected;
 };
 void waiting_need(struct plan *p, const struct need *n);
@@ -28,7 +28,7 @@ bool waiting_deletes(struct plan *p, enum document_kind kind, struct slice name)
 /* Withdraws the changes that were requested with the user's password, when it is replaced or
  * removed. */
 void waiting_withdraw(struct plan *p, struct slice user);
-/* safeguards.permissions: withdraws the changes that the principal (or team:NAME) has requested, or
+/* Withdraws the changes that the principal (or team:NAME) has requested, or
  * that would give it a permission. */
 void waiting_withdraw_naming(struct plan *p, struct slice principal);
 

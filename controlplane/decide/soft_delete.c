@@ -95,7 +95,6 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
             delete_rows_of_topic(p, *table, id);
     tier_topic_removed(p, t);
     link_topic_removed(p, t);
-    origin_unmark(p, ORIGIN_TOPIC, id);
     if (!t->is_retained)
         put_tombstone(p, t, id);
 }

@@ -82,7 +82,7 @@ bool soft_delete_waived(const struct plan *p)
 bool soft_delete_is_reset(const struct plan *p)
 {
     return p->r->kind == REQUEST_TOPIC_DELETE &&
-           view_topic_is_resettable(p->v, view_topic_live(p->v, p->r->name));
+           view_topic_is_resettable(view_topic_live(p->v, p->r->name));
 }
 
 int64_t soft_delete_time(struct plan *p, struct slice name)

@@ -21,8 +21,6 @@ void waiting_end(struct plan *p, const struct view_change *v, const char *outcom
     struct row row = row_new(TABLE_CHANGE);
     row.cell[CHANGE_ID].i = v->id;
     facts_delete(&p->facts, &row, v->rev);
-    if (!view_allows(p->v, FEATURE_AUTHORS))
-        return;
     struct ended_change e = {.was = *v,
                              .outcome = slice_str(outcome),
                              .reason =

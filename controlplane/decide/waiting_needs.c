@@ -76,8 +76,8 @@ static bool has_line(struct slice text, const char *line)
     return false;
 }
 
-/* An approval is stored among the needs, as a second digest. Before FEATURE_AUTHORS, `who` is
- * empty. */
+/* An approval is stored among the needs, as a second digest. In one that a release before
+ * 0.7.0 stored, `who` is empty. */
 static struct slice approval_digest(struct plan *p, struct slice need, struct slice team,
                                     struct slice who)
 {
@@ -125,9 +125,7 @@ static bool keep_approval(struct plan *p, const struct view_change *v, const str
     }
     if (marks_add(&p->marks, MARK_APPROVER, who))
         plan_audit_add(&p->marks.approvers, who);
-    bytes_add_slice(
-        &p->needs,
-        approval_digest(p, digest, n->team, view_allows(p->v, FEATURE_AUTHORS) ? who : SLICE_NULL));
+    bytes_add_slice(&p->needs, approval_digest(p, digest, n->team, who));
     return true;
 }
 
@@ -179,7 +177,7 @@ void waiting_need(struct plan *p, const struct need *n)
 
 bool waiting_collects(const struct plan *p)
 {
-    return p->marks.collects_approvals || (view_allows(p->v, FEATURE_AUTHORS) && !p->no_second);
+    return p->marks.collects_approvals || !p->no_second;
 }
 
 static bool are_several(struct slice teams)
@@ -203,9 +201,6 @@ const char *waiting_approvers(struct plan *p)
     struct slice teams = slice_str(p->marks.open_teams);
     if (p->marks.needs_administrator)
         return plan_by_administrator(p) ? "another administrator" : "an administrator";
-    if (are_several(teams) && !p->marks.collects_approvals && !view_allows(p->v, FEATURE_AUTHORS))
-        return arena_printf(&p->arena, "an administrator, or one person who is in %s,",
-                            teams_text(p, teams));
     return teams_text(p, teams);
 }
 
@@ -223,11 +218,8 @@ void waiting_write_teams(struct plan *p, struct slice own_team, struct bytes *ou
 {
     const struct plan_marks *m = &p->marks;
     struct slice open = slice_str(m->open_teams);
-    bool has_parts = view_allows(p->v, FEATURE_AUTHORS);
-    if (m->collects_approvals ||
-        (has_parts && (are_several(open) || m->needs_administrator || m->approved_teams)))
+    if (m->collects_approvals || are_several(open) || m->needs_administrator || m->approved_teams)
         bytes_add_slice(out, open);
-    if (has_parts)
-        bytes_printf(out, "\t%s\t%s\t%.*s", m->needs_administrator ? CHANGE_ADMINISTRATOR : "",
-                     m->approved_teams ? m->approved_teams : "", SLICE_FMT(own_team));
+    bytes_printf(out, "\t%s\t%s\t%.*s", m->needs_administrator ? CHANGE_ADMINISTRATOR : "",
+                 m->approved_teams ? m->approved_teams : "", SLICE_FMT(own_team));
 }

@@ -1,12 +1,10 @@
-/* Under the edition, whoever may read a version may also read those that it refers to, directly or
+/* Whoever may read a version may also read those that it refers to, directly or
  * not, provided that it shares its references (view_version.shares_references). Without that
  * condition, a principal could read any subject by registering a schema that refers to it. */
 #include "registry/references.h"
 
 #include "base/map.h"
 #include "base/mem.h"
-#include "catalogue/features.h"
-#include "policy/editions/edition.h"
 #include "registry/internal.h"
 
 /* The versions that a search has reached, each once. It visits at most all of a view's. */
@@ -82,8 +80,7 @@ bool registry_may_read(const struct registry_ctx *x, const struct view_version *
 {
     enum registry_reading reading = reading_of(x, v->subject);
     return reading == REGISTRY_READS ||
-           (reading == REGISTRY_READS_SHARED &&
-            edition_has(x->view->edition, EDITION_SHARES_REFERENCES) && is_any_shared(x, v, 1));
+           (reading == REGISTRY_READS_SHARED && is_any_shared(x, v, 1));
 }
 
 /* ---- Registering ---- */
@@ -120,16 +117,14 @@ bool registry_may_refer(const struct view *v, const struct registry_call *call, 
                         struct slice context, const struct view_reference *reference)
 {
     const struct registry_ctx x = {.view = v, .call = call, .arena = a};
-    return !v->access || !edition_has(v->edition, EDITION_CHECKS_REFERENCES) ||
-           registry_may_share(&x, context, reference, 1);
+    return !v->access || registry_may_share(&x, context, reference, 1);
 }
 
 bool registry_begins_sharing(const struct registry_ctx *x, const struct view_version *known)
 {
     const struct view_subject *s = known->subject;
     const struct registry_call *call = x->call;
-    return !known->shares_references && edition_has(x->view->edition, EDITION_SHARES_REFERENCES) &&
-           view_allows(x->view, FEATURE_SHARED_REFERENCES) &&
+    return !known->shares_references &&
            registry_may_share(x, s->context, known->schema->reference,
                               known->schema->references_n) &&
            (call->may_write == NULL ||
@@ -147,9 +142,8 @@ bool registry_asks_for_shared(const struct view *v, const struct registry_call *
     /* A serializer registers the files that its schema imports, which then amounts to a lookup. */
     bool registers = call->operation == REGISTRY_add_version;
     bool is_lookup = call->operation == REGISTRY_find_schema || registers;
-    if (!edition_has(v->edition, EDITION_SHARES_REFERENCES) ||
-        (!is_lookup && call->operation != REGISTRY_get_version &&
-         call->operation != REGISTRY_get_version_text))
+    if (!is_lookup && call->operation != REGISTRY_get_version &&
+        call->operation != REGISTRY_get_version_text)
         return false;
     const struct view_subject *s = registry_find_subject(&x, &name, true);
     const struct view_version *first = NULL;

@@ -71,7 +71,7 @@ static void delete_one(struct broker *b, struct request_row *row, uint32_t i)
     }
     item->name = arena_copy(&row->arena, t->name); /* the topic is gone when we answer */
     struct topic_id id = t->id;
-    if ((t->view->contract || t->view->internal) && !view_topic_is_resettable(b->view, t->view) &&
+    if ((t->view->contract || t->view->internal) && !view_topic_is_resettable(t->view) &&
         topic_admin_refused(b, t->name, "delete it with: writ delete topic NAME", &row->arena,
                             &message)) {
         admin_settle(row, i, WIRE_E_POLICY_VIOLATION, message);

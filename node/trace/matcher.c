@@ -530,7 +530,7 @@ static void take(struct matcher *m, struct term *t, struct candidate *c)
         return;
     }
     search_ranges_add(&t->found->ranges, c->at);
-    search_digests_add(&t->found->digests, m->view, m->topic, &c->identity);
+    search_digests_add(&t->found->digests, m->topic, &c->identity);
     if ((t->place->wants & SEARCH_CONTENTS) && t->found->contents_n < SEARCH_CONTENTS_MAX)
         search_finding_add_content(t->found, copies_content(&c->record));
     if (!m->is_reading_keys && needs_keys(m, t))

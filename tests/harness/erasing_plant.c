@@ -115,11 +115,11 @@ WRAPPED(void, leftovers_list, struct leftovers *l, struct disk *disk)
 }
 
 /* Not a bug: a history has too few erasures to reach the real limit. */
-WRAPPED(size_t, erasure_recent_weight_max, bool is_postponed)
+WRAPPED(size_t, erasure_recent_weight_max, void)
 {
     enum { FEW_ERASURES_WEIGHT = 100 };
     bool summarizes = erasing ? erasing->summarizes : erasing_pair_summarizes;
-    return summarizes ? FEW_ERASURES_WEIGHT : __real_erasure_recent_weight_max(is_postponed);
+    return summarizes ? FEW_ERASURES_WEIGHT : __real_erasure_recent_weight_max();
 }
 
 WRAPPED(struct erasure_summary, erasures_summarize, const struct view *v,

@@ -93,16 +93,12 @@ static bool may_have_logins(struct api_ctx *x, struct slice name)
 static struct slice team_with_tokens(const struct api_ctx *x)
 {
     const struct view *v = x->view;
-    struct slice team;
     if (access_login_team(v->access, x->principal).n)
         return SLICE_NULL;
     for (size_t i = 0; i < v->tokens_n; i++)
         if (team_manages_token(v, &x->caller, v->token[i].name))
             return v->token[i].bounds.team;
-    for (size_t i = 0; (team = access_team(v->access, x->principal, i)).p; i++)
-        if (team_may_have_tokens(v, team))
-            break;
-    return team;
+    return access_team(v->access, x->principal, 0);
 }
 
 static bool may_have_tokens(struct api_ctx *x, struct slice name)

@@ -4,7 +4,6 @@
 #include "catalogue/access/view_permits.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/standby/site_rows.h"
-#include "policy/editions/edition.h"
 
 /* ---- Is the view confirmed? ---- */
 
@@ -39,14 +38,9 @@ static bool has_masked_topic(const struct view *v)
     return false;
 }
 
-static bool site_reads_need_lease(const struct view *v)
-{
-    return edition_has(v->edition, EDITION_CONFIRMS_READS) && view_has_partner(v);
-}
-
 bool view_reads_need_lease(const struct view *v)
 {
-    return v->access || site_reads_need_lease(v);
+    return v->access || view_has_partner(v);
 }
 
 /* The rule without `stale: refuse`. A node that lacks a needed lease serves no records, and quotes
@@ -59,7 +53,7 @@ static bool lacks_needed_lease(const struct view *v, const struct recipient *to,
     bool is_whole =
         purpose == PURPOSE_READ || purpose == PURPOSE_COPY || purpose == PURPOSE_ATTACHMENT;
     if (to->caller && caller_is_root(to->caller))
-        return is_whole && site_reads_need_lease(v);
+        return is_whole && view_has_partner(v);
     return view_reads_need_lease(v) && (is_whole || has_masked_topic(v));
 }
 
@@ -101,7 +95,7 @@ bool view_confirms_search(const struct view *v, const struct recipient *to, stru
 
 const char *view_unconfirmed_reason(const struct view *v, struct view_lease lease)
 {
-    if (!lease.node && site_reads_need_lease(v))
+    if (!lease.node && view_has_partner(v))
         return "this node has lost contact with the controller and cannot confirm its records";
     if (!lease.node)
         return "this node has lost contact with the controller and cannot confirm permissions";

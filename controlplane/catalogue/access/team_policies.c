@@ -126,9 +126,6 @@ const char *team_policy_refusal(const struct access_question *q, struct slice na
     of_policies.name = name;
     if (!v->access || access_denies(&of_policies) || (!was && !now))
         return "only an administrator may do this";
-    if (!view_allows(v, FEATURE_AUTHORS))
-        return "until all nodes are upgraded, only an administrator may do this; a team can then "
-               "manage its own Policy";
     if (was && !is_by_team(v, was))
         return arena_printf(a,
                             "the policy %.*s is an administrator's, so only an administrator may "
@@ -172,7 +169,7 @@ bool team_login_creates(const struct access_question *q, struct slice team)
     const struct policy *policy =
         q->name.n ? policy_adopting(v->policy, v->policies_n, q->name, v->governance) : NULL;
     struct slice origin;
-    if (!policy || !slice_eq(policy->adopt.team, team) || !view_allows(v, FEATURE_AUTHORS))
+    if (!policy || !slice_eq(policy->adopt.team, team))
         return false;
     if (quarantine_name(q->name, &origin) || view_resolve(v, q->name).hands_back ||
         (is_by_team(v, policy) && !owner_of(v, policy->prefix).n))

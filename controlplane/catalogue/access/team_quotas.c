@@ -4,13 +4,6 @@
 #include "catalogue/groups/view_groups.h"
 #include "catalogue/internal.h"
 #include "policy/access/ownership.h"
-#include "policy/editions/edition.h"
-
-bool view_quota_applies(const struct view *v, const struct quota *q)
-{
-    return !quota_team(q).n || quota_limits_holdings(q) ||
-           edition_has(v->edition, EDITION_TEAM_QUOTAS);
-}
 
 struct slice policy_charged_team(const struct policy *const *policies, size_t n,
                                  enum governance cluster, struct slice topic)

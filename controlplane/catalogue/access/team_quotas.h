@@ -8,10 +8,6 @@
 /* Stands for the principals and topics that have no team. No team can have this name. */
 #define TEAM_NONE "(none)"
 
-/* False for a team's Quota that releases before 0.6.0 accepted and ignored, unless the cluster's
- * edition says otherwise. */
-bool view_quota_applies(const struct view *v, const struct quota *q);
-
 /* The only setting of a queue's request for a dead-letter topic: the principal of its worker. */
 #define RETRY_WORKER_SETTING "worker"
 

@@ -28,7 +28,7 @@ static bool runs_topic(struct slice team, const struct view_topic *t)
  * topics counts before its application has created the first. */
 static bool runs_any_topic(const struct view *v, struct slice team)
 {
-    size_t n = v->level >= VIEW_LEVEL_SIXTH ? v->topics_n : 0;
+    size_t n = v->topics_n;
     size_t from = n > 0 ? view_topic_find(v, team) : 0;
     for (size_t i = 0; i < n; i++)
         if (runs_topic(team, view_topic_at(v, (from + i) % n)))
@@ -238,12 +238,6 @@ bool team_rights_allow(const struct access_question *q, struct slice team,
 {
     return affiliation == ACCESS_AS_TOKEN ? token_may(q, team)
                                           : client_may(q, team, affiliation == ACCESS_AS_LOGIN);
-}
-
-/* In a cluster with the edition, the team's first topic will have it too. */
-bool team_may_have_tokens(const struct view *v, struct slice team)
-{
-    return v->access && (edition_has(v->edition, EDITION_TEAM_RIGHTS) || runs_any_topic(v, team));
 }
 
 bool team_manages_token(const struct view *v, const struct caller *c, struct slice name)

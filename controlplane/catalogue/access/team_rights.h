@@ -1,5 +1,5 @@
 /* What a team may do with what it owns, beyond the permissions that its members have on all its
- * topics (access/rules.h). Only topics that have the edition give these rights, and a deny, a mask
+ * topics (access/rules.h). Only topics with `access: team` give these rights, and a deny, a mask
  * and required signatures still apply. Every answer comes from the given view alone, so a right
  * ends with the membership, and follows a topic to its new owner. */
 #ifndef CATALOGUE_TEAM_RIGHTS_H

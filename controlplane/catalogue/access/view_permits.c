@@ -7,7 +7,6 @@
 #include "catalogue/access/tokens.h"
 #include "catalogue/groups/view_groups.h"
 #include "catalogue/schemas/adoption.h"
-#include "policy/editions/edition.h"
 #include "policy/policy.h"
 #include "policy/webhooks/webhook_group.h"
 
@@ -77,11 +76,10 @@ bool view_may_redrive_own(const struct view *v, const struct permit_rules *rules
                            name));
 }
 
-static bool store_is_denied(const struct view *v, const struct permit_rules *rules,
-                            struct access_need need, struct slice name)
+static bool store_is_denied(const struct permit_rules *rules, struct access_need need,
+                            struct slice name)
 {
-    return need.operation == ACCESS_READ && edition_has(v->edition, EDITION_DENIES_ATTACHMENTS) &&
-           rules->denies(rules->arg, need, name);
+    return need.operation == ACCESS_READ && rules->denies(rules->arg, need, name);
 }
 
 bool view_permits(const struct view *v, enum permit_path path, const struct permit_rules *rules,
@@ -107,7 +105,7 @@ bool view_permits(const struct view *v, enum permit_path path, const struct perm
     /* Also while access control is off, no subscription by pattern and no mirror gets its chunks.
      */
     if (topic.kind == TOPIC_OBJECT_STORE && topic.of)
-        return path == PERMIT_OWN && !store_is_denied(v, rules, need, name) &&
+        return path == PERMIT_OWN && !store_is_denied(rules, need, name) &&
                rules->allows(rules->arg, need, topic.of->name);
     return rules->allows(rules->arg, need, name);
 }
@@ -160,7 +158,7 @@ bool view_denies_attachments(const struct view *v, const struct caller *c,
     struct access_question q;
     const struct permit_rules rules = {question_allows, question_denies, &q, caller_principal(c)};
     return view_question_of(v, c, &q) &&
-           store_is_denied(v, &rules, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, store->name);
+           store_is_denied(&rules, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, store->name);
 }
 
 bool view_permits_api(const struct access_question *q)
@@ -199,8 +197,7 @@ static bool needs_approval(const struct view *v, const struct view_topic *t)
 
 bool view_redrive_keeps(const struct view *v, const struct view_topic *t)
 {
-    return edition_has(v->edition, EDITION_REDRIVE_KEEPS) && t->contract &&
-           t->contract->retention.cleanup != CLEANUP_DELETE &&
+    return t->contract && t->contract->retention.cleanup != CLEANUP_DELETE &&
            (needs_approval(v, t) || needs_approval(v, view_quarantine(v, t)));
 }
 
@@ -220,10 +217,9 @@ bool view_may_hand_back(const struct view *v, permit_asks *may, void *arg)
 {
     if (!may(arg, (struct access_need){ACCESS_READ, ACCESS_GROUP}, SLICE_NULL))
         return false;
-    bool needs_no_retry = view_allows(v, FEATURE_GROUP_TOPICS);
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
-        if (!t->deleted && t->contract && (t->contract->retry.n || needs_no_retry) &&
+        if (!t->deleted && t->contract &&
             may(arg, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, t->name))
             return true;
     }

@@ -72,7 +72,7 @@ static inline int32_t view_default_count(const struct view *v, struct slice topi
 }
 
 /* May the reset tool of Kafka Streams delete the topic permanently? `t` may be NULL. */
-bool view_topic_is_resettable(const struct view *v, const struct view_topic *t);
+bool view_topic_is_resettable(const struct view_topic *t);
 
 enum { INTERNAL_DURABLE_REPLICAS = 3 };
 

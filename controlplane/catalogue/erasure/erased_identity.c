@@ -95,12 +95,10 @@ void erased_ranges_place(const struct view_topic *t, struct erasure_partition *p
 }
 
 bool erased_range_bind(struct erased_range *range, const struct topic_id *origin,
-                       const struct view_topic *t, int32_t partition, bool keeps_identity)
+                       const struct view_topic *t, int32_t partition)
 {
     struct history_chain chain;
     int64_t end;
-    if (!keeps_identity)
-        range->history = range->salt = range->digest = 0;
     view_history_chain(t, partition, &chain);
     uint64_t writer = history_stems_from(&chain, origin) ? range->history : 0;
     enum history_match match = history_match(&chain, writer, range->first, &end);

@@ -24,10 +24,9 @@ static inline bool erased_range_can_move(const struct erased_range *range)
 void erased_ranges_place(const struct view_topic *t, struct erasure_partition *p, size_t *room,
                          struct arena *a);
 /* Translates a range of a topic with this origin for the restored topic `t`. Returns false if `t`
- * cannot have its records. Below the cluster level of FEATURE_HISTORY_CHAIN, the digest could not
- * be stored, so `keeps_identity` is false. */
+ * cannot have its records. */
 bool erased_range_bind(struct erased_range *range, const struct topic_id *origin,
-                       const struct view_topic *t, int32_t partition, bool keeps_identity);
+                       const struct view_topic *t, int32_t partition);
 
 /* The member "identities" of a partition in a list of erasures. It has a string for each range: its
  * digest, followed by ":SALT:HISTORY" if these differ from those of the range before it. */

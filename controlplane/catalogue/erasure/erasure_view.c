@@ -7,7 +7,6 @@
 #include "catalogue/erasure/erasure_limits.h"
 #include "catalogue/erasure/erasure_members.h"
 #include "catalogue/erasure/erasure_topics.h"
-#include "catalogue/restore/last_backup.h"
 
 /* --- orders --- */
 
@@ -176,21 +175,12 @@ static void read_local_rows(struct catalogue *c, struct part_erasures *p)
     (void)sqlite3_finalize(st);
 }
 
-static bool has_only_current_backups(struct catalogue *c)
-{
-    const struct last_backup last = last_backup_read(c);
-    return last.time_ms > last.older_ms &&
-           (last.older_ms == 0 ||
-            last.time_ms - last.older_ms >= ERASURE_OLDER_BACKUP_DAYS * INT64_C(86400000));
-}
-
 /* --- the part --- */
 
 void erasures_touch(struct touched *t, const struct row *r)
 {
     struct slice name = r->cell[META_NAME].b;
-    if (!slice_starts(name, SLICE_LIT("erasure")) &&
-        !slice_eq_str(name, meta_name(META_KEY_BACKUP_COMPLETED)))
+    if (!slice_starts(name, SLICE_LIT("erasure")))
         return;
     if (erasure_row_kind(r, NULL) == ERASURE_ROW_STEP)
         name.n = strlen(meta_name(META_KEY_ERASURE)) + (size_t)2 * ERASURE_KEY_BYTES;
@@ -245,20 +235,6 @@ static struct sorted change_by_id(const struct sorted *from, const struct reread
     return result;
 }
 
-static size_t estimate_list_bytes(const struct view_erasure *e)
-{
-    enum { HEAD = 400, TOPIC = 150, PARTITION = 60, START = 55, RANGE = 70 };
-    size_t n = HEAD + RANGE * erasure_body_of(e)->ranges_n;
-    for (const struct erasure_topic *t = e->topic; t != NULL && t < e->topic + e->topics_n; t++) {
-        n += TOPIC + t->name.n + t->subject.n + PARTITION * t->partitions_n;
-        for (size_t k = 0; k < t->partitions_n; k++) {
-            const struct erasure_start *s = &t->partition[k].start;
-            n += s->term || s->leader_epoch || s->offset ? START : 0;
-        }
-    }
-    return n;
-}
-
 static struct erasure_totals totals_of(const struct view_erasure *e)
 {
     if (!e)
@@ -266,7 +242,6 @@ static struct erasure_totals totals_of(const struct view_erasure *e)
     bool is_archivable = e->done_ms && !erasure_is_oversized(e);
     return (struct erasure_totals){
         .size_bytes = erasure_home_of(e)->size_bytes,
-        .list_bytes = estimate_list_bytes(e),
         .unpacked_n = is_archivable && !erasure_home_of(e)->is_packed,
         .recent_weight = is_archivable && !erasure_is_summary(e) ? erasure_weight(e) : 0,
         .later_n = erasure_needs_kinds(e)};
@@ -277,7 +252,6 @@ static void count_change(struct part_erasures *p, const struct sorted_change *ch
     const struct erasure_totals was = totals_of(change->old), is = totals_of(change->now);
     const struct view_erasure *e = change->now;
     p->totals.size_bytes += is.size_bytes - was.size_bytes;
-    p->totals.list_bytes += is.list_bytes - was.list_bytes;
     p->totals.unpacked_n += is.unpacked_n - was.unpacked_n;
     p->totals.recent_weight += is.recent_weight - was.recent_weight;
     p->totals.later_n += is.later_n - was.later_n;
@@ -312,7 +286,6 @@ static struct part_erasures *change_part(struct catalogue *c, const struct part_
     p->summaries = change_by_id(&old->summaries, &x, is_a_summary);
     p->by_key = sorted_change(&old->by_key, x.change, x.n, &kind_by_key);
     read_local_rows(c, p);
-    p->has_only_current_backups = has_only_current_backups(c);
     map_free(&x.found);
     map_free(&x.stale);
     mem_free(x.change);

@@ -7,7 +7,6 @@
 
 struct erasure_totals {
     size_t size_bytes;    /* of the rows of all erasures */
-    size_t list_bytes;    /* an estimate of their JSON in a list */
     size_t unpacked_n;    /* those that are done and fit into a pack, but are in none */
     size_t recent_weight; /* of those that are done and could be summarized */
     size_t later_n;       /* those for which erasure_needs_kinds holds */
@@ -24,7 +23,6 @@ struct part_erasures {
     struct sorted by_topic; /* erasure_topics.h. The topics of a view borrow from it. */
     int64_t sequence;
     struct erasure_totals totals;
-    bool has_only_current_backups; /* for ERASURE_OLDER_BACKUP_DAYS, and at least one */
     bool has_salt;
     uint8_t salt[16]; /* which new erasures take */
     int64_t salt_id;  /* of the erasure that it comes from */
@@ -46,8 +44,6 @@ const struct view_erasure *view_erasure_by_key(const struct view *v,
 /* As it is stored, or zeroed except for the node. */
 struct erasure_confirmation view_erasure_confirmation(const struct view *v, int32_t node);
 struct erasure_totals view_erasure_totals(const struct view *v);
-/* Must the cluster make no summary yet, for the sake of an older backup command? */
-bool view_postpones_summaries(const struct view *v);
 bool view_erasures_need_summaries(const struct view *v);
 /* Does a summary of the view supersede this erasure? */
 bool view_supersedes_erasure(const struct view *v, const struct view_erasure *e);

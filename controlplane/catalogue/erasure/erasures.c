@@ -127,25 +127,15 @@ size_t view_erasures_bytes(const struct view *v)
     return part_of(v)->totals.size_bytes;
 }
 
-bool view_postpones_summaries(const struct view *v)
-{
-    const struct part_erasures *p = part_of(v);
-    const struct erasure_totals *t = &p->totals;
-    return !p->has_only_current_backups && t->later_n == 0 &&
-           t->list_bytes < ERASURE_POSTPONED_LIST_MAX_BYTES &&
-           (t->unpacked_n > 0 || t->size_bytes < ERASURE_POSTPONED_PACKS_MAX_BYTES);
-}
-
 bool view_erasures_need_summaries(const struct view *v)
 {
-    return part_of(v)->totals.recent_weight >
-           erasure_recent_weight_max(view_postpones_summaries(v));
+    return part_of(v)->totals.recent_weight > erasure_recent_weight_max();
 }
 
 bool view_erasures_need_archiving(const struct view *v)
 {
     return (part_of(v)->totals.unpacked_n > 0 || view_erasures_need_summaries(v)) &&
-           view_allows(v, FEATURE_ERASURE_ARCHIVE) && site_accepts_writes(&v->site);
+           site_accepts_writes(&v->site);
 }
 
 bool erasure_spares(const struct view_erasure *e, struct slice topic)

@@ -11,10 +11,10 @@ static void append(struct search_digests *d, struct search_digest item)
     d->item[d->n++] = item;
 }
 
-void search_digests_add(struct search_digests *d, const struct view *v, const struct view_topic *t,
+void search_digests_add(struct search_digests *d, const struct view_topic *t,
                         const struct record_identity *r)
 {
-    if (d->n < SEARCH_DIGESTS_MAX && view_allows(v, FEATURE_HISTORY_CHAIN))
+    if (d->n < SEARCH_DIGESTS_MAX)
         append(d, (struct search_digest){r->offset, r->timestamp, r->leader_epoch,
                                          erased_digest(history_topic_id(&t->id), r)});
 }

@@ -19,8 +19,7 @@ struct search_digests {
     size_t n, cap;
 };
 
-/* Does nothing below the cluster level of FEATURE_HISTORY_CHAIN. */
-void search_digests_add(struct search_digests *d, const struct view *v, const struct view_topic *t,
+void search_digests_add(struct search_digests *d, const struct view_topic *t,
                         const struct record_identity *r);
 void search_digests_unite(struct search_digests *to, const struct search_digests *from);
 /* Sorts them, and keeps those of the ranges that have a digest for every offset, as far as *room

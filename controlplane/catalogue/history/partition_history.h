@@ -96,7 +96,7 @@ void history_append(struct history_list *list, int32_t leader_epoch, enum histor
 void history_settle(struct history_list *list, int64_t end, int32_t last_epoch);
 
 /* The stored form is "epoch:cause:offset+1:time," for each change, after an "R" during a refill.
- * From the level of FEATURE_HISTORY_CHAIN on, "<" and the inherited chain follow, if there is one.
+ * From VIEW_LEVEL_FIFTH on, "<" and the inherited chain follow, if there is one.
  * Reading accepts any text, and stops at the first change that is malformed or out of order. */
 void history_write(struct partition_history h, enum view_level level, struct bytes *out);
 void history_read(struct slice text, struct history_list *out);

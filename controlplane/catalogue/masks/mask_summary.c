@@ -107,19 +107,6 @@ static struct personal read_lists(struct unpack u, struct arena *a)
     return p;
 }
 
-bool mask_summary_has_lists(struct slice summary)
-{
-    struct unpack u = unpack_of(summary);
-    (void)unpack_i64(&u);
-    (void)unpack_i64(&u);
-    while (!u.failed && u.p < u.end) {
-        if (unpack_u64(&u) >= SUMMARY_CLOSED && !u.failed)
-            return true;
-        (void)unpack_slice(&u);
-    }
-    return false;
-}
-
 /* Does the place get a pseudonym that it did not have? */
 static bool gains_pseudonym(const struct personal *was, const struct view_mask *mask,
                             struct slice item)

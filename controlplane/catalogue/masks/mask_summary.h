@@ -10,9 +10,6 @@ void mask_summary_write(const struct view *v, const struct view_topic *origin, s
 /* Whether a topic with these times is the summarized one, with that contract or a later one. */
 bool mask_summary_precedes(struct slice summary, int64_t created_ms, int64_t updated_ms);
 
-/* Did the contract have personal.show or personal.pseudonyms? */
-bool mask_summary_has_lists(struct slice summary);
-
 /* Returns the first summarized field that this mask would show, or SLICE_NULL.
  * `mask` is NULL for a topic that does not mask. `declared_only`: the records cannot have fields
  * that the mask's schemas lack. The result is static, or borrowed from the summary or the contract.

@@ -2,8 +2,8 @@
  * A revoked key is also retired when its Producer needs the room for a new one.
  *
  * In the row of a retired key, `position` is the time of the deletion. With the producer's name, it
- * identifies a meta row that has the team and the topics, each followed by a newline. Without
- * FEATURE_RETIRED_KEYS, no such row is written. */
+ * identifies a meta row that has the team and the topics, each followed by a newline. Releases
+ * before 0.4.0 wrote no such row. */
 #ifndef CATALOGUE_RETIRED_KEYS_H
 #define CATALOGUE_RETIRED_KEYS_H
 

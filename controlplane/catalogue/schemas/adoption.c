@@ -9,7 +9,6 @@
 #include "catalogue/partition.h"
 #include "policy/access/ownership.h"
 #include "policy/delivery/quarantine.h"
-#include "policy/editions/edition.h"
 #include "policy/frameworks.h"
 #include "policy/limits.h"
 #include "policy/name_list.h"
@@ -73,12 +72,12 @@ bool adoption_made(const struct view_topic *t)
     return t->contract && contract_is_adopted(t->contract);
 }
 
-bool view_topic_is_resettable(const struct view *v, const struct view_topic *t)
+bool view_topic_is_resettable(const struct view_topic *t)
 {
     if (view_is_of_application(t))
         return true;
-    return edition_has(v->edition, EDITION_RESETS_STREAMS) && t && !view_is_derived(t) &&
-           frameworks_is_streams_internal(t->name) && (!t->contract || adoption_made(t));
+    return t && !view_is_derived(t) && frameworks_is_streams_internal(t->name) &&
+           (!t->contract || adoption_made(t));
 }
 
 bool adoption_is_allowed(const struct view *v, struct slice name)
@@ -177,17 +176,6 @@ struct slice adoption_schema(const struct view *v, const struct view_version *of
 
 /* --- the document --- */
 
-/* Will the contract take an edition, whose defaults could stop the topic's applications? */
-static bool takes_edition(const struct view *v, struct slice name)
-{
-    return edition_has(view_default_edition(v, name), EDITION_ADOPTS_AS_IS);
-}
-
-static bool declines_default(const struct view *v, struct slice name, const char *path)
-{
-    return takes_edition(v, name) && !view_has_default(v, name, path);
-}
-
 static void put_schema(const struct view *v, const struct view_version *of, bool as_text,
                        struct arena *a, struct json_writer *w)
 {
@@ -226,7 +214,7 @@ static void put_value(const struct view *v, const struct adoption *of, const str
     const struct view_version *value = adoption_version(v, of->settings->name, false);
     json_name(w, "value");
     json_begin_object(w);
-    if (of->settings->cleanup == CLEANUP_DELETE && view_allows(v, FEATURE_TOMBSTONES))
+    if (of->settings->cleanup == CLEANUP_DELETE)
         put_choice(v, of, "value.tombstones", SLICE_NULL, "allow", w);
     if (value) {
         int32_t level = view_subject_level(v, value->subject->context, value->subject->name);
@@ -244,7 +232,8 @@ static void put_key(const struct view *v, const struct adoption *of, struct aren
                     struct json_writer *w)
 {
     const struct view_version *key = adoption_version(v, of->settings->name, true);
-    bool has_partitioner = declines_default(v, of->settings->name, "key.partitioner");
+    /* Frameworks choose partitions and timestamps themselves, so the defaults would stop them. */
+    bool has_partitioner = !view_has_default(v, of->settings->name, "key.partitioner");
     if (!key && !has_partitioner)
         return;
     json_name(w, "key");
@@ -332,10 +321,9 @@ static void put_timestamps(const struct view *v, const struct view_topic *t,
     int64_t future_ms = t->timestamp_after_max_ms;
     bool has_source = t->log_append_time || (has_setting(t, "message.timestamp.type") &&
                                              view_has_default(v, t->name, "timestamp.source"));
-    bool has_future = !t->log_append_time && future_ms != standard->timestamp_after_max_ms &&
-                      view_allows(v, FEATURE_TIMESTAMP_FUTURE);
+    bool has_future = !t->log_append_time && future_ms != standard->timestamp_after_max_ms;
     bool has_past = !t->log_append_time && t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
-                    declines_default(v, t->name, "timestamp.past");
+                    !view_has_default(v, t->name, "timestamp.past");
     if (!has_source && !has_future && !has_past)
         return;
     json_name(w, "timestamp");
@@ -356,10 +344,10 @@ static void put_settings(const struct view *v, const struct adoption *of,
     struct view_topic standard = {0};
     config_defaults(&standard);
     json_member_int(w, "partitions", of->partitions);
-    if (of->by_policy || view_topic_live(v, t->name) || !takes_edition(v, t->name))
+    if (of->by_policy || view_topic_live(v, t->name))
         json_member_int(w, "replicas", of->replicas);
     if (min_insync_of(v, of) != standard.min_insync_replicas ||
-        has_setting(t, "min.insync.replicas") || !takes_edition(v, t->name))
+        has_setting(t, "min.insync.replicas"))
         json_member_int(w, "min_insync_replicas", min_insync_of(v, of));
     json_name(w, "retention");
     json_begin_object(w);
@@ -410,8 +398,6 @@ void adoption_write(const struct view *v, const struct adoption *of, struct aren
     json_begin_object(w);
     json_member_cstr(w, "kind", "Topic");
     put_word(w, "name", name, "");
-    if (!of->by_policy && takes_edition(v, name))
-        json_member_int(w, "edition", view_default_edition(v, name));
     put_choice(v, of, "team", of->team.n ? of->team : policy->adopt.team, "", w);
     put_choice(v, of, "description", SLICE_NULL, "Adopted from the topic's schemas and settings.",
                w);

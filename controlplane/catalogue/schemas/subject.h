@@ -15,7 +15,7 @@ static inline bool is_registry(unsigned kind)
 
 enum { SUBJECT_KEY_MAX = 2 * CATALOGUE_SUBJECT_NAME_MAX_BYTES + 8 };
 
-/* view_version.shares_references in the cell VERSION_SINCE, with FEATURE_SHARED_REFERENCES. */
+/* view_version.shares_references in the cell VERSION_SINCE. */
 #define VERSION_SHARES_REFERENCES (INT64_C(1) << 32)
 
 /* A version that a schema refers to. */

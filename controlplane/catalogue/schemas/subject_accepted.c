@@ -109,9 +109,7 @@ enum view_taken view_topic_takes(const struct view *v, const struct view_topic *
     if (accept != ACCEPT_LATEST && its->subject == subject && its->since &&
         its->version >= now->since)
         return VIEW_TAKEN;
-    /* Nodes of release 0.2.0 would decide otherwise. */
-    if (!view_allows(v, FEATURE_INTERCHANGEABLE_SCHEMAS) ||
-        !(is_key ? view_topic_key_schema(t, &own) : view_topic_schema(t, &own)) || !own)
+    if (!(is_key ? view_topic_key_schema(t, &own) : view_topic_schema(t, &own)) || !own)
         return VIEW_RETIRED;
     uint64_t enough = accept == ACCEPT_RESOLVABLE ? INTERCHANGEABLE | RESOLVES : INTERCHANGEABLE;
     return relation_of(s, *out, now->schema->id, own) & enough ? VIEW_TAKEN : VIEW_RETIRED;

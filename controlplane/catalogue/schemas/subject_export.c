@@ -81,8 +81,7 @@ static void put_subject(struct json_writer *w, const struct view *view,
         if (v->shares_references)
             json_member_bool(w, "shares_references", true);
         json_member_int(w, "time_ms", v->time_ms);
-        if (view_allows(view, FEATURE_LEGACY_END))
-            json_member_bool(w, "legacy", view_version_is_legacy(view, v));
+        json_member_bool(w, "legacy", view_version_is_legacy(view, v));
         put_schema(w, (const struct leaf_schema *)v->schema, a);
         json_end_object(w);
         arena_reset(a);

@@ -21,8 +21,7 @@ const struct site_checkpoint *view_checkpoint(const struct view *v)
 bool view_checkpoint_is_decided(const struct view *v)
 {
     const struct site_checkpoint *c = view_checkpoint(v);
-    return !view_allows(v, FEATURE_WHOLE_TRANSACTIONS) ||
-           (c->state == CHECKPOINT_DECIDED && c->term == v->site.status.term);
+    return c->state == CHECKPOINT_DECIDED && c->term == v->site.status.term;
 }
 
 struct row checkpoint_row(const struct site_checkpoint *c, struct arena *a)

@@ -17,12 +17,8 @@
 
 #include <stdio.h>
 
-/* A time is far above any version. */
-uint64_t webhook_document_stamp(const struct view *v, const struct view_document *d)
-{
-    return view_allows(v, FEATURE_LINK) ? (uint64_t)d->updated_ms : d->version;
-}
-
+/* A stamp is the time of the document, which a standby copies. Releases before 0.4.0 stored its
+ * version, which is far below any time. */
 static bool has_stamp(const struct view_document *d, uint64_t stamp)
 {
     return stamp != 0 && (stamp == d->version || stamp == (uint64_t)d->updated_ms);

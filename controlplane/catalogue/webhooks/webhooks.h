@@ -47,7 +47,6 @@ struct view_webhook {
     struct webhook_keys keys, old_keys;
     int64_t old_until_ms;      /* the old keys sign too until then */
     uint64_t disabled_version; /* the stamp of the document that got 410; 0: none */
-    /* The rest needs FEATURE_WEBHOOK_STATE. */
     struct webhook_older_keys older[WEBHOOK_OLDER_KEYS_MAX]; /* of earlier rotations */
     size_t older_n;
     bool is_paused;
@@ -104,9 +103,5 @@ static inline bool webhook_attempts_are_limited(const struct webhook *w, const s
 /* The content of the webhook's row. */
 struct slice webhook_state_encode(const struct view_webhook *w, enum view_level level,
                                   struct arena *a);
-
-/* Identifies the present text of a document: by its time, which a standby copies, or by its local
- * version while a node of an earlier release runs. */
-uint64_t webhook_document_stamp(const struct view *v, const struct view_document *d);
 
 #endif

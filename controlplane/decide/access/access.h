@@ -24,10 +24,10 @@ const struct view_topic *departure_of_name(struct plan *p, enum departure what, 
 /* The topic of which a derived topic has, or would have, this name. SLICE_NULL: none. */
 struct slice departure_parent_name(const struct view *v, struct slice name);
 
-/* ---- departures.c: safeguards.permissions: permissions refer to names, so they are removed
+/* ---- departures.c: Permissions refer to names, so they are removed
  * together with their user, team or topic. Otherwise the next bearer of the name would have them.
  * Internal to the module. */
-/* Each does nothing without the safeguard. A topic departs when it can no longer be undeleted;
+/* A topic departs when it can no longer be undeleted;
  * while it `is_kept`, the plan only announces that. */
 void departures_note_user(struct plan *p, struct slice user);
 void departures_note_team(struct plan *p, struct slice team);

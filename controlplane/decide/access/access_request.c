@@ -73,7 +73,7 @@ void access_request_settle(struct plan *p)
         outcome_set(p->out, ERR_CONFLICT, "request.pending", "this is pending as change %d",
                     same->id);
         p->out->waiting_change = same->id;
-    } else if (plan_needs(p, FEATURE_SELF_SERVICE) && has_room_for_request(p)) {
+    } else if (has_room_for_request(p)) {
         p->action = CHANGE_ACCESS_REQUEST;
         put_reason_first(p, g);
     }

@@ -233,7 +233,7 @@ static bool decide_pseudonyms(struct plan *p, const struct access_shift *s)
                                                  "each other's pseudonyms of the kind %.*s",
                                                  SLICE_FMT(c->name), SLICE_FMT(c->now->topic.team),
                                                  SLICE_FMT(team), SLICE_FMT(s->name)),
-                            .is_collected = view_allows(p->v, FEATURE_DECLARED_READS)});
+                            .is_collected = true});
     }
     if (!waits)
         return false;

@@ -8,8 +8,7 @@
 
 void approval_note_author(struct plan *p, const struct document *d, bool is_by_team)
 {
-    if (!view_allows(p->v, FEATURE_AUTHORS) ||
-        is_by_team == view_is_by_team(p->v, d->kind, d->name))
+    if (is_by_team == view_is_by_team(p->v, d->kind, d->name))
         return;
     struct row row = team_author_row(d->kind, d->name, &p->arena);
     (void)marks_add(&p->marks, MARK_AUTHOR_REVERSED, row.cell[META_NAME].b);

@@ -345,8 +345,7 @@ void decide_access(struct plan *p)
     bool found = meta_get(p->c, meta_name(row_key), &now),
          on = found && now.cell[META_NUMBER].i != 0;
     p->action = p->r->access.enforce ? "access.on" : "access.off";
-    if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->access.enforce ||
-        !plan_needs(p, FEATURE_ACCESS))
+    if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->access.enforce)
         return;
     if (p->r->access.enforce) {
         guard(p);

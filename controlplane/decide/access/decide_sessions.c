@@ -18,8 +18,6 @@ void decide_session_end(struct plan *p)
     struct row now;
     p->action = is_link ? "session.begin" : "session.end";
     p->target = slice_str(arena_printf(&p->arena, "Session/%.*s", SLICE_FMT(r->name)));
-    if (!plan_needs(p, FEATURE_SESSIONS))
-        return;
     bool found = meta_get(p->c, meta_name(META_KEY_SESSIONS_ENDED), &now);
     if (found)
         ended =
@@ -41,8 +39,6 @@ void decide_records_read(struct plan *p)
     struct row now;
     p->action = "records.read";
     p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(p->r->name)));
-    if (!plan_needs(p, FEATURE_ACCESS))
-        return;
     /* An entry without a fact would not be audited. */
     bool found = meta_get(p->c, meta_name(META_KEY_AUDITED), &now);
     struct row row = meta_row(META_KEY_AUDITED, p->r->now_ms, slice_str(p->action));

@@ -78,7 +78,7 @@ static bool token_ok(struct plan *p)
         return refuse(p, "a token needs a digest and an expiry time in the future");
     if (role == ACCESS_ROLE_STANDBY && setting(r, TOKEN_SET_TOPICS).n)
         return refuse(p, "a standby copies everything, so its token cannot be limited to topics");
-    return role != ACCESS_ROLE_STANDBY || plan_needs(p, FEATURE_LINK);
+    return true;
 }
 
 /* A token has no groups, so it would escape such a Grant. */
@@ -115,11 +115,9 @@ static bool team_token_ok(struct plan *p, struct slice team)
         outcome_set(p->out, ERR_INVALID, "value.invalid",
                     "%.*s is not a member of the team %.*s: give a member as the token's principal",
                     SLICE_FMT(principal), SLICE_FMT(team));
-    else if (!team_may_have_tokens(p->v, team))
-        outcome_set(p->out, ERR_DENIED, "access.denied",
-                    "a team's token needs access control, and the edition for the cluster or for "
-                    "one of the team's topics");
-    return p->out->code == ERR_OK && plan_needs(p, FEATURE_TEAM_RIGHTS);
+    else if (!p->v->access)
+        outcome_set(p->out, ERR_DENIED, "access.denied", "a team's token needs access control");
+    return p->out->code == ERR_OK;
 }
 
 static bool may_manage(struct plan *p)

@@ -1,8 +1,6 @@
 #include "decide/access/access.h"
 
 #include "catalogue/access/team_names.h"
-#include "catalogue/editions/view_edition.h"
-#include "catalogue/masks/view_personal.h"
 #include "decide/plan_waiting.h"
 #include "decide/soft_delete.h"
 #include "policy/attachments.h"
@@ -42,8 +40,6 @@ static void note(struct plan *p, enum departure what, struct slice name, const v
 
 static void note_principal(struct plan *p, struct slice name)
 {
-    if (view_policy(p->v, SLICE_LIT("")).safeguards.permissions != 1)
-        return;
     note(p, DEPARTURE_PRINCIPAL, name, p);
     waiting_withdraw_naming(p, name);
 }
@@ -60,16 +56,9 @@ void departures_note_team(struct plan *p, struct slice team)
 
 void departures_note_topic(struct plan *p, const struct view_topic *t, bool is_kept)
 {
-    const struct view_topic *origin = view_contract_origin(p->v, t);
     struct slice name = view_topic_name(t);
-    enum edition edition = contract_edition(origin ? origin->contract : NULL);
-    struct policy rules = policy_resolve_under(edition > p->v->edition ? edition : p->v->edition,
-                                               p->v->policy, p->v->policies_n, name);
-    if (rules.safeguards.permissions != 1)
-        return;
     if (!is_kept)
         note(p, DEPARTURE_TOPIC, name, p);
-    if (!view_is_derived(t) && !soft_delete_is_reset(p) &&
-        edition_has(p->v->edition, EDITION_PERMISSIONS_END_WITH_TOPIC))
+    if (!view_is_derived(t) && !soft_delete_is_reset(p))
         note(p, is_kept ? DEPARTURE_NAME_KEPT : DEPARTURE_NAME, name, t);
 }

@@ -75,7 +75,6 @@ static bool outlives_its_topics(struct grant *g)
     return g->role == ACCESS_ROLE_NONE && (g->groups.n + g->transactional_ids.n > 0 || g->cluster);
 }
 
-/* Without the edition, a Grant that someone has written may be meant for a future topic. */
 static void depart_from_grant(struct plan *p, const struct view_document *d)
 {
     struct document now = *d->document;
@@ -229,8 +228,8 @@ static void keep_an_administrator(struct plan *p, struct slice user)
     struct access_rules *rules = access_end(b);
     if (!access_has_administrator(rules))
         outcome_set(p->out, ERR_CONFLICT, "no-administrator",
-                    "%.*s is the only administrator, and safeguards.permissions would remove that "
-                    "role for every kind of login: appoint another administrator first",
+                    "%.*s is the only administrator, and this change would remove that role "
+                    "for every kind of login: appoint another administrator first",
                     SLICE_FMT(user));
     access_unref(rules);
 }

@@ -2,8 +2,6 @@
  * "KIND NAME TEAM". TEAM is empty if the topic had no contract. */
 #include "decide/access/access.h"
 
-#include "catalogue/editions/view_edition.h"
-
 /* Each limit applies to one team, so that its deletions do not displace those of others. */
 enum {
     FORMER_TEAM_TOPICS_MAX = 1000,
@@ -165,8 +163,6 @@ void former_access_record(struct plan *p)
 {
     struct recording *first = NULL;
     struct map by_topic = {0};
-    if (!edition_has(p->v->edition, EDITION_PERMISSIONS_END_WITH_TOPIC))
-        return;
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct document *d = view_document_at(p->v, i)->document;
         const struct name_list topics = topics_of(d);
@@ -196,12 +192,6 @@ void former_access_record(struct plan *p)
 }
 
 /* ---- the guard ---- */
-
-static bool is_guarded(struct plan *p, struct slice topic)
-{
-    return edition_has(p->v->edition, EDITION_PERMISSIONS_END_WITH_TOPIC) &&
-           view_policy(p->v, topic).safeguards.permissions == 1;
-}
 
 static struct slice topic_of(const struct plan *p, struct slice name)
 {
@@ -243,7 +233,7 @@ static const struct document *stored_document(const struct plan *p, enum documen
 void former_access_check_contract(struct plan *p, int index, const struct contract *k,
                                   const struct view_topic *old)
 {
-    struct slice lines = is_guarded(p, k->name) ? stored_lines(p, k->name) : SLICE_NULL;
+    struct slice lines = stored_lines(p, k->name);
     for (struct former f; take_former(&lines, &f);) {
         const struct request_document *stated = plan_document(p, f.kind, f.name);
         const struct document *d = stated ? stated->document
@@ -269,8 +259,7 @@ void former_access_check_document(struct plan *p, int index, const struct docume
         if (!t && !(t = view_topic_kept(p->v, topic)))
             continue;
         bool gets_contract = !t->contract && plan_document(p, DOCUMENT_TOPIC, topic);
-        if (gets_contract || !is_guarded(p, topic) ||
-            names(p, stored_document(p, d->kind, d->name), topic))
+        if (gets_contract || names(p, stored_document(p, d->kind, d->name), topic))
             continue;
         struct slice lines = stored_lines(p, topic);
         for (struct former f; take_former(&lines, &f);)

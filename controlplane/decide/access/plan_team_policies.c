@@ -128,7 +128,7 @@ static bool only_adds_to(struct plan *p, const struct policy *a, const struct po
 /* This depends on the fields and not on the authors, so that an export can be applied. */
 bool team_policies_may_share(struct plan *p, const struct policy *a, const struct policy *b)
 {
-    return view_allows(p->v, FEATURE_AUTHORS) && (only_adds_to(p, a, b) || only_adds_to(p, b, a));
+    return only_adds_to(p, a, b) || only_adds_to(p, b, a);
 }
 
 static bool loses_owner(struct plan *p, const struct policy *policy)

@@ -6,7 +6,6 @@
 #include "policy/attachments.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
-#include "policy/editions/edition.h"
 #include "policy/name_list.h"
 
 /* Only administrators change owners, so for everyone else these are the current ones. */
@@ -40,8 +39,7 @@ static void check_derived(struct plan *p, int index, const struct contract *k, c
  * Policy or setting that allows topics without a contract. */
 static void check_unowned(struct plan *p, int index, const struct contract *k)
 {
-    if (!p->r->owner_checked || !p->v->access ||
-        !edition_has(p->v->edition, EDITION_PREFIX_NEEDS_OWNER))
+    if (!p->r->owner_checked || !p->v->access)
         return;
     const struct policy *adopting = view_adopting(p->v, k->name);
     if (!adopting || !slice_eq(adopting->adopt.team, k->team))

@@ -1,12 +1,11 @@
 /* Listing a principal in a Team or a Producer can move its usage, and with it the Quota that limits
- * it. Under the edition, the team to which it is charged must therefore approve. */
+ * it. The team to which it is charged must therefore approve. */
 #include "access/rules.h"
 #include "catalogue/access/principal_teams.h"
 #include "decide/access/difference.h"
 #include "decide/decisions.h"
 #include "decide/plan_steps.h"
 #include "decide/plan_waiting.h"
-#include "policy/editions/edition.h"
 #include "policy/name_list.h"
 
 static struct name_list listed_principals(const struct document *d)
@@ -72,8 +71,7 @@ void team_members_settle(struct plan *p)
     for (size_t i = 0; i < p->marks.changed_n; i++)
         if (p->marks.changed[i].kind == DOCUMENT_TEAM && p->marks.changed[i].now)
             report_idle_member(p, &p->marks.changed[i].now->team);
-    if (!p->r->owner_checked || !edition_has(p->v->edition, EDITION_APPROVES_LISTING) ||
-        p->out->code != ERR_OK || p->out->violations.n > 0)
+    if (!p->r->owner_checked || p->out->code != ERR_OK || p->out->violations.n > 0)
         return;
     struct principal_teams teams = {.by_principal.seed = p->documents.seed};
     for (size_t i = 0; i < p->apply->documents_n; i++) {

@@ -32,13 +32,10 @@ int64_t team_tally_held(struct team_tally *t, struct slice holder)
     return held;
 }
 
-/* Earlier releases have no room for the reserve. */
 bool team_tally_end(struct team_tally *t, struct slice holder, int64_t amount)
 {
     struct holder *h = account_holder(t->account, holder.n ? holder : SLICE_LIT(""));
-    bool admits = view_allows(t->p->v, FEATURE_HOLDERS)
-                      ? share_refuses(t->share, h, amount) == NULL
-                      : share_used(t->share) + amount <= share_limit(t->share);
+    bool admits = share_refuses(t->share, h, amount) == NULL;
     holder_unref(h);
     share_free(t->share);
     account_free(t->account);

@@ -37,7 +37,8 @@ void team_tokens_check_contract(struct plan *p, int index, const struct contract
 {
     if (plan_token_team(p).n &&
         !(team_rights_cover(k) && (!old || team_rights_cover(old->contract))))
-        plan_violation(p, index, VIOLATION_ACCESS_DENIED, "/edition",
-                       "a team's token changes only topics that have the edition and keep it, so a "
-                       "member must apply this");
+        plan_violation(
+            p, index, VIOLATION_ACCESS_DENIED, "/access",
+            "a team's token changes only topics that have access: team and keep it, so a "
+            "member must apply this");
 }

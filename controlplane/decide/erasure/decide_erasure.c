@@ -176,9 +176,7 @@ static bool take_step(struct plan *p, struct erasure_step *out)
         return reject_step(p, problem);
     step.time_ms = p->r->now_ms;
     *out = erasure_steps_merge(&step, 1, &p->arena);
-    size_t room = view_allows(p->v, FEATURE_HISTORY_CHAIN)
-                      ? ERASURE_STEP_RANGES_MAX - erasure_step_ranges(out)
-                      : 0;
+    size_t room = ERASURE_STEP_RANGES_MAX - erasure_step_ranges(out);
     for (size_t i = 0; i < out->topics_n; i++)
         if (!identify_topic(p, (struct erasure_topic *)&out->topic[i], &room))
             return false;
@@ -321,7 +319,7 @@ static bool take_subjects(struct plan *p, struct view_erasure *e)
     e->spared = spared_topics(p, e->kind);
     if (!erasure_head_is_valid(e) || erasure_digests_n(e) > (size_t)2 * ERASURE_PEOPLE_MAX)
         return reject_step(p, "its kind or its digests are malformed");
-    return !(erasure_needs_kinds(e) || e->people > 0) || plan_needs(p, FEATURE_SUBJECT_KINDS);
+    return true;
 }
 
 void decide_erase(struct plan *p)
@@ -329,7 +327,7 @@ void decide_erase(struct plan *p)
     const struct request_erasure *asked = &p->r->erasure;
     struct erasure_step step;
     p->action = "erasure.begun";
-    if (!plan_needs(p, FEATURE_PERSONAL) || !take_step(p, &step) || !is_valid_request(p, &step))
+    if (!take_step(p, &step) || !is_valid_request(p, &step))
         return;
     struct erasure_head head = {.e = {.id = erasure_next_id(p),
                                       .reference = asked->reference,

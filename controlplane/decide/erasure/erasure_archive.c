@@ -194,8 +194,7 @@ static size_t summarize_oldest(struct plan *p)
                               &p->arena, view_erasures_n(p->v) + 1, sizeof(void *))};
     size_t weight = 0, taken = 0;
     for (size_t i = 0;
-         i < view_erasures_n(p->v) && weight <= erasure_recent_weight_max(false) / RECENT_SHARES;
-         i++) {
+         i < view_erasures_n(p->v) && weight <= erasure_recent_weight_max() / RECENT_SHARES; i++) {
         const struct view_erasure *e = view_erasure_at(p->v, i);
         if (!is_recent(e))
             continue;
@@ -249,7 +248,7 @@ static void drop_expired_ranges(struct plan *p)
 
 void archive_finished(struct plan *p, const struct view_erasure *e, const struct erasure_head *head)
 {
-    if (!view_allows(p->v, FEATURE_ERASURE_ARCHIVE) || erasure_is_oversized(e)) {
+    if (erasure_is_oversized(e)) {
         erasure_put_head(p, head);
     } else {
         struct open_pack o = open_pack_for(p, e);
@@ -258,8 +257,7 @@ void archive_finished(struct plan *p, const struct view_erasure *e, const struct
         add_to_pack(p, &o, e, packed);
         erasure_put_pack(p, o.name, o.pack, !erasure_is_summary(e));
     }
-    if (view_allows(p->v, FEATURE_ERASURE_ARCHIVE) && !view_postpones_summaries(p->v) &&
-        p->facts.ops.n < ERASURE_PACK_FULL_BYTES) {
+    if (p->facts.ops.n < ERASURE_PACK_FULL_BYTES) {
         size_t written = p->facts.ops.n;
         drop_expired_ranges(p);
         if (p->facts.ops.n > written)

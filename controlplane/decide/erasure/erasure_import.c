@@ -67,8 +67,7 @@ static struct erasure_partition bind_partition(struct plan *p, const struct view
         if (erased_range_is_cover(from, &from->range[i])) /* it includes other people's records */
             continue;
         range[to.range_n] = from->range[i];
-        to.range_n += erased_range_bind(&range[to.range_n], origin, t, from->partition,
-                                        view_allows(p->v, FEATURE_HISTORY_CHAIN));
+        to.range_n += erased_range_bind(&range[to.range_n], origin, t, from->partition);
     }
     to.range = range;
     return to;
@@ -226,23 +225,6 @@ static void import_erasure(struct merging *x, size_t i)
         x->added += erasure_members_n(listed);
 }
 
-/* Every node must be able to read the rows that the import would write. */
-static bool cluster_can_store(struct plan *p, const struct erasure_list *list)
-{
-    for (size_t i = 0; i < erasure_list_n(list); i++) {
-        const struct view_erasure *e = erasure_list_at(list, i);
-        bool is_later = erasure_is_summary(e);
-        for (size_t k = 0; k < (size_t)e->steps; k++)
-            is_later |=
-                erasure_step_ranges(erasure_list_step(list, i, k)) > ERASURE_STEP_RANGES_MAX;
-        if (is_later)
-            return plan_needs(p, FEATURE_ERASURE_ARCHIVE);
-        if (erasure_needs_kinds(e))
-            return plan_needs(p, FEATURE_SUBJECT_KINDS);
-    }
-    return erasure_list_n(list) == 0 || plan_needs(p, FEATURE_PERSONAL);
-}
-
 void erasure_import(struct plan *p, struct slice list)
 {
     struct merging x = {.p = p, .list = erasure_list_new(), .next_id = erasure_next_id(p)};
@@ -251,7 +233,7 @@ void erasure_import(struct plan *p, struct slice list)
     map_init(&x.ids, 0);
     if (erasure_list_read(x.list, list, &err) != 0) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "%s", err.msg);
-    } else if (cluster_can_store(p, x.list)) {
+    } else {
         index_restored(&x);
         for (size_t i = 0; i < erasure_list_n(x.list); i++)
             import_erasure(&x, i);

@@ -126,8 +126,10 @@ static void follow_deletions(struct subject_follow *f, bool is_complete)
             !source || source->is_deleted || (local->deleted && has_local_twin(f, identity));
         struct row r = version_row(&f->edit, local);
         /* An earlier release may have copied it. */
-        bool begins_sharing = source && local->schema->references_n > 0 &&
-                              !local->shares_references && version_share_references(f->p, &r);
+        bool begins_sharing =
+            source && local->schema->references_n > 0 && !local->shares_references;
+        if (begins_sharing)
+            version_share_references(&r);
         if (is_complete && deleted != local->deleted)
             r.cell[VERSION_DELETED].i = deleted;
         else if (!begins_sharing)
@@ -232,7 +234,7 @@ static bool add_source_version(struct subject_follow *f, const struct listed_ver
     r.cell[VERSION_DELETED].i = v->is_deleted || has_local_twin(f, identity);
     r.cell[VERSION_TIME].i = p->r->now_ms;
     if (has_references)
-        (void)version_share_references(p, &r);
+        version_share_references(&r);
     facts_put(&p->facts, &r, 0);
     *last = number > *last ? number : *last;
     bytes_add_str(&f->owned, ownership_item(f, (int32_t)number, v->id));

@@ -11,8 +11,6 @@ void decide_personal_read(struct plan *p)
     struct row now;
     p->action =
         slice_eq_str(p->r->name, "personal.searched") ? "personal.searched" : "personal.exported";
-    if (!plan_needs(p, FEATURE_PERSONAL))
-        return;
     size_t n = topics->values_n;
     for (; n > 0 && topics->value[n - 1].value.n > 0; n--) {
         bytes_printf(&p->detail, ",\"%.*s\":", SLICE_FMT(topics->value[n - 1].name));

@@ -16,7 +16,7 @@ void pseudonyms_provide_secret(struct plan *p, const struct contract *k)
     const struct slice purpose = SLICE_LIT("the secret of pseudonyms");
     uint8_t secret[PSEUDONYM_SECRET_BYTES];
     if (k->personal.pseudonym_places.n == 0 || view_pseudonym_secret(p->v) ||
-        !mark_once(&p->marks.has_pseudonym_secret) || !plan_needs(p, FEATURE_SHOW))
+        !mark_once(&p->marks.has_pseudonym_secret))
         return;
     crypto_generichash(secret, sizeof secret, purpose.p, purpose.n, p->r->random,
                        sizeof p->r->random);
@@ -31,7 +31,7 @@ void decide_pseudonym_secret(struct plan *p)
     const struct view_topic *user = view_topic_with_pseudonyms(p->v);
     p->action = secret.n ? "personal.secret-restored" : "personal.secret-saved";
     p->target = SLICE_LIT("Cluster/pseudonyms");
-    if (!plan_owner(p, -1, SLICE_NULL) || !plan_needs(p, FEATURE_SHOW))
+    if (!plan_owner(p, -1, SLICE_NULL))
         return;
     if (secret.n == 0) { /* an entry without a fact would not be audited */
         struct row row = meta_row(META_KEY_AUDITED, p->r->now_ms, slice_str(p->action));

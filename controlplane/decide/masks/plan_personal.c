@@ -13,7 +13,6 @@ struct marks_check {
     const struct personal *personal;
     const struct schema_mask *mask;
     size_t newest, impossible_n;
-    bool needs_search; /* earlier releases would withhold the records */
 };
 
 /* A replacement for a part of a hidden field must be a required part of that field's. */
@@ -44,7 +43,6 @@ static void check_replacement(void *arg, const struct schema_mask_field *f)
     check_inner_replacements(c, f);
     if (c->personal->mode != PERSONAL_MASK || f->version != c->newest)
         return;
-    c->needs_search |= f->edge->is_searched || f->edge->uses_inner;
     if ((f->replacement != MASK_IMPOSSIBLE || f->edge->kind.p) && !f->rejects_given)
         return;
     if (c->impossible_n++ >= REPORTED_MAX) {
@@ -95,8 +93,6 @@ static void check_marks(struct plan *p, int index, const struct contract *k,
     if (!is_listed && contract_masks(k))
         plan_violation(p, index, VIOLATION_PERSONAL_NO_MASK, "/value/schema",
                        "a version of the schema is too complex to be masked");
-    if (c.needs_search && c.impossible_n == 0)
-        (void)plan_needs(p, FEATURE_SHOW);
     if (is_listed)
         shown_check_contract(p, index, k, mask);
 }

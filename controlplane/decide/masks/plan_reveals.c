@@ -6,7 +6,6 @@
 #include "catalogue/masks/view_personal.h"
 #include "decide/restore/restore.h"
 #include "decide/soft_delete.h"
-#include "policy/editions/edition.h"
 
 /* ---- the value or the key ---- */
 
@@ -178,14 +177,12 @@ static const char *revealed_by_change(struct plan *p, const struct view_topic *o
     return p->out->violations.n ? NULL : "the new schema cannot be compared with the present one";
 }
 
-/* Its producers go on sending the same data to a topic that is deleted and created again. Release
- * 0.4.0 allowed that, so without the edition it stays allowed for the masks that it had. */
+/* Its producers go on sending the same data to a topic that is deleted and created again. */
 static const char *revealed_by_creation(struct plan *p, struct slice name,
                                         const struct view_mask *mask)
 {
     struct slice summary = p->v->access ? deleted_mask_of(p, name) : SLICE_NULL;
-    if (!summary.p ||
-        !(mask_summary_has_lists(summary) || edition_has(p->v->edition, EDITION_REMEMBERS_MASKS)))
+    if (!summary.p)
         return NULL;
     struct slice field = mask_summary_revealed(summary, mask, false);
     return field.p ? arena_printf(&p->arena,

@@ -122,7 +122,7 @@ void relations_follow_producer(struct plan *p, const struct producer *was,
     }
     for (size_t i = 0; now && i < now->replies.n; i++) {
         uint64_t key = relation_key(now->name, &now->replies.item[i]);
-        if (!declares(was, key) && plan_needs(p, FEATURE_REPLIES))
+        if (!declares(was, key))
             declare(p, key, &now->replies.item[i]);
     }
 }
@@ -142,7 +142,7 @@ void relations_follow_copy(struct plan *p)
 static bool may_store(struct plan *p)
 {
     if (!site_copies(&p->v->site))
-        return plan_needs(p, FEATURE_REPLIES);
+        return true;
     outcome_set(p->out, ERR_CONFLICT, "site.standby", "%s", view_site_rejection(p->v, &p->arena));
     return false;
 }

@@ -15,8 +15,6 @@ struct import {
     size_t work, restored, missing;
     struct slice *left; /* the subjects that are left out */
     size_t left_n, left_capacity;
-    struct arriving_schema *arriving; /* the schemas that are written */
-    size_t arriving_n, arriving_capacity;
     bool failed;
 };
 
@@ -148,17 +146,6 @@ static void note_number(struct import *im, const char *name, int64_t id)
         next->cell[META_NUMBER].i = id + 1;
 }
 
-/* `references` are packed. */
-static void note_arriving(struct import *im, struct arriving_schema s, struct slice references)
-{
-    size_t n = references_count(references);
-    struct view_reference *list = arena_zalloc(&im->p->arena, n + 1, sizeof *list);
-    s.reference = list;
-    s.references_n = references_unpack(references, list, n) ? n : 0;
-    MEM_ROOM(im->arriving, im->arriving_n, im->arriving_capacity, 16);
-    im->arriving[im->arriving_n++] = s;
-}
-
 /* A version's schema, read but not written yet. */
 struct schema_read {
     struct row row;
@@ -247,7 +234,7 @@ static bool read_version(struct import *im, uint32_t of, const struct subject_ed
                   r->cell[VERSION_NUMBER].i > s->row.cell[SUBJECT_LAST].i ||
                   r->cell[VERSION_SINCE].i > r->cell[VERSION_NUMBER].i;
     if (json_type(im->doc, json_get(im->doc, of, "shares_references")) == JSON_TRUE)
-        (void)version_share_references(im->p, r);
+        version_share_references(r);
     return read_schema(im, of, context, &v->schema);
 }
 
@@ -257,7 +244,7 @@ static void note_legacy(struct import *im, uint32_t version)
 {
     int64_t time_ms = number_at(im, version, "time_ms");
     if (json_type(im->doc, json_get(im->doc, version, "legacy")) != JSON_FALSE && time_ms > 0 &&
-        time_ms < INT64_MAX && catalogue_supports(im->p->c, FEATURE_LEGACY_END))
+        time_ms < INT64_MAX)
         note_number(im, meta_name(META_KEY_LEGACY), time_ms);
 }
 
@@ -277,14 +264,6 @@ static bool import_versions(struct import *im, uint32_t of, const struct subject
         if (!read_version(im, i, s, context, &v[k++]))
             return false;
     for (size_t i = 0; i < k && !im->failed; i++) {
-        const struct cell *c = v[i].schema.row.cell;
-        note_arriving(im,
-                      (struct arriving_schema){.format = (enum schema_format)c[SCHEMA_FORMAT].i,
-                                               .context = context,
-                                               .text = v[i].schema.text,
-                                               .subject = text_at(im, of, "subject"),
-                                               .version = (int32_t)v[i].row.cell[VERSION_NUMBER].i},
-                      c[SCHEMA_REFERENCES].b);
         write_schema(im, &v[i].schema);
         facts_put(&im->p->facts, &v[i].row, 0);
     }
@@ -406,11 +385,6 @@ static void import_proposal(struct import *im, uint32_t of)
         return;
     r.cell[PROPOSAL_IDENTITY].b = slice_of(identity, DIGEST_BYTES);
     r.cell[PROPOSAL_TEXT].b = put_text(im, text);
-    note_arriving(im,
-                  (struct arriving_schema){.format = (enum schema_format)r.cell[PROPOSAL_FORMAT].i,
-                                           .context = SLICE_LIT(""),
-                                           .text = text},
-                  r.cell[PROPOSAL_REFERENCES].b);
     facts_put(&im->p->facts, &r, 0);
     note_number(im, "next_proposal_id", r.cell[PROPOSAL_ID].i);
 }
@@ -468,12 +442,9 @@ void subjects_import(struct plan *p)
         outcome_set(p->out, ERR_INVALID, "registry.invalid",
                     "this is not part of a schema registry export, or it has more than %d versions",
                     IMPORT_MAX);
-    else
-        (void)plan_takes_schemas(p, im.arriving, im.arriving_n);
     put_next(&im);
     put_counts(&im);
     mem_free(im.left);
-    mem_free(im.arriving);
     map_free(&im.next);
     json_free(&doc);
 }

@@ -212,8 +212,9 @@ static bool pick_version(struct plan *p, const struct request_subject *r, struct
 static void share_known(struct plan *p, struct subject_edit *s, const struct view_version *v)
 {
     struct row row = version_row(s, v);
-    if (v->shares_references || !version_share_references(p, &row))
+    if (v->shares_references)
         return;
+    version_share_references(&row);
     facts_put_any(&p->facts, &row);
     subject_close(p, s, s->is->versions_n);
 }
@@ -234,8 +235,6 @@ void subject_register(struct plan *p)
         answer(p, same->schema->id, same->version, same->schema->guid);
         return;
     }
-    if (r->format == SCHEMA_PROTOBUF && !plan_takes_protobuf(p, r->text))
-        return;
     if (!may_register(p, r, s.is) || !check_references(p, r) || !pick_version(p, r, &s, &version) ||
         !pick_number(p, r, &known, &id))
         return;
@@ -250,7 +249,7 @@ void subject_register(struct plan *p)
     row.cell[VERSION_SCHEMA].i = id;
     row.cell[VERSION_TIME].i = p->r->now_ms;
     if (r->shares_references)
-        (void)version_share_references(p, &row);
+        version_share_references(&row);
     facts_put(&p->facts, &row, 0);
     subject_close(p, &s, 1);
     record_types_register(p, id, true);

@@ -167,8 +167,6 @@ static void set_mode(struct plan *p)
 
 static bool is_ready(struct plan *p)
 {
-    if (!catalogue_has_subjects(p->c) && !plan_needs(p, FEATURE_REGISTRY))
-        return false;
     if (p->r->subject->change == SUBJECT_ADOPT || (!decide_subjects_due(p->c) && registry_is_on(p)))
         return true;
     outcome_set(p->out, ERR_UNAVAILABLE, "registry.starting",
@@ -255,15 +253,6 @@ void decide_subject(struct plan *p)
     }
     bool named = r->change <= SUBJECT_MODE;
     if (!is_ready(p) || (named && !may_change(p)))
-        return;
-    if (r->lenient && !plan_needs(p, FEATURE_LENIENT_AVRO))
-        return;
-    const struct arriving_schema schema = {.format = r->format,
-                                           .context = r->context,
-                                           .text = r->text,
-                                           .reference = r->reference,
-                                           .references_n = r->references_n};
-    if (!plan_takes_schemas(p, &schema, 1))
         return;
     p->schema_context = r->context;
     p->action = changes[r->change].action;

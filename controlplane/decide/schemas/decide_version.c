@@ -35,8 +35,7 @@ static bool has_schemas_to_adopt(const struct view *v)
 
 bool decide_subjects_due(struct catalogue *c)
 {
-    return catalogue_supports(c, FEATURE_REGISTRY) && !c->applying &&
-           site_accepts_writes(&cat_view(c)->site) &&
+    return !c->applying && site_accepts_writes(&cat_view(c)->site) &&
            meta_number(c, meta_name(row_key), 0) != REGISTRY_COMPLETE && has_contracts(cat_view(c));
 }
 
@@ -48,8 +47,7 @@ bool registry_is_on(struct plan *p)
         return true;
     if (meta_get(p->c, meta_name(row_key), &now))
         return p->registry_on = true;
-    if (p->c->without_history || !catalogue_supports(p->c, FEATURE_REGISTRY) ||
-        has_schemas_to_adopt(p->v))
+    if (p->c->without_history || has_schemas_to_adopt(p->v))
         return false;
     struct row row = meta_row(row_key, REGISTRY_COMPLETE, SLICE_LIT(""));
     facts_put(&p->facts, &row, 0);

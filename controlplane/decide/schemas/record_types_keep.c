@@ -44,7 +44,7 @@ static void keeper_add(struct keeper *k, int32_t id, bool is_adopted, bool share
     row.cell[VERSION_SINCE].i = is_adopted ? version : 0;
     row.cell[VERSION_TIME].i = k->p->r->now_ms;
     if (shares_references)
-        (void)version_share_references(k->p, &row);
+        version_share_references(&row);
     facts_put(&k->p->facts, &row, 0);
     (void)map_put(&k->added, key, k);
     k->versions_n++;

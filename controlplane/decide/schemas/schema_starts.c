@@ -33,9 +33,7 @@ void schema_starts_put(struct plan *p, const struct view_topic *t, const struct 
 {
     bool to_latest = t->contract && t->contract->value.accept != ACCEPT_LATEST &&
                      k->value.accept == ACCEPT_LATEST;
-    if (!(p->report_known || to_latest) ||
-        !(view_allows(p->v, FEATURE_SCHEMA_STARTS) ||
-          p->raised_to >= feature_row(FEATURE_SCHEMA_STARTS)->level))
+    if (!p->report_known && !to_latest)
         return;
     struct bytes text = {0};
     bytes_add_slice(&text, view_schema_starts(t));

@@ -7,24 +7,6 @@
 #include "decide/plan.h"
 #include "decide/schemas/subject_plan.h"
 
-/* ---- newer_schemas.c: The feature gate for schemas that earlier releases reject (schema/newer.h).
- * Each function returns false if it has rejected the plan. They do no work once the cluster has the
- * feature. */
-/* A schema of the registry that the plan would store. */
-struct arriving_schema {
-    enum schema_format format;
-    struct slice context, text;
-    const struct view_reference *reference;
-    size_t references_n;
-    struct slice subject; /* empty if others cannot refer to it */
-    int32_t version;
-};
-
-/* They may refer to each other, and to the schemas of the catalogue. */
-bool plan_takes_schemas(struct plan *p, const struct arriving_schema *list, size_t n);
-/* The schemas of a Topic document. d->schema may be NULL. */
-bool plan_takes_contract_schemas(struct plan *p, const struct request_document *d);
-
 /* ---- Decisions for contracts with value.subjects: record
  * (catalogue/schemas/record_subjects.h). */
 /* record_types_plan.c: validates a contract, reports the producers that it will reject, and lets
@@ -43,7 +25,7 @@ void record_types_keep_registered(struct plan *p, const struct type_list *now,
  * proposal if `is_new` and the contract lacks this version. */
 void record_types_register(struct plan *p, int32_t id, bool is_new);
 
-/* ---- schema_safeguards.c: safeguards.schemas: guards against changes that every compatibility
+/* ---- past_versions.c: Guards against changes that every compatibility
  * level allows, because their harm follows from a subject's history. Internal to the module. */
 struct schema_step {
     int index; /* of the document */
@@ -53,9 +35,9 @@ struct schema_step {
     const struct view_subject *subject; /* may be NULL */
 };
 
-void safeguards_check_schema(struct plan *p, const struct schema_step *step);
-void safeguards_check_accept(struct plan *p, int index, const struct contract *k,
-                             const struct view_topic *old);
+void past_versions_check_schema(struct plan *p, const struct schema_step *step);
+void past_versions_check_accept(struct plan *p, int index, const struct contract *k,
+                                const struct view_topic *old);
 
 /* ---- schema_starts.c: Records the offsets at which a new schema version begins
  * (catalogue/schemas/schema_history.h). */

@@ -58,12 +58,9 @@ void version_set_since(struct row *version, int32_t since)
     *cell = (*cell & VERSION_SHARES_REFERENCES) | since;
 }
 
-bool version_share_references(const struct plan *p, struct row *version)
+void version_share_references(struct row *version)
 {
-    if (!view_allows(p->v, FEATURE_SHARED_REFERENCES))
-        return false;
     version->cell[VERSION_SINCE].i |= VERSION_SHARES_REFERENCES;
-    return true;
 }
 
 bool schema_let_go(struct plan *p, const struct view_schema *s, const struct view_subject *of,

@@ -23,8 +23,8 @@ bool schema_let_go(struct plan *p, const struct view_schema *s, const struct vie
 /* Builds the current row of one of the subject's versions. */
 struct row version_row(const struct subject_edit *s, const struct view_version *v);
 void version_set_since(struct row *version, int32_t since);
-/* Sets view_version.shares_references. Returns false if the cluster's level is too low for that. */
-bool version_share_references(const struct plan *p, struct row *version);
+/* Sets view_version.shares_references. */
+void version_share_references(struct row *version);
 
 void subject_register(struct plan *p);
 void subjects_reserve(struct plan *p);

@@ -102,7 +102,7 @@ static void put_store_id(struct plan *p)
 {
     int64_t id = (int64_t)(p->r->tier.store_id & INT64_MAX);
     struct row r = meta_row(META_KEY_TIER_STORE, id, SLICE_LIT(""));
-    if (!id || p->v->tier_store_id || !plan_needs(p, FEATURE_TIERING))
+    if (!id || p->v->tier_store_id)
         return;
     facts_put(&p->facts, &r, 0);
     bytes_printf(&p->detail, ",\"store\":\"%016" PRIx64 "\"", (uint64_t)id);

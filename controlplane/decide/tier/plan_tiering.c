@@ -5,7 +5,6 @@
 #include "catalogue/tier/tier_rows.h"
 #include "decide/decisions.h"
 #include "decide/placing.h"
-#include "policy/editions/edition.h"
 
 #include <inttypes.h>
 
@@ -78,12 +77,11 @@ static void tell_off(struct plan *p, const struct contract *k)
 
 enum { DERIVED_QUARANTINE, DERIVED_RETRY, DERIVED_DEAD_LETTERS, DERIVED_OBJECTS, DERIVED_KINDS };
 
-/* One bit for each kind of topic that the contract brings with it. An edition gives every topic
- * dead letters, whether or not it is a queue. */
+/* One bit for each kind of topic that the contract brings with it. Dead letters count only with
+ * retry, because every topic has them by default, whether or not it is a queue. */
 static unsigned derived_topics(const struct contract *k)
 {
-    bool has_dead_letters = contract_has_dead_letters(k) &&
-                            (k->retry.n > 0 || !edition_supplies(k, "queue.dead_letters"));
+    bool has_dead_letters = contract_has_dead_letters(k) && k->retry.n > 0;
     return (k->mode == MODE_QUARANTINE ? 1U << DERIVED_QUARANTINE : 0) |
            (k->retry.n > 0 ? 1U << DERIVED_RETRY : 0) |
            (has_dead_letters ? 1U << DERIVED_DEAD_LETTERS : 0) |
@@ -201,8 +199,6 @@ bool tiering_check_settings(struct plan *p, const struct view_topic *old,
 {
     struct view_topic now = settings_after(p, old, config);
     const char *why = settings_obstacle(p, old, &now);
-    if (!why && now.tiering.on && !plan_needs(p, FEATURE_TIERING))
-        return false;
     config_settle_tiering(&now);
     if (!why && now.tiering.on && lacks_store(p, old))
         why = "remote.storage.enable=true, but " NO_STORE;

@@ -6,7 +6,6 @@
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/decisions.h"
 #include "decide/plan_steps.h"
-#include "policy/editions/edition.h"
 
 #include <sodium.h>
 
@@ -63,35 +62,20 @@ static bool plan_headers(struct plan *p, const struct webhook *w, const struct w
 {
     if (!stored || stored->headers.n == 0 || has_same_origin(was->url, w->url))
         return false;
-    bool clears = edition_has(p->v->edition, EDITION_CLEARS_WEBHOOK_HEADERS);
-    if (clears)
-        plan_impact(p, IMPACT_WEBHOOK_HEADERS, DOCUMENT_WEBHOOK, w->name, -1,
-                    "its additional headers are removed, because the receiver changes: set those "
-                    "for the new one with writ webhook headers %.*s",
-                    SLICE_FMT(w->name));
-    else
-        plan_notice(p, NOTICE_WEBHOOK_HEADERS_FOLLOW, document_kind_name(DOCUMENT_WEBHOOK), w->name,
-                    "the new receiver gets the additional headers of the old one, including any "
-                    "credential",
-                    arena_printf(&p->arena,
-                                 "unless that is intended, run writ webhook headers %.*s --clear "
-                                 "before the url changes",
-                                 SLICE_FMT(w->name)));
-    return clears;
+    plan_impact(p, IMPACT_WEBHOOK_HEADERS, DOCUMENT_WEBHOOK, w->name, -1,
+                "its additional headers are removed, because the receiver changes: set those "
+                "for the new one with writ webhook headers %.*s",
+                SLICE_FMT(w->name));
+    return true;
 }
 
 void plan_webhook_state(struct plan *p, const struct webhook *w, const struct view_document *old)
 {
     const struct view_webhook *stored = view_webhook_by_name(p->v, w->name);
-    bool fixes_start =
-        !w->from_earliest && (view_allows(p->v, FEATURE_WEBHOOK_STATE) ||
-                              p->raised_to >= feature_row(FEATURE_WEBHOOK_STATE)->level);
     bool begins = !old || old->document->webhook.from_earliest ||
                   !slice_eq(old->document->webhook.topic, w->topic);
-    if (!old) /* the entry that raised the level may have deleted a webhook of this name */
-        origin_unmark(p, ORIGIN_WEBHOOK, w->name);
     bool clears_headers = old && plan_headers(p, w, &old->document->webhook, stored);
-    bool sets_start = fixes_start && (begins || (stored && !stored->start.time_ms));
+    bool sets_start = !w->from_earliest && (begins || (stored && !stored->start.time_ms));
     if (old && !(stored && (sets_start || clears_headers)))
         return;
     struct view_webhook state = old ? *stored : (struct view_webhook){.keys = new_keys(p, w->name)};
@@ -130,7 +114,7 @@ static bool keep_older_keys(struct plan *p, struct view_webhook *state, bool kee
         if (state->older[i].until_ms > p->r->now_ms)
             state->older[n++] = state->older[i];
     state->older_n = n;
-    if (!keeps || state->old_until_ms <= p->r->now_ms || !view_allows(p->v, FEATURE_WEBHOOK_STATE))
+    if (!keeps || state->old_until_ms <= p->r->now_ms)
         return true;
     if (n == WEBHOOK_OLDER_KEYS_MAX && !drop_repeated_secret(state)) {
         outcome_set(p->out, ERR_INVALID, "value.invalid",
@@ -208,19 +192,18 @@ void decide_webhook(struct plan *p)
         (r->webhook.version < d->version || r->webhook.version < state.rev))
         return;
     state.held_until_ms = 0; /* each change of the state ends a pause */
-    if (r->webhook.action == WEBHOOK_HOLD && plan_needs(p, FEATURE_WEBHOOK_STATE)) {
+    if (r->webhook.action == WEBHOOK_HOLD) {
         state.held_until_ms = r->now_ms + r->webhook.keep_ms;
-        state.held_version = webhook_document_stamp(p->v, d);
+        state.held_version = (uint64_t)d->updated_ms;
     } else if (r->webhook.action == WEBHOOK_DISABLE) {
-        state.disabled_version = webhook_document_stamp(p->v, d);
+        state.disabled_version = (uint64_t)d->updated_ms;
     } else if (r->webhook.action == WEBHOOK_RESUME) {
         state.disabled_version = 0;
         state.is_paused = false;
-        if (view_allows(p->v, FEATURE_WEBHOOK_STATE))
-            state.resumed_ms = max_i64(r->now_ms, state.resumed_ms + 1);
-    } else if (r->webhook.action == WEBHOOK_PAUSE && plan_needs(p, FEATURE_WEBHOOK_STATE)) {
+        state.resumed_ms = max_i64(r->now_ms, state.resumed_ms + 1);
+    } else if (r->webhook.action == WEBHOOK_PAUSE) {
         state.is_paused = true;
-    } else if (r->webhook.action == WEBHOOK_SET_HEADERS && plan_needs(p, FEATURE_WEBHOOK_STATE)) {
+    } else if (r->webhook.action == WEBHOOK_SET_HEADERS) {
         state.headers = r->webhook.secret;
     } else if (r->webhook.action != WEBHOOK_ROTATE || !rotate(p, &state)) {
         return;
@@ -243,7 +226,6 @@ void plan_webhook_delete(struct plan *p, int index, const struct webhook *w)
     struct row row = state_row(p, w->name, SLICE_NULL);
     plan_owner(p, index, w->team);
     facts_delete_any(&p->facts, &row);
-    origin_unmark(p, ORIGIN_WEBHOOK, w->name);
 }
 
 /* Reports the webhooks that the new policies would stop. */

@@ -179,8 +179,7 @@ void quotas_view_moved(struct broker *b)
     size_t rules_n = 0;
     for (size_t i = 0; i < n; i++) {
         const struct quota *q = &view_document_at(v, from + i)->document->quota;
-        if (view_quota_applies(v, q))
-            rule[rules_n++] = rule_of(q, address + i * HOST_TEXT_BYTES);
+        rule[rules_n++] = rule_of(q, address + i * HOST_TEXT_BYTES);
     }
     quota_set_rules(b->sessions.quotas, rule, rules_n, b->now_ms);
     mem_free(address);

@@ -37,7 +37,7 @@ static void load_quotas(struct gateway_quotas *q, const struct view *v)
     struct quota_rule *rule = mem_zalloc(n, sizeof *rule);
     for (size_t i = 0; i < n; i++) {
         const struct quota *given = &view_document_at(v, from + i)->document->quota;
-        if (given->fetch <= 0 || !view_quota_applies(v, given))
+        if (given->fetch <= 0)
             continue;
         rule[rules_n] = (struct quota_rule){
             .principal = given->principal, .client_id = given->client_id, .address = SLICE_LIT("")};

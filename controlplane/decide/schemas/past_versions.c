@@ -1,8 +1,8 @@
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/schemas/schemas.h"
 
-#include "catalogue/editions/view_edition.h"
 #include "decide/schemas/subject_plan.h"
+#include "policy/policy.h"
 #include "schema/numbers.h"
 
 static const char *step_pointer(const struct schema_step *step)
@@ -32,8 +32,8 @@ static bool step_has_text(struct plan *p, const struct schema_step *step,
 }
 
 /* A first contract may repeat a version that applications have left behind. A change to one of
- * their later versions then moves it forward. Only versions with references are exempted for that,
- * because release 0.6.0 lets them pass. The others stay guarded: the same history also results from
+ * their later versions then moves it forward. Only versions with references are exempted for that.
+ * The others stay guarded: the same history also results from
  * an accepted return, after which the later version is an outdated file's. */
 static bool contract_is_behind(struct plan *p, const struct view_version *v)
 {
@@ -59,18 +59,10 @@ static bool guard_revert(struct plan *p, const struct schema_step *step,
     return true;
 }
 
-/* An outdated file may also state an outdated edition. */
-static struct policy rules_of(const struct plan *p, const struct contract *k)
-{
-    enum edition stored = view_topic_edition(p->v, k->name);
-    return policy_resolve_under(stored > k->edition ? stored : k->edition, p->policy, p->policies_n,
-                                k->name);
-}
-
-void safeguards_check_schema(struct plan *p, const struct schema_step *step)
+void past_versions_check_schema(struct plan *p, const struct schema_step *step)
 {
     enum schema_format format = schema_format_of(step->now);
-    if (p->r->kind != REQUEST_APPLY || rules_of(p, step->contract).safeguards.schemas != 1)
+    if (p->r->kind != REQUEST_APPLY)
         return;
     const struct view_version *v = view_contract_version(step->subject);
     /* A request with made_of starts from the current contract, so it cannot be out of date. */
@@ -89,14 +81,13 @@ void safeguards_check_schema(struct plan *p, const struct schema_step *step)
 }
 
 /* A Policy that applies a schema also sets `accept: compatible`, which the team's file lacks. */
-void safeguards_check_accept(struct plan *p, int index, const struct contract *k,
-                             const struct view_topic *old)
+void past_versions_check_accept(struct plan *p, int index, const struct contract *k,
+                                const struct view_topic *old)
 {
     if (p->r->kind != REQUEST_APPLY || k->value.accept != ACCEPT_LATEST ||
         old->contract->value.accept == ACCEPT_LATEST)
         return;
-    struct policy rules = rules_of(p, k);
-    if (rules.safeguards.schemas == 1 && rules.proposals == PROPOSALS_COMPATIBLE)
+    if (policy_resolve(p->policy, p->policies_n, k->name).proposals == PROPOSALS_COMPATIBLE)
         plan_guard(p, index, GUARD_REVERTS_SCHEMA, "/value/accept",
                    "applications register their own versions here, and all but the latest would be "
                    "rejected: set value.accept: compatible");
