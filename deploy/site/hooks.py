@@ -1,5 +1,4 @@
 """MkDocs hooks that turn the manual, which is written to be read in the repository, into a site."""
-import logging
 import os
 import re
 from pathlib import Path
@@ -15,7 +14,6 @@ SCRIPTS = {"assets/mermaid.js": TOOLS / "mermaid/dist/mermaid.min.js",
 NOT_SEARCHED = ("internals/", "decisions/", "source/")  # they would bury the pages for users
 LINK = re.compile(r"\[([^\]]*)\]\((?![a-z]+:)([^)\s#]+)(#[^)\s]*)?\)")
 ITEM = re.compile(r" *(?:[-*]|\d+\.) +")
-log = logging.getLogger("mkdocs.hooks.writ")
 
 
 def navigation() -> list[Any]:
@@ -91,17 +89,9 @@ def on_config(config: Any) -> None:
 
 
 def on_files(files: Any, config: Any) -> None:
-    """Adds the scripts, the redirects, and the files outside of the manual to which pages link."""
+    """Adds the scripts, and the files outside of the manual to which pages link."""
     for name, path in SCRIPTS.items():
         files.append(File.generated(config, name, abs_src_path=str(path)))
-    for old, place in config.extra["redirects"].items():
-        new, mark, anchor = place.partition("#")
-        if not (DOCS / f"{new}.md").exists():
-            log.warning("%s redirects to %s, which does not exist", old, new)
-        to = os.path.relpath(new, os.path.dirname(old)) + ".html"
-        files.append(File.generated(config, f"{old}.html", content=(
-            f'<!doctype html><title>Moved</title><script>location.replace("{to}" + (location.hash || "{mark}{anchor}"))</script>'
-            f'<a href="{to}{mark}{anchor}">This page has moved.</a>\n')))
     waiting = list(DOCS.rglob("*.md"))
     while waiting:
         source = waiting.pop()
