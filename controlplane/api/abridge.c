@@ -46,7 +46,7 @@ static void write_abridged(struct api_ctx *x, const struct json_doc *body, const
 
 void api_abridge(struct api_ctx *x, const struct json_doc *body, struct request *r)
 {
-    if (r->call.n || x->consent.change || !view_allows(x->view, FEATURE_ABRIDGED_CHANGES))
+    if (r->call.n || x->consent.change)
         return;
     struct bytes text = {0}, encoded = {0};
     struct api_call call = *x->call;

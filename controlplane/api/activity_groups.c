@@ -96,7 +96,6 @@ static int64_t value_of(const struct listing *l, const struct json_doc *doc, uin
                : -1;
 }
 
-/* A coordinator of an older release reports no health, which is therefore unknown. */
 static bool reports_problem(const struct json_doc *doc, uint32_t group)
 {
     uint32_t at = json_at(doc, group, SLICE_LIT("/health/state"));

@@ -19,8 +19,8 @@ enum { REJECTED_HOUR = ACTIVITY_COUNTS, LAG, LAG_MS, STORED, SIZE, PARTITIONS, V
 /* A row is the topic's ID and five numbers. The first is 0 for a producer, which has its rates and
  * REJECTED_HOUR. For a group it is a hash of the name; then follow the time of the measurement, LAG
  * and LAG_MS. ROW_SIZES is followed by STORED, SIZE and PARTITIONS, for the partitions that the
- * node leads. Older nodes neither request nor send such rows. One byte after the last row means
- * that the disk is full. ROW_HIDDEN stands for a group that the caller may not see. */
+ * node leads. One byte after the last row means that the disk is full. ROW_HIDDEN stands for a
+ * group that the caller may not see. */
 enum { ROW_SIZES = -1, ROW_HIDDEN = -2 };
 enum { ROW_NUMBERS = 5, ROW_KEY_BYTES = FLOW_TOPIC_ID_BYTES + 8 };
 enum { ROW_BYTES = FLOW_TOPIC_ID_BYTES + 8 * ROW_NUMBERS };
@@ -65,9 +65,8 @@ static bool fill_row(const struct scan *s, const struct flow *f, int64_t number[
     if (f->id.kind != FLOW_GROUP || s->now_ms - f->lag.measured_ms >= LAG_VALID_MS)
         return false;
     if (!api_sees_reader(s->asker, f->id.name, f->id.topic)) {
-        number[0] = ROW_HIDDEN; /* which an older node would count as a group */
-        return view_allows(s->asker->view, FEATURE_TEAM_RIGHTS) &&
-               api_sees_topic(s->asker, f->id.topic);
+        number[0] = ROW_HIDDEN;
+        return api_sees_topic(s->asker, f->id.topic);
     }
     number[0] = (int64_t)(hash_bytes(f->id.name, 0) >> 1 | 1);
     number[1] = f->lag.measured_ms;

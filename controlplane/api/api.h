@@ -11,7 +11,6 @@
 #define API_API_H
 
 #include "base/arena.h"
-#include "catalogue/access/joins.h"
 #include "catalogue/catalogue.h"
 #include "policy/access/access.h"
 #include "policy/access/caller.h"
@@ -58,7 +57,6 @@ struct api_response {
         char value[160];
     } field[6];
     size_t fields_n;
-    bool first_release; /* of another node: its program is of 0.1.0 */
     struct bytes
         cookie[2]; /* owned; the values of Set-Cookie. They are not passed between nodes. */
     /* Owned, and not passed between nodes: the topics whose records the response reveals, each
@@ -156,7 +154,6 @@ struct api_config {
     bool has_issuer;            /* the console offers single sign-on */
     const char *cluster_name;   /* borrowed; NULL or empty: none */
     const char *access_contact; /* likewise */
-    enum join_role join_role;   /* who may create join tokens */
     int32_t node_id;
     access_function *allows; /* who may do what; NULL: view_permits_api */
     /* Locks or unlocks the only state that lookups share with other calls. NULL: one thread runs
@@ -234,7 +231,5 @@ bool api_call_decode(struct slice in, struct api_call *out,
                      struct api_field *field /* [API_PASSED_FIELDS] */);
 void api_response_encode(const struct api_response *r, struct bytes *out);
 bool api_response_decode(struct slice in, struct api_response *out); /* body owned by *out */
-/* Of the controller, for a client: what it refuses because its release does not know it says so. */
-void api_explain_older(struct api_response *r, int32_t node);
 
 #endif

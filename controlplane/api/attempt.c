@@ -86,8 +86,6 @@ void attempt_describe(struct api_ctx *x, struct api_attempt *out)
         target_new_token(x, out);
     else if (r->handle == api_put_access)
         set_target(out, "Access", SLICE_LIT("cluster"));
-    else if (r->handle == api_put_edition)
-        set_target(out, "Cluster", x->view->cluster_id);
     else if (r->handle == api_delete_group)
         set_target(out, "Group", api_group_name(x));
     else if (r->handle == api_unused)

@@ -284,14 +284,11 @@ static bool take_token_options(struct api_ctx *x, const struct json_doc *doc, bo
 /* A node receives the admin token and the key of the certificate authority. */
 static bool may_admit_node(struct api_ctx *x)
 {
-    enum join_role role = x->api->config.join_role;
-    bool reserved = role == JOIN_ROLE_UNSET ? view_joins_are_reserved(x->view)
-                                            : role == JOIN_ROLE_ADMINISTRATOR;
-    if (!reserved || api_is_administrator(x))
+    if (api_is_administrator(x))
         return true;
     api_problem(x, 403, "access.denied",
-                "%.*s is not an administrator, and only administrators may add or replace nodes in "
-                "this cluster (join-role), because a node receives the admin token",
+                "%.*s is not an administrator, and only administrators may add or replace nodes, "
+                "because a node receives the admin token",
                 SLICE_FMT(x->principal));
     return false;
 }
@@ -314,7 +311,6 @@ static void ask_token(struct api_ctx *x, int32_t node)
     struct request *r = api_request_new(x, REQUEST_JOIN_TOKEN);
     r->join_token.node_id = (int32_t)id;
     r->join_token.lifetime_ms = lifetime_ms;
-    r->join_token.role = x->api->config.join_role;
     /* A node that the cluster waits for keeps its vote. */
     x->outcome->forget = automatic && view_last_copies(x->view, node).n > 0 ? 0 : node;
     struct api_pending *p = api_pending_new(x);
@@ -414,8 +410,6 @@ void api_get_cluster(struct api_ctx *x)
     json_put_string(&w, x->view->cluster_id);
     json_name(&w, "version");
     json_put_int(&w, (int64_t)x->view->version);
-    if (x->view->edition != EDITION_NONE)
-        json_member_int(&w, "edition", x->view->edition);
     json_name(&w, "governance");
     static const char *const governances[] = {
         [GOVERNANCE_ON] = "on", [GOVERNANCE_OFF] = "off", [GOVERNANCE_OPTIONAL] = "optional"};

@@ -10,7 +10,6 @@ void api_connection_gather(struct api_ctx *x, struct api_pending *p)
     api_gather_all(x, p, SLICE_LIT("/v1/connection"), SLICE_NULL);
 }
 
-/* A node of an earlier release responds with 404, and counts as missing. */
 static struct connect_description merge_parts(struct api_ctx *x, const struct api_part *part,
                                               size_t n)
 {

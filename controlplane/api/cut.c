@@ -58,7 +58,6 @@ void api_cut_topic(struct api_ctx *x)
     cut_topic(x, false);
 }
 
-/* Plans have routes and not a parameter, which an older controller would ignore. */
 void api_plan_cut(struct api_ctx *x)
 {
     cut_topic(x, true);

@@ -324,24 +324,6 @@ static void put_away(struct api_ctx *x, struct json_writer *w, const struct heal
     alarms_free(&all);
 }
 
-/* Copies a node's status, and names its alarms if its release does not. */
-static void put_node_status(struct json_writer *w, const struct json_doc *doc, int32_t node)
-{
-    struct slice object = json_raw(doc, 0);
-    uint32_t texts = json_find(doc, 0, "alarms");
-    struct alarms all = {0};
-    if (texts == JSON_NONE || json_get(doc, 0, "named_alarms") != JSON_NONE) {
-        json_put_raw(w, doc->text);
-        return;
-    }
-    alarms_read_older(&all, doc, texts);
-    json_begin_object(w);
-    json_put_raw(w, slice_of(object.p + 1, object.n - 2));
-    alarms_write_named(&all, "named_alarms", node, w);
-    json_end_object(w);
-    alarms_free(&all);
-}
-
 /* Contracts that enforce, where governance is off. */
 static void put_idle(struct api_ctx *x, struct json_writer *w)
 {
@@ -396,7 +378,7 @@ static void on_status(struct api_ctx *x, struct api_pending *p, const struct api
     json_begin_array(&w);
     for (size_t i = 0; i < n; i++)
         if (doc[i].n)
-            put_node_status(&w, &doc[i], part[i].node);
+            json_put_raw(&w, doc[i].text);
     json_end_array(&w);
     api_put_missing(&w, part, n);
     json_name(&w, "digests_agree");

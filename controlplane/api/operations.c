@@ -127,11 +127,8 @@ static bool write_input(struct draft *d, struct bytes *out)
     struct caller delegate = x->caller;
     seal_limit(x->view, &delegate, x->call->now_ms, SESSION_LIFETIME_MAX_MS);
     bytes_add_str(out, SEAL_OPERATION_PREFIX);
-    if (!view_allows(x->view, FEATURE_SESSIONS) ||
-        !seal_caller(x->view, SEAL_OPERATION, &delegate, x->call->random, out)) {
-        api_problem(x, 409, "nodes.older",
-                    "an operation needs every node at this release or a later one; until then, use "
-                    "the writ command");
+    if (!seal_caller(x->view, SEAL_OPERATION, &delegate, x->call->random, out)) {
+        api_problem(x, 503, "unavailable", "the cluster has no key for sessions yet");
         return false;
     }
     bytes_add_u8(out, '\n');

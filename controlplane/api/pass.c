@@ -1,14 +1,14 @@
 /* A call and its answer as bytes, for the way to another node and back:
  *
- *   call    1  method path query correlation_id principal  n (name value)*  body
+ *   call    1  method path query correlation_id unused  n (name value)*  body
  *   answer  1  status(2) content_type  n (name value)*  body
  *
  * where every text is a 32-bit length and bytes (big-endian), n is one byte. Answers name their
  * content type and fields by what this room itself writes; anything else is left out. The field
- * LATER says that the program that answers came after 0.1.0, which leaves it out as well.
+ * CALLER says who asks.
  *
- * A node of 0.1.0 takes the principal "admin" for who has the cluster's own token, and knows nobody
- * else. So only root goes by that name; who asks in truth stands in the field CALLER. */
+ * Every answer has the empty field LATER. Without it, a node of 0.7.0 would tell its client that
+ * the controller runs an older release. */
 #include "api/internal.h"
 
 #include "base/codec.h"
@@ -98,7 +98,7 @@ void api_call_encode(const struct api_call *call, const struct caller *caller, s
     put_text(out, call->path);
     put_text(out, call->query);
     put_text(out, call->correlation_id);
-    put_text(out, caller_is_root(caller) ? SLICE_LIT("admin") : SLICE_LIT("anonymous"));
+    put_text(out, SLICE_NULL);
     size_t count_at = out->n;
     bytes_add_u8(out, 1);
     put_caller(out, caller);
@@ -119,7 +119,7 @@ void api_call_encode(const struct api_call *call, const struct caller *caller, s
 }
 
 /* The field CALLER is taken out of the others. */
-static bool take_caller(struct api_call *c, struct api_field *field, struct slice principal)
+static bool take_caller(struct api_call *c, struct api_field *field)
 {
     size_t n = 0;
     bool ok = true, told = false;
@@ -132,8 +132,6 @@ static bool take_caller(struct api_call *c, struct api_field *field, struct slic
         }
     }
     c->fields_n = n;
-    if (!told && slice_eq_str(principal, "admin"))
-        caller_enter(&c->caller, CALLER_TOKEN, principal);
     return ok;
 }
 
@@ -148,7 +146,7 @@ bool api_call_decode(struct slice in, struct api_call *out, struct api_field *fi
     out->path = get_text(&r);
     out->query = get_text(&r);
     out->correlation_id = get_text(&r);
-    struct slice principal = get_text(&r);
+    (void)get_text(&r);
     out->fields_n = (size_t)get_number(&r, 1);
     out->field = field;
     r.ok = r.ok && out->fields_n <= API_PASSED_FIELDS;
@@ -157,7 +155,7 @@ bool api_call_decode(struct slice in, struct api_call *out, struct api_field *fi
         field[i].value = get_text(&r);
     }
     out->body = get_text(&r);
-    return r.ok && r.at == in.n && take_caller(out, field, principal);
+    return r.ok && r.at == in.n && take_caller(out, field);
 }
 
 /* ---- answers ---- */
@@ -203,13 +201,10 @@ bool api_response_decode(struct slice in, struct api_response *out)
     struct slice type = get_text(&r);
     out->content_type = known_name(content_types, COUNT(content_types), type);
     size_t n = (size_t)get_number(&r, 1);
-    out->first_release = true;
     for (size_t i = 0; r.ok && i < n; i++) {
         struct slice name = get_text(&r), value = get_text(&r);
         if (r.ok)
             take_field(out, name, value);
-        if (slice_eq_str(name, LATER))
-            out->first_release = false;
     }
     struct slice body = get_text(&r);
     bool good = r.ok && r.at == in.n && out->status >= 200 && out->status <= 599 &&

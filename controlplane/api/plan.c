@@ -5,7 +5,6 @@
 #include "api/violations.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "policy/editions/edition.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>
@@ -39,12 +38,6 @@ static bool take_documents(struct api_ctx *x, const struct json_doc *doc, struct
     r->apply.documents_n = n;
     bool ok = true;
     struct defaults_source defaults = api_defaults_after(x, doc, list, &r->apply);
-    uint32_t edition = json_get(doc, 0, "edition");
-    if (json_type(doc, edition) != JSON_NULL &&
-        !edition_parse(json_raw(doc, edition), &defaults.edition)) {
-        api_problem(x, 400, "value.invalid", "\"edition\" must be " EDITION_CHOICES);
-        return false;
-    }
     uint32_t i = json_first(doc, list);
     for (uint32_t k = 0; k < n; k++, i = json_sibling(doc, list, i)) {
         char prefix[32];
@@ -57,9 +50,12 @@ static bool take_documents(struct api_ctx *x, const struct json_doc *doc, struct
 
 static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
-    static const char *const members[] = {"documents",  "prune",        "scope",   "accept",
-                                          "if_version", "imported_for", "edition", API_ABRIDGED};
-    if (!api_known_members(x, doc, 0, members, x->consent.change ? 8 : 7))
+    static const char *const members[] = {"documents",  "prune",        "scope",      "accept",
+                                          "if_version", "imported_for", API_ABRIDGED, "edition"};
+    /* The last two occur only in the stored request of a pending change. One from 0.6.0 or 0.7.0
+     * can state an edition, whose defaults are the present ones unless it is "none". */
+    bool has_other_defaults = json_string_is(doc, json_get(doc, 0, "edition"), SLICE_LIT("none"));
+    if (!api_known_members(x, doc, 0, members, !x->consent.change ? 6 : has_other_defaults ? 7 : 8))
         return false;
     r->apply.is_abridged = json_get(doc, 0, API_ABRIDGED) != JSON_NONE;
     uint32_t link = json_get(doc, 0, "imported_for");

@@ -197,10 +197,7 @@ void api_get_catalogue(struct api_ctx *x)
 {
     if (!api_may_see_all(x) || !api_may_see_documents(x))
         return;
-    struct api_pending *p = api_pending_new(x);
-    p->question.saving.pins_behaviour = slice_eq_str(api_query(x, "behaviour"), "true");
-    p->question.saving.command = api_command_level(x);
-    api_ask(x, p);
+    api_ask(x, api_pending_new(x));
 }
 
 static void on_status_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
@@ -267,17 +264,6 @@ void api_readyz(struct api_ctx *x)
     ask_one(x, on_ready_reply);
 }
 
-/* For controllers of release 0.2.0, which ask for these instead of using the cluster level. */
-static void put_feature_words(struct json_writer *w)
-{
-    json_name(w, "knows");
-    json_begin_array(w);
-    for (enum feature f = 0; f < FEATURES; f++)
-        if (feature_row(f)->word)
-            json_put_cstr(w, feature_row(f)->word);
-    json_end_array(w);
-}
-
 void api_healthz(struct api_ctx *x)
 {
     struct json_writer w;
@@ -290,7 +276,6 @@ void api_healthz(struct api_ctx *x)
     json_name(&w, "version");
     json_put_cstr(&w, writ_version);
     json_member_cstr(&w, "build", writ_build);
-    put_feature_words(&w);
     api_put_authorities(x, &w);
     json_end_object(&w);
 }

@@ -7,8 +7,6 @@
 #include "base/json_write.h"
 #include "catalogue/access/team_policies.h"
 #include "catalogue/access/view_permits.h"
-#include "catalogue/editions/origin_json.h"
-#include "catalogue/editions/view_defaults.h"
 #include "catalogue/links/links.h"
 #include "catalogue/schemas/schema_history.h"
 #include "policy/delivery/dead_letters.h"
@@ -123,8 +121,6 @@ void api_write_visible(struct json_writer *w, struct viewer *s, const struct vie
                             : SLICE_NULL;
     if (team.n)
         json_member_string(w, "author_team", team);
-    if (d->kind == DOCUMENT_WEBHOOK)
-        origin_put_webhook(w, s->caller.view, &d->document->webhook);
     json_name(w, "document");
     json_put_raw(w, bytes_slice(&text));
     json_end_object(w);
@@ -144,11 +140,7 @@ bool api_write_resource(struct api_ctx *x, enum document_kind kind, struct slice
             json_member_bool(w, "keeps_superseded", true);
         if (x->call && api_only_discovers(x, name))
             json_member_bool(w, "discovered", true);
-        enum edition first = t->contract ? EDITION_NONE : view_default_edition(x->view, name);
-        if (first != EDITION_NONE)
-            json_member_int(w, "default_edition", first);
         schema_history_write(w, x->view, t);
-        origin_put_topic(w, x->view, t);
         json_end_object(w);
         return true;
     }

@@ -9,7 +9,6 @@ static const char *const members[] = {
     "version",
     "updated_at",
     "document",
-    "behaviour",
     "partial",
     "author_team",
     "topic_id",
@@ -24,12 +23,20 @@ static const char *const members[] = {
     "impact",
     "schema_versions",
     "keeps_superseded",
-    "default_edition",
     "usage", /* which writ adds to a team */
+    "behaviour",
+    "default_edition",
 };
+/* The last members, which only a saved response of 0.7.0 or earlier has. They are ignored. */
+enum { FORMER_MEMBERS = 2 };
 
 /* These repeat a field of the document, so a caller can edit the wrong one of the two. */
-static const char *const repeated[] = {"mode", "partitions", "behaviour"};
+static const char *const repeated[] = {"mode", "partitions"};
+
+static bool is_saved_response(const struct json_doc *body)
+{
+    return json_get(body, 0, "updated_at") != JSON_NONE;
+}
 
 static bool are_equal(const struct json_doc *a, uint32_t in_a, const struct json_doc *b,
                       uint32_t in_b, const char *name)
@@ -43,7 +50,7 @@ static bool are_equal(const struct json_doc *a, uint32_t in_a, const struct json
 static const char *edited_member(const struct json_doc *body, uint32_t document,
                                  const struct json_doc *present)
 {
-    bool is_copy = json_get(body, 0, "updated_at") != JSON_NONE;
+    bool is_copy = is_saved_response(body);
     if (is_copy && !(present->n && are_equal(body, 0, present, 0, "version") &&
                      are_equal(body, 0, present, 0, "updated_at")))
         return NULL;
@@ -94,7 +101,9 @@ uint32_t api_document_in_body(struct api_ctx *x, enum document_kind kind,
     if (document == JSON_NONE)
         return 0;
     enum json_type type = json_type(body, document);
-    if (!api_known_members(x, body, 0, members, sizeof members / sizeof *members))
+    size_t known =
+        sizeof members / sizeof *members - (is_saved_response(body) ? 0 : FORMER_MEMBERS);
+    if (!api_known_members(x, body, 0, members, known))
         return JSON_NONE;
     if (json_get(body, 0, "partial") != JSON_NONE) {
         api_problem(x, 422, "document.partial",

@@ -88,11 +88,6 @@ void api_unused(struct api_ctx *x)
         api_problem(x, 400, "query.invalid", "the parameters principal and for are required");
         return;
     }
-    if (!view_allows(x->view, FEATURE_HOLDERS)) {
-        api_problem(x, 409, "nodes.older",
-                    "this request needs every node at release 0.6.0 or a later one");
-        return;
-    }
     if (deletes && !slice_eq_str(api_query(x, "accept"), GUARD)) {
         api_problem(x, 422, GUARD,
                     "the groups lose their offsets, and the IDs can no longer repeat a commit; to "

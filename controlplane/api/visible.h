@@ -11,7 +11,7 @@ struct viewer api_viewer(const struct api_ctx *x);
 enum visibility api_sees_named(struct viewer *s, enum document_kind kind, struct slice name);
 /* resource.c: the document as a resource, without the names that are hidden from the viewer. */
 void api_write_visible(struct json_writer *w, struct viewer *s, const struct view_document *d);
-/* access.c. Under the edition, administrators and API tokens that view the whole cluster get its
+/* access.c. Administrators and API tokens that view the whole cluster get its
  * metrics, exports and backups despite denies of single names, which any team can write. */
 bool api_oversees_cluster(const struct api_ctx *x);
 /* Checks an export, which cannot omit anything. Returns false after responding with 403. */

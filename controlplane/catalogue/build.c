@@ -394,7 +394,6 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     full->v.site = site_read(c);
     full->v.tier_store_id = (uint64_t)meta_number(c, meta_name(META_KEY_TIER_STORE), 0);
     full->lost_history = lost_history_read(c);
-    full->joins_reserved = meta_number(c, meta_name(META_KEY_JOINS_RESERVED), 0) != 0;
     if (meta_get(c, "cluster_id", &r)) {
         size_t n = r.cell[META_CONTENT].b.n;
         ASSERT(n < sizeof full->cluster_id);

@@ -167,7 +167,6 @@ struct view_full {
     int32_t regular_n;      /* partitions for which view_is_regular holds */
     uint64_t definitions_version;
     char cluster_id[24];
-    bool joins_reserved; /* joins.h */
     struct lost_history lost_history;
     struct legacy legacy;
     bool has_ticket_key, has_pseudonym_secret, backup_lacks_secrets;

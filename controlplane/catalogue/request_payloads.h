@@ -252,7 +252,6 @@ struct request_join_token {
     int32_t node_id;     /* unused, or of a node whose data directory was emptied; 0: the next */
     struct slice token;  /* "<id>.<32 secret bytes in base64url>" */
     int64_t lifetime_ms; /* 0: an hour */
-    enum join_role role;
     struct slice revoke; /* if set, the token with this ID is revoked instead */
 };
 

@@ -83,7 +83,6 @@ LAYOUT(join_token,
        FIELD(join_token.node_id, node.id),
        FIELD(join_token.token, token),
        FIELD(join_token.lifetime_ms, lifetime_ms),
-       FIELD(join_token.role, count),
        FIELD(join_token.revoke, name));
 LAYOUT(join,
        FIELD(join.node, node),

@@ -114,16 +114,6 @@ static void revoke(struct plan *p)
     facts_delete_any(&p->facts, &row);
 }
 
-static void record_join_role(struct plan *p)
-{
-    bool reserved = p->r->join_token.role == JOIN_ROLE_ADMINISTRATOR;
-    if (p->r->join_token.role == JOIN_ROLE_UNSET || reserved == view_joins_are_reserved(p->v))
-        return;
-    struct row row = meta_row(META_KEY_JOINS_RESERVED, reserved, SLICE_LIT(""));
-    facts_put_any(&p->facts, &row);
-    bytes_printf(&p->detail, ",\"join_role\":\"%s\"", reserved ? "administrator" : "operator");
-}
-
 void decide_join_token(struct plan *p)
 {
     const struct request *r = p->r;
@@ -156,7 +146,6 @@ void decide_join_token(struct plan *p)
     row.cell[TOKEN_NODE].i = id;
     row.cell[TOKEN_EXPIRES].i = r->now_ms + lifetime_ms;
     facts_put(&p->facts, &row, 0);
-    record_join_role(p);
     node_target(p, id);
     char until[TIME_TEXT_SIZE];
     time_text(row.cell[TOKEN_EXPIRES].i, until);

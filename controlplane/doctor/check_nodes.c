@@ -1,6 +1,5 @@
 /* Checks of voters and settings. */
 #include "doctor/checks.h"
-#include "policy/editions/edition.h"
 
 enum { VOTERS_ADVISED = 3, SETTING_VALUES_SHOWN = 8 };
 
@@ -102,8 +101,6 @@ void check_settings(struct examination *e)
 void check_forming_nodes(struct examination *e)
 {
     int32_t has_id = 0, has_names = 0;
-    if (!edition_has(e->view->edition, EDITION_FINDS_FORMING))
-        return;
     for (struct reported r = {.list = "settings"}; reported_next(e, &r);) {
         const char *name = reported_text(e, &r, "name"), *value = reported_text(e, &r, "value");
         has_id = *value && strcmp(name, "cluster-id") == 0 ? r.node : has_id;

@@ -6,7 +6,6 @@
 #include "base/codec.h"
 #include "catalogue/restore/last_backup.h"
 #include "catalogue/restore/saved_secrets.h"
-#include "policy/editions/edition.h"
 #include "policy/name_list.h"
 
 void check_access(struct examination *e)
@@ -68,14 +67,13 @@ void check_anonymous_grants(struct examination *e)
     }
 }
 
-/* A standby need not be backed up, because its primary is. */
-/* 0: there was none. Without the edition, a restore counts as one. */
+/* 0: there was none. A restore also sets backup_ms, but does not count. */
 static int64_t counted_backup_ms(const struct view *v)
 {
-    return view_has_backup(v) || !edition_has(v->edition, EDITION_FINDS_NO_BACKUP) ? v->backup_ms
-                                                                                   : 0;
+    return view_has_backup(v) ? v->backup_ms : 0;
 }
 
+/* A standby need not be backed up, because its primary is. */
 void check_backup_missing(struct examination *e)
 {
     if (counted_backup_ms(e->view) == 0 && !site_copies(&e->view->site))
@@ -90,12 +88,9 @@ void check_backup_age(struct examination *e)
                   TIME_TEXT(backup_ms), entry_duration(e, e->now_ms - backup_ms));
 }
 
-/* Without the edition, a finding would change the exit code of writ doctor --check, so
- * edition_note reports this instead. */
 void check_backup_secrets(struct examination *e)
 {
-    if (edition_has(e->view->edition, EDITION_SAVES_SECRETS) &&
-        view_backup_lacks_secrets(e->view) && !site_copies(&e->view->site))
+    if (view_backup_lacks_secrets(e->view) && !site_copies(&e->view->site))
         entry_add(e, THE_CLUSTER, SLICE_NULL, "the last run of writ backup did not use --secrets");
 }
 

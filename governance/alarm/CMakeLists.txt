@@ -1,1 +1,1 @@
-writ_room(NAME alarm PURE SOURCES alarms.c older.c USES base)
+writ_room(NAME alarm PURE SOURCES alarms.c USES base)

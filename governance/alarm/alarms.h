@@ -17,8 +17,6 @@ void alarms_append(struct alarms *out, const struct alarms *more);
 void alarms_write_texts(const struct alarms *all, const char *member, struct json_writer *w);
 void alarms_write_named(const struct alarms *all, const char *member, int32_t node,
                         struct json_writer *w);
-/* Adds the array of sentences that a node before release 0.5.0 has reported. */
-void alarms_read_older(struct alarms *out, const struct json_doc *doc, uint32_t texts);
 void alarms_free(struct alarms *all);
 
 #endif

@@ -9,9 +9,6 @@
 #ifndef ALARM_TEXT
 #define ALARM_TEXT(...)
 #endif
-#ifndef ALARM_FORMERLY
-#define ALARM_FORMERLY(...)
-#endif
 #ifndef ALARM_LEAD
 #define ALARM_LEAD(...)
 #endif
@@ -22,7 +19,6 @@
 #undef ALARM
 #undef ALARM_THRESHOLD
 #undef ALARM_TEXT
-#undef ALARM_FORMERLY
 #undef ALARM_LEAD
 #undef ALARM_GROUP
 #undef ALARM_RULE

@@ -510,13 +510,6 @@ static int listen_http(struct admin *a, struct err *err)
     return 0;
 }
 
-static enum join_role join_role_of(const char *setting)
-{
-    if (!setting || !*setting)
-        return JOIN_ROLE_UNSET;
-    return strcmp(setting, "operator") == 0 ? JOIN_ROLE_OPERATOR : JOIN_ROLE_ADMINISTRATOR;
-}
-
 static void set_locked(void *lock, bool is_locked)
 {
     if (is_locked)
@@ -552,8 +545,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
                              .access_contact = config->access_contact,
                              .has_issuer = config->hooks.issuer != NULL,
                              .set_locked = set_locked,
-                             .set_locked_arg = &a->lookup_lock,
-                             .join_role = join_role_of(config->join_role)};
+                             .set_locked_arg = &a->lookup_lock};
     SHA256((const uint8_t *)folder->token, strlen(folder->token), api.token_sha256);
     a->api = api_new(&api);
     a->passwords = passwords_new();

@@ -68,7 +68,6 @@ struct admin_config {
     struct logstore *logs;
     struct tracer *tracer;
     struct admin_hooks hooks;
-    const char *join_role;                     /* the setting; may be NULL */
     const char *cluster_name, *access_contact; /* borrowed; may be NULL */
     bool metrics_login;
     /* A starting node passes through old views. Clients get 503 until admin_set_registered, but at

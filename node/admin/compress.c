@@ -1,5 +1,4 @@
-/* Format: u8 2, be32 uncompressed length, zstd data. Uncompressed messages begin with 1, and the
- * first release accepts only those. */
+/* Format: u8 2, be32 uncompressed length, zstd data. Uncompressed messages begin with 1. */
 #include "admin/compress.h"
 
 #include "api/api.h"
@@ -9,7 +8,7 @@
 
 enum { SQUEEZED = 2, HEAD_BYTES = 5, EXPANDED_MAX_BYTES = 80 << 20 };
 
-bool message_is_compressed(struct slice s)
+static bool message_is_compressed(struct slice s)
 {
     return s.n > HEAD_BYTES && s.p[0] == SQUEEZED;
 }

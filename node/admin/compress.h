@@ -4,7 +4,6 @@
 
 #include "base/bytes.h"
 
-bool message_is_compressed(struct slice s);
 /* Compresses in place. Returns false and leaves the text unchanged if it is still too large. */
 bool message_compress(struct bytes *text);
 /* Decompresses in place, if the text is compressed. Returns false if it is corrupt. */

@@ -26,9 +26,6 @@ enum {
     FORWARD_MAX_MS = 240000, /* for all of them: thousands of documents on a busy machine */
 };
 
-/* Part of the protocol: release 0.1.0 sends exactly this text for a compressed request. */
-#define CANNOT "this node cannot answer the call"
-
 struct gather {
     struct flight *flight;
     struct api_part *part; /* of the flight's pending */
@@ -299,22 +296,11 @@ static void relay_answered(struct admin *a, const struct passed *p)
         return; /* it was given up, or another node has it */
     if (a->ended)
         return; /* the control thread has been freed; relay_close ends the call */
-    if (p->code == ERR_UNAVAILABLE && message_is_compressed(bytes_slice(&f->relay.call)) &&
-        slice_eq_str(bytes_slice(&p->body), CANNOT)) {
-        char detail[200];
-        snprintf(detail, sizeof detail,
-                 "a change this large needs every node at this release or a later one; node %d, "
-                 "the controller, is older: upgrade it, or apply in parts",
-                 f->relay.target);
-        refuse(f, 409, "nodes.older", detail);
-        return;
-    }
     bool whole = p->code == ERR_OK && api_response_decode(bytes_slice(&p->body), &r);
     /* Also when it lost its place with the call in its hands: the next one knows what it did. */
     bool refused =
         whole && r.status == 503 && (moved(&r) || relay_controller(a) != f->relay.target);
     if (whole && !refused) {
-        api_explain_older(&r, f->relay.target);
         unlink_relay(f);
         flight_finish(f, &r);
         return;
@@ -384,7 +370,7 @@ void relay_received(struct admin *a, struct received *got)
     struct api_call call;
     if (a->ended || !a->running || !message_decompress(&got->call) ||
         !api_call_decode(bytes_slice(&got->call), &call, field)) {
-        answer_node(a, got->to, ERR_UNAVAILABLE, SLICE_LIT(CANNOT));
+        answer_node(a, got->to, ERR_UNAVAILABLE, SLICE_LIT("this node cannot answer the call"));
     } else {
         struct flight *f = flight_new(a, call.method, call.path);
         f->to = got->to;

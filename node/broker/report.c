@@ -131,9 +131,7 @@ static void add_latencies(const struct metrics *m, struct metric_set *out)
     for (size_t i = 0; i < wire_apis_n; i++) {
         const struct metric_histogram *h = &m->api[WIRE_SLOT(wire_api[i].key)].latency;
         struct slice api = slice_str(wire_api[i].name);
-        /* Backups of 0.2.0 sent ListGroups, so dashboards may expect that series. */
-        if (h->count > 0 || wire_api[i].key == WIRE_LIST_GROUPS ||
-            wire_api[i].key == WIRE_PRODUCE || wire_api[i].key == WIRE_FETCH)
+        if (h->count > 0 || wire_api[i].key == WIRE_PRODUCE || wire_api[i].key == WIRE_FETCH)
             metric_add_latency(out, h, &api);
     }
 }

@@ -25,31 +25,10 @@ static bool needs_login(const struct conf_listener *l, bool certified)
     return l->logins && !(certified && l->certificates == CERTIFICATES_OPTIONAL);
 }
 
-/* Nodes of earlier releases cannot handle a long principal in a forwarded request. */
-static bool accepts_principal(struct node *n, const struct tlsproxy_client *g)
-{
-    if (g->principal.n <= CALLER_NAME_MAX)
-        return true;
-    const struct view *v = admin_view(n->admin);
-    bool accepted = v && view_allows(v, FEATURE_LONG_PRINCIPALS);
-    if (v)
-        view_unref(v);
-    if (accepted)
-        return true;
-    log_event(LOG_WARN, "front", "a client was not let in", LOG_S("from", g->peer),
-              LOG_T("why", "a principal of more than 127 bytes needs every node at this release "
-                           "or a later one"));
-    close(g->fd);
-    filter_free(g->filter);
-    return false;
-}
-
 /* Runs on a TLS proxy thread. */
 static void enter(void *arg, const struct tlsproxy_client *g)
 {
     const struct tls_door *e = arg;
-    if (!accepts_principal(e->node, g))
-        return;
     struct broker_visitor visitor = {.listener = e->listener,
                                      .principal = g->principal,
                                      .login_needed = needs_login(e->set, g->principal.n > 0)};
@@ -59,15 +38,12 @@ static void enter(void *arg, const struct tlsproxy_client *g)
 static void enter_admin(void *arg, const struct tlsproxy_client *g)
 {
     struct node *n = arg;
-    if (accepts_principal(n, g))
-        admin_take(n->admin, http_client_new(g->fd, 0, g->peer, g->principal));
+    admin_take(n->admin, http_client_new(g->fd, 0, g->peer, g->principal));
 }
 
 static void enter_events(void *arg, const struct tlsproxy_client *g)
 {
     const struct events_listener *l = arg;
-    if (!accepts_principal(l->node, g))
-        return;
     struct http_client *client = http_client_new(g->fd, l->tag, g->peer, g->principal);
     client->filter = g->filter;
     gateway_take(l->node->events_http.gateway, client);
@@ -361,23 +337,11 @@ void doors_status(const struct node *n, struct json_writer *w)
     json_end_array(w);
 }
 
-/* A controller of the first release does not record the listeners that a node registers. */
-static void alarm_unknown(const struct node *n, struct alarms *out)
-{
-    const struct view *v = admin_view(n->admin);
-    const struct view_node *own = v ? view_node_by_id(v, n->folder.node_id) : NULL;
-    if (own && !own->fenced && !slice_eq_str(own->listeners, n->doors->others_told))
-        ALARM_RAISE(LISTENERS_UNKNOWN, out);
-    if (v)
-        view_unref(v);
-}
-
 void doors_alarm(const struct node *n, struct alarms *out)
 {
     const struct config *c = &n->config;
     char problem[TLSPROXY_PROBLEM_BYTES];
     int64_t now_ms = thread_wall_ms(), end_ms, due_ms;
-    alarm_unknown(n, out);
     if (!n->doors->proxy)
         return;
     if (tlsproxy_problem(n->doors->proxy, problem)) {

@@ -34,7 +34,6 @@
 #include "main/start_steps.h"
 #include "os/resources.h"
 #include "otlp/otlp.h"
-#include "policy/editions/edition.h"
 #include "policy/limits.h"
 #include "threads/cores.h"
 #include "threads/logger.h"
@@ -116,9 +115,6 @@ static void on_view(void *arg, const struct view *v)
     struct node *n = arg;
     admin_set_view(n->admin, view_ref(v)); /* first: who is told of the change sees it */
     gateway_set_view(n->events_http.gateway, view_ref(v));
-    bool limits_memory = edition_has(v->edition, EDITION_LIMITS_MEMORY);
-    if (atomic_exchange(&n->memory.has_default, limits_memory) != limits_memory)
-        tell_main(n, NODE_EDITION);
     tracer_note_view(n->tracer, v, (int32_t)n->config.node);
     if (v->version >= n->audit_indexed_version + AUDIT_INDEX_EVERY) {
         n->audit_indexed_version = v->version;
@@ -601,7 +597,6 @@ static int start_admin(struct node *n, struct err *err)
         .ledger = n->ledger,
         .logs = n->logs,
         .tracer = n->tracer,
-        .join_role = n->config.join_role,
         .cluster_name = n->config.cluster_name,
         .access_contact = n->config.access_contact,
         .metrics_login = n->config.metrics_login,

@@ -465,8 +465,6 @@ void status_write(struct node *n, struct bytes *out)
     json_member_cstr(&w, "version", writ_version);
     json_member_cstr(&w, "build", writ_build);
     json_member_cstr(&w, "cluster_id", n->folder.cluster_id);
-    if (view && view->edition != EDITION_NONE)
-        json_member_int(&w, "edition", view->edition);
     json_name(&w, "ready");
     json_put_bool(&w, !reasons.n);
     json_name(&w, "reasons");

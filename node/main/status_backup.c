@@ -2,7 +2,6 @@
 
 #include "alarm/table.h"
 #include "base/codec.h"
-#include "policy/editions/edition.h"
 
 int64_t status_backup_ms(const struct view *v)
 {
@@ -19,11 +18,7 @@ static const char *hold_cause(const struct view *v)
 {
     if (!v->hold.is_after_recovery)
         return "restore";
-    bool holds_surplus = v->hold.cluster == HOLD_ALL;
-    return v->site.status.term > 0 &&
-                   (holds_surplus || edition_has(v->edition, EDITION_HOLDS_FAILOVER))
-               ? "failover or a recovery"
-               : "recovery";
+    return v->site.status.term > 0 ? "failover or a recovery" : "recovery";
 }
 
 static const char *hold_effect(const struct view_hold *h)

@@ -6,7 +6,6 @@
 #include "api/handlers.h"
 #include "api/visible.h"
 #include "catalogue/access/team_policies.h"
-#include "policy/editions/edition.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>
@@ -41,7 +40,7 @@ const char *api_lacks(struct api_ctx *x, struct access_need need, struct slice n
         return arena_printf(
             x->arena,
             "the token %.*s lacks the permission \"%s\" on %s %.*s: it only applies "
-            "its team's documents, and changes only topics that have the edition",
+            "its team's documents, and changes only topics with \"access: team\"",
             SLICE_FMT(x->token->name), access_operation_name(need.operation),
             access_resource_name(need.resource), (int)(name.n > 250 ? 250 : name.n),
             name.n ? (const char *)name.p : "");
@@ -306,8 +305,7 @@ bool api_oversees_cluster(const struct api_ctx *x)
                                                {ACCESS_DESCRIBE, ACCESS_GROUP},
                                                {ACCESS_DESCRIBE, ACCESS_TRANSACTIONAL_ID}};
     const struct access_bounds *b = api_bounds(x);
-    bool oversees = edition_has(x->view->edition, EDITION_KEEPS_OVERSIGHT) &&
-                    (b ? !b->team.n && !b->topics_n : api_is_administrator(x));
+    bool oversees = b ? !b->team.n && !b->topics_n : api_is_administrator(x);
     /* Only a rule for all names matches the empty one. */
     for (size_t i = 0; oversees && i < sizeof needs / sizeof *needs; i++)
         oversees = is_allowed(x, needs[i], SLICE_LIT(""));

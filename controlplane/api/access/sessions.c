@@ -149,7 +149,7 @@ void api_end_session(struct api_ctx *x)
     if ((cookie_get(x, COOKIE_SESSION).n || cookie_get(x, COOKIE_RENEWAL).n) &&
         !cookie_origin_is_own(x->call)) {
         cookie_reject_origin(x);
-    } else if (x->caller.credential.session && view_allows(x->view, FEATURE_SESSIONS)) {
+    } else if (x->caller.credential.session) {
         struct api_pending *p = api_pending_new(x);
         p->on_result = on_ended;
         api_ask_catalogue(x, end_request(x, REQUEST_SESSION_END), p);
@@ -193,9 +193,6 @@ void api_create_link(struct api_ctx *x)
             (!duration_parse(lifetime, &ms) || ms <= 0 || ms > SESSION_LIFETIME_MAX_MS))
             api_problem(x, 422, "value.invalid",
                         "lifetime must be a duration up to 24h, such as \"15m\"");
-        else if (!view_allows(x->view, FEATURE_SESSIONS))
-            api_problem(x, 409, "nodes.older",
-                        "a sign-in link needs every node at this release or a later one");
         else
             respond_link(x, ms);
     }

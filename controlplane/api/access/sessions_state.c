@@ -88,8 +88,6 @@ static void describe(struct api_ctx *x, int status, const struct renewal *r, int
     json_member_cstr(&w, "cluster_name", name && *name ? name : NULL);
     if (x->view->development)
         json_member_bool(&w, "development", true);
-    if (x->view->edition != EDITION_NONE)
-        json_member_int(&w, "edition", x->view->edition);
     if (r && entered && *r->name)
         json_member_cstr(&w, "name", r->name);
     if (r && *r->refresh_token)

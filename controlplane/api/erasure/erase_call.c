@@ -22,7 +22,7 @@ VALUE(erase_call, struct erase_call,
 
 void erase_call_encode(const struct erase_call *c, struct bytes *out)
 {
-    pack_erase_call(out, c, VIEW_LEVEL_FOURTH);
+    pack_erase_call(out, c, VIEW_LEVEL_LIVE);
     record_search_encode(&c->search, out);
 }
 

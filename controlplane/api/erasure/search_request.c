@@ -82,11 +82,6 @@ bool search_request_read(struct api_ctx *x, body_type *type, struct search_reque
     if (!search_subjects_read(x, r->body, &r->subjects) ||
         !API_TAKE_SLICE(x, r->body, search, &r->token))
         return false;
-    if (!view_allows(x->view, FEATURE_PERSONAL)) {
-        api_problem(x, 409, "nodes.older",
-                    "this request needs every node at release 0.4.0 or a later one");
-        return false;
-    }
     return r->token.p ? open_token(x, r) : make_token(x, r);
 }
 

@@ -67,9 +67,6 @@ bool search_subjects_read(struct api_ctx *x, const struct body_erase_request *bo
         api_problem(x, 422, "value.invalid", "kind must have " SUBJECT_KIND_RULE);
     else if (has_kind && s->n == 0)
         api_problem(x, 422, "value.invalid", "kind needs the ID of a person");
-    else if ((has_kind || s->is_list) && !view_allows(x->view, FEATURE_SUBJECT_KINDS))
-        api_problem(x, 409, "nodes.older",
-                    "a kind or a list of IDs needs every node at release 0.5.0 or a later one");
     else
         return true;
     return false;

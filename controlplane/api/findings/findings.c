@@ -4,7 +4,6 @@
 #include "api/visible.h"
 
 #include "catalogue/readers/topic_uses.h"
-#include "doctor/edition_note.h"
 #include "doctor/examine.h"
 #include "doctor/pseudonym_uses.h"
 
@@ -69,11 +68,8 @@ static void read_node_reports(struct api_ctx *x, struct findings_response *r,
         if (!api_part_parse(&part[i], &next->report)) {
             json_free(&next->report);
             add_unknown(r, part[i].node,
-                        part[i].status == 404
-                            ? "runs a release before 0.5.0, so its listeners, settings, "
-                              "certificates, limits and clients were not examined"
-                            : "does not respond, so its listeners, settings, certificates, limits "
-                              "and clients were not examined");
+                        "does not respond, so its listeners, settings, certificates, limits and "
+                        "clients were not examined");
             continue;
         }
         next->id = part[i].node;
@@ -196,7 +192,6 @@ static void on_node_reports(struct api_ctx *x, struct api_pending *p, const stru
     add_acceptances(x, &r);
     if (!r.query->only)
         add_shared_pseudonyms(x, &r);
-    r.body.note = edition_note(x->view, x->arena);
     api_respond(x, 200, BODY_VALUE(finding_list, &r.body));
     for (size_t i = 0; i < r.examination.nodes_n; i++)
         json_free(&node[i].report);

@@ -125,8 +125,6 @@ static struct flows_coverage coverage_of(struct api_ctx *x, const struct api_flo
     c.since_ms = max_i64(c.since_ms, view_other_site_until_ms(x->view, all->now_ms));
     if (!site_role_leads(x->view->site.status.role))
         c.doubt = "this site is not the primary";
-    if (!view_allows(x->view, FEATURE_LOST_HISTORY))
-        c.doubt = "not all nodes are upgraded";
     if (c.evicted > 0)
         c.doubt = "a full table has dropped flows";
     for (size_t i = 0; i < n; i++)

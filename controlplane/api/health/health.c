@@ -8,7 +8,6 @@ bool health_is_cut(const struct health_reach *r, int32_t node)
     return r->paths && paths_is_cut(r->paths, node);
 }
 
-/* A node of an older release responds with 404 to a route that it lacks. */
 bool health_responds(const struct health_reach *r, int32_t node)
 {
     for (size_t i = 0; i < r->parts_n; i++)

@@ -1,5 +1,5 @@
-/* The member "health" of /v1/status. It is derived from the other members, which every release
- * reports, so whatever fails `writ status --check` is a problem here. */
+/* The member "health" of /v1/status. It is derived from the other members, so whatever fails
+ * `writ status --check` is a problem here. */
 #include "api/health/health.h"
 
 #include "alarm/table.h"

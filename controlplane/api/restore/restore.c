@@ -27,13 +27,9 @@ static int32_t take_broker(struct api_ctx *x)
     if (id == 0 || id == x->api->config.node_id)
         return 0;
     const struct view_node *n = view_node_by_id(x->view, id);
-    if (!n || view_node_is_gone(n))
-        api_problem(x, 503, "node.unknown", "this node does not know a node %d", id);
-    else if (!view_allows(x->view, FEATURE_KAFKA_RELAY))
-        api_problem(x, 503, "nodes.older",
-                    "connections are relayed only when all nodes run release 0.4.0 or later");
-    else
+    if (n && !view_node_is_gone(n))
         return id;
+    api_problem(x, 503, "node.unknown", "this node does not know a node %d", id);
     return -1;
 }
 

@@ -175,7 +175,7 @@ void api_import_secret(struct api_ctx *x)
     json_free(&doc);
 }
 
-/* Earlier releases ignore the body, so an invalid one is no error. */
+/* The body is optional, and an invalid one counts as none. */
 struct slice api_saved_secrets_version(struct api_ctx *x)
 {
     struct json_doc doc = {0};

@@ -325,9 +325,7 @@ static void put_skips(struct survey *s, int64_t since_ms)
 
 static const char *node_detail(struct api_ctx *x, const struct api_part *part)
 {
-    const char *why = part->status == 404 ? "runs a release that cannot trace"
-                      : part->status      ? "could not search"
-                                          : "did not respond";
+    const char *why = part->status ? "could not search" : "did not respond";
     return arena_printf(x->arena,
                         "node %d %s: the rejections, duplicates, failed attempts and denied "
                         "requests that it recorded are missing",
@@ -362,11 +360,6 @@ void trace_put_not_covered(struct api_ctx *x, struct json_writer *w, const struc
     }
     put_lost_history(&s, since_ms ? since_ms : s.kept_from_ms);
     put_other_site(&s, since_ms ? since_ms : s.kept_from_ms);
-    if (!view_allows(x->view, FEATURE_LOST_HISTORY))
-        put_earlier_gap(&s, "release", 0,
-                        "until all nodes are upgraded, records of rejected batches, duplicates, "
-                        "failed attempts and the rejections of replaced nodes may be missing",
-                        now_ms);
     put_lost_records(&s, since_ms);
     put_skips(&s, since_ms);
     if (hidden)

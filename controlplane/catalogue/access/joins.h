@@ -1,8 +1,5 @@
-/* Who may create join tokens: the setting join-role. The catalogue records the controller's value
- * with each join token, so a node that joins without the setting enforces it too.
- *
- * An automatic token is requested by an empty node instead of an operator. It does not replace a
- * node that holds a last copy. */
+/* Join tokens. An automatic token is requested by an empty node instead of an operator. It does not
+ * replace a node that holds a last copy. */
 #ifndef CATALOGUE_JOINS_H
 #define CATALOGUE_JOINS_H
 
@@ -22,10 +19,6 @@ static inline bool join_is_automatic(struct slice token_id)
 {
     return slice_starts(token_id, SLICE_LIT(JOIN_AUTOMATIC_PREFIX));
 }
-
-enum join_role { JOIN_ROLE_UNSET, JOIN_ROLE_OPERATOR, JOIN_ROLE_ADMINISTRATOR };
-
-bool view_joins_are_reserved(const struct view *v); /* to administrators */
 
 struct last_copies {
     size_t n;

@@ -91,11 +91,6 @@ struct access_rules *view_access_rules(const struct view *v)
     return rules;
 }
 
-bool view_joins_are_reserved(const struct view *v)
-{
-    return full_of(v)->joins_reserved;
-}
-
 static bool is_unchecked(const struct view *v, struct slice by, uint64_t version)
 {
     return by.n && version > v->access_version;

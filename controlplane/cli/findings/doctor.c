@@ -111,8 +111,6 @@ static void print_doctor_notes(const struct body_finding_list *list)
                       "others; if that is not intended, rename the kind in one team's contracts\n",
                       SLICE_FMT(shared->kind));
     }
-    if (*list->note)
-        (void)fprintf(stderr, "writ: note: %s\n", list->note);
 }
 
 int cli_doctor(struct cli *c)

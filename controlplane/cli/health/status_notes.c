@@ -1,6 +1,5 @@
 #include "cli/health/health.h"
 
-#include "alarm/table.h"
 #include "base/json_read.h"
 #include "base/map.h"
 #include "cli/omitted.h"
@@ -23,14 +22,8 @@ static void note_alarm_name(struct alarm_names *n, const char *name)
 static void note_alarm_names(struct alarm_names *n, uint32_t object, const char *member)
 {
     uint32_t named = json_find(&n->doc, object, arena_printf(&n->arena, "named_%s", member));
-    struct alarms older = {0};
-    if (named == JSON_NONE)
-        alarms_read_older(&older, &n->doc, json_find(&n->doc, object, member));
-    for (size_t i = 0; i < older.n; i++)
-        note_alarm_name(n, alarm_name(older.item[i].cause));
     JSON_EACH (item, &n->doc, named)
         note_alarm_name(n, json_get_cstr(&n->doc, item, "name", &n->arena));
-    alarms_free(&older);
 }
 
 void status_print_notes(struct slice status, bool shows_health)

@@ -1,5 +1,4 @@
 /* Small files and responses that commands and nodes read. The first byte chooses the parser. */
-#include "alarm/alarms.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "cli/contracts/export_history.h"
@@ -174,25 +173,6 @@ static void read_log_line(struct slice in)
         ASSERT(line.seq >= 0 && line.node >= 1 && line.level <= LOG_ERROR && line.time.n < in.n);
 }
 
-static void read_older_alarms(struct slice in)
-{
-    struct json_doc doc = {0};
-    struct alarms all = {0};
-    struct bytes text = {0};
-    struct json_writer w;
-    if (json_parse(&doc, in, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_ARRAY) {
-        alarms_read_older(&all, &doc, 0);
-        json_writer_init(&w, &text);
-        json_begin_object(&w);
-        alarms_write_named(&all, "alarms", 1, &w);
-        json_end_object(&w);
-        ASSERT(json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0);
-    }
-    json_free(&doc);
-    alarms_free(&all);
-    bytes_free(&text);
-}
-
 /* setenv would keep a copy of every value. */
 static void put_variable(struct bytes *text, const char *name, const char *value)
 {
@@ -231,9 +211,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static void (*const parsers[])(struct slice) = {
-        read_manifest,   read_offsets,      read_subjects,  read_history, read_keys,
-        read_connection, read_response,     read_image,     read_usage,   read_clock,
-        read_log_line,   read_older_alarms, read_otlp_pairs};
+        read_manifest, read_offsets, read_subjects, read_history, read_keys,     read_connection,
+        read_response, read_image,   read_usage,    read_clock,   read_log_line, read_otlp_pairs};
     if (size > 0)
         parsers[(size_t)(data[0] & 15) % (sizeof parsers / sizeof *parsers)](
             slice_of(data + 1, size - 1));

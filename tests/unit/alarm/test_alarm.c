@@ -1,27 +1,10 @@
-/* Names and subjects of alarms, also of those that older nodes report as sentences. */
+/* Names and subjects of alarms. */
 #include "alarm/table.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 
 #include <cmocka.h>
-
-static struct alarms as_from_older_node(const struct alarms *raised)
-{
-    struct alarms read = {0};
-    struct bytes json = {0};
-    struct json_doc doc = {0};
-    struct json_writer w;
-    json_writer_init(&w, &json);
-    json_begin_object(&w);
-    alarms_write_texts(raised, "alarms", &w);
-    json_end_object(&w);
-    assert_int_equal(json_parse(&doc, bytes_slice(&json), NULL, NULL), 0);
-    alarms_read_older(&read, &doc, json_get(&doc, 0, "alarms"));
-    json_free(&doc);
-    bytes_free(&json);
-    return read;
-}
 
 static void raise_sample(enum alarm_cause cause, const char *format, struct alarms *out)
 {
@@ -38,28 +21,20 @@ static void raise_sample(enum alarm_cause cause, const char *format, struct alar
     bytes_free(&text);
 }
 
-static void test_every_sentence_yields_its_cause_and_subject(void **state)
+static void test_every_sentence_has_an_alarm_and_loses_its_labels(void **state)
 {
     (void)state;
     struct alarms raised = {0};
 #define ALARM_TEXT(cause, scope, lead, format) raise_sample(ALARM_##cause, format, &raised);
-#define ALARM_FORMERLY(cause, format)          raise_sample(ALARM_##cause, format, &raised);
 #include "alarm/rows.h"
-    raise_sample(ALARM_UNKNOWN, "the disk is", &raised);
-    raise_sample(ALARM_UNKNOWN, "", &raised);
     ALARM_RAISE(TIER_DAMAGED, &raised, 1LL, 2LL, 1, "t", 3, "file", "{\"error\":\"(gone)\"}");
     assert_non_null(strstr(raised.item[raised.n - 1].text, "(file: {\"error\":\"(gone)\"})"));
     assert_string_equal(raised.item[raised.n - 1].subject, "\"topic\":\"t\",\"partition\":\"3\"");
-    struct alarms read = as_from_older_node(&raised);
-    assert_int_equal(read.n, raised.n);
-    for (size_t i = 0; i < read.n; i++) {
-        assert_string_equal(read.item[i].text, raised.item[i].text);
-        assert_int_equal(read.item[i].cause, raised.item[i].cause);
-        assert_string_equal(read.item[i].subject, raised.item[i].subject);
-        assert_int_equal(!alarm_name(read.item[i].cause), read.item[i].cause == ALARM_UNKNOWN);
+    for (size_t i = 0; i < raised.n - 1; i++) {
+        assert_null(strchr(raised.item[i].text, '{'));
+        assert_non_null(alarm_name(raised.item[i].cause));
     }
     alarms_free(&raised);
-    alarms_free(&read);
 }
 
 static void test_an_alarm_is_identified_by_cause_and_subject(void **state)
@@ -81,7 +56,7 @@ static void test_an_alarm_is_identified_by_cause_and_subject(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_sentence_yields_its_cause_and_subject),
+        cmocka_unit_test(test_every_sentence_has_an_alarm_and_loses_its_labels),
         cmocka_unit_test(test_an_alarm_is_identified_by_cause_and_subject),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

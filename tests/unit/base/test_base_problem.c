@@ -21,7 +21,6 @@ static const char *const message_with[PHRASE_COUNT] = {
     [PHRASE_YAML_BAD_MAPPING] = "mapping values are not allowed in this context",
     [PHRASE_YAML_UNDEFINED_ALIAS] = "found undefined alias",
     [PHRASE_YAML_BAD_ESCAPE] = "found invalid Unicode character escape code",
-    [PHRASE_ON_OR_OFF] = "must be on or off",
     [PHRASE_NOT_FROM_QUARANTINE] = "record 0 does not come from a quarantine",
     [PHRASE_SUBJECT_HAS_CONTRACT] = "The topic a has a contract, which controls this setting",
     [PHRASE_TOPIC_IS_KEPT] = "the topic a was deleted and is kept until 2026-01-31T09:30:00Z",
@@ -60,7 +59,8 @@ static void test_each_phrase_matches_only_its_message(void **state)
 static void test_where_a_phrase_may_be(void **state)
 {
     (void)state;
-    assert_false(phrase_in(PHRASE_ON_OR_OFF, "must be on or off, or optional"));
+    assert_false(phrase_in(PHRASE_AWAITS_UPLOADS,
+                           "the disk is nearly full; waiting for uploads to the tier store again"));
     assert_false(phrase_in(PHRASE_NEIGHBOUR_REJECTED,
                            "not: its batch was rejected because of the record at index 3"));
     assert_false(phrase_in(PHRASE_CERTIFICATE, "Certificate"));

@@ -560,32 +560,6 @@ static void test_independent_waits_for_all_nodes(void **state)
     world_close(&w);
 }
 
-/* Whether joins are reserved after a controller with this setting has issued a token. */
-static bool reserved_after(struct world *w, enum join_role setting)
-{
-    struct request *r = world_request(w, REQUEST_JOIN_TOKEN);
-    r->join_token.token = slice_str(
-        arena_printf(&r->arena, "id%d.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA", (int)w->index));
-    r->join_token.role = setting;
-    expect(world_do(w, r), ERR_OK, "");
-    const struct view *v = catalogue_view(w->b);
-    bool reserved = view_joins_are_reserved(v);
-    view_unref(v);
-    return reserved;
-}
-
-static void test_a_node_without_the_setting_keeps_joins_reserved(void **state)
-{
-    (void)state;
-    struct world w;
-    open(&w);
-    assert_false(reserved_after(&w, JOIN_ROLE_UNSET));
-    assert_true(reserved_after(&w, JOIN_ROLE_ADMINISTRATOR));
-    assert_true(reserved_after(&w, JOIN_ROLE_UNSET));
-    assert_false(reserved_after(&w, JOIN_ROLE_OPERATOR));
-    world_close(&w);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -606,7 +580,6 @@ int main(void)
         cmocka_unit_test(test_ends_by_itself),
         cmocka_unit_test(test_grants_beyond_teams),
         cmocka_unit_test(test_independent_waits_for_all_nodes),
-        cmocka_unit_test(test_a_node_without_the_setting_keeps_joins_reserved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -168,7 +168,6 @@ export interface FindingList {
   unknown: FindingUnknown[];
   items: Finding[];
   accepted: FindingAcceptance[];
-  note?: string;
   shared_pseudonyms?: SharedPseudonym[];
   hidden: number;
   omitted?: Omission[];

@@ -20,6 +20,7 @@ export interface Deprecation {
 
 export interface Contract {
   team: string;
+  access?: "team" | "listed";
   description?: string;
   event?: string;
   type?: string;

@@ -48,7 +48,6 @@ export interface NodeStatus {
 }
 
 export interface Status extends NodeStatus {
-  edition?: number;
   site?: Site;
   nodes?: NodeStatus[];
   missing?: number[];

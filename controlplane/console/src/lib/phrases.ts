@@ -7,10 +7,6 @@ export function needsDeletedKeysGuard(message = ""): boolean {
   return message.includes(DELETED_KEYS_GUARD);
 }
 
-export function endsWithGuard(detail: string, code: string): boolean {
-  return detail.endsWith(`accept "${code}"`);
-}
-
 export function withoutGuardAdvice(detail: string): string {
   return detail.replace(/; if this is intended, accept "[^"]*"$/, "");
 }

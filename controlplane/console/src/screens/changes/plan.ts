@@ -1,7 +1,6 @@
 // What a change would do.
 import type { AccessChange, Omission } from "../../lib/bodies";
 import { indentJson, isObject, stringifyJson, type Json, type JsonObject } from "../../lib/json";
-import { endsWithGuard } from "../../lib/phrases";
 
 export interface FieldChange {
   pointer: string;
@@ -55,9 +54,9 @@ export function weaknessesOf(plan: Plan): Finding[] {
   return (plan.weaknesses ?? []).map(({ code, detail, remedy }) => ({ code, detail: `${detail}; ${remedy}` }));
 }
 
-/** A guard is a violation that the user can accept by name. Controllers before 0.5.0 say so only in words. */
-export function isGuard({ code, detail, guard }: Finding): boolean {
-  return guard ?? endsWithGuard(detail, code);
+/** A guard is a violation that the user can accept by name. */
+export function isGuard({ guard }: Finding): boolean {
+  return guard === true;
 }
 
 export function guardsOf(plan: Plan): string[] {

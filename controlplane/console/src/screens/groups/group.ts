@@ -9,7 +9,6 @@ export interface GroupSummary {
   protocol_type: string | null;
   lag: Num | null;
   lag_seconds: number | null;
-  /** A coordinator of an older release omits these. */
   health?: Health;
   behind?: boolean;
   uncommitted_records?: Num | null;

@@ -114,8 +114,7 @@ export function DeadLettersCard({ query, pageSize = 5, empty }: CardProps) {
   ];
   // The dialog stays when its redrive has emptied the list.
   const dialog = redriving && <RedriveDialog source={redriving} onClose={() => setRedriving(undefined)} />;
-  // Behind a load balancer, a node of an earlier release may respond. It does not have the route.
-  const isExpected = list.error?.status === 404 || list.error?.status === 403;
+  const isExpected = list.error?.status === 403;
   const isShown = empty ?? (Boolean(list.data?.total) || cursor.page > 1);
   return (
     <>

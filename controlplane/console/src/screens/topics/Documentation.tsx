@@ -63,9 +63,7 @@ interface SchemaProps {
 function Schema({ part, payload, fields, personal, readers }: SchemaProps) {
   const place = part === "Key" ? /^key(?=\/|$)/ : /^(value$|(?=\/))/;
   const pointers = personal.filter((item) => place.test(item)).map((item) => item.replace(place, ""));
-  const [chosen, setForm] = useState("fields");
-  // During an upgrade, a load balancer may choose a node that does not have the route yet.
-  const form = fields.error?.code === "path.unknown" ? "source" : chosen;
+  const [form, setForm] = useState("fields");
   const { format, schema, examples = [] } = payload;
   return (
     <>
@@ -123,6 +121,11 @@ function Owner({ team }: { team: string }) {
 
 const PERSONAL_MODES: Record<string, string> = { none: "None", label: "Labelled", mask: "Masked without clearance" };
 
+const ACCESS_TEXTS = {
+  team: "The owning team, and those that a Producer or Grant lists",
+  listed: "Only those that a Producer or Grant lists",
+};
+
 function Terms({ topic, contract }: { topic: Topic; contract: Contract }) {
   const { key, value, headers, signing, once, retention, limits, personal } = contract;
   const list = (items?: string[]) => (items?.length ? <Text>{items.join(", ")}</Text> : null);
@@ -146,6 +149,7 @@ function Terms({ topic, contract }: { topic: Topic; contract: Contract }) {
           ["Protovalidate", value.protovalidate],
           ["Key", join(FORMAT_NAMES[key?.format ?? ""] ?? "Any", key?.required ? "required" : "optional")],
           ["Headers", list(headers?.required)],
+          ["Access", ACCESS_TEXTS[contract.access ?? "team"]],
           ["Signature", signing?.required ? "Required" : "Optional"],
           ["Stored once by", once?.id && <Text>{once.header || once.id}</Text>],
           [

@@ -14,9 +14,8 @@ export interface Reader {
 
 export function useReaders(topic: string) {
   const { data, error } = useApi<Page<Reader>>(topicPath(topic, "/readers"), { pollMs: POLL_MS });
-  // Behind a load balancer, a node of an earlier release may respond. It does not have the route.
   // A user who has only discovered the contract may not see its readers.
-  const isExpected = error?.status === 404 || error?.status === 403;
+  const isExpected = error?.status === 403;
   return { readers: data?.items ?? [], error: isExpected ? undefined : error };
 }
 

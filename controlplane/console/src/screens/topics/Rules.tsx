@@ -7,8 +7,7 @@ import { Badge, Card, Code, ErrorNotice, Text } from "../../ui";
 /** The rules of the contract, and those that it inherits. A topic without rules has no card. */
 export function Rules({ topic }: { topic: string }) {
   const { data, error } = useApi<Page<Rule>>(topicPath(topic, "/rules"), { pollMs: POLL_MS });
-  // Behind a load balancer, a node of an earlier release may respond. It does not have the route.
-  if (!data?.items.length) return <ErrorNotice error={error?.status === 404 ? undefined : error} />;
+  if (!data?.items.length) return <ErrorNotice error={error} />;
   return (
     <Card title="Rules" subtitle="Conditions on every record">
       {data.items.map(({ name, expression, message, mode, dialect, policy }) => (

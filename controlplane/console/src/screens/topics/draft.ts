@@ -51,7 +51,10 @@ function suggestions(name: string, { nodes = REPLICAS, policies }: Cluster): [st
   const given = (path: string[], standard: string | number) => textAt(terms.defaultOf(path) ?? standard);
   const atLeast = (field: string, standard: number) =>
     Math.max(Number(given([field], standard)), Number(terms.text(field, "min")));
+  // A stated number would follow the contract into a cluster of another size.
+  const ifLimited = (field: string, value: number) => (terms.text(field, "min") ? value : undefined);
   const replicas = atLeast("replicas", Math.min(nodes, REPLICAS));
+  const compatibility = terms.text("compatibility").endsWith("TRANSITIVE") ? "FULL_TRANSITIVE" : "FULL";
   const mode = given(["mode"], "enforce").replace("false", "off");
   const retention = given(["retention", "time"], "7d");
   const record = given(["limits", "record"], "1MiB");
@@ -61,14 +64,14 @@ function suggestions(name: string, { nodes = REPLICAS, policies }: Cluster): [st
     [["team"], terms.text("owner") || terms.defaultOf(["team"])],
     [["mode"], among(mode, terms.list("modes"))],
     [["partitions"], Number(given(["partitions"], 1))],
-    [["replicas"], replicas],
-    [["min_insync_replicas"], atLeast("min_insync_replicas", replicas < REPLICAS ? 1 : 2)],
+    [["replicas"], ifLimited("replicas", replicas)],
+    [["min_insync_replicas"], ifLimited("min_insync_replicas", atLeast("min_insync_replicas", replicas < REPLICAS ? 1 : 2))],
     [["flush"], flushes.length ? among(given(["flush"], "sync"), flushes) : undefined],
     [["retention", "time"], within(retention, terms.text("retention", "min"), terms.text("retention", "max"))],
     [["limits", "record"], allowedRecord === record ? undefined : allowedRecord],
     [["signing", "required"], terms.text("signing", "required") === "true" || undefined],
     [FORMAT, among(given(FORMAT, "json"), terms.list("formats"))],
-    [["value", "compatibility"], given(["value", "compatibility"], terms.text("compatibility") || "NONE")],
+    [["value", "compatibility"], given(["value", "compatibility"], compatibility)],
   ];
 }
 
