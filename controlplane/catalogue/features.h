@@ -3,6 +3,8 @@
 #ifndef CATALOGUE_FEATURES_H
 #define CATALOGUE_FEATURES_H
 
+#include "base/slice.h"
+
 #include <stdbool.h>
 
 /* The controller raises the cluster level when all nodes have reported that they support it. */
@@ -20,6 +22,12 @@ enum view_level {
     VIEW_LEVEL_LAST = VIEW_LEVEL_EIGHTH,
 };
 
+/* The release that introduced the level, such as "0.3.0". */
+const char *level_release(enum view_level level);
+/* The level of a release "MAJOR.MINOR.PATCH". A later release has VIEW_LEVEL_LAST. Returns false,
+ * and leaves *out unchanged, for any other text. */
+bool level_of_release(struct slice release, enum view_level *out);
+
 enum feature {
 #define FEATURE(name, level, word, description) FEATURE_##name,
 #include "catalogue/features.def"
@@ -34,8 +42,6 @@ struct feature_row {
 };
 
 const struct feature_row *feature_row(enum feature feature);
-/* FEATURES if no feature has this word. */
-enum feature feature_of_word(const char *word);
 
 struct view;
 

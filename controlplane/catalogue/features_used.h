@@ -5,12 +5,6 @@
 
 #include "catalogue/view.h"
 
-/* The release that introduced the level, such as "0.3.0". */
-const char *level_release(enum view_level level);
-/* The level of a release "MAJOR.MINOR.PATCH". A later release has VIEW_LEVEL_LAST. Returns false,
- * and leaves *out unchanged, for any other text. */
-bool level_of_release(struct slice release, enum view_level *out);
-
 struct feature_list {
     enum feature item[FEATURES];
     size_t n;

@@ -62,7 +62,7 @@ void decide_bootstrap(struct plan *p)
     }
     for (size_t i = 0; i < r->bootstrap.voters_n; i++)
         node_awaited(p, &r->bootstrap.voter[i]);
-    plan_put_edition(p, EDITION_2027, 0);
+    plan_put_upgraded(p, 0);
     if (r->bootstrap.is_production)
         production_begin(p);
     p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(name)));

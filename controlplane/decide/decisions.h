@@ -47,8 +47,8 @@ void topic_alter_linked(struct plan *p, const struct view_topic *t);
 bool plan_needs(struct plan *p, enum feature feature);
 /* Likewise for a level, where `what` describes what needs it. */
 bool plan_needs_level(struct plan *p, enum view_level level, const char *what);
-/* Likewise for the features of a Protobuf schema: release 0.2.0 cannot compile editions. */
-bool plan_takes_protobuf(struct plan *p, struct slice text);
+/* Stores view.upgraded_ms. */
+void plan_put_upgraded(struct plan *p, int64_t upgraded_ms);
 
 /* ---- decide_once.c: Contracts that store a record once (docs/how-to/exactly-once.md). */
 struct plan;

@@ -3,7 +3,6 @@
 #include "base/json.h"
 #include "base/json_write.h"
 #include "link/identity.h"
-#include "policy/editions/years.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -20,7 +19,6 @@ static void put_key(struct json_writer *w, const char *name, const uint8_t key[3
     bytes_free(&text);
 }
 
-/* Releases before 0.5.0 reject a bundle with this member, and so cannot start the cluster open. */
 static void put_production(struct json_writer *w, const struct link_production *p)
 {
     json_name(w, "production");
@@ -58,14 +56,12 @@ void link_bundle_write(const struct link_bundle *b, struct bytes *out)
         json_end_object(&w);
     }
     json_end_array(&w);
-    if (b->await_restore) /* not else: older programs know no such member */
+    if (b->await_restore)
         json_member_bool(&w, "await_restore", true);
     if (b->is_standby)
         json_member_bool(&w, "standby", true);
     if (b->production.is_on)
         put_production(&w, &b->production);
-    if (b->edition != 0) /* releases before 0.6.0 reject the bundle, instead of ignoring this */
-        json_member_int(&w, "edition", b->edition);
     json_end_object(&w);
     bytes_add_u8(out, '\n');
 }
@@ -155,24 +151,17 @@ static int read_production(struct reader *r, struct link_production *p)
     return get_text(r, obj, "administrator", p->administrator, sizeof p->administrator);
 }
 
-static int read_edition(struct reader *r, int64_t *year)
-{
-    int e = get_int(r, 0, "edition", 1, EDITION_LAST, year);
-    if (!e && !edition_exists(*year))
-        return wrong(r, "edition");
-    return e;
-}
-
 static int read_bundle(struct reader *r, struct link_bundle *b)
 {
     struct link_identity *id = &b->identity;
-    int64_t version = 0, node = 0, raft = 0, edition = 0;
+    int64_t version = 0, node = 0, raft = 0;
     b->await_restore = json_type(r->doc, 0) == JSON_OBJECT &&
                        json_type(r->doc, json_get(r->doc, 0, "await_restore")) == JSON_TRUE;
     b->is_standby = json_type(r->doc, 0) == JSON_OBJECT &&
                     json_type(r->doc, json_get(r->doc, 0, "standby")) == JSON_TRUE;
     b->production.is_on =
         json_type(r->doc, 0) == JSON_OBJECT && json_get(r->doc, 0, "production") != JSON_NONE;
+    /* Releases 0.6.0 and 0.7.0 wrote this member. */
     bool has_edition =
         json_type(r->doc, 0) == JSON_OBJECT && json_get(r->doc, 0, "edition") != JSON_NONE;
     unsigned optional = (b->await_restore || b->is_standby ? 1u : 0u) +
@@ -192,9 +181,6 @@ static int read_bundle(struct reader *r, struct link_bundle *b)
     e = e ? e : get_key(r, 0, "secret", b->secret);
     e = e ? e : read_voters(r, b);
     e = e || !b->production.is_on ? e : read_production(r, &b->production);
-    if (!e && has_edition)
-        e = read_edition(r, &edition);
-    b->edition = (int32_t)edition;
     id->node_id = (int32_t)node;
     b->raft_id = (uint64_t)raft;
     return e;

@@ -91,7 +91,7 @@ enum frame_type {
     FRAME_PING = 4,
     FRAME_PONG = 5,
 };
-/* The ID of a ping or a pong. Release 0.4.0 and earlier send 0 and repeat the ID of a ping. */
+/* The ID of a ping or a pong. */
 enum frame_ping {
     FRAME_PING_PLAIN = 0,
     FRAME_PING_REST = 1, /* the dialler proposes to ping rarely until it sends something else */

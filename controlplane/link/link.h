@@ -46,7 +46,7 @@ enum link_kind {
     LINK_RAFT_CHUNK = 2, /* a piece of a snapshot */
     LINK_HEARTBEAT = 3,  /* placement/heartbeat.h */
     LINK_HEARTBEAT_ANSWER = 4,
-    LINK_MOVED = 5,     /* the catalogue has a new version: observers fetch it */
+    LINK_MOVED = 5,     /* from the controller: a new version; otherwise: send a heartbeat */
     LINK_GONE = 6,      /* you were removed from the cluster */
     LINK_STOPPING = 16, /* the sender is stopping in order; its broker epoch */
 };

@@ -233,8 +233,7 @@ void link_peer_is_there(struct peer *p, const struct conn *from)
 
 /* ---- where they are ----
  *
- * Messages of the node's number and its address. Older nodes skip them; a hello with an address
- * would be another version of the protocol. */
+ * Messages of the node's number and its address. */
 
 static void tell_address(struct conn *to, int32_t node, const char *address)
 {

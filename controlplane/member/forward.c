@@ -5,8 +5,6 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
-#include <stdio.h>
-
 enum {
     FORWARD_MS = 10000, /* how long to look for a responding controller */
     CALL_MS = 5000,
@@ -97,18 +95,6 @@ static void again_or_refuse(struct member *m, struct ask *a, enum err_code code,
     }
 }
 
-/* A controller that cannot decode REQUEST_LEVEL is itself too old for the new level. */
-static void refuse_level(struct member *m, struct ask *a)
-{
-    result_free(&a->result);
-    a->result = (struct result){.code = ERR_CONFLICT, .reason = "nodes.older"};
-    snprintf(a->result.message, sizeof a->result.message,
-             "this needs every node at this release or a later one; node %d, the controller, is "
-             "not: upgrade it",
-             member_controller(m));
-    ask_give(m, a);
-}
-
 bool forward_returned(struct member *m, const struct member_event *ev)
 {
     struct ask *a = find(m, ev->id);
@@ -118,10 +104,6 @@ bool forward_returned(struct member *m, const struct member_event *ev)
     if (!a)
         return false;
     ask_list_remove(&m->away, a);
-    if (code == ERR_INVALID && a->request->kind == REQUEST_LEVEL) {
-        refuse_level(m, a);
-        return true;
-    }
     if (code == ERR_OK && result_decode(a->request->kind, ev->body, &r, &err))
         code = err.code;
     bool again = code == ERR_UNAVAILABLE ||

@@ -36,6 +36,7 @@ struct ask {
         ASK_ADOPT,
         ASK_EXPIRE,
         ASK_LEVEL,
+        ASK_MIGRATION,
         ASK_BOOTSTRAP,
     } owner;
     void *to;        /* opaque handle from the shell */

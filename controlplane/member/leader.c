@@ -105,11 +105,6 @@ static void take_answer(struct member *m, int32_t from, const struct heartbeat_a
         l->diagnosed_ms = m->now.boot_ms;
     }
     heartbeat_clock_ahead(a, m->now.boot_ms, m->now.wall_ms, &l->clock_ahead_ms);
-    if (a->wall_ms) {
-        struct member_effect *e = do_put(m, MEMBER_DO_TIME);
-        e->node = from;
-        e->until_ms = a->wall_ms;
-    }
     l->longest_lease_ms = max_i64(l->longest_lease_ms, a->lease_ms);
     int64_t lease_ms = a->lease_ms ? min_i64(a->lease_ms, m->config.lease_ms) : m->config.lease_ms;
     int64_t until_ms = a->granted ? lease_end_ms(a->sent_boot_ms, lease_ms) : 0;
@@ -167,11 +162,8 @@ static void fill(const struct member *m, struct heartbeat *h)
     h->data_age_ms = m->now.data_age_ms;
     h->disk_age_ms = m->now.disk_age_ms;
     h->full = m->now.full;
-    h->has_vitals = view_allows(m->view, FEATURE_FITNESS);
-    if (!h->has_vitals)
-        return;
+    h->has_vitals = true;
     int64_t heard_ms = m->leader->heard_ms;
-    h->has_probation = view_allows(m->view, FEATURE_PROBATION);
     h->address = m->now.address;
     h->write_delay_ms = m->now.write_delay_ms;
     h->vitals = m->now.vitals;
@@ -389,7 +381,7 @@ void leader_view(struct member *m)
 
 /* ---- Adopting contracts into the schema registry ---- */
 
-/* Gives existing contracts their registry versions once every node supports subjects. Each
+/* Gives contracts that release 0.1.0 stored their registry versions. Each
  * request adopts some of them, and only one request is pending at a time. */
 static void adopt(struct member *m)
 {
@@ -449,7 +441,7 @@ static void raise_level(struct member *m)
 {
     int32_t behind;
     if (m->leader->raising || !m->controller || m->view->level >= VIEW_LEVEL_LAST ||
-        m->view->nodes_n == 0 ||
+        m->view->level < VIEW_LEVEL_LIVE || m->view->nodes_n == 0 ||
         controller_below_level(m->controller, m->view->level + 1, &behind, 1))
         return;
     struct request *r = request_new(REQUEST_LEVEL);

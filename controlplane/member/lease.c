@@ -8,9 +8,8 @@
  *   only the time until a node is fenced, and never a lease.
  * - A replaced controller soon stops granting (lease_may_be_granted). Its successor allows for
  *   that, and for the longest duration of which it has heard (takeover_ms).
- * A node gets the duration only once its view has the cluster level of release 0.6.0, and it can be
- * elected before it has heard one. In these cases the argument needs the same catalogue-lease on
- * all nodes. */
+ * A node can be elected before it has heard a duration. In that case the argument needs the same
+ * catalogue-lease on all nodes. */
 #include "catalogue/replies/relations.h"
 #include "member/internal.h"
 

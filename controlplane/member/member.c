@@ -107,6 +107,13 @@ static void give_answer(struct member *m, struct ask *a)
     case ASK_LEVEL:
         leader_raised(m);
         break;
+    case ASK_MIGRATION:
+        if (a->result.code)
+            log_event(LOG_WARN, "main", "the catalogue has not been migrated yet",
+                      LOG_T("why", a->result.message));
+        else
+            log_event(LOG_INFO, "main", "the catalogue of an earlier release has been migrated");
+        break;
     case ASK_BOOTSTRAP:
         if (a->result.code) {
             log_event(LOG_ERROR, "main", "the cluster cannot be made",

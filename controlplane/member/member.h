@@ -140,7 +140,6 @@ enum member_effect_kind {
     MEMBER_DO_REMOVE,      /* id, raft_id */
     MEMBER_DO_TRANSFER,    /* id, node: the successor; 0: any voter */
     MEMBER_DO_LEADER_LOST, /* raft_id: the leader's process has exited */
-    MEMBER_DO_CAMPAIGN,    /* begin an election although there is a leader */
     MEMBER_DO_SEND,        /* node (0: all others in the view), message, body */
     MEMBER_DO_CALL,        /* id, node, call, body, within_ms */
     MEMBER_DO_RETURN,      /* to, code, body */
@@ -149,7 +148,6 @@ enum member_effect_kind {
     MEMBER_DO_RECORD,      /* index: sequence number, body: audit line, text: copied audit page */
     MEMBER_DO_VIEW,        /* view, yes: the catalogue has changed, not only the controller */
     MEMBER_DO_LEASE,       /* until_ms: this node's view counts as confirmed */
-    MEMBER_DO_TIME,        /* node, until_ms: the controller's time of day */
     MEMBER_DO_REPORT,      /* id: collect what the brokers store */
     MEMBER_DO_KEEP_EPOCH,  /* index: persist this epoch first, or exit */
     MEMBER_DO_REGISTERED,  /* view, index: broker epoch; start the data thread. Once */

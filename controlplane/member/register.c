@@ -111,11 +111,6 @@ void register_answered(struct member *m, const struct result *r)
         who_end(m, r->message,
                 "to start this node with an empty directory, create a join token for its id (writ "
                 "node replace) and use --join");
-    } else if (!strcmp(r->reason, "catalogue.full") && votes(m)) {
-        /* Only a controller of an earlier release says so, and it would never accept this node. */
-        log_event(LOG_WARN, "main", "the controller's catalogue is full: this node takes over");
-        (void)do_put(m, MEMBER_DO_CAMPAIGN);
-        g->again_ms += 10 * PAUSE_MS;
     } else if (r->code != ERR_UNAVAILABLE && strcmp(r->reason, "node.behind") != 0) {
         log_event(LOG_ERROR, "main", "the node cannot be registered", LOG_T("why", r->message),
                   LOG_T("reason", r->reason));
@@ -159,12 +154,14 @@ static void look_whether_former(struct member *m)
         who_end_former(m, view_node_is_gone(own));
 }
 
-/* The data thread starts with the first view that includes this registration. */
+/* The data thread starts with the first view that includes this registration and has been
+ * migrated. A controller of this release migrates first, but one of release 0.7.0 does not. */
 void register_view(struct member *m)
 {
     struct registration *g = m->registration;
     look_whether_overtaken(m);
-    if (g->there && !g->told && m->view->version >= g->version && who_is(m, who_self(m))) {
+    if (g->there && !g->told && m->view->version >= g->version &&
+        m->view->level >= VIEW_LEVEL_LIVE && who_is(m, who_self(m))) {
         struct member_effect *e = do_put(m, MEMBER_DO_REGISTERED);
         g->told = true;
         e->view = view_ref(m->view);

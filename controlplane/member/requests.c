@@ -7,9 +7,10 @@
 #include "base/mem.h"
 #include "catalogue/limits.h"
 
-#include <stdio.h>
-
-enum { DECIDE_TRIES = 8 }; /* attempts if the state keeps changing */
+enum {
+    DECIDE_TRIES = 8, /* attempts if the state keeps changing */
+    MIGRATE_AGAIN_MS = 1000,
+};
 
 static struct ask *take_first(struct member *m)
 {
@@ -45,6 +46,8 @@ static void move_one(struct member *m, struct ask *a)
         ask_refuse(m, a, "controller.moved", "this node is no longer the controller: try again");
     else if (a->owner == ASK_BOOTSTRAP)
         ask_refuse(m, a, "controller.moved", "another node is creating the cluster");
+    else if (a->owner == ASK_MIGRATION)
+        ask_refuse(m, a, "controller.moved", "another node is migrating the catalogue");
     else if (a->result.version)
         ask_give(m, a);
     else
@@ -53,42 +56,9 @@ static void move_one(struct member *m, struct ask *a)
 
 /* ---- The outcome ---- */
 
-/* The part size for a change that is committed in parts; 0: some node does not support parts. */
-static size_t part_bytes(const struct member *m)
-{
-    bool all = catalogue_had_parts(m->catalogue) ||
-               catalogue_supports(m->catalogue, FEATURE_STAGED_CHANGES);
-    return all ? CATALOGUE_PART_BYTES : 0;
-}
-
-/* If the change was too large for one entry or for the first release's image, names the older
- * nodes that prevent it. */
-static void name_older(struct member *m, struct result *r)
-{
-    int32_t node[MEMBER_NODES_MAX];
-    char list[200] = "";
-    bool large = !strcmp(r->reason, "entry.too-large") || !strcmp(r->reason, "catalogue.full");
-    const struct feature_row *staging = feature_row(FEATURE_STAGED_CHANGES);
-    size_t n = large && m->controller && !part_bytes(m)
-                   ? controller_below_level(m->controller, staging->level, node, MEMBER_NODES_MAX)
-                   : 0;
-    for (size_t i = 0, at = 0; i < n && i < MEMBER_NODES_MAX && at < sizeof list - 16; i++)
-        at += (size_t)snprintf(list + at, sizeof list - at, "%s%d", i ? ", " : "", node[i]);
-    if (n == 0)
-        return;
-    r->code = ERR_CONFLICT;
-    snprintf(r->reason, sizeof r->reason, "nodes.older");
-    snprintf(r->message, sizeof r->message,
-             "%s needs every node at this release or a later one; this is not "
-             "confirmed for node %s. Upgrade, start or remove it (writ node remove), then apply "
-             "this again; or apply it in parts",
-             staging->description, list);
-}
-
 /* Completes the request, or queues it to be decided again against the current state. */
 static void decided(struct member *m, struct ask *a)
 {
-    name_older(m, &a->result);
     bool again = !strcmp(a->result.reason, "state.moved") && ++a->tries < DECIDE_TRIES;
     bool follows =
         m->raft_state == MEMBER_FOLLOWER; /* lost leadership since the entry was committed */
@@ -186,7 +156,7 @@ static void set_facts(struct member *m, const struct report *report)
         struct exclusions exclusions;
         controller_exclusions(m->controller, &exclusions);
         catalogue_set_exclusions(m->catalogue, &exclusions);
-        for (enum view_level level = VIEW_LEVEL_LAST; level > VIEW_LEVEL_FIRST; level--) {
+        for (enum view_level level = VIEW_LEVEL_LAST; level > VIEW_LEVEL_LIVE; level--) {
             n = controller_below_level(m->controller, level, unfit, MEMBER_NODES_MAX);
             catalogue_allow_levels_to(m->catalogue, level, unfit, n);
         }
@@ -220,7 +190,7 @@ static void decide(struct member *m, const struct report *report)
     }
     set_facts(m, report);
     /* Only one change can be staged at a time. */
-    size_t part = m->slow && part_bytes(m) ? SIZE_MAX : part_bytes(m);
+    size_t part = m->slow ? SIZE_MAX : CATALOGUE_PART_BYTES;
     struct decision *d = decision_begin(m->catalogue, a->request, part, &a->result);
     bool slow = large_decision_begin(m, a, d, &m->facts);
     catalogue_set_report(m->catalogue, NULL);
@@ -305,12 +275,27 @@ void requests_reported(struct member *m, const struct member_event *ev)
         decide(m, ev->report);
 }
 
+/* Decides the entry that migrates the catalogue of an earlier release. */
+static void begin_migration(struct member *m)
+{
+    struct request *r = request_new(REQUEST_LEVEL);
+    r->principal = SLICE_LIT("controller");
+    m->again_ms = m->now.boot_ms + MIGRATE_AGAIN_MS;
+    put_first(m, ask_new(r, ASK_MIGRATION));
+    (void)begin(m);
+}
+
 /* Processes the queue until a request has to wait. */
 void requests_work(struct member *m)
 {
     if (m->now.raft.state != MEMBER_READY || !m->now.raft.open || m->stopping ||
         member_is_applying(m))
         return;
+    if (m->view->version && m->view->level < VIEW_LEVEL_LIVE) { /* nothing else is decided */
+        if (!m->busy && m->now.boot_ms >= m->again_ms)
+            begin_migration(m);
+        return;
+    }
     if (large_decision_state(m) == SLOW_ENDED ||
         (large_decision_state(m) == SLOW_WAITS && !m->busy))
         take_slow(m);

@@ -133,7 +133,6 @@ static bool concerns_standby(const struct member *m, const struct ask *a)
     const struct request *r = a->request;
     return m->controller && request_wait_of(r->kind) != REQUEST_WAIT_THIS_NODE && !r->dry_run &&
            !stays_at_this_site(r) && site_role_leads(m->view->site.status.role) &&
-           view_allows(m->view, FEATURE_STALE) &&
            (m->standby.holders_n > 0 || view_has_partner(m->view));
 }
 

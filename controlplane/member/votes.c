@@ -344,12 +344,12 @@ static bool drop_ghost(struct member *m)
 
 static bool votes_may_move(const struct member *m)
 {
-    return m->config.rebalance_ms && m->config.linked && view_allows(m->view, FEATURE_PLACEMENT);
+    return m->config.rebalance_ms && m->config.linked;
 }
 
 void votes_announce_stop(struct member *m)
 {
-    if (!m->config.linked || !view_allows(m->view, FEATURE_PLACEMENT) || !m->broker_epoch)
+    if (!m->config.linked || !m->broker_epoch)
         return;
     struct member_effect *e = do_put(m, MEMBER_DO_SEND);
     e->message = MEMBER_STOPPING;

@@ -106,8 +106,7 @@ static int64_t missed_ms(const struct controller *c, const struct view_node *n)
 int64_t absence_rebuild_ms(const struct controller *c, const struct view_node *n)
 {
     const struct watched_node *w = watched(c, n->id);
-    if (!w || !c->config.replace_ms || !c->config.rebalance_ms ||
-        !view_allows(c->view, FEATURE_PLACEMENT))
+    if (!w || !c->config.replace_ms || !c->config.rebalance_ms)
         return INT64_MAX;
     return max_i64(missed_ms(c, n), w->outage_ms) + c->config.replace_ms;
 }

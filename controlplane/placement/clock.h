@@ -36,7 +36,7 @@ enum {
 struct clock_word {
     int64_t time_ms; /* by the sender's own clock */
     bool jumped, sure;
-    bool continues, has_basis; /* as in struct clock; releases before 0.7.0 ignore them */
+    bool continues, has_basis; /* as in struct clock */
 };
 void clock_word_encode(const struct clock_word *w, struct bytes *out);
 bool clock_word_decode(struct slice in, struct clock_word *out);

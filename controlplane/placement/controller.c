@@ -278,7 +278,6 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     memcpy(m->digest, h->digest, sizeof m->digest);
     out->fenced = n->fenced;
     out->has_diagnoses = h->has_vitals;
-    out->has_probation = h->has_probation;
     out->lease_ms = (uint32_t)c->config.lease_ms;
     if (out->has_diagnoses)
         diagnoses_list(c, slice_eq_str(n->role, "voter"), &out->diagnoses);

@@ -91,7 +91,7 @@ struct controller_job {
 size_t controller_jobs(const struct controller *c, struct controller_job *out, size_t cap);
 /* The nodes that are on probation, for catalogue_set_unfit. Returns how many. */
 size_t controller_unfit(const struct controller *c, int32_t *out, size_t cap);
-/* With their ranks and records. Both are empty without FEATURE_FITNESS. */
+/* With their ranks and records. */
 void controller_diagnoses(const struct controller *c, struct diagnoses *out);
 void controller_exclusions(const struct controller *c, struct exclusions *out);
 /* Starts a new controller from what its predecessor said age_ms ago. */

@@ -250,10 +250,7 @@ static struct node_record record_of(const struct controller *c, const struct mem
 void diagnoses_list(const struct controller *c, bool has_all, struct diagnoses *out)
 {
     out->n = out->records_n = 0;
-    out->wants_probes = false;
     out->move_slowdown = c->pace.slowdown;
-    if (!view_allows(c->view, FEATURE_FITNESS))
-        return;
     out->wants_probes = c->now_ms < c->fitness.probes_until_ms;
     for (size_t i = 0; i < c->members_n && out->records_n < CATALOGUE_NODES_MAX; i++) {
         const struct member *m = &c->member[i];
@@ -363,11 +360,9 @@ static enum fitness_rank leader_rank(const struct member *m)
 /* The nodes to which m may hand a leadership. Returns how many. */
 static int32_t list_successors(const struct controller *c, const struct member *m, int32_t *out)
 {
-    bool has_ranks = view_allows(c->view, FEATURE_FITNESS);
     int32_t n = 0;
     for (const struct member *x = c->member; x < c->member + c->members_n; x++)
-        if (is_fresh(c, x) && !member_is_full(x) && leader_rank(x) < leader_rank(m) &&
-            (has_ranks || leader_rank(x) == FITNESS_FIT))
+        if (is_fresh(c, x) && !member_is_full(x) && leader_rank(x) < leader_rank(m))
             out[n++] = x->id;
     return n;
 }

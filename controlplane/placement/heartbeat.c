@@ -7,9 +7,9 @@
 
 enum {
     VERSION = 1,
-    VERSION_FITNESS = 2,   /* vitals or diagnoses follow the fields of version 1 */
-    VERSION_PROBATION = 3, /* further fields come between those two parts */
+    VERSION_FITNESS = 3, /* probation, and vitals or diagnoses, follow the fields of version 1 */
     HEARTBEAT_BYTES = 1 + 4 + 7 * 8 + 32 + 4 * 4,
+    LEADERSHIPS_AT = HEARTBEAT_BYTES - 2 * 4,
     ANSWER_BYTES = 1 + 4 + 4 * 8 + 4,
     VITALS_BYTES = 5 * 4,
     LINK_FAULT_BYTES = 3 * 4,
@@ -23,12 +23,10 @@ enum {
     FULL = 4,
     GRANTED = 1,
     FENCED = 2,
-    /* The highest bits of `leaderships`, which nobody decides by: the first release refuses a
-     * heartbeat with a flag that it does not know. */
-    /* From level 1 on, bits 28 to 31 are all set. Release 0.2.0 reads bit 28 as the level, and the
-     * others as support for permissions, the registry and staged changes. */
-    ONCE_SHIFT = 28,
-    LEVEL_SHIFT = 24, /* four bits: the number of further levels */
+    /* The level is in the highest byte of `leaderships`: a flag if it is above 0, and four bits
+     * for the number of further levels. */
+    HAS_LEVEL = 1 << 28,
+    LEVEL_SHIFT = 24,
     LEVEL_MASK = 15,
     CLOCK_FRESH_MS = 1000, /* an older answer says nothing of the clocks */
 };
@@ -51,7 +49,7 @@ static uint64_t take64(struct cursor *c)
 
 static uint32_t level_bits(uint32_t level)
 {
-    return level ? UINT32_C(15) << ONCE_SHIFT | (level - 1) << LEVEL_SHIFT : 0;
+    return level ? HAS_LEVEL | (level - 1) << LEVEL_SHIFT : 0;
 }
 
 static void put_vitals(const struct vitals_report *v, struct bytes *out)
@@ -206,14 +204,7 @@ static bool has_known_form(struct slice in, size_t fixed_bytes)
 {
     if (in.n <= fixed_bytes)
         return in.n == fixed_bytes && in.p[0] == VERSION;
-    return in.p[0] == VERSION_FITNESS || in.p[0] == VERSION_PROBATION;
-}
-
-static uint8_t version_of(bool has_fitness, bool has_probation)
-{
-    if (!has_fitness)
-        return VERSION;
-    return has_probation ? VERSION_PROBATION : VERSION_FITNESS;
+    return in.p[0] == VERSION_FITNESS;
 }
 
 static size_t left_bytes(struct slice in, const struct cursor *c)
@@ -223,7 +214,7 @@ static size_t left_bytes(struct slice in, const struct cursor *c)
 
 void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
 {
-    bytes_add_u8(out, version_of(h->has_vitals, h->has_probation));
+    bytes_add_u8(out, h->has_vitals ? VERSION_FITNESS : VERSION);
     bytes_add_be32(out, (uint32_t)h->node_id);
     bytes_add_be64(out, h->incarnation);
     bytes_add_be64(out, h->raft_id);
@@ -238,12 +229,17 @@ void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
     bytes_add_be32(out, h->leaderships | level_bits(h->level));
     bytes_add_be32(out,
                    (h->ready ? READY : 0u) | (h->stopping ? STOPPING : 0u) | (h->full ? FULL : 0u));
-    if (h->has_vitals && h->has_probation) {
-        bytes_add_be32(out, h->address);
-        bytes_add_be32(out, h->write_delay_ms);
-    }
-    if (h->has_vitals)
-        put_vitals(&h->vitals, out);
+    if (!h->has_vitals)
+        return;
+    bytes_add_be32(out, h->address);
+    bytes_add_be32(out, h->write_delay_ms);
+    put_vitals(&h->vitals, out);
+}
+
+uint32_t heartbeat_level(struct slice in)
+{
+    uint32_t bits = in.n < HEARTBEAT_BYTES ? 0 : be32_get(in.p + LEADERSHIPS_AT);
+    return bits & HAS_LEVEL ? 1 + (bits >> LEVEL_SHIFT & LEVEL_MASK) : 0;
 }
 
 bool heartbeat_decode(struct slice in, struct heartbeat *out)
@@ -264,19 +260,14 @@ bool heartbeat_decode(struct slice in, struct heartbeat *out)
     c.p += sizeof out->digest;
     out->data_age_ms = take32(&c);
     out->disk_age_ms = take32(&c);
-    out->leaderships = take32(&c);
-    if (out->leaderships >> ONCE_SHIFT & 1) {
-        out->level = 1 + (out->leaderships >> LEVEL_SHIFT & LEVEL_MASK);
-        out->leaderships &= (UINT32_C(1) << LEVEL_SHIFT) - 1;
-    }
-    out->leaderships &= (UINT32_C(1) << ONCE_SHIFT) - 1;
+    out->leaderships = take32(&c) & ((UINT32_C(1) << LEVEL_SHIFT) - 1);
+    out->level = heartbeat_level(in);
     uint32_t flags = take32(&c);
     out->ready = flags & READY;
     out->stopping = flags & STOPPING;
     out->full = flags & FULL;
     out->has_vitals = in.n > HEARTBEAT_BYTES;
-    out->has_probation = in.p[0] == VERSION_PROBATION;
-    if (out->has_probation) {
+    if (out->has_vitals) {
         if (left_bytes(in, &c) < HEARTBEAT_PROBATION_BYTES)
             return false;
         out->address = take32(&c);
@@ -289,17 +280,17 @@ bool heartbeat_decode(struct slice in, struct heartbeat *out)
 
 void heartbeat_answer_encode(const struct heartbeat_answer *a, struct bytes *out)
 {
-    bytes_add_u8(out, version_of(a->has_diagnoses, a->has_probation));
+    bytes_add_u8(out, a->has_diagnoses ? VERSION_FITNESS : VERSION);
     bytes_add_be32(out, (uint32_t)a->controller);
     bytes_add_be64(out, a->term);
     bytes_add_be64(out, a->version);
     bytes_add_be64(out, (uint64_t)a->sent_boot_ms);
     bytes_add_be64(out, (uint64_t)a->wall_ms);
     bytes_add_be32(out, (a->granted ? GRANTED : 0u) | (a->fenced ? FENCED : 0u));
-    if (a->has_diagnoses && a->has_probation)
-        put_records(a, out);
-    if (a->has_diagnoses)
-        put_diagnoses(&a->diagnoses, out);
+    if (!a->has_diagnoses)
+        return;
+    put_records(a, out);
+    put_diagnoses(&a->diagnoses, out);
 }
 
 bool heartbeat_answer_decode(struct slice in, struct heartbeat_answer *out)
@@ -317,8 +308,7 @@ bool heartbeat_answer_decode(struct slice in, struct heartbeat_answer *out)
     out->granted = flags & GRANTED;
     out->fenced = flags & FENCED;
     out->has_diagnoses = in.n > ANSWER_BYTES;
-    out->has_probation = in.p[0] == VERSION_PROBATION;
-    if (out->has_probation && !take_records(&c, left_bytes(in, &c), out))
+    if (out->has_diagnoses && !take_records(&c, left_bytes(in, &c), out))
         return false;
     if (out->has_diagnoses && !take_diagnoses(&c, left_bytes(in, &c), &out->diagnoses))
         return false;

@@ -20,7 +20,7 @@ struct diagnoses {
         uint32_t ban_ms, left_ms; /* how long it must be without symptoms, and the rest of that */
     } item[CATALOGUE_NODES_MAX];
 
-    /* The rest is sent only with FEATURE_PROBATION. Voters get the records of all nodes, and
+    /* Voters get the records of all nodes, and
      * observers those of the nodes that are on probation. */
     uint32_t move_slowdown; /* move_pace.slowdown */
     size_t records_n;
@@ -50,9 +50,8 @@ struct heartbeat {
     bool stopping;          /* orderly stop: move its leaderships, do not fence it for silence */
     uint32_t leaderships;   /* it still leads so many partitions */
     uint32_t level;         /* the highest cluster level that it supports (enum view_level) */
-    bool has_vitals;        /* only with FEATURE_FITNESS: older releases reject them */
+    bool has_vitals;        /* the following members; only while the data thread runs */
     struct vitals_report vitals;
-    bool has_probation;      /* likewise with FEATURE_PROBATION, for the following members */
     uint32_t address;        /* a digest of its IP address; 0: unknown */
     uint32_t write_delay_ms; /* vitals.write_delay_ms */
 };
@@ -66,13 +65,14 @@ struct heartbeat_answer {
     bool granted;         /* the lease runs from sent_boot_ms */
     bool fenced;          /* as the controller sees the node now */
     bool has_diagnoses;   /* only in response to a heartbeat with vitals */
-    bool has_probation;   /* as the heartbeat */
-    uint32_t lease_ms;    /* the controller's setting; sent only with has_probation */
+    uint32_t lease_ms;    /* the controller's setting; sent only with has_diagnoses */
     struct diagnoses diagnoses;
 };
 
 void heartbeat_encode(const struct heartbeat *h, struct bytes *out);
 bool heartbeat_decode(struct slice in, struct heartbeat *out);
+/* The level in a heartbeat of any release, even if heartbeat_decode rejects it. */
+uint32_t heartbeat_level(struct slice in);
 void heartbeat_answer_encode(const struct heartbeat_answer *a, struct bytes *out);
 bool heartbeat_answer_decode(struct slice in, struct heartbeat_answer *out);
 /* How far the asking node's clock of the day is ahead of the controller's. ahead_ms stays as it was

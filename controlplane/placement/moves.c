@@ -48,8 +48,7 @@ bool controller_wants_usage(const struct controller *c, int32_t node, int64_t no
 {
     const struct usage_node *u = usage_node_of(&c->loop.usage, node);
     *cursor = u ? u->cursor : USAGE_CURSOR_FIRST;
-    return c->view->nodes_n > 1 && view_allows(c->view, FEATURE_PLACEMENT) &&
-           (!u || now_ms >= u->due_ms);
+    return c->view->nodes_n > 1 && (!u || now_ms >= u->due_ms);
 }
 
 void controller_take_usage(struct controller *c, int32_t node, struct slice report, int64_t now_ms)

@@ -213,9 +213,6 @@ uint64_t raft_node_leader(const struct raft_node *n, const char **address);
  * votes as if it had passed. Nothing but time-outs changes, so a wrong hint costs an election. No
  * effect when another leads. */
 void raft_node_leader_lost(struct raft_node *n, uint64_t id);
-/* A follower that votes acts as if its leader had transferred the leadership to it. It wins only if
- * its log is as long as a majority's. Not from inside a callback of this header. */
-void raft_node_campaign(struct raft_node *n);
 /* To apply what is behind the last snapshot takes long: the next entry brings one. */
 void raft_node_snapshot_soon(struct raft_node *n);
 

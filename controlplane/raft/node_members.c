@@ -329,26 +329,6 @@ void raft_node_leader_lost(struct raft_node *n, uint64_t id)
         raft_guard_leader_lost(&n->guard, id);
 }
 
-void raft_node_campaign(struct raft_node *n)
-{
-    const struct raft_log *log = &n->raft.log;
-    struct raft_message m = {.type = RAFT_IO_TIMEOUT_NOW};
-    char address[RAFT_NODE_ADDRESS_MAX + 1];
-    const char *leader_address = NULL;
-    m.server_id = raft_node_leader(n, &leader_address);
-    if (n->stopping || raft_state(&n->raft) != RAFT_FOLLOWER || !m.server_id || !leader_address)
-        return;
-    (void)snprintf(address, sizeof address, "%s", leader_address); /* Raft frees its own copy */
-    m.server_address = address;
-    m.timeout_now = (struct raft_timeout_now){
-        .term = n->raft.current_term,
-        .last_log_index = raft_last_index(&n->raft),
-        .last_log_term = log->front == log->back
-                             ? log->snapshot.last_term
-                             : log->entries[(log->back + log->size - 1) % log->size].term};
-    raft_node_receive(n, &m);
-}
-
 struct raft_node_position raft_node_position(const struct raft_node *n)
 {
     return (struct raft_node_position){.term = n->raft.current_term,

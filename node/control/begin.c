@@ -51,7 +51,6 @@ static struct request *bootstrap(const struct control_config *k)
     r->bootstrap.governance_optional = k->governance_optional;
     r->bootstrap.await_restore = b->await_restore;
     r->bootstrap.is_standby = b->is_standby;
-    r->bootstrap.edition = (enum edition)b->edition;
     r->bootstrap.ca_cert_pem = arena_copy(&r->arena, slice_str(b->identity.ca_cert_pem));
     r->bootstrap.ca_key_pem = arena_copy(&r->arena, slice_str(b->ca_key_pem));
     name_voters(b, r);

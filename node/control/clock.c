@@ -12,12 +12,9 @@ enum {
     CALL_MS = 2000,
 };
 
-enum { MUTE_MAX = 8 };
-
 struct telling {
     int64_t ask_ms; /* when to query the voters' clocks again */
     struct clock_file *file;
-    int32_t mute[MUTE_MAX]; /* nodes of an older release, without LINK_CLOCK */
 };
 
 struct question {
@@ -31,28 +28,16 @@ static bool votes(const struct control *c, const struct view_node *n)
            !view_node_is_awaited(n);
 }
 
-static int32_t *find_mute(struct control *c, int32_t node)
-{
-    for (size_t i = 0; i < MUTE_MAX; i++)
-        if (c->telling->mute[i] == node)
-            return &c->telling->mute[i];
-    return NULL;
-}
-
-/* Counts the voters to query. A voter of an older release cannot respond and counts only if it
- * is the controller, whose heartbeats carry its time. Before a catalogue exists, a node that has
- * a peer link is assumed not to be alone. */
+/* Counts the voters to query. Before a catalogue exists, a node that has a peer link is assumed not
+ * to be alone. */
 static size_t others(struct control *c)
 {
     const struct view *view = member_view(c->member);
     size_t n = 0;
-    int32_t controller = member_controller(c->member);
     if (!view->version)
         return c->link != NULL;
-    for (size_t i = 0; i < view->nodes_n; i++) {
-        const struct view_node *v = &view->node[i];
-        n += votes(c, v) && (v->id == controller || !find_mute(c, v->id));
-    }
+    for (size_t i = 0; i < view->nodes_n; i++)
+        n += votes(c, &view->node[i]);
     return n;
 }
 
@@ -61,14 +46,8 @@ static void on_told(void *arg, enum err_code code, struct slice body)
     struct question *q = arg;
     struct control *c = q->control;
     struct clock_word word;
-    int32_t *mute = find_mute(c, q->node);
-    if (code == ERR_OK && clock_word_decode(body, &word)) {
+    if (code == ERR_OK && clock_word_decode(body, &word))
         clock_heard(&c->clock, q->node, &word, thread_boot_ms());
-        if (mute)
-            *mute = 0;
-    } else if (code == ERR_UNSUPPORTED && !mute && (mute = find_mute(c, 0))) {
-        *mute = q->node;
-    }
     mem_free(q);
 }
 
@@ -92,15 +71,6 @@ void clock_asked(struct control *c, struct link_answer *to)
     clock_word_encode(&word, &out);
     link_answer(c->link, to, ERR_OK, bytes_slice(&out));
     bytes_free(&out);
-}
-
-/* An older release reports its machine's clock unchecked, so it counts as just one clock among
- * the others. */
-void clock_answered(struct control *c, int32_t controller, int64_t time_ms)
-{
-    if (find_mute(c, controller))
-        clock_heard(&c->clock, controller, &(struct clock_word){.time_ms = time_ms},
-                    thread_boot_ms());
 }
 
 enum control_clock_guard clock_guard(const struct control *c)

@@ -207,6 +207,7 @@ static void on_tick(uv_timer_t *t)
         log_output_avoid_disk();
     clock_tick(c, now_ms);
     peers_tick(c, now_ms);
+    peer_releases_tick(c, now_ms);
     fitness_tick(c, now_ms);
     control_step(c, &(struct member_event){.kind = MEMBER_ON_TICK});
     state_tick(c, now_ms);
@@ -307,6 +308,7 @@ void control_free(struct control *c)
     clock_free(c);
     renew_free(c);
     peers_free(c);
+    mem_free(c->releases);
     if (c->member)
         member_free(c->member);
     pthread_mutex_destroy(&c->lock);
@@ -330,6 +332,7 @@ int control_open(struct control **out, const struct control_config *config, stru
     fitness_open(c);
     log_copies_open(c);
     renew_open(c);
+    peer_releases_open(c);
     int rc = audit_open(c, err);
     if (!rc)
         rc = link_begin(c, err);

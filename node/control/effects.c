@@ -79,20 +79,27 @@ static void give_told(struct member_effect *e)
 
 /* ---- Other nodes ---- */
 
-static void send_message(struct control *c, const struct member_effect *e)
+/* A heartbeat goes to any peer, because it tells this node's release. */
+static void send_to(struct control *c, int32_t node, const struct member_effect *e)
 {
     static const enum link_kind kind[] = {[MEMBER_HEARTBEAT] = LINK_HEARTBEAT,
                                           [MEMBER_HEARTBEAT_ANSWER] = LINK_HEARTBEAT_ANSWER,
                                           [MEMBER_MOVED] = LINK_MOVED,
                                           [MEMBER_STOPPING] = LINK_STOPPING};
+    if (e->message == MEMBER_HEARTBEAT || peer_is_supported(c, node))
+        link_send(c->link, node, LINK_FAST, kind[e->message], bytes_slice(&e->body));
+}
+
+static void send_message(struct control *c, const struct member_effect *e)
+{
     const struct view *v = member_view(c->member);
     if (!c->link)
         return;
     if (e->node)
-        link_send(c->link, e->node, LINK_FAST, kind[e->message], bytes_slice(&e->body));
+        send_to(c, e->node, e);
     for (size_t i = 0; !e->node && i < v->nodes_n; i++)
         if (v->node[i].id != control_self(c))
-            link_send(c->link, v->node[i].id, LINK_FAST, kind[e->message], bytes_slice(&e->body));
+            send_to(c, v->node[i].id, e);
 }
 
 struct called {
@@ -154,9 +161,6 @@ static void carry_here(struct control *c, struct member_effect *e)
     case MEMBER_DO_ISOLATED:
         h->isolated(h->arg, e->yes);
         break;
-    case MEMBER_DO_TIME:
-        clock_answered(c, e->node, e->until_ms);
-        break;
     case MEMBER_DO_REPORT:
         report_want(c, e->id);
         break;
@@ -192,10 +196,6 @@ static void carry_one(struct control *c, struct member_effect *e)
     case MEMBER_DO_REMOVE:
     case MEMBER_DO_TRANSFER:
         state_ask(c, e);
-        break;
-    case MEMBER_DO_CAMPAIGN:
-        if (c->raft)
-            raft_node_campaign(c->raft);
         break;
     case MEMBER_DO_LEADER_LOST:
         if (c->raft)

@@ -6,8 +6,6 @@
 #include "base/json.h"
 #include "base/json_write.h"
 #include "base/mem.h"
-#include "broker/coordinators/group_origins.h"
-#include "catalogue/editions/origin_json.h"
 #include "group/share.h"
 #include "wire/error.h"
 
@@ -258,10 +256,8 @@ void group_tell_end(const struct group_tell *t, const struct lag *l, int64_t now
     json_member_known(&w, "generation", t->fact.generation);
     json_member_known(&w, "coordinator", t->node);
     put_sums(&w, t, l, now_ms);
-    if (group_fact_is_share(&t->fact)) {
+    if (group_fact_is_share(&t->fact))
         put_queue_sums(&w, t);
-        origin_put_group(&w, t->view, t->id, group_comes_from_earlier(t->view, t->id));
-    }
     put_members(&w, t);
     put_offsets(&w, t, l, now_ms);
     json_end_object(&w);

@@ -44,6 +44,7 @@ struct fitness_watch;
 struct gathering;
 struct lagging;
 struct log_copies;
+struct peer_releases;
 struct peering;
 struct renewing;
 struct telling;
@@ -89,6 +90,7 @@ struct control {
     struct lagging *lagging;
     struct log_copies *log_copies;
     struct peering *peering;
+    struct peer_releases *releases;
     uint64_t kept_version; /* catalogue_image.c */
     int64_t keep_again_ms;
     enum view_level marked_level; /* of the data directory's format */
@@ -214,6 +216,16 @@ void keep_tick(struct control *c, int64_t now_ms); /* catalogue_image.c */
 void peers_tick(struct control *c, int64_t now_ms);
 bool peers_is_gone(const struct control *c, int32_t node);
 
+/* peer_releases.c */
+void peer_releases_open(struct control *c);
+void peer_releases_tick(struct control *c, int64_t now_ms);
+void peer_releases_connected(struct control *c, int32_t node);
+void peer_releases_heard(struct control *c, int32_t node, struct slice heartbeat);
+void peer_releases_forget(struct control *c, int32_t node);
+bool peer_is_supported(const struct control *c, int32_t node);
+int32_t
+peer_releases_older(const struct control *c); /* a connected one that is rejected; -1: none */
+
 /* report.c */
 void report_want(struct control *c, uint64_t id);            /* of all nodes, for the core */
 void report_ready(struct control *c, struct report_copy *r); /* this node's */
@@ -269,7 +281,5 @@ void clock_free(struct control *c);
 enum control_clock_guard clock_guard(const struct control *c);
 void clock_tick(struct control *c, int64_t now_ms);
 void clock_asked(struct control *c, struct link_answer *to);
-/* Takes the controller's time from its heartbeat response. */
-void clock_answered(struct control *c, int32_t controller, int64_t time_ms);
 
 #endif

@@ -24,6 +24,13 @@ static void on_message(void *arg, int32_t from, enum link_kind kind, struct slic
         link_send(c->link, from, LINK_FAST, LINK_GONE, SLICE_NULL);
         return;
     }
+    if (kind == LINK_HEARTBEAT)
+        peer_releases_heard(c, from, body);
+    if (!peer_is_supported(c, from) && kind != LINK_GONE) {
+        if (kind == LINK_MOVED && body.n == 0) /* it asks for this node's release too */
+            hear(c, from, MEMBER_MOVED, body);
+        return;
+    }
     switch (kind) {
     case LINK_RAFT:
     case LINK_RAFT_CHUNK:
@@ -55,6 +62,11 @@ static void on_call(void *arg, int32_t from, enum link_method method, struct sli
         link_answer(c->link, to, c->stopping ? ERR_UNAVAILABLE : ERR_DENIED,
                     c->stopping ? SLICE_LIT("the node is stopping")
                                 : SLICE_LIT("the node was removed from the cluster"));
+        return;
+    }
+    if (!peer_is_supported(c, from)) {
+        link_answer(c->link, to, ERR_UNAVAILABLE,
+                    SLICE_LIT("the calling node has not reported a supported release"));
         return;
     }
     switch (method) {
@@ -100,8 +112,10 @@ static void on_peer(void *arg, int32_t node, bool connected)
 {
     struct control *c = arg;
     log_event(LOG_INFO, "main", connected ? "peer connected" : "peer lost", LOG_I("peer", node));
-    if (connected && !c->stopping)
-        control_step(c, &(struct member_event){.kind = MEMBER_ON_PEER, .node = node, .yes = true});
+    if (!connected || c->stopping)
+        return;
+    peer_releases_connected(c, node);
+    control_step(c, &(struct member_event){.kind = MEMBER_ON_PEER, .node = node, .yes = true});
 }
 
 /* The core does not hear of a connection that timed out: that must not shorten its own timeouts. */

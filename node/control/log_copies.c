@@ -64,7 +64,7 @@ static void send_lines(struct control *c, bool urgent)
     int64_t confirmed = -1, now_ms = thread_boot_ms();
     if (c->config.logs == NULL || c->stopping)
         return;
-    if (c->link != NULL && view_allows(member_view(c->member), FEATURE_LOG_COPIES))
+    if (c->link != NULL)
         choose_peers(c, member_view(c->member));
     for (size_t k = 0; k < LOG_COPIES; k++) {
         struct log_peer *p = &c->log_copies->peer[k];

@@ -173,6 +173,7 @@ bool peers_is_gone(const struct control *c, int32_t node)
 static void remove_peer(struct control *c, int32_t node)
 {
     link_remove_peer(c->link, node);
+    peer_releases_forget(c, node);
     control_step(c, &(struct member_event){.kind = MEMBER_ON_PEER, .node = node});
 }
 

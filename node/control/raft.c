@@ -294,7 +294,7 @@ static void on_send(void *arg, uint64_t to_id, const char *to_address, const str
 {
     struct control *c = arg;
     int32_t node = member_node_of(c->member, to_id, to_address);
-    if (!c->link || node < 0)
+    if (!c->link || node < 0 || !peer_is_supported(c, node))
         return;
     if (raft_wire_is_bulk(m)) {
         send_snapshot(c, node, to_id, m);

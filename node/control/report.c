@@ -63,9 +63,9 @@ static void free_copy(struct report_copy *r)
 /* ---- On the wire ---- */
 
 /* A partition that uses tiered storage is followed by a second record with this name, which no
- * topic can have. Releases before 0.4.0 take it for a partition of an unknown topic. */
+ * topic can have. */
 #define TIER_RECORD "/tier"
-/* Likewise, after that one, for has_stale_watermark. Releases before 0.7.0 do not know it. */
+/* Likewise, after that one, for has_stale_watermark. */
 #define STALE_RECORD "/stale"
 
 static void encode_one(const struct report_partition *p, struct bytes *out)

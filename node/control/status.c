@@ -21,6 +21,19 @@ static enum control_phase phase_of(const struct control *c, const struct member_
     *why = 0;
     if (f->serving && member_controller(c->member) >= 0)
         return CONTROL_SERVES;
+    int32_t older = f->serving ? -1 : peer_releases_older(c);
+    if (older >= 0 && member_controller(c->member) < 0) {
+        const char *release = level_release(VIEW_LEVEL_LIVE);
+        snprintf(why, 160,
+                 "node %d runs a release before %s: upgrade to %s first, or stop all nodes", older,
+                 release, release);
+        return CONTROL_SEEKS;
+    }
+    if (f->registered && member_view(c->member)->level < VIEW_LEVEL_LIVE) {
+        snprintf(why, 160, "waiting for the cluster to reach the level of release %s",
+                 level_release(VIEW_LEVEL_LIVE));
+        return CONTROL_REGISTERED;
+    }
     if (f->registered && !f->serving) {
         snprintf(why, 160, "%s",
                  f->data_runs ? "the controller has not let this node serve yet"

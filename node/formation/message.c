@@ -118,8 +118,7 @@ static void read_fields(struct reader *r, struct formation_message *m)
     m->sender.offers = read_number(r, "offers", 0, 1) == 1;
     copy_text(r, "cluster_id", m->sender.cluster_id, sizeof m->sender.cluster_id);
     copy_text(r, "peer_address", m->peer_address, sizeof m->peer_address);
-    if (json_get(&r->doc, 0, "port") != JSON_NONE) /* release 0.3.0 sends none */
-        m->port = (int)read_number(r, "port", 0, UINT16_MAX);
+    m->port = (int)read_number(r, "port", 0, UINT16_MAX);
     m->challenge = (uint64_t)read_number(r, "challenge", INT64_MIN, INT64_MAX);
     m->status = (int)read_number(r, "status", 0, 999);
     bytes_add_slice(&m->text, read_text(r, "text"));

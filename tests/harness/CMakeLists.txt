@@ -149,8 +149,7 @@ endforeach()
 
 # Slow and hung disks, and bad networks.
 target_sources(cluster_sim PRIVATE illness.c)
-foreach(name IN ITEMS exclusions_keep_out controller_should_resign controller_inherit heartbeat_encode
-        heartbeat_answer_encode)
+foreach(name IN ITEMS exclusions_keep_out controller_should_resign controller_inherit)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 add_test(NAME cluster_sim_illness COMMAND cluster_sim --illness --count 12 --quiet)

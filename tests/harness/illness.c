@@ -44,7 +44,7 @@ enum illness_kind {
     KINDS
 };
 
-enum node_mix { SAME_NODES, SHORT_LEASES, FORMER_HEARTBEATS, MIXES }; /* of every second node */
+enum node_mix { SAME_NODES, SHORT_LEASES, MIXES }; /* of every second node */
 
 static const char *const kind_name[KINDS] = {"the controller's disk hangs",
                                              "a disk hangs",
@@ -181,23 +181,6 @@ static uint32_t address_of(const struct sim_node *n)
     if (!illness->checks_progress)
         return 1 + (uint32_t)n->life / 2;
     return illness->kind == NEW_ADDRESS && n->at == illness->victim ? 2 : 1;
-}
-
-/* These nodes hold and grant leases with the messages of release 0.5.0. */
-WRAPPED(void, heartbeat_encode, const struct heartbeat *h, struct bytes *out)
-{
-    struct heartbeat sent = *h;
-    sent.has_probation &= !is_mixed(FORMER_HEARTBEATS, h->node_id);
-    __real_heartbeat_encode(&sent, out);
-}
-
-WRAPPED(void, heartbeat_answer_encode, const struct heartbeat_answer *a, struct bytes *out)
-{
-    struct heartbeat_answer sent = *a;
-    sent.has_probation &= !is_mixed(FORMER_HEARTBEATS, a->controller);
-    /* The former response has no duration, so it needs the same catalogue-lease on all nodes. */
-    sent.granted &= sent.has_probation || !is_mixed(SHORT_LEASES, a->controller);
-    __real_heartbeat_answer_encode(&sent, out);
 }
 
 /* ---- Measurements ---- */
