@@ -94,7 +94,6 @@ static int plan(struct rounds *r, struct err *err)
         bundles[i].await_restore = d->config.await_restore;
         bundles[i].is_standby = d->config.is_standby;
         bundles[i].production = d->config.production;
-        bundles[i].edition = d->config.edition;
         if (*r->search->admin_token_file != '\0')
             rc = secret_file_admin_token(r->search->admin_token_file, bundles[i].secret, err);
     }
@@ -249,10 +248,15 @@ static void explain(struct rounds *r, const struct formation_decision *d)
                       r->discovery->config.named[i].host, d->node, r->report[i].node);
         break;
     case FORMATION_FORBIDDEN:
-        (void)err_set(&r->why, ERR_UNAVAILABLE,
-                      "no member of a cluster responds, and cluster-id or form-cluster on node %d "
-                      "forbids a new cluster",
-                      d->node);
+        if (r->discovery->config.refusal.code != 0)
+            (void)err_set(&r->why, ERR_UNAVAILABLE, "no member of a cluster responds, and %s",
+                          r->discovery->config.refusal.msg);
+        else
+            (void)err_set(
+                &r->why, ERR_UNAVAILABLE,
+                "no member of a cluster responds, and cluster-id or form-cluster on node %d "
+                "forbids a new cluster, or its listeners need no login; see its log",
+                d->node);
         break;
     case FORMATION_OTHER_CLUSTER:
         (void)err_set(&r->why, ERR_UNAVAILABLE,
@@ -270,6 +274,16 @@ static void explain(struct rounds *r, const struct formation_decision *d)
                       d->node);
         break;
     }
+}
+
+/* A node that refuses to form a cluster waits only while a silent node may be a member of one. */
+static bool is_refusal_final(const struct rounds *r, const struct formation_decision *d)
+{
+    const struct discovery_config *c = &r->discovery->config;
+    for (size_t i = 0; i < c->named_n; i++)
+        if (i + 1 != (size_t)c->node && r->report[i].state == FORMATION_SILENT)
+            return false;
+    return d->obstacle == FORMATION_FORBIDDEN && c->refusal.code != 0;
 }
 
 static void wait_and_log(struct rounds *r, int pauses)
@@ -314,6 +328,8 @@ static int run_rounds(struct rounds *r, struct err *err)
             wait_and_log(r, REJECTED_PAUSES);
             break;
         case FORMATION_WAIT:
+            if (is_refusal_final(r, &d))
+                return err_set(err, ERR_CONFLICT, "%s", r->discovery->config.refusal.msg);
             explain(r, &d);
             wait_and_log(r, 1);
             break;

@@ -23,7 +23,7 @@ struct discovery_config {
     const char *cluster_id; /* "": any */
     bool may_form, await_restore, is_standby;
     struct link_production production;
-    int32_t edition; /* of a cluster whose bundles this node makes */
+    struct err refusal; /* if its code is set, the only reason why may_form is false */
 };
 
 /* Reads the secret and starts to listen. The node does not report until discovery_find or

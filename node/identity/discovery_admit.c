@@ -176,8 +176,7 @@ static bool has_operator_token(struct admission *a)
 }
 
 /* Does what an operator would: replaces the node, or adds it if the cluster does not know it. The
- * controller rejects both while a node with that ID is running or holds a last copy. A controller
- * of release 0.2.0 has no check for a last copy, and rejects the member "automatic". */
+ * controller rejects both while a node with that ID is running or holds a last copy. */
 static void request_token(struct admission *a, bool is_automatic)
 {
     struct bytes body = {0};

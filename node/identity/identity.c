@@ -61,9 +61,9 @@ static int check_number(const struct identity_wants *c, const struct link_bundle
                    (long long)c->node);
 }
 
-/* Creates a single-node cluster. A previously used data directory keeps its token. */
-static int begin_alone(const struct identity_wants *c, const struct folder *f,
-                       struct link_bundle *b, struct err *err)
+/* Creates a single-node cluster. A previously used data directory keeps its cluster and token. */
+static int begin_alone(const struct identity_wants *c, struct folder *f, struct link_bundle *b,
+                       struct err *err)
 {
     struct link_voter self = {.node_id = f->node_id};
     size_t n = 0;
@@ -75,13 +75,19 @@ static int begin_alone(const struct identity_wants *c, const struct folder *f,
     if (rc)
         return rc;
     b->raft_id = b->voter[0].raft_id = folder_raft_id(f);
-    b->edition = *f->cluster_id ? 0 : c->edition; /* such a directory has its cluster already */
     base64url_get(slice_str(f->token), b->secret, sizeof b->secret, &n);
-    if (*f->cluster_id)
+    if (*f->cluster_id) {
         snprintf(b->identity.cluster_id, sizeof b->identity.cluster_id, "%s", f->cluster_id);
-    else if (c->admin_token_file && *c->admin_token_file)
-        return secret_file_admin_token(c->admin_token_file, b->secret, err);
-    return 0;
+        return 0;
+    }
+    rc = c->choose_production(c->settings, &b->production, err);
+    if (!rc)
+        rc = c->check_closed(c->settings, b->production.is_on, err);
+    if (!rc && c->admin_token_file && *c->admin_token_file)
+        rc = secret_file_admin_token(c->admin_token_file, b->secret, err);
+    if (rc)
+        folder_undo(f);
+    return rc;
 }
 
 /* The peers file also lists this node, so that a restart without peer-listen finds its address. */
@@ -248,12 +254,16 @@ static int read_bundle(const struct identity_wants *c, struct link_bundle *b, st
                    c->bundle, c->data, node);
 }
 
-static int take_bundle(const struct identity_wants *c, const struct folder *f,
-                       struct link_bundle *b, struct err *err)
+static int take_bundle(const struct identity_wants *c, struct folder *f, struct link_bundle *b,
+                       struct err *err)
 {
     int rc = link_identity_check(&b->identity, err);
     if (rc)
         return err_wrap(err, "%s", c->bundle);
+    if (!*f->cluster_id && (rc = c->check_closed(c->settings, b->production.is_on, err))) {
+        folder_undo(f);
+        return rc;
+    }
     return cluster_file_store(f->dir_fd, b, err);
 }
 

@@ -20,9 +20,13 @@ struct identity_wants {
     const char *log_name; /* name of the log file or its directory, if in the data directory */
     int64_t node;         /* 0: accept any node ID */
     bool new_cluster;
-    int32_t edition; /* of a cluster that begins with this node alone */
     const char *join_token_file, *join_ca, *admin_token_file; /* may be NULL */
     struct discovery *discovery;                              /* NULL: there are no named nodes */
+    /* Called only if the node creates a cluster, alone or from a bundle, and an error prevents
+     * that. choose_production is for a node alone; a bundle has made that choice. */
+    const void *settings;
+    int (*check_closed)(const void *settings, bool has_access_control, struct err *err);
+    int (*choose_production)(const void *settings, struct link_production *out, struct err *err);
 };
 
 /* Fills in folder, bundle and peers. The caller must close folder, even on error. stopped(arg)

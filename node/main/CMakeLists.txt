@@ -8,7 +8,7 @@ writ_room(NAME main
   SOURCES connection.c
           offline.c offline_tier.c check.c check_baseline.c check_history.c conf.c conf_events.c conf_file.c conf_host.c conf_keys.c conf_link.c conf_listener.c conf_parts.c conf_text.c conf_tier.c conf_variables.c damage_status.c events.c listeners.c init.c issuer.c log_file.c observe.c advertise.c serve.c
           dev/apply.c dev/command.c dev/dead_letters.c dev/directory.c dev/files.c dev/overdue.c dev/process.c dev/rejections.c dev/request.c dev/schemas.c
-          conf_edition.c memory_watch.c conf_report.c expiries.c report.c
+          conf_open.c conf_removed.c init_addresses.c memory_watch.c conf_report.c expiries.c report.c
           conf_production.c production/certificates.c production/command.c production/options.c production/script.c production/settings.c
           ${CMAKE_CURRENT_BINARY_DIR}/install_text.c start_identity.c start_failure.c conf_loopback.c
           check_references.c rollout.c start.c start_damage.c status.c status_backup.c status_erasure.c status_site.c status_health.c status_waiting.c

@@ -13,7 +13,6 @@
 #include "main/conf_parts.h"
 #include "main/conf_table.h"
 #include "oidc/oidc.h"
-#include "policy/editions/years.h"
 #include "threads/logger.h"
 
 #include <stdio.h>
@@ -21,9 +20,8 @@
 
 #define FIELD_SIZE(field) sizeof(((struct config *)0)->field)
 #define NO_SECTION(title)
-#define AS_ROW(guards_, key_, field_, type_, default_, least_, most_, sample_, help_)              \
+#define AS_KEY(key_, field_, type_, default_, least_, most_, sample_, help_)                       \
     {.key = (key_),                                                                                \
-     .guards = (guards_),                                                                          \
      .type = CONFIG_##type_,                                                                       \
      .offset = offsetof(struct config, field_),                                                    \
      .size = FIELD_SIZE(field_),                                                                   \
@@ -32,12 +30,9 @@
      .most = (most_),                                                                              \
      .sample = (sample_),                                                                          \
      .help = (help_)},
-#define AS_KEY(...)        AS_ROW(GUARDS_NOTHING, __VA_ARGS__)
-#define AS_GUARD(...)      AS_ROW(GUARDS_SECURITY, __VA_ARGS__)
-#define AS_JOIN(...)       AS_ROW(GUARDS_JOINING, __VA_ARGS__)
 #define AS_SECTION(title_) {.section = (title_)},
 
-const struct conf_key conf_keys[] = {CONFIG_KEYS(AS_SECTION, AS_KEY, AS_GUARD, AS_JOIN)};
+const struct conf_key conf_keys[] = {CONFIG_KEYS(AS_SECTION, AS_KEY)};
 const size_t conf_keys_n = sizeof conf_keys / sizeof *conf_keys;
 _Static_assert(sizeof conf_keys / sizeof *conf_keys <= CONFIG_ROWS_MAX,
                "config.given is too short");
@@ -304,8 +299,8 @@ static bool is_any(const char *address)
     return *address && address_split(address, host, &port) && conf_is_any_host(host);
 }
 
-/* A listener on all addresses has none to advertise. Release 0.1.0 recognised only the two usual
- * spellings and ran with the others, so those get a warning. */
+/* A listener on all addresses has none to advertise. Unusual spellings only get a warning, because
+ * existing nodes run with them. */
 static int check_told(const char *key, const char *listen, const char *advertise, struct err *err)
 {
     char host[256];
@@ -467,15 +462,6 @@ static int check_proxies(const struct config *c, struct err *err)
     return proxies_parse(c->trusted_proxies, &proxies, err);
 }
 
-static int check_join_role(const struct config *c, struct err *err)
-{
-    if (!*c->join_role || strcmp(c->join_role, "operator") == 0 ||
-        strcmp(c->join_role, "administrator") == 0)
-        return 0;
-    return err_set(err, ERR_INVALID, "join-role: \"%s\" is not operator or administrator",
-                   c->join_role);
-}
-
 static int check_peer(const struct config *c, struct err *err)
 {
     return check_told("peer", c->peer_listen, c->peer_advertise, err);
@@ -491,7 +477,6 @@ static const struct {
     const char *keys; /* that it is about: when one of them was refused it says nothing */
 } checks[] = {
     {check_data, "data"},
-    {conf_check_edition, "edition"},
     {check_log, "log-level"},
     {check_request, "request-max memory"},
     {conf_check_memory, "memory-limit memory request-max compaction-memory tier-cache"},
@@ -504,7 +489,6 @@ static const struct {
     {check_listeners, "listener kafka-listen tls-certificate tls-key tls-client-ca tls-client-crl"},
     {check_events, "events-listen tls-certificate tls-key tls-client-ca"},
     {check_oauth, "oauth-issuer oauth-audience oauth-jwks oauth-console-client-id listener"},
-    {check_join_role, "join-role"},
     {check_admin, "admin-tls admin-certificates tls-certificate tls-key tls-client-ca"},
     {check_proxies, "trusted-proxies"},
     {check_peer, "peer-listen peer-advertise"},
@@ -517,28 +501,12 @@ static const struct {
     {conf_check_link_tokens, "link-token"},
 };
 
-_Static_assert(sizeof checks / sizeof *checks < 64, "conf_failures has a bit for each check");
-
-uint64_t conf_failures(const struct config *c, struct err *err)
-{
-    uint64_t failures = 0;
-    for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
-        if (checks[i].holds(c, err) != 0)
-            failures |= UINT64_C(1) << i;
-    if (failures)
-        conf_explain(c, failures, err);
-    return failures;
-}
-
-void conf_explain(const struct config *c, uint64_t failures, struct err *err)
-{
-    ASSERT(failures != 0);
-    (void)checks[__builtin_ctzll(failures)].holds(c, err);
-}
-
 int conf_check(const struct config *c, struct err *err)
 {
-    return conf_failures(c, err) ? (int)err->code : 0;
+    int rc = 0;
+    for (size_t i = 0; i < sizeof checks / sizeof *checks && rc == 0; i++)
+        rc = checks[i].holds(c, err);
+    return rc;
 }
 
 static void warn_advertised(const char *key, const char *listen, const char *advertise,
@@ -554,7 +522,8 @@ static void warn_advertised(const char *key, const char *listen, const char *adv
 
 void conf_warnings(const struct config *c, struct bytes *out)
 {
-    bytes_add_str(out, c->ignored);
+    if (c->outdated.code != 0)
+        bytes_printf(out, "%s\n", c->outdated.msg);
     warn_advertised("kafka", c->kafka_listen, c->kafka_advertise, "clients", out);
     warn_advertised("peer", c->peer_listen, c->peer_advertise, "nodes", out);
     warn_advertised("replica", c->replica_listen, c->replica_advertise, "nodes", out);
@@ -588,6 +557,10 @@ size_t conf_examine(const char *path, struct bytes *problems, struct bytes *warn
         bytes_printf(&p.text, "%s\n", err.msg);
         p.n++;
         p.cut = true;
+    }
+    if (c.outdated.code != 0) {
+        bytes_printf(&p.text, "%s\n", c.outdated.msg);
+        p.n++;
     }
     for (size_t i = 0; i < sizeof checks / sizeof *checks && !p.cut; i++) {
         if (any_refused(&p, checks[i].keys) || !checks[i].holds(&c, &err))

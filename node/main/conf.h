@@ -25,7 +25,7 @@ struct config {
     char join_ca[CONFIG_TEXT_MAX];
     bool node_from_hostname, memory_from_cgroup;
     bool new_cluster;
-    char edition[16]; /* conf_edition.c */
+    bool is_open; /* conf_open.c */
     bool governance;
     bool governance_optional; /* governance is false then */
     char kafka_listen[256], kafka_advertise[256], admin_listen[256], admin_advertise[256];
@@ -38,7 +38,7 @@ struct config {
     char trusted_proxies[4 * CONFIG_TEXT_MAX]; /* admin/proxies.h */
     char events_listen[4 * CONFIG_TEXT_MAX];   /* conf_events.h */
     int64_t events_max_connections, events_max_streams;
-    char join_role[16], cluster_name[64];
+    char cluster_name[64];
     bool metrics_login;
     char oauth_issuer[CONFIG_TEXT_MAX], oauth_jwks[CONFIG_TEXT_MAX];
     char oauth_jwks_ca[CONFIG_TEXT_MAX], oauth_jwks_token_file[CONFIG_TEXT_MAX];
@@ -92,8 +92,7 @@ struct config {
     const struct development *development; /* not a key: set only by writ dev */
     int64_t memory_limit_bytes;            /* not a key: of the control group; 0: none */
     bool given[CONFIG_ROWS_MAX]; /* for each row of the table: was it set, or has it its default? */
-    bool from_variable[CONFIG_ROWS_MAX];
-    char ignored[8 * CONFIG_TEXT_MAX]; /* a line for each ignored variable (conf_variables.c) */
+    struct err outdated; /* a removed setting whose value no longer applies (conf_removed.c) */
 };
 
 void conf_defaults(struct config *c);
@@ -114,6 +113,8 @@ void conf_warnings(const struct config *c, struct bytes *out);
 
 /* The wildcard address in any spelling: no other machine can connect to it. */
 bool conf_is_any_host(const char *host);
+/* A loopback address, or localhost. No other name counts, whatever it resolves to at present. */
+bool conf_is_loopback_host(const char *host);
 
 void conf_help(struct bytes *out); /* for --help */
 /* docs/reference/configuration.md, or one of its two halves. */

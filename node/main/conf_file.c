@@ -3,6 +3,7 @@
 #include "main/conf_key.h"
 
 #include "base/mem.h"
+#include "main/conf_removed.h"
 #include "os/files.h"
 
 #include <stdio.h>
@@ -104,9 +105,13 @@ static int read_value(struct reader *r, struct config *c, const char *key, size_
         int rc = note(r, bad(r, "a value must be plain text, not a list or a mapping"));
         return rc ? rc : skip_value(r);
     }
+    char place[CONFIG_TEXT_MAX];
+    (void)snprintf(place, sizeof place, "%s:%zu", r->path, line);
+    if (conf_drop_removed(c, place, key, scalar(&r->event)))
+        return 0;
     int rc = conf_set(c, slice_str(key), scalar(&r->event), &err);
     if (rc)
-        err_set(r->err, err.code, "%s:%zu: %s", r->path, line, err.msg);
+        err_set(r->err, err.code, "%s: %s", place, err.msg);
     if (rc && r->problems)
         bytes_printf(&r->problems->keys, " %s ", key);
     return note(r, rc);

@@ -177,12 +177,6 @@ static int take_advertise_host(struct config *c, struct err *err)
     return 0;
 }
 
-bool conf_variable_opens_admin(const struct config *c)
-{
-    return c->from_variable[conf_key_named("advertise-host") - conf_keys] &&
-           !is_given(c, "admin-listen");
-}
-
 /* ---- Memory ---- */
 
 static void scale(const struct config *c, const char *key, int64_t limit_mib, int64_t least,
@@ -347,8 +341,10 @@ void conf_discovery(const struct config *c, struct discovery_config *out)
     out->may_form = *c->cluster_id == '\0' && strcmp(c->form_cluster, "off") != 0;
     out->await_restore = strcmp(c->form_cluster, "restore") == 0;
     out->is_standby = strcmp(c->form_cluster, "standby") == 0;
-    out->edition = conf_edition(c);
     conf_production(c, out);
+    out->refusal = (struct err){0};
+    if (out->may_form && conf_check_closed(c, c->form_production, &out->refusal) != 0)
+        out->may_form = false;
 }
 
 void conf_secret_warnings(const struct config *c, struct bytes *out)

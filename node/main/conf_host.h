@@ -18,8 +18,6 @@ struct conf_host conf_this_host(void);
 /* Derives the defaults that follow from other keys and from the host. Called by conf_variables.c.
  */
 int conf_derive(struct config *c, const struct conf_host *host, struct err *err);
-/* Is WRIT_ADVERTISE_HOST the only reason why the admin listener is on all addresses? */
-bool conf_variable_opens_admin(const struct config *c);
 
 /* The settings that must fit into memory-limit. */
 struct memory_settings conf_memory_settings(const struct config *c);

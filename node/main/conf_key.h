@@ -16,18 +16,10 @@ enum conf_type {
     CONFIG_DURATION,
 };
 
-/* What is at risk if a key's unusable variable is ignored. */
-enum conf_guards {
-    GUARDS_NOTHING,
-    GUARDS_SECURITY, /* TLS, logins or governance would be weaker */
-    GUARDS_JOINING,  /* a node with an empty data directory would start a new cluster */
-};
-
 struct conf_key {
     const char *section; /* a heading, and nothing else is set */
     const char *key;
     enum conf_type type;
-    enum conf_guards guards;
     size_t offset, size;
     const char *fallback; /* text of the default */
     int64_t least, most;
@@ -51,9 +43,5 @@ const struct conf_key *conf_key_named(const char *key); /* the key must exist */
 
 /* Takes the next item from *rest, without the blanks around it. Returns false at the end. */
 bool conf_next_item(const char **rest, const char *separators, struct slice *out);
-/* conf_check with a bit for each check that fails. *err has the first failure. */
-uint64_t conf_failures(const struct config *c, struct err *err);
-/* Sets *err to the first of these failures, of which there must be one. */
-void conf_explain(const struct config *c, uint64_t failures, struct err *err);
 
 #endif

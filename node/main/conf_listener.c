@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 static const char WORDS[] = "advertise, tls, certificates, login or after-handover";
 
@@ -17,6 +18,13 @@ bool conf_is_any_host(const char *host)
     if (inet_pton(AF_INET6, host, &v6) == 1)
         return !memcmp(&v6, none, sizeof none) || !memcmp(&v6, mapped, sizeof mapped);
     return !strcmp(host, "*") || (inet_aton(host, &v4) && v4.s_addr == 0);
+}
+
+bool conf_is_loopback_host(const char *host)
+{
+    struct addresses at;
+    return strcasecmp(host, "localhost") == 0 ||
+           (address_number(host, 0, &at) && address_is_loopback(&at.v[0]));
 }
 
 static int parse_logins(struct slice v, unsigned *out, struct err *err)

@@ -14,30 +14,24 @@
 struct store_config store_config_of(const struct config *c, uint64_t seed);
 struct group_config groups_config_of(const struct config *c);
 
-/* ---- conf_edition.c: Choosing the edition of a new cluster: the setting `edition`, and the flag
- * of writ init. The choice goes into the bundles, so all first voters agree on it. */
-/* Gives the year, or 0 for "none" and for a text that is NULL. ERR_INVALID, with `what` at the
- * start of the message, for anything else. `out` may be NULL. */
-int conf_parse_edition(const char *what, const char *text, int32_t *out, struct err *err);
-int conf_check_edition(const struct config *c, struct err *err);
-int32_t conf_edition(const struct config *c);
-
-/* What writ init prints on standard error if no edition was chosen: a format for EDITION_LAST. */
-#define CONF_EDITION_WARNING                                                                       \
-    "warning: without --edition %d, the cluster keeps unsafe defaults. For example, queues drop "  \
-    "the jobs that they give up, records that have already expired are acknowledged, and one key " \
-    "can land in two partitions (docs/reference/editions.md)\n"
-
 /* ---- conf_keys.c: writ check-config: the key and certificate files that a configuration names. */
 /* Loads the files as a starting node does, and fails if the node could not use them. A file that
  * cannot be opened only adds a line to *warnings, because a configuration may be validated on
  * another machine or by another user. */
 int conf_keys_check(const struct config *c, struct bytes *warnings, struct err *err);
 
-/* ---- conf_production.c: The settings with which named nodes form a production cluster. */
+/* ---- conf_open.c: Whether a node may create a cluster. Unless `open` is set, every listener that
+ * is not on a loopback address must require a login. The schema registry, which is on the admin
+ * listener, does so only with access control. */
+/* ERR_CONFLICT names the first listener that does not. The configuration must be valid. */
+int conf_check_closed(const struct config *c, bool has_access_control, struct err *err);
+
+/* ---- conf_production.c: The settings with which nodes create a production cluster. */
 int conf_check_production(const struct config *c, struct err *err);
 /* Completes conf_discovery. Clears may_form if the cluster could not begin as configured. */
 void conf_production(const struct config *c, struct discovery_config *out);
+/* Reads first-password-file, and sets the administrator in *out. */
+int conf_first_administrator(const struct config *c, struct link_production *out, struct err *err);
 
 /* ERR_INVALID, with `what` at the start of the message, unless a first administrator can have this
  * name. */
@@ -59,21 +53,14 @@ void conf_tier_warnings(const struct config *c, struct bytes *out);
 /* Only for writ check-config: a node's start must not wait for a mount that hangs. */
 void conf_tier_file_warnings(const struct config *c, struct bytes *out);
 
-/* ---- conf_variables.c: Settings from the variables WRIT_KEY. Release 0.2.0 read none, so start
- * scripts have variables of their own under these names, and a node must start in spite of them. */
+/* ---- conf_variables.c: Settings from the variables WRIT_KEY. A name that is not that of a key is
+ * not read, because Kubernetes and the other commands have variables with this prefix too. */
 /* Sets the keys that neither the file nor a flag has set from their variables, and then derives
- * defaults. Any unusable variable is an error. Call it once, before conf_check. */
+ * defaults. An invalid value is an error. Call it once, before conf_check. */
 int conf_complete(struct config *c, const struct conf_host *host, struct err *err);
 
-/* conf_complete and conf_check for a node that starts. If a flag or the file names the data
- * directory, unusable variables are ignored and noted in c->ignored, except for the guards of
- * conf_table.h. Reads the identity in the data directory. On failure, *c is unchanged. */
+/* conf_complete and conf_check for a node that starts. c->outdated is an error too, unless the data
+ * directory has a cluster: an unattended upgrade must not stop that node. */
 int conf_settle(struct config *c, const struct conf_host *host, struct err *err);
-
-/* Did a variable set this key? */
-bool conf_is_from_variable(const struct config *c, const char *key);
-/* For a key that turns out to be unusable after conf_settle, and is not a guard. If its variable
- * may be ignored, notes why and returns true; the caller then resets the key. */
-bool conf_ignore_late(struct config *c, const char *key, const char *why);
 
 #endif

@@ -33,31 +33,37 @@ int conf_check_production(const struct config *c, struct err *err)
 {
     if (!c->form_production)
         return 0;
-    if (*c->cluster_nodes == '\0')
+    if (*c->bundle != '\0' || *c->join != '\0')
         return err_set(err, ERR_INVALID,
-                       "form-production needs cluster-nodes; otherwise use writ init --production");
+                       "form-production cannot be combined with bundle or join; use writ init");
     if (strcmp(c->form_cluster, "on") == 0 && *c->first_password_file == '\0')
         return err_set(err, ERR_INVALID, "form-production needs first-password-file");
     return conf_check_administrator("first-administrator", c->first_administrator, err);
 }
 
-void conf_production(const struct config *c, struct discovery_config *out)
+int conf_first_administrator(const struct config *c, struct link_production *out, struct err *err)
 {
     char password[FIRST_PASSWORD_BYTES];
+    int rc = secret_file_line(c->first_password_file, password, sizeof password, err);
+    if (rc == 0)
+        conf_set_administrator(out, c->first_administrator, password);
+    sodium_memzero(password, sizeof password);
+    return rc;
+}
+
+void conf_production(const struct config *c, struct discovery_config *out)
+{
     struct err err;
     out->production = (struct link_production){.is_on = c->form_production};
     if (!c->form_production || !out->may_form || out->await_restore || out->is_standby)
         return;
     int rc = out->named_n < PRODUCTION_NODES_MIN
                  ? err_set(&err, ERR_INVALID, "form-production needs at least three nodes")
-                 : secret_file_line(c->first_password_file, password, sizeof password, &err);
-    if (rc == 0) {
-        conf_set_administrator(&out->production, c->first_administrator, password);
-    } else { /* a node that has its cluster must still start */
+                 : conf_first_administrator(c, &out->production, &err);
+    if (rc != 0) { /* a node that has its cluster must still start */
         out->may_form = false;
         log_event(LOG_WARN, "main", "this node will not form a new cluster", LOG_T("why", err.msg),
                   LOG_T("do", "fix that and restart it; if the cluster exists, set form-cluster "
                               "to off"));
     }
-    sodium_memzero(password, sizeof password);
 }

@@ -15,7 +15,7 @@
 static const char own_keys[] =
     " data node node-from-hostname bundle join join-token join-token-file admin-token-file"
     " new-cluster cluster-id governance cluster-nodes cluster-secret-file form-cluster"
-    " join-ca form-production first-administrator first-password-file edition"
+    " join-ca form-production first-administrator first-password-file open"
     " initial-voters advertise-host log-file cores judge-threads tls-key-password-file"
     " tier-credentials-file tier-credentials-command listener events-listen ";
 /* Only whether these are set should be equal. */
@@ -26,13 +26,13 @@ static const char presence_keys[] =
  * text, including that of a new setting, only the presence is reported. */
 static const char shown_keys[] =
     " data bundle join join-token-file admin-token-file cluster-id cluster-nodes"
-    " join-ca first-administrator first-password-file edition"
+    " join-ca first-administrator first-password-file"
     " cluster-secret-file form-cluster advertise-host listener tls-certificate tls-key"
     " tls-key-password-file tls-client-ca tls-client-crl certificate-principal oauth-issuer"
     " oauth-audience oauth-audience-claim oauth-jwks oauth-jwks-ca oauth-jwks-token-file"
     " oauth-principal-claim oauth-groups-claim oauth-scope oauth-console-client-id"
     " oauth-console-secret-file oauth-console-scope admin-tls admin-certificates access-contact"
-    " cluster-name trusted-proxies events-listen rack join-role log-file log-level tier-store"
+    " cluster-name trusted-proxies events-listen rack log-file log-level tier-store"
     " tier-credentials-file tier-endpoint tier-region tier-addressing"
     " kafka-after-handover ";
 

@@ -1,10 +1,6 @@
 /* The table itself: KEY(key, field, type, default, least, most, sample, help). Types: TEXT LIST
  * ADDRESS LISTEN BOOL GOVERNANCE NUMBER SIZE DURATION. Bounds are in the type's base unit (bytes,
- * milliseconds); for TEXT, LIST, ADDRESS and LISTEN they are lengths.
- *
- * A node ignores the variable of a KEY if it cannot use it (conf_variables.c). Write GUARD instead
- * if that would weaken TLS, logins or governance, and JOINS if it would start a new cluster in
- * place of joining one. */
+ * milliseconds); for TEXT, LIST, ADDRESS and LISTEN they are lengths. */
 #ifndef MAIN_CONF_TABLE_H
 #define MAIN_CONF_TABLE_H
 
@@ -15,7 +11,7 @@
 #define DAYS(n)    ((int64_t)(n)*86400000)
 
 /* clang-format off */
-#define CONFIG_KEYS(SECTION, KEY, GUARD, JOINS)                                                    \
+#define CONFIG_KEYS(SECTION, KEY)                                                                  \
 SECTION("The node")                                                                                \
 KEY("data", data, TEXT, "", 0, 1000, "/var/lib/writ",                                              \
     "Data directory. It holds all of the node's state: identity, catalogue, journal and "          \
@@ -24,66 +20,66 @@ KEY("node", node, NUMBER, "", 1, INT32_MAX, "1",                                
     "Node id, fixed for the life of the data directory. If set, it must match the id in the "      \
     "data directory, bundle or join token. If unset, that id is used; a node that starts a new "   \
     "cluster alone has id 1.")                                                                     \
-JOINS("node-from-hostname", node_from_hostname, BOOL, "off", 0, 0, NULL,                           \
+KEY("node-from-hostname", node_from_hostname, BOOL, "off", 0, 0, NULL,                             \
     "If node is unset, the id is the number at the end of the host name plus 1. The pod "          \
     "writ-0 of a StatefulSet is node 1.")                                                          \
-JOINS("bundle", bundle, TEXT, "", 0, 1000, "/etc/writ/node-1.bundle",                              \
+KEY("bundle", bundle, TEXT, "", 0, 1000, "/etc/writ/node-1.bundle",                                \
     "File created by writ init that identifies this node as one of a cluster's initial "           \
     "voters. It is read only at the first start and copied into the data directory. Without "      \
     "bundle or join, the node starts a new single-node cluster (see new-cluster).")                \
-JOINS("join", join, TEXT, "", 0, 1000, "http://10.0.0.1:9192",                                     \
+KEY("join", join, TEXT, "", 0, 1000, "http://10.0.0.1:9192",                                       \
     "Admin address of any node of the cluster to join at the first start. Several "                \
     "comma-separated addresses are tried in order. The cluster assigns the node id.")              \
-JOINS("join-ca", join_ca, TEXT, "", 0, 1000, "/etc/writ/ca.crt",                                   \
+KEY("join-ca", join_ca, TEXT, "", 0, 1000, "/etc/writ/ca.crt",                                     \
     "File with the authorities trusted for an https:// address in join. Empty: the file that "     \
     "the environment variable WRIT_CA names, or the system's.")                                    \
-JOINS("join-token", join_token, TEXT, "", 0, 255, NULL,                                            \
+KEY("join-token", join_token, TEXT, "", 0, 255, NULL,                                              \
     "Single-use join token, as printed by writ node add.")                                         \
-JOINS("join-token-file", join_token_file, TEXT, "", 0, 1000, "/run/secrets/join-token",            \
+KEY("join-token-file", join_token_file, TEXT, "", 0, 1000, "/run/secrets/join-token",              \
     "File whose first line is the join token. It is read only at the first start.")                \
-GUARD("admin-token-file", admin_token_file, TEXT, "", 0, 1000, "/run/secrets/admin-token",         \
+KEY("admin-token-file", admin_token_file, TEXT, "", 0, 1000, "/run/secrets/admin-token",           \
     "File with the admin token for a cluster that this node creates: 32 random bytes in "          \
     "base64url. An existing cluster keeps its token. Empty: a token is generated.")                \
 KEY("new-cluster", new_cluster, BOOL, "off", 0, 0, NULL,                                          \
     "Allows a node with an id above 1 to start a new cluster from an empty data directory. "       \
     "Otherwise such a node refuses to start, because its disk may be unmounted or lost. Pass "     \
     "this as a flag for one start; do not put it in the file.")                                    \
-JOINS("cluster-id", cluster_id, TEXT, "", 0, 63, NULL,                                            \
+KEY("cluster-id", cluster_id, TEXT, "", 0, 63, NULL,                                               \
     "If set, the data directory must belong to this cluster, and an empty directory is "           \
     "rejected unless bundle or join is set. This prevents a node with an unmounted disk from "     \
     "starting a new cluster. writ init and writ status print the id.")                             \
-GUARD("governance", governance, GOVERNANCE, "on", 0, 0, NULL,                                     \
+KEY("open", is_open, BOOL, "off", 0, 0, NULL,                                                      \
+    "on: this node may create a cluster that other machines can use without a login. Otherwise "   \
+    "a new cluster's listeners must be on loopback addresses or require a login, which the "       \
+    "admin listener does only with access control. It has no effect on a node that already has "   \
+    "a cluster, or that joins one.")                                                               \
+KEY("governance", governance, GOVERNANCE, "on", 0, 0, NULL,                                        \
     "Default governance, used where no Policy overrides it and read only when the cluster "        \
     "first starts. on: every topic needs a contract. optional: topics may exist without a "        \
     "contract, and existing contracts are enforced. off: contracts are not enforced.")             \
-KEY("edition", edition, TEXT, "", 0, 15, "2027",                                                   \
-    "The edition of a cluster that this node begins alone, or that it forms as the first of "      \
-    "cluster-nodes: " EDITION_CHOICES ". It does not change an existing cluster (see writ "        \
-    "upgrade --edition), or one from the bundles of writ init. Empty: none.")                      \
 SECTION("Forming a cluster from names")                                                            \
-JOINS("cluster-nodes", cluster_nodes, LIST, "", 0, 16000, "writ-1,writ-2,writ-3",                  \
+KEY("cluster-nodes", cluster_nodes, LIST, "", 0, 16000, "writ-1,writ-2,writ-3",                    \
     "The nodes in the order of their ids, as HOST or HOST:PORT of the formation listener. "        \
     "Separate them by commas, or give a list. A node with an empty data directory joins their "    \
     "cluster, or forms one with them if all respond and all are empty. The node's own entry "      \
     "is found by its host name, and gives the defaults of node and advertise-host.")               \
-JOINS("cluster-secret-file", cluster_secret_file, TEXT, "", 0, 1000, "/run/secrets/cluster-secret",  \
+KEY("cluster-secret-file", cluster_secret_file, TEXT, "", 0, 1000, "/run/secrets/cluster-secret",  \
     "File with a random secret of at least 32 characters, the same on all nodes. Whoever has "     \
     "it can join the cluster and obtain the admin token. Changes take effect immediately.")        \
-JOINS("form-cluster", form_cluster, TEXT, "on", 1, 15, NULL,                                       \
+KEY("form-cluster", form_cluster, TEXT, "on", 1, 15, NULL,                                         \
     "off: the named nodes never form a new cluster, even if all are empty; cluster-id has "        \
     "this effect too. restore: a new cluster keeps clients out until writ restore has "            \
     "finished. standby: a new cluster is the standby of another.")                                 \
-JOINS("initial-voters", initial_voters, NUMBER, "3", 1, 7, NULL,                                   \
+KEY("initial-voters", initial_voters, NUMBER, "3", 1, 7, NULL,                                     \
     "How many of the first named nodes are voters of a new cluster: 1, 3, 5 or 7. With fewer "     \
     "names, the largest odd number of them.")                                                      \
-GUARD("form-production", form_production, BOOL, "off", 0, 0, NULL,                                 \
-    "A cluster that the nodes in cluster-nodes form begins with access control on, with the "      \
-    "user first-administrator, and with the edition or else the production Policy. "               \
-    "An existing cluster is not changed. "                                                         \
+KEY("form-production", form_production, BOOL, "off", 0, 0, NULL,                                   \
+    "A cluster that this node starts alone, or forms with cluster-nodes, begins with access "      \
+    "control on and with the user first-administrator. An existing cluster is not changed. "       \
     "Set it on all nodes. It does not configure the listeners.")                                   \
-GUARD("first-administrator", first_administrator, TEXT, "administrator", 1, 63, NULL,              \
+KEY("first-administrator", first_administrator, TEXT, "administrator", 1, 63, NULL,                \
     "With form-production, the name of the user that administers a new cluster.")                  \
-GUARD("first-password-file", first_password_file, TEXT, "", 0, 1000, "/run/secrets/password",      \
+KEY("first-password-file", first_password_file, TEXT, "", 0, 1000, "/run/secrets/password",        \
     "File whose first line is the initial password of first-administrator. While it cannot be "    \
     "read, no new cluster is formed.")                                                             \
 KEY("formation-listen", formation_listen, ADDRESS, "", 0, 255, "10.0.0.1:9592",                    \
@@ -95,7 +91,7 @@ KEY("advertise-host", advertise_host, TEXT, "", 0, 247, "broker-1.example.com", 
     "to all local addresses, and so do peer-listen (port 9292) and replica-listen (9392) with "    \
     "cluster-nodes or join. Each of these four, and each additional listener, advertises this "    \
     "name by default if it listens on all addresses.")                                             \
-GUARD("kafka-listen", kafka_listen, LISTEN, "127.0.0.1:9092", 1, 255, NULL,                       \
+KEY("kafka-listen", kafka_listen, LISTEN, "127.0.0.1:9092", 1, 255, NULL,                          \
     "Address for Kafka clients, without TLS or authentication. Port 0 selects a free port. "       \
     "off: clients can use only the other listeners.")                                              \
 KEY("kafka-advertise", kafka_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9092",          \
@@ -104,7 +100,7 @@ KEY("kafka-after-handover", kafka_after_handover, TEXT, "auto", 1, 15, NULL,    
     "Whether kafka-listen serves clients after this site has handed the primary's role to its "    \
     "standby: serve, refuse, or auto, which refuses them if both sites advertise one of the "      \
     "listener's addresses. Other listeners have the option after-handover.")                       \
-GUARD("listener", listener, LIST, "", 0, 1000,                                                     \
+KEY("listener", listener, LIST, "", 0, 1000,                                                       \
     "outside=0.0.0.0:9093 advertise=broker-1.example.com:9093 tls=on login=scram-sha-512",         \
     "An additional Kafka listener: NAME=HOST:PORT, followed by any of advertise=HOST:PORT "        \
     "(the address advertised to clients), tls=on, certificates=optional or required (client "      \
@@ -112,71 +108,71 @@ GUARD("listener", listener, LIST, "", 0, 1000,                                  
     "after-handover=serve or refuse (see kafka-after-handover). Can be repeated, or given as a "   \
     "list in the file. Clients receive the addresses of the listener they connected to, so use "   \
     "the same name on all nodes.")                                                                 \
-GUARD("tls-certificate", tls_certificate, TEXT, "", 0, 1000, "/etc/writ/tls.crt",                  \
+KEY("tls-certificate", tls_certificate, TEXT, "", 0, 1000, "/etc/writ/tls.crt",                    \
     "File (PEM, DER or PKCS#12) with the certificate that this node presents to clients, and "     \
     "any intermediate certificates. Reloaded when it changes.")                                    \
-GUARD("tls-key", tls_key, TEXT, "", 0, 1000, "/etc/writ/tls.key",                                  \
+KEY("tls-key", tls_key, TEXT, "", 0, 1000, "/etc/writ/tls.key",                                    \
     "File with the private key of tls-certificate. It can be the same file.")                      \
-GUARD("tls-key-password-file", tls_key_password_file, TEXT, "", 0, 1000, "/etc/writ/tls.password", \
+KEY("tls-key-password-file", tls_key_password_file, TEXT, "", 0, 1000, "/etc/writ/tls.password",   \
     "File whose first line is the password of an encrypted key or PKCS#12 store.")                 \
-GUARD("tls-client-ca", tls_client_ca, TEXT, "", 0, 1000, "/etc/writ/clients-ca.crt",               \
+KEY("tls-client-ca", tls_client_ca, TEXT, "", 0, 1000, "/etc/writ/clients-ca.crt",                 \
     "File with the root or intermediate authorities trusted for client certificates. Reloaded "    \
     "when it changes.")                                                                            \
-GUARD("tls-client-crl", tls_client_crl, TEXT, "", 0, 1000, "/etc/writ/clients.crl",                \
+KEY("tls-client-crl", tls_client_crl, TEXT, "", 0, 1000, "/etc/writ/clients.crl",                  \
     "File with one or more certificate revocation lists from those authorities. Reloaded when "    \
     "it changes; connections that use a revoked certificate are closed.")                          \
-GUARD("certificate-principal", certificate_principal, TEXT, "DEFAULT", 1, 1000, NULL,              \
+KEY("certificate-principal", certificate_principal, TEXT, "DEFAULT", 1, 1000, NULL,                \
     "Comma-separated rules that map a client certificate to a principal, as in Kafka's "           \
     "ssl.principal.mapping.rules: RULE:pattern/replacement/, optionally followed by L or U "       \
     "for lower or upper case, or DEFAULT for the whole subject. The first matching rule "          \
     "applies.")                                                                                    \
-GUARD("login-lifetime", login_lifetime_ms, DURATION, "0s", 0, DAYS(365), NULL,                     \
+KEY("login-lifetime", login_lifetime_ms, DURATION, "0s", 0, DAYS(365), NULL,                       \
     "Clients must reauthenticate within this time or are disconnected; they do so "                \
     "automatically. 0s: a login lasts as long as the connection. A token login ends when the "     \
     "token expires.")                                                                              \
-GUARD("oauth-issuer", oauth_issuer, TEXT, "", 0, 1000, "https://login.example.com/realms/shop",     \
+KEY("oauth-issuer", oauth_issuer, TEXT, "", 0, 1000, "https://login.example.com/realms/shop",      \
     "URL of the OpenID Connect issuer for client and user logins, exactly as it appears in "       \
     "the \"iss\" claim. Empty: OAuth tokens are not accepted.")                                    \
-GUARD("oauth-audience", oauth_audience, TEXT, "", 0, 1000, "writ",                                 \
+KEY("oauth-audience", oauth_audience, TEXT, "", 0, 1000, "writ",                                   \
     "Accepted values of the \"aud\" claim, separated by commas: this cluster's names at the "      \
     "issuer. Must be set with oauth-issuer, so that tokens for other services are rejected.")      \
-GUARD("oauth-audience-claim", oauth_audience_claim, TEXT, "aud", 1, 100, "client_id",              \
+KEY("oauth-audience-claim", oauth_audience_claim, TEXT, "aud", 1, 100, "client_id",                \
     "The claim that must contain one of the values of oauth-audience.")                            \
-GUARD("oauth-jwks", oauth_jwks, TEXT, "", 0, 1000, "/etc/writ/issuer-keys.json",                    \
+KEY("oauth-jwks", oauth_jwks, TEXT, "", 0, 1000, "/etc/writ/issuer-keys.json",                     \
     "URL or file of the issuer's public keys (JWK Set). Empty: taken from the issuer's "           \
     "discovery document. Reloaded every 5 minutes (a file: every 10 s) and when a token names "    \
     "an unknown key.")                                                                             \
-GUARD("oauth-jwks-ca", oauth_jwks_ca, TEXT, "", 0, 1000, "/etc/writ/issuer-ca.crt",                \
+KEY("oauth-jwks-ca", oauth_jwks_ca, TEXT, "", 0, 1000, "/etc/writ/issuer-ca.crt",                  \
     "File with the authorities trusted when the issuer's keys are fetched. Empty: the system's.")  \
-GUARD("oauth-jwks-token-file", oauth_jwks_token_file, TEXT, "", 0, 1000, "/etc/writ/issuer.token", \
+KEY("oauth-jwks-token-file", oauth_jwks_token_file, TEXT, "", 0, 1000, "/etc/writ/issuer.token",   \
     "File with a bearer token for fetching the issuer's keys, read again for each fetch.")         \
-GUARD("oauth-principal-claim", oauth_principal_claim, TEXT, "sub", 1, 100, "preferred_username",    \
+KEY("oauth-principal-claim", oauth_principal_claim, TEXT, "sub", 1, 100, "preferred_username",     \
     "The token claim used as the principal's name.")                                               \
-GUARD("oauth-groups-claim", oauth_groups_claim, TEXT, "", 0, 255, "groups",                        \
+KEY("oauth-groups-claim", oauth_groups_claim, TEXT, "", 0, 255, "groups",                          \
     "The token claim that lists the groups for a Grant's issuer_groups, or a path such as "        \
     "realm_access.roles. Empty: nobody is in a group.")                                            \
-GUARD("oauth-scope", oauth_scope, TEXT, "", 0, 255, "kafka",                                        \
+KEY("oauth-scope", oauth_scope, TEXT, "", 0, 255, "kafka",                                         \
     "If set, a scope that tokens must list in \"scope\" or \"scp\".")                              \
-GUARD("oauth-clock-skew", oauth_clock_skew_ms, DURATION, "30s", 0, SECONDS(600), NULL,             \
+KEY("oauth-clock-skew", oauth_clock_skew_ms, DURATION, "30s", 0, SECONDS(600), NULL,               \
     "Maximum difference between the issuer's clock and this node's.")                              \
-GUARD("oauth-console-client-id", oauth_console_client_id, TEXT, "", 0, 255, "writ-console",        \
+KEY("oauth-console-client-id", oauth_console_client_id, TEXT, "", 0, 255, "writ-console",          \
     "The console's client ID at the issuer. If set, the console offers single sign-on.")           \
-GUARD("oauth-console-secret-file", oauth_console_secret_file, TEXT, "", 0, 1000,                   \
+KEY("oauth-console-secret-file", oauth_console_secret_file, TEXT, "", 0, 1000,                     \
     "/etc/writ/console.secret",                                                                    \
     "File with the secret of oauth-console-client-id. Empty: the console is a public client.")     \
-GUARD("oauth-console-scope", oauth_console_scope, TEXT, "openid", 1, 255, "openid profile",        \
+KEY("oauth-console-scope", oauth_console_scope, TEXT, "openid", 1, 255, "openid profile",          \
     "The scopes that the console requests, separated by spaces.")                                  \
-GUARD("oauth-console-parameters", oauth_console_parameters, TEXT, "", 0, 511, "prompt=consent",    \
+KEY("oauth-console-parameters", oauth_console_parameters, TEXT, "", 0, 511, "prompt=consent",      \
     "Further parameters of the console's authorization request, as a URL-encoded query.")          \
-GUARD("admin-listen", admin_listen, ADDRESS, "127.0.0.1:9192", 1, 255, NULL,                      \
+KEY("admin-listen", admin_listen, ADDRESS, "127.0.0.1:9192", 1, 255, NULL,                         \
     "Address of the admin API, metrics and health checks (HTTP). Port 0 selects a free port.")     \
-GUARD("admin-tls", admin_tls, TEXT, "off", 1, 15, NULL,                                            \
+KEY("admin-tls", admin_tls, TEXT, "off", 1, 15, NULL,                                              \
     "on: the admin API accepts only HTTPS. optional: it accepts both HTTPS and plain HTTP, "       \
     "for use while tools migrate. off: it accepts only HTTP.")                                     \
-GUARD("admin-certificates", admin_certificates, TEXT, "none", 1, 15, NULL,                         \
+KEY("admin-certificates", admin_certificates, TEXT, "none", 1, 15, NULL,                           \
     "Whether admin API clients present certificates: none, optional or required. Certificates "    \
     "are verified against tls-client-ca. The value required needs admin-tls: on.")                 \
-GUARD("metrics-login", metrics_login, BOOL, "off", 0, 0, NULL,                                     \
+KEY("metrics-login", metrics_login, BOOL, "off", 0, 0, NULL,                                       \
     "on: /metrics requires a token or login that may describe all topics and groups.")             \
 KEY("access-contact", access_contact, TEXT, "", 0, 255, "platform-team@example.com",               \
     "The contact that the console shows to a user who has no permissions. Empty: after single "    \
@@ -185,7 +181,7 @@ KEY("cluster-name", cluster_name, TEXT, "", 0, 63, "production",                
     "The name that this node's console shows for the cluster, also before signing in.")            \
 KEY("admin-advertise", admin_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9192",          \
     "Admin address advertised to other nodes and tools. Empty: admin-listen.")                     \
-GUARD("trusted-proxies", trusted_proxies, LIST, "", 0, 1000, "10.0.0.0/24",                        \
+KEY("trusted-proxies", trusted_proxies, LIST, "", 0, 1000, "10.0.0.0/24",                          \
     "Addresses or CIDR ranges of the reverse proxies whose X-Forwarded-For header the admin API "  \
     "accepts. Separate them by commas, or give a list.")                                           \
 KEY("peer-listen", peer_listen, ADDRESS, "", 0, 255, "10.0.0.1:9292",                              \
@@ -199,7 +195,7 @@ KEY("replica-listen", replica_listen, ADDRESS, "", 0, 255, "10.0.0.1:9392",     
 KEY("replica-advertise", replica_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9392",      \
     "Replication address advertised to other nodes. Empty: replica-listen.")                       \
 SECTION("Events over HTTP")                                                                        \
-GUARD("events-listen", events_listen, LIST, "", 0, 1000,                                           \
+KEY("events-listen", events_listen, LIST, "", 0, 1000,                                             \
     "0.0.0.0:9492 tls=on origins=https://shop.example.com",                                        \
     "A listener that serves only the routes for sending and reading records: HOST:PORT, "          \
     "followed by any of tls=on, certificates=optional or required, anonymous=on (no login is "     \
@@ -216,11 +212,7 @@ KEY("events-max-streams", events_max_streams, NUMBER, "15000", 1, 1000000, NULL,
 SECTION("The cluster")                                                                             \
 KEY("rack", rack, TEXT, "", 0, 255, "zone-a",                                                      \
     "The node's rack or zone. The replicas of a partition are spread across racks.")               \
-GUARD("join-role", join_role, TEXT, "", 0, 15, "administrator",                                    \
-    "Who may add or replace nodes, and so obtain the admin token: operator or administrator. "     \
-    "Empty: the value that the last node to issue a join token had, or operator if none has set "  \
-    "it.")                                                                                         \
-GUARD("cluster-tls", cluster_tls, BOOL, "on", 0, 0, NULL,                                          \
+KEY("cluster-tls", cluster_tls, BOOL, "on", 0, 0, NULL,                                            \
     "Mutual TLS between nodes. off is only for tests on loopback addresses. Must be the same "     \
     "on all nodes.")                                                                               \
 KEY("liveness-timeout", liveness_ms, DURATION, "3s", 100, SECONDS(60), NULL,                       \
@@ -255,7 +247,7 @@ KEY("log-file", log_file, TEXT, "", 0, 1000, "/var/log/writ/writ.log",          
 KEY("log-level", log_level, TEXT, "info", 1, 8, NULL,                                             \
     "Log level: debug, info, warn or error.")                                                      \
 SECTION("Topics")                                                                                  \
-GUARD("auto-create-topics", auto_create_topics, BOOL, "on", 0, 0, NULL,                           \
+KEY("auto-create-topics", auto_create_topics, BOOL, "on", 0, 0, NULL,                              \
     "Create topics automatically on first use where they need no contract, and where a policy "    \
     "with `adopt` gives them one.")                                                                \
 KEY("default-partitions", default_partitions, NUMBER, "1", 1, 1000, NULL,                          \
@@ -296,7 +288,7 @@ KEY("transaction-max-timeout", transaction_max_timeout_ms, DURATION, "15m", 1000
 SECTION("Limits")                                                                                  \
 KEY("memory-limit", memory_total_bytes, SIZE, "0", 0, INT64_MAX, NULL,                             \
     "Total memory of the node. The other memory budgets fit into it, unless they are set. 0: "     \
-    "under edition 2027, three quarters of the cgroup's limit, and otherwise no limit.")           \
+    "three quarters of the cgroup's limit, if there is one.")                                      \
 KEY("memory", memory_bytes, SIZE, "128MiB", MIB(8), INT64_MAX, NULL,                               \
     "Memory budget for requests. When it is exhausted, the node stops reading from "               \
     "connections.")                                                                                \

@@ -67,19 +67,6 @@ void conf_help(struct bytes *out)
 /* The first section of the second page. */
 #define TUNING_SECTION "Topics"
 
-static void list_guards(enum conf_guards guards, const char *when, struct bytes *out)
-{
-    const char *separator = ": those of ";
-    bytes_printf(out, "- %s", when);
-    for (size_t i = 0; i < conf_keys_n; i++) {
-        if (conf_keys[i].guards != guards)
-            continue;
-        bytes_printf(out, "%s`%s`", separator, conf_keys[i].key);
-        separator = ", ";
-    }
-    bytes_add_str(out, ".\n");
-}
-
 static void markdown_introduction(enum conf_page page, struct bytes *out)
 {
     static const char *const word[] = {"markdown", "markdown-node", "markdown-tuning"};
@@ -94,24 +81,21 @@ static void markdown_introduction(enum conf_page page, struct bytes *out)
         return;
     }
     bytes_add_str(
-        out, "# Configuration\n"
-             "`writ serve --config FILE` reads a file of `key: value` lines (YAML); each key is "
-             "also a flag (`--key value`), and flags take precedence. Unknown keys are rejected. "
-             "`writ check-config FILE` validates a file. "
-             "[deploy/writ.conf.sample](../../deploy/writ.conf.sample) is a commented file with "
-             "all defaults.\n\n"
-             "A key that neither a flag nor the file sets is read from the environment. The "
-             "variable is `WRIT_` and the key in upper case with underscores, such as "
-             "`WRIT_LOG_LEVEL`. The items of a list are separated by semicolons or newlines. Empty "
-             "and unknown variables are ignored. Only `writ serve` and `writ check-config` read "
-             "these variables; `writ check-config /dev/null` validates them alone.\n\n"
-             "Sizes are in bytes or have a unit (`64KiB`, `1GiB`). Durations always have a unit "
-             "(`500ms`, `30s`, `5m`, `7d`).\n");
-    bytes_add_str(out, "\nIf a flag or the file sets `data`, a node ignores a variable that it "
-                       "cannot use and logs a warning; `writ check-config` still fails. These "
-                       "variables stop the node regardless:\n\n");
-    list_guards(GUARDS_SECURITY, "Always", out);
-    list_guards(GUARDS_JOINING, "If the node would otherwise start a new cluster", out);
+        out,
+        "# Configuration\n"
+        "`writ serve --config FILE` reads a file of `key: value` lines (YAML); each key is "
+        "also a flag (`--key value`), and flags take precedence. Unknown keys are rejected. "
+        "`writ check-config FILE` validates a file. "
+        "[deploy/writ.conf.sample](../../deploy/writ.conf.sample) is a commented file with "
+        "all defaults.\n\n"
+        "A key that neither a flag nor the file sets is read from the environment. The "
+        "variable is `WRIT_` and the key in upper case with underscores, such as "
+        "`WRIT_LOG_LEVEL`. The items of a list are separated by semicolons or newlines. Empty "
+        "variables are ignored, and so are names that are not keys. An invalid value stops the "
+        "node, as it does in the file. Only `writ serve` and `writ check-config` read "
+        "these variables; `writ check-config /dev/null` validates them alone.\n\n"
+        "Sizes are in bytes or have a unit (`64KiB`, `1GiB`). Durations always have a unit "
+        "(`500ms`, `30s`, `5m`, `7d`).\n");
     if (page == CONF_PAGE_NODE)
         bytes_add_str(out, "\nThe settings for topics, consumer groups, limits, the disk, the "
                            "rejection ledger and stopping are printed by `--print "

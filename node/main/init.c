@@ -5,14 +5,13 @@
 #include "base/mem.h"
 #include "identity/cluster_file.h"
 #include "main/conf.h"
-#include "main/conf_parts.h"
-#include "policy/editions/years.h"
+#include "main/init_addresses.h"
+#include "main/production/production.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -21,39 +20,37 @@ enum {
     TEXT_MAX = 1000,
     HOST_MAX = INIT_HOST_BYTES,
     TRIES_MAX = 5,
-    PEER_PORT = 9292,
     EXIT_REFUSED = 1,
     EXIT_USAGE = 2
 };
 
 static const char help[] =
-    "usage: writ init --production --hosts HOSTS --out DIR  with TLS, logins and safe defaults\n"
+    "usage: writ init --hosts HOST[,HOST,HOST] --out DIR    the files for each node\n"
     "       writ init                                       interactive, on a terminal\n"
-    "       writ init --hosts HOST[,HOST,HOST] --out DIR    a configuration for each node\n"
     "       writ init --voters ID@HOST:PORT,... --out DIR   only bundles, with custom ports\n\n"
-    "Creates the files for the first nodes of a new cluster. For each node, DIR/node-ID.bundle "
-    "holds\n"
-    "the cluster's id and certificate authority, the node's certificate and keys, and the list "
-    "of\n"
-    "voters; DIR/node-ID.conf is its commented configuration. Use three or five nodes: the "
-    "cluster\n"
-    "is available while a majority is running. One node is enough for evaluation. More nodes "
-    "can\n"
+    "Creates the files for the first nodes of a new cluster. Use three or five nodes: the cluster\n"
+    "is available while a majority is running. One node is enough for evaluation. More nodes can\n"
     "join later (writ node add).\n\n"
+    "The cluster gets the production profile, with TLS and logins, unless all addresses are\n"
+    "loopback addresses or --open is given.\n\n"
     "  --hosts       the name or address at which other nodes and clients reach each node; the\n"
-    "                listeners use the default ports (9092 for clients, 9192, 9292 and 9392)\n"
+    "                listeners use the default ports\n"
+    "  --production  the production profile even on loopback addresses; it needs three hosts\n"
+    "  --open        no TLS and no logins: whoever reaches a node can read and write records\n"
     "  --data        the data directory on each node (/var/lib/writ)\n"
-    "  --edition     " EDITION_YEARS
-    ": the cluster begins with safer defaults (docs/reference/editions.md)\n"
     "  --governance  on: every topic needs a contract; optional; off (on)\n"
     "  --restore     locks clients out of the new cluster until writ restore has finished\n"
     "  --standby     the new cluster is the standby of another: it accepts no writes, and copies\n"
     "                that cluster once it has a Link to it\n"
     "  --voters      the node ids and the addresses of their peer listeners (not the Kafka\n"
-    "                listeners): 1@10.0.0.1:9292,2@10.0.0.2:9292,3@10.0.0.3:9292\n"
+    "                listeners): 1@10.0.0.1:9292,2@10.0.0.2:9292,3@10.0.0.3:9292. It configures\n"
+    "                no TLS or logins, so it needs --open unless these are loopback addresses\n"
     "  --token-file  the admin token to use, taken from an earlier cluster (writ\n"
     "                restore --token-out); by default the cluster generates one\n"
     "  --out         the output directory; it is created if it does not exist\n\n"
+    "Without the production profile, DIR/node-ID.conf is a node's commented configuration, and\n"
+    "DIR/node-ID.bundle holds the cluster's id and certificate authority, the node's certificate\n"
+    "and keys, and the list of voters.\n"
     "A bundle is a secret. Copy each bundle only to its node, start the node with\n"
     "  writ serve --config node-ID.conf --data DIR --bundle node-ID.bundle\n"
     "and then delete the bundle; the node has copied it into its data directory. Never use a "
@@ -68,48 +65,9 @@ struct wish {
     char host[LINK_VOTERS_MAX][HOST_MAX]; /* as it stands in an address: [::1] */
     size_t hosts_n;                       /* 0: --voters says it, and little is written */
     char data[TEXT_MAX], governance[16], out[TEXT_MAX];
-    const char *token_file;   /* or NULL */
-    const char *edition_flag; /* or NULL */
-    int32_t edition;
-    bool restore, standby;
+    const char *token_file; /* or NULL */
+    bool restore, standby, is_open;
 };
-
-int init_voters(const char *text, struct link_voter voter[LINK_VOTERS_MAX], size_t *n,
-                struct err *err)
-{
-    char copy[4 * TEXT_MAX], *rest = NULL, host[256], *end;
-    int port;
-    *n = 0;
-    if (strlen(text) >= sizeof copy)
-        return err_set(err, ERR_INVALID, "--voters is too long");
-    memcpy(copy, text, strlen(text) + 1);
-    for (char *v = strtok_r(copy, ",", &rest); v; v = strtok_r(NULL, ",", &rest)) {
-        errno = 0;
-        long id = strtol(v, &end, 10);
-        if (*n == LINK_VOTERS_MAX)
-            return err_set(err, ERR_INVALID, "at most %d voters; three or five are recommended",
-                           LINK_VOTERS_MAX);
-        if (end == v || *end != '@' || errno || id < 1 || id > INT32_MAX ||
-            !address_split(end + 1, host, &port) || !port ||
-            strlen(end + 1) >= sizeof voter[*n].address)
-            return err_set(err, ERR_INVALID, "--voters: \"%s\" is not id@host:port", v);
-        if (conf_is_any_host(host))
-            return err_set(err, ERR_INVALID,
-                           "--voters: %s is not an address at which the other nodes reach node %ld",
-                           end + 1, id);
-        voter[*n] = (struct link_voter){.node_id = (int32_t)id};
-        memcpy(voter[*n].address, end + 1, strlen(end + 1) + 1);
-        (*n)++;
-    }
-    if (!*n)
-        return err_set(err, ERR_INVALID, "--voters is empty: id@host:port,...");
-    if (*n % 2 == 0)
-        return err_set(err, ERR_INVALID,
-                       "%zu voters: an even number tolerates no more failures than one fewer; use "
-                       "three or five",
-                       *n);
-    return 0;
-}
 
 static int write_bundle(int dir_fd, const struct link_bundle *b, struct err *err)
 {
@@ -136,8 +94,7 @@ static void put_first_lines(struct bytes *out, const struct link_bundle *b,
                  "unmounted or lost.\n"
                  "node: %d\n"
                  "cluster-id: %s\n"
-                 "peer-listen: \"%s\"\n"
-                 "join-role: administrator\n",
+                 "peer-listen: \"%s\"\n",
                  self->node_id, self->node_id, b->identity.cluster_id, self->address);
 }
 
@@ -150,7 +107,7 @@ static void put_all_lines(struct bytes *out, const struct link_bundle *b, const 
         int port;
     } listeners[] = {{"kafka-listen", 9092},
                      {"admin-listen", 9192},
-                     {"peer-listen", PEER_PORT},
+                     {"peer-listen", INIT_PEER_PORT},
                      {"replica-listen", 9392}};
     char value[TEXT_MAX];
     bytes_printf(out,
@@ -167,7 +124,6 @@ static void put_all_lines(struct bytes *out, const struct link_bundle *b, const 
     snprintf(value, sizeof value, "\"%.*s\"", TEXT_MAX - 3, w->data);
     conf_line(out, "data", value);
     conf_line(out, "governance", w->governance);
-    conf_line(out, "join-role", "administrator");
     for (size_t k = 0; k < sizeof listeners / sizeof *listeners; k++) {
         snprintf(value, sizeof value, "\"%s:%d\"", w->host[i], listeners[k].port);
         conf_line(out, listeners[k].key, value);
@@ -194,23 +150,11 @@ static int write_conf(int dir_fd, const struct link_bundle *b, const struct link
         put_first_lines(&text, b, self);
     if (!w->hosts_n && strcmp(w->governance, "on") != 0)
         conf_line(&text, "governance", w->governance);
+    if (w->is_open)
+        conf_line(&text, "open", "on");
     int rc = small_file_store(dir_fd, name, 0644, bytes_slice(&text), err);
     bytes_free(&text);
     return rc;
-}
-
-/* A first policy to begin with. It is nobody's until somebody applies it. */
-static int write_policy(int dir_fd, struct err *err)
-{
-    static const char text[] =
-        "# Rules for all contracts; a Policy with a longer prefix can override them.\n"
-        "# Apply with: writ apply -f policy.yaml\n"
-        "kind: Policy\n"
-        "name: root\n"
-        "# A new schema version must accept everything that was valid before, so existing "
-        "producers keep working.\n"
-        "compatibility: BACKWARD\n";
-    return small_file_store(dir_fd, "policy.yaml", 0644, slice_str(text), err);
 }
 
 /* The token of an earlier cluster: the secret that the first voters share is made of it. */
@@ -250,14 +194,11 @@ static int make(const struct link_voter *voter, size_t n, const struct wish *w, 
     for (size_t i = 0; i < n; i++) {
         b[i].await_restore = w->restore;
         b[i].is_standby = w->standby;
-        b[i].edition = w->edition;
     }
     for (size_t i = 0; i < n && !rc; i++)
         rc = write_bundle(dir_fd, &b[i], err);
     for (size_t i = 0; i < n && !rc; i++)
         rc = write_conf(dir_fd, &b[i], &voter[i], w, i, err);
-    if (!rc && w->hosts_n && strcmp(w->governance, "off") != 0)
-        rc = write_policy(dir_fd, err);
     for (size_t i = 0; i < n && !rc; i++)
         printf("%s/node-%d.bundle\n", out, b[i].identity.node_id);
     if (!rc && fflush(stdout) == 0 && !w->hosts_n)
@@ -292,8 +233,8 @@ static bool is_given(int argc, char **argv, const char *name)
 
 static bool known(int argc, char **argv)
 {
-    static const char *const names[] = {"--voters",     "--out",        "--hosts",  "--data",
-                                        "--governance", "--token-file", "--edition"};
+    static const char *const names[] = {"--voters", "--out",        "--hosts",
+                                        "--data",   "--governance", "--token-file"};
     for (int i = 0; i < argc; i++) {
         bool whole = false, begun = false;
         for (size_t k = 0; k < sizeof names / sizeof *names; k++) {
@@ -301,7 +242,8 @@ static bool known(int argc, char **argv)
             whole |= !strcmp(argv[i], names[k]);
             begun |= !strncmp(argv[i], names[k], n) && argv[i][n] == '=';
         }
-        if (!strcmp(argv[i], "--restore") || !strcmp(argv[i], "--standby"))
+        if (!strcmp(argv[i], "--restore") || !strcmp(argv[i], "--standby") ||
+            !strcmp(argv[i], "--open"))
             continue;
         if (!whole && !begun) {
             fprintf(stderr, "writ init: unknown argument %s\n", argv[i]);
@@ -313,58 +255,6 @@ static bool known(int argc, char **argv)
 }
 
 /* ---- what is wished ---- */
-
-/* One more node, reached at this name or address. */
-static int add_host(struct wish *w, const char *text, struct err *err)
-{
-    static const char letters[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:%[]";
-    char host[HOST_MAX], whole[HOST_MAX + 16];
-    bool bare = strchr(text, ':') != strrchr(text, ':') && text[0] != '[';
-    int port;
-    snprintf(whole, sizeof whole, bare ? "[%s]:%d" : "%s:%d", text, PEER_PORT);
-    if (!*text || strlen(text) > HOST_MAX - 8 || strspn(text, letters) != strlen(text) ||
-        !address_split(whole, host, &port))
-        return err_set(err, ERR_INVALID, "\"%s\" is not a host name or address without a port",
-                       text);
-    if (conf_is_any_host(host))
-        return err_set(err, ERR_INVALID, "%s is not an address at which others can reach a node",
-                       text);
-    if (w->hosts_n == LINK_VOTERS_MAX)
-        return err_set(err, ERR_INVALID, "at most %d nodes; others join later", LINK_VOTERS_MAX);
-    snprintf(w->host[w->hosts_n], HOST_MAX, bare ? "[%s]" : "%s", text);
-    for (size_t i = 0; i < w->hosts_n; i++)
-        if (!strcmp(w->host[i], w->host[w->hosts_n]))
-            return err_set(err, ERR_INVALID,
-                           "%s is listed twice: each node needs its own machine (to try several on "
-                           "one, use deploy/dev-cluster)",
-                           text);
-    w->hosts_n++;
-    return 0;
-}
-
-static int take_hosts(struct wish *w, const char *list, struct err *err)
-{
-    char copy[TEXT_MAX], *rest = NULL;
-    int rc = 0;
-    snprintf(copy, sizeof copy, "%s", list);
-    for (char *host = strtok_r(copy, ",", &rest); host && !rc; host = strtok_r(NULL, ",", &rest))
-        rc = add_host(w, host, err);
-    if (!rc && !w->hosts_n)
-        return err_set(err, ERR_INVALID, "--hosts is empty");
-    return rc;
-}
-
-int init_hosts(const char *list, char host[LINK_VOTERS_MAX][INIT_HOST_BYTES], size_t *n,
-               struct err *err)
-{
-    struct wish w = {.hosts_n = 0};
-    int rc = strlen(list) < TEXT_MAX ? take_hosts(&w, list, err)
-                                     : err_set(err, ERR_INVALID, "the list of hosts is too long");
-    memcpy(host, w.host, sizeof w.host);
-    *n = w.hosts_n;
-    return rc;
-}
 
 /* It stands in quotes in the configuration. */
 static bool is_folder(const char *text)
@@ -405,7 +295,7 @@ static bool ask_host(struct wish *w, size_t i, size_t n)
     for (int try = 0; try < TRIES_MAX; try++) {
         if (!ask(question, n == 1 ? "127.0.0.1" : "", text, sizeof text))
             return false;
-        if (!add_host(w, text, &err))
+        if (!init_add_host(text, w->host, &w->hosts_n, &err))
             return true;
         printf("  %s\n", err.msg);
     }
@@ -456,11 +346,6 @@ static void tell_next(const struct wish *w)
             "/etc/writ/writ.conf).\n"
             "writ status --data %s shows progress. Then delete the bundles: they are secrets.\n",
             w->data);
-    if (strcmp(w->governance, "off") != 0)
-        fprintf(stderr,
-                "%s/policy.yaml is a starter policy that requires backward-compatible schemas "
-                "(writ apply -f).\n",
-                w->out);
 }
 
 /* Voters from the hosts, or from --voters. */
@@ -469,7 +354,7 @@ static int take_voters(const struct wish *w, const char *voters, struct link_vot
 {
     struct bytes text = {0};
     for (size_t i = 0; i < w->hosts_n; i++)
-        bytes_printf(&text, "%s%zu@%s:%d", i ? "," : "", i + 1, w->host[i], PEER_PORT);
+        bytes_printf(&text, "%s%zu@%s:%d", i ? "," : "", i + 1, w->host[i], INIT_PEER_PORT);
     int rc = init_voters(w->hosts_n ? bytes_cstr(&text) : voters, voter, n, err);
     bytes_free(&text);
     return rc;
@@ -492,9 +377,7 @@ static int take_flags(int argc, char **argv, struct wish *w, const char **voters
     *voters = flag(argc, argv, "--voters");
     *hosts = flag(argc, argv, "--hosts");
     w->token_file = flag(argc, argv, "--token-file");
-    w->edition_flag = is_given(argc, argv, "--edition") && !flag(argc, argv, "--edition")
-                          ? ""
-                          : flag(argc, argv, "--edition");
+    w->is_open = is_given(argc, argv, "--open");
     w->restore = is_given(argc, argv, "--restore");
     w->standby = is_given(argc, argv, "--standby");
     snprintf(w->out, sizeof w->out, "%s", out ? out : "");
@@ -513,40 +396,89 @@ static int take_flags(int argc, char **argv, struct wish *w, const char **voters
     return wrong ? EXIT_USAGE : 0;
 }
 
+static bool are_on_loopback(const struct link_voter *voter, size_t n)
+{
+    char host[HOST_MAX];
+    for (size_t i = 0; i < n; i++)
+        if (!address_split(voter[i].address, host, &(int){0}) || !conf_is_loopback_host(host))
+            return false;
+    return true;
+}
+
+/* Passes on the flags, or the answers that were given in their place. */
+static int run_production(const struct wish *w)
+{
+    struct bytes hosts = {0};
+    for (size_t i = 0; i < w->hosts_n; i++)
+        bytes_printf(&hosts, "%s%s", i ? "," : "", w->host[i]);
+    const char *word[11] = {"--hosts", bytes_cstr(&hosts), "--out",      w->out, "--data",
+                            w->data,   "--governance",     w->governance};
+    int n = 8;
+    if (w->restore || w->standby)
+        word[n++] = w->restore ? "--restore" : "--standby";
+    if (w->token_file) {
+        word[n++] = "--token-file";
+        word[n++] = w->token_file;
+    }
+    int status = production_run(n, word);
+    bytes_free(&hosts);
+    return status;
+}
+
+/* The first flag that only the production profile has, or NULL. */
+static const char *production_flag(int argc, char **argv)
+{
+    for (int i = 0; i < argc; i++)
+        if (production_has_own_flag(argv[i]))
+            return argv[i];
+    return NULL;
+}
+
+/* The rule: nodes that others can reach get the production profile, unless --open is given. One of
+ * that profile's own flags selects it on any addresses. */
 int init_run(int argc, char **argv)
 {
     struct link_voter voter[LINK_VOTERS_MAX];
     struct wish w = {.hosts_n = 0};
-    const char *voters, *hosts;
+    const char *voters, *hosts, *of_production = production_flag(argc, argv);
     struct err err;
     size_t n;
-    for (int i = 0; i < argc; i++) {
-        if (!strcmp(argv[i], "--help") || !strcmp(argv[i], "-h")) {
-            fputs(help, stdout);
-            return 0;
-        }
+    if (is_given(argc, argv, "--help") || is_given(argc, argv, "-h")) {
+        printf("%s%s", help, production_help);
+        return 0;
     }
+    if (of_production && is_given(argc, argv, "--open")) {
+        fprintf(stderr, "writ init: use either --open or %s, not both\n", of_production);
+        return EXIT_USAGE;
+    }
+    if (of_production)
+        return production_run(argc, (const char *const *)argv);
     int status = take_flags(argc, argv, &w, &voters, &hosts);
     if (status)
         return status;
-    if (conf_parse_edition("--edition", w.edition_flag, &w.edition, &err))
-        return refuse(&err, EXIT_USAGE);
     if (!voters && !hosts && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)) {
         if (!converse(&w)) {
             fprintf(stderr, "\nwrit init: nothing was written\n");
             return EXIT_USAGE;
         }
     } else if ((!voters && !hosts) || !*w.out) {
-        fprintf(stderr, "writ init: --voters and --out are required; see writ init --help\n");
+        fprintf(stderr,
+                "writ init: --hosts or --voters, and --out are required; see writ init --help\n");
         return EXIT_USAGE;
     }
-    if ((hosts && take_hosts(&w, hosts, &err)) || take_voters(&w, voters, voter, &n, &err))
+    if ((hosts && init_hosts(hosts, w.host, &w.hosts_n, &err)) ||
+        take_voters(&w, voters, voter, &n, &err))
         return refuse(&err, EXIT_USAGE);
+    if (!w.is_open && !are_on_loopback(voter, n)) {
+        if (w.hosts_n)
+            return run_production(&w);
+        fprintf(stderr, "writ init: --voters configures no TLS or logins, and these nodes are on a "
+                        "network: use --hosts, or add --open\n");
+        return EXIT_USAGE;
+    }
     if (make(voter, n, &w, &err))
         return refuse(&err, EXIT_REFUSED);
     if (w.hosts_n)
         tell_next(&w);
-    if (!w.edition_flag && !w.restore && !w.standby) /* those get the edition of their source */
-        fprintf(stderr, CONF_EDITION_WARNING, (int)EDITION_LAST);
     return 0;
 }

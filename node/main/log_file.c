@@ -1,7 +1,5 @@
 #include "main/log_file.h"
 
-#include "main/conf_parts.h"
-
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -41,17 +39,6 @@ void log_place_make(const struct config *c)
         (void)mkdir(folder, 0750);
     else if (made)
         (void)rmdir(c->data); /* the log is not in it after all */
-}
-
-void log_place_settle(struct config *c)
-{
-    char copy[PATH_MAX];
-    struct stat st;
-    bool writable = stat(c->log_file, &st) == 0
-                        ? !S_ISDIR(st.st_mode) && access(c->log_file, W_OK) == 0
-                        : access(folder_of(c->log_file, copy), W_OK | X_OK) == 0;
-    if (!writable && conf_ignore_late(c, "log-file", "log-file: the file cannot be written"))
-        *c->log_file = '\0';
 }
 
 void log_place_name(const struct config *c, char out[256])

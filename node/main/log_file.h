@@ -8,8 +8,6 @@
 /* If log-file is in the data directory, creates that directory and the log's subdirectory as
  * needed. Failures are reported later, by the code that needs the directory. */
 void log_place_make(const struct config *c);
-/* Falls back to standard error if a variable that may be ignored names an unwritable file. */
-void log_place_settle(struct config *c);
 /* Gets the name of the data directory's entry that holds the log, or "" if the log is elsewhere. */
 void log_place_name(const struct config *c, char out[256]);
 

@@ -13,6 +13,7 @@
 #include "commands/records/sizes.h"
 #include "commands/recover/recover.h"
 #include "commands/survey/command.h"
+#include "disk/folder.h"
 #include "main/check.h"
 #include "main/conf.h"
 #include "main/conf_parts.h"
@@ -20,7 +21,6 @@
 #include "main/dev/directory.h"
 #include "main/init.h"
 #include "main/offline.h"
-#include "main/production/production.h"
 #include "main/serve.h"
 #include "os/owner.h"
 
@@ -69,18 +69,6 @@ static int run_serve(int argc, char **argv)
     return serve(&config);
 }
 
-static int run_init(int argc, char **argv)
-{
-    bool is_help = wants_help(argc, argv);
-    for (int i = 0; i < argc && !is_help; i++)
-        if (!strcmp(argv[i], "--production"))
-            return production_run(argc, argv);
-    int status = init_run(argc, argv);
-    if (is_help)
-        fputs(production_help, stdout);
-    return status;
-}
-
 static int print_config(const char *what)
 {
     struct bytes text = {0};
@@ -99,6 +87,35 @@ static int print_config(const char *what)
     return print(&text);
 }
 
+static int check_directory(const struct config *c, struct err *err)
+{
+    char cluster_id[FOLDER_CLUSTER_ID_MAX + 1];
+    int64_t node;
+    folder_peek(c->data, &node, cluster_id);
+    if ((node && c->node && c->node != node) ||
+        (*cluster_id && *c->cluster_id && strcmp(c->cluster_id, cluster_id) != 0))
+        return err_set(
+            err, ERR_CONFLICT,
+            "%s belongs to node %lld of cluster %s, but node or cluster-id names another", c->data,
+            (long long)node, cluster_id);
+    return 0;
+}
+
+/* Prints the data directory of a node with these flags, and fails if it could not start. */
+static int print_data(int argc, char **argv)
+{
+    struct config config;
+    struct err err;
+    conf_defaults(&config);
+    struct conf_host host = conf_this_host();
+    if (conf_args(&config, argc, argv, &err) || conf_settle(&config, &host, &err) ||
+        check_directory(&config, &err))
+        return complain("check-config", &err, EXIT_REFUSED);
+    printf("%s\n", config.data);
+    return 0;
+}
+
+/* As the node would see it; a configuration that cannot start a node still has these paths. */
 static int print_path(const char *path, bool certificate)
 {
     struct config config;
@@ -106,9 +123,7 @@ static int print_path(const char *path, bool certificate)
     struct err err;
     conf_defaults(&config);
     struct conf_host host = conf_this_host();
-    /* As the node would see it; a configuration that cannot start a node still has these paths. */
-    if (conf_load(&config, path, &err) ||
-        (conf_settle(&config, &host, &err) && conf_complete(&config, &host, &err)))
+    if (conf_load(&config, path, &err) || conf_complete(&config, &host, &err))
         return complain("check-config", &err, EXIT_REFUSED);
     const char *value = certificate ? config.tls_certificate : config.data;
     if (*value)
@@ -121,19 +136,24 @@ static int run_check_config(int argc, char **argv)
     struct bytes problems = {0}, warnings = {0};
     if (argc == 2 && !strcmp(argv[0], "--print"))
         return print_config(argv[1]);
+    if (argc >= 2 && !strcmp(argv[0], "--print-data") && !strcmp(argv[1], "--"))
+        return print_data(argc - 2, argv + 2);
     if (argc == 2 && !strcmp(argv[0], "--print-data"))
         return print_path(argv[1], false);
     if (argc == 2 && !strcmp(argv[0], "--print-certificate"))
         return print_path(argv[1], true);
     if (argc != 1 || wants_help(argc, argv)) {
-        fprintf(stderr,
-                "usage: writ check-config FILE\n"
-                "       writ check-config --print sample|markdown\n"
-                "       writ check-config --print-data|--print-certificate FILE\n"
-                "Lists all errors in a configuration file and the WRIT_ variables; the exit\n"
-                "code is 1 if there are any.\n"
-                "--print-data and --print-certificate print the settings data and "
-                "tls-certificate.\n");
+        fprintf(
+            stderr,
+            "usage: writ check-config FILE\n"
+            "       writ check-config --print sample|markdown\n"
+            "       writ check-config --print-data|--print-certificate FILE\n"
+            "       writ check-config --print-data -- FLAG...\n"
+            "Lists all errors in a configuration file and the WRIT_ variables; the exit\n"
+            "code is 1 if there are any.\n"
+            "--print-data and --print-certificate print the settings data and "
+            "tls-certificate.\n"
+            "With the flags of writ serve, --print-data fails if the node would reject them.\n");
         return argc == 1 ? 0 : EXIT_USAGE;
     }
     size_t n = conf_examine(argv[0], &problems, &warnings);
@@ -198,7 +218,7 @@ int main(int argc, char **argv)
     if (!strcmp(command, "run-operation"))
         return operation_main(argc, argv);
     if (!strcmp(command, "init"))
-        return run_init(argc - 2, argv + 2);
+        return init_run(argc - 2, argv + 2);
     if (!strcmp(command, "check-config"))
         return run_check_config(argc - 2, argv + 2);
     if (!strcmp(command, "status") && argc == 4 && !strcmp(argv[2], "--data"))

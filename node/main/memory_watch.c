@@ -90,7 +90,7 @@ static int64_t trim(struct memory_watch *w, const struct memory_plan *plan, int6
 static int64_t total_in_force(const struct node *n, const struct memory_settings *s)
 {
     const struct config *c = &n->config;
-    if (c->memory_total_bytes > 0 || !n->memory.has_default)
+    if (c->memory_total_bytes > 0)
         return c->memory_total_bytes;
     return memory_default_total(s, n->memory.container_bytes);
 }
@@ -104,7 +104,7 @@ int memory_watch_step(struct node *n)
     int64_t total = total_in_force(n, &s);
     bool is_new = total != w->total_bytes;
     if (total == 0 && !is_new)
-        return w->has_default ? CONTAINER_MS : -1;
+        return CONTAINER_MS;
     int64_t resident = memory_resident_bytes();
     if (resident == 0) /* no descriptor is free */
         resident = w->applied_bytes;

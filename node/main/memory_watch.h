@@ -9,7 +9,6 @@
 struct node;
 
 struct memory_watch {
-    _Atomic bool has_default;    /* by the cluster's edition; set by the control thread */
     _Atomic int64_t total_bytes; /* in force; 0: no limit */
     /* Main thread: when the budgets were last passed on and the heap was last trimmed, and the
      * resident memory at those times. */
@@ -19,7 +18,7 @@ struct memory_watch {
     int64_t container_ms, container_bytes; /* the cgroup's limit as last read; 0: none */
 };
 
-/* Returns the time until the next call, or -1 if none is needed until the edition changes. */
+/* Returns the time until the next call. */
 int memory_watch_step(struct node *n);
 int64_t memory_resident_bytes(void); /* 0: unknown */
 

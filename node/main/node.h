@@ -31,8 +31,7 @@ enum {
     NODE_REGISTERED = 1, /* first_view and broker_epoch are there: the data thread may run */
     NODE_SERVING = 2,
     NODE_LEFT = 4,
-    NODE_ENDED = 8,    /* it must stop: why is in end_why, end_do */
-    NODE_EDITION = 16, /* memory_watch.has_default has changed */
+    NODE_ENDED = 8, /* it must stop: why is in end_why, end_do */
 };
 
 struct node {

@@ -7,9 +7,7 @@
 #include "base/version.h"
 #include "identity/discovery.h"
 #include "identity/run_file.h"
-#include "main/conf_host.h"
 #include "main/conf_loopback.h"
-#include "main/conf_parts.h"
 #include "main/listeners.h"
 #include "main/log_file.h"
 #include "main/node.h"
@@ -147,22 +145,8 @@ static unsigned take_events(struct node *n)
     return atomic_exchange(&n->events, 0);
 }
 
-static void tell_unused_edition(const struct node *n)
-{
-    const struct view *v = admin_view(n->admin);
-    if (!v)
-        return;
-    if (conf_edition(&n->config) > (int32_t)v->edition)
-        log_event(LOG_WARN, "main", "the cluster does not have the edition of the settings",
-                  LOG_T("edition", n->config.edition),
-                  LOG_T("do", "run writ upgrade --edition; the setting only affects a cluster that "
-                              "this node creates"));
-    view_unref(v);
-}
-
 static void tell_ready(const struct node *n)
 {
-    tell_unused_edition(n);
     log_event(LOG_INFO, "main", "ready", LOG_T("version", writ_version),
               LOG_T("cluster_id", n->folder.cluster_id), LOG_T("kafka", n->kafka_address),
               LOG_T("admin", n->admin_url), LOG_T("data", n->folder.path),
@@ -180,15 +164,6 @@ static void log_warnings(const struct config *c)
         log_event(LOG_WARN, "main", "configuration warning",
                   LOG_S("why", slice_of(line, strcspn(line, "\n"))));
     bytes_free(&text);
-}
-
-static void warn_open_admin(const struct node *n)
-{
-    if (conf_variable_opens_admin(&n->config) && n->first_view && !n->first_view->access)
-        log_event(LOG_WARN, "main", "configuration warning",
-                  LOG_T("why", "WRIT_ADVERTISE_HOST makes the admin API listen on all addresses, "
-                               "and access control is off; set admin-listen to the address that "
-                               "you intend, or turn access control on"));
 }
 
 static void log_limits(const struct config *c)
@@ -225,7 +200,6 @@ static int run(struct node *n, int signal_fd, struct err *err)
         if (events & NODE_REGISTERED)
             doors_let_in(n);
         if (events & NODE_SERVING) {
-            warn_open_admin(n);
             tell_ready(n);
             node_check(n);
         }
@@ -304,7 +278,6 @@ int serve(const struct config *config)
     logger_level(config->log_level, &level);
     config = &n->config;
     log_place_make(config);
-    log_place_settle(&n->config);
     int rc = logger_open(config->log_file, level, (int32_t)config->node, &err);
     if (!rc && signal_fd < 0)
         rc = err_set(&err, ERR_IO, "cannot wait for signals: %s", strerror(signal_error));

@@ -43,7 +43,7 @@ static bool is_full(const char *data)
                                       (v.f_files > 0 && v.f_favail == 0));
 }
 
-/* A node of an earlier release that ran as root, or a copy by root, leaves such files. */
+/* A node that ran as root, or a copy by root, leaves such files. */
 static void advise_on_owner(const char *data, struct err *err)
 {
     char top[CONFIG_TEXT_MAX];

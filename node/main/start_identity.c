@@ -13,6 +13,18 @@ static bool stop_is_wanted(void *arg)
     return sigpending(&set) == 0 && (sigismember(&set, SIGTERM) || sigismember(&set, SIGINT));
 }
 
+static int check_closed(const void *settings, bool has_access_control, struct err *err)
+{
+    return conf_check_closed(settings, has_access_control, err);
+}
+
+static int choose_production(const void *settings, struct link_production *out, struct err *err)
+{
+    const struct config *c = settings;
+    out->is_on = c->form_production;
+    return out->is_on ? conf_first_administrator(c, out, err) : 0;
+}
+
 int start_identity(struct node *n, struct err *err)
 {
     const struct config *c = &n->config;
@@ -39,6 +51,8 @@ int start_identity(struct node *n, struct err *err)
                                    .log_name = log_name,
                                    .node = c->node,
                                    .new_cluster = c->new_cluster,
-                                   .edition = conf_edition(c)};
+                                   .settings = c,
+                                   .check_closed = check_closed,
+                                   .choose_production = choose_production};
     return identity_open(&wants, &n->folder, n->bundle, n->peers, stop_is_wanted, NULL, err);
 }

@@ -55,7 +55,6 @@ static void configure(struct config *c, const struct dev_process *p, const char 
     set(c, "data", "%s", p->data);
     set(c, "tier-store", "%s/tier", directory);
     set(c, "log-file", "%s/log", directory);
-    set(c, "edition", "2027"); /* a released default, which later editions do not change */
     set(c, "cluster-name", "development");
     set(c, "kafka-listen", "127.0.0.1:%d", port);
     set(c, "admin-listen", "127.0.0.1:%d", port ? port + DEV_ADMIN_OFFSET : 0);

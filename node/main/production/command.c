@@ -9,7 +9,6 @@
 #include "identity/secret_file.h"
 #include "main/conf_parts.h"
 #include "os/files.h"
-#include "policy/editions/edition.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -24,23 +23,23 @@ enum {
     STATUS_USAGE = 2,
     INPUT_MAX_BYTES = 1 << 20,
     PASSWORD_RANDOM_BYTES = 24,
-    OUTPUTS_MAX = LINK_VOTERS_MAX + 7,
+    OUTPUTS_MAX = LINK_VOTERS_MAX + 6,
 };
 
 #define SHARED_FILE     "cluster.conf"
-#define EDITION_FILE    "edition"
 #define NAMES_FILE      "names"
 #define PASSPHRASE_FILE "backup.passphrase"
 
 const char production_help[] =
     "\n"
-    "With --production, the cluster has TLS, logins, access control and an administrator from its\n"
-    "first start (docs/how-to/production.md). Without --edition, it also gets a Policy with some\n"
-    "of the edition's defaults. DIR, which must be empty, receives a script for each host, which\n"
-    "sets up and starts its node:\n"
+    "With the production profile, the cluster has TLS, logins, access control and an "
+    "administrator\n"
+    "from its first start (docs/how-to/production.md). DIR, which must be empty, receives a "
+    "script\n"
+    "for each host, which sets up and starts its node:\n"
     "  ssh HOST sudo sh < DIR/HOST.sh\n"
     "Then delete the scripts, and keep the other files secret, except ca.crt, which clients "
-    "need.\n\n"
+    "need.\nEach of these options also selects the profile:\n\n"
     "  --racks LIST               the rack or zone of each host (each host is its own rack)\n"
     "  --backup LOCATION          back up hourly from the first host, to s3://BUCKET/PREFIX or a "
     "directory\n"
@@ -214,13 +213,10 @@ static void make_login(struct production *p, struct link_production *out)
     sodium_memzero(password, sizeof password);
 }
 
-/* Also without --backup, for a node that joins later with that option. Without the edition, the
- * timer must not need a file that an existing configuration management does not install. */
+/* Also without --backup, for a node that joins later with that option. */
 static void make_passphrase(struct production *p)
 {
     uint8_t random[PASSWORD_RANDOM_BYTES];
-    if (!edition_has((enum edition)p->o.edition_year, EDITION_SAVES_SECRETS))
-        return;
     randombytes_buf(random, sizeof random);
     hex_add(&p->passphrase, slice_of(random, sizeof random));
     bytes_add_u8(&p->passphrase, '\n');
@@ -236,7 +232,7 @@ static int make_bundles(struct production *p, struct err *err)
     for (size_t i = 0; i < o->hosts_n; i++) {
         voter[i].node_id = (int32_t)i + 1;
         (void)snprintf(voter[i].address, sizeof voter[i].address, "%.250s:%d", o->host[i].address,
-                       PRODUCTION_PEER_PORT);
+                       INIT_PEER_PORT);
     }
     int rc = link_bundles_make(voter, o->hosts_n, p->bundle, err);
     if (rc == 0 && o->token_file)
@@ -249,7 +245,6 @@ static int make_bundles(struct production *p, struct err *err)
         p->bundle[i].await_restore = o->restore;
         p->bundle[i].is_standby = o->standby;
         p->bundle[i].production = production;
-        p->bundle[i].edition = o->edition_year;
     }
     return 0;
 }
@@ -278,8 +273,6 @@ static int prepare_cluster(struct production *p, struct err *err)
     bytes_add_slice(add_output(p, "ca", ".crt", 0644), bytes_slice(&p->trusted));
     if (!o->certificates)
         bytes_add_slice(add_output(p, "ca", ".key", 0600), bytes_slice(&p->authority.key));
-    if (o->edition_year != 0)
-        bytes_printf(add_output(p, EDITION_FILE, "", 0644), "%d\n", (int)o->edition_year);
     make_passphrase(p);
     return 0;
 }
@@ -300,29 +293,20 @@ static int read_join_token(struct production *p, struct err *err)
     return rc != 0 ? err_wrap(err, "--join-token-file") : 0;
 }
 
-/* A new timer uses the cluster's passphrase, if it has one. */
+/* A new timer uses the cluster's passphrase. One that has none gets it now. */
 static int read_passphrase(struct production *p, struct err *err)
 {
     const char *path = path_in(p, p->o.out, PASSPHRASE_FILE, "");
     char line[1024];
-    if (access(path, F_OK) != 0)
+    if (access(path, F_OK) != 0) {
+        make_passphrase(p);
         return 0;
+    }
     int rc = secret_file_line(path, line, sizeof line, err);
     if (rc == 0)
         bytes_printf(&p->passphrase, "%s\n", line);
     sodium_memzero(line, sizeof line);
     return rc;
-}
-
-/* A node that joins gets the same listener as the first nodes. */
-static int read_edition(struct production *p, struct err *err)
-{
-    const char *path = path_in(p, p->o.out, EDITION_FILE, "");
-    char line[16];
-    if (access(path, F_OK) != 0)
-        return 0;
-    int rc = secret_file_line(path, line, sizeof line, err);
-    return rc != 0 ? rc : conf_parse_edition(path, line, &p->o.edition_year, err);
 }
 
 static int load_cluster(struct production *p, struct err *err)
@@ -339,8 +323,6 @@ static int load_cluster(struct production *p, struct err *err)
         rc = read_certificates(path_in(p, o->out, "ca", ".crt"), &p->trusted, err);
     if (rc == 0)
         rc = read_authority(p, o->certificates ? o->certificates : o->out, err);
-    if (rc == 0 && o->join)
-        rc = read_edition(p, err);
     if (rc == 0 && o->backup)
         rc = read_passphrase(p, err);
     return rc == 0 && o->join ? read_join_token(p, err) : rc;
@@ -423,8 +405,8 @@ static void describe_cluster(const struct production_options *o, struct bytes *o
                      "warning: the cluster stops if the rack %s fails, because most voters are "
                      "there; use three racks\n",
                      rack);
-    if (!o->edition && !o->restore && !o->standby) /* those get the edition of their source */
-        bytes_printf(out, CONF_EDITION_WARNING, (int)EDITION_LAST);
+    if (o->hosts_n == 1 && !o->restore && !o->standby)
+        bytes_add_str(out, "warning: a single node has the only copy of every record\n");
     if (!o->backup)
         bytes_add_str(out, "warning: without --backup, nothing backs up this cluster\n");
     else if (o->restore)
@@ -472,7 +454,7 @@ static int write_production(struct production *p, struct err *err)
     return rc != 0 ? rc : store_outputs(p, err);
 }
 
-int production_run(int argc, char **argv)
+int production_run(int argc, const char *const *argv)
 {
     struct production *p = MEM_NEW(struct production);
     struct err err;

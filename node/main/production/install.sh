@@ -103,7 +103,7 @@ ReadWritePaths=$data
 
 put_backup_timer() {
     [ -n "$backup" ] || return 0
-    mounts='' writable='' secrets=''
+    mounts='' writable=''
     case $backup in /*)
         # An existing directory may be a network mount, whose owner root cannot change.
         [ -d "$root$backup" ] || own_directory "$backup"
@@ -113,10 +113,7 @@ put_backup_timer() {
         ;;
     esac
     [ -z "$backup_environment" ] || put 600 "$etc/backup.env" "$backup_environment"
-    if [ -n "$passphrase" ]; then
-        put 640 "$etc/backup.passphrase" "$passphrase"
-        secrets=" --secrets --passphrase-file $etc_path/backup.passphrase"
-    fi
+    put 640 "$etc/backup.passphrase" "$passphrase"
     program=/usr/bin/writ
     [ -n "$root" ] || program=$(command -v writ)
     directory "$units"
@@ -132,7 +129,7 @@ Type=oneshot
 User=writ
 Group=writ
 EnvironmentFile=-$etc_path/backup.env
-ExecStart=$program backup $backup --server $servers --ca $etc_path/ca.crt --token-file $data/token$secrets
+ExecStart=$program backup $backup --server $servers --ca $etc_path/ca.crt --token-file $data/token --secrets --passphrase-file $etc_path/backup.passphrase
 UMask=0077
 NoNewPrivileges=yes
 ProtectSystem=strict

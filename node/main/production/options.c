@@ -22,26 +22,26 @@ static const struct production_flag {
     size_t offset;
     bool is_switch;
     unsigned actions;
+    bool is_shared; /* the open profile has it too */
 } production_flags[] = {
-    {"--production", OPTION_AT(production), true, FOR_ALL},
-    {"--hosts", OPTION_AT(hosts), false, FOR_ALL},
-    {"--out", OPTION_AT(out), false, FOR_ALL},
-    {"--certificates", OPTION_AT(certificates), false, FOR_ALL},
-    {"--names", OPTION_AT(names), false, FOR_ALL},
-    {"--racks", OPTION_AT(racks), false, FOR_CREATE | FOR_JOIN},
-    {"--backup", OPTION_AT(backup), false, FOR_CREATE | FOR_JOIN},
-    {"--backup-environment", OPTION_AT(backup_environment), false, FOR_CREATE | FOR_JOIN},
-    {"--administrator", OPTION_AT(administrator), false, FOR_CREATE},
-    {"--data", OPTION_AT(data), false, FOR_CREATE},
-    {"--edition", OPTION_AT(edition), false, FOR_CREATE},
-    {"--governance", OPTION_AT(governance), false, FOR_CREATE},
-    {"--settings", OPTION_AT(settings), false, FOR_CREATE},
-    {"--token-file", OPTION_AT(token_file), false, FOR_CREATE},
-    {"--restore", OPTION_AT(restore), true, FOR_CREATE},
-    {"--standby", OPTION_AT(standby), true, FOR_CREATE},
-    {"--join", OPTION_AT(join), false, FOR_JOIN},
-    {"--join-token-file", OPTION_AT(join_token_file), false, FOR_JOIN},
-    {"--renew", OPTION_AT(renew), true, FOR_RENEW},
+    {"--production", OPTION_AT(production), true, FOR_ALL, false},
+    {"--hosts", OPTION_AT(hosts), false, FOR_ALL, true},
+    {"--out", OPTION_AT(out), false, FOR_ALL, true},
+    {"--certificates", OPTION_AT(certificates), false, FOR_ALL, false},
+    {"--names", OPTION_AT(names), false, FOR_ALL, false},
+    {"--racks", OPTION_AT(racks), false, FOR_CREATE | FOR_JOIN, false},
+    {"--backup", OPTION_AT(backup), false, FOR_CREATE | FOR_JOIN, false},
+    {"--backup-environment", OPTION_AT(backup_environment), false, FOR_CREATE | FOR_JOIN, false},
+    {"--administrator", OPTION_AT(administrator), false, FOR_CREATE, false},
+    {"--data", OPTION_AT(data), false, FOR_CREATE, true},
+    {"--governance", OPTION_AT(governance), false, FOR_CREATE, true},
+    {"--settings", OPTION_AT(settings), false, FOR_CREATE, false},
+    {"--token-file", OPTION_AT(token_file), false, FOR_CREATE, true},
+    {"--restore", OPTION_AT(restore), true, FOR_CREATE, true},
+    {"--standby", OPTION_AT(standby), true, FOR_CREATE, true},
+    {"--join", OPTION_AT(join), false, FOR_JOIN, false},
+    {"--join-token-file", OPTION_AT(join_token_file), false, FOR_JOIN, false},
+    {"--renew", OPTION_AT(renew), true, FOR_RENEW, false},
 };
 enum { PRODUCTION_FLAGS_N = sizeof production_flags / sizeof *production_flags };
 
@@ -63,7 +63,13 @@ static size_t find_production_flag(const char *argument)
     return k;
 }
 
-static int read_production_flags(struct production_options *o, int argc, char **argv,
+bool production_has_own_flag(const char *argument)
+{
+    size_t k = find_production_flag(argument);
+    return k < PRODUCTION_FLAGS_N && !production_flags[k].is_shared;
+}
+
+static int read_production_flags(struct production_options *o, int argc, const char *const *argv,
                                  struct err *err)
 {
     bool given[PRODUCTION_FLAGS_N] = {false};
@@ -71,7 +77,8 @@ static int read_production_flags(struct production_options *o, int argc, char **
         size_t k = find_production_flag(argv[i]);
         const char *value = strchr(argv[i], '=');
         if (k == PRODUCTION_FLAGS_N || (value && production_flags[k].is_switch))
-            return err_set(err, ERR_INVALID, "unknown argument with --production: %s", argv[i]);
+            return err_set(err, ERR_INVALID, "unknown argument for the production profile: %s",
+                           argv[i]);
         const struct production_flag *f = &production_flags[k];
         if (given[k])
             return err_set(err, ERR_INVALID, "%s is given twice", f->name);
@@ -145,9 +152,9 @@ static const char *fault_of_creation(const struct production_options *o)
     if (is_copy && o->administrator)
         return "--administrator cannot be used with --restore or --standby, which bring their "
                "users";
-    if (!is_copy && o->hosts_n < PRODUCTION_NODES_MIN)
+    if (o->production && !is_copy && o->hosts_n < PRODUCTION_NODES_MIN)
         return "a production cluster needs at least three hosts, because every topic has three "
-               "replicas; for fewer, see docs/how-to/secure-a-cluster.md";
+               "replicas; without --production, one host on a network gets TLS and logins too";
     if (o->hosts_n % 2 == 0)
         return "the first hosts vote, so their number must be odd: list three or five, and add the "
                "others with --join";
@@ -175,7 +182,8 @@ static const char *fault_of_options(const struct production_options *o)
     return o->action == PRODUCTION_CREATE ? fault_of_creation(o) : NULL;
 }
 
-int production_options_parse(struct production_options *o, int argc, char **argv, struct err *err)
+int production_options_parse(struct production_options *o, int argc, const char *const *argv,
+                             struct err *err)
 {
     struct production_host name[LINK_VOTERS_MAX];
     size_t names_n;
@@ -185,14 +193,12 @@ int production_options_parse(struct production_options *o, int argc, char **argv
         return rc;
     if (!o->hosts || !o->out)
         return err_set(err, ERR_INVALID,
-                       "--production needs --hosts and --out; see writ init --help");
+                       "the production profile needs --hosts and --out; see writ init --help");
     rc = production_hosts(o->hosts, o->host, &o->hosts_n, err);
     if (rc == 0 && o->racks)
         rc = take_racks(o, err);
     if (rc == 0 && o->names && production_hosts(o->names, name, &names_n, err) != 0)
         rc = err_wrap(err, "--names");
-    if (rc == 0)
-        rc = conf_parse_edition("--edition", o->edition, &o->edition_year, err);
     const char *fault = rc == 0 ? fault_of_options(o) : NULL;
     if (fault)
         rc = err_set(err, ERR_INVALID, "%s", fault);

@@ -1,8 +1,8 @@
-/* The arguments of `writ init --production`. */
+/* The arguments of `writ init` for the production profile. */
 #ifndef MAIN_PRODUCTION_OPTIONS_H
 #define MAIN_PRODUCTION_OPTIONS_H
 
-#include "main/init.h"
+#include "main/init_addresses.h"
 
 enum production_action {
     PRODUCTION_CREATE, /* a new cluster */
@@ -24,13 +24,14 @@ struct production_options {
     size_t hosts_n;
     const char *hosts, *racks, *out, *data, *governance, *administrator, *token_file, *settings;
     const char *certificates, *names, *backup, *backup_environment, *join, *join_token_file;
-    const char *edition;
-    int32_t edition_year; /* 0: none */
     bool restore, standby, renew, production;
 };
 
 /* ERR_INVALID: wrong usage. Reads no file. */
-int production_options_parse(struct production_options *o, int argc, char **argv, struct err *err);
+int production_options_parse(struct production_options *o, int argc, const char *const *argv,
+                             struct err *err);
+/* Is this argument a flag that no other profile has? */
+bool production_has_own_flag(const char *argument);
 /* Can a unit file, a shell and a quoted YAML value all take this text as it is? */
 bool production_is_plain(const char *text);
 /* Parses a list of hosts. Each one's rack is its name. */

@@ -6,12 +6,12 @@
 #include "main/production/certificates.h"
 #include "main/production/options.h"
 
-/* ---- command.c: `writ init --production`: a script for each machine of a cluster that is closed
- * from its first start, and the files that its administrator keeps. */
+/* ---- command.c: The production profile of `writ init`: a script for each machine of a cluster
+ * that is closed from its first start, and the files that its administrator keeps. */
 extern const char production_help[];
 
 /* argv[0] is the first argument of `writ init`. Returns the exit status. */
-int production_run(int argc, char **argv);
+int production_run(int argc, const char *const *argv);
 
 /* ---- script.c: The script that sets up one machine: assignments, followed by the functions of
  * install.sh. */
@@ -29,7 +29,7 @@ void script_write(const struct production_options *o, size_t i, const struct scr
 
 /* ---- settings.c: The configuration of a production node: its own settings, followed by those that
  * all nodes share. The shared part is kept as a file, from which later nodes get it. */
-enum { PRODUCTION_ADMIN_PORT = 9192, PRODUCTION_PEER_PORT = 9292 };
+enum { PRODUCTION_ADMIN_PORT = 9192 };
 
 /* Loads a file of shared settings into *c, and appends its text to *text. It rejects the settings
  * of a single node, and those that would open a listener. Only the file that an earlier run wrote,

@@ -3,7 +3,6 @@
 #include "main/conf_events.h"
 #include "main/conf_key.h"
 #include "os/files.h"
-#include "policy/editions/edition.h"
 
 #include <stdio.h>
 #include <sys/stat.h>
@@ -11,29 +10,12 @@
 enum { CLIENT_PORT = 9093, REPLICA_PORT = 9392, SETTINGS_MAX_BYTES = 32 * 1024 };
 
 static const char *const reserved_keys[] = {
-    "node",
-    "node-from-hostname",
-    "bundle",
-    "join",
-    "join-ca",
-    "join-token",
-    "join-token-file",
-    "new-cluster",
-    "cluster-nodes",
-    "advertise-host",
-    "rack",
-    "kafka-listen",
-    "kafka-advertise",
-    "listener",
-    "admin-listen",
-    "admin-tls",
-    "admin-advertise",
-    "peer-listen",
-    "peer-advertise",
-    "replica-listen",
-    "replica-advertise",
-    "cluster-tls",
-    "tls-certificate",
+    "node",           "node-from-hostname", "bundle",          "join",
+    "join-ca",        "join-token",         "join-token-file", "new-cluster",
+    "open",           "cluster-nodes",      "advertise-host",  "rack",
+    "kafka-listen",   "kafka-advertise",    "listener",        "admin-listen",
+    "admin-tls",      "admin-advertise",    "peer-listen",     "peer-advertise",
+    "replica-listen", "replica-advertise",  "cluster-tls",     "tls-certificate",
     "tls-key",
 };
 
@@ -72,8 +54,8 @@ int settings_load(const char *path, bool is_saved, struct config *c, struct byte
         if (has_setting(c, reserved_keys[i]))
             return err_set(err, ERR_INVALID, "%s: writ init manages the setting %s for each node",
                            path, reserved_keys[i]);
-    if (has_setting(c, "edition") && !is_saved)
-        return err_set(err, ERR_INVALID, "%s: give the edition as --edition", path);
+    if (c->outdated.code != 0)
+        return err_set(err, c->outdated.code, "%s", c->outdated.msg);
     if (has_setting(c, "cluster-id") != is_saved)
         return err_set(err, ERR_INVALID, "%s must %s cluster-id", path,
                        is_saved ? "have" : "not have");
@@ -106,8 +88,8 @@ int settings_begin(const struct production_options *o, const char *cluster_id, s
         const char *key, *flag, *fallback;
     } shared[] = {
         {"cluster-id", NULL, cluster_id},    {"data", o->data, "/var/lib/writ"},
-        {"governance", o->governance, "on"}, {"join-role", NULL, "administrator"},
-        {"metrics-login", NULL, "on"},       {"replace-after", NULL, "10m"},
+        {"governance", o->governance, "on"}, {"metrics-login", NULL, "on"},
+        {"replace-after", NULL, "10m"},
     };
     bytes_add_str(out, "\n# ---- The same on all nodes ----\n");
     for (size_t i = 0; i < sizeof shared / sizeof *shared; i++) {
@@ -138,10 +120,9 @@ void settings_write_node(const struct production_options *o, size_t i, const str
                          struct bytes *out)
 {
     const struct production_host *host = &o->host[i];
-    bool offers_both = edition_has((enum edition)o->edition_year, EDITION_OFFERS_BOTH_SCRAM);
     char value[CONFIG_TEXT_MAX];
     bytes_printf(out,
-                 "# The node on %s. Created by writ init --production.\n"
+                 "# The node on %s. Created by writ init.\n"
                  "# writ check-config FILE validates this file. To list all settings with their "
                  "defaults:\n"
                  "# writ check-config --print sample\n",
@@ -153,14 +134,13 @@ void settings_write_node(const struct production_options *o, size_t i, const str
     }
     put_quoted(out, "rack", host->rack);
     conf_line(out, "kafka-listen", "off");
-    (void)snprintf(value, sizeof value, "clients=%s:%d tls=on login=scram-sha-512%s%s",
-                   host->address, CLIENT_PORT, offers_both ? ",scram-sha-256" : "",
-                   *shared->oauth_issuer != '\0' ? ",oauthbearer" : "");
+    (void)snprintf(value, sizeof value, "clients=%s:%d tls=on login=scram-sha-512,scram-sha-256%s",
+                   host->address, CLIENT_PORT, *shared->oauth_issuer != '\0' ? ",oauthbearer" : "");
     put_quoted(out, "listener", value);
     put_address(out, "admin-listen", host->address, PRODUCTION_ADMIN_PORT);
     conf_line(out, "admin-tls", "on");
     conf_line(out, "tls-certificate", "/etc/writ/tls.crt");
     conf_line(out, "tls-key", "/etc/writ/tls.key");
-    put_address(out, "peer-listen", host->address, PRODUCTION_PEER_PORT);
+    put_address(out, "peer-listen", host->address, INIT_PEER_PORT);
     put_address(out, "replica-listen", host->address, REPLICA_PORT);
 }

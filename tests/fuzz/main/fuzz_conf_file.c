@@ -27,7 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     ASSERT((rc == 0) == (all.n == 0));
     if (rc != 0)
         ASSERT(strncmp(err.msg, "input:", 6) == 0);
-    else if (conf_failures(c, &err) != 0)
+    else if (conf_check(c, &err) != 0)
         ASSERT(err.msg[0] != '\0');
     bytes_free(&all.text);
     bytes_free(&all.keys);

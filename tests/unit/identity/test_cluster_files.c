@@ -6,6 +6,7 @@
 #include "identity/join.h"
 #include "main/conf.h"
 #include "main/init.h"
+#include "main/init_addresses.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -183,6 +184,18 @@ static bool never(void *arg)
     return false;
 }
 
+static int accept_listeners(const void *settings, bool has_access_control, struct err *err)
+{
+    (void)settings, (void)has_access_control, (void)err;
+    return 0;
+}
+
+static int no_production(const void *settings, struct link_production *out, struct err *err)
+{
+    (void)settings, (void)out, (void)err;
+    return 0;
+}
+
 static int start_as(bool new_cluster, const char *data, const char *bundle, int64_t node,
                     struct folder *f, struct link_bundle *b, struct err *err)
 {
@@ -197,7 +210,9 @@ static int start_as(bool new_cluster, const char *data, const char *bundle, int6
                                .peer_advertise = "",
                                .log_name = "",
                                .node = node,
-                               .new_cluster = new_cluster};
+                               .new_cluster = new_cluster,
+                               .check_closed = accept_listeners,
+                               .choose_production = no_production};
     snprintf(path, sizeof path, "%s/%s", folder, data);
     memset(b, 0, sizeof *b);
     *f = (struct folder){.dir_fd = -1, .lock_fd = -1};

@@ -68,44 +68,8 @@ static void test_flags_and_the_file_win(void **state)
     rejected("h", LIST("WRIT_MEMORY=much"), "WRIT_MEMORY: memory: \"much\"");
 }
 
-/* Returns the names of the ignored variables, or NULL if the node does not start. */
-static const char *ignored_with(const char *data, const char **variables)
-{
-    static char names[1024];
-    if (configure("h", variables, LIST("--data", data)) != 0)
-        return NULL;
-    *names = '\0';
-    for (const char *p = c.ignored; (p = strstr(p, "the variable WRIT_")) != NULL; p++) {
-        const char *name = p + strlen("the variable WRIT_");
-        size_t n = strlen(names);
-        (void)snprintf(names + n, sizeof names - n, "%.*s ", (int)strcspn(name, " "), name);
-    }
-    return names;
-}
-
-static void test_unusable_variables_are_ignored(void **state)
-{
-    (void)state;
-    assert_string_equal(ignored_with("/none", LIST("WRIT_NODE=broker-1", "WRIT_MEMORY=2g",
-                                                   "WRIT_LOG_LEVEL=INFO", "WRIT_RACK=r")),
-                        "NODE LOG_LEVEL MEMORY ");
-    assert_true(c.node == 0 && c.memory_bytes == 128 << 20 && strcmp(c.log_level, "info") == 0);
-    assert_string_equal(c.rack, "r");
-    assert_non_null(strstr(c.ignored, "WRIT_LOG_LEVEL is ignored: log-level: \"INFO\""));
-    assert_string_equal(ignored_with("/none", LIST("WRIT_MEMORY=16MiB")), "MEMORY ");
-    /* Variables that need each other stay together. */
-    assert_string_equal(ignored_with("/none", LIST("WRIT_MEMORY=1GiB", "WRIT_REQUEST_MAX=256MiB",
-                                                   "WRIT_JOURNAL_TOTAL=8MiB")),
-                        "JOURNAL_TOTAL ");
-    assert_string_equal(ignored_with("/none", LIST("WRIT_ADVERTISE_HOST=h:1", "WRIT_RACK=r")),
-                        "ADVERTISE_HOST ");
-    assert_string_equal(c.admin_listen, "127.0.0.1:9192");
-    assert_int_equal(configure("h", LIST("WRIT_RACK=r"), LIST("--data=/none", "--memory=8MiB")),
-                     ERR_INVALID);
-}
-
 /* Also covers keys that are added later. */
-static void test_only_guards_stop_the_node(void **state)
+static void test_an_invalid_variable_stops_the_node(void **state)
 {
     static char variable[20100];
     (void)state;
@@ -117,47 +81,80 @@ static void test_only_guards_stop_the_node(void **state)
         for (size_t k = 0; k < n; k++)
             variable[k] = (char)(variable[k] == '-' ? '_' : toupper(variable[k]));
         memset(variable + n, 'x', sizeof variable - n - 1);
-        bool stops = ignored_with("/none", LIST(variable)) == NULL;
-        bool must_stop = strstr(key, "tls") != NULL || strstr(key, "oauth") != NULL ||
-                         strstr(key, "login") != NULL || strstr(key, "join") != NULL ||
-                         strstr(key, "certificate") != NULL || strstr(key, "governance") != NULL;
-        if (stops != (conf_keys[i].guards != GUARDS_NOTHING) || (must_stop && !stops))
+        if (configure("h", LIST(variable), LIST("--data=/none")) != ERR_INVALID)
             fail_msg("%s", key);
     }
-    assert_null(ignored_with("/none", LIST("WRIT_ADMIN_TLS=on")));
-    assert_null(ignored_with("/none", LIST("WRIT_MEMORY=2g", "WRIT_CLUSTER_NODES=3")));
-    assert_non_null(strstr(err.msg, "cluster-nodes"));
+    assert_int_equal(configure("h", LIST("WRIT_MEMORY=16MiB"), LIST("--data=/none")), ERR_INVALID);
+    assert_int_equal(
+        configure("h",
+                  LIST("WRIT_PORT=tcp://10.0.0.1:9092", "WRIT_SERVICE_HOST=10.0.0.1",
+                       "WRIT_ADMIN_PORT_9192_TCP_ADDR=10.0.0.1", "WRIT_NODES_SERVICE_PORT=9092",
+                       "WRIT_SERVER=http://a", "WRIT_TOKEN=t", "WRIT_CA=/c"),
+                  NULL),
+        0);
 }
 
-static void test_variables_of_a_node_that_has_a_cluster(void **state)
+static void test_removed_settings(void **state)
 {
     char data[] = "/tmp/writ-config-XXXXXX", path[64];
     (void)state;
+    assert_int_equal(
+        configure("h", LIST("WRIT_EDITION=2027", "WRIT_JOIN_ROLE=administrator"), NULL), 0);
+    assert_int_equal(configure("h", LIST("WRIT_EDITION=", "WRIT_JOIN_ROLE="), NULL), 0);
+    rejected("h", LIST("WRIT_EDITION=none"), "WRIT_EDITION: edition: \"none\" is no longer");
+    rejected("h", LIST("WRIT_JOIN_ROLE=operator"), "remove the setting");
+    assert_int_equal(configure("h", LIST("WRIT_RACK=r"), LIST("--edition=2027")), ERR_INVALID);
+    assert_non_null(strstr(err.msg, "unknown key edition"));
+
     (void)snprintf(path, sizeof path, "%s/node.json", mkdtemp(data));
     FILE *f = fopen(path, "w");
     assert_true(f != NULL && fputs("{\"format\":1,\"node\":2,\"cluster_id\":\"" CLUSTER "\","
                                    "\"incarnation\":\"0123456789abcdef0123456789abcdef\"}",
                                    f) > 0);
     assert_int_equal(fclose(f), 0);
-    assert_string_equal(ignored_with(data, LIST("WRIT_NODE=2", "WRIT_CLUSTER_ID=" CLUSTER)), "");
-    assert_string_equal(ignored_with(data, LIST("WRIT_NODE=1", "WRIT_CLUSTER_ID=production")),
-                        "NODE CLUSTER_ID ");
-    assert_string_equal(ignored_with(data, LIST("WRIT_CLUSTER_NODES=3", "WRIT_JOIN=yes",
-                                                "WRIT_FORM_CLUSTER=no", "WRIT_RACK=r")),
-                        "JOIN CLUSTER_NODES FORM_CLUSTER ");
-    assert_null(ignored_with(data, LIST("WRIT_CLUSTER_TLS=1")));
+    struct bytes warnings = {0};
+    assert_int_equal(configure("h", LIST("WRIT_JOIN_ROLE=operator"), LIST("--data", data)), 0);
+    conf_warnings(&c, &warnings);
+    assert_non_null(strstr(bytes_cstr(&warnings), "only administrators"));
+    bytes_free(&warnings);
     assert_true(unlink(path) == 0 && rmdir(data) == 0);
 }
 
-static void test_variable_opens_admin(void **state)
+#define TLS "WRIT_TLS_CERTIFICATE=/c", "WRIT_TLS_KEY=/k", "WRIT_TLS_CLIENT_CA=/a"
+
+static void test_which_listeners_are_open(void **state)
 {
-    const char **variables = LIST("WRIT_ADVERTISE_HOST=h");
+    const struct {
+        const char **variables;
+        bool is_open, is_open_with_access_control;
+    } cases[] = {
+        {LIST("WRIT_RACK=r"), false, false},
+        {LIST("WRIT_KAFKA_LISTEN=localhost:1", "WRIT_ADMIN_LISTEN=[::1]:2",
+              "WRIT_LISTENER=l=127.9.0.1:3", "WRIT_EVENTS_LISTEN=127.0.0.1:4 anonymous=on"),
+         false, false},
+        {LIST("WRIT_ADVERTISE_HOST=127.0.0.1"), true, true},
+        {LIST("WRIT_ADVERTISE_HOST=h", "WRIT_OPEN=on"), false, false},
+        {LIST("WRIT_KAFKA_LISTEN=broker:1"), true, true},
+        {LIST("WRIT_KAFKA_LISTEN=127.0.0.1.example.com:1"), true, true},
+        {LIST("WRIT_KAFKA_LISTEN=0:1"), true, true},
+        {LIST("WRIT_LISTENER=a=192.0.2.1:1 login=plain"), false, false},
+        {LIST("WRIT_LISTENER=a=192.0.2.1:1 login=plain;b=192.0.2.1:2 tls=on", TLS), true, true},
+        {LIST("WRIT_LISTENER=a=192.0.2.1:1 tls=on certificates=required", TLS), false, false},
+        {LIST("WRIT_LISTENER=a=192.0.2.1:1 tls=on certificates=optional", TLS), true, false},
+        {LIST("WRIT_EVENTS_LISTEN=[::]:1"), false, false},
+        {LIST("WRIT_EVENTS_LISTEN=[::]:1 anonymous=on"), true, true},
+        {LIST("WRIT_ADMIN_LISTEN=*:1"), true, false},
+        {LIST("WRIT_ADMIN_LISTEN=*:1", "WRIT_ADMIN_TLS=on", "WRIT_ADMIN_CERTIFICATES=required",
+              TLS),
+         false, false},
+    };
     (void)state;
-    assert_true(configure("h", variables, NULL) == 0 && conf_variable_opens_admin(&c));
-    assert_int_equal(configure("h", variables, LIST("--admin-listen=127.0.0.1:1")), 0);
-    assert_false(conf_variable_opens_admin(&c));
-    assert_int_equal(configure("h", variables, LIST("--advertise-host=h")), 0);
-    assert_false(conf_variable_opens_admin(&c));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(configure("h", cases[i].variables, NULL), 0);
+        if ((conf_check_closed(&c, false, &err) != 0) != cases[i].is_open ||
+            (conf_check_closed(&c, true, &err) != 0) != cases[i].is_open_with_access_control)
+            fail_msg("%s", cases[i].variables[0]);
+    }
 }
 
 /* A key must not get the name of a variable of the commands, or of one that Kubernetes injects. */
@@ -191,6 +188,9 @@ static void test_named_nodes(void **state)
     (void)state;
     assert_int_equal(configure("B", LIST(NAMED), NULL), 0);
     conf_discovery(&c, &d);
+    assert_true(!d.may_form && d.refusal.code == ERR_CONFLICT);
+    assert_int_equal(configure("B", LIST(NAMED, "WRIT_OPEN=on"), NULL), 0);
+    conf_discovery(&c, &d);
     assert_true(d.node == 2 && d.named_n == 3 && d.voters_n == 3 && d.may_form);
     assert_true(d.listen.port == 7000 && d.named[0].port == 9592);
     assert_string_equal(d.named[2].host, "::1");
@@ -199,7 +199,7 @@ static void test_named_nodes(void **state)
     assert_string_equal(c.replica_advertise, "b.net:9392");
     assert_int_equal(configure("a", LIST(NAMED, "WRIT_CLUSTER_ID=x"), NULL), 0);
     conf_discovery(&c, &d);
-    assert_false(d.may_form);
+    assert_true(!d.may_form && d.refusal.code == 0);
     rejected("ab", LIST(NAMED), "set node or node-from-hostname");
     rejected("d", LIST(NAMED, "WRIT_NODE=4"), "set advertise-host");
     rejected("a", LIST(NAMED, "WRIT_BUNDLE=/b"), "cannot be combined");
@@ -281,10 +281,9 @@ int main(void)
         cmocka_unit_test(test_settings_fit_into_memory_limit),
         cmocka_unit_test(test_the_tier_cache_follows_memory),
         cmocka_unit_test(test_no_key_takes_a_reserved_name),
-        cmocka_unit_test(test_unusable_variables_are_ignored),
-        cmocka_unit_test(test_only_guards_stop_the_node),
-        cmocka_unit_test(test_variables_of_a_node_that_has_a_cluster),
-        cmocka_unit_test(test_variable_opens_admin),
+        cmocka_unit_test(test_an_invalid_variable_stops_the_node),
+        cmocka_unit_test(test_removed_settings),
+        cmocka_unit_test(test_which_listeners_are_open),
         cmocka_unit_test(test_ordinal),
         cmocka_unit_test(test_named_nodes),
         cmocka_unit_test(test_advertise_host),
