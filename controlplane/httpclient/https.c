@@ -1,13 +1,10 @@
 #include "httpclient/https.h"
 
-#include "base/log.h"
 #include "base/mem.h"
 #include "httpclient/tls_settings.h"
 #include "httpclient/url.h"
 #include "os/clock.h"
 
-#include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
 
 enum { POLL_MS = 200 };
@@ -20,8 +17,6 @@ struct https {
     bool (*stopped)(void *arg);
     void *arg;
     int retry_after_s;
-    enum { ROUTE_UNKNOWN, ROUTE_PROXY, ROUTE_DIRECT } route; /* which one has worked */
-    bool warns_in_log;
 };
 
 struct call {
@@ -29,7 +24,7 @@ struct call {
     struct bytes *body;
     struct err *err;
     int rc, status;
-    bool ended, reused, proxied, proxy_failed;
+    bool ended, reused;
 };
 
 static void on_done(void *arg, struct outgoing_response *r)
@@ -39,8 +34,6 @@ static void on_done(void *arg, struct outgoing_response *r)
     c->rc = r->error != 0 ? err_set(c->err, (enum err_code)r->error, "%s", r->message) : 0;
     c->status = r->status;
     c->reused = r->reused;
-    c->proxied = r->proxied;
-    c->proxy_failed = r->proxy_failed;
     c->ended = true;
     bytes_free(c->body);
     *c->body = r->body;
@@ -62,60 +55,6 @@ static int call_once(struct https *h, const struct outgoing_request *r, struct c
     return rc != 0 ? rc : c->rc;
 }
 
-static bool is_first_warning(void)
-{
-    static atomic_bool warned;
-    return !atomic_exchange(&warned, true);
-}
-
-void https_warn_of_proxy(const char *why)
-{
-    if (is_first_warning())
-        (void)fprintf(stderr, "Warning: %s. Connecting directly; add the host to no_proxy.\n", why);
-}
-
-static void warn_once(const struct https *h, const char *why)
-{
-    if (!h->warns_in_log)
-        https_warn_of_proxy(why);
-    else if (is_first_warning())
-        log_event(LOG_WARN, "httpclient", "the proxy failed; connecting directly",
-                  LOG_T("host", h->told), LOG_T("why", why),
-                  LOG_T("do", "add the host to no_proxy"));
-}
-
-/* Releases up to 0.2.0 ignored the proxy variables, so a server that the proxy does not reach is
- * tried directly. If that gives no response either, the proxy's result stands. */
-static int call_directly(struct https *h, struct outgoing_request r, struct call *c)
-{
-    struct bytes body = {0};
-    struct err why = {0}, err = {0};
-    struct call direct = {.h = h, .body = &body, .err = &err};
-    int retry_after_s = h->retry_after_s;
-    if (c->rc != 0 && c->err != NULL)
-        why = *c->err;
-    else
-        (void)err_set(&why, ERR_UNAVAILABLE, "%s: the proxy returned status %d", h->told,
-                      c->status);
-    r.direct = true;
-    r.timeout_ms = h->call_ms;
-    r.arg = &direct;
-    int rc = call_once(h, &r, &direct);
-    if (direct.status == 0) {
-        bytes_free(&body);
-        h->retry_after_s = retry_after_s;
-        return c->rc == 0
-                   ? 0
-                   : err_set(c->err, (enum err_code)c->rc, "%s; directly: %s", why.msg, err.msg);
-    }
-    h->route = ROUTE_DIRECT;
-    warn_once(h, why.msg);
-    bytes_free(c->body);
-    *c->body = body;
-    c->status = direct.status;
-    return rc == 0 ? 0 : err_set(c->err, (enum err_code)rc, "%s", err.msg);
-}
-
 int https_call(struct https *h, const char *method, const char *path, struct slice fields,
                struct slice body, size_t most, int *status, struct bytes *answer, struct err *err)
 {
@@ -131,7 +70,6 @@ int https_call(struct https *h, const char *method, const char *path, struct sli
                                  .max_bytes = most,
                                  .timeout_ms = h->call_ms,
                                  .stall_ms = h->step_ms,
-                                 .direct = h->route == ROUTE_DIRECT,
                                  .done = on_done,
                                  .arg = &c};
     int rc = call_once(h, &r, &c);
@@ -139,10 +77,6 @@ int https_call(struct https *h, const char *method, const char *path, struct sli
     r.timeout_ms = h->call_ms > 0 ? (int)(deadline_ms - clock_monotonic_ms()) : 0;
     if (rc == ERR_UNAVAILABLE && c.reused && (h->call_ms == 0 || r.timeout_ms > 0))
         rc = call_once(h, &r, &c);
-    if (c.ended && c.proxy_failed && (h->route == ROUTE_UNKNOWN || rc != 0))
-        rc = call_directly(h, r, &c);
-    else if (rc == 0 && c.proxied)
-        h->route = ROUTE_PROXY;
     *status = c.status;
     bytes_free(&url);
     return rc;
@@ -190,11 +124,6 @@ void https_stopped(struct https *h, bool (*stopped)(void *arg), void *arg)
 {
     h->stopped = stopped;
     h->arg = arg;
-}
-
-void https_warn_in_log(struct https *h)
-{
-    h->warns_in_log = true;
 }
 
 void https_free(struct https *h)

@@ -1,6 +1,6 @@
 /* Blocking requests to one third-party server, through outgoing.h. Redirects are returned to the
- * caller and never followed. If the proxy of the environment fails, the server is tried directly,
- * with one warning for the process. */
+ * caller and never followed. A request that the proxy of the environment fails is never sent
+ * directly. */
 #ifndef HTTPCLIENT_HTTPS_H
 #define HTTPCLIENT_HTTPS_H
 
@@ -19,10 +19,6 @@ int https_new(const char *url, const char *authorities, struct https **out, stru
 void https_patience(struct https *h, int call_ms, int step_ms);
 /* Sets a callback that is polled five times a second while a call waits; true aborts the call. */
 void https_stopped(struct https *h, bool (*stopped)(void *arg), void *arg);
-/* Sends warnings to the log instead of standard error. */
-void https_warn_in_log(struct https *h);
-/* Prints that warning, for a caller of outgoing.h that bypasses a proxy in the same way. */
-void https_warn_of_proxy(const char *why);
 void https_free(struct https *h);               /* NULL is allowed */
 const char *https_host(const struct https *h);  /* for messages */
 int https_retry_after_s(const struct https *h); /* of the last response; 0: none */

@@ -49,10 +49,6 @@ struct outgoing_response {
     bool connected;      /* false: the request has not been sent */
     bool timed_out;      /* with ERR_UNAVAILABLE */
     bool address_denied; /* `allows` rejected every address */
-    /* The proxy could not be reached or gave no tunnel; or, without TLS, the status is one with
-     * which proxies reject a request, although it may also be the server's. */
-    bool proxy_failed;
-    bool proxied;
 };
 
 struct outgoing_request {

@@ -112,16 +112,6 @@ static int classify(const struct transfer *t, CURLcode code, struct err *err)
     return rc;
 }
 
-static bool proxy_failed(const struct transfer *t)
-{
-    long status = number(t, CURLINFO_RESPONSE_CODE);
-    if (!t->proxied)
-        return false;
-    if (!t->connected)
-        return number(t, CURLINFO_HTTP_CONNECTCODE) / 100 != 2;
-    return !t->url.tls && (!t->head_ended || status == 403 || status == 407 || status >= 500);
-}
-
 /* Some servers send a fraction of a second, which libcurl rounds down. */
 static int retry_after_s(const struct transfer *t)
 {
@@ -164,11 +154,9 @@ void transfer_finish(struct transfer *t, CURLcode code)
         .fields = bytes_slice(&t->fields),
         .body = t->body,
         .retry_after_s = retry_after_s(t),
-        .proxy_failed = proxy_failed(t),
         .connected = t->connected,
         .timed_out = code == CURLE_OPERATION_TIMEDOUT,
         .address_denied = !t->connected && t->denied[0] != '\0' && !t->dialed,
-        .proxied = t->proxied,
         .reused = t->connected && number(t, CURLINFO_NUM_CONNECTS) == 0};
     t->r.done(t->r.arg, &response);
     t->body = response.body;

@@ -109,7 +109,6 @@ int source_exchange(const struct source *s, const char *url, struct slice fields
     rc = https_new(server, s->authorities, &h, err);
     if (rc)
         return rc;
-    https_warn_in_log(h);
     https_patience(h, CALL_MS, STEP_MS);
     https_stopped(h, s->stopped, s->arg);
     rc = https_call(h, form.n ? "POST" : "GET", *u.path ? u.path : "/", fields, form,

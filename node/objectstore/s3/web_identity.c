@@ -120,8 +120,6 @@ int s3_web_identity_assume(const struct s3_web_identity *w, bool (*stopped)(void
     if (rc == 0) {
         https_patience(client, CALL_MS, CALL_MS);
         https_stopped(client, stopped, arg);
-        if (w->warns_in_log)
-            https_warn_in_log(client);
         rc = https_call(client, "POST", path,
                         SLICE_LIT("Content-Type: application/x-www-form-urlencoded\r\n"),
                         bytes_slice(&form), RESPONSE_MAX_BYTES, &status, &response, err);

@@ -7,7 +7,6 @@
 /* The strings are owned. */
 struct s3_web_identity {
     char *token_file, *role, *session_name, *endpoint;
-    bool warns_in_log; /* instead of standard error */
 };
 
 /* Reads the environment. False: it names no token file or no role, and *w is all zero. */

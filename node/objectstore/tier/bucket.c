@@ -3,7 +3,6 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "httpclient/https.h"
 #include "objectstore/s3/encryption.h"
 #include "objectstore/tier/bucket_result.h"
 #include "objectstore/tier/limits.h"
@@ -35,42 +34,6 @@ static void verify(struct job *j)
                      "get in %s: the response does not come from the store; a proxy may be "
                      "responding in its place",
                      j->store->location);
-}
-
-static void note_detour(struct job *j, const struct outgoing_response *response)
-{
-    struct bytes why = {0};
-    if (response->error != 0)
-        bytes_add_str(&why, response->message);
-    else
-        bytes_printf(&why, "%s: the proxy returned status %d",
-                     strstr(j->store->bucket->address.server, "://") + 3, response->status);
-    mem_free(j->detour_why);
-    j->detour_why = mem_strdup(bytes_cstr(&why));
-    bytes_free(&why);
-}
-
-/* Backups of releases up to 0.2.0 ignored the proxy variables, so a server that the proxy does not
- * reach is tried directly. If that gives no response either, the proxy has the last word. Returns
- * whether the request must be sent again. */
-static bool takes_detour(struct job *j, const struct outgoing_response *response)
-{
-    struct bucket *b = j->store->bucket;
-    if (j->detour == DETOUR_DIRECT && response->status != 0) {
-        b->route = ROUTE_DIRECT;
-        j->detour = DETOUR_NONE;
-        https_warn_of_proxy(j->detour_why);
-        return false;
-    }
-    if (j->detour == DETOUR_DIRECT || (j->detour == DETOUR_NONE && response->proxy_failed &&
-                                       (b->route != ROUTE_PROXY || response->error != 0))) {
-        j->detour = j->detour == DETOUR_NONE ? DETOUR_DIRECT : DETOUR_FAILED;
-        note_detour(j, response);
-        return true;
-    }
-    if (response->error == 0 && response->proxied && !response->proxy_failed)
-        b->route = ROUTE_PROXY;
-    return false;
 }
 
 /* start-after is useless in a store that does not sort. The job then lists everything, and keeps
@@ -172,22 +135,12 @@ static void take_result(struct job *j, const struct outgoing_response *response)
 static void on_response(void *arg, struct outgoing_response *response)
 {
     struct job *j = arg;
-    char both[TIER_MESSAGE_MAX];
     j->state = JOB_QUEUED;
-    if (j->store->for_backup && takes_detour(j, response)) {
-        send_request(j);
-        return;
-    }
-    struct outgoing_response result = *response;
-    if (j->detour == DETOUR_FAILED && response->error != 0) {
-        (void)snprintf(both, sizeof both, "%s; directly: %s", response->message, j->detour_why);
-        result.message = both;
-    }
     if (j->is_checking) {
-        bucket_check_result(&j->store->bucket->address, &result, buf_bytes(j->copy), &j->op);
+        bucket_check_result(&j->store->bucket->address, response, buf_bytes(j->copy), &j->op);
         tier_job_finish(j);
     } else {
-        take_result(j, &result);
+        take_result(j, response);
     }
 }
 
@@ -257,7 +210,6 @@ static int start_transfer(struct job *j, struct err *err)
                          ? (size_t)max_i64(op->size_bytes, TIERSTORE_ERROR_BYTES)
                          : TIERSTORE_RESPONSE_BYTES,
         .stall_ms = j->store->stall_ms,
-        .direct = b->route == ROUTE_DIRECT || j->detour == DETOUR_DIRECT,
         .into = prepare_buffer(j),
         .s3 = &signing,
         .body_sha256 = kind == TIER_OP_PUT ? j->sha256 : NULL,

@@ -19,7 +19,6 @@ void tier_job_free(struct job *j)
 {
     buf_unref(j->op.body);
     buf_unref(j->copy);
-    mem_free(j->detour_why);
     name_list_free(&j->scanned);
     bytes_free(&j->continuation);
     mem_free(j);

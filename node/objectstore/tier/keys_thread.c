@@ -100,7 +100,6 @@ int keys_thread_start(struct keys_thread **out, const struct keys_source *source
         s3_credentials_init_command(&t->credentials, source->command);
     else
         s3_credentials_init(&t->credentials, source->file, source->region);
-    t->credentials.identity.warns_in_log = source->for_node;
     t->credentials.stopped = is_stopping;
     t->credentials.stopped_arg = t;
     worker_init(&t->worker, 0);

@@ -51,8 +51,6 @@ struct job {
     bool is_object;   /* GET: the response had the marks of a store */
     bool is_checking; /* PUT, DELETE: the request is a GET that tests the outcome */
     struct buf *copy; /* receives its body */
-    enum { DETOUR_NONE, DETOUR_DIRECT, DETOUR_FAILED } detour; /* around a failing proxy */
-    char *detour_why; /* owned: the failure of the proxy, or then that of the detour */
     uint8_t sha256[TIER_OP_DIGEST_BYTES], md5[16];
     struct bytes continuation;
     unsigned pages;
@@ -72,7 +70,6 @@ struct lane {
 struct bucket {
     struct s3_address address;
     char *credentials_file, *credentials_command, *encryption;
-    enum { ROUTE_UNKNOWN, ROUTE_PROXY, ROUTE_DIRECT } route; /* that has worked for a backup */
     struct outgoing *client;
     struct keys_thread *keys_thread;
     struct keys_report *keys; /* owned; NULL before the first */

@@ -22,8 +22,7 @@ struct tierstore_config {
     int stall_ms;   /* 0: TIERSTORE_STALL_MS */
 
     /* The store is a backup's location. It then accepts any name, has no deadline for a file
-     * system, bypasses a proxy that fails, keeps its files private and writes nothing to the log.
-     */
+     * system, keeps its files private and writes nothing to the log. */
     bool for_backup;
     int directory_fd; /* of a backup's directory; the store closes it */
     /* Root writes to that directory as the owner of this file, whose job could not read root's
