@@ -18,6 +18,10 @@ enum { CHANGE_DIGEST_CHARS = 32 };
 #define CHANGE_ACCESS_REQUEST "access.request" /* the action of such a change */
 #define CHANGE_ADMINISTRATOR  "administrator"  /* view_change.needs_administrator */
 
+/* Since release 0.8.0, the needs include this in place of a digest. */
+#define CHANGE_RULES_MARK "00000000000000000000000000000008"
+_Static_assert(sizeof CHANGE_RULES_MARK == CHANGE_DIGEST_CHARS + 1, "it has the size of a digest");
+
 struct view_change {
     int32_t id;
     struct slice principal; /* the requester */
@@ -41,6 +45,15 @@ struct view_change {
     struct slice
         access; /* JSON object with a plan's members "access" and "access_omitted"; or empty */
 };
+
+/* Was it requested under the defaults and guards of a release before 0.8.0? */
+static inline bool view_change_is_of_earlier_release(const struct view_change *c)
+{
+    for (size_t at = 0; at + CHANGE_DIGEST_CHARS <= c->needs.n; at += CHANGE_DIGEST_CHARS)
+        if (memcmp(c->needs.p + at, CHANGE_RULES_MARK, CHANGE_DIGEST_CHARS) == 0)
+            return false;
+    return true;
+}
 
 size_t view_changes_n(const struct view *v);
 const struct view_change *view_change_at(const struct view *v, size_t i); /* ordered by ID */

@@ -25,9 +25,7 @@ struct beside {
 /* The replacement of a contract's value schema or key schema. */
 struct change {
     struct plan *p;
-    int index; /* index of the document */
-    const struct contract *k;
-    bool is_key;
+    struct schema_place at;
     const struct schema *now;
     struct beside was;
     int32_t was_id;
@@ -37,7 +35,7 @@ struct change {
 
 static const char *pointer_of(const struct change *of)
 {
-    return of->is_key ? "/key/schema" : "/value/schema";
+    return of->at.is_key ? "/key/schema" : "/value/schema";
 }
 
 /* Appends "now ["a","b"], was ["a"]", unless the texts are equal or too long to show. */
@@ -64,7 +62,7 @@ static bool tell_conflicts(const struct change *of, enum schema_level level, con
 {
     const char *name = schema_level_name(level), *pointer = pointer_of(of);
     struct plan *p = of->p;
-    int index = of->index;
+    int index = of->at.index;
     if (found->unknown || found->n == 0)
         return plan_guard(p, index, GUARD_BREAKS_SCHEMA, pointer,
                           "%s: the change could not be proved safe, because comparing it with %s "
@@ -97,7 +95,7 @@ static bool tell_conflicts(const struct change *of, enum schema_level level, con
 
 static enum framing framing_of(const struct change *of)
 {
-    return of->is_key ? of->k->key.framing : of->k->value.framing;
+    return of->at.is_key ? of->at.contract->key.framing : of->at.contract->value.framing;
 }
 
 /* For the violations that are reported next. */
@@ -107,7 +105,7 @@ static struct incompatibility incompatibility_with(const struct change *of, enum
     struct incompatibility c = {.newer = of->now, .older = b->schema, .previous = of->was.schema};
     c.level = level;
     c.is_unframed = framing_of(of) == FRAMING_NONE;
-    c.accepts_only_latest = of->k->value.accept == ACCEPT_LATEST;
+    c.accepts_only_latest = of->at.contract->value.accept == ACCEPT_LATEST;
     c.first_violation = of->p->out->violations.n;
     snprintf(c.older_name, sizeof c.older_name, "%s", b->name);
     return c;
@@ -124,13 +122,13 @@ static bool is_kept(const struct change *of, enum schema_level level, const stru
     c.conflict = item;
     c.conflicts_n = found.unknown ? 0 : found.n < found.cap ? found.n : found.cap;
     tell_conflicts(of, level, b, &found);
-    plan_note_incompatibility(of->p, of->k->name, c);
+    plan_note_incompatibility(of->p, of->at.contract->name, c);
     return false;
 }
 
 static struct beside version_beside(const struct change *of, const struct view_version *v)
 {
-    struct beside b = {.schema = version_compiled(of->p, v, of->k)};
+    struct beside b = {.schema = version_compiled(of->p, v, of->at.contract)};
     snprintf(b.name, sizeof b.name, "schema version %d", v->version);
     return b;
 }
@@ -156,11 +154,11 @@ static void check_level(const struct change *of, enum schema_level level)
     if (!is_kept(of, level, &of->was) || !schema_level_is_transitive(level))
         return;
     if (!s)
-        plan_impact(of->p, IMPACT_SCHEMA_UNCHECKED, DOCUMENT_TOPIC, of->k->name, -1,
+        plan_impact(of->p, IMPACT_SCHEMA_UNCHECKED, DOCUMENT_TOPIC, of->at.contract->name, -1,
                     "%s is checked only against the previous %sschema, because the older versions "
                     "are not known here and may still reject the change; writ check --against "
                     "finds them in the output of writ export",
-                    schema_level_name(level), of->is_key ? "key " : "");
+                    schema_level_name(level), of->at.is_key ? "key " : "");
     for (size_t i = s ? s->versions_n : 0; i-- > 0;) {
         const struct view_version *v = &s->version[i];
         if (v->deleted || v->schema->id == of->was_id)
@@ -189,16 +187,6 @@ static void check_root(const struct change *of, enum schema_level level)
     tell_conflicts(of, level, &of->was, &found);
 }
 
-/* Combines the compatibility levels that the contract and the policies require. */
-static enum schema_level level_of(struct plan *p, const struct contract *k)
-{
-    struct policy resolved = policy_resolve(p->policy, p->policies_n, k->name);
-    enum schema_level own = LEVEL_NONE, floor = LEVEL_NONE;
-    schema_level_parse(k->value.compatibility, &own);
-    schema_level_parse(resolved.compatibility, &floor);
-    return schema_level_both(own, floor);
-}
-
 static enum schema_format format_of(const struct contract *k, bool is_key)
 {
     return is_key ? contract_key_schema(k) : k->value.format;
@@ -206,8 +194,8 @@ static enum schema_format format_of(const struct contract *k, bool is_key)
 
 static bool keeps_layout(const struct change *of, const struct contract *was)
 {
-    return format_of(was, of->is_key) != SCHEMA_BYTES &&
-           format_of(was, of->is_key) == format_of(of->k, of->is_key);
+    return format_of(was, of->at.is_key) != SCHEMA_BYTES &&
+           format_of(was, of->at.is_key) == format_of(of->at.contract, of->at.is_key);
 }
 
 /* Avro's schema resolution needs the writer's schema. Without a framing, readers decode by position
@@ -231,23 +219,24 @@ static void check_layout(const struct change *of, enum schema_level level,
     if (why && found.n == 0)
         tell_conflicts(of, level, &of->was, &found);
     else if (why)
-        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
+        plan_guard(of->p, of->at.index, GUARD_BREAKS_SCHEMA, pointer_of(of),
                    "at %.40s: %.70s; Avro without a framing is read by position: keep the layout, "
                    "or create a new topic with %s.framing: confluent",
-                   place_of(&first), why, of->is_key ? "key" : "value");
+                   place_of(&first), why, of->at.is_key ? "key" : "value");
     first.forward = why != first.message;
     c.by_position = true;
     c.conflict = &first;
     c.conflicts_n = found.n > 0;
-    plan_note_incompatibility(of->p, of->k->name, c);
+    plan_note_incompatibility(of->p, of->at.contract->name, c);
 }
 
 static void check_framing(const struct change *of, const struct contract *was)
 {
-    enum framing before = of->is_key ? was->key.framing : was->value.framing;
-    if (before != framing_of(of) && keeps_layout(of, was) && level_of(of->p, of->k) != LEVEL_NONE)
-        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA,
-                   of->is_key ? "/key/framing" : "/value/framing",
+    enum framing before = of->at.is_key ? was->key.framing : was->value.framing;
+    if (before != framing_of(of) && keeps_layout(of, was) &&
+        plan_schema_level(of->p, of->at.contract) != LEVEL_NONE)
+        plan_guard(of->p, of->at.index, GUARD_BREAKS_SCHEMA,
+                   of->at.is_key ? "/key/framing" : "/value/framing",
                    "with another framing, consumers cannot read both the stored and the new "
                    "records: create a new topic, unless this one has no records and no clients");
 }
@@ -255,11 +244,12 @@ static void check_framing(const struct change *of, const struct contract *was)
 /* Consumers identify a message by its constant headers. */
 static void check_headers(const struct change *of, const struct view_topic *old)
 {
-    if (of->is_key || !keeps_layout(of, old->contract))
+    if (of->at.is_key || !keeps_layout(of, old->contract))
         return;
-    struct constant_header changed = constant_header_changed(of->unpacked, of->k, &of->p->arena);
+    struct constant_header changed =
+        constant_header_changed(of->unpacked, of->at.contract, &of->p->arena);
     if (changed.name.p)
-        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
+        plan_guard(of->p, of->at.index, GUARD_BREAKS_SCHEMA, pointer_of(of),
                    "the constant header %.*s of %.*s changes, so consumers cannot identify both "
                    "the stored and the new records: keep it, and add a message",
                    SLICE_FMT(changed.name), SLICE_FMT(changed.message));
@@ -286,7 +276,7 @@ static bool breaks(schema_comparison fits, const struct schema *a, const struct 
 
 static bool is_by_types(const struct change *of)
 {
-    return !of->is_key && contract_lists_types(of->k);
+    return !of->at.is_key && contract_lists_types(of->at.contract);
 }
 
 /* "the schema of version 3" */
@@ -294,7 +284,7 @@ static const char *old_name(const struct change *of)
 {
     if (is_by_types(of))
         return arena_printf(&of->p->arena, "the whole list of types of %s", of->was.name);
-    return arena_printf(&of->p->arena, "the %sschema of %s", of->is_key ? "key " : "",
+    return arena_printf(&of->p->arena, "the %sschema of %s", of->at.is_key ? "key " : "",
                         of->was.name);
 }
 
@@ -302,7 +292,7 @@ static const char *old_name(const struct change *of)
 static bool is_still_accepted(const struct change *of, const struct schema *older)
 {
     return schema_interchangeable(older, of->now) ||
-           (of->k->value.accept == ACCEPT_RESOLVABLE && schema_resolves(of->now, older));
+           (of->at.contract->value.accept == ACCEPT_RESOLVABLE && schema_resolves(of->now, older));
 }
 
 /* A value that names its schema is validated against that schema, or rejected if it is not
@@ -313,21 +303,24 @@ static void tell_senders(const struct change *of)
     char more[32];
     if (is_still_accepted(of, of->was.schema))
         return;
-    if (of->k->value.accept == ACCEPT_LATEST)
-        plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
-                    "producers that still send %s will be rejected; value.accept: compatible "
-                    "accepts them as long as the new schema can read it",
-                    old_name(of));
+    if (of->at.contract->value.accept == ACCEPT_LATEST)
+        plan_tell_broken_clients(
+            of->p, &of->at, IMPACT_SCHEMA_PRODUCERS,
+            "producers that still send %s will be rejected; value.accept: compatible "
+            "accepts them as long as the new schema can read it",
+            old_name(of));
     else if (breaks(schema_reads, of->now, of->was.schema, &c, more))
-        plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
-                    "producers that still send %s will be rejected, because the new schema cannot "
-                    "read it: at %s: %s%s",
-                    old_name(of), place_of(&c), c.message, more);
+        plan_tell_broken_clients(
+            of->p, &of->at, IMPACT_SCHEMA_PRODUCERS,
+            "producers that still send %s will be rejected, because the new schema cannot "
+            "read it: at %s: %s%s",
+            old_name(of), place_of(&c), c.message, more);
     else if (!schema_reads(of->now, of->was.schema, NULL))
-        plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
-                    "producers that still send %s will be rejected, because comparing it exceeds "
-                    "the work limit",
-                    old_name(of));
+        plan_tell_broken_clients(
+            of->p, &of->at, IMPACT_SCHEMA_PRODUCERS,
+            "producers that still send %s will be rejected, because comparing it exceeds "
+            "the work limit",
+            old_name(of));
 }
 
 /* Does the comparison fail only because it needs too much work? */
@@ -341,9 +334,9 @@ static bool exceeds_work_limit(const struct schema *reader, const struct schema 
 /* JSON that names no version is validated against the latest one, unless it may fall back. */
 static bool accepts_older_versions(const struct change *of)
 {
-    enum schema_format format = format_of(of->k, of->is_key);
-    return of->k->value.accept != ACCEPT_LATEST &&
-           (framing_of(of) != FRAMING_NONE || of->k->value.fallback == FALLBACK_OLDER ||
+    enum schema_format format = format_of(of->at.contract, of->at.is_key);
+    return of->at.contract->value.accept != ACCEPT_LATEST &&
+           (framing_of(of) != FRAMING_NONE || of->at.contract->value.fallback == FALLBACK_OLDER ||
             (format != SCHEMA_JSON && format != SCHEMA_MSGPACK));
 }
 
@@ -352,10 +345,10 @@ static void guard_retirement(const struct change *of, const char *versions)
 {
     const struct plan *p = of->p;
     if (accepts_older_versions(of) && p->r->kind == REQUEST_APPLY && !p->apply->keeps_versions)
-        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
+        plan_guard(of->p, of->at.index, GUARD_BREAKS_SCHEMA, pointer_of(of),
                    "the change could not be proved safe for %s, because the comparison exceeds the "
                    "work limit; producers that still send %s would be rejected",
-                   versions, of->is_key ? "such keys" : "such values");
+                   versions, of->at.is_key ? "such keys" : "such values");
 }
 
 /* Reports that the versions from `oldest` through `v` are no longer accepted. `with_next`: the
@@ -365,13 +358,13 @@ static void tell_retired(const struct change *of, int32_t oldest, const struct v
 {
     struct schema_conflict c = {0};
     struct arena *a = &of->p->arena;
-    const struct schema *older = version_compiled(of->p, v, of->k);
+    const struct schema *older = version_compiled(of->p, v, of->at.contract);
     const char *why = "which is too far back to be compared";
     const char *versions = oldest < v->version
                                ? arena_printf(a, "versions %d to %d", oldest, v->version)
                                : arena_printf(a, "version %d", v->version);
     char more[32];
-    if (of->k->value.accept == ACCEPT_LATEST)
+    if (of->at.contract->value.accept == ACCEPT_LATEST)
         why = "which value.accept: latest does not accept";
     else if (older && breaks(schema_reads, of->now, older, &c, more))
         why = arena_printf(a, "because the new schema cannot read version %d: at %s: %s%s",
@@ -380,9 +373,10 @@ static void tell_retired(const struct change *of, int32_t oldest, const struct v
         why = "because a later version is no longer accepted";
     else if (older && schema_format_of(older) == schema_format_of(of->now))
         guard_retirement(of, versions);
-    plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
-                "producers that still send %s of the subject %.*s will be rejected, %s", versions,
-                SLICE_FMT(v->subject->name), why);
+    plan_tell_broken_clients(
+        of->p, &of->at, IMPACT_SCHEMA_PRODUCERS,
+        "producers that still send %s of the subject %.*s will be rejected, %s", versions,
+        SLICE_FMT(v->subject->name), why);
 }
 
 /* Reports the impact on older versions that were accepted along with the contract's version,
@@ -392,7 +386,7 @@ static void tell_older(const struct change *of, const struct view_version *befor
     const struct view_version *v = NULL;
     bool reads_previous = schema_reads(of->now, of->was.schema, NULL);
     if (reads_previous)
-        v = version_unreadable(of->p, before, of->now, of->k);
+        v = version_unreadable(of->p, before, of->now, of->at.contract);
     else if (before > before->subject->version && before[-1].version >= before->since)
         v = before - 1;
     if (v)
@@ -404,15 +398,15 @@ static void tell_older(const struct change *of, const struct view_version *befor
 static void tell_registered(const struct change *of)
 {
     const struct view_subject *s = of->subject;
-    bool reads = of->k->value.accept != ACCEPT_LATEST;
+    bool reads = of->at.contract->value.accept != ACCEPT_LATEST;
     if (framing_of(of) == FRAMING_NONE || !of->now || !registered_latest(s))
         return;
     for (size_t i = s->versions_n - 1, n = 1; i-- > 0; n++) {
         const struct view_version *v = &s->version[i];
         const struct schema *older =
-            n < TAKEN_OVER_MAX && !v->deleted ? version_compiled(of->p, v, of->k) : NULL;
+            n < TAKEN_OVER_MAX && !v->deleted ? version_compiled(of->p, v, of->at.contract) : NULL;
         bool with_next = !reads;
-        reads = reads && older && version_is_adoptable(of->p, v, of->now, of->k);
+        reads = reads && older && version_is_adoptable(of->p, v, of->now, of->at.contract);
         if (!reads && !v->deleted && !(older && is_still_accepted(of, older))) {
             tell_retired(of, s->version[0].version, v, with_next);
             return;
@@ -422,24 +416,26 @@ static void tell_registered(const struct change *of)
 
 static void tell_writers(const struct change *of, const struct view_topic *old)
 {
-    const struct view_subject *s = view_topic_writers(of->p->v, old, of->is_key);
+    const struct view_subject *s = view_topic_writers(of->p->v, old, of->at.is_key);
     size_t bytes = 0;
     for (size_t i = s ? s->versions_n : 0; i-- > 0 && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
         const struct view_version *v = &s->version[i];
-        const struct schema *writer = v->deleted ? NULL : version_compiled(of->p, v, of->k);
+        const struct schema *writer =
+            v->deleted ? NULL : version_compiled(of->p, v, of->at.contract);
         bytes += ((const struct leaf_schema *)v->schema)->text.n;
         if (writer && schema_resolves(of->was.schema, writer) && !schema_resolves(of->now, writer))
-            plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
-                        "producers that send the schema %d (version %d of the subject %.*s) will "
-                        "be rejected, because it does not resolve to the new schema without loss",
-                        v->schema->id, v->version, SLICE_FMT(s->name));
+            plan_tell_broken_clients(
+                of->p, &of->at, IMPACT_SCHEMA_PRODUCERS,
+                "producers that send the schema %d (version %d of the subject %.*s) will "
+                "be rejected, because it does not resolve to the new schema without loss",
+                v->schema->id, v->version, SLICE_FMT(s->name));
     }
 }
 
 /* Partitioning and compaction use the bytes of a key, including a schema id in front. */
 static void tell_keys_move(const struct change *of, const char *why)
 {
-    plan_impact(of->p, IMPACT_KEY_MOVES, DOCUMENT_TOPIC, of->k->name, -1,
+    plan_impact(of->p, IMPACT_KEY_MOVES, DOCUMENT_TOPIC, of->at.contract->name, -1,
                 "%s, so the same key is written as other bytes: its new records may go to another "
                 "partition, lose their order relative to the old ones, and do not replace them in "
                 "compaction",
@@ -447,9 +443,9 @@ static void tell_keys_move(const struct change *of, const char *why)
     if (!of->p->apply->keeps_versions)
         return;
     /* A policy applies this change, so nobody sees its plan. */
-    log_event(LOG_WARN, "catalogue",
-              "a policy applies a key schema that moves keys to other partitions",
-              LOG_S("topic", of->k->name), LOG_T("impact", "key.moves"), LOG_T("why", why));
+    log_event(
+        LOG_WARN, "catalogue", "a policy applies a key schema that moves keys to other partitions",
+        LOG_S("topic", of->at.contract->name), LOG_T("impact", "key.moves"), LOG_T("why", why));
 }
 
 /* For a change that producers of bytes survive. JSON is converted by the new schema if it fits, and
@@ -460,16 +456,17 @@ static void tell_json_senders(const struct change *of)
     if (d.change == CONVERSION_SAME)
         return;
     bool readable = schema_reads(of->now, of->was.schema, NULL);
-    bool accepted =
-        (readable && of->k->value.accept != ACCEPT_LATEST) || is_still_accepted(of, of->was.schema);
+    bool accepted = (readable && of->at.contract->value.accept != ACCEPT_LATEST) ||
+                    is_still_accepted(of, of->was.schema);
     bool misread = d.change == CONVERSION_MISREAD;
     if (accepted ? !misread : framing_of(of) != FRAMING_NONE) /* see tell_senders */
         return;
-    plan_impact(of->p, IMPACT_SCHEMA_SENDERS, DOCUMENT_TOPIC, of->k->name, -1,
-                "JSON that is sent over HTTP for %s may be rejected%s: %.*s %s; %s", old_name(of),
-                misread ? " or misread" : "", SLICE_FMT(d.name), d.why,
-                readable && !misread ? "value.accept: compatible converts it by the older version"
-                                     : "change the senders at the same time");
+    plan_tell_broken_clients(of->p, &of->at, IMPACT_SCHEMA_SENDERS,
+                             "JSON that is sent over HTTP for %s may be rejected%s: %.*s %s; %s",
+                             old_name(of), misread ? " or misread" : "", SLICE_FMT(d.name), d.why,
+                             readable && !misread
+                                 ? "value.accept: compatible converts it by the older version"
+                                 : "change the senders at the same time");
 }
 
 /* For data that names no schema. What the new schema rejects is tried against the old one, if that
@@ -484,12 +481,13 @@ static bool report_unframed_senders(const struct change *of, struct schema_confl
         schema_format_of(of->now) == SCHEMA_AVRO || strcmp(c->rule, SCHEMA_RULE_ROOT) == 0;
     if (stays_accepted && !is_by_position)
         return false;
-    plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
-                "%s written with %s will be %s: at %s: %s%s; change the producers at the same "
-                "time, or create a new topic",
-                of->is_key ? "keys" : "values", old_name(of),
-                stays_accepted ? "accepted, but may be misread" : "rejected or misread",
-                place_of(c), c->message, more);
+    plan_tell_broken_clients(
+        of->p, &of->at, IMPACT_SCHEMA_PRODUCERS,
+        "%s written with %s will be %s: at %s: %s%s; change the producers at the same "
+        "time, or create a new topic",
+        of->at.is_key ? "keys" : "values", old_name(of),
+        stays_accepted ? "accepted, but may be misread" : "rejected or misread", place_of(c),
+        c->message, more);
     return true;
 }
 
@@ -503,18 +501,19 @@ static void report_lost_values(const struct change *of, enum plan_code code, con
     struct schema_conflict c = {0};
     char more[32];
     if (breaks(schema_keeps_values, reader, writer, &c, more) && schema_reads(reader, writer, NULL))
-        plan_impact(of->p, code, DOCUMENT_TOPIC, of->k->name, -1,
-                    "consumers that use %s may read wrong values from %s records: at %s: %s%s; %s",
-                    whose, is_forward ? "new" : "existing", place_of(&c), c.message, more,
-                    is_forward ? "upgrade the consumers first, or add a new field instead"
-                               : "add a new field instead");
+        plan_tell_broken_clients(
+            of->p, &of->at, code,
+            "consumers that use %s may read wrong values from %s records: at %s: %s%s; %s", whose,
+            is_forward ? "new" : "existing", place_of(&c), c.message, more,
+            is_forward ? "upgrade the consumers first, or add a new field instead"
+                       : "add a new field instead");
 }
 
 static void tell_users(const struct change *of)
 {
     struct schema_conflict c = {0}, other = {0};
     struct plan *p = of->p;
-    const struct contract *k = of->k;
+    const struct contract *k = of->at.contract;
     const struct schema *now = of->now, *known = of->was.schema;
     char more[32];
     bool framed = framing_of(of) != FRAMING_NONE;
@@ -524,19 +523,16 @@ static void tell_users(const struct change *of)
         tell_senders(of);
     if (!producers && !kept)
         tell_json_senders(of);
-    /* For JSON, schema_takes asks the same as schema_reads, and overlooks less. */
-    enum schema_format format = schema_format_of(now);
-    schema_comparison reads =
-        format == SCHEMA_JSON || format == SCHEMA_MSGPACK ? schema_takes : schema_reads;
-    if (breaks(reads, now, known, &other, more) &&
+    if (breaks(schema_reads, now, known, &other, more) &&
         !(producers && strcmp(c.message, other.message) == 0))
-        plan_impact(p, IMPACT_SCHEMA_BACKWARD, DOCUMENT_TOPIC, k->name, -1,
-                    "the new %sschema cannot read the existing records: at %s: %s%s",
-                    of->is_key ? "key " : "", place_of(&other), other.message, more);
-    if (breaks(reads, known, now, &c, more))
-        plan_impact(p, IMPACT_SCHEMA_FORWARD, DOCUMENT_TOPIC, k->name, -1,
-                    "consumers that use %s cannot read new records: at %s: %s%s", old_name(of),
-                    place_of(&c), c.message, more);
+        plan_tell_broken_clients(p, &of->at, IMPACT_SCHEMA_BACKWARD,
+                                 "the new %sschema cannot read the existing records: at %s: %s%s",
+                                 of->at.is_key ? "key " : "", place_of(&other), other.message,
+                                 more);
+    if (breaks(schema_reads, known, now, &c, more))
+        plan_tell_broken_clients(p, &of->at, IMPACT_SCHEMA_FORWARD,
+                                 "consumers that use %s cannot read new records: at %s: %s%s",
+                                 old_name(of), place_of(&c), c.message, more);
     report_lost_values(of, IMPACT_SCHEMA_BACKWARD, "the new schema");
     report_lost_values(of, IMPACT_SCHEMA_FORWARD, old_name(of));
     if (breaks(schema_keeps_numbers, now, known, &c, more))
@@ -548,11 +544,12 @@ static void tell_other_format(const struct change *of, enum schema_level level)
 {
     const char *was = schema_format_name(schema_format_of(of->was.schema));
     if (level != LEVEL_NONE)
-        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
+        plan_guard(of->p, of->at.index, GUARD_BREAKS_SCHEMA, pointer_of(of),
                    "%s: %s is %s, which this format does not read", schema_level_name(level),
                    old_name(of), was);
-    plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
-                "producers that still send %s will be rejected: it is %s", old_name(of), was);
+    plan_tell_broken_clients(of->p, &of->at, IMPACT_SCHEMA_PRODUCERS,
+                             "producers that still send %s will be rejected: it is %s",
+                             old_name(of), was);
 }
 
 /* old: the topic, if its contract had such a schema. Otherwise the comparison is with the latest
@@ -562,19 +559,20 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
     const struct view_version *v =
         old ? view_contract_version(of->subject) : registered_latest(of->subject);
     struct schema *known = NULL;
-    if (old && (of->is_key ? view_topic_key_schema(old, &known) : view_topic_schema(old, &known))) {
+    if (old &&
+        (of->at.is_key ? view_topic_key_schema(old, &known) : view_topic_schema(old, &known))) {
         of->was.schema = known;
         /* Use the version number that the registry and rejections show. */
         snprintf(of->was.name, sizeof of->was.name, "version %llu",
                  (unsigned long long)(v ? (uint64_t)v->version : old->version));
     } else if (!old && v) {
-        of->was.schema = version_compiled(of->p, v, of->k);
+        of->was.schema = version_compiled(of->p, v, of->at.contract);
         snprintf(of->was.name, sizeof of->was.name, "the registry's version %d", v->version);
     }
     of->was_id = v ? v->schema->id : 0;
     if (!of->now || !of->was.schema)
         return;
-    enum schema_level level = level_of(of->p, of->k);
+    enum schema_level level = plan_schema_level(of->p, of->at.contract);
     if (schema_format_of(of->now) != schema_format_of(of->was.schema)) {
         tell_other_format(of, level);
         return;
@@ -591,18 +589,18 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
         !is_still_accepted(of, of->was.schema))
         guard_retirement(of, of->was.name);
     past_versions_check_schema(
-        of->p, &(struct schema_step){.index = of->index,
-                                     .contract = of->k,
-                                     .is_key = of->is_key,
+        of->p, &(struct schema_step){.index = of->at.index,
+                                     .contract = of->at.contract,
+                                     .is_key = of->at.is_key,
                                      .is_compatibility_required = level != LEVEL_NONE,
                                      .now = of->now,
                                      .was = of->was.schema,
                                      .subject = of->subject});
     tell_users(of);
-    if (old && v && old->contract->value.accept != ACCEPT_LATEST &&
-        of->k->value.accept != ACCEPT_LATEST)
+    if (old && v && !of->p->apply->keeps_versions && old->contract->value.accept != ACCEPT_LATEST &&
+        of->at.contract->value.accept != ACCEPT_LATEST)
         tell_older(of, v);
-    if (old && of->k->value.accept == ACCEPT_RESOLVABLE && !is_by_types(of))
+    if (old && of->at.contract->value.accept == ACCEPT_RESOLVABLE && !is_by_types(of))
         tell_writers(of, old);
 }
 
@@ -616,7 +614,7 @@ static void plan_values(struct change of, int32_t id, const struct view_topic *o
 {
     const struct view_version *latest = registered_latest(of.subject);
     of.unpacked = old ? &parsed_document(of.p->apply->parsed, old, &of.p->arena)->topic : NULL;
-    if (old ? !is_same(of.unpacked, of.k) : latest && latest->schema->id != id)
+    if (old ? !is_same(of.unpacked, of.at.contract) : latest && latest->schema->id != id)
         plan_change_of(&of, old);
     if (!old)
         tell_registered(&of);
@@ -627,15 +625,15 @@ static void plan_keys(struct change of, const struct view_topic *old)
     const struct view_version *latest = registered_latest(of.subject);
     if (old && contract_key_schema(old->contract) == SCHEMA_BYTES)
         old = NULL;
-    bool has_id = of.k->key.framing == FRAMING_CONFLUENT;
+    bool has_id = of.at.contract->key.framing == FRAMING_CONFLUENT;
     bool reframed = old && has_id != (old->contract->key.framing == FRAMING_CONFLUENT);
     if (reframed)
         tell_keys_move(&of, "key.framing changes");
-    if (old ? !contract_key_changes(old->contract, of.k) : !latest)
+    if (old ? !contract_key_changes(old->contract, of.at.contract) : !latest)
         return;
-    struct schema *now = parsed_key_schema(of.p->apply->parsed, of.k);
+    struct schema *now = parsed_key_schema(of.p->apply->parsed, of.at.contract);
     of.now = now;
-    if (old || latest->schema->id != contract_key_id(of.p, of.subject, of.k, now))
+    if (old || latest->schema->id != contract_key_id(of.p, of.subject, of.at.contract, now))
         plan_change_of(&of, old);
     if (now && of.was.schema && !reframed && (has_id || !schema_takes(now, of.was.schema, NULL)))
         tell_keys_move(&of, has_id ? "the key's schema gets a new id" : "the key's schema changes");
@@ -648,10 +646,14 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
                   int32_t id, const struct view_topic *old)
 {
     const struct view_topic named = {.name = d->name};
-    struct change values = {.p = p, .index = index, .k = &d->topic, .now = now}, keys = values;
+    struct change values = {
+        .p = p,
+        .at = {.index = index, .contract = &d->topic, .first_violation = p->out->violations.n},
+        .now = now};
+    struct change keys = values;
     values.subject = view_topic_subject(p->v, &named, false);
     keys.subject = view_topic_subject(p->v, &named, true);
-    keys.is_key = true;
+    keys.at.is_key = true;
     plan_partitioner(p, &d->topic, old);
     if (old && !old->contract)
         old = NULL;
@@ -664,7 +666,7 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
     }
     if (now)
         plan_values(values, id, old);
-    record_types_plan(p, index, &d->topic, now, old);
+    record_types_plan(p, &values.at, now, old);
     if (contract_key_schema(&d->topic) != SCHEMA_BYTES)
         plan_keys(keys, old);
 }

@@ -89,6 +89,24 @@ static void check_placement(struct plan *p, int index, const struct contract *k,
                        schema_format_name(old->contract->value.format));
 }
 
+/* A contract that changes `replicas` gives that number to all partitions. */
+static void guard_replicas(struct plan *p, int index, const struct contract *k,
+                           const struct view_topic *old)
+{
+    int32_t before = old->contract ? old->contract->replicas : 0;
+    if (p->r->kind != REQUEST_APPLY || k->replicas == before)
+        return;
+    for (int32_t i = 0; i < old->partitions_n; i++)
+        if (partition_replicas_wanted(&old->partition[i]) > before)
+            before = partition_replicas_wanted(&old->partition[i]);
+    if (k->replicas < before)
+        (void)plan_guard(
+            p, index, GUARD_LOWERS_REPLICAS, "/replicas",
+            "the topic would go from %d replicas to %d, so copies of its records are "
+            "deleted, and it survives fewer failures; to keep them, state replicas: %d",
+            before, k->replicas, before);
+}
+
 static void check_policy(struct plan *p, int index, const struct document *d,
                          const struct request_prepared *pre)
 {
@@ -408,8 +426,10 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     check_placement(p, index, &d->topic, old);
     check_policy(p, index, d, pre);
     const struct schema *schema = check_schema(p, index, rd);
-    if (old)
+    if (old) {
+        guard_replicas(p, index, &d->topic, old);
         check_retention(p, index, &d->topic, old);
+    }
     compaction_check_contract(p, index, &d->topic, old);
     tiering_check_contract(p, index, &d->topic, old);
     link_check_contract(p, index, &d->topic, old);

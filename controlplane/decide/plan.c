@@ -159,6 +159,31 @@ void plan_note_accepted(struct plan *p, enum plan_code guard)
         bytes_printf(&p->accepted, "%s%s", p->accepted.n ? "," : "", quoted);
 }
 
+bool plan_approves_earlier_change(const struct plan *p)
+{
+    const struct view_change *c = view_change_by_id(p->v, p->r->consent.change);
+    if (!c || !view_change_is_of_earlier_release(c))
+        return false;
+    size_t from = 0;
+    size_t n = view_documents_of(p->v, DOCUMENT_POLICY, &from);
+    for (size_t i = from; i < from + n; i++)
+        if (view_document_at(p->v, i)->updated_ms > c->created_ms)
+            return false;
+    return true;
+}
+
+/* The requester of an earlier release's change could not accept the guards that are new or stricter
+ * since then. It has passed those of its time. */
+static bool is_accepted(const struct plan *p, enum plan_code guard)
+{
+    for (size_t i = 0; i < p->r->accept.n; i++)
+        if (slice_eq_str(p->r->accept.item[i], plan_code_name(guard)))
+            return true;
+    return (guard == GUARD_BREAKS_SCHEMA || guard == GUARD_REVERTS_SCHEMA ||
+            guard == GUARD_LOWERS_REPLICAS) &&
+           plan_approves_earlier_change(p);
+}
+
 bool plan_guard(struct plan *p, int index, enum plan_code guard, const char *pointer,
                 const char *fmt, ...)
 {
@@ -167,11 +192,10 @@ bool plan_guard(struct plan *p, int index, enum plan_code guard, const char *poi
     va_start(ap, fmt);
     vsnprintf(facts, sizeof facts, fmt, ap);
     va_end(ap);
-    for (size_t i = 0; i < p->r->accept.n; i++)
-        if (slice_eq_str(p->r->accept.item[i], plan_code_name(guard))) {
-            plan_note_accepted(p, guard);
-            return true;
-        }
+    if (is_accepted(p, guard)) {
+        plan_note_accepted(p, guard);
+        return true;
+    }
     snprintf(detail, sizeof detail, "%s; if this is intended, accept \"%s\"", facts,
              plan_code_name(guard));
     add_violation(p, index, plan_code_name(guard), pointer, detail);

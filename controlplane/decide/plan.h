@@ -110,6 +110,10 @@ static inline enum view_level plan_level(const struct plan *p)
     return p->raised_to > p->v->level ? p->raised_to : p->v->level;
 }
 
+/* Does the request carry out a pending change of a release before 0.8.0, with no Policy written
+ * since it was requested? */
+bool plan_approves_earlier_change(const struct plan *p);
+
 void plan_open(struct plan *p, struct catalogue *c, const struct request *r, struct result *out);
 void plan_close(struct plan *p);
 

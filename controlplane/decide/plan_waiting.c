@@ -5,166 +5,17 @@
 
 #include "access/rules.h"
 #include "base/check.h"
-#include "base/codec.h"
-#include "base/json_read.h"
 #include "base/json_write.h"
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/access/team_shares.h"
 #include "decide/plan_audit.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_steps.h"
-#include "decide/soft_delete.h"
 #include "policy/name_list.h"
 
 #include <inttypes.h>
 
 enum { LIFETIME_MS = 7 * 24 * 3600 * 1000, OTHERS_NAMED_MAX = 20 };
-
-/* --- the effect --- */
-
-/* What happens to one resource. */
-struct effect_item {
-    struct slice action, name, digest, json;
-    struct slice values; /* the old and new values of the fields that change */
-    enum document_kind kind;
-};
-
-struct effect_list {
-    struct effect_item *item; /* in the plan's arena */
-    size_t n;
-};
-
-static const struct view_topic *topic_or_kept(const struct plan *p, struct slice name)
-{
-    const struct view_topic *t = view_topic_live(p->v, name);
-    return t ? t : view_topic_kept(p->v, name);
-}
-
-/* A plan lists no fields for what is created or deleted. */
-static void add_content(struct plan *p, const struct effect_item *e, struct bytes *out)
-{
-    const struct request_document *now = plan_document(p, e->kind, e->name);
-    const struct view_topic *t = e->kind == DOCUMENT_TOPIC ? topic_or_kept(p, e->name) : NULL;
-    const struct view_document *old =
-        e->kind == DOCUMENT_TOPIC ? NULL : view_document_by_name(p->v, e->kind, e->name);
-    if (now)
-        document_write(now->document, out);
-    else if (old)
-        document_write(old->document, out);
-    if (t)
-        bytes_add_be64(out, (uint64_t)waiting_topic_created_ms(p, t));
-    if (t && !t->kept_until_ms && slice_eq_str(e->action, "delete"))
-        bytes_add_be64(out, (uint64_t)soft_delete_time(p, e->name));
-}
-
-static void add_value(const struct json_doc *doc, uint32_t value, struct bytes *out)
-{
-    if (value != JSON_NONE)
-        bytes_add_slice(out, json_verbatim(doc, value));
-}
-
-/* Any member can be missing, because a stored change can come from a backup. */
-static void read_effect(struct plan *p, const struct json_doc *doc, uint32_t i,
-                        struct effect_item *e)
-{
-    e->action = arena_copy(&p->arena, json_string(doc, json_get(doc, i, "action"), &p->arena));
-    e->name = arena_copy(&p->arena, json_string(doc, json_get(doc, i, "name"), &p->arena));
-    (void)document_kind_parse(json_string(doc, json_get(doc, i, "kind"), &p->arena), &e->kind);
-    struct bytes values = {0};
-    JSON_EACH (field, doc, json_get(doc, i, "fields")) {
-        add_value(doc, json_get(doc, field, "old"), &values);
-        add_value(doc, json_get(doc, field, "new"), &values);
-    }
-    e->values = arena_copy(&p->arena, bytes_slice(&values));
-    bytes_free(&values);
-}
-
-/* What a stored change does, without the digests. */
-static struct effect_list stored_effect(struct plan *p, const struct view_change *v)
-{
-    struct effect_list list = {0};
-    struct json_doc doc = {0};
-    if (v && v->has_terms &&
-        json_parse(&doc, v->changes, &(struct json_limits){.max_depth = 100}, NULL) == 0) {
-        list.item = arena_zalloc(&p->arena, doc.node[0].count + 1, sizeof *list.item);
-        JSON_EACH (i, &doc, 0)
-            read_effect(p, &doc, i, &list.item[list.n++]);
-    }
-    json_free(&doc);
-    return list;
-}
-
-bool waiting_deletes(struct plan *p, enum document_kind kind, struct slice name)
-{
-    if (mark_once(&p->marks.knows_deletes)) {
-        struct effect_list shown = stored_effect(p, view_change_by_id(p->v, p->r->consent.change));
-        for (size_t i = 0; i < shown.n; i++)
-            if (slice_eq_str(shown.item[i].action, "delete"))
-                marks_add(&p->marks, MARK_DELETES,
-                          waiting_title(p, shown.item[i].kind, shown.item[i].name));
-    }
-    return marks_have(&p->marks, MARK_DELETES, waiting_title(p, kind, name));
-}
-
-static struct effect_list effect_of(struct plan *p)
-{
-    struct effect_list list = {0};
-    struct json_doc doc = {0};
-    struct bytes all = {0};
-    bytes_printf(&all, "[%.*s]", SLICE_FMT(bytes_slice(&p->changes)));
-    int rc = json_parse(&doc, bytes_slice(&all), &(struct json_limits){.max_depth = 100}, NULL);
-    ASSERT(rc == 0);
-    list.item = arena_zalloc(&p->arena, doc.node[0].count + 1, sizeof *list.item);
-    for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
-        struct effect_item *e = &list.item[list.n++];
-        struct bytes text = {0};
-        read_effect(p, &doc, i, e);
-        e->json = arena_copy(&p->arena, json_raw(&doc, i));
-        bytes_add_slice(&text, e->json);
-        if (json_first(&doc, json_get(&doc, i, "fields")) == JSON_NONE)
-            add_content(p, e, &text);
-        e->digest = waiting_digest(p, &text);
-    }
-    json_free(&doc);
-    bytes_free(&all);
-    return list;
-}
-
-static const char *effect_text(struct plan *p, const struct effect_item *e)
-{
-    return arena_printf(&p->arena, "%.*s %s %.*s", SLICE_FMT(e->action),
-                        document_kind_name(e->kind), SLICE_FMT(e->name));
-}
-
-/* Release 0.2.0 stored no effect: has the resource been written since the change was requested? */
-static bool is_newer(struct plan *p, const struct effect_item *e, int64_t since_ms)
-{
-    if (e->kind != DOCUMENT_TOPIC) {
-        const struct view_document *d = view_document_by_name(p->v, e->kind, e->name);
-        return d && d->updated_ms > since_ms;
-    }
-    const struct view_topic *t = topic_or_kept(p, e->name);
-    return t && (slice_eq_str(e->action, "delete") ? waiting_topic_created_ms(p, t)
-                                                   : t->updated_ms) > since_ms;
-}
-
-/* Describes how the plan differs from what was shown; NULL if it does not. */
-static const char *difference(struct plan *p, const struct view_change *v)
-{
-    struct effect_list now = effect_of(p);
-    for (size_t i = 0; i < now.n; i++) {
-        const struct effect_item *e = &now.item[i];
-        if (v->has_terms ? !waiting_was_shown(p, v, e->digest) : is_newer(p, e, v->created_ms))
-            return arena_printf(&p->arena, "this is new or differs: %s", effect_text(p, e));
-    }
-    if (p->not_shown)
-        return arena_printf(&p->arena, "this is new or differs: %s", p->not_shown);
-    return v->has_terms && now.n != v->effects.n / CHANGE_DIGEST_CHARS
-               ? "some of it has been done since"
-               : NULL;
-}
-
-/* --- waiting --- */
 
 static bool may_use_change_reserve(struct plan *p)
 {
@@ -218,7 +69,7 @@ static void name_others(struct plan *p, const struct effect_list *effect)
         const struct effect_item *e = &effect->item[i];
         if (!marks_have(&p->marks, MARK_NAMED, waiting_title(p, e->kind, e->name)) &&
             others++ < OTHERS_NAMED_MAX)
-            bytes_printf(&p->waits, "\nalso: %s", effect_text(p, e));
+            bytes_printf(&p->waits, "\nalso: %s", waiting_effect_text(p, e));
     }
     if (others > OTHERS_NAMED_MAX)
         bytes_printf(&p->waits, "\nalso: %zu more changes", others - OTHERS_NAMED_MAX);
@@ -321,6 +172,8 @@ static struct slice terms_of(struct plan *p, const struct effect_list *effect,
 {
     struct bytes text = {0};
     note_grantees(p, effect);
+    if (!stored || !view_change_is_of_earlier_release(stored))
+        bytes_add_str(&p->needs, CHANGE_RULES_MARK);
     bytes_add_str(&text, stored && stored->requests_access ? CHANGE_ACCESS_REQUEST : p->action);
     waiting_write_teams(p, requesting_team(p, effect), &text);
     bytes_add_u8(&text, '\n');
@@ -390,7 +243,7 @@ static void tell_pending(struct plan *p, int64_t id, const char *approvers)
 /* Discards the plan's facts and stores only the pending change. */
 static void put_change(struct plan *p)
 {
-    struct effect_list effect = effect_of(p);
+    struct effect_list effect = waiting_effect_of(p);
     name_others(p, &effect);
     struct row next, row = row_new(TABLE_CHANGE);
     bool found = meta_get(p->c, "next_change_id", &next);
@@ -428,7 +281,7 @@ static const struct view_change *approved_change(struct plan *p)
                     SLICE_FMT(c->principal), c->change, waiting_approvers_of(p, v));
         return NULL;
     }
-    const char *differs = difference(p, v);
+    const char *differs = waiting_difference(p, v);
     if (differs) {
         outcome_set(p->out, ERR_CONFLICT, "change.stale",
                     "change %d no longer has the effect that was shown, so nothing was changed. "
@@ -466,7 +319,7 @@ static void advance_change(struct plan *p)
     const struct view_change *v = approved_change(p);
     if (!v)
         return;
-    struct effect_list effect = effect_of(p);
+    struct effect_list effect = waiting_effect_of(p);
     struct row row = row_new(TABLE_CHANGE);
     row.cell[CHANGE_ID].i = v->id;
     row.cell[CHANGE_KIND].b = terms_of(p, &effect, v);
@@ -504,7 +357,7 @@ static bool is_superseded(struct plan *p, const struct view_change *v)
     if (p->r->kind != REQUEST_APPLY || p->r->consent.change || p->apply->requests_access ||
         p->apply->made_of || !slice_eq(v->principal, p->r->principal))
         return false;
-    struct effect_list shown = stored_effect(p, v);
+    struct effect_list shown = waiting_stored_effect(p, v);
     for (size_t i = 0; i < shown.n; i++) {
         const struct effect_item *e = &shown.item[i];
         const struct request_document *d = plan_document(p, e->kind, e->name);
@@ -522,7 +375,7 @@ static bool has_digest(struct slice list, const uint8_t *digest)
 
 static bool has_same_terms(struct plan *p, const struct view_change *v)
 {
-    struct effect_list now = effect_of(p);
+    struct effect_list now = waiting_effect_of(p);
     struct bytes credential = {0};
     change_write_credential(p->v, &p->r->caller, &credential);
     bool same = slice_eq(bytes_slice(&credential), v->credential) &&
@@ -562,7 +415,7 @@ static void withdraw_superseded(struct plan *p, const struct view_change *except
         const struct view_change *v = view_change_at(p->v, i);
         if (v == except || !is_superseded(p, v))
             continue;
-        const struct effect_item *first = stored_effect(p, v).item;
+        const struct effect_item *first = waiting_stored_effect(p, v).item;
         waiting_drop(p, v, "a later request replaced it");
         plan_impact(p, IMPACT_CHANGE_WITHDRAWN, first->kind, first->name, -1,
                     "your pending change %d is withdrawn, because this request replaces it", v->id);
@@ -587,8 +440,8 @@ static void report_pending_update(struct plan *p)
         if (v->requests_access || (!slice_eq(v->principal, p->r->principal) &&
                                    !plan_is_member(p, v->own_team, p->r->principal)))
             continue;
-        now = now.item ? now : effect_of(p);
-        struct effect_list shown = stored_effect(p, v);
+        now = now.item ? now : waiting_effect_of(p);
+        struct effect_list shown = waiting_stored_effect(p, v);
         const struct effect_item *e = shown.item;
         while (e < shown.item + shown.n && e->values.n == 0)
             e++;

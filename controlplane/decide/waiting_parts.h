@@ -24,6 +24,27 @@ const char *waiting_approvers_of(struct plan *p, const struct view_change *v);
 /* What follows the action in the first line of a change's terms (changes.h). */
 void waiting_write_teams(struct plan *p, struct slice own_team, struct bytes *out);
 
+/* ---- waiting_effect.c ---- */
+
+/* What happens to one resource. */
+struct effect_item {
+    struct slice action, name, digest, json;
+    struct slice values; /* the old and new values of the fields that change */
+    enum document_kind kind;
+};
+
+struct effect_list {
+    struct effect_item *item; /* in the plan's arena */
+    size_t n;
+};
+
+struct effect_list waiting_effect_of(struct plan *p);
+/* What a stored change does, without the digests. `v` may be NULL. */
+struct effect_list waiting_stored_effect(struct plan *p, const struct view_change *v);
+const char *waiting_effect_text(struct plan *p, const struct effect_item *e);
+/* Describes how the plan differs from what was shown; NULL if it does not. */
+const char *waiting_difference(struct plan *p, const struct view_change *v);
+
 /* ---- waiting_end.c ---- */
 
 /* These remove the change, and remember why. `outcome` is a sentence: "it expired". */

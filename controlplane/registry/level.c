@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "catalogue/editions/legacy.h"
 #include "policy/policy.h"
+#include "schema/numbers.h"
 
 /* Combines the contract's level with the one that policies require. */
 static enum schema_level level_of(const struct view *v, const struct view_topic *t)
@@ -70,6 +71,8 @@ static bool compare_one_way(struct comparison *c, enum schema_level direction,
                                            .newer = c->newer,
                                            .forward = !back,
                                            .registry = !c->contract};
+    if (fits && c->contract && v == view_contract_version(v->subject)) /* as the guard decides */
+        fits = schema_keeps_values(back ? c->newer : older, back ? older : c->newer, &c->found);
     fits = fits || (c->transitive && legacy_excuses(c->x->view, &step));
     if (!fits && !c->found.n)
         put_reason(c, arena_printf(a,

@@ -114,7 +114,7 @@ static bool unlisted_values_fit(struct compare *v, const struct facts *f, struct
 {
     const struct few words = {.n = 3, .words = f->types & (TYPE_NULL | TYPE_BOOLEAN)};
     bool strings_fit = !(f->types & TYPE_STRING);
-    if (v->omits_later_proofs || f->types & (TYPE_NUMBER | TYPE_ARRAY | TYPE_OBJECT))
+    if (f->types & (TYPE_NUMBER | TYPE_ARRAY | TYPE_OBJECT))
         return false;
     for (uint32_t i = 0; i < words.n; i++)
         if (few_value(v, f, &words, i) && !text_is_valid(v, r, NULL))
@@ -499,7 +499,6 @@ void compare_end(struct compare *v)
 enum members_sent {
     SENDS_ANY,      /* all that its schema allows */
     SENDS_DECLARED, /* see declared.c */
-    SENDS_COVERED,  /* those that the rules cover which certainly apply, as in release 0.6.0 */
 };
 
 static bool takes(const struct json_program *reader, const struct json_program *writer,
@@ -511,7 +510,6 @@ static bool takes(const struct json_program *reader, const struct json_program *
                         .assumed = UINT32_MAX,
                         .strict = members == SENDS_ANY,
                         .is_exact = members == SENDS_DECLARED,
-                        .omits_later_proofs = members == SENDS_COVERED,
                         .found = found};
     struct part root = {READER, reader->root};
     struct facts f = {.types = TYPE_ANY};
@@ -533,17 +531,7 @@ bool json_program_takes(const struct json_program *reader, const struct json_pro
                         bool strict, struct schema_conflicts *found)
 {
     bool untyped;
-    if (strict)
-        return takes(reader, writer, SENDS_ANY, found, &untyped);
-    return takes(reader, writer, SENDS_COVERED, NULL, &untyped) ||
-           json_program_takes_declared(reader, writer, found);
-}
-
-bool json_program_takes_declared(const struct json_program *reader,
-                                 const struct json_program *writer, struct schema_conflicts *found)
-{
-    bool untyped;
-    return takes(reader, writer, SENDS_DECLARED, found, &untyped);
+    return takes(reader, writer, strict ? SENDS_ANY : SENDS_DECLARED, found, &untyped);
 }
 
 /* Has the writer nothing in place of the reader's list of values or branches? */

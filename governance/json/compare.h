@@ -83,11 +83,8 @@ struct compare {
     bool untyped;                   /* in some conflict, the writer allows every type */
     struct schema_conflicts *found; /* NULL: do not collect conflicts */
     /* Members count as declared.c decides. Otherwise they count if the facts cover them, so that a
-     * further fact can fail a proof, and only those are derived that release 0.6.0 derived. */
+     * further fact can fail a proof. */
     bool is_exact;
-    /* The pass that keeps the results of release 0.6.0 overlooks members that branches declare.
-     * With later proofs, it would pass incompatible changes which that release blocked. */
-    bool omits_later_proofs;
 };
 
 static inline const struct rule *rule_at(const struct compare *v, struct part p)

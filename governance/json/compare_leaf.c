@@ -92,7 +92,7 @@ static bool lengths_meet(struct compare *v, const struct facts *f, struct part r
 static bool string_meets(struct compare *v, const struct facts *f, struct part r)
 {
     const struct rule_string *s = rule_at(v, r)->string;
-    bool pattern = !s->pattern || (!v->omits_later_proofs && pattern_matches_all(s->pattern));
+    bool pattern = !s->pattern || pattern_matches_all(s->pattern);
     bool other = false, format = !s->format;
     for (uint32_t i = 0; i < f->is_n; i++) {
         const struct rule_string *w = rule_at(v, f->is[i])->string;

@@ -131,9 +131,9 @@ static bool has_same_pattern(struct compare *v, const struct facts *f, struct pa
 }
 
 /* Does one of the patterns match every name, so that there are no additional members? */
-static bool matches_all_names(const struct compare *v, const struct rule_object *o)
+static bool matches_all_names(const struct rule_object *o)
 {
-    for (uint32_t i = 0; o && !v->omits_later_proofs && i < o->patterns_n; i++)
+    for (uint32_t i = 0; o && i < o->patterns_n; i++)
         if (pattern_matches_all(o->patterns[i].pattern))
             return true;
     return false;
@@ -160,9 +160,9 @@ static bool others_fit(struct compare *v, const struct facts *f, struct part r)
     bool unevaluated = o->additional == RULE_NONE && o->unevaluated != RULE_NONE, ok = true;
     struct part rest = {r.side, unevaluated ? o->unevaluated : o->additional};
     for (uint32_t i = 0; i < f->is_n; i++)
-        if (matches_all_names(v, rule_at(v, f->is[i])->object))
+        if (matches_all_names(rule_at(v, f->is[i])->object))
             return true;
-    if (matches_all_names(v, o))
+    if (matches_all_names(o))
         rest.rule = RULE_NONE;
     struct facts *member = facts_new(v, NULL);
     bool are_sent = declared_others(v, f, member);
@@ -405,7 +405,7 @@ bool names_meet(struct compare *v, const struct facts *f, struct part r)
     struct part names = {r.side, rule_at(v, r)->object->names};
     if (names.rule == RULE_NONE)
         return true;
-    for (uint32_t i = 0; i < f->is_n && !v->omits_later_proofs; i++)
+    for (uint32_t i = 0; i < f->is_n; i++)
         if (listed_names_fit(v, f->is[i], names))
             return true;
     struct facts *name = facts_new(v, NULL);

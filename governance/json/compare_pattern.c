@@ -128,8 +128,6 @@ bool pattern_includes(struct compare *v, const struct pattern *wide, const struc
 {
     struct slice a = wide->source;
     struct slice b = narrow->source;
-    if (v->omits_later_proofs)
-        return slice_eq(a, b);
     if (slice_eq(a, b) || pattern_matches_all(wide))
         return true;
     bool includes = true;

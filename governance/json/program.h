@@ -75,12 +75,8 @@ enum schema_verdict json_program_run_tape(const struct json_program *program,
                                           size_t *found);
 
 /* Is every value that is valid under `writer`, and has only members that it declares, valid under
- * `reader`? If not, or if that cannot be shown, *found, which may be NULL, gets the reasons. */
-bool json_program_takes_declared(const struct json_program *reader,
-                                 const struct json_program *writer, struct schema_conflicts *found);
-/* With `strict`, the same for values with any members. Otherwise it also passes what release 0.6.0
- * did, which could overlook the members that only a branch or a condition of the writer declares.
- */
+ * `reader`? If not, or if that cannot be shown, *found, which may be NULL, gets the reasons.
+ * With `strict`, the values may have any members. */
 bool json_program_takes(const struct json_program *reader, const struct json_program *writer,
                         bool strict, struct schema_conflicts *found);
 /* Does `newer` allow any value in a place where `older` says what a value is? Allowing further

@@ -61,16 +61,10 @@ static void normal(struct slice text, const struct schema_reference *refs, size_
     json_text_canonical(text, &limits, out);
 }
 
-/* JSON values are read exactly as they were written, so both ask the same. `reads` decides whether
- * a change is blocked, and must pass what earlier releases did. `takes` predicts its impact. */
+/* JSON values are read exactly as they were written, so this also serves as `takes`. */
 static bool reads(const void *reader, const void *writer, struct schema_conflicts *found)
 {
     return json_program_takes(reader, writer, false, found);
-}
-
-static bool takes(const void *newer, const void *older, struct schema_conflicts *found)
-{
-    return json_program_takes_declared(newer, older, found);
 }
 
 static bool same_values(const void *a, const void *b)
@@ -104,7 +98,7 @@ const struct record_format json_record_format = {
     .same_text = same_text,
     .normal = normal,
     .reads = reads,
-    .takes = takes,
+    .takes = reads,
     .same_values = same_values,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,

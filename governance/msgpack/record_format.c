@@ -60,11 +60,6 @@ static bool reads(const void *reader, const void *writer, struct schema_conflict
     return json_record_format.reads(reader, writer, found);
 }
 
-static bool takes(const void *newer, const void *older, struct schema_conflicts *found)
-{
-    return json_record_format.takes(newer, older, found);
-}
-
 static bool same_values(const void *a, const void *b)
 {
     return json_record_format.same_values(a, b);
@@ -185,7 +180,7 @@ const struct record_format msgpack_record_format = {
     .same_text = same_text,
     .normal = normal,
     .reads = reads,
-    .takes = takes,
+    .takes = reads,
     .same_values = same_values,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,

@@ -68,8 +68,9 @@ static int32_t first_retired_id(const struct type_list *was, const struct type_l
     return 0;
 }
 
-static void tell_retired_types(struct plan *p, const struct view_topic *old,
-                               const struct type_list *was, const struct type_list *now)
+static void tell_retired_types(struct plan *p, const struct schema_place *at,
+                               const struct view_topic *old, const struct type_list *was,
+                               const struct type_list *now)
 {
     const struct view_subject *writers = view_topic_writers(p->v, old, false);
     struct slice name;
@@ -77,23 +78,26 @@ static void tell_retired_types(struct plan *p, const struct view_topic *old,
         bool is_listed = schema_lists_type(now->schema, name);
         int32_t id = is_listed ? first_retired_id(was, now, writers, name) : 0;
         if (!is_listed)
-            plan_impact(p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, old->name, -1,
-                        "producers of the type %.*s will be rejected, because the contract no "
-                        "longer lists it",
-                        SLICE_FMT(name));
+            plan_tell_broken_clients(
+                p, at, IMPACT_SCHEMA_PRODUCERS,
+                "producers of the type %.*s will be rejected, because the contract no "
+                "longer lists it",
+                SLICE_FMT(name));
         else if (id != 0)
-            plan_impact(p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, old->name, -1,
-                        "producers that still send %.*s with the schema %d will be rejected, %s",
-                        SLICE_FMT(name), id,
-                        now->contract->value.accept == ACCEPT_LATEST
-                            ? "which value.accept: latest does not accept"
-                            : "because the contract cannot read it, or has never had it");
+            plan_tell_broken_clients(
+                p, at, IMPACT_SCHEMA_PRODUCERS,
+                "producers that still send %.*s with the schema %d will be rejected, %s",
+                SLICE_FMT(name), id,
+                now->contract->value.accept == ACCEPT_LATEST
+                    ? "which value.accept: latest does not accept"
+                    : "because the contract cannot read it, or has never had it");
     }
 }
 
 /* Reports the latest registered versions of a newly listed type that the contract will not accept.
  */
-static void tell_registered_type(struct plan *p, const struct type_list *now, struct slice subject,
+static void tell_registered_type(struct plan *p, const struct schema_place *at,
+                                 const struct type_list *now, struct slice subject,
                                  struct slice name)
 {
     const struct view_subject *s = view_subject_by_name(p->v, SLICE_NULL, subject);
@@ -109,22 +113,23 @@ static void tell_registered_type(struct plan *p, const struct type_list *now, st
             bytes_printf(&rejected, "%s%d", rejected.n > 0 ? ", " : "", v->version);
     }
     if (rejected.n > 0)
-        plan_impact(p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, now->contract->name, -1,
-                    "producers that send these versions of the subject %.*s will be rejected: %s",
-                    SLICE_FMT(subject), bytes_cstr(&rejected));
+        plan_tell_broken_clients(
+            p, at, IMPACT_SCHEMA_PRODUCERS,
+            "producers that send these versions of the subject %.*s will be rejected: %s",
+            SLICE_FMT(subject), bytes_cstr(&rejected));
     bytes_free(&rejected);
 }
 
-static void tell_registered_types(struct plan *p, const struct type_list *was,
-                                  const struct type_list *now)
+static void tell_registered_types(struct plan *p, const struct schema_place *at,
+                                  const struct type_list *was, const struct type_list *now)
 {
     struct slice name, topic = now->contract->name;
     for (size_t i = 0; (name = schema_listed_type(now->schema, i)).p != NULL; i++) {
         if (was != NULL && schema_lists_type(was->schema, name))
             continue;
         const char *own = arena_printf(&p->arena, "%.*s-%.*s", SLICE_FMT(topic), SLICE_FMT(name));
-        tell_registered_type(p, now, slice_str(own), name);
-        tell_registered_type(p, now, name, name);
+        tell_registered_type(p, at, now, slice_str(own), name);
+        tell_registered_type(p, at, now, name, name);
     }
 }
 
@@ -160,9 +165,11 @@ static void settle_type_proposals(struct plan *p, const struct type_list *was,
     }
 }
 
-void record_types_plan(struct plan *p, int index, const struct contract *k,
-                       const struct schema *schema, const struct view_topic *old)
+void record_types_plan(struct plan *p, const struct schema_place *at, const struct schema *schema,
+                       const struct view_topic *old)
 {
+    const struct contract *k = at->contract;
+    const int index = at->index;
     struct type_list before;
     const struct type_list *was =
         old != NULL && type_list_open(&before, p->v, old) ? &before : NULL;
@@ -187,9 +194,10 @@ void record_types_plan(struct plan *p, int index, const struct contract *k,
         plan_tell_rejected(p, k->name, k->mode, "value.subjects",
                            "messages that are not among the listed types");
     if (was != NULL && !p->apply->keeps_versions)
-        tell_retired_types(p, old, was, &now);
+        tell_retired_types(p, at, old, was, &now);
     if (was != NULL)
         settle_type_proposals(p, was, &now);
-    tell_registered_types(p, was, &now);
+    if (!p->apply->keeps_versions)
+        tell_registered_types(p, at, was, &now);
     record_types_keep_registered(p, &now, was);
 }

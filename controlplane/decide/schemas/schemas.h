@@ -6,13 +6,31 @@
 #include "catalogue/schemas/subjects.h"
 #include "decide/plan.h"
 #include "decide/schemas/subject_plan.h"
+#include "schema/compatible.h"
+
+/* ---- broken_clients.c: A compatibility level protects running clients, also from changes that the
+ * format's own rules allow, such as int32 to int64 in Protobuf. */
+/* The value schema or key schema of a document of the request. */
+struct schema_place {
+    int index; /* of the document */
+    const struct contract *contract;
+    bool is_key;
+    size_t first_violation; /* the number of violations before its schemas were compared */
+};
+
+/* Combines the levels that the contract and the Policies require. */
+enum schema_level plan_schema_level(const struct plan *p, const struct contract *k);
+/* Reports the impact schema.producers, schema.senders, schema.backward or schema.forward. If the
+ * level protects the affected clients, it also raises the guard breaks-schema. */
+void plan_tell_broken_clients(struct plan *p, const struct schema_place *at, enum plan_code impact,
+                              const char *format, ...) __attribute__((format(printf, 4, 5)));
 
 /* ---- Decisions for contracts with value.subjects: record
  * (catalogue/schemas/record_subjects.h). */
 /* record_types_plan.c: validates a contract, reports the producers that it will reject, and lets
  * the topic keep the registered schemas of its types. `old` is NULL unless it has a contract. */
-void record_types_plan(struct plan *p, int index, const struct contract *k,
-                       const struct schema *schema, const struct view_topic *old);
+void record_types_plan(struct plan *p, const struct schema_place *at, const struct schema *schema,
+                       const struct view_topic *old);
 
 /* record_types_keep.c */
 /* How many versions of a type's subject precede the listed one. All, if the subject lacks that. */

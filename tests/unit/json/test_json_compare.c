@@ -224,7 +224,6 @@ static void each_change(void **state)
         bool ok = json_program_takes(newer, older, false, &found);
         assert_int_equal(ok, found.n == 0);
         assert_int_equal(ok, json_program_takes(newer, older, false, NULL));
-        assert_int_equal(ok, json_program_takes_declared(newer, older, NULL));
         if (!ok)
             snprintf(text, sizeof text, "%s %s: %s", first.rule, first.path, first.message);
         if (strcmp(text, changes[i].conflict ? changes[i].conflict : "none") != 0) {
@@ -295,7 +294,6 @@ static void patterns_are_compared_by_their_sets(void **state)
             fail_msg("%s and %s", list[i].older, list[i].newer);
 }
 
-/* Release 0.6.0 passed these changes, so they are reported but not blocked. */
 static void members_of_branches_are_declared(void **state)
 {
     static const char *const pairs[][2] = {
@@ -310,14 +308,12 @@ static void members_of_branches_are_declared(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
         struct json_program *older = compile(pairs[i][0]), *newer = compile(pairs[i][1]);
-        assert_false(json_program_takes_declared(newer, older, NULL));
-        assert_true(json_program_takes(newer, older, false, NULL));
+        assert_false(json_program_takes(newer, older, false, NULL));
         json_program_free(older);
         json_program_free(newer);
     }
 }
 
-/* Release 0.6.0 could not prove these rewrites, so it also blocked the change of a's type. */
 static void rewrites_do_not_hide_members_of_branches(void **state)
 {
     static const char *const rewrites[][2] = {
@@ -392,9 +388,9 @@ static void many_event_types_may_change(void **state)
         struct json_program *number = event_types(s, ",'note':" I, i % 2);
         struct schema_conflict first = {0};
         struct schema_conflicts found = {.item = &first, .cap = 1};
-        if (!json_program_takes_declared(text, plain, NULL))
+        if (!json_program_takes(text, plain, false, NULL))
             fail_msg("%s (%zu): a property cannot be added", s->name, i % 2);
-        if (!json_program_takes_declared(plain, text, NULL))
+        if (!json_program_takes(plain, text, false, NULL))
             fail_msg("%s (%zu): a property cannot be removed", s->name, i % 2);
         if (json_program_takes(number, text, false, &found) || found.n == 0)
             fail_msg("%s (%zu): a changed type is no conflict", s->name, i % 2);
