@@ -455,10 +455,7 @@ static bool encode_root(struct encoder *e)
     size_t before = e->out->n;
     if (!e->converts || (e->dialect != DIALECT_NATIVE && !e->lenient)) {
         e->steps = AVRO_ENCODE_STEPS;
-        bool converts = e->converts;
-        e->converts = converts && e->dialect != DIALECT_DETECTED;
         bool ok = encode_value(e, e->schema->root, 0);
-        e->converts = converts;
         if (ok || !e->converts)
             return ok;
     }
@@ -467,10 +464,12 @@ static bool encode_root(struct encoder *e)
     e->steps = AVRO_STEPS_BASE + AVRO_READABLE_STEPS_PER_BYTE * (int64_t)e->doc->text.n;
     if (!encode_value(e, e->schema->root, 0))
         return false;
+    if (e->unclear.why)
+        return fail(e, e->unclear.node, "logicalType", "%s", e->unclear.why);
     if (e->lenient)
         return has_clear_notation(e);
     /* It may be Avro's own JSON after all, from before a field became a union. */
-    return !e->lacked_branch || e->dialect == DIALECT_DETECTED || e->ambiguous == JSON_NONE ||
+    return !e->lacked_branch || e->ambiguous == JSON_NONE ||
            fail(e, e->ambiguous, "logicalType", "could be a number or the bytes of another one");
 }
 

@@ -323,6 +323,23 @@ static bool is_bytes_by_content(struct encoder *e, const struct avro_type *t, ui
     return true;
 }
 
+static void note_unclear(struct encoder *e, uint32_t node, const char *why)
+{
+    if (e->readable && !e->unclear.why) {
+        e->unclear.node = node;
+        e->unclear.why = why;
+    }
+}
+
+static bool is_number_and_bytes(struct encoder *e, const struct avro_type *t, struct slice text)
+{
+    struct decimal d;
+    size_t before = e->out->n;
+    bool is_both = are_valid_bytes(t, text) && decimal_parse(text, &d) && !put_decimal(e, t, &d);
+    e->out->n = before;
+    return is_both;
+}
+
 static bool take_decimal(struct encoder *e, const struct avro_type *t, uint32_t node,
                          const char **why)
 {
@@ -330,8 +347,13 @@ static bool take_decimal(struct encoder *e, const struct avro_type *t, uint32_t 
     bool is_string = json_type(e->doc, node) == JSON_STRING;
     struct decimal d;
     if (is_string &&
-        (e->lenient ? is_bytes_by_content(e, t, node, text) : is_bytes_by_dialect(e, t, text)))
+        (e->lenient ? is_bytes_by_content(e, t, node, text) : is_bytes_by_dialect(e, t, text))) {
+        if (is_number_and_bytes(e, t, text))
+            note_unclear(e, node,
+                         "could be a number or the bytes of another one; send the number without "
+                         "quotes, or the whole value in Avro's JSON encoding");
         return false;
+    }
     if (!decimal_parse(text, &d)) {
         *why = slice_find(text, ',') ? "must be a number such as 1234.50; a comma is ambiguous"
                                      : "must be a number such as 1234.50";
@@ -349,8 +371,15 @@ static bool take_fixed(struct encoder *e, const struct avro_type *t, uint32_t no
 {
     struct slice text = text_of(e, node);
     bool is_uuid = t->logical == LOGICAL_UUID;
-    if (e->dialect == DIALECT_CONFLUENT && text.n == t->n)
+    if (e->dialect == DIALECT_CONFLUENT && text.n == t->n) {
+        size_t before = e->out->n;
+        if (!is_uuid && put_duration(e, text))
+            note_unclear(e, node,
+                         "could be a duration or the bytes of another one; add a leading zero to a "
+                         "number, or send the whole value in Avro's JSON encoding");
+        e->out->n = before;
         return false;
+    }
     if (!(is_uuid ? put_uuid(e, text) : put_duration(e, text)))
         *why = is_uuid ? "is not a UUID" : "must be a duration such as P1M2DT3.004S";
     return !*why || (e->readable && is_printable(text));

@@ -146,6 +146,12 @@ struct encoder {
     uint32_t named_node; /* the last value that has named its branch; 0: none */
     enum dialect dialect;
     uint32_t ambiguous; /* the node for conversion.ambiguous, or JSON_NONE */
+    /* A string that the dialect reads as bytes, although it is valid in the readable form, which
+     * other parts of the value use. */
+    struct {
+        uint32_t node;
+        const char *why; /* NULL: there is none */
+    } unclear;
     uint32_t depth;
     int64_t steps;                  /* remaining work budget */
     struct schema_problem *problem; /* NULL: only the verdict */

@@ -9,7 +9,6 @@ enum dialect {
     DIALECT_NATIVE,    /* an application wrote it: "2" is the number */
     DIALECT_PRINTED,   /* Writ printed it, in any of its forms: "2" is one byte */
     DIALECT_CONFLUENT, /* a client of the REST Proxy wrote it: "2" is one byte */
-    DIALECT_DETECTED,  /* the same, but "2" is the number unless all is in Avro's JSON encoding */
 };
 
 /* Everything is borrowed. */

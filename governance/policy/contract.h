@@ -349,7 +349,8 @@ struct webhook {
     int32_t rate;           /* requests a second; 0: no limit */
     struct name_list retry; /* replaces the delays of the contract */
     int64_t timeout_ms;
-    int behaviour[DOCUMENT_BEHAVIOURS_MAX];
+    bool decodes_cloudevents; /* behaviour.cloudevent_data: decoded */
+    bool keeps_pace;          /* behaviour.overload: pause */
 };
 
 enum link_source_kind { LINK_KIND_KAFKA, LINK_KIND_WRIT };

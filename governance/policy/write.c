@@ -266,6 +266,7 @@ static bool is_unwritten(const struct field *f, const void *base)
         return false;
     switch (f->type) {
     case FIELD_BOOL:
+    case FIELD_CHOICE_BOOL:
         return !GET(bool, base, f->offset);
     case FIELD_EDITION:
         return GET(enum edition, base, f->offset) == EDITION_NONE && !GET(bool, base, f->offset2);

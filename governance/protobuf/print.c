@@ -26,7 +26,7 @@ struct span {
     uint32_t from, to;
 };
 
-enum form { FORM_STANDARD, FORM_READABLE, FORM_PLAIN, FORM_PLAIN_ANY };
+enum form { FORM_STANDARD, FORM_READABLE, FORM_PLAIN };
 
 struct printer {
     struct json_writer w;
@@ -365,7 +365,7 @@ static void print_all_fields(struct printer *p, const struct proto_message *m, s
 
 static void print_fields(struct printer *p, const struct proto_message *m, struct span all)
 {
-    if (p->form == FORM_PLAIN || p->form == FORM_PLAIN_ANY) {
+    if (p->form == FORM_PLAIN) {
         print_all_fields(p, m, all);
         return;
     }
@@ -414,8 +414,7 @@ static bool print_mask(struct printer *p, struct span all)
 static bool print_any(struct printer *p, const struct proto_message *any, struct span all)
 {
     struct span type = run_of(p, all, 1), value = run_of(p, all, 2);
-    if (p->form != FORM_PLAIN_ANY &&
-        (type.to == 0 || is_empty(p, p->item[type.from].field, type)) &&
+    if ((type.to == 0 || is_empty(p, p->item[type.from].field, type)) &&
         (value.to == 0 || is_empty(p, p->item[value.from].field, value))) {
         json_begin_object(&p->w); /* parsers reject any member without "@type" */
         json_end_object(&p->w);
@@ -556,12 +555,5 @@ bool proto_print_plain(const void *message, struct slice value, void *scratch, s
 {
     /* The zero values can make the output too long. */
     return print_whole(message, value, scratch, FORM_PLAIN, out) ||
-           print_whole(message, value, scratch, FORM_STANDARD, out);
-}
-
-bool proto_print_plain_any(const void *message, struct slice value, void *scratch,
-                           struct bytes *out)
-{
-    return print_whole(message, value, scratch, FORM_PLAIN_ANY, out) ||
            print_whole(message, value, scratch, FORM_STANDARD, out);
 }

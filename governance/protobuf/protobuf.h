@@ -40,9 +40,6 @@ bool proto_print_readable(const struct proto_message *m, struct slice value,
                           struct proto_scratch *scratch, struct bytes *out);
 /* The JSON mapping, including the fields without presence that have their zero value. */
 bool proto_print_plain(const void *message, struct slice value, void *scratch, struct bytes *out);
-/* The same, but an empty Any is printed like any other message. */
-bool proto_print_plain_any(const void *message, struct slice value, void *scratch,
-                           struct bytes *out);
 enum schema_verdict proto_encode(const struct proto_message *m, struct slice json,
                                  struct bytes *out, struct schema_problem *problem);
 

@@ -5,10 +5,9 @@
 #include "schema/schema.h"
 
 /* Like schema_print_indexed, but index may be NULL. Avro is in its readable form, with optional
- * values unwrapped, and Protobuf includes zero values. The result can be encoded again. An empty
- * Any has its zero values only with `any_with_fields`. */
+ * values unwrapped, and Protobuf includes zero values. The result can be encoded again. */
 bool schema_print_plain(const struct schema *s, struct slice *index, struct slice *payload,
-                        bool any_with_fields, struct schema_scratch *scratch, struct bytes *out);
+                        struct schema_scratch *scratch, struct bytes *out);
 /* Returns a reference to a schema that prints values as this Protobuf message of `s`, or to `s`
  * itself if it has none of that name. */
 struct schema *schema_select_type(struct schema *s, struct slice type);

@@ -521,10 +521,8 @@ bool schema_print_readable(const struct schema *s, struct slice *index, struct s
 }
 
 bool schema_print_plain(const struct schema *s, struct slice *index, struct slice *payload,
-                        bool any_with_fields, struct schema_scratch *scratch, struct bytes *out)
+                        struct schema_scratch *scratch, struct bytes *out)
 {
-    if (any_with_fields && s->format == SCHEMA_PROTOBUF)
-        return print_with(s, proto_print_plain_any, index, payload, scratch, out);
     return print_with(s, formats[s->format].print_plain, index, payload, scratch, out);
 }
 

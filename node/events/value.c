@@ -103,7 +103,7 @@ static bool print_by(struct values *v, const struct schema *schema, struct slice
     bytes_clear(out);
     if (schema_format_of(schema) != SCHEMA_JSON &&
         (v->plain || (v->prints_zeros && schema_format_of(schema) == SCHEMA_PROTOBUF)))
-        return schema_print_plain(schema, index, s, v->any_with_fields, v->scratch, out);
+        return schema_print_plain(schema, index, s, v->scratch, out);
     if (schema_format_of(schema) != SCHEMA_JSON &&
         (v->readable || (v->readable_avro && schema_format_of(schema) == SCHEMA_AVRO)))
         return schema_print_readable(schema, index, s, v->scratch, out);
@@ -180,8 +180,6 @@ static bool print_unframed(struct values *v, const struct values_part *part, str
     if (part->schema == NULL || versions->history.n == 0)
         return print_payload(v, (struct rule_payload){part->schema, {.payload = s}, false});
     struct unframed record = {v, s};
-    if (v->by_newest)
-        return versions_read_newest(versions, print_version, &record, &v->text);
     versions_read(versions, &v->place, print_version, &record, &v->text, &v->reading);
     v->written = (struct rule_payload){(struct schema *)v->reading.writer, {.payload = s}, false};
     return v->reading.outcome != READING_FAILED;
@@ -197,7 +195,7 @@ static bool print_part(struct values *v, const struct values_part *part,
     v->reading.outcome = READING_CERTAIN;
     if (print_named(v, part, r, s))
         return true;
-    return part->framing != FRAMING_NONE && !v->by_newest && part->schema != NULL &&
+    return part->framing != FRAMING_NONE && part->schema != NULL &&
            schema_is_needed_to_decode(schema_format_of(part->schema)) &&
            !frame_has_prefix(s, &id) && frame_header_of(part, r).p == NULL &&
            print_unframed(v, part, s);

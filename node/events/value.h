@@ -34,8 +34,6 @@ struct values {
     bool readable_avro; /* the same for Avro alone */
     bool prints_zeros;  /* as `plain`, for Protobuf alone */
     bool plain;         /* use the form of schema_print_plain instead */
-    /* The topic's options, for output only: a search must know which version wrote a record. */
-    bool by_newest, any_with_fields;
     values_find_schema *find_schema;
     void *arg;
     struct versions versions[2]; /* by is_key */

@@ -244,18 +244,6 @@ void versions_read(struct versions *v, const struct record_place *place, version
         prefer_current(&a);
 }
 
-bool versions_read_newest(struct versions *v, versions_print *print, void *arg, struct bytes *text)
-{
-    if (!v->state)
-        v->state = mem_zalloc(v->history.n, sizeof *v->state);
-    for (size_t tried = 0; tried < v->history.n && tried < VERSIONS_TRIED_MAX; tried++) {
-        const struct schema *schema = version_schema(v, v->history.n - 1 - tried);
-        if (schema && print(arg, schema, text))
-            return true;
-    }
-    return false;
-}
-
 void versions_free(struct versions *v)
 {
     for (size_t i = 0; v->state && i < v->history.n; i++) {

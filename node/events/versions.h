@@ -69,7 +69,4 @@ typedef bool versions_print(void *arg, const struct schema *schema, struct bytes
 void versions_read(struct versions *v, const struct record_place *place, versions_print *print,
                    struct unframed *arg, struct bytes *text, struct reading *out);
 
-/* Uses the newest version that fits, whichever wrote the record. Returns false if none does. */
-bool versions_read_newest(struct versions *v, versions_print *print, void *arg, struct bytes *text);
-
 #endif

@@ -1,7 +1,6 @@
 #include "webhook/message.h"
 
 #include "base/codec.h"
-#include "policy/editions/behaviour.h"
 #include "policy/foreign_signature.h"
 
 #include <inttypes.h>
@@ -217,7 +216,7 @@ static void write_event(const struct webhook *w, const struct view_topic *t, str
     struct attributes a = {0};
     struct slice value, key;
     enum shown kind = item_value_text(r, &value), key_kind = item_key(r, &key);
-    bool keeps_event = w->behaviour[BEHAVIOUR_CLOUDEVENT_DATA] != BEHAVIOUR_EARLIER;
+    bool keeps_event = !w->decodes_cloudevents;
     if (keeps_event && (kind == SHOWN_JSON || kind == SHOWN_TEXT) &&
         is_structured_event(r, value)) {
         bytes_add_slice(&m->body, value);

@@ -5,7 +5,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "catalogue/editions/origin.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/request.h"
@@ -147,8 +146,7 @@ static void store_long_wait(struct webhook_runner *r)
 {
     const struct view *v = gateway_view(r->gateway);
     int64_t wait_ms = r->outbox.endpoint.probe_ms - gateway_now_ms(r->gateway);
-    if (r->outbox.endpoint.state == ENDPOINT_PAUSED &&
-        wait_ms - stored_wait_ms(r, v) > HOLD_MIN_MS && view_allows(v, FEATURE_WEBHOOK_STATE))
+    if (r->outbox.endpoint.state == ENDPOINT_PAUSED && wait_ms - stored_wait_ms(r, v) > HOLD_MIN_MS)
         request_change(r, (struct request_webhook){
                               .action = WEBHOOK_HOLD, .keep_ms = wait_ms, .version = v->version});
 }
@@ -310,10 +308,7 @@ static void add_record(struct webhook_runner *r, const struct receipt_holder *ho
         outbox_skip(&r->outbox, record.receipt);
         return;
     }
-    struct webhook resolved = r->document->document->webhook;
-    resolved.behaviour[BEHAVIOUR_CLOUDEVENT_DATA] =
-        (int)view_webhook_behaviour(gateway_view(r->gateway), &resolved, BEHAVIOUR_CLOUDEVENT_DATA);
-    webhook_message_of(&resolved, t, item, &record.message);
+    webhook_message_of(&r->document->document->webhook, t, item, &record.message);
     outbox_add(&r->outbox, record, gateway_now_ms(r->gateway));
 }
 
@@ -514,8 +509,7 @@ static void adopt(struct webhook_runner *r, const struct view *v, const struct v
     r->is_paused = keys != NULL && keys->is_paused;
     r->outbox.has_delays =
         (k != NULL && k->retry.n > 0) || webhook_has_retry(&d->document->webhook, k);
-    r->outbox.keeps_pace =
-        view_webhook_behaviour(v, &d->document->webhook, BEHAVIOUR_OVERLOAD) == BEHAVIOUR_EARLIER;
+    r->outbox.keeps_pace = d->document->webhook.keeps_pace;
     r->outbox.limits_attempts = webhook_attempts_are_limited(&d->document->webhook, k);
     if (keys != NULL && keys->rev != r->signer.rev) { /* also after writ webhook resume */
         webhook_signer_init(&r->signer, keys);

@@ -1,6 +1,5 @@
 /* The field table of Webhook. */
 #include "policy/delivery/retry.h"
-#include "policy/editions/behaviour_fields.h"
 #include "policy/fields.h"
 #include "policy/limits.h"
 
@@ -22,6 +21,20 @@ static const struct field_choice formats[] = {
     {"cloudevent", WEBHOOK_CLOUDEVENT, true, "a CloudEvent in structured mode"},
     {"record", WEBHOOK_RECORD, true, "the record with its key, headers and offset"},
     {"raw", WEBHOOK_RAW, true, "the same with the stored bytes, which its producer has signed"},
+    {0},
+};
+static const struct field_choice cloudevent_data[] = {
+    {"stored", false, true,
+     "the event with its own content type and data, so Avro and Protobuf are in `data_base64`"},
+    {"decoded", true, true, "an event with the decoded value in `data`, as for any other record"},
+    {0},
+};
+static const struct field_choice overloads[] = {
+    {"adapt", false, true,
+     "it [finds the endpoint's rate limit](../how-to/webhooks.md#rate-limits), without using "
+     "attempts"},
+    {"pause", true, true,
+     "429 and `Retry-After` pause it, and any other 503 is a failure like 502"},
     {0},
 };
 
@@ -56,15 +69,17 @@ static const struct field fields[] = {
     {"timeout", FIELD_DURATION, AT(timeout_ms), .least = 100, .most = 300000, .standard = "15s",
      .about = "How long to wait for a response."},
     {"rate", FIELD_INT, AT(rate), .most = 1000000, .standard = "0", .later = true,
-     .feature = "WEBHOOK_OPTIONS",
+
      .about = "Maximum number of requests per second. 0 sets no limit."},
     {"retry", FIELD_LIST, AT(retry), .most = LADDER_RUNGS_MAX, .item_most = 32, .repeats = true,
-     .standard = "", .later = true, .feature = "WEBHOOK_OPTIONS", .form = "^[0-9]+(ms|s|m|h|d)",
+     .standard = "", .later = true, .form = "^[0-9]+(ms|s|m|h|d)",
      .about = "Delays between attempts, instead of those of the topic's contract."},
-#define BEHAVIOUR                    BEHAVIOUR_FIELD
-#define BEHAVIOUR_FIELD_WEBHOOK(...) BEHAVIOUR_FIELD_ROW(webhook, __VA_ARGS__)
-#define BEHAVIOUR_FIELD_TOPIC(...)
-#include "policy/editions/behaviour.def"
+    {"behaviour.cloudevent_data", FIELD_CHOICE_BOOL, AT(decodes_cloudevents),
+     .choices = cloudevent_data, .standard = "stored", .later = true,
+     .about = "What `format: cloudevent` delivers for a record that was stored as a CloudEvent."},
+    {"behaviour.overload", FIELD_CHOICE_BOOL, AT(keeps_pace), .choices = overloads,
+     .standard = "adapt", .later = true,
+     .about = "How the webhook treats the responses 429 and 503."},
 };
 
 const struct field_table webhook_table = {

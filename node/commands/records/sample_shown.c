@@ -122,7 +122,7 @@ static bool add_payload_texts(struct shown_sample *s, struct sampled_texts *to, 
     struct json_doc d = {0};
     bytes_add_str(&place, is_key ? "key" : "");
     bool is_printed = schema && schema_print_plain(schema, is_framed ? frame_index(&f) : NULL,
-                                                   &f.payload, false, s->scratch, &json);
+                                                   &f.payload, s->scratch, &json);
     bool is_read =
         !schema || json_parse(&d, is_printed ? bytes_slice(&json) : f.payload, &limits, NULL) == 0;
     if (!schema)

@@ -62,7 +62,6 @@ static struct schema *find_version(void *arg, int32_t id)
 
 static void take_versions(struct values *v, const struct json_doc *topic, const struct contract *k)
 {
-    v->by_newest = origin_read(topic, BEHAVIOUR_DECODING) == BEHAVIOUR_EARLIER;
     for (int is_key = 0; is_key < 2; is_key++)
         v->versions[is_key] =
             (struct versions){.history = schema_history_read(topic, is_key, &v->histories),

@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/editions/origin.h"
 #include "catalogue/history/skips.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/proofs/retired_keys.h"
@@ -54,10 +53,6 @@ static void take_contract(struct read_topic *t)
     t->origin = view_topic_by_name(t->view, name);
     t->decoder.kind = t->topic->kind;
     values_use_topic(&t->decoder.values, t->view, t->origin);
-    t->decoder.values.by_newest =
-        view_topic_behaviour(t->view, t->topic, BEHAVIOUR_DECODING) == BEHAVIOUR_EARLIER;
-    t->decoder.values.any_with_fields =
-        view_topic_behaviour(t->view, t->topic, BEHAVIOUR_EMPTY_ANY) == BEHAVIOUR_EARLIER;
 }
 
 /* Returns whether the mask has changed. */
@@ -96,13 +91,7 @@ void read_topic_update(struct read_topic *t, struct feeds *all, const struct vie
         t->feed[i]->skips = SLICE_NULL; /* they were part of the old view */
     if (t->topic == NULL)
         return;
-    const struct values *values = &t->decoder.values;
-    bool by_newest = values->by_newest, any_with_fields = values->any_with_fields;
     take_contract(t);
-    /* The options of a derived topic change with its parent. */
-    has_changed = by_newest != values->by_newest || any_with_fields != values->any_with_fields;
-    for (int32_t i = 0; i < t->feeds_n && has_changed; i++)
-        feed_clear(t->feed[i]);
     if (all == NULL)
         return;
     if (t->feeds_n < now->partitions_n)

@@ -1,7 +1,6 @@
 /* Converts keys and values that were sent as JSON to the format and framing of the contract. */
 #include "events/send/parse.h"
 
-#include "catalogue/editions/origin.h"
 #include "catalogue/schemas/view_converter.h"
 #include "events/topic_schema.h"
 #include "schema/from_json.h"
@@ -153,16 +152,11 @@ static void drop_schema_headers(struct send_record *r, bool is_key)
     r->headers_n = kept;
 }
 
-static enum dialect dialect_of_data(const struct send_input *in, const struct send_data *d,
-                                    enum schema_format format)
+static enum dialect dialect_of_data(const struct send_data *d)
 {
-    if (d->form != FORM_SCHEMA)
-        return d->form == FORM_READ ? DIALECT_PRINTED : DIALECT_NATIVE;
-    if (format != SCHEMA_AVRO)
+    if (d->form == FORM_SCHEMA)
         return DIALECT_CONFLUENT;
-    return view_topic_behaviour(in->view, in->topic, BEHAVIOUR_PROXY_DECIMALS) == BEHAVIOUR_EARLIER
-               ? DIALECT_DETECTED
-               : DIALECT_CONFLUENT;
+    return d->form == FORM_READ ? DIALECT_PRINTED : DIALECT_NATIVE;
 }
 
 static void convert_to(struct converting *c, struct send_record *r, bool is_key,
@@ -170,7 +164,7 @@ static void convert_to(struct converting *c, struct send_record *r, bool is_key,
 {
     struct send_data *d = is_key ? &r->key : &r->value;
     struct schema_problem problem;
-    enum dialect dialect = dialect_of_data(c->p->in, d, t->format);
+    enum dialect dialect = dialect_of_data(d);
     bool broker_validates = c->p->in->topic->governed && t == &c->contract[is_key].converter;
     if (t->format == SCHEMA_JSON && d->form != FORM_TEXT && !broker_validates &&
         !check_json(c, r, is_key, d->bytes))

@@ -3,7 +3,6 @@
 #include "events/send/parse.h"
 
 #include "base/codec.h"
-#include "catalogue/editions/origin.h"
 #include "policy/delivery/once_headers.h"
 #include "policy/trace/correlation.h"
 #include "sign/sign.h"
@@ -110,7 +109,7 @@ static void request_checksum(const struct send_parser *p, uint8_t out[WIRE_IDEMP
     hash_part(&h, send_query(p, "tombstone"));
     hash_part(&h, send_field(p, "ce-source"));
     hash_part(&h, send_field(p, "ce-id"));
-    /* Without these options, the checksum must be that of release 0.3.0. */
+    /* Checksums are stored, and those of requests without these options must not change. */
     if (p->splits || send_query(p, "key_field").p) {
         hash_part(&h, slice_of(&(uint8_t){p->splits}, 1));
         hash_part(&h, send_query(p, "key_field"));
@@ -199,8 +198,7 @@ static void add_shared(struct send_parser *p, size_t index, const struct send_re
         }
         send_add_header(p, r, h.key, h.value);
     }
-    if (r->is_numbered && view_topic_behaviour(p->in->view, p->in->topic, BEHAVIOUR_ONCE_COMPARE) ==
-                              BEHAVIOUR_CURRENT)
+    if (r->is_numbered)
         add_once_checksum(p, r);
 }
 

@@ -90,8 +90,6 @@ static struct send_problem problem_of_call(const struct call_result *call)
     } else if (call->status == CALL_NO_TOPIC) {
         problem.status = 404;
         problem.code = SLICE_LIT("topic.unknown");
-    } else if (call->status == CALL_OLD_NODE) {
-        problem.code = SLICE_LIT("upgrade.incomplete");
     }
     return problem;
 }

@@ -208,8 +208,8 @@ static void v3_schema(struct send_parser *p, uint32_t object, bool is_key, struc
             data->version_id = s->version[i].schema->id;
 }
 
-/* To Confluent's proxy, a number counts seconds. An integer counts milliseconds, as in release
- * 0.3.0, unless it has ten digits: the years 2001 to 2286, which would be early 1970. */
+/* To Confluent's proxy, a number counts seconds. An integer counts milliseconds, unless it has ten
+ * digits: the years 2001 to 2286, which would be early 1970. */
 static void v3_time(struct send_parser *p, struct send_record *r, uint32_t object)
 {
     uint32_t node = json_get(&p->doc, object, "timestamp");
