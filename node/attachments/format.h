@@ -38,8 +38,7 @@ struct object_entry {
     int64_t root_offset;
     uint8_t sha256[OBJECT_DIGEST_BYTES];
     uint8_t root_sha256[OBJECT_DIGEST_BYTES];
-    /* No record has named it yet; needs FEATURE_UNNAMED_OBJECTS. It is stored as a header of the
-     * index record, because earlier releases reject any other form of the value. */
+    /* No record has named it yet. It is stored as a header of the index record. */
     bool is_unnamed;
 };
 

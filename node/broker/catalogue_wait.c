@@ -27,7 +27,7 @@ static bool ask(struct broker *b, struct request *r, struct request_row *row, co
     w->id = r->id = ++b->next_catalogue_id;
     w->row = row;
     w->row_id = row ? row->id : 0;
-    w->must_see = r->kind == REQUEST_GROUPS_TOPIC || r->kind == REQUEST_LEVEL;
+    w->must_see = r->kind == REQUEST_GROUPS_TOPIC;
     if (row)
         row->catalogue_waits++;
     w->part = part;
@@ -40,7 +40,7 @@ static bool ask(struct broker *b, struct request *r, struct request_row *row, co
         r->caller = c->caller;
     else if (c)
         caller_set_address(&r->caller, c->peer);
-    if (c && view_allows(b->view, FEATURE_ISSUER_GROUPS))
+    if (c)
         r->caller.groups = c->caller.groups;
     if (c && b->view->access && r->kind == REQUEST_TOPIC_CREATE) /* a prefix may have an owner */
         r->owner_checked = !rights_administers(b, c);

@@ -3,7 +3,7 @@
  * bytes), the timeout in milliseconds (4) and the payload.
  * Response: the correlation ID (4), the error (2), the payload's length (4) and the payload. It is
  * thus never shorter than the least frame that a connection accepts. */
-#include "broker/old_forms.h"
+#include "broker/state.h"
 
 #include "base/codec.h"
 
@@ -13,12 +13,6 @@ bool peer_is_reachable(const struct broker *b, int32_t node)
 {
     const struct view_node *to = view_node_by_id(b->view, node);
     return node == b->config.node_id || (to && to->replica_port > 0);
-}
-
-/* A node of release 0.2.0 closes the connection on an unknown API key. */
-static bool needs_old_form(const struct broker *b)
-{
-    return !view_allows(b->view, FEATURE_PEER_CALLS);
 }
 
 static struct buf *call_encode(struct broker *b, const struct peer_request *request,
@@ -47,10 +41,7 @@ static int16_t call_send(struct broker *b, const struct peer_request *request,
     }
     if (!peer_is_reachable(b, request->node))
         return WIRE_E_BROKER_NOT_AVAILABLE;
-    struct buf *frame = needs_old_form(b) ? old_form_encode_request(b, request, correlation_id)
-                                          : call_encode(b, request, correlation_id);
-    if (!frame)
-        return WIRE_E_UNSUPPORTED_VERSION;
+    struct buf *frame = call_encode(b, request, correlation_id);
     broker_peer_send(b, view_node_by_id(b->view, request->node), frame)->no_answer =
         correlation_id == 0;
     return 0;
@@ -90,8 +81,6 @@ void peer_call(struct broker *b, struct peer_call *call, const struct peer_reque
     calls->last_id = calls->last_id % INT32_MAX + 1; /* calls expire long before an ID recurs */
     call->id = calls->last_id;
     call->node = request->node;
-    call->kind = request->kind;
-    call->old_form = needs_old_form(b);
     call->timer.fire = call_expired;
     call->latest_ms = b->now_ms + request->timeout_ms + PEER_CALL_EXTENSION_MAX_MS;
     idmap_put(&calls->pending, (uint64_t)call->id, call);
@@ -114,10 +103,7 @@ void peer_calls_response(struct broker *b, int32_t node, struct slice frame)
         return; /* late, repeated or cancelled */
     struct slice response = SLICE_NULL;
     int16_t error = WIRE_E_CORRUPT_MESSAGE;
-    if (call->old_form) {
-        error = old_form_decode_response(call->kind, frame, &response);
-    } else if (frame.n >= RESPONSE_HEAD_BYTES &&
-               be32_get(frame.p + 6) == frame.n - RESPONSE_HEAD_BYTES) {
+    if (frame.n >= RESPONSE_HEAD_BYTES && be32_get(frame.p + 6) == frame.n - RESPONSE_HEAD_BYTES) {
         error = (int16_t)be16_get(frame.p + 4);
         response = slice_of(frame.p + RESPONSE_HEAD_BYTES, frame.n - RESPONSE_HEAD_BYTES);
     }

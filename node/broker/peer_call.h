@@ -56,14 +56,13 @@ struct peer_call {
      * response is borrowed. The error is 0, the handler's, or one of these:
      *   REQUEST_TIMED_OUT, NETWORK_EXCEPTION   the call may or may not have been served
      *   BROKER_NOT_AVAILABLE                   the view has no address for the node
-     *   UNSUPPORTED_VERSION                    the cluster level or the node lacks this kind
+     *   UNSUPPORTED_VERSION                    the node lacks this kind
      *   CORRUPT_MESSAGE                        the response cannot be decoded */
     void (*done)(struct broker *b, struct peer_call *call, int16_t error, struct slice response);
     void *arg;
     int32_t id; /* 0: not pending */
     int32_t node;
-    enum peer_call_kind kind;
-    bool old_form; /* sent as 0.2.0 sends it (old_forms.h) */
+
     struct broker_timer timer;
     int64_t latest_ms; /* to which the timer may be extended */
 };
@@ -107,7 +106,6 @@ struct peer_incoming {
     /* How to respond; not for handlers. */
     uint64_t id, conn;
     peer_responder *respond; /* NULL: the caller is this node */
-    const struct old_request *old_form;
 };
 
 /* Did the caller make the call with this correlation ID after the one with `earlier`? Both must
@@ -123,7 +121,7 @@ typedef void peer_handler(struct broker *b, struct peer_incoming *in);
 
 /* Copies the response and frees `in`. */
 void peer_reply(struct broker *b, struct peer_incoming *in, int16_t error, struct slice response);
-/* Is this request from another node a call, in the current or in an old form? */
+/* Is this request from another node a call? */
 bool peer_is_call(struct slice frame);
 /* Serves such a request and takes the frame. Returns false if it cannot be decoded. */
 bool peer_receive(struct broker *b, uint64_t conn, struct buf *frame, peer_responder *respond);

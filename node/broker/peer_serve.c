@@ -1,5 +1,5 @@
 /* The receiving side of peer calls. peer_call.c describes the frames. */
-#include "broker/old_forms.h"
+#include "broker/state.h"
 
 #include "base/codec.h"
 
@@ -37,8 +37,6 @@ void peer_result_add(struct peer_calls *calls, struct peer_result result)
 static struct buf *response_encode(struct broker *b, const struct peer_incoming *in, int16_t error,
                                    struct slice response)
 {
-    if (in->old_form)
-        return old_form_encode_response(b, in, error, response);
     bytes_clear(&b->out);
     bytes_add_be32(&b->out, 0);
     bytes_add_be32(&b->out, (uint32_t)in->correlation_id);
@@ -83,10 +81,7 @@ void peer_receive_local(struct broker *b, const struct peer_request *request,
 
 bool peer_is_call(struct slice frame)
 {
-    if (frame.n < 2)
-        return false;
-    int16_t api_key = (int16_t)be16_get(frame.p);
-    return api_key == WIRE_PEER_CALL || old_form_has_key(api_key);
+    return frame.n >= 2 && (int16_t)be16_get(frame.p) == WIRE_PEER_CALL;
 }
 
 static bool incoming_decode(struct peer_incoming *in)
@@ -96,8 +91,6 @@ static bool incoming_decode(struct peer_incoming *in)
     if (wire_decode_request_header(buf_bytes(in->buf), &header, &body, NULL))
         return false;
     in->correlation_id = header.correlation_id;
-    if (header.api_key != WIRE_PEER_CALL)
-        return old_form_decode_request(&header, body, in);
     if (header.api_version != PEER_CALL_VERSION)
         return true; /* as a call of an unknown kind */
     if (body.n < REQUEST_HEAD_BYTES)

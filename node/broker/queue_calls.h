@@ -3,17 +3,14 @@
  *   QUEUE_OPEN  To the coordinator: a state without pages (queue/format.h), whose head applies if
  *               the queue is new. The response is the whole state. If the head's partitions_n is
  *               QUEUE_OPEN_EXISTING, a new queue fails with QUEUE_E_NO_STATE.
- *               With FEATURE_HOLDERS, a zero byte, a length (2 bytes) and the name of the client's
- *               holder may precede the state.
+ *               A zero byte, a length (2 bytes) and the name of the client's holder may precede the
+ *               state.
  *   QUEUE_SAVE  To the coordinator: a save. FENCED_LEADER_EPOCH if its token is no longer valid.
  *               One without changes may have QUEUE_SAVE_ASKS_MEMBERS as its partitions_n. The
  *               response is then a zero byte, and the queue_holder (8 bytes) of each member that
- *               reads the partition. This needs FEATURE_STORED_LOCKS.
+ *               reads the partition. A former leader sends its last save as a one-way call.
  *   QUEUE_ASK   To the leader: a queue_ask (1 byte) and a name. The response is the offset up to
  *               which the partition can be read (8 bytes).
- *
- * These need FEATURE_STORED_LOCKS, as does a one-way QUEUE_SAVE, the last of a former leader:
- *
  *   QUEUE_ACKS  To the leader: a name, the topic's ID (16), the leader's epoch (4), a count (4), so
  *               many of first offset (8), last offset (8) and verdict (1), and the member's ID. The
  *               response (1) says whether the member still has inherited locks.
@@ -25,7 +22,7 @@
 enum queue_ask {
     QUEUE_ASK_END = 0,
     QUEUE_ASK_CLOSE = 1, /* the stored state has been replaced or deleted */
-    QUEUE_ASK_OPEN = 2,  /* it has unfinished records; older releases take this for QUEUE_ASK_END */
+    QUEUE_ASK_OPEN = 2,  /* it has unfinished records */
 };
 
 enum queue_alone {

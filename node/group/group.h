@@ -86,9 +86,7 @@ struct group_config {
     /* Has the topic been deleted in a way that can be undone? Its offsets do not expire meanwhile.
      * NULL: none has. */
     bool (*keeps)(const void *arg, struct slice topic);
-    /* Might release 0.5.0, which loads only up to its limit, take the shard over? NULL: no. */
-    bool (*has_older_nodes)(const void *arg);
-    const void *keeps_arg; /* of both */
+    const void *keeps_arg;
     /* Of members of the new protocol, who do not choose them. */
     int32_t consumer_session_timeout_ms;    /* 45 s */
     int32_t consumer_heartbeat_interval_ms; /* 5 s; some are asked to come sooner */
@@ -99,12 +97,10 @@ struct group_config {
     bool (*share_divides)(const void *arg, struct slice group_id);
     int32_t (*leader_of)(const void *arg, struct slice topic, int32_t partition); /* for those */
     uint64_t (*leaders_version)(const void *arg); /* another one when leaders may have changed */
-    /* Can every coordinator load records in pieces (pieces.h)? NULL: no. */
-    bool (*allows_pieces)(const void *arg);
     /* Adjusts a committed offset to its partition's current history. NULL: none changes. */
     void (*adjust_offset)(const void *arg, struct group_offset_fact *o);
-    /* The ID of the topic with this name, even if it is deleted and kept. Empty if there is none,
-     * or if IDs are not recorded yet (topic_ids.h). NULL: they never are. */
+    /* The ID of the topic with this name, even if it is deleted and kept. Empty if there is none.
+     * NULL: IDs are not recorded (topic_ids.h). */
     struct slice (*topic_id)(const void *arg, struct slice topic);
     const void *topics_arg; /* of all these */
     /* Borrowed: who holds the shard's state, and the node's memory, of which the shard's is a part.

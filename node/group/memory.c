@@ -73,9 +73,6 @@ bool table_has_room(const struct group_shard *s, struct table *t, struct holder 
         return true;
     struct share *full = holder ? share_refuses(t->share, holder, (int64_t)bytes)
                                 : share_refuses_growth(t->share, (int64_t)bytes);
-    if (!full && table_is_crowded(t, bytes) && s->config.has_older_nodes &&
-        s->config.has_older_nodes(s->config.keeps_arg))
-        full = t->share;
     if (!full)
         table_assure(s, t, bytes);
     if (!full || (!holder && share_used(t->share) + (int64_t)bytes <= t->assured_bytes))

@@ -4,24 +4,12 @@
 
 enum { PIECE_VERSION = 0, PIECE_HEAD_BYTES = 10 };
 
-static bool pieces_are_allowed(const struct group_shard *s)
-{
-    return s->config.allows_pieces && s->config.allows_pieces(s->config.topics_arg);
-}
-
 size_t pieces_limit_bytes(const struct group_shard *s, size_t unsplit_bytes)
 {
     uint64_t share = s->config.memory_max_bytes / GROUP_MEMORY_SHARE;
-    if (share <= unsplit_bytes || !pieces_are_allowed(s))
+    if (share <= unsplit_bytes)
         return unsplit_bytes;
     return share < GROUP_SPLIT_MAX_BYTES ? (size_t)share : GROUP_SPLIT_MAX_BYTES;
-}
-
-/* A record that fits no batch can only have been loaded from pieces. */
-bool pieces_are_needed(const struct group_shard *s, size_t record_n)
-{
-    return record_n > GROUP_RECORD_MAX_BYTES &&
-           (record_n + WIRE_BATCH_HEADER_BYTES > GROUP_BATCH_MAX_BYTES || pieces_are_allowed(s));
 }
 
 void pieces_encode_key(struct slice key, struct bytes *out)

@@ -11,10 +11,9 @@
 
 #include "group/internal.h"
 
-/* The limit on the bytes of a group's or a member's metadata. It is `unsplit_bytes` while a
- * coordinator may be unable to load pieces, and otherwise a share of the shard's memory. */
+/* The limit on the bytes of a group's or a member's metadata: a share of the shard's memory, but
+ * at least `unsplit_bytes`. */
 size_t pieces_limit_bytes(const struct group_shard *s, size_t unsplit_bytes);
-bool pieces_are_needed(const struct group_shard *s, size_t record_n);
 
 void pieces_encode_key(struct slice key, struct bytes *out);
 /* Encodes at most max_bytes of `value` from position `at`. Returns the next position. */

@@ -79,8 +79,8 @@ static size_t batch_max(const struct group_config *config)
     return asked && asked < GROUP_BATCH_MAX_BYTES ? asked : GROUP_BATCH_MAX_BYTES;
 }
 
-/* Who holds the state in a record. The name is stored in a header, which earlier releases and
- * Kafka's tools ignore. */
+/* Who holds the state in a record. The name is stored in a header, which Kafka's tools
+ * ignore. */
 struct naming {
     const struct holder *holder; /* NULL: none is named */
     /* The log starts at a batch, so one record of a group in each batch is enough. This is
@@ -145,7 +145,7 @@ static struct note *write_record(struct group_shard *s, struct slice value, stru
                                  size_t *record_n)
 {
     struct slice key = bytes_slice(&s->store->key);
-    return pieces_are_needed(s, record_bytes(key.n, value.n))
+    return record_bytes(key.n, value.n) > GROUP_RECORD_MAX_BYTES
                ? batch_add_pieces(s, value, by.holder, record_n)
                : batch_add(s, key, value, by, record_n);
 }

@@ -60,8 +60,7 @@ static int32_t nearest_follower(const struct broker *b, const struct fetch_part 
 {
     const struct wire_fetch_request *req = fetch_row(part)->request;
     const struct partition *p = part->partition;
-    if (!view_allows(b->view, FEATURE_FOLLOWER_FETCH) || start_told(p) < 0 ||
-        part->offset < p->start_wish || part->offset < partition_start(p) ||
+    if (start_told(p) < 0 || part->offset < p->start_wish || part->offset < partition_start(p) ||
         part->offset > p->high_watermark || does_not_go(b, fetch_row(part)->conn) ||
         stands_in(view_node_by_id(b->view, b->config.node_id), req->rack_id))
         return -1;
@@ -94,8 +93,7 @@ void fetch_begin_following(struct broker *b, struct fetch_part *part, const stru
     const struct wire_fetch_request *req = fetch_row(part)->request;
     const struct view_partition *v = &t->view->partition[index];
     struct partition *p = t->partition[index];
-    if (!view_allows(b->view, FEATURE_FOLLOWER_FETCH) || v->leader < 0 ||
-        v->leader == b->config.node_id)
+    if (v->leader < 0 || v->leader == b->config.node_id)
         return;
     if (p && p->role == ROLE_FOLLOWER) {
         part->partition = p;

@@ -131,7 +131,7 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     if (size_bytes == 0)
         return;
     o->records = slice_of(part, (size_t)size_bytes); /* fetch_send recovers the part from the cut */
-    if (work->follower >= 0 && p->lead && view_allows(b->view, FEATURE_UNSIGNED_FROM))
+    if (work->follower >= 0 && p->lead)
         o->unsigned_from = p->unsigned_from;
     if (work->withheld) {
         o->withheld = work->withheld[part - work->part].range;
@@ -341,7 +341,7 @@ void fetch_answer(struct broker *b, struct request_row *row)
         resp.catalogue_version = (int64_t)b->view->version;
         resp.primary_term = b->view->site.status.term;
     }
-    if (work->follower >= 0 && view_allows(b->view, FEATURE_FITNESS))
+    if (work->follower >= 0)
         resp.held_ms = (int32_t)(b->now_ms - row->received_ms);
     if (req->reports_state)
         resp.catalogue_version = (int64_t)b->view->version;

@@ -43,24 +43,13 @@ static bool alter_drop_throttles(struct alter_change *change, size_t *n)
     return all;
 }
 
-/* An older controller would not know the request. */
-static int16_t alter_check_group(const struct broker *b, struct request_row *row, struct slice id,
-                                 const char **message)
-{
-    int16_t refused = access_refused_text(b, row, ACCESS_ALTER_CONFIGS, ACCESS_GROUP, id, message);
-    if (refused || view_allows(b->view, FEATURE_GROUP_SETTINGS))
-        return refused;
-    *message = "group settings are available once every node of the cluster has been upgraded";
-    return WIRE_E_INVALID_REQUEST;
-}
-
 /* The checks that both APIs share; 0: ask the catalogue, if there is something to change. */
 static int16_t alter_check(const struct broker *b, struct request_row *row, int8_t type,
                            struct slice name, bool only_throttles, const char **message)
 {
     bool topic = type == RESOURCE_TOPIC;
     if (type == RESOURCE_GROUP)
-        return alter_check_group(b, row, name, message);
+        return access_refused_text(b, row, ACCESS_ALTER_CONFIGS, ACCESS_GROUP, name, message);
     int16_t refused =
         access_refused_text(b, row, ACCESS_ALTER_CONFIGS, topic ? ACCESS_TOPIC : ACCESS_CLUSTER,
                             topic ? name : SLICE_NULL, message);

@@ -9,12 +9,6 @@
  * configs; transaction.version is left out on purpose. */
 enum { METADATA_VERSION_LEVEL = 21 };
 
-static bool is_of_share_groups(int16_t key)
-{
-    return (key >= WIRE_SHARE_GROUP_HEARTBEAT && key <= WIRE_SHARE_ACKNOWLEDGE) ||
-           (key >= WIRE_DESCRIBE_SHARE_GROUP_OFFSETS && key <= WIRE_DELETE_SHARE_GROUP_OFFSETS);
-}
-
 static void api_versions_list(const struct broker *b, struct request_row *row,
                               struct wire_api_versions_response *resp)
 {
@@ -23,8 +17,6 @@ static void api_versions_list(const struct broker *b, struct request_row *row,
         const struct wire_api *api = &wire_api[i];
         if (!b->config.telemetry_interval_ms &&
             (api->key == WIRE_GET_TELEMETRY_SUBSCRIPTIONS || api->key == WIRE_PUSH_TELEMETRY))
-            continue;
-        if (is_of_share_groups(api->key) && !(b->view && view_allows(b->view, FEATURE_QUEUES)))
             continue;
         if (wire_api_is_private(api->key) && !(row->conn && conn_has_private_apis(row->conn)))
             continue;
@@ -84,8 +76,7 @@ static void api_versions_answer_unknown(struct broker *b, struct request_row *ro
     row_answer(b, row, &resp);
 }
 
-static void api_versions_features(const struct broker *b, struct request_row *row,
-                                  struct wire_api_versions_response *resp)
+static void api_versions_features(struct request_row *row, struct wire_api_versions_response *resp)
 {
     struct wire_api_versions_response_supported_feature *supported =
         arena_zalloc(&row->arena, 2, sizeof *supported);
@@ -99,8 +90,7 @@ static void api_versions_features(const struct broker *b, struct request_row *ro
     supported[1].max_version = finalized[1].max_version_level = 1;
     resp->supported_features = supported;
     resp->finalized_features = finalized;
-    resp->supported_features_n = resp->finalized_features_n =
-        b->view && view_allows(b->view, FEATURE_QUEUES) ? 2 : 1;
+    resp->supported_features_n = resp->finalized_features_n = 2;
     resp->finalized_features_epoch = 0;
 }
 
@@ -111,7 +101,7 @@ static void api_versions_begin(struct broker *b, struct request_row *row)
         api_versions_remember(row->conn, row->request);
     isolation_check_client(b, row->conn);
     api_versions_list(b, row, &resp);
-    api_versions_features(b, row, &resp);
+    api_versions_features(row, &resp);
     row_answer(b, row, &resp);
 }
 

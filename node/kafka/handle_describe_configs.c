@@ -1,5 +1,4 @@
 /* DescribeConfigs (32): settings of topics and of this node, with their sources and synonyms. */
-#include "broker/coordinators/group_origins.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"
 #include "queue/types.h"
@@ -133,13 +132,8 @@ static void describe_group(const struct broker *b, struct request_row *row,
         if (describe_wanted(in, e.name))
             describe_entry(row, &e, CONFIG_OF_GROUP, &o->configs[o->configs_n++]);
     }
-    if (!view_allows(b->view, FEATURE_QUEUES))
-        return;
     for (enum view_share_setting s = SHARE_SESSION_TIMEOUT; s < SHARE_SETTINGS; s++) {
         struct config_entry e = share_entry(b, &g.share, s, &row->arena);
-        if (s == SHARE_ASSIGN_ALL && !e.set)
-            e.value = behaviour_word(BEHAVIOUR_SHARE_ASSIGNMENT,
-                                     group_behaviour(b->view, g.id, BEHAVIOUR_SHARE_ASSIGNMENT));
         if (describe_wanted(in, e.name))
             describe_entry(row, &e, CONFIG_OF_GROUP, &o->configs[o->configs_n++]);
     }

@@ -1,14 +1,10 @@
 /* FindCoordinator (10): returns the leader of the __consumer_offsets partition that the group or
- * transactional ID maps to. The cluster's first such request creates that topic. While any node
- * is too old for transactions, they are rejected as that node would reject them, with the
- * controller's reason. */
+ * transactional ID maps to. The cluster's first such request creates that topic. */
 #include "broker/coordinators/groups.h"
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/metadata/metadata.h"
-
-#include "base/log.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };
 enum { SEVERAL = 4 }; /* first version with several keys per request */
@@ -46,19 +42,13 @@ static struct found find_group(const struct broker *b, const struct alive *alive
     return none;
 }
 
-/* row->work is the reason why transactions are unavailable, or NULL if that is unknown. */
-static struct found find_transaction(const struct broker *b, const struct request_row *row,
-                                     const struct alive *alive, struct slice key)
+static struct found find_transaction(const struct broker *b, const struct alive *alive,
+                                     struct slice key)
 {
     if (!groups_id_valid(key, false))
         return (struct found){WIRE_E_INVALID_REQUEST, "a transactional id has 1 to 1024 bytes",
                               nowhere};
-    if (view_allows(b->view, FEATURE_TRANSACTIONS))
-        return find_group(b, alive, key);
-    if (row->work)
-        return (struct found){WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, row->work, nowhere};
-    return (struct found){WIRE_E_COORDINATOR_NOT_AVAILABLE,
-                          "it is not known yet whether every node supports transactions", nowhere};
+    return find_group(b, alive, key);
 }
 
 static int16_t find_refused(const struct broker *b, const struct request_row *row, struct slice key)
@@ -90,7 +80,7 @@ static struct found find_one(struct broker *b, const struct request_row *row,
     if (key_type != KEY_GROUP && key_type != KEY_TRANSACTION)
         return (struct found){WIRE_E_INVALID_REQUEST, "no such kind of coordinator", nowhere};
     struct found found =
-        key_type == KEY_GROUP ? find_group(b, alive, key) : find_transaction(b, row, alive, key);
+        key_type == KEY_GROUP ? find_group(b, alive, key) : find_transaction(b, alive, key);
     if (found.error || found.node.id == b->config.node_id)
         isolation_note_dead_end(b, row->conn);
     return found;
@@ -157,36 +147,11 @@ static void find_make_topic(struct broker *b, struct request_row *row)
         row_set_deadline(b, row, BROKER_GROUP_TOPIC_WAIT_MS);
 }
 
-static void find_raised(struct broker *b, struct request_row *row, uint32_t part,
-                        const struct result *r)
-{
-    (void)part;
-    if (view_allows(b->view, FEATURE_TRANSACTIONS)) {
-        find_make_topic(b, row);
-        return;
-    }
-    if (r->code != ERR_OK && r->code != ERR_UNAVAILABLE) {
-        const char *why =
-            r->code == ERR_CONFLICT
-                ? catalogue_message(r, &row->arena)
-                : "every node must be at this release or a later one; the controller is not";
-        row->work = arena_printf(&row->arena, "no transactions yet: %s", why);
-        log_event(LOG_WARN, "transactions", "a transactional producer is refused",
-                  LOG_T("why", why));
-    }
-    find_answer(b, row);
-}
-
 static void find_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_find_coordinator_request *req = row->request;
-    bool early = req->key_type == KEY_TRANSACTION && !view_allows(b->view, FEATURE_TRANSACTIONS);
-    bool may =
-        (req->key_type == KEY_GROUP || req->key_type == KEY_TRANSACTION) && find_may_any(b, row);
-    if (may && !early)
+    if ((req->key_type == KEY_GROUP || req->key_type == KEY_TRANSACTION) && find_may_any(b, row))
         find_make_topic(b, row);
-    else if (may && catalogue_ask(b, request_new(REQUEST_LEVEL), row, 0, find_raised))
-        row_set_deadline(b, row, BROKER_GROUP_TOPIC_WAIT_MS);
     else
         find_answer(b, row);
 }

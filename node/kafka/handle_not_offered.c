@@ -53,8 +53,7 @@ static void update_features_begin(struct broker *b, struct request_row *row)
     /* Kafka 4 reports the error per request and older versions per feature, so set both. */
     for (int32_t i = 0; i < req->feature_updates_n; i++) {
         const struct wire_update_features_request_update *u = &req->feature_updates[i];
-        if (slice_eq_str(u->feature, "share.version") && u->max_version_level == 1 &&
-            view_allows(b->view, FEATURE_QUEUES))
+        if (slice_eq_str(u->feature, "share.version") && u->max_version_level == 1)
             continue; /* it has that level already */
         resp.error_code = WIRE_E_INVALID_UPDATE_VERSION;
         resp.error_message =

@@ -1,6 +1,5 @@
 /* Produce (0): a client's write. Checks its permissions, hands its batches to an append
  * (broker/partitions/append.h), and gathers the results into one response. */
-#include "broker/old_forms.h"
 #include "broker/partitions/rejected.h"
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/nodes.h"
@@ -9,7 +8,6 @@
 #include "catalogue/access/view_permits.h"
 #include "kafka/access/checks.h"
 #include "kafka/handlers.h"
-#include "kafka/restoring.h"
 #include "kafka/software.h"
 #include "kafka/transactions/transaction.h"
 #include "kafka/writes.h"
@@ -238,16 +236,13 @@ static bool produce_unanswered(const struct conn *c, const struct request_row *r
     return req->acks == 0;
 }
 
-static struct append *produce_new_append(struct broker *b, struct request_row *row,
-                                         const struct conn *c)
+static struct append *produce_new_append(struct request_row *row, const struct conn *c)
 {
     const struct wire_produce_request *req = row->request;
     struct produce_work *work = row->work = arena_alloc(&row->arena, sizeof *work);
     struct append *a = &work->append;
     work->row = row;
     *a = writes_new_append(row, c);
-    if (row->conn && row->conn->by_api)
-        a->origin = old_form_origin(req, restore_by(b, row));
     a->transactional_id = req->transactional_id;
     a->acks = req->acks;
     a->forbids_zstd = row->header.api_version < PRODUCE_ZSTD;
@@ -268,7 +263,7 @@ static void produce_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
     struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
-    struct append *a = produce_new_append(b, row, c);
+    struct append *a = produce_new_append(row, c);
     writes_charge(b, row, c);
     int16_t whole = produce_request_error(b, row);
     bool by_id = row->header.api_version >= PRODUCE_BY_ID;

@@ -52,13 +52,13 @@ int16_t writes_refused(struct broker *b, const struct request_row *row, enum app
     return refused;
 }
 
-/* A Link's records are exempt from the edition's checks of their age and partition. Anyone can send
+/* A Link's records are exempt from the checks of their age and partition. Anyone can send
  * its client ID, so the sender also needs the permission to change the topic. */
 static bool is_from_link(const struct broker *b, const struct request_row *row,
                          const struct view_topic *t)
 {
     return slice_eq_str(row->header.client_id, WIRE_CLIENT_LINK) &&
-           (!t->contract || t->contract->edition == EDITION_NONE ||
+           (!t->contract ||
             access_shows(b, row, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, t->name));
 }
 

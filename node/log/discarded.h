@@ -11,7 +11,7 @@
 #define DISCARDED_DIR "discarded"
 
 enum discarded_kind {
-    DISCARDED_TAIL,   /* not acknowledged, or its loss is accepted; it is evicted first */
+    DISCARDED_TAIL,   /* not acknowledged, or its loss is accepted; only it is evicted */
     DISCARDED_KEEP,   /* a crash's tail, unless a disk was put back without the cluster's knowing */
     DISCARDED_REVIEW, /* more than the tail that any crash leaves */
     DISCARDED_KINDS

@@ -1,9 +1,9 @@
 /* The first frame with which a node's gateway opens a connection to another node's replica
  * listener. It names the HTTP caller, and all later frames are that caller's Kafka requests. It has
- * no response, and needs VIEW_LEVEL_THIRD.
+ * no response.
  *
  *   2 bytes    FORWARD_API_KEY
- *   2 bytes    flags; any but 0 need FEATURE_KAFKA_RELAY
+ *   2 bytes    flags
  *   49 bytes   struct caller_credential, so that the receiver notices a revocation itself
  *   the rest   the caller, as caller_write gives it */
 #ifndef NET_FORWARD_H

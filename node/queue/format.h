@@ -27,7 +27,7 @@ struct queue_head {
     int32_t leader_epoch;
     int32_t partitions_n; /* of the topic, when the group's first queue on it was created */
     bool ordered;
-    int64_t resumed_ms; /* the last resume that has ended its delays; needs FEATURE_WEBHOOK_STATE */
+    int64_t resumed_ms; /* the last resume that has ended its delays */
 };
 
 /* A whole queue, or its head and the pages that have changed. */
@@ -45,7 +45,7 @@ struct queue_stored_span {
     bool given_up;  /* on the way to the dead letters */
     int64_t number; /* when it is due, since 1970, or the sequence of its dead letter; 0: none */
     uint64_t key;   /* 0: not ordered */
-    /* Needs FEATURE_STORED_LOCKS. The fields above are as before the records were acquired. */
+    /* The fields above are as before the records were acquired. */
     struct queue_stored_lock {
         int64_t until_ms; /* since 1970; 0: there is no lock */
         uint64_t holder;

@@ -6,7 +6,6 @@
 #include "broker/failover.h"
 
 #include "base/log.h"
-#include "broker/coordinators/group_origins.h"
 #include "group/topic_ids.h"
 #include "log/repair.h"
 
@@ -290,16 +289,6 @@ static bool topic_has_tombstone(const void *arg, struct slice id)
     return false;
 }
 
-void coordinator_reconcile_topics(struct broker *b, struct coordinator *c)
-{
-    if (c->has_topic_ids || c->state != COORDINATOR_SERVES ||
-        !view_allows(b->view, FEATURE_OFFSET_TOPICS))
-        return;
-    c->has_topic_ids = true;
-    group_reconcile_topics(c->shard, topic_has_tombstone);
-    coordinator_mark(b, c);
-}
-
 static void coordinator_loaded(struct broker *b, struct coordinator *c)
 {
     struct group_stats stats;
@@ -308,9 +297,9 @@ static void coordinator_loaded(struct broker *b, struct coordinator *c)
     group_shard_loaded(c->shard, b->now_ms);
     c->state = COORDINATOR_SERVES;
     queue_shard_loaded(b, c);
-    group_origins_loaded(b);
     coordinator_forget_gone(b, c);
-    coordinator_reconcile_topics(b, c);
+    group_reconcile_topics(c->shard, topic_has_tombstone);
+    coordinator_mark(b, c);
     group_shard_stats(c->shard, &stats);
     metric_observe(&b->metrics.group_load, b->now_ms - c->began_ms);
     log_event(stats.groups ? LOG_INFO : LOG_DEBUG, "groups", "coordinates",
@@ -356,12 +345,6 @@ static bool keeps_topic(const void *arg, struct slice topic)
     return view_topic_kept(b->view, topic) != NULL;
 }
 
-static bool has_older_nodes(const void *arg)
-{
-    const struct broker *b = arg;
-    return !view_allows(b->view, FEATURE_HOLDERS);
-}
-
 void coordinator_begin(struct broker *b, struct coordinator *c)
 {
     struct group_config config = b->config.groups;
@@ -372,7 +355,6 @@ void coordinator_begin(struct broker *b, struct coordinator *c)
     config.seed = broker_random(b);
     config.time = &b->group_time;
     config.keeps = keeps_topic;
-    config.has_older_nodes = has_older_nodes;
     config.keeps_arg = b;
     config.account = b->account;
     config.memory = b->memory;
@@ -383,7 +365,6 @@ void coordinator_begin(struct broker *b, struct coordinator *c)
     c->state = COORDINATOR_LOADS;
     c->began_ms = b->now_ms;
     c->loaded_epoch = -1;
-    c->has_topic_ids = false;
     c->at = plog_start_offset(p->log);
     c->end = plog_end_offset(p->log);
     c->since_rewrite_bytes = 0;

@@ -3,8 +3,7 @@
 
 void coordinators_init(struct broker *b, group_reply_function *deliver)
 {
-    b->coordinators =
-        (struct coordinators){.deliver = deliver, .require_ms = INT64_MAX, .origins_ms = INT64_MAX};
+    b->coordinators = (struct coordinators){.deliver = deliver, .require_ms = INT64_MAX};
 }
 
 void coordinators_follow_site(struct broker *b)

@@ -1,6 +1,5 @@
 /* Gives group coordinators access to the view's topics and group settings. */
 #include "base/minmax.h"
-#include "broker/coordinators/group_origins.h"
 #include "broker/coordinators/groups.h"
 
 static const struct view *view_of(const void *arg)
@@ -24,11 +23,6 @@ static uint64_t leaders_version(const void *arg)
     return view_of(arg)->version;
 }
 
-static bool allows_pieces(const void *arg)
-{
-    return view_allows(view_of(arg), FEATURE_LARGE_GROUPS);
-}
-
 static bool topics_find(const void *arg, struct slice name, struct group_topic *out)
 {
     const struct view_topic *t = view_topic_by_name(view_of(arg), name);
@@ -43,9 +37,7 @@ static struct slice topics_id(const void *arg, struct slice name)
     const struct view_topic *t = view_topic_by_name(view_of(arg), name);
     if (!t || t->deleted)
         t = view_topic_kept(view_of(arg), name);
-    return t && view_allows(view_of(arg), FEATURE_OFFSET_TOPICS)
-               ? slice_of(t->id.bytes, sizeof t->id.bytes)
-               : SLICE_LIT("");
+    return t ? slice_of(t->id.bytes, sizeof t->id.bytes) : SLICE_LIT("");
 }
 
 static size_t topics_count(const void *arg)
@@ -73,8 +65,7 @@ static void set_timing(const void *arg, struct slice group_id, struct group_timi
 
 static bool share_divides(const void *arg, struct slice group_id)
 {
-    return view_allows(view_of(arg), FEATURE_SHARE_ASSIGNMENT) &&
-           group_behaviour(view_of(arg), group_id, BEHAVIOUR_SHARE_ASSIGNMENT) == BEHAVIOUR_CURRENT;
+    return !view_group_of(view_of(arg), group_id).share.value[SHARE_ASSIGN_ALL];
 }
 
 static int32_t topics_leader(const void *arg, struct slice topic, int32_t partition)
@@ -113,7 +104,6 @@ void groups_show_topics(const struct broker *b, struct group_config *config)
     config->share_divides = share_divides;
     config->leader_of = topics_leader;
     config->leaders_version = leaders_version;
-    config->allows_pieces = allows_pieces;
     config->adjust_offset = adjust_offset;
     config->topic_id = topics_id;
     config->topics_arg = b;

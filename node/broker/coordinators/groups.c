@@ -1,6 +1,5 @@
 /* The coordinators of consumer groups: which there are, and what each has to do after a step. */
 #include "broker/coordinators/groups.h"
-#include "broker/coordinators/group_origins.h"
 #include "broker/coordinators/queue_offsets.h"
 #include "broker/coordinators/queue_shard.h"
 #include "broker/lease.h"
@@ -170,11 +169,8 @@ static bool groups_should_require(const struct broker *b)
 
 void groups_view_moved(struct broker *b)
 {
-    for (struct coordinator *c = b->coordinators.first; c; c = c->next) {
+    for (struct coordinator *c = b->coordinators.first; c; c = c->next)
         queue_shard_reopen(b, c);
-        coordinator_reconcile_topics(b, c);
-    }
-    group_origins_view_moved(b);
     if (!groups_should_require(b))
         b->coordinators.require_ms = INT64_MAX;
     else if (b->coordinators.require_ms == INT64_MAX)
@@ -201,7 +197,6 @@ static void groups_require(struct broker *b)
 void groups_tick(struct broker *b)
 {
     groups_require(b);
-    group_origins_tick(b);
     for (struct coordinator *c = b->coordinators.first; c; c = c->next) {
         if (c->state == COORDINATOR_FAILED && c->again_ms <= b->now_ms) {
             coordinator_begin(b, c);
@@ -242,7 +237,7 @@ int64_t groups_deadline_ms(const struct broker *b)
             at = c->again_ms;
         least = at < least ? at : least;
     }
-    return min_i64(least, b->coordinators.origins_ms);
+    return least;
 }
 
 void groups_check_invariants(const struct broker *b)
@@ -311,10 +306,8 @@ int16_t groups_delete_at(struct broker *b, struct coordinator *c, const struct g
      * same name only blocks the webhook, and can be deleted. */
     if (is_idle_share && groups_webhook(b, group_id))
         return WIRE_E_NON_EMPTY_GROUP;
-    if (is_idle_share) {
+    if (is_idle_share)
         queue_offsets_forget(b, c, group_id);
-        group_origins_deleted(b, group_id);
-    }
     group_delete(c->shard, call, group_id, b->now_ms, &b->coordinators.replies);
     groups_called(b, c);
     return 0;

@@ -35,8 +35,7 @@ struct coordinator {
     struct broker *broker; /* for what that one asks */
     int64_t trim_offset, trim_by_ms; /* a log start that waits for the standby; 0: none */
     enum coordinator_state state;
-    bool has_topic_ids; /* coordinator_reconcile_topics */
-    bool dirty;         /* looked at before the step ends */
+    bool dirty; /* looked at before the step ends */
     /* While it loads: */
     int64_t began_ms, again_ms;
     int64_t at, end;      /* next offset to be read; the log end when this node was elected */
@@ -60,8 +59,6 @@ void coordinator_mark(struct broker *b, struct coordinator *c); /* it has someth
 void coordinator_load(struct broker *b, struct coordinator *c); /* one bounded step */
 void coordinator_serve(struct broker *b,
                        struct coordinator *c); /* what was committed, what is new */
-/* Takes effect once, when it serves and the cluster level allows it (group/topic_ids.h). */
-void coordinator_reconcile_topics(struct broker *b, struct coordinator *c);
 /* False: the batch that it holds waits for room, or never fits. */
 bool coordinator_append_held(struct broker *b, struct coordinator *c);
 void groups_add_stats(struct group_stats *to, const struct group_stats *from); /* counters only */

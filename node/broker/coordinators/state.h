@@ -16,8 +16,6 @@ struct coordinators {
     bool dirty;                /* some have something to do */
     /* When to ask the catalogue for min.insync.replicas 2 on their topic; INT64_MAX: never. */
     int64_t require_ms;
-    int64_t origins_ms; /* when to compare groups with their marks (group_origins.h); likewise */
-    size_t origin_requests_n;
     struct group_out replies;       /* of one call into a shard; empty between calls */
     struct group_stats groups_gone; /* counters of coordinators that have ended */
     struct txn_stats txns_gone;

@@ -8,26 +8,9 @@ static uint64_t shard_put(void *arg, struct slice id, struct slice value, struct
     return group_entry_put(c->shard, GROUP_ENTRY_TRANSACTION, id, value, holder);
 }
 
-/* Release 0.5.0 does not pack IDs, and fails to load more than its limit and a quarter. */
-static bool older_node_could_load(const struct coordinator *c)
-{
-    const struct share *memory = group_entry_memory(c->shard);
-    struct txn_stats stats;
-    txn_coordinator_stats(c->transactions, &stats);
-    uint64_t bytes = stats.ids * group_entry_memory_bytes(0) +
-                     group_entry_memory_bytes(txn_coordinator_live_bytes(c->transactions));
-    return (int64_t)bytes + share_used(memory) <= share_limit(memory) / 4 * 5;
-}
-
 static bool shard_has_room(void *arg, struct holder *holder, size_t more_bytes)
 {
     const struct coordinator *c = arg;
-    if (holder && !view_allows(c->broker->view, FEATURE_HOLDERS) && !older_node_could_load(c)) {
-        log_limit("txn", "group-memory",
-                  "no more transactional IDs fit until all nodes are upgraded",
-                  LOG_I("partition", c->partition->index));
-        return false;
-    }
     return group_entry_has_room(c->shard, holder, more_bytes);
 }
 

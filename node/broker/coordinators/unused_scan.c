@@ -1,6 +1,5 @@
 #include "broker/coordinators/coordinators.h"
 
-#include "broker/coordinators/group_origins.h"
 #include "broker/coordinators/queue_offsets.h"
 #include "broker/coordinators/queue_shard.h"
 #include "broker/coordinators/txn_shard.h"
@@ -96,7 +95,6 @@ static size_t delete_group(struct broker *b, struct coordinator *c, struct slice
     if (is_share) {
         queue_offsets_each(c, id, count_queue, &queues_n);
         queue_offsets_forget(b, c, id);
-        group_origins_deleted(b, id);
     }
     group_delete_unused(c->shard, id, b->now_ms);
     return queues_n;

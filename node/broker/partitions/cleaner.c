@@ -51,11 +51,6 @@ void cleaner_free(struct cleaner *c)
 
 /* ---- the rules of a partition ---- */
 
-bool cleaner_is_on(const struct broker *b, const struct view_topic *t)
-{
-    return t->compaction.on && view_allows(b->view, FEATURE_COMPACTION);
-}
-
 /* At startup, signatures and record IDs are reloaded from the log, so records are not compacted
  * while the contract still remembers them. */
 static struct clean_rules topic_rules(const struct view_topic *t, bool has_signatures)
@@ -126,7 +121,7 @@ static struct clean_rules partition_rules(const struct broker *b, const struct p
 /* Asked before a round and after each of its steps. `p` may be NULL. */
 static bool may_clean(const struct broker *b, const struct partition *p)
 {
-    if (!p || !cleaner_is_on(b, p->topic->view) || b->now_ms < p->clean_again_ms)
+    if (!p || !p->topic->view->compaction.on || b->now_ms < p->clean_again_ms)
         return false;
     /* A restore compares the log with the backup. */
     if (b->view->restore != RESTORE_NONE)
@@ -412,7 +407,7 @@ struct cleaner_gauges cleaner_gauges(const struct broker *b)
     struct map_iter it = {0};
     while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
-        for (int32_t i = 0; cleaner_is_on(b, t->view) && i < t->partitions_n; i++)
+        for (int32_t i = 0; t->view->compaction.on && i < t->partitions_n; i++)
             if (t->partition[i])
                 gauges_add(b, t->partition[i], &g);
     }

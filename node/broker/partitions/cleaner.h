@@ -13,7 +13,6 @@ int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t);
 void cleaner_tick(struct broker *b); /* with each tick of the store */
 void cleaner_worked(struct broker *b, struct work *work);
 
-bool cleaner_is_on(const struct broker *b, const struct view_topic *t);
 /* Lowers *end to where the topic's minimum lag allows compaction now. False: the log is unreadable.
  */
 bool cleaner_reach(const struct broker *b, const struct partition *p, int64_t *end);

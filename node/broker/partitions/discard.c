@@ -4,7 +4,6 @@
 #include "alarm/table.h"
 #include "base/log.h"
 #include "base/minmax.h"
-#include "policy/editions/edition.h"
 
 enum {
     DISCARD_WARN_MS = 10000,                /* between warnings */
@@ -41,7 +40,7 @@ void discard_alarm(const struct broker *b, struct alarms *out)
     const struct discarded_files *all = store_discarded(b->store);
     if (all->is_unreadable)
         ALARM_RAISE(DISCARDED_UNREADABLE, out);
-    if (!b->view || !edition_has(b->view->edition, EDITION_REPORTS_DISCARDED))
+    if (!b->view)
         return;
     const struct discarded_wait *w = &all->wait;
     const struct view_topic *t = b->now_ms < w->until_ms ? discard_live_topic(b, &w->id) : NULL;
@@ -205,7 +204,7 @@ static void report_unsaved(struct broker *b, const struct view_topic *t, const s
 
 static bool saves_records_of(const struct broker *b, const struct view_topic *t)
 {
-    if (!view_allows(b->view, FEATURE_DISCARDED) || b->config.borrowed || t->internal)
+    if (b->config.borrowed || t->internal)
         return false;
     /* A standby's records are copies, except in a topic that it has retained. */
     return !standby_holds_copies(b) || t->is_retained;

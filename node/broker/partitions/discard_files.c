@@ -3,7 +3,6 @@
 
 #include "base/log.h"
 #include "base/minmax.h"
-#include "policy/editions/edition.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -228,12 +227,10 @@ struct aged_file {
     struct discarded_file *file;
 };
 
-static int by_kind_and_age(const void *a, const void *b)
+static int by_age(const void *a, const void *b)
 {
     const struct discarded_name *x = &((const struct aged_file *)a)->file->name;
     const struct discarded_name *y = &((const struct aged_file *)b)->file->name;
-    if (x->kind != y->kind)
-        return x->kind < y->kind ? -1 : 1;
     if (x->saved_ms != y->saved_ms)
         return x->saved_ms < y->saved_ms ? -1 : 1;
     if (x->end != y->end)
@@ -241,54 +238,43 @@ static int by_kind_and_age(const void *a, const void *b)
     return memcmp(&x->id, &y->id, sizeof x->id);
 }
 
-/* The kinds below this one are evicted. Until the registration, the view may lack the edition. */
-static enum discarded_kind first_kept(const struct broker *b)
+/* Files of the other kinds may be the last copy. */
+static bool is_evictable(const struct discarded_file *f)
 {
-    bool lacks_edition = b->view && b->partitions.registered && b->broker_epoch &&
-                         !edition_has(b->view->edition, EDITION_REPORTS_DISCARDED);
-    return lacks_edition ? DISCARDED_REVIEW : DISCARDED_KEEP;
+    return f->state == DISCARDED_SAVED && f->name.kind == DISCARDED_TAIL;
 }
 
-static bool is_evictable(const struct discarded_file *f, enum discarded_kind kept)
-{
-    return f->state == DISCARDED_SAVED && f->name.kind < kept;
-}
-
-/* The files of the kinds [first, end), even if they are not saved yet. It does not walk the list.
- */
-static struct discarded_amount sum_kinds(const struct discarded_files *all,
-                                         enum discarded_kind first, enum discarded_kind end)
+/* The files of this kind and the later ones, even if they are not saved yet. */
+static struct discarded_amount sum_from(const struct discarded_files *all,
+                                        enum discarded_kind first)
 {
     struct discarded_amount sum = {0};
-    for (enum discarded_kind k = first; k < end; k++) {
+    for (enum discarded_kind k = first; k < DISCARDED_KINDS; k++) {
         sum.files += all->of_kind[k].files;
         sum.bytes += all->of_kind[k].bytes;
     }
     return sum;
 }
 
-static struct discarded_amount count_evictable(const struct discarded_files *all,
-                                               enum discarded_kind kept)
+static struct discarded_amount count_evictable(const struct discarded_files *all)
 {
     struct discarded_amount sum = {0};
     for (const struct discarded_file *f = all->first; f; f = f->next)
-        if (is_evictable(f, kept))
+        if (is_evictable(f))
             sum = (struct discarded_amount){sum.files + 1, sum.bytes + (int64_t)f->size_bytes};
     return sum;
 }
 
 /* Begins to remove at least this much, if it can. Returns the bytes. */
-static uint64_t evict(struct broker *b, enum discarded_kind kept, struct discarded_amount wanted,
-                      const char *why)
+static uint64_t evict(struct broker *b, struct discarded_amount wanted, const char *why)
 {
     struct discarded_files *all = store_discarded(b->store);
     struct aged_file *saved = mem_alloc(all->n * sizeof *saved);
     int64_t n = 0, freed_bytes = 0;
-    ASSERT(kept <= DISCARDED_REVIEW); /* files for review never make room for others */
     for (struct discarded_file *f = all->first; f; f = f->next)
-        if (is_evictable(f, kept))
+        if (is_evictable(f))
             saved[n++].file = f;
-    qsort(saved, (size_t)n, sizeof *saved, by_kind_and_age);
+    qsort(saved, (size_t)n, sizeof *saved, by_age);
     for (int64_t i = 0; i < n && (i < wanted.files || freed_bytes < wanted.bytes); i++) {
         freed_bytes += (int64_t)saved[i].file->size_bytes;
         removal_begin(b, saved[i].file, i == 0 ? LOG_WARN : LOG_INFO, why);
@@ -307,26 +293,25 @@ void discard_observe_space(struct broker *b, uint64_t free_bytes, uint64_t water
     struct discarded_files *all = store_discarded(b->store);
     all->spare_bytes = free_bytes - min_u64(free_bytes, watermark_bytes);
     all->reserve_bytes = min_u64(free_bytes, watermark_bytes) / DISCARD_RESERVE_DIVISOR;
-    enum discarded_kind kept = first_kept(b);
-    if (b->config.borrowed || sum_kinds(all, DISCARDED_TAIL, kept).files == 0)
+
+    if (b->config.borrowed || all->of_kind[DISCARDED_TAIL].files == 0)
         return;
     if (store_lacks_space(b->store) && !all->is_working) {
         int64_t wanted_bytes = max_i64((int64_t)watermark_bytes - (int64_t)free_bytes,
                                        (int64_t)watermark_bytes / DISCARD_RECLAIM_DIVISOR);
-        (void)evict(b, kept, (struct discarded_amount){1, wanted_bytes}, "the disk is full");
+        (void)evict(b, (struct discarded_amount){1, wanted_bytes}, "the disk is full");
     } else if (all->n > DISCARD_FILES_MAX || all->size_bytes > limit_bytes(b)) {
-        struct discarded_amount excess = count_evictable(all, kept);
-        struct discarded_amount others = sum_kinds(all, kept, DISCARDED_KINDS);
+        struct discarded_amount excess = count_evictable(all);
+        struct discarded_amount others = sum_from(all, DISCARDED_KEEP);
         excess.files += others.files - DISCARD_FILES_MAX;
         excess.bytes += others.bytes - (int64_t)limit_bytes(b);
-        (void)evict(b, kept, excess, "the files exceed their limits");
+        (void)evict(b, excess, "the files exceed their limits");
     }
     discard_run_queue(b);
 }
 
 /* Half of the space above the watermark is left to producers and the journal. */
-static bool find_spare(struct broker *b, enum discarded_kind kept, uint64_t saving_bytes,
-                       uint64_t new_bytes)
+static bool find_spare(struct broker *b, uint64_t saving_bytes, uint64_t new_bytes)
 {
     struct discarded_files *all = store_discarded(b->store);
     if (store_is_full(b->store))
@@ -335,33 +320,31 @@ static bool find_spare(struct broker *b, enum discarded_kind kept, uint64_t savi
     if (b->total_bytes <= 0 || missing_bytes <= 0)
         return true;
     uint64_t needed_bytes = 2 * max_u64(saving_bytes, new_bytes);
-    if (needed_bytes > all->spare_bytes + (uint64_t)sum_kinds(all, DISCARDED_TAIL, kept).bytes)
+    if (needed_bytes > all->spare_bytes + (uint64_t)all->of_kind[DISCARDED_TAIL].bytes)
         return false; /* each replica that waits asks repeatedly */
-    struct discarded_amount old = count_evictable(all, kept);
+    struct discarded_amount old = count_evictable(all);
     if (needed_bytes > all->spare_bytes + (uint64_t)old.bytes)
         return false;
     struct discarded_amount wanted = {old.files / DISCARD_RECLAIM_DIVISOR, missing_bytes};
-    all->spare_bytes +=
-        evict(b, kept, wanted, "newer records need the space"); /* ahead in the queue */
+    all->spare_bytes += evict(b, wanted, "newer records need the space"); /* ahead in the queue */
     return true;
 }
 
 /* Evictable files do not count against the limits, because discard_observe_space removes the
- * excess. An ordinary tail evicts only its own kind. */
+ * excess. */
 bool discard_make_space(struct broker *b, const struct discarded_copy *copy, uint64_t log_bytes)
 {
     const struct discarded_files *all = store_discarded(b->store);
     enum discarded_kind kind = copy->name.kind;
-    enum discarded_kind kept = kind == DISCARDED_TAIL ? DISCARDED_KEEP : first_kept(b);
-    bool has_priority = kind >= kept;
+    bool has_priority = kind != DISCARDED_TAIL;
     uint64_t saving_bytes = all->saving_bytes + copy->size_bytes;
     uint64_t new_bytes = has_priority ? copy->size_bytes : max_u64(saving_bytes, log_bytes);
-    struct discarded_amount sum = sum_kinds(all, has_priority ? kind : kept, DISCARDED_KINDS);
+    struct discarded_amount sum = sum_from(all, has_priority ? kind : DISCARDED_KEEP);
     if (sum.files >= DISCARD_FILES_MAX || (uint64_t)sum.bytes + new_bytes > limit_bytes(b))
         return false;
     if (!has_priority && all->n >= DISCARD_LISTED_MAX)
         return false;
-    return find_spare(b, kept, saving_bytes, new_bytes);
+    return find_spare(b, saving_bytes, new_bytes);
 }
 
 /* The log returns the space after the copy, so a full disk can lend enough for a crash's tail. */
@@ -373,5 +356,5 @@ bool discard_claim_space(struct broker *b, uint64_t size_bytes)
         return false;
     if (saving_bytes <= all->reserve_bytes)
         return true;
-    return find_spare(b, first_kept(b), saving_bytes, size_bytes);
+    return find_spare(b, saving_bytes, size_bytes);
 }

@@ -5,7 +5,6 @@
 #include "catalogue/outage.h"
 #include "catalogue/restore/view_hold.h"
 #include "catalogue/view.h"
-#include "policy/editions/edition.h"
 
 const struct view_topic *discard_find_topic(const struct broker *b, const struct plog_id *id)
 {
@@ -115,7 +114,7 @@ bool discard_must_save(const struct broker *b, const struct view_topic *t, const
                        int64_t from)
 {
     enum loss loss = loss_of(t, plog_id(log), plog_last_epoch(log), from);
-    if (!edition_has(b->view->edition, EDITION_REPORTS_DISCARDED) || loss == LOSS_ACCEPTED)
+    if (loss == LOSS_ACCEPTED)
         return false;
 
     /* A follower or a moved replica waits for all records that may have been acknowledged. */
@@ -196,11 +195,10 @@ static const char *why_partly_deleted(const struct view_topic *t, const struct d
 
 /* Such a file is removed only by a rule that applies to all its records. A rule that applies to a
  * part of them raises the alarm instead, because files are not rewritten. */
-static bool may_be_last_copy(const struct broker *b, const struct view_topic *t,
-                             const struct discarded_name *name)
+static bool may_be_last_copy(const struct view_topic *t, const struct discarded_name *name)
 {
     return name->kind != DISCARDED_TAIL &&
-           edition_has(b->view->edition, EDITION_REPORTS_DISCARDED) &&
+
            loss_of(t, &name->id, name->epoch, name->first) != LOSS_ACCEPTED;
 }
 
@@ -211,7 +209,7 @@ const char *discard_why_deleted(const struct broker *b, const struct discarded_n
         return discard_why_erased(t, name);
     if (max_i64(start_offset(b, t, &name->id), cut_below(t, &name->id, name->epoch)) >= name->end)
         return "their offsets were deleted";
-    if (may_be_last_copy(b, t, name))
+    if (may_be_last_copy(t, name))
         return NULL;
     return why_partly_deleted(t, name);
 }
@@ -224,7 +222,7 @@ const char *discard_why_not_kept(const struct broker *b, const struct discarded_
     /* Retention applies to all the records, but compaction only to some. */
     if (exceeds_retention(b, t, name))
         return "they have expired";
-    if (exceeds_max_lag(b, t, name) && !may_be_last_copy(b, t, name))
+    if (exceeds_max_lag(b, t, name) && !may_be_last_copy(t, name))
         return "they have expired";
     return discard_why_deleted(b, name);
 }

@@ -246,7 +246,7 @@ static void fetched_agreed(struct broker *b, const struct plog_id *id, int32_t l
 /* Asks for it unless it was given or is not needed. Returns true if the follower must wait. */
 static bool fetched_needs_consent(struct broker *b, struct partition *p)
 {
-    if (p->standing.exempt || p->standing.term.may_truncate)
+    if (b->config.borrowed || p->standing.term.may_truncate)
         return false;
     compare_ask(b, p->log, p->view, fetched_agreed);
     return true;
@@ -412,7 +412,6 @@ static void fetched_one(struct broker *b, struct partition *p,
     }
     switch (d.step) {
     case REPLICA_APPEND:
-        standing_note_continued(b, p);
         fetched_keep(p, fetched_append(b, p, in->records, frame, in->unsigned_from), frame,
                      in->unsigned_from);
         offsets_note_leader(p, in->high_watermark);

@@ -59,7 +59,7 @@ void fetcher_link_receiving(struct broker *b, int32_t node)
 bool fetcher_link_probe(struct broker *b, struct fetcher *f)
 {
     const struct view_node *to = f->unanswered_since_ms ? view_node_by_id(b->view, f->node) : NULL;
-    if (!to || to->fenced || to->replica_port <= 0 || !view_allows(b->view, FEATURE_FITNESS))
+    if (!to || to->fenced || to->replica_port <= 0)
         return false;
     if (b->now_ms >= f->again_ms)
         fetcher_send_empty(b, f, to);

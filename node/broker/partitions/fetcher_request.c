@@ -52,7 +52,7 @@ static void request_add(const struct broker *b, struct request_parts *r, struct 
     out->log_start_offset = plog_start_offset(p->log);
     out->partition_max_bytes = copy_max_bytes(b, p);
     out->has_readers = b->now_ms < p->readers_until_ms;
-    out->drop_offset = view_allows(b->view, FEATURE_TIER_SPACE) ? p->drop.end : 0;
+    out->drop_offset = p->drop.end;
     out->synced_offset = p->told_synced = plog_stable_offset(p->log);
 }
 

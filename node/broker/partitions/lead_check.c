@@ -60,8 +60,6 @@ enum lead_status lead_check_poll(struct broker *b, struct lead_check *check,
 {
     struct replica_follower_facts follower[REPLICA_SET_MAX];
     enum lead_status worst = LEAD_CONFIRMED;
-    if (!view_allows(b->view, FEATURE_LEAD_CHECKS))
-        return LEAD_CONFIRMED;
     if (!check->first)
         check->until_ms = b->now_ms + LEAD_WAIT_MS;
     size_t n = replica_leader_facts(p->lead, follower, REPLICA_SET_MAX);

@@ -54,7 +54,6 @@ static void orphan_agreed(struct broker *b, const struct plog_id *id, int32_t le
 
 void orphans_look(struct broker *b)
 {
-    bool compares = view_allows(b->view, FEATURE_HISTORY);
     b->partitions.orphan_replicas = 0;
     for (struct plog *log = store_next(b->store, NULL), *next; log; log = next) {
         next = store_next(b->store, log);
@@ -62,9 +61,8 @@ void orphans_look(struct broker *b)
             continue;
         const struct view_topic *t = discard_find_topic(b, plog_id(log));
         bool moved = moved_away(b, log) != NULL;
-        bool has_records = plog_end_offset(log) > plog_start_wanted(log);
-        /* An empty replica needs no consent, and below FEATURE_HISTORY no leader can give one. */
-        bool needs_consent = compares && has_records;
+        /* An empty replica needs no consent. */
+        bool needs_consent = plog_end_offset(log) > plog_start_wanted(log);
         bool is_deleted = t && t->deleted;
         if (is_deleted || (moved && !needs_consent)) {
             orphan_remove(b, log);

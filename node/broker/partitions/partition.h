@@ -134,9 +134,6 @@ struct standing_term {
 /* How far this replica's log can be relied on (standing.h). */
 struct partition_standing {
     bool unproven; /* no other replica has confirmed it since the node started */
-    /* It may have missed an unclean election that a cluster of an earlier release did not record,
-     * so it truncates without asking. */
-    bool exempt;
     /* It lacks records that had been read by that leader epoch (positions_ask.h). */
     bool outdated;
     int32_t outdated_epoch;

@@ -64,8 +64,7 @@ void produce_judge(struct broker *b, struct produce_part *part)
     part_set_layout(b, part);
     const struct contract *k = p->topic->view->contract;
     part->job->tells_offsets =
-        k && (k->retention.cleanup != CLEANUP_DELETE || k->event == CONTRACT_CHANGE) &&
-        view_allows(b->view, FEATURE_QUARANTINE_OFFSETS);
+        k && (k->retention.cleanup != CLEANUP_DELETE || k->event == CONTRACT_CHANGE);
     part->job->base_offset = part->job->tells_offsets ? plog_end_offset(p->log) : 0;
     part_send_to_pool(b, part);
 }

@@ -101,7 +101,7 @@ static bool quarantine_is_stale(const struct broker *b, struct partition *p,
     const struct partition_sender *last = &p->sender;
     bool is_queue = q->queue_epoch >= 0;
     int32_t epoch = is_queue ? q->queue_epoch : q->from_epoch;
-    if (q->leader_epoch >= 0 && q->leader_epoch < p->leader_epoch)
+    if (q->leader_epoch < p->leader_epoch)
         return true;
     if (correlation_id >= 0 || epoch < 0) /* it cannot be ordered */
         return false;

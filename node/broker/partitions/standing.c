@@ -2,7 +2,6 @@
 #include "broker/partitions/history_start.h"
 
 #include "base/minmax.h"
-#include "catalogue/deferral.h"
 
 enum {
     WAIT_FOR_ANY_MS = 2000, /* until the first replica agrees */
@@ -37,20 +36,15 @@ void standing_look(struct broker *b, struct partition *p)
     const struct view_partition *v = p->view;
     int32_t self = b->config.node_id;
     bool in_sync = b->partitions.registered && view_ids_have(v->isr, v->isr_n, self);
-    bool compares = view_allows(b->view, FEATURE_HISTORY) && !b->config.borrowed;
     /* A node that registers leaves every ISR that has other members, so these have joined since. */
     if (in_sync && (v->isr_n == v->replicas_n || (v->leader >= 0 && v->leader != self)))
         s->unproven = false;
-    if (!compares)
-        s->exempt = true;
-    else if (s->exempt)
-        s->exempt = !in_sync && !deferral_awaits_comparison(b->view, p->topic->view, p->index);
     if (s->term.leader_epoch == v->leader_epoch)
         return;
     s->term = (struct standing_term){.leader_epoch = v->leader_epoch};
 
     /* Only a leader that is alone in the ISR waits, and only if its log may be outdated. */
-    if (!compares || v->leader != self || v->isr_n != 1)
+    if (b->config.borrowed || v->leader != self || v->isr_n != 1)
         return;
     if (standing_replaces_snapshot(p) || (s->unproven && !history_starts_in_this_epoch(p)))
         wait_until(b, p, b->now_ms + WAIT_FOR_ANY_MS);
@@ -98,11 +92,6 @@ bool standing_expire(struct broker *b, struct partition *p)
 void standing_allow_truncation(struct partition *p)
 {
     p->standing.term.may_truncate = true;
-}
-
-void standing_note_continued(const struct broker *b, struct partition *p)
-{
-    p->standing.exempt = !view_allows(b->view, FEATURE_HISTORY);
 }
 
 void standing_set_saving(struct partition *p, bool saves_log)

@@ -22,8 +22,6 @@ bool standing_expire(struct broker *b, struct partition *p);
 /* ---- what other files have found (struct partition_standing) ---- */
 
 void standing_allow_truncation(struct partition *p); /* the leader has consented */
-/* The leader continues this follower's log, so it has missed no unclean election. */
-void standing_note_continued(const struct broker *b, struct partition *p);
 void standing_set_saving(struct partition *p, bool saves_log);
 void standing_set_yield(struct partition *p, const struct standing_yield *yield);
 void standing_mark_outdated(struct partition *p, int32_t leader_epoch);

@@ -16,7 +16,7 @@ static const struct contract *contract_of_records(const struct broker *b,
 bool unfinished_are_kept(const struct broker *b, const struct view_topic *t)
 {
     return t->retention_ms >= 0 && t->cleanup != CLEANUP_COMPACT &&
-           edition_has(contract_edition(contract_of_records(b, t)), EDITION_KEEPS_UNFINISHED);
+           contract_of_records(b, t) != NULL;
 }
 
 int64_t unfinished_retention_ms(const struct broker *b, const struct view_topic *t)

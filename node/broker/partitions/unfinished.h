@@ -1,5 +1,5 @@
-/* Under an edition, retention by time waits for quarantined records and for those that a queue has
- * not finished (EDITION_KEEPS_UNFINISHED). */
+/* In a topic with a contract, retention by time waits for quarantined records and for those that a
+ * queue has not finished. */
 #ifndef BROKER_PARTITIONS_UNFINISHED_H
 #define BROKER_PARTITIONS_UNFINISHED_H
 

@@ -149,7 +149,7 @@ static bool awaits_locks(struct broker *b, const struct queue_ack *ack, bool ope
         const struct queue_ack_item *item = &ack->item[i];
         int16_t error;
         struct partition *p = led_queue_partition(b, &item->topic, item->partition, &error);
-        if (item->error || !p || !led_queue_inherits_locks(b, p, ack->group))
+        if (item->error || !p || !led_queue_inherits_locks(p, ack->group))
             continue;
         const struct led_queue *q = led_queue_find(p, ack->group);
         if (!q && opens) {

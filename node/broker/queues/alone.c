@@ -159,15 +159,10 @@ static struct queue_claim *claim_of(const struct led_queue *q, uint64_t holder)
     return c;
 }
 
-static bool needs_claim(const struct broker *b, const struct queue_take *take)
-{
-    return take->is_member && view_allows(b->view, FEATURE_STORED_LOCKS);
-}
-
 bool queue_claim_admits(struct broker *b, struct led_queue *q, const struct queue_take *take,
                         struct queue_budget *budget)
 {
-    if (!needs_claim(b, take))
+    if (!take->is_member)
         return true;
     uint64_t holder = queue_holder(take->holder);
     const struct queue_reservation *r = reservation_of(b, q->name.group, holder);
@@ -208,7 +203,7 @@ bool queue_claim_covers(struct broker *b, struct led_queue *q, const struct queu
 {
     struct queue_claim *c = claim_of(q, queue_holder(take->holder));
     if (!c || c->granted_until_ms <= b->now_ms)
-        return !needs_claim(b, take) || b->view->nodes_n == 1;
+        return !take->is_member || b->view->nodes_n == 1;
     c->offset = offset;
     c->since_ms = b->now_ms;
     return true;

@@ -22,7 +22,7 @@ bool queue_can_forward(const struct broker *b, const struct topic_row *t, int32_
     if (!t || partition < 0 || partition >= t->view->partitions_n)
         return false;
     int32_t leader = t->view->partition[partition].leader;
-    return leader >= 0 && leader != b->config.node_id && view_allows(b->view, FEATURE_STORED_LOCKS);
+    return leader >= 0 && leader != b->config.node_id;
 }
 
 static void forward_send(struct broker *b, struct broker_timer *timer)
@@ -140,7 +140,7 @@ static const struct partition *forwarded_partition(struct broker *b, const struc
         error ? NULL : led_queue_partition(b, &f->part.topic, f->part.partition, &error);
     if (p && p->leader_epoch != f->leader_epoch)
         error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
-    else if (p && !led_queue_inherits_locks(b, p, f->ack.group))
+    else if (p && !led_queue_inherits_locks(p, f->ack.group))
         error = WIRE_E_INVALID_RECORD_STATE;
     if (error)
         peer_reply(b, f->in, error, SLICE_NULL);

@@ -166,8 +166,7 @@ static inline void led_queue_wake_in(const struct broker *b, struct led_queue *q
 
 /* ---- locks.c: locks across a change of leader ---- */
 
-bool led_queue_inherits_locks(const struct broker *b, const struct partition *p,
-                              struct slice group);
+bool led_queue_inherits_locks(const struct partition *p, struct slice group);
 void led_queue_locks_opened(const struct broker *b, struct led_queue *q);
 /* Call before records are locked for this long. It schedules their save. */
 void led_queue_locking(const struct broker *b, struct led_queue *q, int64_t lock_ms);

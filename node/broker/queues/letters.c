@@ -284,7 +284,7 @@ static const struct view_topic *dead_topic(struct broker *b, struct led_queue *q
         struct request *r = request_new(REQUEST_TOPIC_CREATE);
         r->name = arena_copy(&r->arena, name);
         r->topic.partitions = REQUEST_DEAD_LETTERS_ONLY;
-        if (q->client->name.n > 0 && view_allows(b->view, FEATURE_TEAM_QUOTAS)) {
+        if (q->client->name.n > 0) {
             struct view_config *worker = arena_alloc(&r->arena, sizeof *worker);
             *worker = (struct view_config){SLICE_LIT(RETRY_WORKER_SETTING),
                                            arena_copy(&r->arena, q->client->name)};

@@ -7,14 +7,14 @@
 #include "policy/webhooks/webhook_group.h"
 
 /* A webhook's records are held by a node, which may be the one that is stopping. */
-static bool stores_locks(const struct broker *b, struct slice group)
+static bool stores_locks(struct slice group)
 {
-    return view_allows(b->view, FEATURE_STORED_LOCKS) && webhook_name_of_group(group).n == 0;
+    return webhook_name_of_group(group).n == 0;
 }
 
-bool led_queue_inherits_locks(const struct broker *b, const struct partition *p, struct slice group)
+bool led_queue_inherits_locks(const struct partition *p, struct slice group)
 {
-    return p->handed_over && stores_locks(b, group);
+    return p->handed_over && stores_locks(group);
 }
 
 static void schedule_members(const struct broker *b, struct led_queue *q)
@@ -30,7 +30,7 @@ static void store_locks(struct led_queue *q)
 
 void led_queue_locks_opened(const struct broker *b, struct led_queue *q)
 {
-    if (led_queue_inherits_locks(b, q->partition, q->name.group))
+    if (led_queue_inherits_locks(q->partition, q->name.group))
         store_locks(q);
     else
         queue_end_inherited(q->core, NULL, NULL);
@@ -42,7 +42,7 @@ void led_queue_locking(const struct broker *b, struct led_queue *q, int64_t lock
     int64_t at_ms = b->now_ms + (lock_ms > QUEUE_LOCK_MS ? 0 : QUEUE_LOCK_SAVE_MS);
     if (b->view->nodes_n == 1)
         return; /* no other node can become the leader */
-    if (!stores_locks(b, q->name.group))
+    if (!stores_locks(q->name.group))
         return;
     store_locks(q);
     if (!q->locks_ms || at_ms < q->locks_ms)

@@ -196,8 +196,7 @@ static void open_request_put(struct broker *b, struct led_queue *q,
     memcpy(head.topic_id, p->topic->id.bytes, sizeof head.topic_id);
     q->seeks_start = start < 0 && !settings->must_exist;
     bytes_clear(&q->payload);
-    if (q->client->name.n > 0 && q->client->name.n <= GROUP_HOLDER_MAX_BYTES &&
-        view_allows(b->view, FEATURE_HOLDERS)) {
+    if (q->client->name.n > 0 && q->client->name.n <= GROUP_HOLDER_MAX_BYTES) {
         bytes_add_u8(&q->payload, 0);
         bytes_add_be16(&q->payload, (uint16_t)q->client->name.n);
         bytes_add_slice(&q->payload, q->client->name);

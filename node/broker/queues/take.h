@@ -1,6 +1,6 @@
 /* Acquiring records from partitions that this node leads (docs/internals/group.md). A take knows
- * nothing of the request or the connection that it serves. The caller checks the cluster level,
- * permissions and quotas. */
+ * nothing of the request or the connection that it serves. The caller checks permissions and
+ * quotas. */
 #ifndef BROKER_QUEUES_TAKE_H
 #define BROKER_QUEUES_TAKE_H
 

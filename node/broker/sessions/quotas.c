@@ -171,22 +171,19 @@ void quotas_view_moved(struct broker *b)
         const struct view_document *d = view_document_at(v, i);
         newest = d->version > newest ? d->version : newest;
     }
-    if (n == b->sessions.quotas_n && newest == b->sessions.quotas_newest &&
-        v->edition == b->sessions.quotas_edition)
+    if (n == b->sessions.quotas_n && newest == b->sessions.quotas_newest)
         return;
     struct quota_rule *rule = mem_zalloc(n + 1, sizeof *rule);
     char *address = mem_zalloc(n + 1, HOST_TEXT_BYTES);
-    size_t rules_n = 0;
     for (size_t i = 0; i < n; i++) {
         const struct quota *q = &view_document_at(v, from + i)->document->quota;
-        rule[rules_n++] = rule_of(q, address + i * HOST_TEXT_BYTES);
+        rule[i] = rule_of(q, address + i * HOST_TEXT_BYTES);
     }
-    quota_set_rules(b->sessions.quotas, rule, rules_n, b->now_ms);
+    quota_set_rules(b->sessions.quotas, rule, n, b->now_ms);
     mem_free(address);
     mem_free(rule);
     b->sessions.quotas_n = n;
     b->sessions.quotas_newest = newest;
-    b->sessions.quotas_edition = v->edition;
     shorten_rests(b);
 }
 

@@ -65,11 +65,10 @@ struct sessions {
     uint64_t seen_kept;       /* access_seen_moves when it was last written, and the time of that */
     int64_t seen_kept_ms;
 
-    struct quota_book *quotas;   /* owned */
-    size_t quotas_n;             /* the number of documents that it was built from */
-    uint64_t quotas_newest;      /* the version of the newest of them */
-    enum edition quotas_edition; /* of the cluster, at that time */
-    struct deadlines rests;      /* of connections that have exceeded their quota */
+    struct quota_book *quotas; /* owned */
+    size_t quotas_n;           /* the number of documents that it was built from */
+    uint64_t quotas_newest;    /* the version of the newest of them */
+    struct deadlines rests;    /* of connections that have exceeded their quota */
 
     struct node_left left[BROKER_LEFT_NODES]; /* the last nodes that stopped serving */
     size_t left_at;                           /* the next entry to use */

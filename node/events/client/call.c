@@ -137,14 +137,7 @@ static bool choose_node(struct gateway_call *c)
         return false;
     }
     c->result.node = node;
-    if (node == c->gateway->config.node_id || view_allows(v, FEATURE_HTTP_FORWARDING))
-        return true;
-    (void)snprintf(c->why, sizeof c->why,
-                   "node %d must serve this request, and requests are forwarded only when all "
-                   "nodes run release 0.3.0 or later",
-                   node);
-    fail(c, CALL_OLD_NODE, c->why);
-    return false;
+    return true;
 }
 
 static void on_pool_busy(void *owner)

@@ -21,7 +21,6 @@ struct gateway_call;
 enum call_status {
     CALL_OK,          /* there is a response, which may contain Kafka errors */
     CALL_UNAVAILABLE, /* no leader, no connection, or no response in time */
-    CALL_OLD_NODE,    /* the broker is another node, and the cluster is not fully upgraded */
     CALL_REVOKED,     /* the caller's credential is no longer valid */
     CALL_NO_TOPIC,    /* the topic or the partition does not exist */
     CALL_BUSY,        /* too much is queued for brokers */

@@ -316,7 +316,6 @@ void exchange_call_failed(struct exchange *x, const struct call_result *result)
     } problem[] = {
         [CALL_OK] = {500, "internal"},
         [CALL_UNAVAILABLE] = {503, "unavailable"},
-        [CALL_OLD_NODE] = {503, "upgrade.incomplete"},
         [CALL_REVOKED] = {401, "token.revoked"},
         [CALL_NO_TOPIC] = {404, "topic.unknown"},
         [CALL_BUSY] = {503, "busy"},

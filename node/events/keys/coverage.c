@@ -106,7 +106,4 @@ void key_search_note_losses(struct key_search *s, const struct view_topic *t)
         key_search_gap(s, t->name, -1, "history", "records that the restored backup lacked");
     if (t->compaction.on)
         key_search_gap(s, t->name, -1, "compaction", "records that compaction may have removed");
-    if (view_is_rung(t) && !view_allows(s->view, FEATURE_RETIRED_KEYS))
-        key_search_gap(s, t->name, -1, "delay",
-                       "retries that are not due yet, while a node runs a release before 0.4.0");
 }

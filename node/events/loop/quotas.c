@@ -63,11 +63,10 @@ void gateway_quotas_view_changed(struct gateway *g)
             newest = view_document_at(v, from + i)->version;
     struct gateway_quotas *q = lock_quotas(g);
     if (v->version >= q->view_version) {
-        if (n != q->documents_n || newest != q->newest_document || v->edition != q->edition)
+        if (n != q->documents_n || newest != q->newest_document)
             load_quotas(q, v);
         if (q->limits_fetches && principal_teams_follow(&q->teams, v))
             quota_outdate_payers(q->book);
-        q->edition = v->edition;
         q->view_version = v->version;
         q->documents_n = n;
         q->newest_document = newest;

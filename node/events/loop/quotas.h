@@ -15,7 +15,6 @@ struct gateway_quotas {
     uint64_t newest_document; /* its version */
     int64_t now_ms;           /* the latest of the loops' clocks */
     struct quota_book *book;
-    enum edition edition;
     struct principal_teams teams; /* current only while limits_fetches is set */
     struct map throttled;         /* principal to the time at which its throttling ends */
     _Atomic bool limits_fetches, has_throttled; /* read without the lock */

@@ -38,9 +38,6 @@ static struct queue_request *request_begin(struct exchange *x)
                slice_find(group, '\0') != NULL) {
         exchange_problem(x, 400, "group.invalid", "a group's name is text of at most %d bytes",
                          READ_GROUP_MAX_BYTES);
-    } else if (!view_allows(v, FEATURE_QUEUES)) {
-        exchange_problem(x, 503, "upgrade.incomplete",
-                         "queues need every node at release 0.3.0 or a later one");
     } else {
         struct queue_request *r = arena_zalloc(&x->arena, 1, sizeof *r);
         r->exchange = x;

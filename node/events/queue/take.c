@@ -209,9 +209,7 @@ static int16_t note_error(struct take *t, int16_t error, struct slice message)
             t->why, sizeof t->why, "the broker responded with %s%s", wire_error_name(error),
             is_tier_error(t, error) ? ": records do not arrive from the tier store" : "");
     t->troubled = true;
-    /* The other node may have an older view. */
-    bool temporary = call_error_is_temporary(error) || error == WIRE_E_UNSUPPORTED_VERSION;
-    return temporary ? 0 : error;
+    return call_error_is_temporary(error) ? 0 : error;
 }
 
 /* The number is used as an index later. The topic may have been deleted since the request. */

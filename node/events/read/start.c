@@ -8,8 +8,7 @@ enum {
     LIST_LATEST = -1,
     EPOCH_END_VERSION = 4,
     ATTEMPT_MS = 5000,
-    GRACE_MS = 2000,    /* for a leader that does not respond to be replaced or fenced */
-    TIMEOUT_MS = 15000, /* while the cluster has nodes that cannot read deferred positions */
+    GRACE_MS = 2000, /* for a leader that does not respond to be replaced or fenced */
 };
 
 enum lookup { LOOKUP_NONE, LOOKUP_END, LOOKUP_TIME, LOOKUP_EPOCH_END };
@@ -190,11 +189,6 @@ static void list_offsets(struct read_start *s, const struct view_topic *t, int32
 
 /* ---- rounds ---- */
 
-static bool may_defer(const struct read_start *s)
-{
-    return view_allows(gateway_view(s->gateway), FEATURE_DEFERRED_POSITIONS);
-}
-
 /* Returns whether it has sent a request. Without a leader nothing is appended, so the end of the
  * current epoch is exactly the present end, whatever times later records have. */
 static bool look_up(struct read_start *s, const struct view_topic *t, int32_t k)
@@ -207,11 +201,9 @@ static bool look_up(struct read_start *s, const struct view_topic *t, int32_t k)
     if (kind == LOOKUP_NONE)
         return false;
     if (t->partition[k].leader < 0) {
-        if (at->offset == POSITION_UNKNOWN && may_defer(s))
+        if (at->offset == POSITION_UNKNOWN)
             *at = (struct position){POSITION_DEFERRED,
                                     kind == LOOKUP_END ? t->partition[k].leader_epoch : -1};
-        else if (at->offset == POSITION_UNKNOWN)
-            note_failure(s, "a partition has no leader");
         return false;
     }
     for (int32_t earlier = k - 1; earlier >= 0; earlier--)
@@ -233,11 +225,11 @@ static void end_round(struct read_start *s)
 {
     int64_t spent_ms = gateway_now_ms(s->gateway) - s->began_ms;
     struct read_problem failure = s->failure;
-    if (may_defer(s) && s->has_retried && spent_ms >= GRACE_MS)
+    if (s->has_retried && spent_ms >= GRACE_MS)
         defer_by_time(s->group.cursor);
     if (cursor_count(s->group.cursor, POSITION_UNKNOWN) == 0) {
         finish(s, NULL);
-    } else if (s->is_hopeless || (!may_defer(s) && spent_ms >= TIMEOUT_MS)) {
+    } else if (s->is_hopeless) {
         finish(s, &failure);
     } else {
         s->topic = 0;

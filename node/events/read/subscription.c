@@ -197,8 +197,7 @@ static bool began_beyond_end(const struct subscription *s, const struct scan_res
     const struct read_query *q = &s->request.query;
     const struct view_topic *t = s->topic[gap->topic]->topic;
     return gap->reason == GAP_TRUNCATED && q->from == FROM_OFFSET && gap->from == q->from_value &&
-           s->scanned == 0 && t != NULL && view_history(t, gap->partition).n == 0 &&
-           view_allows(gateway_view(s->exchange->gateway), FEATURE_HISTORY);
+           s->scanned == 0 && t != NULL && view_history(t, gap->partition).n == 0;
 }
 
 /* A result without a reason stands for a topic that was deleted and created again. */

@@ -7,8 +7,7 @@
 
 /* The plain text is this fixed part, the minter as a string, and then the name and the value of
  * each filter parameter as strings. A string begins with its length in two bytes. If the ticket
- * withholds anything, the first parameter is WITHHOLDS, whose value is one byte. Earlier releases
- * reject such a ticket. */
+ * withholds anything, the first parameter is WITHHOLDS, whose value is one byte. */
 #define WITHHOLDS "withholds"
 enum {
     VERSION = 1,

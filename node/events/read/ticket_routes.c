@@ -6,7 +6,6 @@
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "events/read/subscription.h"
-#include "policy/editions/edition.h"
 
 enum { BODY_MAX_BYTES = 16 << 10 };
 
@@ -42,13 +41,6 @@ bool subscription_redeem_ticket(struct exchange *x, struct slice text)
     return true;
 }
 
-static uint8_t withheld_parts(const struct exchange *x, const struct ticket_request *request)
-{
-    return edition_has(gateway_view(x->gateway)->edition, EDITION_NARROW_TICKETS)
-               ? TICKET_PARTS & ~request->includes
-               : 0;
-}
-
 static bool term_is_masked(struct exchange *x, const struct filter_term *t,
                            const struct contract *k, const struct view_mask *mask)
 {
@@ -72,7 +64,7 @@ static bool filter_needs_clearance(struct exchange *x, const struct view_topic *
     const struct view *v = gateway_view(x->gateway);
     const struct view_topic *origin = view_mask_origin(v, topic);
     bool needs = false;
-    if (origin == NULL || v->access == NULL || !(withheld_parts(x, request) & TICKET_PERSONAL) ||
+    if (origin == NULL || v->access == NULL || (request->includes & TICKET_PERSONAL) ||
         read_is_masked(x, topic))
         return false;
     struct view_mask *mask = view_mask_open(v, origin);
@@ -92,7 +84,7 @@ static void respond_ticket(struct exchange *x, const struct view_topic *topic,
     uint8_t nonce[TICKET_NONCE_BYTES];
     if (x->expires_ms != 0 && x->expires_ms < t.expires_ms)
         t.expires_ms = x->expires_ms;
-    t.withholds = withheld_parts(x, request);
+    t.withholds = TICKET_PARTS & ~request->includes;
     exchange_audit_read(x, topic->name);
     memcpy(t.topic_id, topic->id.bytes, sizeof t.topic_id);
     gateway_random(x->gateway, nonce, sizeof nonce);

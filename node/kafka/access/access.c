@@ -3,13 +3,11 @@
 
 #include "access/rules.h"
 #include "broker/coordinators/groups.h"
-#include "broker/old_forms.h"
 #include "broker/sessions/permissions.h"
 #include "catalogue/access/view_permits.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
 #include "log/repair.h"
-#include "policy/editions/edition.h"
 #include "wire/append.h"
 #include "wire/queue_take.h"
 
@@ -78,9 +76,9 @@ static bool backup_obeys_denies(const struct asker *a, const struct conn *c,
                                 struct access_need need, struct slice name)
 {
     const struct view *v = a->b->view;
-    return edition_has(v->edition, EDITION_DENIES_BACKUP) && need.operation == ACCESS_READ &&
-           need.resource == ACCESS_TOPIC && a->row->header.api_key == WIRE_FETCH &&
-           !view_name_internal(name) && c->caller.via != CALLER_NAMED_TOKEN && !c->administers &&
+    return need.operation == ACCESS_READ && need.resource == ACCESS_TOPIC &&
+           a->row->header.api_key == WIRE_FETCH && !view_name_internal(name) &&
+           c->caller.via != CALLER_NAMED_TOKEN && !c->administers &&
            v->site.status.role != SITE_DEPOSED && !has_damage(topic_by_name(a->b, name));
 }
 
@@ -131,15 +129,8 @@ static inline struct permit_rules rules_of(struct asker *a)
                                  a->b->view->access ? conn_principal(c) : SLICE_NULL};
 }
 
-static bool is_write(int16_t api_key)
-{
-    return api_key == WIRE_APPEND || api_key == WIRE_PRODUCE;
-}
-
 static bool is_redrive(const struct request_row *row)
 {
-    if (row->header.api_key == WIRE_PRODUCE)
-        return append_is_redrive(old_form_origin(row->request, false));
     const struct wire_append_request *req = row->request;
     return row->header.api_key == WIRE_APPEND &&
            (req->purpose == WIRE_PURPOSE_REDRIVE || req->purpose == WIRE_PURPOSE_REDRIVE_DRY_RUN);
@@ -155,11 +146,11 @@ static bool is_step_of_redrive(int16_t api_key, enum access_operation operation,
     case ACCESS_READ:
         return from;
     case ACCESS_WRITE:
-        return to && is_write(api_key);
+        return to && api_key == WIRE_APPEND;
     case ACCESS_DELETE:
         return from && api_key == WIRE_DELETE_RECORDS;
     case ACCESS_ALTER: /* access_may_redrive */
-        return (to && is_write(api_key)) || (from && api_key == WIRE_DELETE_RECORDS);
+        return (to && api_key == WIRE_APPEND) || (from && api_key == WIRE_DELETE_RECORDS);
     default:
         return false;
     }
@@ -220,9 +211,10 @@ static bool is_step_of_reset(int16_t api_key)
 /* Requests that a restore needs beyond those of a backup, as it writes every topic and group. */
 static bool is_step_of_restore(int16_t api_key)
 {
-    return is_write(api_key) || api_key == WIRE_DELETE_RECORDS || api_key == WIRE_OFFSET_COMMIT ||
-           api_key == WIRE_OFFSET_FETCH || api_key == WIRE_METADATA ||
-           api_key == WIRE_LIST_OFFSETS || api_key == WIRE_FIND_COORDINATOR;
+    return api_key == WIRE_APPEND || api_key == WIRE_DELETE_RECORDS ||
+           api_key == WIRE_OFFSET_COMMIT || api_key == WIRE_OFFSET_FETCH ||
+           api_key == WIRE_METADATA || api_key == WIRE_LIST_OFFSETS ||
+           api_key == WIRE_FIND_COORDINATOR;
 }
 
 /* The topic whose records this request moves, if it is part of a redrive; else SLICE_NULL. */

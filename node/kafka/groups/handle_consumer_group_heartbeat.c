@@ -30,15 +30,10 @@ static int16_t beat_refused(struct broker *b, struct request_row *row, const cha
 {
     const struct wire_consumer_group_heartbeat_request *req = row->request;
     int16_t error = access_refused_text(b, row, ACCESS_READ, ACCESS_GROUP, req->group_id, why);
-    if (!error)
-        error = subscription_refused(b, row, req->subscribed_topic_names,
-                                     req->subscribed_topic_names_n, why);
-    if (error || view_allows(b->view, FEATURE_CONSUMER_PROTOCOL))
+    if (error)
         return error;
-    /* An older node that took over the group would assign its partitions a second time. */
-    *why = "the consumer group protocol is available once every node of the cluster has been "
-           "upgraded: until then set group.protocol=classic";
-    return WIRE_E_UNSUPPORTED_VERSION;
+    return subscription_refused(b, row, req->subscribed_topic_names, req->subscribed_topic_names_n,
+                                why);
 }
 
 static void beat_begin(struct broker *b, struct request_row *row)

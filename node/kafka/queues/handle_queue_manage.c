@@ -22,8 +22,6 @@ static void manage_answer(struct broker *b, struct queue_manage *m)
 static int16_t manage_refused(const struct broker *b, const struct request_row *row)
 {
     const struct wire_queue_manage_request *req = row->request;
-    if (!view_allows(b->view, FEATURE_QUEUE_MANAGE))
-        return WIRE_E_UNSUPPORTED_VERSION;
     if (!audit_by_admin_listener(row) ||
         access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, req->topic))
         return WIRE_E_TOPIC_AUTHORIZATION_FAILED;

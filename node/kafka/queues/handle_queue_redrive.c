@@ -20,10 +20,8 @@ static void redrive_begin(struct broker *b, struct request_row *row)
                                 .done = redrive_answer,
                                 .owner = row,
                                 .response = wire_queue_redrive_response_default};
-    if (!view_allows(b->view, FEATURE_QUEUES)) {
-        r->response.error_code = WIRE_E_UNSUPPORTED_VERSION;
-    } else if (!(dead && access_may_redrive_own(b, row, dead->name)) &&
-               !access_may_redrive(b, row, req->topic)) {
+    if (!(dead && access_may_redrive_own(b, row, dead->name)) &&
+        !access_may_redrive(b, row, req->topic)) {
         r->response.error_code = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
     } else if (!t) {
         r->response.error_code = WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;

@@ -30,9 +30,7 @@ static void restore_begin(struct broker *b, struct request_row *row)
     struct queue_state state;
     struct coordinator *c = NULL;
     request->owner = row;
-    if (!view_allows(b->view, FEATURE_QUEUES))
-        request->error = WIRE_E_UNSUPPORTED_VERSION;
-    else if (req->dry_run ? !row->conn->administers : !restore_by(b, row))
+    if (req->dry_run ? !row->conn->administers : !restore_by(b, row))
         request->error = WIRE_E_CLUSTER_AUTHORIZATION_FAILED;
     else if (!queue_state_get(req->state, &state))
         request->error = WIRE_E_INVALID_REQUEST;

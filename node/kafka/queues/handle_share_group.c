@@ -23,7 +23,7 @@ static void beat_begin(struct broker *b, struct request_row *row)
     const struct wire_share_group_heartbeat_request *req = row->request;
     const char *why = NULL;
     struct coordinator *c = NULL;
-    int16_t error = share_group_refused(b, row, ACCESS_READ, req->group_id, &why);
+    int16_t error = access_refused_text(b, row, ACCESS_READ, ACCESS_GROUP, req->group_id, &why);
     if (!error)
         error = subscription_refused(b, row, req->subscribed_topic_names,
                                      req->subscribed_topic_names_n, &why);
@@ -82,7 +82,7 @@ static void describe_one(struct broker *b, struct request_row *row, struct slice
     told_group told;
     *o = wire_share_group_describe_response_group_default;
     o->group_id = id;
-    o->error_code = share_group_refused(b, row, ACCESS_DESCRIBE, id, &why);
+    o->error_code = access_refused_text(b, row, ACCESS_DESCRIBE, ACCESS_GROUP, id, &why);
     o->error_message = text_or_null(why);
     if (!o->error_code)
         o->error_code = groups_find(b, id, false, &c);

@@ -45,7 +45,8 @@ static struct queue_offsets *offsets_add(struct broker *b, struct request_row *r
     struct queue_offsets *request = &work->request[work->n];
     *request = (struct queue_offsets){.group = group, .done = offsets_done, .owner = row};
     *c = NULL;
-    request->error = share_group_refused(b, row, operation, group, &work->why[work->n++]);
+    request->error =
+        access_refused_text(b, row, operation, ACCESS_GROUP, group, &work->why[work->n++]);
     if (!request->error)
         request->error = groups_find(b, group, false, c);
     return request;

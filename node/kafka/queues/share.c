@@ -10,16 +10,6 @@
 
 #include <stdlib.h>
 
-int16_t share_group_refused(const struct broker *b, const struct request_row *row,
-                            enum access_operation operation, struct slice group, const char **why)
-{
-    int16_t refused = access_refused_text(b, row, operation, ACCESS_GROUP, group, why);
-    if (refused || view_allows(b->view, FEATURE_QUEUES))
-        return refused;
-    *why = "share groups are available once every node of the cluster has been upgraded";
-    return WIRE_E_UNSUPPORTED_VERSION;
-}
-
 int16_t share_topic_refused(const struct broker *b, const struct request_row *row,
                             const struct topic_row *t)
 {
@@ -37,8 +27,8 @@ int16_t share_topic_refused(const struct broker *b, const struct request_row *ro
 int16_t share_work_begin(const struct broker *b, struct request_row *row, struct slice group,
                          struct slice holder, const char **why)
 {
-    int16_t refused =
-        share_group_refused(b, row, ACCESS_READ, group.p ? group : SLICE_LIT(""), why);
+    int16_t refused = access_refused_text(b, row, ACCESS_READ, ACCESS_GROUP,
+                                          group.p ? group : SLICE_LIT(""), why);
     if (refused)
         return refused;
     if (group.n == 0 || group.n > GROUP_ID_MAX_BYTES) {

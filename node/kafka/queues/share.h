@@ -55,9 +55,6 @@ struct share_work {
 
 /* ---- share.c ---- */
 
-/* Returns 0, or the error of a whole request about this group, with a message in *why. */
-int16_t share_group_refused(const struct broker *b, const struct request_row *row,
-                            enum access_operation operation, struct slice group, const char **why);
 /* Returns 0, or why the client cannot read the topic now. t is NULL for an unknown ID. */
 int16_t share_topic_refused(const struct broker *b, const struct request_row *row,
                             const struct topic_row *t);

@@ -93,7 +93,7 @@ static void respond_with_role(struct broker *b, struct request_row *row)
 
 static void respond_with_lease(struct broker *b, struct request_row *row)
 {
-    if (row->conn->is_link && view_allows(b->view, FEATURE_STALE))
+    if (row->conn->is_link)
         ask_controller(b, row, REQUEST_SITE_LEASE);
     else
         site_answer(b, row, WIRE_E_INVALID_REQUEST, "no lease is available", SLICE_NULL);

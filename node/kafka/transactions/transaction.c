@@ -5,8 +5,6 @@
 
 int16_t transaction_refused(struct broker *b, const struct request_row *row, struct slice id)
 {
-    if (!view_allows(b->view, FEATURE_TRANSACTIONS)) /* respond as an older node would */
-        return WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     int16_t refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID, id);
     if (refused)
         denied_tell(b, row, ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID, id);
@@ -38,12 +36,7 @@ int16_t transaction_call(struct broker *b, struct request_row *row, struct slice
                               .epoch = epoch,
                               .holder = row->conn ? row->conn->holder : NULL,
                               .now = txn_now(b)};
-    if (view_allows(b->view, FEATURE_TRANSACTIONS))
-        return error ? error : find_unless_draining(b, row, id, c);
-    /* Another node, whose view already has the level, may have directed the client here. */
-    struct coordinator *found;
-    int16_t elsewhere = transactions_find(b, id, &found);
-    return elsewhere ? elsewhere : error;
+    return error ? error : find_unless_draining(b, row, id, c);
 }
 
 bool transaction_settled(struct broker *b, struct request_row *row, struct coordinator *c,

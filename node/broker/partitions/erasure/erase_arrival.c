@@ -99,7 +99,7 @@ int erase_from_replicated(struct broker *b, struct partition *p, const struct wi
     /* A compacted topic stores the erased records for now. Those below the log start go in any
      * topic, because no search has seen them. */
     const struct partition_erasures *to_remove = e;
-    if (cleaner_is_on(b, p->topic->view)) {
+    if (p->topic->view->compaction.on) {
         int code = admit_to_compacted(b, p, e, batch, err);
         if (code)
             return code;
@@ -155,7 +155,7 @@ const struct view *erase_guard_repair(const struct broker *b, const struct parti
 {
     const struct partition_erasures *e = view_erased(p->topic->view, p->index);
     repair_set_rule(repair, &(struct erase_rule){0}); /* that of an earlier attempt to plan it */
-    if (!e || (cleaner_is_on(b, p->topic->view) && partition_unapplied(p)))
+    if (!e || (p->topic->view->compaction.on && partition_unapplied(p)))
         return NULL;
     struct erase_rule rule = erase_rule_of(e, plog_start_offset(p->log));
     size_t i = erasures_find(e, from);
@@ -168,7 +168,7 @@ const struct view *erase_guard_repair(const struct broker *b, const struct parti
 void erase_repaired(struct broker *b, struct partition *p)
 {
     const struct partition_erasures *e = view_erased(p->topic->view, p->index);
-    if (!e || !cleaner_is_on(b, p->topic->view))
+    if (!e || !p->topic->view->compaction.on)
         return;
     /* Copies that were not filtered may have records of steps that had been applied. */
     int64_t unapplied = partition_unapplied(p) ? 1 : INT64_MAX;

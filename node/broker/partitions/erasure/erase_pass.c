@@ -229,7 +229,7 @@ static const char *pass_run(struct broker *b, struct partition *p)
 
     /* In a compacted topic, an erased record must first supersede the older ones of its key. Other
      * topics are rewritten at once, even if the pass cannot finish yet. */
-    if (cleaner_is_on(b, p->topic->view)) {
+    if (p->topic->view->compaction.on) {
         if (!unfinished)
             unfinished = await_compaction(b, p);
         if (unfinished)

@@ -142,7 +142,7 @@ static void write_entry(struct broker *b, struct produce_part *part, struct obje
     struct partition *p = part->partition;
     struct object_host host = object_keeper_host(p->objects);
     host.may_be_lost = may_be_lost;
-    e->is_unnamed = e->state == OBJECT_STORED && view_allows(b->view, FEATURE_UNNAMED_OBJECTS);
+    e->is_unnamed = e->state == OBJECT_STORED;
     switch (object_index_write(p->objects->index, &host, e)) {
     case OBJECT_WRITTEN:
         part->needed_offset = plog_end_offset(p->log);

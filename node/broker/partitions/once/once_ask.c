@@ -2,8 +2,7 @@
  * Request, big-endian: topic ID (16), topic state (8), requesting partition (4), its
  * transaction's producer ID (8), epoch (2) and number (8), then the IDs, sorted.
  * Response: enum answer (1), then the index (4) and offset (8) of each ID that is stored. If the ID
- * has a checksum, a second entry has the index plus CHECKSUM_MARK, which earlier releases ignore,
- * and the checksum. */
+ * has a checksum, a second entry has the index plus CHECKSUM_MARK, and the checksum. */
 #include "broker/partitions/once/once_ask.h"
 #include "broker/partitions/lead.h"
 #include "broker/partitions/once/once_memory.h"

@@ -10,8 +10,8 @@
  *
  * The request has the topic ID (16), partition (4), leader epoch (4), the sender's node ID (4) and
  * broker epoch (8), whether it could lead (1), and the summary of its log. Without an error, the
- * replica may delete what the leader does not have. From level SIXTH on, the response may have the
- * common end (8), up to which the leader's stable log is the same. Otherwise that counts as 0.
+ * replica may delete what the leader does not have. The response may have the common end (8), up
+ * to which the leader's stable log is the same. Otherwise that counts as 0.
  *
  * A call that is lost or repeated does no harm, because the replica keeps its records and asks
  * again until it has that response. */

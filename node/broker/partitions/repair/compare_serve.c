@@ -251,7 +251,7 @@ static int16_t answer(struct broker *b, struct slice in, struct bytes *out)
     standing_heard(b, p, q.node, agrees);
     if (standing_may_lead(p) != might)
         role_apply(b, p);
-    if (agrees && view_allows(b->view, FEATURE_DISCARDED))
+    if (agrees)
         put_common_end(p, &q.log, out);
     return agrees ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER;
 }

@@ -129,7 +129,7 @@ static void note_drop(struct repairs *r)
     mem_free(n);
 }
 
-/* A controller of an earlier release rejects the note, so it is resent until one accepts it. */
+/* The note is resent until a controller accepts it. */
 static void note_answered(struct broker *b, struct request_row *row, uint32_t part,
                           const struct result *result)
 {

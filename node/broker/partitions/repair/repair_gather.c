@@ -252,13 +252,11 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
     const struct view_partition *v = p->view;
     int32_t node = job->asked_node;
     enum copy_outcome outcome = r ? r->outcome : COPY_LATER;
-    /* An earlier release cannot report whether it is intact, but is still the better choice. */
-    bool may_lead =
-        r && (r->intact || outcome == COPY_UNSUPPORTED) && view_ids_have(v->isr, v->isr_n, node);
-    if (may_lead && (outcome == COPY_BATCHES || outcome == COPY_UNSUPPORTED))
+    bool may_lead = r && r->intact && view_ids_have(v->isr, v->isr_n, node);
+    if (may_lead && outcome == COPY_BATCHES) {
         damage_hand_over(b, p, node);
-    if (may_lead && outcome == COPY_BATCHES)
         p->repair.found_ms = b->now_ms; /* readers wait: that replica will serve them */
+    }
     if (outcome == COPY_BATCHES)
         outcome = take_batches(job, p, r);
     if (outcome == COPY_BATCHES) {
@@ -275,10 +273,8 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
     else
         job->gap_waits = true;
     job->gap_busy |= r && outcome == COPY_LATER;
-    if (!r || outcome == COPY_UNSUPPORTED) {
-        if (r)
-            p->repair.why = "a node with another replica runs an earlier release; upgrade it";
-        else if (p->repair.why != why_compacted) /* which also helps if the node is gone */
+    if (!r) {
+        if (p->repair.why != why_compacted) /* which also helps if the node is gone */
             p->repair.why = "a node with another replica does not respond; start it";
         if (job->silent_n < REPLICA_SET_MAX)
             job->silent[job->silent_n++] = node;

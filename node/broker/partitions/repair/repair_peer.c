@@ -29,9 +29,8 @@ void repair_peer_ask(struct broker *b, struct peer_call *call, int32_t node,
 bool repair_peer_decode(int16_t error, struct slice in, struct copy_response *out)
 {
     if (error || in.n < RESPONSE_HEAD_BYTES || in.p[0] > COPY_LATER) {
-        bool garbled = error == WIRE_E_CORRUPT_MESSAGE;
-        *out = (struct copy_response){.outcome = garbled ? COPY_LATER : COPY_UNSUPPORTED};
-        return !error || garbled || error == WIRE_E_UNSUPPORTED_VERSION;
+        *out = (struct copy_response){.outcome = COPY_LATER};
+        return !error || error == WIRE_E_CORRUPT_MESSAGE;
     }
     *out = (struct copy_response){
         .outcome = (enum copy_outcome)in.p[0],

@@ -17,7 +17,6 @@ enum copy_outcome {
     COPY_DAMAGED, /* damaged here too, up to `next` */
     COPY_ABSENT,  /* the log ends before the offset */
     COPY_LATER,
-    COPY_UNSUPPORTED, /* an earlier release */
 };
 
 struct copy_response {

@@ -8,10 +8,10 @@
  * an empty log, a batch that is already stored is acknowledged, and any other misplaced batch is
  * rejected.
  *
- * From the cluster level of release 0.6.0 on, a refill (commands/restore/restore_tail.c) can set
- * opens_session, which older leaders ignore. It opens no session here, but has the leader of a held
- * partition first truncate its log at the first batch. OFFSET_OUT_OF_RANGE says that it cannot.
- * OFFSET_NOT_AVAILABLE says that it can, once history_rewind has recorded the offset. */
+ * A refill (commands/restore/restore_tail.c) can set opens_session. It opens no session here, but
+ * has the leader of a held partition first truncate its log at the first batch. OFFSET_OUT_OF_RANGE
+ * says that it cannot. OFFSET_NOT_AVAILABLE says that it can, once history_rewind has recorded the
+ * offset. */
 #include "broker/partitions/restore/restore.h"
 #include "broker/lease.h"
 #include "broker/partitions/cut.h"

@@ -103,9 +103,7 @@ static bool survey_tail(struct node_survey *s, struct partition *p)
     s->items.is_inexact |= !p->checkpoint.is_pending && p->checkpoint.end > plog_end_offset(p->log);
     bool may_be_abandoned =
         s->checkpoint->state == CHECKPOINT_AWAITED && s->broker->view->site.status.resynced_ms > 0;
-    /* The start of a log that an older node leads would be taken for 0. */
-    bool lists_start = may_be_abandoned && s->broker->view->level >= VIEW_LEVEL_SIXTH;
-    if (lists_start && (partition_start(p) > 0 || p->topic->view->internal))
+    if (may_be_abandoned && (partition_start(p) > 0 || p->topic->view->internal))
         tail_items_add(&s->items, &s->items.endings,
                        (struct checkpoint_item){.at = s->at,
                                                 .producer_id = CHECKPOINT_LOG_START,

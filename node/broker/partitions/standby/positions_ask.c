@@ -27,7 +27,7 @@ bool positions_are_awaited(const struct broker *b, const struct partition *p)
 {
     return !b->partitions.positions.ended && p->view->replicas_n == 1 &&
            !p->topic->view->internal && b->view->nodes_n > 1 && !b->config.borrowed &&
-           view_allows(b->view, FEATURE_HISTORY) && site_originates(&b->view->site);
+           site_originates(&b->view->site);
 }
 
 static bool any_awaits(const struct broker *b)

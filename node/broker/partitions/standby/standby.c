@@ -77,7 +77,7 @@ bool standby_holds_tier(const struct broker *b, const struct partition *p)
 {
     const struct view_site *site = &b->view->site;
     struct partition_tier row = partition_tier_row(p);
-    if (b->view->level < VIEW_LEVEL_SIXTH || row.end == 0 || (!p->outcomes && row.markers_end <= 1))
+    if (row.end == 0 || (!p->outcomes && row.markers_end <= 1))
         return false;
     if (site->status.role == SITE_DEPOSED || b->site.holds_writes)
         return true;

@@ -103,7 +103,7 @@ void tier_marker_step(struct broker *b)
     struct tier_marker *m = &b->partitions.tiering->marker;
     uint64_t id = b->view->tier_store_id;
     char name[TIER_NAME_MAX];
-    if (b->view->cluster_id.n == 0 || !view_allows(b->view, FEATURE_TIERING))
+    if (b->view->cluster_id.n == 0)
         return;
     m->probe.done = probe_done;
     m->probe.failed = probe_failed;

@@ -94,13 +94,12 @@ static struct partition_tier row_in_force(const struct tier_leader *l)
     return (struct partition_tier){.start = base, .end = base, .last_epoch = -1};
 }
 
-static struct bytes history_for_root(const struct broker *b, const struct partition *p)
+static struct bytes history_for_root(const struct partition *p)
 {
     struct history_chain chain;
     struct bytes text = {0};
     view_history_chain(p->topic->view, p->index, &chain);
-    if (view_allows(b->view, FEATURE_HISTORY_CHAIN))
-        history_chain_write(&chain, &text);
+    history_chain_write(&chain, &text);
     return text;
 }
 
@@ -120,7 +119,7 @@ static enum tier_result propose_manifest(struct broker *b, struct tier_leader *l
     change->leader_epoch = l->partition->leader_epoch;
     change->page_entries = all->config.page_entries;
     change->time_ms = b->time_ms;
-    struct bytes history = history_for_root(b, l->partition);
+    struct bytes history = history_for_root(l->partition);
     change->history = bytes_slice(&history);
     enum tier_result result = tier_manifest_next(&a.source, row, change, &proposal->manifest);
     change->history = SLICE_NULL;

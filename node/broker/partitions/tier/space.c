@@ -105,13 +105,11 @@ static void drop_request(struct broker *b, struct partition *p, int64_t offset)
 
 /* May this replica request that its copies go early? That only adds a reason, and the other rules
  * of retain.c still apply. */
-static bool may_drop(const struct broker *b, const struct partition *p)
+static bool may_drop(const struct partition *p)
 {
     if (!p || !p->topic->view->tier || partition_tier_row(p).version == 0)
         return false;
-    if (p->tier)
-        return true;
-    return p->fetcher && view_allows(b->view, FEATURE_TIER_SPACE);
+    return p->tier || p->fetcher;
 }
 
 /* Records stay within a window of deduplication, and while they have not been read back. */
@@ -168,7 +166,7 @@ static void tiered_replicas_visit(struct broker *b, replica_visit *visit, void *
 
 static void copies_collect(struct broker *b, struct partition *p, void *all)
 {
-    if (!may_drop(b, p))
+    if (!may_drop(p))
         return;
     if (drop_is_stuck(b, p))
         drop_request(b, p, p->drop.end); /* this node may have become the leader since */
@@ -181,7 +179,7 @@ static void upload_request(struct broker *b, struct partition *p, void *arg)
 {
     struct plog_place place = {0};
     (void)arg;
-    if (!may_drop(b, p) || !p->topic->view->tiering.on)
+    if (!may_drop(p) || !p->topic->view->tiering.on)
         return;
     plog_place_find(b->store, p->log, partition_tier_row(p).end, &place);
     if (plog_bytes_from(p->log, &place) >= b->partitions.tiering->config.piece_bytes)

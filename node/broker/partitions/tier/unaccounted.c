@@ -4,7 +4,6 @@
 
 #include "base/backoff.h"
 #include "base/log.h"
-#include "policy/editions/edition.h"
 
 enum { HOLD_WARN_FIRST_MS = 10000, HOLD_WARN_AGAIN_MS = 60000 };
 
@@ -80,7 +79,7 @@ void tier_unaccounted_alarm(const struct broker *b, struct alarms *out)
 {
     char first[TIER_PREFIX_MAX];
     size_t n = tier_unaccounted_count(b, first);
-    if (n > 0 && edition_has(b->view->edition, EDITION_REPORTS_DISCARDED))
+    if (n > 0)
         ALARM_RAISE(TIER_UNACCOUNTED, out, n, first);
 }
 
@@ -124,8 +123,7 @@ bool tier_unaccounted_hold(struct broker *b, const struct view_erasure *e)
 {
     struct tiering *all = b->partitions.tiering;
     struct tier_strays *s = &all->strays;
-    if (!all->config.has_store || !b->view->tier_store_id ||
-        !edition_has(b->view->edition, EDITION_AWAITS_UNUSED_FILES))
+    if (!all->config.has_store || !b->view->tier_store_id)
         return false;
     const char *why = why_held(b, e);
     if (!why)
