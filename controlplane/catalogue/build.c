@@ -469,7 +469,7 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
         t->definitions || t->everything ? c->version : old->definitions_version;
     load_meta(c, full);
     v->level = (enum view_level)meta_number(c, "level", VIEW_LEVEL_FIRST);
-    legacy_build(c, full, old);
+    full->legacy = legacy_of_rows(c);
     build_registry(c, full, old, t);
     p->documents = touched_kind(t, false) ? build_documents(c, old->parts.documents, t)
                                           : SHARE(old->parts.documents);

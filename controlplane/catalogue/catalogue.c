@@ -160,12 +160,6 @@ void catalogue_set_tier_store(struct catalogue *c, bool configured)
     c->lacks_tier_store = !configured;
 }
 
-bool catalogue_supports(const struct catalogue *c, enum feature feature)
-{
-    const struct older_nodes *behind = &c->below_level[feature_row(feature)->level];
-    return view_allows(cat_view(c), feature) || (behind->known && !behind->n);
-}
-
 bool catalogue_has_subjects(const struct catalogue *c)
 {
     return c->rows.later;

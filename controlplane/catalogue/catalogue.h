@@ -42,8 +42,6 @@ void catalogue_allow_levels_to(struct catalogue *c, enum view_level level, const
                                size_t n);
 /* The same for VIEW_LEVEL_LAST. */
 void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n);
-/* Has the cluster reached the feature's level, or could it be raised to that level now? */
-bool catalogue_supports(const struct catalogue *c, enum feature feature);
 /* For a catalogue that is built from documents alone: it has no history of schemas, so contracts
  * must not get subjects that pretend to be complete. */
 void catalogue_set_without_history(struct catalogue *c, bool without);
@@ -76,8 +74,6 @@ bool catalogue_is_applying(const struct catalogue *c);
 /* The change of which the log has brought parts but not the end; 0: none. A controller that is not
  * at work on it gives it up, by the entry of decide_drop_staged. */
 uint64_t catalogue_staged(const struct catalogue *c);
-/* Was there a change when every node could take parts? Then no older one is silent. */
-bool catalogue_had_parts(struct catalogue *c);
 
 uint64_t catalogue_version(const struct catalogue *c);
 /* Size of the state against CATALOGUE_STATE_MAX_BYTES (catalogue/limits.h), for metrics. */

@@ -285,7 +285,6 @@ static inline const struct view *cat_view(const struct catalogue *c)
 }
 
 /* legacy.c: needs full->v.level. */
-void legacy_build(struct catalogue *c, struct view_full *full, const struct view_full *old);
 
 /* What an entry touched; names may repeat. */
 struct touched_name {

@@ -61,9 +61,3 @@ size_t catalogue_size_bytes(struct catalogue *c)
     int64_t pages = pragma(c, "PRAGMA page_count") - pragma(c, "PRAGMA freelist_count");
     return (size_t)(pages * pragma(c, "PRAGMA page_size"));
 }
-
-bool catalogue_had_parts(struct catalogue *c)
-{
-    struct row parts = meta_row(META_KEY_PARTS, 0, SLICE_NULL);
-    return rows_rev(&c->rows, &parts) != 0;
-}

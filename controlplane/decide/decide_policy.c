@@ -1,7 +1,6 @@
 /* Teams, policies, grants and quotas. */
 #include "access/rules.h"
 #include "catalogue/document_row.h"
-#include "catalogue/features_used.h"
 #include "catalogue/findings/risks.h"
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
@@ -24,9 +23,9 @@ static bool same_text(const struct document *a, const struct document *b, struct
                       struct slice *text)
 {
     struct bytes x = {0}, y = {0};
-    document_write_at(a, p->v->level, &x);
+    document_write(a, &x);
     if (b)
-        document_write_at(b, p->v->level, &y);
+        document_write(b, &y);
     bool same = b && slice_eq(bytes_slice(&x), bytes_slice(&y));
     *text = arena_copy(&p->arena, bytes_slice(&x));
     bytes_free(&x);

@@ -2,7 +2,6 @@
 #ifndef DECIDE_DECISIONS_H
 #define DECIDE_DECISIONS_H
 
-#include "catalogue/editions/origin.h"
 #include "catalogue/view.h"
 #include "decide/plan.h"
 
@@ -27,12 +26,6 @@ void conflict_begin(struct plan *p, const struct view_topic *t, int32_t partitio
  * caller writes the topic's row or deletes the topic. */
 int64_t conflict_end(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end);
 
-/* ---- decide_edition.c: The cluster's edition (policy/editions/edition.h): choosing it, and moving
- * to a later one. */
-/* Topics that were created before `since_ms` do not take the edition with their first contract. The
- * cluster level must allow FEATURE_EDITION. */
-void plan_put_edition(struct plan *p, enum edition edition, int64_t since_ms);
-
 /* ---- decide_kafka.c: The decisions of Kafka's requests, for a link. p->r must have the payload
  * `topic`. Policies do not apply, because the source has already made the change. Internal to the
  * module. */
@@ -55,18 +48,5 @@ struct plan;
 
 /* Reports the impact on producers. */
 void plan_once(struct plan *p, const struct contract *k, const struct view_topic *old);
-
-/* ---- decide_origin.c: Writes and deletes the marks of catalogue/editions/origin.h. None is
- * written while the cluster has a node of release 0.4.0. */
-/* For the entry that raises the level: marks every object if the cluster skips release 0.4.0. */
-void origin_mark_all(struct plan *p);
-/* For an object that is deleted, or created. */
-void origin_unmark(struct plan *p, enum origin_kind kind, struct slice key);
-
-/* Marks an object that is being restored, if its unit says so. */
-void origin_restore(struct plan *p, const struct json_doc *doc, uint32_t unit,
-                    enum origin_kind kind, struct slice key);
-/* Returns false unless this is a valid unit with ORIGIN_GROUP_UNIT. */
-bool origin_restore_group(struct plan *p, const struct json_doc *doc, uint32_t unit);
 
 #endif

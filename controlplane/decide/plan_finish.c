@@ -153,11 +153,6 @@ static void put_bookkeeping(struct plan *p)
         facts_check(&p->facts, &documents, rows_rev(&p->c->rows, &documents));
     if (p->facts.documents)
         facts_put_any(&p->facts, &documents);
-    /* All nodes take parts now. Later controllers need not hear each of them to know it. */
-    if (p->facts.part_bytes && !catalogue_had_parts(p->c)) {
-        struct row parts = meta_row(META_KEY_PARTS, 1, SLICE_LIT(""));
-        facts_put_any(&p->facts, &parts);
-    }
     if (p->r->idempotency_key.n == 0)
         return;
     sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM idempotency ORDER BY rev DESC"

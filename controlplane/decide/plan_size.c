@@ -41,8 +41,7 @@ static bool is_bookkeeping(const struct row *r)
 {
     enum table_id id = r->table->id;
     enum meta_key key = id == TABLE_META ? meta_key_of(r->cell[META_NAME].b) : META_KEY_END;
-    return id == TABLE_IDEMPOTENCY || key == META_KEY_DOCUMENTS || key == META_KEY_POLICIES ||
-           key == META_KEY_PARTS;
+    return id == TABLE_IDEMPOTENCY || key == META_KEY_DOCUMENTS || key == META_KEY_POLICIES;
 }
 
 static bool is_about_access(const struct row *r)

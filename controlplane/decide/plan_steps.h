@@ -2,7 +2,6 @@
 #ifndef DECIDE_PLAN_STEPS_H
 #define DECIDE_PLAN_STEPS_H
 
-#include "catalogue/features_used.h"
 #include "decide/plan.h"
 
 /* ---- plan_compaction.c: Decides when a topic's records may be compacted. Before Writ supported

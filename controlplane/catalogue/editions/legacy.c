@@ -37,16 +37,6 @@ struct legacy legacy_of_rows(struct catalogue *c)
     return found;
 }
 
-void legacy_build(struct catalogue *c, struct view_full *full, const struct view_full *old)
-{
-    if (full->v.level == VIEW_LEVEL_ONCE)
-        full->legacy = (struct legacy){.end_ms = INT64_MAX, .direct = true};
-    else if (full->v.level == VIEW_LEVEL_THIRD && old->v.level == VIEW_LEVEL_THIRD)
-        full->legacy = old->legacy;
-    else
-        full->legacy = legacy_of_rows(c);
-}
-
 struct legacy view_legacy(const struct view *v)
 {
     return ((const struct view_full *)v)->legacy;

@@ -13,7 +13,7 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES ${source} help.c USES decide catalogue access sign base
               LIBS libsodium)
   endforeach()
-  foreach(name archive origin random)
+  foreach(name archive random)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} history.c help.c USES decide catalogue sign base
               LIBS libsodium)
