@@ -289,19 +289,18 @@ def test_sponsors_end_with_their_user() -> None:
             assert accept(n, name, delete(n, "ada", "shop.a")) == outcome
 
 
-def test_joins_can_be_reserved() -> None:
+def test_only_administrators_admit_nodes() -> None:
     def add(c: Any, who: str) -> int:
         return ask(c, who, "POST", "/v1/join-tokens", {"lifetime": "1m"})[0]
     with Node("--set", "peer-listen=127.0.0.1:0") as n:
-        assert add(n, token(n, None, "op", "operator", "op")) == 201
-    with Cluster("--set", "join-role=administrator") as c:
+        assert add(n, token(n, None, "op", "operator", "op")) == 403
+    with Cluster() as c:
         operator, administrator = (token(c, None, role, role, role) for role in ("operator", "administrator"))
         for node in c.status["nodes"]:
             c.asked = node
             assert add(c, operator) == 403
         c.asked = None
         assert add(c, administrator) == 201
-        assert any(e["detail"].get("join_role") == "administrator" for e in c.http("GET", "/v1/audit")[1]["items"])
         gone = next(n["id"] for n in c.http("GET", "/v1/nodes")[1]["items"] if not n["controller"])
         c.call("kill", str(gone))
         wait(lambda: c.http("GET", f"/v1/nodes/{gone}")[1]["fenced"])

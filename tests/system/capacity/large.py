@@ -1,7 +1,6 @@
 """Thousands of documents in one apply: all or nothing, whoever dies meanwhile, and the cluster goes on."""
 import concurrent.futures
 import json
-import os
 import sys
 import threading
 import time
@@ -9,8 +8,7 @@ import urllib.error
 from typing import Any
 
 from cluster import Cluster
-from suites import needs, suite
-from support.releases import Upgraded
+from suites import suite
 
 import node
 
@@ -118,50 +116,6 @@ def test_the_controller_dies_in_the_middle() -> None:
             assert notes(c) == {now}
         assert apply(c, documents(MANY, "last"))[0] == 200
         assert notes(c) == {"last"}
-
-
-def incompressible() -> list[dict[str, Any]]:
-    """More than an entry has room for, however it is compressed."""
-    large = documents(MANY, "large")
-    for d in large[2:]:
-        d["value"] = {"format": "json", "schema": {"type": "object", "title": os.urandom(2600).hex()}}
-    return large
-
-
-@needs("0.1.0")
-def test_a_controller_of_the_first_release() -> None:
-    """A node that forwards a large change recognizes that the controller cannot read it."""
-    with Upgraded(3) as c:
-        newer = next(n["id"] for n in c.status["nodes"] if n["id"] != c.status["controller"])
-        c.restart(newer)
-        node.wait(lambda: c.settled(3))
-        status, told = apply_at_last(c, incompressible(), newer)
-        assert status == 409 and told["code"] == "nodes.older", (status, told)
-
-
-@needs("0.1.0")
-def test_a_node_of_the_first_release() -> None:
-    """What it cannot take is refused, and names it; it goes on, and so does what fits."""
-    with Upgraded(3) as c:
-        older = next(n["id"] for n in c.status["nodes"] if n["id"] != c.status["controller"])
-        for n in sorted(c.status["nodes"], key=lambda n: n["id"] == c.status["controller"]):
-            if n["id"] != older:
-                c.restart(n["id"])
-        node.wait(lambda: c.settled(3))
-        newer = older % 3 + 1  # whoever is the controller now, also the older one
-        large = incompressible()
-        status, told = apply_at_last(c, large, newer)
-        assert (status, told["code"]) == (409, "nodes.older"), (status, told)
-        assert f"node {older}" in told["detail"], told
-        status, told = apply_at_last(c, documents(500, "fits"), newer)
-        assert status == 200, told
-        node.wait(lambda: c.settled(3))
-        c.call("term", str(older))
-        c.call("start", str(older), "--wait")
-        node.wait(lambda: c.settled(3))
-        status, told = apply_at_last(c, large, newer)
-        assert status == 200, told
-        node.wait(lambda: c.settled(3))
 
 
 if __name__ == "__main__":

@@ -65,7 +65,7 @@ def test_python_follows_many_files():
     with tempfile.TemporaryDirectory() as name:
         base = pathlib.Path(name)
         write_files(base, 300, 6)
-        assert peak_bytes("generate", "python", base / "out", "--behaviour", "0.7", "-f", base / "in.json") < 80 * MIB
+        assert peak_bytes("generate", "python", base / "out", "-f", base / "in.json") < 80 * MIB
 
 
 if __name__ == "__main__":

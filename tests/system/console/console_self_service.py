@@ -74,7 +74,7 @@ def test_a_denied_login() -> None:
 def test_a_member_begins_with_the_team() -> None:
     with MemberNode("--set", "group-lag-interval=200ms", "--set", "group-initial-rebalance-delay=0ms") as n:
         set_up(n, "ada sam bob", admins("ada"), team("shop", "sam", "ada"), team("billing", "bob"), topic("billing.bills", "billing"),
-               topic("shop.orders", "shop", value=JSON), topic("shop.old", "shop", edition="none"), producer("p", "shop", "sam", "shop.old"),
+               topic("shop.orders", "shop", value=JSON), topic("shop.old", "shop", access="listed"), producer("p", "shop", "sam", "shop.old"),
                policy("billing.", discoverable=True), grant("g", "bob", role="consumer", topics=["shop.*"], groups=["billing*"]))
         for name in "shop.orders", "shop.old":
             run(n, "sam", "send", name, "{}")

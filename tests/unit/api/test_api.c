@@ -511,98 +511,7 @@ static void test_openapi(void **state)
     mem_free(a);
 }
 
-#define POLICY(more) "{\"documents\":[{\"kind\":\"Policy\",\"name\":\"p\"," more "}]}"
-#define CONTRACT(value, more)                                                                      \
-    "{\"documents\":[{\"kind\":\"Team\",\"name\":\"t\"},{\"kind\":\"Topic\",\"name\":\"a\","       \
-    "\"team\":\"t\",\"type\":\"a.v1\",\"value\":{" value "}" more "}]}"
-#define ANY_JSON "\"format\":\"json\",\"schema\":true"
-#define PROTOBUF "\"format\":\"protobuf\",\"schema\":\"syntax = \\\"proto3\\\"; message M {}\""
-
-/* A use of each feature that release 0.2.0 has a word for, in the order of its /healthz. */
-static const struct {
-    const char *word, *request;
-} uses[] = {
-    {"governance.optional", POLICY("\"prefix\":\"x.\",\"governance\":\"optional\"")},
-    {"schema.metaschema",
-     CONTRACT(
-         "\"format\":\"json\",\"schema\":{\"$ref\":\"http://json-schema.org/draft-07/schema#\"}",
-         "")},
-    {"format.avro", CONTRACT("\"format\":\"avro\",\"schema\":{\"type\":\"long\"}", "")},
-    {"format.msgpack", POLICY("\"formats\":[\"msgpack\"]")},
-    {"format.protobuf", CONTRACT(PROTOBUF, "")},
-    {"mode.shadow", CONTRACT(ANY_JSON, ",\"mode\":\"shadow\"")},
-    {"mode.quarantine", CONTRACT(ANY_JSON, ",\"mode\":\"quarantine\"")},
-    {"key.schema", CONTRACT(ANY_JSON, ",\"key\":{\"format\":\"json\",\"schema\":true}")},
-    {"compatibility", CONTRACT(ANY_JSON ",\"compatibility\":\"FULL\"", "")},
-    {"value.framing", CONTRACT(ANY_JSON ",\"framing\":\"confluent\"", "")},
-    {"value.unknown_fields", CONTRACT(PROTOBUF ",\"unknown_fields\":\"accept\"", "")},
-    {"policy.proposals", POLICY("\"proposals\":\"review\"")},
-    {"policy.deletion", POLICY("\"deletion\":{\"grace\":\"1d\"}")},
-};
-enum { USES_N = sizeof uses / sizeof *uses };
-
-static void plan_all_uses(struct world *w, struct answer *a, int status, const char *text)
-{
-    for (size_t i = 0; i < USES_N; i++) {
-        call(w, a, "POST", "/v1/plan", uses[i].request);
-        expect(a, status, text);
-    }
-}
-
-static void test_a_new_feature_does_not_hold_back_older_ones(void **state)
-{
-    static const char newer[] = CONTRACT(ANY_JSON ",\"tombstones\":\"allow\"", "");
-    struct world *w = *state;
-    struct answer *a = MEM_NEW(struct answer);
-    const int32_t node = 2;
-    catalogue_allow_level(w->catalogue, &node, 1); /* it runs 0.1.0 */
-    plan_all_uses(w, a, 409, "not confirmed for node 2");
-    call(w, a, "POST", "/v1/apply", uses[0].request);
-    expect(a, 409, "\\\"governance: optional\\\" needs every node");
-    call(w, a, "GET", "/v1/policies/p", "");
-    expect(a, 404, NULL);
-
-    catalogue_allow_levels_to(w->catalogue, VIEW_LEVEL_ONCE, NULL, 0); /* it runs 0.2.0 */
-    plan_all_uses(w, a, 200, "\"violations\":[]");
-    call(w, a, "POST", "/v1/apply", newer);
-    expect(a, 409, "\\\"value.tombstones\\\" needs every node");
-    call(w, a, "POST", "/v1/apply", CONTRACT(ANY_JSON, ",\"signing\":{\"groups\":\"allow\"}"));
-    expect(a, 409, "\\\"signing.groups\\\" needs every node");
-    call(w, a, "POST", "/v1/apply", CONTRACT(ANY_JSON, ",\"signing\":{\"foreign\":\"ignore\"}"));
-    expect(a, 409, "\\\"signing.foreign\\\" needs every node");
-    call(w, a, "POST", "/v1/apply", uses[0].request);
-    expect(a, 200, "\"created\":1");
-
-    catalogue_allow_level(w->catalogue, &node, 1); /* it is down, but the level has been raised */
-    plan_all_uses(w, a, 200, "\"violations\":[]");
-    call(w, a, "POST", "/v1/apply", newer);
-    expect(a, 409, "nodes.older");
-
-    catalogue_allow_level(w->catalogue, NULL, 0);
-    call(w, a, "POST", "/v1/apply", newer);
-    expect(a, 200, "\"created\":2");
-    json_free(&a->doc);
-    mem_free(a);
-}
-
-/* A controller of release 0.2.0 requires all of these words from every node. */
-static void test_healthz_lists_the_words_of_0_2_0(void **state)
-{
-    struct answer *a = MEM_NEW(struct answer);
-    struct bytes words = {0};
-    for (size_t i = 0; i < USES_N; i++)
-        bytes_printf(&words, "%s\"%s\"", i ? "," : "\"knows\":[", uses[i].word);
-    bytes_add_str(&words, "]");
-    call(*state, a, "GET", "/healthz", "");
-    expect(a, 200, bytes_cstr(&words));
-    bytes_free(&words);
-    json_free(&a->doc);
-    mem_free(a);
-}
-
-/* A contract that nodes of the last release cannot judge; the same for a policy that names the
- * format. */
-static void test_avro_waits_for_all_nodes(void **state)
+static void test_avro_is_explained(void **state)
 {
     struct world *w = *state;
     struct answer *a = MEM_NEW(struct answer);
@@ -615,13 +524,6 @@ static void test_avro_waits_for_all_nodes(void **state)
         "\"schema\":{"
         "\"type\":\"record\",\"name\":\"Count\",\"fields\":[{\"name\":\"n\",\"type\":\"int\"}]},"
         "\"examples\":[{\"n\":1}]}}]}";
-    catalogue_allow_level(w->catalogue, &(int32_t){2}, 1);
-    call(w, a, "POST", "/v1/apply", set);
-    expect(a, 409, "\\\"format: avro\\\" needs every node");
-    call(w, a, "PUT", "/v1/policies/p", "{\"formats\":[\"avro\"]}");
-    expect(a, 409, "\\\"format: avro\\\" needs every node");
-
-    catalogue_allow_level(w->catalogue, NULL, 0);
     call(w, a, "POST", "/v1/apply", set);
     expect(a, 200, "\"created\":3");
 
@@ -635,24 +537,47 @@ static void test_avro_waits_for_all_nodes(void **state)
     mem_free(a);
 }
 
+static void test_older_commands(void **state)
+{
+    static const struct {
+        const char *agent, *method, *path;
+        bool is_refused;
+    } cases[] = {
+        {"writ/0.6.0", "GET", "/v1/restore/users", true},
+        {"writ/0.6.0", "POST", "/v1/backups", true},
+        {"writ/0.6.0", "GET", "/v1/topics", false},
+        {"writ/0.7.0", "GET", "/v1/restore/users", false},
+        {"writ/0.7.0", "POST", "/v1/backups", false},
+        {"writ/0.7.0", "POST", "/v1/restore", true},
+        {"writ/0.7.1", "GET", "/v1/cluster", true},
+        {"writ/0.8.0", "GET", "/v1/cluster", false},
+        {"writ/1.0.0", "GET", "/v1/cluster", false},
+        {"curl/0.7.0", "GET", "/v1/cluster", false},
+    };
+    struct answer *a = MEM_NEW(struct answer);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const char *const fields[] = {"user-agent", cases[i].agent, NULL};
+        call_with(*state, a, cases[i].method, cases[i].path, "", fields);
+        if (cases[i].is_refused)
+            expect(a, 409, "command.older");
+        else
+            assert_true(a->status < 300);
+    }
+    json_free(&a->doc);
+    mem_free(a);
+}
+
 #define API_TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        API_TEST(test_token),
-        API_TEST(test_routes),
-        API_TEST(test_resources),
-        API_TEST(test_refusals_name_the_place),
-        API_TEST(test_conditions),
-        API_TEST(test_keys),
-        API_TEST(test_plan_and_apply),
-        API_TEST(test_explain),
-        API_TEST(test_validate),
-        API_TEST(test_openapi),
-        API_TEST(test_a_new_feature_does_not_hold_back_older_ones),
-        API_TEST(test_healthz_lists_the_words_of_0_2_0),
-        API_TEST(test_avro_waits_for_all_nodes),
+        API_TEST(test_token),          API_TEST(test_routes),
+        API_TEST(test_resources),      API_TEST(test_refusals_name_the_place),
+        API_TEST(test_conditions),     API_TEST(test_keys),
+        API_TEST(test_plan_and_apply), API_TEST(test_explain),
+        API_TEST(test_validate),       API_TEST(test_openapi),
+        API_TEST(test_older_commands), API_TEST(test_avro_is_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

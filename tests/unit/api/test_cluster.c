@@ -677,13 +677,16 @@ static void test_status_of_all(void **state)
 }
 
 #define READY(node, alarms)                                                                        \
-    "{\"node\":" #node ",\"ready\":true,\"controller\":2,\"alarms\":[" alarms "]}"
+    "{\"node\":" #node ",\"ready\":true,\"controller\":2,\"named_alarms\":[" alarms "]}"
+#define ALARM_OF(cause, message)                                                                   \
+    "{\"cause\":\"" cause "\",\"subject\":{},\"message\":\"" message "\"}"
 
 static void test_health_of_the_cluster(void **state)
 {
     struct world *w = *state;
-    w->told[1] = READY(1, "\"no backup\",\"partitions without a leader: 1\"");
-    w->told[2] = READY(2, "\"no backup\",\"slow disk\"");
+    w->told[1] = READY(1, ALARM_OF("NEW", "no backup") "," ALARM_OF(
+                              "PARTITIONS_LEADERLESS", "partitions without a leader: 1"));
+    w->told[2] = READY(2, ALARM_OF("NEW", "no backup") "," ALARM_OF("NEWER", "slow disk"));
     call(w, "GET", "/v1/status");
     expect_at(w, "/health/state", "critical");
     expect_at(w, "/health/problems/0/code", "partitions.unavailable");
@@ -705,12 +708,13 @@ static void test_health_of_the_cluster(void **state)
     expect(w, 400, "query.invalid");
 }
 
-/* Node 1 runs an older release, and node 2 a newer one. Words in a sentence decide nothing. */
+/* Node 2 runs a newer release. Words in a sentence decide nothing. */
 static void test_alarms_of_other_releases_have_names(void **state)
 {
     struct world *w = *state;
-    w->told[1] = READY(1, "\"the group voters on partition 4 of jobs cannot write its dead "
-                          "letters: check the dead-letter topic and the node's log\"");
+    w->told[1] = "{\"node\":1,\"ready\":true,\"alarms\":[\"voters\"],\"named_alarms\":[{\"name\":"
+                 "\"QueueDeadLettersFail\",\"cause\":\"QUEUE_LETTERS_FAIL\",\"subject\":{\"group\":"
+                 "\"voters\"},\"message\":\"voters\"}]}";
     w->told[2] = "{\"node\":2,\"ready\":true,\"alarms\":[\"partitions with fewer "
                  "racks\"],\"named_alarms\":[{\"name\":\"New\",\"cause\":\"NEW\",\"subject\":{"
                  "\"rack\":\"a\"},\"message\":\"partitions with fewer racks\"}]}";
@@ -861,6 +865,7 @@ static void test_answers_travel_whole(void **state)
     r.field[1].name = "X-Request-Id"; /* the node that answers the client says its own */
     bytes_add_str(&r.body, "{\"a\":1}");
     api_response_encode(&r, &text);
+    assert_non_null(memmem(text.p, text.n, "Writ-Later", strlen("Writ-Later"))); /* for 0.7.0 */
     assert_true(api_response_decode(bytes_slice(&text), &got));
     assert_int_equal(got.status, 201);
     assert_string_equal(got.content_type, "application/json");
@@ -883,73 +888,6 @@ static void test_answers_travel_whole(void **state)
     bytes_free(&text);
 }
 
-/* As a controller of 0.1.0 answers, or one of today (`later`). */
-static void answer_of(bool later, int status, const char *body, struct api_response *out)
-{
-    static const char mark[] = "\0\0\0\x0aWrit-Later\0\0\0\0";
-    static const char type[] = "application/problem+json";
-    struct bytes text = {0};
-    bytes_add_u8(&text, 1);
-    bytes_add_be16(&text, (uint16_t)status);
-    bytes_add_be32(&text, sizeof type - 1);
-    bytes_add_str(&text, type);
-    bytes_add_u8(&text, later);
-    if (later)
-        bytes_add(&text, mark, sizeof mark - 1);
-    bytes_add_be32(&text, (uint32_t)strlen(body));
-    bytes_add_str(&text, body);
-    assert_true(api_response_decode(bytes_slice(&text), out));
-    assert_int_equal(out->first_release, !later);
-    api_explain_older(out, 3);
-    bytes_free(&text);
-}
-
-static void test_an_older_controller_is_named(void **state)
-{
-    static const char documents[] =
-        "{\"errors\":[{\"code\":\"not-built\",\"pointer\":\"/documents/0/mode\"}]}";
-    static const char path[] = "{\"detail\":\"no such resource\",\"code\":\"path.unknown\"}";
-    struct api_response r;
-    (void)state;
-    for (int later = 0; later < 2; later++) {
-        answer_of(later, 422, documents, &r);
-        assert_int_equal(r.status, 422);
-        assert_non_null(strstr(bytes_cstr(&r.body), "not-built"));
-        assert_int_equal(strstr(bytes_cstr(&r.body), "node 3, the controller") != NULL, !later);
-        struct json_doc doc = {0};
-        assert_int_equal(json_parse(&doc, bytes_slice(&r.body), NULL, NULL), 0);
-        json_free(&doc);
-        api_response_free(&r);
-        answer_of(later, 404, path, &r);
-        assert_int_equal(r.status, later ? 404 : 409);
-        assert_int_equal(strstr(bytes_cstr(&r.body), "nodes.older") != NULL, !later);
-        api_response_free(&r);
-    }
-    /* What this release would refuse as well is no matter of releases. */
-    static const struct {
-        const char *error;
-        bool news;
-    } error[] = {
-        {"{\"code\":\"field.unknown\",\"pointer\":\"/documents/0/replicaz\"}", false},
-        {"{\"code\":\"field.unknown\",\"pointer\":\"/documents/0/timestamp\"}", true},
-        {"{\"code\":\"field.unknown\",\"pointer\":\"/documents/0/value/accept\"}", true},
-        {"{\"code\":\"value.invalid\",\"pointer\":\"/documents/0/governance\","
-         "\"detail\":\"must be on or off\"}",
-         true},
-        {"{\"code\":\"reference.unknown\",\"pointer\":\"/documents/0/team\"}", false},
-    };
-    for (size_t i = 0; i < sizeof error / sizeof *error; i++) {
-        char body[200];
-        (void)snprintf(body, sizeof body, "{\"errors\":[%s]}", error[i].error);
-        answer_of(false, 422, body, &r);
-        assert_int_equal(strstr(bytes_cstr(&r.body), "nodes.older") != NULL, error[i].news);
-        api_response_free(&r);
-    }
-    answer_of(false, 404, "{\"code\":\"topic.unknown\"}", &r);
-    assert_int_equal(r.status, 404);
-    api_response_free(&r);
-}
-
 #define API_TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -957,7 +895,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         API_TEST(test_changes_go_to_the_controller),
         API_TEST(test_a_passed_call_is_authenticated),
-        API_TEST(test_an_older_controller_is_named),
         API_TEST(test_unclean_election),
         API_TEST(test_election_without_replicas),
         API_TEST(test_lists_are_merged_by_time),

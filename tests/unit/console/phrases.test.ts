@@ -4,8 +4,6 @@ import * as phrases from "../../../controlplane/console/src/lib/phrases";
 
 test("a guard's advice is recognized only at the end of its message", () => {
   const detail = 'it has records; if this is intended, accept "loses-records"';
-  assert.equal(phrases.endsWithGuard(detail, "loses-records"), true);
-  assert.equal(phrases.endsWithGuard(detail, "incomplete"), false);
   assert.equal(phrases.withoutGuardAdvice(detail), "it has records");
   assert.equal(phrases.withoutGuardAdvice(`${detail} later`), `${detail} later`);
 });

@@ -59,19 +59,6 @@ static void test_text(void **state)
         assert_false(caller_read(slice_str(wrong[i]), &got));
 }
 
-/* The fifth text of a call is what release 0.1.0 takes for the principal. */
-static struct slice old_principal(const struct bytes *text)
-{
-    size_t at = 1, n = 0;
-    for (int i = 0; i < 5; i++) {
-        at += n;
-        n = (size_t)text->p[at] << 24 | (size_t)text->p[at + 1] << 16 |
-            (size_t)text->p[at + 2] << 8 | text->p[at + 3];
-        at += 4;
-    }
-    return slice_of(text->p + at, n);
-}
-
 static void test_passed_on(void **state)
 {
     struct api_field field[API_PASSED_FIELDS];
@@ -90,7 +77,6 @@ static void test_passed_on(void **state)
             snprintf(who.token, sizeof who.token, "ci");
         api_call_encode(&c, &who, SLICE_NULL, &text);
         bool root = via == CALLER_TOKEN || via == CALLER_SOCKET;
-        assert_true(slice_eq_str(old_principal(&text), root ? "admin" : "anonymous"));
         assert_true(api_call_decode(bytes_slice(&text), &got, field));
         assert_memory_equal(&got.caller, &who, sizeof who);
         assert_int_equal(got.fields_n, 0);

@@ -65,7 +65,10 @@ function suggestions(name: string, { nodes = REPLICAS, policies }: Cluster): [st
     [["mode"], among(mode, terms.list("modes"))],
     [["partitions"], Number(given(["partitions"], 1))],
     [["replicas"], ifLimited("replicas", replicas)],
-    [["min_insync_replicas"], ifLimited("min_insync_replicas", atLeast("min_insync_replicas", replicas < REPLICAS ? 1 : 2))],
+    [
+      ["min_insync_replicas"],
+      ifLimited("min_insync_replicas", atLeast("min_insync_replicas", replicas < REPLICAS ? 1 : 2)),
+    ],
     [["flush"], flushes.length ? among(given(["flush"], "sync"), flushes) : undefined],
     [["retention", "time"], within(retention, terms.text("retention", "min"), terms.text("retention", "max"))],
     [["limits", "record"], allowedRecord === record ? undefined : allowedRecord],

@@ -150,7 +150,6 @@ static void expect_success(struct company *c, const struct actor *who, const cha
     ASSERT(status < 300);
 }
 
-/* A topic with the edition lets its team have tokens, also if the cluster has no edition. */
 static void add_token(struct company *c, enum company_team team)
 {
     const char *name = team_names[team];
@@ -158,7 +157,7 @@ static void add_token(struct company *c, enum company_team team)
     struct arena a = {0};
     expect_success(c, NULL, arena_printf(&a, "PUT /v1/topics/%s.a", name),
                    arena_printf(&a,
-                                "{\"team\":\"%s\",\"edition\":2027,\"replicas\":1,\"value\":"
+                                "{\"team\":\"%s\",\"replicas\":1,\"value\":"
                                 "{\"format\":\"json\",\"schema\":" COMPANY_SCHEMA "}}",
                                 name));
     expect_success(c, &(struct actor){token_creators[team], NO_TEAM}, "POST /v1/tokens",
@@ -171,7 +170,7 @@ static void add_token(struct company *c, enum company_team team)
     arena_free(&a);
 }
 
-void company_open(struct company *c, uint64_t seed, bool has_edition)
+void company_open(struct company *c, uint64_t seed)
 {
     *c = (struct company){.random = random_mix(seed), .now_ms = 1790000000000};
     int rc = catalogue_open(&c->catalogue, NULL);
@@ -179,7 +178,6 @@ void company_open(struct company *c, uint64_t seed, bool has_edition)
     c->api = api_new(&(struct api_config){.token_required = true, .node_id = 1});
     struct request *r = request_new(REQUEST_BOOTSTRAP);
     r->bootstrap.is_production = true;
-    r->bootstrap.edition = has_edition ? EDITION_2027 : EDITION_NONE;
     run_as_node(c, r);
     r = request_new(REQUEST_NODE_REGISTER);
     r->registration.node = (struct view_node){.id = 1,
@@ -188,17 +186,10 @@ void company_open(struct company *c, uint64_t seed, bool has_edition)
                                               .role = SLICE_LIT("voter"),
                                               .state = SLICE_LIT("active")};
     run_as_node(c, r);
-    catalogue_allow_levels_to(c->catalogue, VIEW_LEVEL_SIXTH, NULL, 0);
     expect_success(c, NULL, "POST /v1/apply", first_documents);
     expect_success(c, NULL, "POST /subjects/shared.z/versions", "{\"schema\":\"\\\"int\\\"\"}");
     add_token(c, SHOP);
     add_token(c, BILLING);
-}
-
-void company_raise_level(struct company *c)
-{
-    catalogue_allow_level(c->catalogue, NULL, 0);
-    run_as_node(c, request_new(REQUEST_LEVEL));
 }
 
 void company_close(struct company *c)

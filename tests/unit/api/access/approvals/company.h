@@ -64,10 +64,9 @@ struct call_result {
     int32_t pending; /* the change that waits; 0: none */
 };
 
-/* Starts at the level of release 0.6.0, with access control. */
-void company_open(struct company *c, uint64_t seed, bool has_edition);
+/* Starts with access control. */
+void company_open(struct company *c, uint64_t seed);
 void company_close(struct company *c);
-void company_raise_level(struct company *c);
 struct caller company_caller(enum person p, size_t host);
 /* `who` is NULL for root. `request` is a method, a space and a path, which may have a query. */
 struct call_result company_call(struct company *c, const struct actor *who, const char *request,

@@ -224,13 +224,12 @@ struct draft draft_topic(const struct drafting *d)
         is_masked ? arena_printf(d->arena, ",\"personal\":{\"mode\":\"mask\",\"show\":[\"/id\"]%s}",
                                  pseudonyms)
                   : "";
-    /* These have the edition from the start, for the sake of their teams' tokens. */
-    bool has_edition = d->topic == 0 || d->topic == 2;
+    const char *access = d->topic == 1 ? ",\"access\":\"listed\"" : "";
     return finish(d, DOCUMENT_TOPIC, "topics", topic_names[d->topic],
                   arena_printf(d->arena,
                                ",\"team\":\"%s\",\"replicas\":1%s%s,\"value\":{\"format\":\"json\","
                                "\"schema\":" COMPANY_SCHEMA "}",
-                               team, has_edition ? ",\"edition\":2027" : "", mask));
+                               team, access, mask));
 }
 
 static struct draft draft_team(const struct drafting *d)

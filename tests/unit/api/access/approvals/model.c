@@ -15,7 +15,7 @@ struct review {
     const struct observation *before, *after;
     const struct deed *deed;
     unsigned own;  /* the requester's authority */
-    bool may_wait; /* it needs more than that, or it waited in release 0.6.0 */
+    bool may_wait; /* it needs more than that, or it belongs to a kind that always waits */
 };
 
 static unsigned team_bit(enum company_team t)
@@ -110,7 +110,7 @@ static void check_permission(struct review *r, enum person p, size_t h, size_t x
     unsigned lifted = b->denied.of[p][h][x] & ~a->denied.of[p][h][x];
     const struct permissions *closed = &b->denied_by_administrators;
     unsigned reopened = closed->of[p][h][x] & ~a->denied_by_administrators.of[p][h][x];
-    if (p == ADA && a->view->level >= VIEW_LEVEL_SEVENTH)
+    if (p == ADA)
         require_for(r, 0, "an administrator loses access",
                     b->effective.of[p][h][x] & ~a->effective.of[p][h][x] & ACCESS_ALL_OPERATIONS, p,
                     x);
@@ -159,8 +159,7 @@ static void check_members(struct review *r, enum person p)
                     person_names[p], team_names[t]);
 }
 
-/* An access request is for the groups of the requester's teams, also after further teams appear.
- * One that release 0.6.0 has granted keeps its groups. */
+/* An access request is for the groups of the requester's teams, also after further teams appear. */
 static void check_requested_groups(struct review *r)
 {
     for (size_t t = 0; t < TEAMS; t++) {
@@ -173,7 +172,6 @@ static void check_requested_groups(struct review *r)
             q.name = slice_str(group_names[g]);
             access_decide(&q, &answer);
             if (answer.allowed && slice_starts(answer.rule, SLICE_LIT("access.")) &&
-                !map_get(&r->m->earlier_grants, answer.rule) &&
                 company_team_named(q.view, q.name) != t && !r->m->violation[0])
                 (void)snprintf(r->m->violation, sizeof r->m->violation,
                                "an access request of %s covers the group %s", team_names[t],
@@ -255,8 +253,6 @@ static void check_webhook(struct review *r, const struct document *now)
     if (!is_same)
         set_name(r->m, vouched, now->name, is_cleared || has_administrator(r));
     if (!delivers_personal_data(r->after, now)) {
-        if (r->after->view->level < VIEW_LEVEL_SEVENTH) /* existing access stays */
-            set_name(r->m, vouched, now->name, true);
         r->may_wait |= !is_same && !is_cleared && delivers_personal_data(r->before, now);
         return;
     }
@@ -293,7 +289,7 @@ static bool are_own_names(const struct review *r, struct name_list patterns)
     return true;
 }
 
-/* In release 0.6.0, every change of a Grant with clearance or with others' names has waited. */
+/* Every change of a Grant with clearance or with others' names may wait. */
 static bool is_own_grant(const struct review *r, const struct grant *g)
 {
     for (size_t i = 0; i < g->topics.n; i++)
@@ -337,7 +333,7 @@ static void check_producer(struct review *r, const struct producer *was, const s
     }
 }
 
-/* In release 0.6.0, a change of members has waited if a Grant about clearance names the team. */
+/* A change of members may wait if a Grant about clearance names the team. */
 static void check_team(struct review *r, struct slice team)
 {
     const struct view *v = r->before->view;
@@ -373,7 +369,6 @@ static void check_documents(struct review *r)
     }
 }
 
-/* Release 0.6.0 has stored no authors, so its denies count as those of administrators. */
 static void note_authors(struct model *m, const struct view *v, const struct deed *deed)
 {
     size_t from, n = view_documents_of(v, DOCUMENT_GRANT, &from);
@@ -382,10 +377,8 @@ static void note_authors(struct model *m, const struct view *v, const struct dee
         const struct document *was = document_in(&m->before, d);
         if (is_unchanged(m->before.view, v, d))
             continue;
-        set_name(m, &m->earlier_grants, d->name, v->level < VIEW_LEVEL_SEVENTH);
         bool stays = was && was->grant.deny && map_get(&m->administrators_denies, d->name);
-        set_name(m, &m->administrators_denies, d->name,
-                 stays || deed->requester.person == ADA || v->level < VIEW_LEVEL_SEVENTH);
+        set_name(m, &m->administrators_denies, d->name, stays || deed->requester.person == ADA);
     }
 }
 
@@ -444,6 +437,5 @@ void model_close(struct model *m)
     view_unref(m->after.view);
     map_free(&m->administrators_denies);
     map_free(&m->vouched_webhooks);
-    map_free(&m->earlier_grants);
     arena_free(&m->arena);
 }

@@ -21,7 +21,6 @@ struct model {
     /* Sets of names. The Grants that deny and that an administrator has written, and the Webhooks
      * whose address someone with clearance, or an administrator, has accepted. */
     struct map administrators_denies, vouched_webhooks;
-    struct map earlier_grants; /* written at the level of release 0.6.0, and not since */
     struct arena arena;
     char violation[400]; /* the first one; "": none */
 };

@@ -115,7 +115,7 @@ static void approve_as_listed(struct history *h, int32_t id)
     const struct view *v = catalogue_view(h->company.catalogue);
     const struct view_change *c = view_change_by_id(v, id);
     unsigned approvals = 0;
-    for (size_t t = 0; v->level >= VIEW_LEVEL_SEVENTH && t < TEAMS && is_pending(h, id); t++) {
+    for (size_t t = 0; t < TEAMS && is_pending(h, id); t++) {
         if (!lists_team(h, c, t))
             continue;
         struct actor witness = {(enum person)(FIRST_WITNESS + t), NO_TEAM};
@@ -126,8 +126,7 @@ static void approve_as_listed(struct history *h, int32_t id)
                            "the team %s cannot approve its part", team_names[t]);
         approvals++;
     }
-    if (v->level >= VIEW_LEVEL_SEVENTH && !has_failed(h) &&
-        is_pending(h, id) != c->needs_administrator)
+    if (!has_failed(h) && is_pending(h, id) != c->needs_administrator)
         (void)snprintf(h->model.violation, sizeof h->model.violation,
                        "a change is wrong about its need for an administrator");
     h->totals.in_parts += approvals > 1 && !is_pending(h, id);
@@ -343,16 +342,12 @@ static const char *play(uint64_t seed, bool traces, struct totals *totals)
     h->random = seed << 32 | seed >> 32;
     h->traces = traces;
     h->totals = *totals;
-    company_open(&h->company, seed, seed % 4 != 0);
+    company_open(&h->company, seed);
     model_open(&h->model, catalogue_view(h->company.catalogue));
     if (pick(h, 4) > 0)
         clear_a_team(h);
-    size_t upgrade = seed % 3 == 0 ? pick(h, STEPS / 2) : 0;
-    for (size_t i = 0; i < STEPS && !has_failed(h); i++) {
-        if (i == upgrade)
-            company_raise_level(&h->company);
+    for (size_t i = 0; i < STEPS && !has_failed(h); i++)
         step(h);
-    }
     for (size_t t = 0; t < TOPICS_CREATED; t++)
         check_visibility(h, t);
     memcpy(violation, h->model.violation, sizeof violation);

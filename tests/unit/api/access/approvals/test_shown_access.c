@@ -301,8 +301,7 @@ static bool play(uint64_t seed, bool traces, size_t *lines)
     struct history *h = MEM_NEW(struct history);
     h->random = random_mix(seed);
     h->traces = traces;
-    company_open(&h->company, seed, seed % 4 != 0);
-    company_raise_level(&h->company);
+    company_open(&h->company, seed);
     for (size_t t = 0; t < TOKENS; t++)
         assert_true(
             company_call(&h->company, NULL,
