@@ -78,8 +78,7 @@ static const struct cli_option upgrade_options[] = {
      "restart every node regardless of its version, for example to load a new configuration"},
     {"timeout", 0, "TIME",
      "how long to wait for the command, and then for the node (default: 10m)"},
-    {"edition", 0, "YEAR", "move the cluster to this edition instead; no node is restarted"},
-    {"dry-run", 0, NULL, "with --edition: show the plan, and change nothing"},
+    {"dry-run", 0, NULL, "show what the upgrade changes and the order of the nodes; restart none"},
     END_OF_OPTIONS,
 };
 static const struct cli_option node_tokens_options[] = {
@@ -242,7 +241,8 @@ static const struct cli_command commands[] = {
      "The restart still interrupts topics whose only replica is on the node, or that need all of "
      "their replicas for min_insync_replicas. The command names them on standard error, and "
      "refuses the turn if --strict is given.\n\n"
-     "If the node may not restart now, the command prints the reason and exits with code 1. "
+     "If the node may not restart now, or the cluster has not been upgraded to release 0.7.0, the "
+     "command prints the reason and exits with code 1. "
      "Without ID, it applies to the node that --data names.\n\n"
      "  writ node turn --data /var/lib/writ --wait && systemctl restart writ\n"},
     {"scrub", "", 0, 0, scrub_options, true, true, cli_scrub,
@@ -279,12 +279,12 @@ static const struct cli_command commands[] = {
      "the given shell command for each node instead. The controller is upgraded last.\n\n"
      "The upgrade starts only if all nodes are in sync, and stops at the first problem. Run it "
      "again to continue: nodes that already run the target version and build are skipped.\n\n"
-     "With --edition, it shows what the edition changes, and then moves the cluster to it. On a "
-     "terminal it asks first, because the move cannot be undone.\n\n"
-     "  writ upgrade --to 0.3.0\n"
+     "Before the first restart, it lists the changes that concern this cluster, and the topics "
+     "that "
+     "keep a risky value. It refuses a cluster that has not been upgraded to release 0.7.0.\n\n"
+     "  writ upgrade --dry-run\n"
      "  writ upgrade --run 'ssh {host} sudo apt-get install -y writ'\n"
-     "  writ upgrade --restart --run 'ssh {host} sudo systemctl restart writ'\n"
-     "  writ upgrade --edition 2027 --dry-run\n"},
+     "  writ upgrade --restart --run 'ssh {host} sudo systemctl restart writ'\n"},
     {"recover", "", 0, 0, recover_options, false, true, NULL,
      "make a working cluster of the nodes that survive a lost majority",
      "Use this only if a majority of the voters is lost permanently. Stop all surviving nodes "

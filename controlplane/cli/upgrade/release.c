@@ -64,6 +64,11 @@ bool release_satisfies(const struct release *running, const struct release *want
            strncmp(running->build, wanted->build, TIME_DIGITS) > 0;
 }
 
+bool release_is_before(const struct release *r, const char *version)
+{
+    return strverscmp(r->version, version) < 0;
+}
+
 const char *release_name(const struct release *r, char out[RELEASE_NAME_BYTES])
 {
     (void)snprintf(out, RELEASE_NAME_BYTES, "%s%s%s", r->version,

@@ -1,5 +1,6 @@
 /* writ node turn: requests permission to restart a node. */
 #include "apiclient/client.h"
+#include "cli/upgrade/live_level.h"
 #include "cli/upgrade/waiting.h"
 
 #include "base/codec.h"
@@ -11,8 +12,6 @@ struct turn {
     struct bytes path;
     int64_t until_ms; /* 0: do not retry */
     char told[512];   /* last reason printed, to avoid repeats */
-    bool may_lack;    /* succeed if the release does not support turns */
-    bool is_strict;
 };
 
 /* Gets the ID of the local node, which --data identifies. */
@@ -51,15 +50,6 @@ static bool passes(const struct answer *a)
            (a->status == 409 && strncmp(answer_text(a->json, "code"), "turn.", 5) == 0);
 }
 
-/* Does the controller lack support for turns? This is reported either by the controller or by
- * the newer node that forwarded the request. */
-static bool lacks(const struct answer *a)
-{
-    const char *code = answer_text(a->json, "code");
-    return (a->status == 404 && strcmp(code, "path.unknown") == 0) ||
-           (a->status == 409 && strcmp(code, "nodes.older") == 0);
-}
-
 static void tell_interrupted(const cJSON *node)
 {
     const cJSON *total = cJSON_GetObjectItemCaseSensitive(node, "interrupted_topics_total"), *t;
@@ -76,18 +66,6 @@ static void tell_interrupted(const cJSON *node)
         (void)fprintf(stderr, "writ: warning: the restart interrupts %d more topics\n", more);
 }
 
-/* A controller of an earlier release ignores the parameter, and lists nothing. */
-static int accept_turn(const struct turn *t, const cJSON *node)
-{
-    if (t->is_strict && !cJSON_HasObjectItem(node, "interrupted_topics"))
-        return cli_fail(CLI_REFUSED,
-                        "the controller runs a release that does not support --strict; it has "
-                        "granted the turn without that check, so other nodes wait until this one "
-                        "has restarted or five minutes have passed");
-    tell_interrupted(node);
-    return 0;
-}
-
 static int ask(struct turn *t)
 {
     for (;;) {
@@ -96,16 +74,10 @@ static int ask(struct turn *t)
         bool again = rc == CLI_UNREACHABLE   ? later(t, "no node responds")
                      : rc == 0 && passes(&a) ? later(t, answer_text(a.json, "detail"))
                                              : false;
-        if (!again && rc == 0 && lacks(&a))
-            rc = t->may_lack
-                     ? 0
-                     : cli_fail(CLI_REFUSED, "the controller runs a release that does not "
-                                             "coordinate restarts; restart the nodes one at a "
-                                             "time, each after the previous one is in sync again");
-        else if (!again && rc == 0 && (a.status < 200 || a.status > 299))
+        if (!again && rc == 0 && (a.status < 200 || a.status > 299))
             rc = answer_tell(&a);
         else if (!again && rc == 0)
-            rc = accept_turn(t, a.json);
+            tell_interrupted(a.json);
         if (!again && rc == 0 && t->cli->format != CLI_TABLE)
             rc = output_value(t->cli, bytes_slice(&a.body));
         answer_free(&a);
@@ -114,9 +86,28 @@ static int ask(struct turn *t)
     }
 }
 
+/* The node may come back with this program, which cannot join a cluster below the level. */
+static int check_level(struct turn *t)
+{
+    struct waiting_node nodes[WAITING_NODES_MAX];
+    char why[WAITING_WHY_BYTES];
+    size_t n;
+    for (;;) {
+        int rc = waiting_look(t->cli, nodes, &n, false);
+        if (rc == CLI_UNREACHABLE && later(t, "no node responds"))
+            continue;
+        enum live_level level =
+            rc == 0 ? live_level_find(t->cli, nodes, n, why) : LIVE_LEVEL_REACHED;
+        if (level == LIVE_LEVEL_REACHED)
+            return rc;
+        if (level == LIVE_LEVEL_OLDER_NODE || !later(t, why))
+            return cli_fail(CLI_REFUSED, "%s", why);
+    }
+}
+
 int turn_take(const struct cli *c, int32_t node, int64_t timeout_ms)
 {
-    struct turn t = {.cli = c, .until_ms = clock_monotonic_ms() + timeout_ms, .may_lack = true};
+    struct turn t = {.cli = c, .until_ms = clock_monotonic_ms() + timeout_ms};
     bytes_printf(&t.path, "/v1/nodes/%d/turn", node);
     int rc = ask(&t);
     bytes_free(&t.path);
@@ -138,10 +129,11 @@ int cli_node_turn(struct cli *c)
         return cli_usage(
             c, "a node id must be a number, not \"%s\"; writ node list shows the nodes", id);
     struct turn t = {.cli = c,
-                     .is_strict = cli_flag(c, "strict"),
                      .until_ms = cli_flag(c, "wait") ? clock_monotonic_ms() + timeout_ms : 0};
-    bytes_printf(&t.path, "/v1/nodes/%s/turn%s", id, t.is_strict ? "?strict=true" : "");
-    rc = ask(&t);
+    bytes_printf(&t.path, "/v1/nodes/%s/turn%s", id, cli_flag(c, "strict") ? "?strict=true" : "");
+    rc = check_level(&t);
+    if (rc == 0)
+        rc = ask(&t);
     if (rc == 0 && c->format == CLI_TABLE)
         (void)printf("Node %s may restart now, within five minutes.\n", id);
     bytes_free(&t.path);

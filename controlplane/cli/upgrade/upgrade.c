@@ -2,7 +2,8 @@
  * The upgrade itself is performed by the operator or by the --run command. */
 #include "base/version.h"
 #include "cli/context.h"
-#include "cli/upgrade/upgrade_edition.h"
+#include "cli/upgrade/live_level.h"
+#include "cli/upgrade/upgrade_notes.h"
 #include "cli/upgrade/waiting.h"
 
 #include <errno.h>
@@ -183,7 +184,7 @@ static int upgrade_one(struct upgrade *u, const struct waiting_node *n)
         rc = waiting_until(u->c, &w, &now);
     if (rc == 0)
         (void)printf("Node %d is back in sync with version %s.\n", n->id, now.runs.version);
-    if (rc == 0 && !u->restart && now.runs.build[0] != '\0')
+    if (rc == 0 && !u->restart)
         (void)printf("Node %d runs build %s.\n", n->id, now.runs.build);
     return rc;
 }
@@ -204,6 +205,33 @@ static bool choose_target(struct upgrade *u)
     return true;
 }
 
+/* Everything that must be known before a node stops. */
+static int prepare(struct upgrade *u)
+{
+    char why[WAITING_WHY_BYTES];
+    int rc = context_target(u->c);
+    if (rc != 0)
+        return rc;
+    node_know_others(u->c, "0"); /* each node will be down for a while */
+    rc = waiting_look(u->c, u->node, &u->n, false);
+    if (rc != 0)
+        return rc;
+    if (live_level_find(u->c, u->node, u->n, why) != LIVE_LEVEL_REACHED)
+        return cli_fail(CLI_REFUSED, "%s", why);
+    if (!u->restart)
+        upgrade_notes_print(u->c, u->node, u->n);
+    return check_all(u);
+}
+
+static void print_order(const struct upgrade *u)
+{
+    bool done[WAITING_NODES_MAX] = {false};
+    for (const struct waiting_node *n; (n = next(u, done)) != NULL; done[n - u->node] = true)
+        (void)printf("Node %d on %s would be %s.\n", n->id, n->host,
+                     u->restart ? "restarted" : "upgraded");
+    (void)printf("Nothing was changed.\n");
+}
+
 int cli_upgrade(struct cli *c)
 {
     struct upgrade u = {.c = c,
@@ -213,16 +241,12 @@ int cli_upgrade(struct cli *c)
     bool done[WAITING_NODES_MAX] = {false};
     int32_t ids[WAITING_NODES_MAX];
     size_t n = 0, all = 0;
-    if (cli_value(c, "edition") != NULL)
-        return cli_upgrade_edition(c);
-    if (cli_flag(c, "dry-run"))
-        return cli_usage(c, "--dry-run requires --edition");
     if (!choose_target(&u) || !waiting_timeout(c, &u.timeout_ms))
         return CLI_USAGE;
-    int rc = context_target(c);
-    if (rc == 0) {
-        node_know_others(c, "0"); /* each node will be down for a while */
-        rc = check_all(&u);
+    int rc = prepare(&u);
+    if (rc == 0 && cli_flag(c, "dry-run")) {
+        print_order(&u);
+        return 0;
     }
     while (rc == 0) {
         /* The list is refreshed after each node, in the same order. */

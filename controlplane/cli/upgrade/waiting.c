@@ -52,13 +52,13 @@ static void take_status(struct waiting_node *n, const cJSON *own, int64_t versio
     const cJSON *reason = cJSON_GetArrayItem(member(own, "reasons"), 0);
     int64_t out = number_of(partitions, "out_of_sync");
     n->answers = true;
+    n->is_ready = cJSON_IsTrue(member(own, "ready"));
     n->applied = number_of(catalogue, "version");
     (void)snprintf(n->runs.version, sizeof n->runs.version, "%s", answer_text(own, "version"));
-    if (cJSON_IsString(member(own, "build"))) /* 0.1.0 and 0.2.0 report none */
-        (void)snprintf(n->runs.build, sizeof n->runs.build, "%s", answer_text(own, "build"));
+    (void)snprintf(n->runs.build, sizeof n->runs.build, "%s", answer_text(own, "build"));
     if (n->why[0] != '\0')
         return;
-    if (!cJSON_IsTrue(member(own, "ready")))
+    if (!n->is_ready)
         (void)snprintf(n->why, sizeof n->why, "%s",
                        cJSON_IsString(reason) ? reason->valuestring : "it is not ready");
     else if (out > 0)
@@ -138,9 +138,8 @@ static bool is_there(const struct waiting_for *w, struct waiting_node *n)
         (void)snprintf(n->why, sizeof n->why, "it runs version %s, not %s", n->runs.version,
                        w->release->version);
     else
-        (void)snprintf(n->why, sizeof n->why, "it runs build %s, not %s%s",
-                       n->runs.build[0] != '\0' ? n->runs.build : "(unknown)", w->release->build,
-                       w->release->or_later ? " or a later one" : "");
+        (void)snprintf(n->why, sizeof n->why, "it runs build %s, not %s%s", n->runs.build,
+                       w->release->build, w->release->or_later ? " or a later one" : "");
     return false;
 }
 

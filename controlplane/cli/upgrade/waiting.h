@@ -11,8 +11,9 @@ enum { WAITING_WHY_BYTES = 256, WAITING_NODES_MAX = 128 };
 struct waiting_node {
     int32_t id;
     bool gone;
-    bool answers; /* it has reported its own status */
-    bool in_sync; /* serving, with all replicas in ISRs; else see `why` */
+    bool answers;  /* it has reported its own status */
+    bool is_ready; /* by that status */
+    bool in_sync;  /* serving, with all replicas in ISRs; else see `why` */
     char why[WAITING_WHY_BYTES];
     struct release runs;
     char host[256]; /* host of its admin listener */
@@ -37,8 +38,7 @@ struct waiting_for {
 int waiting_until(const struct cli *c, const struct waiting_for *w, struct waiting_node *out);
 /* node.c: learns the admin addresses of the other nodes, for use while this one is down. */
 void node_know_others(struct cli *c, const char *id);
-/* restart_turn.c: waits for the cluster's permission to restart the node. Succeeds if the
- * controller's release does not support turns. */
+/* restart_turn.c: waits for the cluster's permission to restart the node. */
 int turn_take(const struct cli *c, int32_t node, int64_t timeout_ms);
 /* Parses --to or --version, if it is given. A shell splits the unquoted output of `writ version`,
  * so the words of a build are taken from the arguments too. *id, which must be NULL, gets the one

@@ -1,0 +1,336 @@
+#include "cli/upgrade/upgrade_notes.h"
+
+#include "policy/access/quota.h"
+#include "policy/frameworks.h"
+
+#include <stdarg.h>
+
+struct notes {
+    const struct cli *cli;
+    struct arena arena;
+    const char *heading; /* printed before the next note; NULL: it has been */
+    bool has_backups;
+};
+
+/* A response, or all items of a list as one array. */
+struct fetched {
+    struct bytes text;
+    struct json_doc doc;
+    uint32_t root; /* JSON_NONE: it could not be read */
+};
+
+static __attribute__((format(printf, 2, 3))) void note(struct notes *x, const char *format, ...)
+{
+    va_list arguments;
+    if (x->heading)
+        (void)printf("%s\n", x->heading);
+    x->heading = NULL;
+    (void)printf("  ");
+    va_start(arguments, format);
+    (void)vprintf(format, arguments);
+    va_end(arguments);
+    (void)printf("\n");
+}
+
+/* ---- Reading the cluster ---- */
+
+static struct fetched parsed(struct bytes text, int rc, const char *path)
+{
+    struct fetched f = {.text = text};
+    if (rc != 0 || json_parse(&f.doc, bytes_slice(&f.text), NULL, NULL) != 0) {
+        (void)fprintf(stderr, "writ: warning: %s cannot be read, so the list is incomplete\n",
+                      path);
+        f.root = JSON_NONE;
+    }
+    return f;
+}
+
+static struct fetched fetch_one(const struct notes *x, const char *path)
+{
+    struct answer a;
+    struct bytes text = {0};
+    int rc = answer_get(x->cli, "GET", path, NULL, &a);
+    bytes_add_slice(&text, bytes_slice(&a.body));
+    answer_free(&a);
+    return parsed(text, rc, path);
+}
+
+static struct fetched fetch_list(const struct notes *x, const char *path)
+{
+    struct bytes text = {0};
+    int rc = answer_list(x->cli, path, &text);
+    return parsed(text, rc, path);
+}
+
+static void fetched_free(struct fetched *f)
+{
+    json_free(&f->doc);
+    bytes_free(&f->text);
+}
+
+static uint32_t at(const struct fetched *f, uint32_t node, const char *pointer)
+{
+    return node == JSON_NONE ? JSON_NONE : json_at(&f->doc, node, slice_str(pointer));
+}
+
+static bool is_text(const struct fetched *f, uint32_t node, const char *pointer, const char *text)
+{
+    uint32_t i = at(f, node, pointer);
+    return json_type(&f->doc, i) == JSON_STRING && json_string_is(&f->doc, i, slice_str(text));
+}
+
+static const char *name_of(struct notes *x, const struct fetched *f, uint32_t item)
+{
+    uint32_t name = at(f, item, "/name");
+    return json_type(&f->doc, name) == JSON_STRING ? json_cstr(&f->doc, name, &x->arena) : "";
+}
+
+#define FOR_EACH_ITEM(f, list, item)                                                               \
+    for (uint32_t item = json_first_item(&(f)->doc, list); (item) != JSON_NONE;                    \
+         (item) = json_sibling(&(f)->doc, list, item))
+
+/* Calls `visit` with each document of a list of the admin API. */
+static void visit_documents(struct notes *x, const char *path,
+                            void (*visit)(struct notes *x, const struct document *d))
+{
+    struct fetched f = fetch_list(x, path);
+    FOR_EACH_ITEM(&f, f.root, item)
+    {
+        struct document_errors errors = {0};
+        uint32_t node = at(&f, item, "/document");
+        struct document *d =
+            json_type(&f.doc, node) == JSON_OBJECT ? document_parse(&f.doc, node, &errors) : NULL;
+        if (d) {
+            visit(x, d);
+            document_free(d);
+        }
+        document_errors_free(&errors);
+    }
+    fetched_free(&f);
+}
+
+static bool has_backups(const struct notes *x)
+{
+    struct fetched f = fetch_one(x, "/v1/audit?action=backup.complete&limit=1");
+    bool has = f.root == JSON_NONE || at(&f, f.root, "/items/0") != JSON_NONE;
+    fetched_free(&f);
+    return has;
+}
+
+/* ---- Rules that release 0.7.0 applied only on request ---- */
+
+static void note_quota(struct notes *x, const struct document *d)
+{
+    if (quota_team(&d->quota).n > 0 && !quota_limits_holdings(&d->quota))
+        note(x,
+             "Quota %.*s had no effect, and will limit the principals of the team %.*s: review it.",
+             SLICE_FMT(d->name), SLICE_FMT(quota_team(&d->quota)));
+}
+
+static void note_policy(struct notes *x, const struct document *d)
+{
+    if (d->policy.prefix.n > 0 && d->policy.owner.n == 0 && d->policy.adopt.team.n == 0)
+        note(x, "Policy %.*s gives the prefix %.*s to no team: state its `owner`.",
+             SLICE_FMT(d->name), SLICE_FMT(d->policy.prefix));
+}
+
+static void note_grant(struct notes *x, const struct document *d)
+{
+    const struct grant *g = &d->grant;
+    uint32_t operations = g->operations | access_role_operations(g->role, ACCESS_TOPIC);
+    if (g->deny && g->topics.n > 0 && (operations & 1u << ACCESS_READ))
+        note(x,
+             "Grant %.*s will also deny the backups of its principals: back up with an API token.",
+             SLICE_FMT(d->name));
+}
+
+static void note_access(struct notes *x)
+{
+    struct fetched access = fetch_one(x, "/v1/access");
+    if (!is_text(&access, access.root, "/access", "off")) {
+        note(x, "Only administrators will create topics under a prefix that no team owns: give "
+                "each team's prefix a Policy with `owner`.");
+        visit_documents(x, "/v1/policies", note_policy);
+        visit_documents(x, "/v1/grants", note_grant);
+    }
+    fetched_free(&access);
+}
+
+static void note_streams_topics(struct notes *x)
+{
+    struct fetched f = fetch_list(x, "/v1/topics");
+    FOR_EACH_ITEM(&f, f.root, item)
+    {
+        const char *name = name_of(x, &f, item);
+        bool is_written = json_type(&f.doc, at(&f, item, "/document")) == JSON_OBJECT &&
+                          at(&f, item, "/document/tags/" ADOPTION_TAG) == JSON_NONE;
+        if (!is_written && frameworks_is_streams_internal(slice_str(name)))
+            note(x,
+                 "Topic %s is named like an internal topic of Kafka Streams, so a Kafka client "
+                 "can delete it at once: if it is none, apply a contract for it.",
+                 name);
+    }
+    fetched_free(&f);
+}
+
+static void note_runbooks(struct notes *x, const struct fetched *status)
+{
+    if (x->has_backups) {
+        note(x, "A restored cluster will be held: add `writ restore --open` to your runbook.");
+        note(x, "A restore from a location with several backups needs the backup's name: add it "
+                "to your runbook.");
+        note(x, "The chart's backup job will save secrets: add `backup-passphrase` to its "
+                "`existingSecret`.");
+    }
+    if (at(status, status->root, "/site") != JSON_NONE)
+        note(x, "After a failover, topics with `stale: refuse` will be held: add `writ restore "
+                "--open` to your runbook.");
+}
+
+/* A node of release 0.7.0 reports the edition if its cluster has these rules already. */
+static bool lacks_rules(const struct fetched *status)
+{
+    uint32_t nodes = at(status, status->root, "/nodes");
+    FOR_EACH_ITEM(status, nodes, node)
+    {
+        uint32_t version = at(status, node, "/version");
+        if (json_type(&status->doc, version) == JSON_STRING &&
+            slice_starts(json_raw(&status->doc, version), SLICE_LIT("0.7.")))
+            return at(status, node, "/edition") == JSON_NONE;
+    }
+    return false;
+}
+
+static void note_rules(struct notes *x)
+{
+    struct fetched status = fetch_one(x, "/v1/status");
+    x->heading = "Rules that apply from the first upgraded node on:";
+    if (lacks_rules(&status)) {
+        visit_documents(x, "/v1/quotas", note_quota);
+        note_access(x);
+        note_streams_topics(x);
+        note_runbooks(x, &status);
+        /* A cluster knows neither the tickets that it has issued nor its containers. */
+        note(x, "If you issue tickets, name keys and headers in their `include`, or they will be "
+                "left out.");
+        note(x, "If a node runs in a container with a memory limit, `memory-limit` will default "
+                "to three quarters of it: check the limit.");
+    }
+    fetched_free(&status);
+}
+
+/* ---- Objects that have the results of release 0.3.0 ---- */
+
+static bool note_earlier_topics(struct notes *x)
+{
+    static const char *const options[][3] = {
+        {"/behaviour/once_compare", "id",
+         "a `once` ID that is reused for other content is rejected"},
+        {"/behaviour/decoding", "newest", "records are decoded with the schema that wrote them"},
+        {"/behaviour/empty_any", "fields", "an empty google.protobuf.Any is shown as {}"},
+        {"/behaviour/proxy_decimals", "detect", "the REST Proxy rejects ambiguous Avro decimals"},
+    };
+    struct fetched f = fetch_one(x, "/v1/catalogue?behaviour=true");
+    uint32_t documents = at(&f, f.root, "/documents");
+    bool has_any = false;
+    FOR_EACH_ITEM(&f, documents, d)
+    {
+        bool is_avro =
+            is_text(&f, d, "/value/format", "avro") || is_text(&f, d, "/key/format", "avro");
+        bool is_protobuf = is_text(&f, d, "/value/format", "protobuf") ||
+                           is_text(&f, d, "/key/format", "protobuf");
+        const bool matters[] = {at(&f, d, "/once") != JSON_NONE, is_avro || is_protobuf,
+                                is_protobuf, is_avro};
+        for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+            bool is_earlier = is_text(&f, d, options[i][0], options[i][1]);
+            has_any |= is_earlier;
+            if (is_earlier && matters[i])
+                note(x, "Topic %s: %s.", name_of(x, &f, d), options[i][2]);
+        }
+    }
+    fetched_free(&f);
+    return has_any;
+}
+
+static void note_earlier_webhooks(struct notes *x)
+{
+    struct fetched f = fetch_list(x, "/v1/webhooks");
+    FOR_EACH_ITEM(&f, f.root, item)
+    {
+        if (!is_text(&f, item, "/behaviour/origin", "earlier"))
+            continue;
+        if (is_text(&f, item, "/document/format", "cloudevent") &&
+            at(&f, item, "/document/behaviour/cloudevent_data") == JSON_NONE)
+            note(x,
+                 "Webhook %s will deliver CloudEvents as they are stored: to prevent that, "
+                 "state `behaviour.cloudevent_data: decoded` now.",
+                 name_of(x, &f, item));
+        if (at(&f, item, "/document/behaviour/overload") == JSON_NONE)
+            note(x,
+                 "Webhook %s will adapt its rate to the responses 429 and 503: to prevent that, "
+                 "state `behaviour.overload: pause` now.",
+                 name_of(x, &f, item));
+    }
+    fetched_free(&f);
+}
+
+static void note_earlier_group(struct notes *x, const char *name)
+{
+    struct bytes path = {0};
+    bytes_add_str(&path, "/v1/groups/");
+    path_add(&path, name);
+    struct fetched f = fetch_one(x, bytes_cstr(&path));
+    if (is_text(&f, f.root, "/behaviour/origin", "earlier") &&
+        is_text(&f, f.root, "/behaviour/share.assignment", "all"))
+        note(x,
+             "Share group %s will divide the partitions among its members, unless it has the "
+             "setting `share.assignment=all`.",
+             name);
+    fetched_free(&f);
+    bytes_free(&path);
+}
+
+static void note_earlier_objects(struct notes *x)
+{
+    x->heading = "Objects that will no longer have the results of release 0.3.0:";
+    bool has_topics = note_earlier_topics(x);
+    note_earlier_webhooks(x);
+    struct fetched f = fetch_list(x, "/v1/groups");
+    FOR_EACH_ITEM(&f, f.root, item)
+    {
+        if (is_text(&f, item, "/group_protocol", "share"))
+            note_earlier_group(x, name_of(x, &f, item));
+    }
+    fetched_free(&f);
+    if (has_topics && x->has_backups)
+        note(x, "Backups will keep the records that `writ topic cut` has removed: to prevent that, "
+                "give the job `--cut-records forget`.");
+}
+
+/* ---- Values that existing topics keep ---- */
+
+static void note_kept_values(struct notes *x, const struct document *d)
+{
+    (void)x, (void)d;
+}
+
+void upgrade_notes_print(const struct cli *c, const struct waiting_node *nodes, size_t n)
+{
+    struct notes x = {.cli = c};
+    size_t earlier = 0, later = 0;
+    for (size_t i = 0; i < n; i++) {
+        earlier += nodes[i].answers && release_is_before(&nodes[i].runs, RELEASE_AFTER_LIVE);
+        later += nodes[i].answers && !release_is_before(&nodes[i].runs, RELEASE_AFTER_LIVE);
+    }
+    arena_init(&x.arena, 0);
+    if (earlier > 0) {
+        x.has_backups = has_backups(&x);
+        note_rules(&x);
+    }
+    if (later == 0) /* an upgraded node no longer knows which objects these are */
+        note_earlier_objects(&x);
+    x.heading = "Topics that keep a risky value until their contract states another:";
+    visit_documents(&x, "/v1/topics", note_kept_values);
+    (void)fflush(stdout);
+    arena_free(&x.arena);
+}
