@@ -4,7 +4,7 @@
 #   one node       docker compose up -d --wait                        9092                   9192
 #   three nodes    docker compose up -d --wait writ-1 writ-2 writ-3   19092, 29092, 39092    19192, 29192, 39192
 #
-# With WRIT_EDITION=2027 in the environment, a new cluster begins with that edition's safer defaults.
+# The nodes need no login, so their ports are published only on 127.0.0.1.
 # WRIT_MEMORY_LIMIT=512MiB limits the memory of each node.
 # Other containers of this project use writ:9092, or writ-1:9092 and so on.
 #   docker compose exec writ writ status --data /var/lib/writ
@@ -34,10 +34,10 @@ x-node: &node
     start_period: 5m
 
 x-settings: &settings
-  WRIT_EDITION: ${WRIT_EDITION:-}
   WRIT_GOVERNANCE: ${WRIT_GOVERNANCE:-on}
   WRIT_MEMORY_FROM_CGROUP: "on"
   WRIT_MEMORY_LIMIT: ${WRIT_MEMORY_LIMIT:-0}
+  WRIT_OPEN: "on"
 
 x-member: &member
   <<: *node

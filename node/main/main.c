@@ -115,8 +115,8 @@ static int print_data(int argc, char **argv)
     return 0;
 }
 
-/* As the node would see it; a configuration that cannot start a node still has these paths. */
-static int print_path(const char *path, bool certificate)
+/* As the node would see it; a configuration that cannot start a node still has this path. */
+static int print_data_of_file(const char *path)
 {
     struct config config;
     struct bytes text = {0};
@@ -125,9 +125,8 @@ static int print_path(const char *path, bool certificate)
     struct conf_host host = conf_this_host();
     if (conf_load(&config, path, &err) || conf_complete(&config, &host, &err))
         return complain("check-config", &err, EXIT_REFUSED);
-    const char *value = certificate ? config.tls_certificate : config.data;
-    if (*value)
-        bytes_printf(&text, "%s\n", value);
+    if (*config.data)
+        bytes_printf(&text, "%s\n", config.data);
     return text.n ? print(&text) : 0;
 }
 
@@ -139,21 +138,17 @@ static int run_check_config(int argc, char **argv)
     if (argc >= 2 && !strcmp(argv[0], "--print-data") && !strcmp(argv[1], "--"))
         return print_data(argc - 2, argv + 2);
     if (argc == 2 && !strcmp(argv[0], "--print-data"))
-        return print_path(argv[1], false);
-    if (argc == 2 && !strcmp(argv[0], "--print-certificate"))
-        return print_path(argv[1], true);
+        return print_data_of_file(argv[1]);
     if (argc != 1 || wants_help(argc, argv)) {
-        fprintf(
-            stderr,
-            "usage: writ check-config FILE\n"
-            "       writ check-config --print sample|markdown\n"
-            "       writ check-config --print-data|--print-certificate FILE\n"
-            "       writ check-config --print-data -- FLAG...\n"
-            "Lists all errors in a configuration file and the WRIT_ variables; the exit\n"
-            "code is 1 if there are any.\n"
-            "--print-data and --print-certificate print the settings data and "
-            "tls-certificate.\n"
-            "With the flags of writ serve, --print-data fails if the node would reject them.\n");
+        fprintf(stderr,
+                "usage: writ check-config FILE\n"
+                "       writ check-config --print sample|markdown\n"
+                "       writ check-config --print-data FILE\n"
+                "       writ check-config --print-data -- FLAG...\n"
+                "Lists all errors in a configuration file and the WRIT_ variables; the exit\n"
+                "code is 1 if there are any.\n"
+                "--print-data prints the setting data. With the flags of writ serve, it fails if\n"
+                "the node would reject them.\n");
         return argc == 1 ? 0 : EXIT_USAGE;
     }
     size_t n = conf_examine(argv[0], &problems, &warnings);

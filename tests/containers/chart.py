@@ -27,7 +27,7 @@ class Release:
         self.host, self.chart, self.k8s = host, chart, Kubernetes(host)
         self.values = {"contracts": {"files": CONTRACTS}, "resources": {"requests": None, "limits": {"cpu": "500m", "memory": "512Mi"}},
                        "backup": {"enabled": True, "schedule": "0 0 29 2 *", "location": "/backup/writ", "existingClaim": "backup"}}
-        self.values["settings"] = {"rebalance-after": "2s"}
+        self.values |= {"production": False, "settings": {"rebalance-after": "2s"}}
         self.kcat = ["kcat", "-b", f"{SERVICE}:9092"]
         self.sent = 0
         self.k8s.api("POST", "/api/v1/namespaces", {"metadata": {"name": "shop", "labels": {
@@ -237,7 +237,7 @@ def all_volumes_lost(r):
     assert r.cluster_id() != first
     wait("the pods to be in DNS", r.is_in_dns)
     spec = backup_job(r)
-    spec["template"]["spec"]["containers"][0]["command"] = ["writ", "restore", "/backup/writ"]
+    spec["template"]["spec"]["containers"][0]["command"] = ["sh", "-c", "writ restore /backup/writ && writ restore --open"]
     r.run_job(spec)
     r.check_records()
 
@@ -276,7 +276,7 @@ def one_pod_to_five_and_back(r):
     r.delete_claims(0, 1, 2)
     r.kcat, r.sent = ["kcat", "-b", f"{SERVICE}:9092"], 0
     single = CONTRACTS["orders.yaml"].replace("replicas: 3\nmin_insync_replicas: 2", "replicas: 1")
-    r.values = {"contracts": {"files": {**CONTRACTS, "orders.yaml": single}}, "settings": {"rebalance-after": "2s"}}
+    r.values = {"production": False, "contracts": {"files": {**CONTRACTS, "orders.yaml": single}}, "settings": {"rebalance-after": "2s"}}
     r.helm(replicas=1)
     with r.load():
         r.helm(replicas=5)

@@ -2,9 +2,7 @@
 import base64
 import json
 import re
-import runpy
 import shutil
-from pathlib import Path
 
 import yaml
 from runtime import run
@@ -42,7 +40,8 @@ NOT_FOR_PRODUCTION = (
     {"external": {"enabled": True, "domain": "example.com", "options": "login=plain"}})
 NAMES = "1st", "a.b", "x" * 52 + "a", "x" * 52 + "b"
 REJECTED = (
-    {"external": {"enabled": True}}, {"backup": {"enabled": True}}, {"settings": {"data": "/d"}}, {"replicas": 0},
+    {"external": {"enabled": True}}, {"backup": {"enabled": True}}, {"settings": {"data": "/d"}},
+    {"settings": {"open": "on"}}, {"replicas": 0},
     {"tier": {"bucket": "b"}}, {"tier": {"bucket": "s3://b", "existingClaim": "c"}}, {"tier": {"credentialsSecret": "s"}},
     {"tier": {"bucket": "s3://b", "endpoint": "s3.test"}},
     {"otherSite": {"servers": ["https://east.test"]}}, {"otherSite": {"servers": ["east.test:9192"], "tokenSecret": "s"}},
@@ -56,13 +55,13 @@ REJECTED = (
     {"external": {**EVERYTHING["external"], "options": "", "loadBalancerSourceRanges": ["10.0.0.0/8"]}})
 
 
-def template(chart, values, name="a", **options):
-    return run("helm", "template", name, chart, "-n", "shop", "--kube-version", "1.35.0", "-f", "-", input=json.dumps(values),
-               **options)
+def template(chart, values, name="a", flags=(), **options):
+    return run("helm", "template", name, chart, "-n", "shop", "--kube-version", "1.35.0", *flags, "-f", "-",
+               input=json.dumps({"production": False, **values}), **options)
 
 
-def render(chart, values, name="a"):
-    return {(o["kind"], o["metadata"]["name"]): o for o in yaml.safe_load_all(template(chart, values, name).stdout) if o}
+def render(chart, values, name="a", flags=()):
+    return {(o["kind"], o["metadata"]["name"]): o for o in yaml.safe_load_all(template(chart, values, name, flags).stdout) if o}
 
 
 def check_monitoring(chart, scratch):
@@ -80,7 +79,7 @@ def check_unusual_values(chart):
     objects = render(chart, UNUSUAL)
     files = objects["ConfigMap", "a-writ"]["data"]
     assert yaml.safe_load(files["writ.conf"]) == {
-        "ledger-rows": 20000000, "governance": "off", "fraction": 0.5, "join-role": "administrator", "listener": []}
+        "ledger-rows": 20000000, "governance": "off", "fraction": 0.5, "listener": []}
     assert "a-writ-4.a-writ-nodes.shop.svc.k8s.example.com" in files["formation.conf"]
     spec = objects["StatefulSet", "a-writ"]["spec"]
     assert spec["template"]["spec"]["imagePullSecrets"] == [{"name": "1"}, {"name": "two"}]
@@ -177,20 +176,29 @@ def check_standby(chart):
     assert ("Job", "a-writ-site") not in render(chart, {})
 
 
-def check_backup_secrets(chart):
+def check_backup_secrets(chart, scratch):
     def job(values, **backup):
         objects = render(chart, {**values, "backup": {"enabled": True, "location": "/backup/b", "existingClaim": "c", **backup}})
         pod = objects["CronJob", "a-writ-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
         return objects, pod, pod["containers"][0]["command"]
 
-    objects, pod, command = job({"edition": "2027"})
+    objects, pod, command = job({})
     directory, _, file = command[command.index("--passphrase-file") + 1].rpartition("/")
     secret = volume_at(pod, directory)["secret"]
     (item,) = secret["items"]
     assert "--secrets" in command and item["path"] == file and item["key"] in objects["Secret", secret["secretName"]]["data"]
     assert volume_at(pod, "/backup")["persistentVolumeClaim"] == {"claimName": "c"}
-    assert job({"edition": "2027"}, arguments=["--secrets"])[2].count("--secrets") == 1
-    assert "passphrase" not in str(job({}))
+    assert job({}, arguments=["--secrets"])[2].count("--secrets") == 1
+
+    # The user's own Secret may lack the key. The job runs either way.
+    _, pod, command = job({"existingSecret": "s"}, arguments=["--keep", "7"])
+    assert volume_at(pod, directory)["secret"] == {"secretName": "s", "items": [item], "optional": True}
+    command = [word.replace(directory, str(scratch)) for word in command]
+    command[command.index("writ")] = "echo"
+    lacking = run(*command)
+    assert lacking.stdout == "backup /backup/b --keep 7\n" and "backup-passphrase" in lacking.stderr
+    (scratch / file).write_text("a passphrase")
+    assert run(*command).stdout == f"backup /backup/b --keep 7 --secrets --passphrase-file {scratch / file}\n"
 
 
 def check_production(chart, scratch):
@@ -198,8 +206,7 @@ def check_production(chart, scratch):
     files = objects["ConfigMap", "a-writ"]["data"]
     settings = yaml.safe_load(files["writ.conf"]) | yaml.safe_load(files["formation.conf"])
     assert [settings[key] for key in ("kafka-listen", "admin-tls", "metrics-login", "form-production")] == ["off", "on", "on", "on"]
-    assert (settings["listener"], settings["replace-after"]) == (["tls=*:9093 tls=on login=scram-sha-512"], "10m")
-    assert "login=scram-sha-512,scram-sha-256" in render(chart, PRODUCTION | {"edition": 2027})["ConfigMap", "a-writ"]["data"]["writ.conf"]
+    assert (settings["listener"], settings["replace-after"]) == (["tls=*:9093 tls=on login=scram-sha-512,scram-sha-256"], "10m")
     pod = objects["StatefulSet", "a-writ"]["spec"]["template"]["spec"]
     directory, _, key = settings["first-password-file"].rpartition("/")
     assert key in objects["Secret", volume_at(pod, directory)["secret"]["secretName"]]["data"]
@@ -220,20 +227,45 @@ def check_production(chart, scratch):
         assert "production" in template(chart, {"production": True, **values}, check=False).stderr, values
 
 
-def check_trial_edition(chart, scratch):
-    """A later edition, which only the generated files know, gets all that the last one gets."""
-    files = runpy.run_path(str(Path(__file__).resolve().parents[1] / "layer/edition_files.py"))
-    years = files["years_of"]((files["ROOT"] / files["TABLE"]).read_text())
-    trial = Path(shutil.copytree(chart, scratch / "trial-chart"))
-    (trial / "values.schema.json").write_text(files["updated"]("deploy/helm/writ/values.schema.json", [*years, 9999]))
+def check_open_only_if_stated(chart):
+    def is_open(production, *flags):
+        return "WRIT_OPEN" in str(render(chart, {"production": production}, flags=flags))
 
-    def rendered(edition):
-        values = PRODUCTION | {"edition": edition, "existingSecret": "s", "tls": {"secretName": "tls"}}
-        return re.sub(r"checksum.*", "", template(trial, values).stdout).replace(f'edition: "{edition}"', "")
+    assert is_open(False) and not is_open(True) and not is_open(None, "--is-upgrade")
+    assert "state production: true" in template(chart, {"production": None}, check=False).stderr
+    assert "state production: true" in run("helm", "template", "a", chart, "--kube-version", "1.35.0", check=False).stderr
 
-    assert rendered(9999) == rendered("9999") == rendered(years[-1]) and "scram-sha-256" in rendered(9999)
-    assert not any("scram-sha-256" in rendered(edition) for edition in ("", "none", None))
-    assert template(chart, {"edition": 9999}, check=False).returncode
+
+def check_removed_values(chart):
+    current = render(chart, EVERYTHING)
+    for values in *({"edition": edition} for edition in ("", None, 2027, "2027")), {"settings": {"join-role": "administrator"}}:
+        assert render(chart, EVERYTHING | values) == current, values
+    for values, step in (({"edition": "none"}, "remove the value edition"),
+                         ({"settings": {"join-role": "operator"}}, "remove settings.join-role")):
+        assert step in template(chart, values, check=False).stderr
+
+
+def check_running_release(chart, scratch):
+    """In a copy of the chart, the checks look the running objects up in the values."""
+    copy = shutil.copytree(chart, scratch / "chart-with-lookups")
+    checks = copy / "templates/checks.yaml"
+    checks.write_text(re.sub(r'lookup "\S+" "(\w+)" \S+ \$name', r"(.Values.global.\1 | default dict)", checks.read_text()))
+
+    def refusal(running, **values):
+        done = template(copy, {"global": running, **values}, flags=["--is-upgrade"], check=False)
+        return done.stderr if done.returncode else ""
+
+    def nodes(tag, label, ready=3, **container):
+        return {"StatefulSet": {"metadata": {"labels": {"app.kubernetes.io/version": label}}, "status": {"readyReplicas": ready},
+                                "spec": {"template": {"spec": {"containers": [{"image": f"registry:5000/writ:{tag}", **container}]}}}}}
+
+    for early in nodes("0.6.0", "0.7.0"), nodes("0.2.0@sha256:" + "a" * 64, "0.7.0"), nodes("own", "0.6.0"):
+        assert "upgrade to 0.7.0 first" in refusal(early) and not refusal(early, maintenance=True), early
+    for allowed in (nodes("0.7.0", "0.6.0"), nodes("0.10.0", "0.10.0"), nodes("own", "0.7.0"), nodes("0.6.0", "0.6.0", ready=0),
+                    nodes("0.6.0", "0.6.0", command=["sh"])):
+        assert not refusal(allowed), allowed
+    assert "state it again" in refusal({"ConfigMap": render(chart, PRODUCTION)["ConfigMap", "a-writ"]}, production=None)
+    assert not refusal({"ConfigMap": render(chart, {})["ConfigMap", "a-writ"]}, production=None)
 
 
 def check_empty_sections(chart):
@@ -247,7 +279,7 @@ def check_empty_sections(chart):
 
 def check(chart, scratch):
     for values in ({"replicas": 1}, EVERYTHING, PRODUCTION):
-        (scratch / "values.json").write_text(json.dumps(values))
+        (scratch / "values.json").write_text(json.dumps({"production": False, **values}))
         run("helm", "lint", "--strict", chart, "-f", scratch / "values.json")
     check_monitoring(chart, scratch)
     check_unusual_values(chart)
@@ -256,9 +288,11 @@ def check(chart, scratch):
     check_customization(chart)
     check_tier(chart)
     check_standby(chart)
-    check_backup_secrets(chart)
+    check_backup_secrets(chart, scratch)
     check_production(chart, scratch)
-    check_trial_edition(chart, scratch)
+    check_open_only_if_stated(chart)
+    check_removed_values(chart)
+    check_running_release(chart, scratch)
     check_empty_sections(chart)
     assert render(chart, EVERYTHING) == render(chart, EVERYTHING)  # as GitOps tools require
     assert not set(render(chart, {}, NAMES[-1])) & set(render(chart, {}, NAMES[-2]))

@@ -62,7 +62,7 @@ class Cluster:
     def start(self, node):
         words = [os.environ["WRIT_BINARY"], "serve", f"--data={self.directory}/data{node}", f"--node={node}", f"--rack=zone{node}",
                  "--cluster-nodes=" + ",".join(map(host_name, NODES)), f"--cluster-secret-file={self.directory}/secret",
-                 f"--admin-token-file={self.directory}/token", "--edition=2027"]
+                 f"--admin-token-file={self.directory}/token", "--open"]
         with (self.logs / f"node{node}.log").open("a") as log:
             self.processes[node] = self.hosts[node].start(words, stdout=log, stderr=log, env={"PATH": os.environ["PATH"]})
 

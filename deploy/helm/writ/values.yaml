@@ -8,13 +8,12 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: [] # names
 
-# 2027: a new cluster begins with that edition's safer defaults (docs/reference/editions.md). It does
-# not change an existing cluster, and a change restarts no pod.
-edition: ""
+# An installation must state this value, which has no default.
 # true: a new cluster is closed from its first start, with TLS, logins, access control and the user
 # administrator (docs/how-to/production.md). The chart generates the certificates unless
 # tls.secretName is set, and makes backups if backup.location is set.
-production: false
+# false: every pod, and whoever reaches the Service, can use the cluster without a login.
+# production: true
 
 # The name of the StatefulSet, and the prefix of the other objects. By default it is derived from the release's name.
 fullnameOverride: ""
@@ -31,7 +30,7 @@ formCluster: "on"
 clusterDomain: cluster.local
 
 # A Secret with the keys cluster-secret and admin-token, for production also administrator-password, and
-# for backups with an edition also backup-passphrase.
+# for backups also backup-passphrase, without which they lack the secrets of webhooks, links and pseudonyms.
 # By default the chart generates one. Set this if the chart is rendered without access to the cluster,
 # as by Argo CD or helm template.
 existingSecret: ""
@@ -64,8 +63,8 @@ webIdentity:
   audience: sts.amazonaws.com
   endpoint: "" # of an STS other than Amazon's
 
-# Under edition 2027, a node keeps its memory within three quarters of limits.memory. The setting
-# memory-limit chooses another total, with or without the edition.
+# A node keeps its memory within three quarters of limits.memory. The setting memory-limit chooses
+# another total.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 2Gi}

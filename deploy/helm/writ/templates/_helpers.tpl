@@ -97,13 +97,12 @@ node
 {{- end }}
 
 {{- define "writ.settings" -}}
-{{- $settings := dict "join-role" "administrator" }}
+{{- $settings := dict }}
 {{- $options := .Values.tls.options | default "" }}
 {{- if .Values.production }}
 {{- $_ := set $settings "metrics-login" "on" }}
 {{- $_ := set $settings "replace-after" "10m" }}
-{{- $login := ne (.Values.edition | default "none" | toString) "none" | ternary "scram-sha-512,scram-sha-256" "scram-sha-512" }}
-{{- if not (regexMatch "login=|certificates=" $options) }}{{ $options = print $options " login=" $login | trim }}{{ end }}
+{{- if not (regexMatch "login=|certificates=" $options) }}{{ $options = print $options " login=scram-sha-512,scram-sha-256" | trim }}{{ end }}
 {{- end }}
 {{- $listeners := list }}
 {{- with (.Values.settings).listener }}{{ $listeners = kindIs "slice" . | ternary . (list .) }}{{ end }}
@@ -125,7 +124,7 @@ node
 {{- if .credentialsSecret }}{{ $_ := set $settings "tier-credentials-file" "/etc/writ/tier/credentials" }}{{ end }}
 {{- if .existingClaim }}{{ $_ := set $settings "tier-store" "/tier" }}{{ end }}
 {{- end }}
-{{- range $key, $value := .Values.settings }}
+{{- range $key, $value := omit (.Values.settings | default dict) "join-role" }}
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $settings $key $value }}{{ end }}
 {{- end }}
 {{- $_ := set $settings "listener" $listeners }}

@@ -10,11 +10,15 @@
 {{- with .credentialsCommand }}{{ $command = concat $command (list "--s3-credentials-command" .) }}{{ end }}
 {{- $mounts := list }}
 {{- $volumes := list }}
-{{- if and $.Values.edition (not (has "--secrets" (.arguments | default list))) }}
-{{- $command = concat $command (list "--secrets" "--passphrase-file" "/etc/writ/backup/passphrase") }}
+{{- if not (has "--secrets" (.arguments | default list)) }}
+{{- /* The chart cannot see the keys of an existingSecret, and a missing one must not stop the backups. */}}
+{{- $isOptional := not (empty $.Values.existingSecret) }}
+{{- if $isOptional }}{{ $command = concat (list "sh" "-c" ($.Files.Get "files/backup.sh") "backup") $command }}
+{{- else }}{{ $command = concat $command (list "--secrets" "--passphrase-file" "/etc/writ/backup/passphrase") }}
+{{- end }}
 {{- $mounts = append $mounts (dict "name" "passphrase" "mountPath" "/etc/writ/backup" "readOnly" true) }}
 {{- $items := list (dict "key" "backup-passphrase" "path" "passphrase") }}
-{{- $volumes = append $volumes (dict "name" "passphrase" "secret" (dict "secretName" (include "writ.secret" $ | trimAll "\"") "items" $items)) }}
+{{- $volumes = append $volumes (dict "name" "passphrase" "secret" (dict "secretName" (include "writ.secret" $ | trimAll "\"") "items" $items "optional" $isOptional)) }}
 {{- end }}
 {{- $_ := set $job "command" (concat $command .arguments) }}
 {{- if ($.Values.webIdentity).roleArn }}{{ $_ := set $job "identity" $.Values.webIdentity }}{{ end }}

@@ -2,7 +2,7 @@
 {{- $external := .Values.external }}
 {{- $addresses := $external.addresses | default list }}
 {{- $replicas := int .Values.replicas }}
-{{- range list "data" "node" "edition" "cluster-nodes" "form-cluster" "initial-voters" "advertise-host" "admin-listen" }}
+{{- range list "data" "node" "open" "cluster-nodes" "form-cluster" "initial-voters" "advertise-host" "admin-listen" }}
 {{- if hasKey ($.Values.settings | default dict) . }}{{ fail (printf "settings.%s is managed by the chart" .) }}{{ end }}
 {{- end }}
 {{- with .Values.tier }}
@@ -35,9 +35,6 @@ data:
   formation.conf: |
     form-cluster: {{ include "writ.value" .Values.formCluster }}
     initial-voters: {{ int .Values.initialVoters }}
-    {{- with .Values.edition }}
-    edition: {{ toString . | quote }}
-    {{- end }}
     {{- if .Values.production }}
     form-production: "on"
     first-password-file: /etc/writ/secret/administrator-password

@@ -12,9 +12,7 @@ metadata:
 data:
   cluster-secret: {{ get $old "cluster-secret" | default (randAlphaNum 48 | b64enc) }}
   admin-token: {{ get $old "admin-token" | default (randBytes 32 | replace "+" "-" | replace "/" "_" | trimSuffix "=" | b64enc) }}
-  {{- if or .Values.edition (hasKey $old "backup-passphrase") }}
   backup-passphrase: {{ get $old "backup-passphrase" | default (randAlphaNum 48 | b64enc) }}
-  {{- end }}
   {{- if or .Values.production (hasKey $old "administrator-password") }}
   administrator-password: {{ get $old "administrator-password" | default (randAlphaNum 32 | b64enc) }}
   {{- end }}

@@ -118,6 +118,10 @@ spec:
             - {name: WRIT_ADVERTISE_HOST, value: "$(POD_NAME).{{ include "writ.domain" . }}"}
             - {name: WRIT_CLUSTER_SECRET_FILE, value: /etc/writ/secret/cluster-secret}
             - {name: WRIT_ADMIN_TOKEN_FILE, value: /etc/writ/secret/admin-token}
+            {{- /* A variable, because a pod of release 0.7.0 that restarts during an upgrade would reject the key in its file. */}}
+            {{- if eq (toString .Values.production) "false" }}
+            - {name: WRIT_OPEN, value: "on"}
+            {{- end }}
             {{- if eq $rack "podLabel" }}
             - name: WRIT_RACK
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ .Values.rack.label }}']"}}
