@@ -284,8 +284,6 @@ static inline const struct view *cat_view(const struct catalogue *c)
     return &c->view->v;
 }
 
-/* legacy.c: needs full->v.level. */
-
 /* What an entry touched; names may repeat. */
 struct touched_name {
     enum document_kind kind; /* DOCUMENT_TOPIC: also ungoverned ones */

@@ -25,7 +25,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct calls *w = calls_new();
     char *text = mem_strndup((const char *)data, size), *rest = text, *line;
-    calls_raise_level(w, VIEW_LEVEL_LAST);
     for (int i = 0; i < CALLS_MAX && (line = strsep(&rest, "\n")) != NULL; i++) {
         char *path = strchr(line, ' '), *body = path ? strchr(path + 1, ' ') : NULL;
         if (path != NULL && path > line && path[-1] == ':')

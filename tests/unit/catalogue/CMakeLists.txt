@@ -18,7 +18,8 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES ${source} history.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
-  foreach(name audit_copies nodes partitions code cluster recover partition_history yield deferral tier tiering links)
+  foreach(name audit_copies nodes partitions code cluster recover partition_history yield deferral tier tiering links
+          guards)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)

@@ -246,8 +246,6 @@ void world_open_empty(struct world *w)
     *w = (struct world){.now_ms = 1764000000000, .random = 42, .check = true};
     assert_int_equal(catalogue_open(&w->a, &err), 0);
     assert_int_equal(catalogue_open(&w->b, &err), 0);
-    catalogue_allow_levels_to(w->a, VIEW_LEVEL_ONCE, NULL, 0);
-    catalogue_allow_levels_to(w->b, VIEW_LEVEL_ONCE, NULL, 0);
     catalogue_check_invariants(w->a);
 }
 

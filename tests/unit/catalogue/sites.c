@@ -12,8 +12,6 @@ void sites_open(struct world *w, bool is_standby, int nodes, uint64_t seed)
     world_open_empty(w);
     w->random = seed;
     w->check = false; /* sites_compare does it */
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     struct request *r = world_request(w, REQUEST_BOOTSTRAP);
     r->bootstrap.governance_off = r->bootstrap.governance_optional = !is_standby;
     r->bootstrap.is_standby = is_standby;

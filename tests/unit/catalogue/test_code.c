@@ -161,9 +161,6 @@ static void fill_access(struct request *r)
     case REQUEST_ACCESS:
         r->access.enforce = true;
         break;
-    case REQUEST_EDITION:
-        r->edition.year = EDITION_2027;
-        break;
     case REQUEST_GRANTS:
         r->grants.kind = DOCUMENT_QUOTA;
         r->grants.item = settings;

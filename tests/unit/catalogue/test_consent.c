@@ -72,8 +72,6 @@ static size_t waiting(struct world *w)
 static void open(struct world *w)
 {
     world_open(w);
-    catalogue_allow_levels_to(w->a, VIEW_LEVEL_ONCE, NULL, 0);
-    catalogue_allow_levels_to(w->b, VIEW_LEVEL_ONCE, NULL, 0);
     world_must(w,
                "[" MEMBERS("t", "ann") "," MEMBERS("u", "bob") "," APPROVAL "," BYTES_TOPIC(
                    "a.b", "") "," BYTES_TOPIC("free", "") "]",
@@ -126,7 +124,6 @@ static void open_compacted(struct world *w)
     struct view_config config[] = {{SLICE_LIT("cleanup.policy"), SLICE_LIT("compact")},
                                    {SLICE_LIT("min.compaction.lag.ms"), SLICE_LIT("3600000")}};
     open(w);
-    catalogue_allow_level(w->a, NULL, 0);
     world_must(w, "[{\"kind\":\"Policy\",\"name\":\"o\",\"governance\":\"optional\"}]", true);
     struct request *r = world_request(w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, "a.plain");
@@ -491,8 +488,6 @@ static void test_a_deny_of_an_unknown_author_is_an_administrators(void **state)
     open(&w);
     enforce_access(&w);
     expect(acl_that_denies(&w, false), ERR_OK, "");
-    catalogue_allow_level(w.a, NULL, 0);
-    expect(world_do(&w, world_request(&w, REQUEST_LEVEL)), ERR_OK, "");
     expect(acl_that_denies(&w, true), ERR_DENIED, "change.needs-consent");
     expect(world_delete(&w, DOCUMENT_GRANT, "acl.d", NULL), ERR_OK, "");
     expect(acl_that_denies(&w, false), ERR_OK, "");
@@ -542,24 +537,6 @@ static void test_ends_by_itself(void **state)
     world_close(&w);
 }
 
-static void test_independent_waits_for_all_nodes(void **state)
-{
-    (void)state;
-    static const char policy[] = "[{\"kind\":\"Policy\",\"name\":\"two\",\"prefix\":\"a.\","
-                                 "\"deletion\":{\"approval\":\"independent\"}}]";
-    static const int32_t older = 2;
-    struct world w;
-    open(&w);
-    catalogue_allow_level(w.a, &older, 1);
-    catalogue_allow_level(w.b, &older, 1);
-    expect(world_apply(&w, policy), ERR_CONFLICT, "nodes.older");
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
-    world_must(&w, policy, true);
-    world_must(&w, policy, false);
-    world_close(&w);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -579,7 +556,6 @@ int main(void)
         cmocka_unit_test(test_a_large_request_brings_its_own_topics),
         cmocka_unit_test(test_ends_by_itself),
         cmocka_unit_test(test_grants_beyond_teams),
-        cmocka_unit_test(test_independent_waits_for_all_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

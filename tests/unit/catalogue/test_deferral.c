@@ -63,8 +63,6 @@ static void restart(struct world *w, int32_t node, bool lost_power)
 static void open_level(struct world *w)
 {
     cluster_open(w, 4);
-    catalogue_allow_level(w->a, NULL, 0);
-    cluster_do(w, world_request(w, REQUEST_LEVEL), true);
 }
 
 /* Nodes 1 to 3 hold "r", whose syncs they defer, and "s", which has `sync`. */
@@ -103,21 +101,6 @@ static void test_the_contract_and_the_policy(void **state)
     world_refused(&w, "[" THREE("n", ",\"flush\":\"replicated\"") "]", "policy.flush",
                   "/documents/0/flush");
     expect_impact(&w, "[" THREE("r", "") "]", "flush.sync");
-    world_close(&w);
-}
-
-static void test_older_nodes_prevent_both(void **state)
-{
-    struct world w;
-    const int32_t older = 2;
-    (void)state;
-    cluster_open(&w, 3);
-    catalogue_allow_level(w.a, &older, 1);
-    cluster_refused(&w, world_documents(&w, "[" TEAM("t") "," REPLICATED "]"), ERR_CONFLICT,
-                    "nodes.older");
-    cluster_refused(
-        &w, world_documents(&w, "[{\"kind\":\"Policy\",\"name\":\"p\",\"flush\":[\"sync\"]}]"),
-        ERR_CONFLICT, "nodes.older");
     world_close(&w);
 }
 
@@ -296,7 +279,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_contract_and_the_policy),
-        cmocka_unit_test(test_older_nodes_prevent_both),
         cmocka_unit_test(test_copies_and_single_replicas_are_synced),
         cmocka_unit_test(test_a_delayed_request_removes_no_later_deferral),
         cmocka_unit_test(test_an_intact_replica_is_awaited),

@@ -187,8 +187,6 @@ static void test_a_mixed_deletion_retires_the_epochs(void **state)
     struct world w;
     struct row row;
     open(&w, GRACE("a.b", "2h"));
-    catalogue_allow_level(w.a, NULL, 0);
-    expect(world_do(&w, world_request(&w, REQUEST_LEVEL)), ERR_OK, "");
     world_must(&w, "[" BYTES_TOPIC("a.c", "") "]", true);
     struct request *r = world_documents(&w, "[" TEAM("t") "]");
     struct slice accept = SLICE_LIT("loses-records");

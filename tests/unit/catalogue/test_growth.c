@@ -23,8 +23,6 @@ static void open_world(struct world *w)
 {
     world_open(w);
     w->check = false;
-    catalogue_allow_levels_to(w->a, VIEW_LEVEL_ONCE, NULL, 0);
-    catalogue_allow_levels_to(w->b, VIEW_LEVEL_ONCE, NULL, 0);
 }
 
 static struct slice numbered(struct arena *a, const char *stem, uint64_t n)

@@ -124,9 +124,6 @@ static void test_histories_of_keys(void **state)
         struct bytes image = {0};
         world_open(&m.w);
         m.w.random = seed;
-        catalogue_allow_level(m.w.a, NULL, 0);
-        catalogue_allow_level(m.w.b, NULL, 0);
-        (void)has_changed(world_do(&m.w, world_request(&m.w, REQUEST_LEVEL)));
         world_must(&m.w,
                    "[{\"kind\":\"Team\",\"name\":\"t\",\"members\":[\"ann\"]},"
                    "{\"kind\":\"Team\",\"name\":\"u\",\"members\":[\"bob\"]}]",

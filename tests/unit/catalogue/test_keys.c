@@ -197,11 +197,7 @@ static void test_the_last_team_revokes(void **state)
     world_open(&w);
     world_must(&w, "[{\"kind\":\"Team\",\"name\":\"t\",\"members\":[\"ann\"]}]", true);
     world_must(&w, with_key(doc, "k1", 1), true);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
-    struct result r = world_do(&w, world_request(&w, REQUEST_LEVEL));
-    result_free(&r);
-    r = world_delete(&w, DOCUMENT_PRODUCER, "p", NULL);
+    struct result r = world_delete(&w, DOCUMENT_PRODUCER, "p", NULL);
     result_free(&r);
     for (int is_member = 0; is_member < 2; is_member++) {
         struct request *q = world_request(&w, REQUEST_KEY_REVOKE);
@@ -267,10 +263,6 @@ static void test_rotation_has_no_end(void **state)
     struct world w;
     char doc[1024];
     world_open(&w);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
-    struct result r = world_do(&w, world_request(&w, REQUEST_LEVEL));
-    result_free(&r);
     world_must(&w, "[" TEAM("t") "]", true);
     world_must(&w, with_key(doc, "k1", 1), true);
     for (unsigned i = 2; i <= 64; i++)

@@ -101,41 +101,6 @@ static void test_entry_and_state(void **state)
     world_close(&w);
 }
 
-/* A state that only this release lets grow so far, and a controller that does not know whether
- * every node is of this release: one is dead, or all have just started. */
-static void test_nodes_come_and_go_in_a_large_state(void **state)
-{
-    (void)state;
-    struct world w;
-    world_open(&w);
-    w.check = false;
-    w.part_bytes = CATALOGUE_ENTRY_RAW_MAX_BYTES; /* each change fits one entry */
-    world_must(&w, "[" TEAM("t") "]", true);
-    for (unsigned i = 0; catalogue_size_bytes(w.a) < CATALOGUE_STATE_OLDER_MAX_BYTES + (4 << 20);
-         i++) {
-        char name[16];
-        snprintf(name, sizeof name, "f%u", i);
-        char *doc = fat_topic(&w, name, 16);
-        world_must(&w, doc, true);
-        mem_free(doc);
-    }
-    assert_true(catalogue_had_parts(w.a)); /* who is silent is no hindrance for large changes */
-    w.part_bytes = 0;
-    world_node(&w, 2);
-    struct request *r = world_request(&w, REQUEST_NODE_FENCE);
-    r->node.id = 2;
-    struct result out = world_do(&w, r);
-    assert_string_equal(out.reason, "");
-    result_free(&out);
-    catalogue_allow_level(w.a, NULL, 0);
-    r = world_request(&w, REQUEST_TIER);
-    r->tier.store_id = 1;
-    out = world_do(&w, r);
-    assert_true(out.code == ERR_OK && out.changed);
-    result_free(&out);
-    world_close(&w);
-}
-
 /* Anybody may register schemas: that leaves room for contracts. */
 static void test_registry_leaves_room(void **state)
 {
@@ -204,8 +169,6 @@ static void test_a_full_catalogue_stops_no_node_revocation_or_deletion(void **st
     (void)state;
     struct world w;
     world_open(&w);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     w.check = false;
     w.part_bytes = CATALOGUE_ENTRY_RAW_MAX_BYTES;
     world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("a", "") "]", true);
@@ -315,7 +278,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_entry_and_state),
-        cmocka_unit_test(test_nodes_come_and_go_in_a_large_state),
         cmocka_unit_test(test_registry_leaves_room),
         cmocka_unit_test(test_a_full_catalogue_stops_no_node_revocation_or_deletion),
         cmocka_unit_test(test_tombstones),

@@ -130,13 +130,9 @@ static struct history_list history(struct world *w, const char *topic)
     return list;
 }
 
-static void open_two(struct world *w, bool newest_level)
+static void open_two(struct world *w)
 {
     cluster_open(w, 2);
-    if (newest_level) {
-        catalogue_allow_level(w->a, NULL, 0);
-        cluster_do(w, world_request(w, REQUEST_LEVEL), true);
-    }
     cluster_topic(w, "t", 1, 2, 0);
     cluster_place(w, "t", "1,2");
     cluster_outcome(w, cluster_alter(w, "t", "1"), ERR_OK, "");
@@ -173,7 +169,7 @@ static void test_unclean_elections(void **state)
 {
     (void)state;
     struct world w;
-    open_two(&w, true);
+    open_two(&w);
     int32_t first = cluster_partition(&w, "t", 0)->leader_epoch;
     elect_unclean(&w, 2);
     struct request *late = report(&w, 10, first);
@@ -206,23 +202,13 @@ static void test_unclean_elections(void **state)
     world_close(&w);
 }
 
-static void test_nothing_is_recorded_beside_an_older_node(void **state)
-{
-    (void)state;
-    struct world w;
-    open_two(&w, false);
-    elect_unclean(&w, 2);
-    assert_int_equal(history(&w, "t").n, 0);
-    world_close(&w);
-}
-
 static void test_recovery(void **state)
 {
     (void)state;
     for (int read_only = 0; read_only < 2; read_only++) {
         struct world w;
         struct bytes line = {0}, image = {0};
-        open_two(&w, true);
+        open_two(&w);
         cluster_topic(&w, "lost", 1, 1, 0);
         int32_t before = cluster_partition(&w, "t", 0)->leader_epoch;
         const struct recover_replica log = {.topic = cluster_topic_id(&w, "t"), .end = 60};
@@ -257,7 +243,7 @@ static void test_recovery_of_a_former_leader(void **state)
     for (int missed = 0; missed < 2; missed++) {
         struct world w;
         struct bytes line = {0}, image = {0};
-        open_two(&w, true);
+        open_two(&w);
         cluster_do(&w, cluster_alter(&w, "t", "1,2"), true);
         cluster_fence(&w, 1);
         const struct recover_replica log = {
@@ -287,7 +273,6 @@ int main(void)
         cmocka_unit_test(test_positions),
         cmocka_unit_test(test_stored_form),
         cmocka_unit_test(test_unclean_elections),
-        cmocka_unit_test(test_nothing_is_recorded_beside_an_older_node),
         cmocka_unit_test(test_recovery),
         cmocka_unit_test(test_recovery_of_a_former_leader),
     };

@@ -33,8 +33,6 @@ static bool plan_says(struct world *w, const char *documents, const char *text)
 static void open_world(struct world *w)
 {
     world_open(w);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
 }
 
 static void test_order(void **state)

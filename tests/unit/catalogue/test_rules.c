@@ -21,8 +21,6 @@
 static void open_for_rules(struct world *w)
 {
     world_open(w);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     world_must(w, "[" TEAM("t") "," WITH_FIELD("n", RULE("x", "has(value.n)")) "]", true);
 }
 
@@ -243,17 +241,6 @@ static void test_misspelt_field_of_a_policy(void **state)
     world_close(&w);
 }
 
-static void test_rules_need_the_level(void **state)
-{
-    struct world w;
-    (void)state;
-    world_open(&w);
-    struct result out = world_apply(&w, "[" RULING("p", "", RULE("x", "true")) "]");
-    assert_string_equal(out.reason, "nodes.older");
-    result_free(&out);
-    world_close(&w);
-}
-
 static const char *full_policy(struct bytes *text, const char *prefix, int version, int padding)
 {
     bytes_clear(text);
@@ -296,7 +283,6 @@ int main(void)
         cmocka_unit_test(test_schema_changes_compared_messages),
         cmocka_unit_test(test_rule_that_always_holds_rejects_nothing),
         cmocka_unit_test(test_misspelt_field_of_a_policy),
-        cmocka_unit_test(test_rules_need_the_level),
         cmocka_unit_test(test_rule_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,12 +16,7 @@
 static int open_world(void **state)
 {
     struct world *w = *state = MEM_NEW(struct world);
-    struct result out;
     world_open(w);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
-    out = world_do(w, world_request(w, REQUEST_LEVEL));
-    result_free(&out);
     return 0;
 }
 

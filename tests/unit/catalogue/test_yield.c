@@ -10,8 +10,6 @@
 static void open_four(struct world *w)
 {
     cluster_open(w, 4);
-    catalogue_allow_level(w->a, NULL, 0);
-    cluster_do(w, world_request(w, REQUEST_LEVEL), true);
     cluster_topic(w, "t", 1, 3, 2);
     cluster_place(w, "t", "1,2,3");
     cluster_outcome(w, cluster_alter(w, "t", "1,2"), ERR_OK, "");

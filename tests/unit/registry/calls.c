@@ -2,15 +2,18 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/internal.h"
 
 #include <openssl/sha.h>
+
+#define START_MS INT64_C(1790000000000)
 
 enum { GATHER_ROUNDS_MAX = 4 };
 
 static void settle(struct calls *w, struct request *r, struct result *result)
 {
     struct bytes facts = {0}, audit = {0};
-    r->now_ms = 1790000000000 + w->later_ms;
+    r->now_ms = START_MS + w->later_ms;
     memset(r->random, ++w->random, sizeof r->random);
     if (!r->principal.p)
         r->principal = SLICE_LIT("node");
@@ -54,7 +57,6 @@ struct calls *calls_new(void)
     ASSERT(catalogue_open(&w->catalogue, NULL) == 0);
     calls_decide(w, request_new(REQUEST_BOOTSTRAP));
     calls_add_node(w, 1);
-    catalogue_allow_levels_to(w->catalogue, VIEW_LEVEL_ONCE, NULL, 0);
     w->api = api_new(&config);
     return w;
 }
@@ -171,9 +173,24 @@ int calls_send(struct calls *w, const char *line, const char *body)
     }
 }
 
-void calls_raise_level(struct calls *w, enum view_level level)
+void calls_end_legacy(struct calls *w)
 {
+    struct facts facts = {0};
+    struct bytes entry = {0};
+    struct bytes audit = {0};
+    struct result result = {0};
     w->later_ms += 1000;
-    catalogue_allow_levels_to(w->catalogue, level, NULL, 0);
-    calls_decide(w, request_new(REQUEST_LEVEL));
+    struct row row = meta_row(META_KEY_LEGACY, START_MS + w->later_ms, SLICE_LIT(""));
+    facts_put_any(&facts, &row);
+    int rc = facts_encode(&(struct facts_head){.kind = REQUEST_LEVEL,
+                                               .action = SLICE_LIT("test"),
+                                               .detail = SLICE_LIT("{}")},
+                          &facts, &entry, NULL);
+    ASSERT(rc == 0);
+    catalogue_apply(w->catalogue, ++w->index, bytes_slice(&entry), NULL, &result, &audit);
+    ASSERT(result.code == ERR_OK);
+    result_free(&result);
+    facts_free(&facts);
+    bytes_free(&entry);
+    bytes_free(&audit);
 }

@@ -21,7 +21,8 @@ struct calls *calls_new(void);
 void calls_free(struct calls *w);
 void calls_decide(struct calls *w, struct request *r); /* takes it; it must succeed */
 void calls_add_node(struct calls *w, int32_t id);
-void calls_raise_level(struct calls *w, enum view_level level);
+/* What has been stored so far counts as stored by release 0.2.0. */
+void calls_end_legacy(struct calls *w);
 /* `line` is like "GET /subjects?deleted=true". If a star precedes it, the call has the admin token.
  * Returns the status, or 0 if the call needs a running node. The response is in w->text. */
 int calls_send(struct calls *w, const char *line, const char *body);

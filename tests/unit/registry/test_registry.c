@@ -470,11 +470,9 @@ static void test_legacy_versions(void **state)
         {"*POST /v1/apply", CONTRACT_OF(AT(TIME("micros"))), 422, "breaks-schema"},
         {"*POST /v1/apply", CONTRACT_OF(AT(TIME("millis")) "," DEFAULT("b")), 200, ""}};
     struct calls *w = *state;
-    calls_raise_level(w, VIEW_LEVEL_ONCE);
     PLAY(w, first);
-    calls_raise_level(w, VIEW_LEVEL_THIRD);
+    calls_end_legacy(w);
     expect(w, "POST /subjects/new/versions", PROTO(""), 200, "\"version\":1,\"id\":1");
-    calls_raise_level(w, VIEW_LEVEL_LAST);
     PLAY(w, last);
     const struct view *v = catalogue_view(w->catalogue);
     const struct view_subject *s = view_subject_by_name(v, SLICE_NULL, SLICE_LIT("o-value"));

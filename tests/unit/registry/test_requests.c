@@ -5,7 +5,6 @@
 /* In bodies, a single quote stands for a double one, and a backquote for an escaped one. */
 static void play_requoted(struct calls *w, const struct step *step, size_t n)
 {
-    calls_raise_level(w, VIEW_LEVEL_LAST);
     for (; n > 0; n--, step++) {
         struct bytes body = {0};
         for (const char *p = step->body ? step->body : ""; *p != '\0'; p++)

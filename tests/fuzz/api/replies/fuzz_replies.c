@@ -54,7 +54,6 @@ static void set_up(void)
     if (cluster)
         calls_free(cluster);
     cluster = calls_new();
-    calls_raise_level(cluster, VIEW_LEVEL_LAST);
     ASSERT(calls_send(cluster, "*POST /v1/apply", documents) == 200);
     struct request *r = request_new(REQUEST_TOPIC_CREATE);
     r->name = SLICE_LIT("o.dead.g");

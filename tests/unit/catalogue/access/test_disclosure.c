@@ -2,7 +2,6 @@
 #include "../help.h"
 
 #include "catalogue/access/disclosure.h"
-#include "policy/editions/edition.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -42,16 +41,9 @@ static void expect_disclosed(struct world *w, const struct recipient *to, const 
     view_unref(v);
 }
 
-static void open_upgraded(struct world *w)
-{
-    world_open(w);
-    catalogue_allow_levels_to(w->a, VIEW_LEVEL_LAST, NULL, 0);
-    catalogue_allow_levels_to(w->b, VIEW_LEVEL_LAST, NULL, 0);
-}
-
 static void open_with_access(struct world *w)
 {
-    open_upgraded(w);
+    world_open(w);
     world_must(w,
                "[" TEAM("t") ",{\"kind\":\"Grant\",\"name\":\"g\",\"principals\":[\"ada\"],"
                              "\"role\":\"administrator\"},{\"kind\":\"Grant\",\"name\":\"p\","
@@ -93,7 +85,7 @@ static void test_refuse_needs_neither_masks_nor_access_control(void **state)
 {
     (void)state;
     struct world w;
-    open_upgraded(&w);
+    world_open(&w);
     world_must(&w,
                "[" TEAM("t") "," BYTES_TOPIC("a.plain", "") "," BYTES_TOPIC(
                    "r", REFUSES ",\"mode\":\"quarantine\"") "]",
@@ -126,16 +118,14 @@ static void test_only_a_copying_standby_can_use_the_site_lease(void **state)
     }
 }
 
-static void test_a_site_needs_the_node_lease_only_under_the_edition(void **state)
+static void test_a_site_needs_the_node_lease(void **state)
 {
     (void)state;
     struct world w;
-    open_upgraded(&w);
+    world_open(&w);
     world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("plain", "") "]", true);
     struct view *v = (struct view *)catalogue_view(w.a);
     v->site.version = 1;
-    expect_in(v, &to_anonymous, "plain", no_lease, "RRRRRRR");
-    v->edition = EDITION_LAST;
     expect_in(v, &to_anonymous, "plain", no_lease, "UUURRRR");
     expect_in(v, &to_anonymous, "plain", VIEW_LEASE_VALID, "RRRRRRR");
     expect_in(v, &to_root, "plain", no_lease, "UUURRRR");
@@ -160,7 +150,7 @@ static void take_step(struct world *w, struct request_restore step, const char *
 static void restore_documents(struct world *w, bool holds, const char *documents)
 {
     struct request_restore begin = {.step = RESTORE_STEP_BEGIN, .exclusive = true};
-    open_upgraded(w);
+    world_open(w);
     take_step(w, begin, "");
     begin.holds = holds; /* a second run can add the hold */
     take_step(w, begin, "");
@@ -198,7 +188,7 @@ static void test_the_number_of_held_restores_is_limited(void **state)
     (void)state;
     const struct request_restore begin = {.step = RESTORE_STEP_BEGIN, .holds = true};
     struct world w;
-    open_upgraded(&w);
+    world_open(&w);
     world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("r", REFUSES) "]", true);
     for (int i = 0; i < HOLD_RESTORES_MAX; i++) {
         take_step(&w, begin, "");
@@ -217,7 +207,7 @@ int main(void)
         cmocka_unit_test(test_clearance_and_the_node_lease),
         cmocka_unit_test(test_refuse_needs_neither_masks_nor_access_control),
         cmocka_unit_test(test_only_a_copying_standby_can_use_the_site_lease),
-        cmocka_unit_test(test_a_site_needs_the_node_lease_only_under_the_edition),
+        cmocka_unit_test(test_a_site_needs_the_node_lease),
         cmocka_unit_test(test_a_restore_holds_until_it_is_opened),
         cmocka_unit_test(test_the_number_of_held_restores_is_limited),
     };

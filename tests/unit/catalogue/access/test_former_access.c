@@ -1,10 +1,9 @@
-/* Permissions on deleted topics, and a webhook's headers, with and without the edition. */
+/* Permissions on deleted topics, and a webhook's headers. */
 #include "../help.h"
 
 #include "catalogue/facts.h"
 #include "catalogue/kinds.h"
 #include "catalogue/webhooks/webhooks.h"
-#include "policy/editions/edition.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,12 +27,9 @@ static void put_meta(struct world *w, struct row row)
     facts_free(&facts);
 }
 
-static void start(struct world *w, enum edition edition)
+static void start(struct world *w)
 {
     world_open(w);
-    put_meta(w, meta_row(META_KEY_LEVEL, VIEW_LEVEL_LAST, SLICE_LIT("")));
-    if (edition != EDITION_NONE)
-        put_meta(w, meta_row(META_KEY_EDITION, edition, SLICE_LIT("0")));
     world_must(w,
                "[" TEAM("t") "," TEAM("u") "," GRANT(
                    "a") ",{\"kind\":\"Policy\",\"name\":\"p\","
@@ -71,8 +67,8 @@ static void test_a_grant_ends_with_the_grace_period(void **state)
 {
     (void)state;
     struct world w;
-    start(&w, EDITION_2027);
-    world_must(&w, "[" BYTES_TOPIC("a", ",\"edition\":2027") "]", true);
+    start(&w);
+    world_must(&w, "[" BYTES_TOPIC("a", "") "]", true);
     delete_topic(&w, "a");
     expire(&w, 6);
     assert_true(has_grant(&w));
@@ -85,24 +81,11 @@ static void test_a_grant_ends_with_the_grace_period(void **state)
     world_close(&w);
 }
 
-static void test_the_edition_of_a_topic_ends_no_grant(void **state)
-{
-    (void)state;
-    struct world w;
-    start(&w, EDITION_NONE);
-    world_must(&w, "[" BYTES_TOPIC("a", ",\"edition\":2027") "]", true);
-    delete_topic(&w, "a");
-    expire(&w, 8);
-    world_must(&w, OTHERS("a"), true);
-    assert_true(has_grant(&w));
-    world_close(&w);
-}
-
 static void test_a_framework_creates_its_topic_again(void **state)
 {
     (void)state;
     struct world w;
-    start(&w, EDITION_2027);
+    start(&w);
     world_must(&w,
                "[{\"kind\":\"Grant\",\"name\":\"admins\",\"principals\":[\"ada\"],"
                "\"role\":\"administrator\"}]",
@@ -142,15 +125,16 @@ static void remember(struct world *w, const char *prefix, int n, const char *lin
 
 static void create_and_delete_a(struct world *w)
 {
-    world_must(w, "[" BYTES_TOPIC("a", ",\"edition\":\"none\"") "]", true);
+    world_must(w, "[" BYTES_TOPIC("a", "") "]", true);
     delete_topic(w, "a");
+    expire(w, 8);
 }
 
 static void test_the_oldest_topics_are_forgotten(void **state)
 {
     (void)state;
     struct world w;
-    start(&w, EDITION_2027);
+    start(&w);
     put_meta(&w, meta_row_named("former_access/oldest", 0, SLICE_LIT("Grant g t\n")));
     remember(&w, "n", 999, "Grant g t\n");
     create_and_delete_a(&w);
@@ -164,7 +148,7 @@ static void test_a_team_displaces_only_its_own_topics(void **state)
 {
     (void)state;
     struct world w;
-    start(&w, EDITION_2027);
+    start(&w);
     remember(&w, "other", 1, "Grant g v\n");
     remember(&w, "reused", 1, "Producer p t\nGrant g v\n");
     remember(&w, "n", 1000, "Grant g t\n");
@@ -180,7 +164,7 @@ static void test_at_the_total_the_largest_teams_give_way(void **state)
     (void)state;
     struct world w;
     struct arena a = {0};
-    start(&w, EDITION_2027);
+    start(&w);
     w.check = false;
     remember(&w, "small", 1, "Grant g v\n");
     remember(&w, "large", 1, "Grant g team0\n");
@@ -200,7 +184,7 @@ static void test_a_teams_documents_leave_room_for_those_of_others(void **state)
     (void)state;
     struct world w;
     struct bytes lines = {0};
-    start(&w, EDITION_2027);
+    start(&w);
     for (int i = 0; i < 1000; i++)
         bytes_printf(&lines, "Producer producer%d t\n", i);
     bytes_add_str(&lines, "Grant old v\n");
@@ -215,31 +199,39 @@ static void test_a_teams_documents_leave_room_for_those_of_others(void **state)
     world_close(&w);
 }
 
-static bool has_notice(struct world *w, const char *documents)
+static void set_headers(struct world *w)
+{
+    struct request *r = world_request(w, REQUEST_WEBHOOK);
+    r->name = SLICE_LIT("w");
+    r->webhook.action = WEBHOOK_SET_HEADERS;
+    r->webhook.secret = SLICE_LIT("Authorization: secret\n");
+    expect_done(world_do(w, r));
+}
+
+static bool loses_headers(struct world *w, const char *documents)
 {
     struct result out = world_apply(w, documents);
-    bool found = strstr(bytes_cstr(&out.body), "webhook.headers-follow") != NULL;
+    bool found = strstr(bytes_cstr(&out.body), "\"webhook.headers\"") != NULL;
     expect_done(out);
     return found;
 }
 
-static void test_without_the_edition_headers_have_a_notice(void **state)
+static void test_headers_end_when_the_receiver_changes(void **state)
 {
     (void)state;
     struct world w;
-    start(&w, EDITION_NONE);
+    start(&w);
     world_must(&w, "[" BYTES_TOPIC("a", "") "]", true);
-    assert_false(has_notice(&w, HOOK("https://first.example/")));
-    assert_false(has_notice(&w, HOOK("https://a.example/")));
-    struct request *r = world_request(&w, REQUEST_WEBHOOK);
-    r->name = SLICE_LIT("w");
-    r->webhook.action = WEBHOOK_SET_HEADERS;
-    r->webhook.secret = SLICE_LIT("Authorization: secret\n");
-    expect_done(world_do(&w, r));
-    assert_false(has_notice(&w, HOOK("https://A.example:443/other")));
-    assert_true(has_notice(&w, HOOK("http://a.example:443/")));
-    assert_true(has_notice(&w, HOOK("http://a.example/")));
-    assert_true(has_notice(&w, HOOK("http://b.example/")));
+    assert_false(loses_headers(&w, HOOK("https://first.example/")));
+    assert_false(loses_headers(&w, HOOK("https://a.example/")));
+    set_headers(&w);
+    assert_false(loses_headers(&w, HOOK("https://A.example:443/other")));
+    assert_true(loses_headers(&w, HOOK("http://a.example:443/")));
+    set_headers(&w);
+    assert_true(loses_headers(&w, HOOK("http://a.example/")));
+    set_headers(&w);
+    assert_true(loses_headers(&w, HOOK("http://b.example/")));
+    assert_false(loses_headers(&w, HOOK("http://c.example/")));
     world_close(&w);
 }
 
@@ -247,13 +239,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_grant_ends_with_the_grace_period),
-        cmocka_unit_test(test_the_edition_of_a_topic_ends_no_grant),
         cmocka_unit_test(test_a_framework_creates_its_topic_again),
         cmocka_unit_test(test_the_oldest_topics_are_forgotten),
         cmocka_unit_test(test_a_team_displaces_only_its_own_topics),
         cmocka_unit_test(test_at_the_total_the_largest_teams_give_way),
         cmocka_unit_test(test_a_teams_documents_leave_room_for_those_of_others),
-        cmocka_unit_test(test_without_the_edition_headers_have_a_notice),
+        cmocka_unit_test(test_headers_end_when_the_receiver_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -177,28 +177,6 @@ static void test_unchecked(void **state)
     world_close(&w);
 }
 
-/* Nodes of the first release would end over the rows, and enforce nothing. */
-static void test_older_nodes(void **state)
-{
-    (void)state;
-    struct world w;
-    int32_t older = 7;
-    world_open(&w);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, &older, 1);
-    catalogue_allow_levels_to(w.b, VIEW_LEVEL_ONCE, &older, 1);
-    struct result r = world_apply(&w, "[" ADMIN "]");
-    assert_string_equal(r.reason, "nodes.older");
-    assert_non_null(strstr(r.message, "node 7"));
-    result_free(&r);
-    r = switch_access(&w, true, "no-administrator");
-    assert_string_equal(r.reason, "nodes.older");
-    result_free(&r);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
-    catalogue_allow_levels_to(w.b, VIEW_LEVEL_ONCE, NULL, 0);
-    world_must(&w, "[" ADMIN "]", true);
-    world_close(&w);
-}
-
 static struct result apply_as(struct world *w, const char *who, const char *documents)
 {
     struct request *r = world_documents(w, documents);
@@ -267,9 +245,9 @@ static void test_last_administrator(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_documents),  cmocka_unit_test(test_switch),
-        cmocka_unit_test(test_unchecked),  cmocka_unit_test(test_older_nodes),
-        cmocka_unit_test(test_quarantine), cmocka_unit_test(test_last_administrator),
+        cmocka_unit_test(test_documents),          cmocka_unit_test(test_switch),
+        cmocka_unit_test(test_unchecked),          cmocka_unit_test(test_quarantine),
+        cmocka_unit_test(test_last_administrator),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,8 +24,6 @@ static void open_cluster(struct world *w, const char *limits)
 {
     char text[2 * TEXT_BYTES];
     world_open(w);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     (void)snprintf(
         text, sizeof text,
         "[{\"kind\":\"Team\",\"name\":\"t\",\"members\":[\"tom\"]},"

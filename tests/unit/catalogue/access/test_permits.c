@@ -39,8 +39,6 @@ static const struct view *open_view(struct world *w)
     };
     static const char *const created[] = {"a.retry-1.g", "b.quarantine", "b.objects", "b.dead.g"};
     world_open(w);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     for (size_t i = 0; i < sizeof documents / sizeof *documents; i++)
         world_must(w, documents[i], true);
     for (size_t i = 0; i < sizeof created / sizeof *created; i++) {

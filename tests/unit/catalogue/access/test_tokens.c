@@ -39,8 +39,6 @@ static struct request *revoke_token(struct world *w, const char *name)
 static void open_with_token(struct world *w, const char *name)
 {
     world_open(w);
-    catalogue_allow_levels_to(w->a, VIEW_LEVEL_ONCE, NULL, 0);
-    catalogue_allow_levels_to(w->b, VIEW_LEVEL_ONCE, NULL, 0);
     expect(w, add_token(w, name), ERR_OK);
 }
 

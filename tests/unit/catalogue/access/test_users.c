@@ -28,18 +28,11 @@ static void done(struct result r, bool changed, const char *reason)
     result_free(&r);
 }
 
-static void open_newest(struct world *w)
-{
-    world_open(w);
-    catalogue_allow_levels_to(w->a, VIEW_LEVEL_ONCE, NULL, 0);
-    catalogue_allow_levels_to(w->b, VIEW_LEVEL_ONCE, NULL, 0);
-}
-
 static void test_changes(void **state)
 {
     (void)state;
     struct world w;
-    open_newest(&w);
+    world_open(&w);
     done(world_do(&w, ask(&w, "ann", SCRAM_SHA_256, 1)), true, "");
     done(world_do(&w, ask(&w, "ann", SCRAM_SHA_512, 2)), true, "");
     done(world_do(&w, ask(&w, "bob", SCRAM_SHA_512, 3)), true, "");
@@ -77,15 +70,12 @@ static void test_refused(void **state)
     static const char *const names[] = {"", "*", "team:shop", "a\nb"};
     (void)state;
     struct world w;
-    open_newest(&w);
+    world_open(&w);
     for (size_t i = 0; i < 4; i++)
         done(world_do(&w, ask(&w, names[i], SCRAM_SHA_256, 1)), false, "user.invalid");
     struct request *r = ask(&w, "ann", SCRAM_SHA_256, 1);
     ((struct request_credential *)(uintptr_t)r->credentials.item)->keys.iterations = 4095;
     done(world_do(&w, r), false, "iterations.invalid");
-    int32_t older = 7;
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, &older, 1);
-    done(world_do(&w, ask(&w, "ann", SCRAM_SHA_256, 1)), false, "nodes.older");
     world_close(&w);
 }
 
@@ -96,7 +86,7 @@ static void test_forwarded(void **state)
     struct world w;
     struct bytes text = {0};
     struct request *back;
-    open_newest(&w);
+    world_open(&w);
     struct request *r = ask(&w, "ann", SCRAM_SHA_512, 9);
     request_encode(r, &text);
     assert_int_equal(request_decode(bytes_slice(&text), &back, NULL), 0);

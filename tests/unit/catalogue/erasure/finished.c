@@ -117,14 +117,6 @@ struct request *finished_request(struct world *w, struct shape s, int64_t person
     return r;
 }
 
-void finished_note_backup(struct world *w, const char *release)
-{
-    struct request *r = world_request(w, REQUEST_RESTORE);
-    r->restore.step = RESTORE_STEP_SAVED;
-    r->restore.backup_id = slice_str(release);
-    cluster_do(w, r, true);
-}
-
 static void confirm_all(struct world *w)
 {
     for (size_t i = 0; i < cat_view(w->a)->nodes_n; i++)

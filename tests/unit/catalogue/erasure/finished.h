@@ -27,8 +27,6 @@ struct finished_place finished_place(struct shape s, int64_t person, int i);
 /* The result of the person's search, in the arena. */
 struct erasure_step finished_step(const struct view *v, struct shape s, int64_t person,
                                   struct arena *a);
-/* As the backup command of this release does after a run. */
-void finished_note_backup(struct world *w, const char *release);
 void finished_digest(int64_t person, uint8_t out[32]);
 struct request *finished_request(struct world *w, struct shape s, int64_t person);
 /* Takes all pending erasures to their end, and archives what is due. */

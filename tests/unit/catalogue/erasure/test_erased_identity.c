@@ -50,7 +50,6 @@ static void test_a_digest_tells_records_apart(void **state)
 static void test_found_ranges_get_their_digests(void **state)
 {
     (void)state;
-    const struct view v = {.level = VIEW_LEVEL_FIFTH}, older = {.level = VIEW_LEVEL_FOURTH};
     const struct view_topic t = {.id = {{1}}};
     const struct erased_range found[] = {range_of(0, 1), range_of(4, 6), range_of(8, 10),
                                          range_of(12, 12)};
@@ -60,7 +59,8 @@ static void test_found_ranges_get_their_digests(void **state)
     size_t room = SEARCH_DIGESTS_MAX;
     for (int64_t offset = 12; offset >= 0; offset--) {
         const struct record_identity r = record_at(offset, "v");
-        search_digests_add(&d, offset == 5 ? &older : &v, &t, &r);
+        if (offset != 5)
+            search_digests_add(&d, &t, &r);
     }
     search_digests_limit(&d, found, 4, &room);
     assert_true(d.n == 6 && room == SEARCH_DIGESTS_MAX - 6);
@@ -108,10 +108,11 @@ static void test_a_range_is_bound_only_where_histories_agree(void **state)
     erased_ranges_place(&found.t, &p, &room, &a);
     assert_true(p.range_n == 2 && room == 0 && p.range[1].first == RESTORED_END);
     struct erased_range shared = p.range[0], own = p.range[1], older = p.range[1];
-    assert_true(erased_range_bind(&shared, &found.t.origin, &sibling.t, 0, true));
+    assert_true(erased_range_bind(&shared, &found.t.origin, &sibling.t, 0));
     assert_int_equal(shared.last, RESTORED_END - 1);
-    assert_false(erased_range_bind(&own, &found.t.origin, &sibling.t, 0, true));
-    assert_true(erased_range_bind(&older, &found.t.origin, &sibling.t, 0, false));
+    assert_false(erased_range_bind(&own, &found.t.origin, &sibling.t, 0));
+    older.history = 0;
+    assert_true(erased_range_bind(&older, &found.t.origin, &sibling.t, 0));
     assert_int_equal(older.last, 99);
 
     p = (struct erasure_partition){.range = &range, .range_n = 1};

@@ -8,7 +8,6 @@
 #include "catalogue/erasure/erasure_report.h"
 #include "catalogue/erasure/erasure_scope.h"
 #include "catalogue/erasure/erasure_view.h"
-#include "catalogue/features_used.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,13 +16,13 @@
 #include <cmocka.h>
 
 enum { FEW_RECENT = 400, PEOPLE = 40 };
-static size_t recent_weight_max, postponed_weight_max; /* the second may be 0: the same */
+static size_t recent_weight_max;
 static const struct shape shape = {.topics = 2, .partitions = 2, .records = 6, .kept = 20};
 
-size_t __wrap_erasure_recent_weight_max(bool is_postponed);
-size_t __wrap_erasure_recent_weight_max(bool is_postponed)
+size_t __wrap_erasure_recent_weight_max(void);
+size_t __wrap_erasure_recent_weight_max(void)
 {
-    return is_postponed && postponed_weight_max ? postponed_weight_max : recent_weight_max;
+    return recent_weight_max;
 }
 
 static const struct view *view_of(struct world *w)
@@ -36,7 +35,6 @@ static int open_sites(void **state)
     (void)sites_open_pair(state);
     finished_add_topics(*state, shape);
     recent_weight_max = FEW_RECENT;
-    postponed_weight_max = 0;
     return 0;
 }
 
@@ -267,33 +265,6 @@ static void erase_singly(struct world *w, int64_t first, int64_t last)
     finished_complete(w);
 }
 
-static void summaries_wait_for_an_older_backup_command(void **state)
-{
-    struct world *w = *state;
-    postponed_weight_max = SIZE_MAX;
-    erase_singly(w, 1, 16);
-    assert_int_equal(view_newest_feature(view_of(w)).level, VIEW_LEVEL_FOURTH);
-    finished_note_backup(w, "0.4.0");
-    for (int days = 1; days <= ERASURE_OLDER_BACKUP_DAYS; days++) {
-        assert_false(view_erasures_need_archiving(view_of(w)));
-        w->now_ms += 86400000;
-        finished_note_backup(w, "0.5.0");
-    }
-    finished_complete(w);
-    assert_non_null(view_erasure_summary(view_of(w), 0));
-}
-
-static void summaries_do_not_wait_beyond_the_limit(void **state)
-{
-    struct world *w = *state;
-    postponed_weight_max = (size_t)2 * FEW_RECENT;
-    finished_note_backup(w, "0.4.0");
-    erase_singly(w, 1, 16);
-    assert_null(view_erasure_summary(view_of(w), 0));
-    erase_singly(w, 17, 24);
-    assert_true(view_erasure_totals(view_of(w)).recent_weight <= FEW_RECENT);
-}
-
 static void a_reopened_summary_is_searched_only_where_it_has_new_steps(void **state)
 {
     struct world *w = *state;
@@ -503,8 +474,6 @@ int main(void)
         SITES(summaries_report_and_erase_what_their_members_did),
         SITES(ranges_go_when_their_records_have_expired),
         SITES(an_import_gives_members_other_ids_if_theirs_are_taken),
-        SITES(summaries_wait_for_an_older_backup_command),
-        SITES(summaries_do_not_wait_beyond_the_limit),
         SITES(a_reopened_summary_is_searched_only_where_it_has_new_steps),
         SITES(a_longer_summary_finishes_and_skips_known_members),
         SITES(damaged_summaries_are_rejected_or_can_be_read),

@@ -39,8 +39,6 @@ static int open_world(void **state)
 {
     struct world *w = *state = test_calloc(1, sizeof *w);
     cluster_open(w, 2);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     add_topic(w);
     return 0;
 }
@@ -298,19 +296,6 @@ static void invalid_requests_change_nothing(void **state)
     assert_int_equal(view_erasure_sequence(view_of(w)), 0);
 }
 
-static void older_nodes_prevent_an_erasure(void **state)
-{
-    struct world w;
-    (void)state;
-    world_open(&w);
-    add_topic(&w);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_THIRD, (const int32_t[]){1}, 1);
-    struct result out = world_do(&w, erase(&w, 5, 6));
-    assert_string_equal(out.reason, "nodes.older");
-    result_free(&out);
-    world_close(&w);
-}
-
 /* ---- who may ---- */
 
 static struct request *by(struct request *r, const char *who, const char *approver, int32_t change)
@@ -513,7 +498,6 @@ static void restore(struct world *to, struct bytes *saved, struct bytes *list)
     struct archive *a;
     cluster_open(to, 1);
     to->random = 77;
-    catalogue_allow_level(to->a, NULL, 0);
     assert_int_equal(archive_open(bytes_slice(saved), to->now_ms, &a, NULL), 0);
     archive_set_ends(a, SLICE_LIT("a"), (const int64_t[]){50}, 1);
     archive_select(a, &(struct archive_selection){0});
@@ -708,7 +692,6 @@ int main(void)
         WORLD(a_repeated_extension_counts_once),
         WORLD(a_large_erasure_is_made_in_steps),
         WORLD(invalid_requests_change_nothing),
-        cmocka_unit_test(older_nodes_prevent_an_erasure),
         WORLD(it_needs_the_team_and_both_guards),
         WORLD(a_policy_demands_a_second_person),
         WORLD(only_young_records_override_retention_min),

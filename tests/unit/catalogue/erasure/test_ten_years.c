@@ -200,7 +200,6 @@ static void ten_years_fit(void **state)
         (int64_t)(shape.topics * shape.partitions < 50 ? DAYS_PER_ENTRY : 1) * PER_DAY;
     w->part_bytes = standby->part_bytes = CATALOGUE_PART_BYTES;
     finished_add_topics(w, shape);
-    finished_note_backup(w, "0.5.0");
     measure_one_more(w, 1, "the first");
     size_t before_bytes = heap_bytes();
     for (int64_t first = 2; first <= erasures; first += per_entry)

@@ -85,8 +85,6 @@ static void seal_topic(struct world *w, const char *topic)
 static void open_links(struct world *w)
 {
     cluster_open(w, 1);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     world_must(w, "[" ADMINS "," LINK("old", "\"t.*\"") "," LINK("other", "\"t.x\"") "]", true);
     struct request *r = world_request(w, REQUEST_ACCESS);
     r->access.enforce = true;
@@ -439,8 +437,7 @@ static void test_a_removed_user_keeps_the_denials_of_followed_permissions(void *
     add_password(&w, "al");
     follow_acls(&w, acl, 1);
     world_must(&w,
-               "[{\"kind\":\"Policy\",\"name\":\"p\",\"safeguards\":{\"permissions\":true}},"
-               "{\"kind\":\"Team\",\"name\":\"guests\",\"members\":[\"al\"]},"
+               "[{\"kind\":\"Team\",\"name\":\"guests\",\"members\":[\"al\"]},"
                "{\"kind\":\"Grant\",\"name\":\"no\",\"principals\":[\"team:guests\"],"
                "\"effect\":\"deny\",\"operations\":[\"read\"],\"topics\":[\"t.a\"]}]",
                true);
@@ -504,8 +501,6 @@ static void test_a_copy_has_the_minimum_of_its_policy(void **state)
     struct world w;
     (void)state;
     cluster_open(&w, 3);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     world_must(
         &w,
         "[{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"t.\",\"governance\":\"optional\"},"

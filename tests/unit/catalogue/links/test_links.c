@@ -125,8 +125,6 @@ static const struct request_link_row first_row = {1, 0, {1, 2, 3, 4, 5, {6, 7, 8
 static void open_cluster(struct world *w)
 {
     cluster_open(w, 2);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
 }
 
 static void open_linked(struct world *w)
@@ -195,32 +193,6 @@ static void test_invalid_documents(void **state)
         document_errors_free(&errors);
         json_free(&doc);
     }
-}
-
-static void test_an_older_node_prevents_links(void **state)
-{
-    (void)state;
-    struct world w;
-    world_open(&w);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_LAST, &(int32_t){1}, 1);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_THIRD, NULL, 0);
-    expect(world_apply(&w, "[" LINK(SOURCE(""), "t") "]"), "nodes.older");
-    world_close(&w);
-}
-
-static void test_selections_and_tokens_need_all_nodes(void **state)
-{
-    static const char *const links[] = {"[" LINK(SOURCE("") ",\"exclude\":[\"u\"]", "t") "]",
-                                        "[" LINK(SOURCE("") ",\"start\":\"2026-06-01\"", "t") "]",
-                                        "[" LINK(TOKEN(""), "t") "]"};
-    struct world w;
-    (void)state;
-    world_open(&w);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_LAST, &(int32_t){1}, 1);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_FOURTH, NULL, 0);
-    for (size_t i = 0; i < sizeof links / sizeof *links; i++)
-        expect(world_apply(&w, links[i]), "nodes.older");
-    world_close(&w);
 }
 
 static void test_secret_and_cluster_id(void **state)
@@ -560,8 +532,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_invalid_documents),
-        cmocka_unit_test(test_an_older_node_prevents_links),
-        cmocka_unit_test(test_selections_and_tokens_need_all_nodes),
         cmocka_unit_test(test_secret_and_cluster_id),
         cmocka_unit_test(test_rows),
         cmocka_unit_test(test_following),

@@ -257,8 +257,6 @@ static void test_an_unknown_topic_is_restored_on_the_survivor(void **state)
     const struct recover_node node = {.id = 1};
     recover(&w, &(struct recovery){.survivor = &node, .survivors_n = 1, .first_voter = 1});
     cluster_unfence(&w, 1);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     const struct archive_selection everything = {0};
     archive_select(a, &everything);
     restore_step(&w, RESTORE_STEP_BEGIN, SLICE_NULL);
@@ -278,31 +276,25 @@ static void test_an_unknown_topic_is_restored_on_the_survivor(void **state)
     world_close(&w);
 }
 
-static void test_a_rewind_needs_leaders_that_can_truncate(void **state)
+static void test_a_rewind_lowers_the_last_change(void **state)
 {
     (void)state;
-    for (enum view_level level = VIEW_LEVEL_FIFTH; level <= VIEW_LEVEL_SIXTH; level++) {
-        struct world w;
-        int32_t epoch = open_with_isr(&w, "4,1");
-        catalogue_allow_levels_to(w.a, level, NULL, 0);
-        cluster_do(&w, world_request(&w, REQUEST_LEVEL), true);
-        struct recover_replica log = replica(&w, "t", epoch, 30);
-        const struct recover_node node = {1, &log, 1};
-        recover(&w,
-                &(struct recovery){
+    struct world w;
+    int32_t epoch = open_with_isr(&w, "4,1");
+    struct recover_replica log = replica(&w, "t", epoch, 30);
+    const struct recover_node node = {1, &log, 1};
+    recover(&w, &(struct recovery){
                     .survivor = &node, .survivors_n = 1, .first_voter = 1, .awaits_restore = true});
-        cluster_unfence(&w, 1);
-        restore_step(&w, RESTORE_STEP_BEGIN, SLICE_NULL);
-        restore_step(
-            &w, RESTORE_STEP_UNITS,
-            SLICE_LIT(
-                "[{\"refill\":\"rewind\",\"topic\":\"t\",\"partitions\":[0],\"from\":[10,1000]}]"));
-        const struct view *v = catalogue_view(w.a);
-        assert_int_equal(view_history(view_topic_by_name(v, SLICE_LIT("t")), 0).change[0].offset,
-                         level == VIEW_LEVEL_SIXTH ? 10 : 30);
-        view_unref(v);
-        world_close(&w);
-    }
+    cluster_unfence(&w, 1);
+    restore_step(&w, RESTORE_STEP_BEGIN, SLICE_NULL);
+    restore_step(
+        &w, RESTORE_STEP_UNITS,
+        SLICE_LIT(
+            "[{\"refill\":\"rewind\",\"topic\":\"t\",\"partitions\":[0],\"from\":[10,1000]}]"));
+    const struct view *v = catalogue_view(w.a);
+    assert_int_equal(view_history(view_topic_by_name(v, SLICE_LIT("t")), 0).change[0].offset, 10);
+    view_unref(v);
+    world_close(&w);
 }
 
 static int32_t register_schema(struct world *w, const char *context, const char *text)
@@ -332,8 +324,6 @@ static void test_lost_schema_ids_are_not_assigned_again(void **state)
     const struct recover_node node = {.id = 1};
     recover(&w, &(struct recovery){.survivor = &node, .survivors_n = 1, .first_voter = 1});
     cluster_unfence(&w, 1);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     assert_int_equal(register_schema(&w, "", "false"), 10001);
     assert_int_equal(register_schema(&w, "staging", "false"), 10002);
     world_close(&w);
@@ -348,7 +338,7 @@ int main(void)
         cmocka_unit_test(test_a_log_from_a_snapshot_replaces_no_acknowledged_records),
         cmocka_unit_test(test_the_order_of_the_survivors_does_not_matter),
         cmocka_unit_test(test_an_election_that_no_survivor_shows),
-        cmocka_unit_test(test_a_rewind_needs_leaders_that_can_truncate),
+        cmocka_unit_test(test_a_rewind_lowers_the_last_change),
         cmocka_unit_test(test_lost_schema_ids_are_not_assigned_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -30,8 +30,6 @@ static const struct view_relation *relation(struct world *w, size_t i)
 static void open_with_topics(struct world *w)
 {
     world_open(w);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     world_must(w, "[" TOPICS "]", true);
 }
 

@@ -42,8 +42,6 @@ static void open_world(struct world *w, enum governance governance, uint64_t see
     world_open_empty(w);
     w->random = seed;
     w->check = false; /* restore() checks the invariants once */
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     struct request *r = world_request(w, REQUEST_BOOTSTRAP);
     r->bootstrap.governance_off = governance != GOVERNANCE_ON;
     r->bootstrap.governance_optional = governance == GOVERNANCE_OPTIONAL;

@@ -172,8 +172,6 @@ static void test_late_key(void **state)
     (void)state;
     struct world w;
     world_open(&w);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     world_must(&w,
                "[" TEAM("t") ",{\"kind\":\"Policy\",\"name\":\"p\",\"adopt\":{\"team\":\"t\"}}]",
                true);

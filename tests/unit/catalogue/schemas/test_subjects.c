@@ -270,17 +270,13 @@ static void test_contexts(void **state)
     world_close(&w);
 }
 
-/* Nodes of the first release know none of it: until all are newer their images stay as they were.
- */
-static void test_older_nodes(void **state)
+/* An image lacks the tables of the registry until they are first written. */
+static void test_images_with_and_without_subjects(void **state)
 {
     (void)state;
     struct world w;
     world_open(&w);
-    catalogue_allow_level(w.a, &(int32_t){2}, 1);
-    must(&w, schema(&w, "a", "true"), "nodes.older", NULL);
     assert_false(catalogue_has_subjects(w.a));
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
     struct bytes before = {0}, after = {0};
     catalogue_snapshot(w.a, &before);
     must_register(&w, "a", "true", 1, 1);
@@ -466,8 +462,7 @@ static void test_adoption(void **state)
     struct world w;
     char doc[300];
     world_open(&w);
-    catalogue_allow_level(w.a, &(int32_t){2}, 1);
-    catalogue_allow_level(w.b, &(int32_t){2}, 1);
+    catalogue_set_without_history(w.a, true);
     contract(&w, "[" TEAM("t") "]");
     w.check = false;
     for (int i = 0; i < 60; i++)
@@ -478,7 +473,7 @@ static void test_adoption(void **state)
         }
     w.check = true;
     assert_false(catalogue_has_subjects(w.a));
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
+    catalogue_set_without_history(w.a, false);
     assert_true(decide_subjects_due(w.a));
     must(&w, schema(&w, "x", "true"), "registry.starting", NULL);
     must(&w, ask(&w, SUBJECT_ADOPT, ""), NULL, "\"complete\":false");
@@ -694,7 +689,7 @@ int main(void)
         cmocka_unit_test(test_modes),
         cmocka_unit_test(test_settings),
         cmocka_unit_test(test_contexts),
-        cmocka_unit_test(test_older_nodes),
+        cmocka_unit_test(test_images_with_and_without_subjects),
         cmocka_unit_test(test_contracts),
         cmocka_unit_test(test_accepted_versions),
         cmocka_unit_test(test_unknown_fields),

@@ -47,8 +47,6 @@ static void test_audit_pages(void **state)
     struct world w;
     (void)state;
     cluster_open(&w, 1);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     assert_int_equal(copy_entry(&w, 0, "a/b", &head, -1), ERR_LIMIT);
     assert_int_equal(copy_entry(&w, 1, "east", &head, -1), ERR_CONFLICT);
     assert_int_equal(copy_entry(&w, 0, "east", &head, -1), ERR_OK);

@@ -35,8 +35,6 @@ static const struct view_topic *topic_of(struct world *w)
 static void open_tiered(struct world *w)
 {
     cluster_open(w, 2);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     world_must(w, "[" TEAM("t") "," TIERED(ON) "]", true);
 }
 
@@ -349,8 +347,6 @@ static void test_rows_outlive_settings_and_adoption(void **state)
                                           {(const uint8_t *)"true", 4}};
     struct world w;
     cluster_open(&w, 2);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     cluster_topic(&w, "t", 2, 2, 0);
     for (size_t n = 1; n != SIZE_MAX; n--) {
         struct request *r = world_request(&w, REQUEST_CONFIG_SET);

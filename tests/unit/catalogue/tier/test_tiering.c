@@ -18,8 +18,6 @@
 static void open_cluster(struct world *w)
 {
     cluster_open(w, 1);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     world_must(w, "[" TEAM("t") "]", true);
 }
 
@@ -174,22 +172,6 @@ static void test_adoption_keeps_tiering(void **state)
     world_close(&w);
 }
 
-static void test_older_nodes(void **state)
-{
-    (void)state;
-    static const int32_t older = 1;
-    struct world w;
-    cluster_open(&w, 1);
-    catalogue_allow_level(w.a, &older, 1);
-    catalogue_allow_level(w.b, &older, 1);
-    world_must(&w, "[" TEAM("t") "]", true);
-    cluster_refused(&w, world_documents(&w, TOPIC(LOCAL, "")), ERR_CONFLICT, "nodes.older");
-    create(&w, ENABLE, "tiered storage needs every node");
-    create(&w, "remote.storage.enable=false", NULL);
-    alter(&w, ENABLE " remote.log.copy.disable=true", "tiered storage needs every node");
-    world_close(&w);
-}
-
 static void test_a_store_is_needed(void **state)
 {
     (void)state;
@@ -227,8 +209,6 @@ static void test_a_restore_needs_no_store(void **state)
     assert_int_equal(json_parse(&doc, bytes_slice(&saved), NULL, NULL), 0);
 
     cluster_open(&w, 1);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     remove_store(&w);
     restore_step(&w, RESTORE_STEP_BEGIN, SLICE_NULL);
     uint32_t list = json_get(&doc, 0, "state");
@@ -256,7 +236,6 @@ int main(void)
         cmocka_unit_test(test_contracts),
         cmocka_unit_test(test_kafka_settings),
         cmocka_unit_test(test_adoption_keeps_tiering),
-        cmocka_unit_test(test_older_nodes),
         cmocka_unit_test(test_a_store_is_needed),
         cmocka_unit_test(test_a_restore_needs_no_store),
     };

@@ -53,8 +53,6 @@ static void open_with_webhooks(struct world *w)
     struct result early = world_apply(w, "[" POLICY("10.0.0.0/8") "]");
     assert_int_not_equal(early.code, 0); /* a node of release 0.2.0 could not read it */
     result_free(&early);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     world_must(
         w, "[" BASE "," POLICY("10.0.0.0/8") "," HOOK("a", "t.a", "") "," HOOK("b", "t.a", "") "]",
         true);
