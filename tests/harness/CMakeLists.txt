@@ -78,7 +78,7 @@ endforeach()
 
 # Faults of peer calls, likewise.
 target_sources(cluster_sim PRIVATE cluster_calls.c)
-foreach(name IN ITEMS controller_below_level peer_calls_response produce_quarantined old_form_encode_request)
+foreach(name IN ITEMS peer_calls_response produce_quarantined)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
@@ -167,8 +167,6 @@ target_sources(cluster_sim PRIVATE rejections.c splitting.c)
 foreach(name IN ITEMS txn_note_unstored txn_gap_cause txn_request_split)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
-add_test(NAME cluster_sim_edition COMMAND cluster_sim --edition --mix --count 6 --quiet)
-set_tests_properties(cluster_sim_edition PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 add_test(NAME cluster_sim_rejections COMMAND cluster_sim --rejections --count 8 --quiet)
 add_test(NAME cluster_sim_splitting COMMAND cluster_sim --splitting --count 8 --quiet)
 set_tests_properties(cluster_sim_rejections cluster_sim_splitting PROPERTIES TIMEOUT 600 LABELS "unit;slow")

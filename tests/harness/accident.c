@@ -245,10 +245,7 @@ bool accidents_tick(struct cluster *c, int64_t step_us)
     struct accidents *a = c->accidents;
     if (!a || !c->topics_made || (c->losses && !c->losses->made))
         return false;
-    const struct view *v = catalogue_view(c->truth);
-    bool compares = view_allows(v, FEATURE_HISTORY);
-    view_unref(v);
-    if (!compares || (c->losses && known_fault_has_script() && c->now_us < c->faults_end_us))
+    if (c->losses && known_fault_has_script() && c->now_us < c->faults_end_us)
         return false;
     operator_tick(c, step_us);
     a->recovers = a->recovers && !(everything_in_sync(c) && exact_is_in_sync(c));

@@ -23,15 +23,9 @@ const char *backups_location(int number)
     return arena_printf(&backups->arena, "job-%d", number);
 }
 
-bool backups_have_edition(void)
-{
-    return backups->first->options.modes & MODE_BIT(edition);
-}
-
 const char *backups_first_in(const char *location)
 {
-    return backups_have_edition() ? arena_printf(&backups->arena, "%s/successor-0", location)
-                                  : location;
+    return arena_printf(&backups->arena, "%s/successor-0", location);
 }
 
 struct site_status backups_site(const struct cluster *c)

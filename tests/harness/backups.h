@@ -217,7 +217,6 @@ extern struct backups {
 extern const struct cluster_plant backups_plants[];
 
 const char *backups_location(int number); /* in the arena */
-bool backups_have_edition(void);
 /* The argument with which writ restore loads the location's first backup. */
 const char *backups_first_in(const char *location);
 struct site_status backups_site(const struct cluster *c); /* as committed */

@@ -161,7 +161,7 @@ static void open_restored(struct sim_process *p)
 {
     const struct view *v = catalogue_view(p->c->truth);
     if (v->hold.cluster != HOLD_ALL)
-        cluster_violation(p->c, "a restore under the edition does not end held");
+        cluster_violation(p->c, "a restore does not end held");
     view_unref(v);
     for (int i = 0; process_command(restore_run, "restore --open") != CLI_DONE; i++) {
         if (i == RESTORE_ATTEMPTS_MAX) {
@@ -190,7 +190,7 @@ static void restore_everything(struct sim_process *p)
     p->calls_left = 0;
     if (exit != CLI_DONE)
         cluster_violation(p->c, "%s cannot be restored: %s", e->location, p->output);
-    else if (backups_have_edition())
+    else
         open_restored(p);
     e->has_ended = true;
     while (e->reader.fiber)
@@ -292,12 +292,10 @@ static bool fill_own_topic(struct sim_process *p)
 
 static bool delete_own_topic(struct sim_process *p)
 {
-    const char *target = backups_have_edition() ? "/v1/topics/" OWN_TOPIC
-                                                  "?accept=loses-records,no-grace"
-                                                : "/v1/topics/" OWN_TOPIC "?accept=loses-records";
-    struct admin_request request = {.method = SLICE_LIT("DELETE"),
-                                    .target = slice_str(target),
-                                    .authorization = SLICE_LIT("Bearer " SIM_ADMIN_TOKEN)};
+    struct admin_request request = {
+        .method = SLICE_LIT("DELETE"),
+        .target = SLICE_LIT("/v1/topics/" OWN_TOPIC "?accept=loses-records,no-grace"),
+        .authorization = SLICE_LIT("Bearer " SIM_ADMIN_TOKEN)};
     while (backups_topic(p->c, OWN_TOPIC) && !backups->first->ending) {
         struct sim_node *n = &p->c->node[cluster_random(p->c, (uint64_t)p->c->nodes)];
         struct admin_result result = {0};

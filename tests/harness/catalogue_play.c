@@ -47,7 +47,6 @@ void play_catalogue_open(struct world *w)
     if (catalogue_open(&w->catalogue, &err))
         fail_msg("catalogue: %s", err.msg);
     catalogue_set_controller(w->catalogue, 1);
-    catalogue_allow_level(w->catalogue, &(int32_t){2}, w->options.older_node);
     struct request *r = request_new(REQUEST_BOOTSTRAP);
     r->now_ms = world_now_ms(w);
     r->principal = SLICE_LIT("test");
@@ -75,13 +74,6 @@ void play_catalogue_open(struct world *w)
     out = play_now(w, r, &changed);
     if (out->code != ERR_OK)
         fail_msg("node: %s", out->message);
-    result_free(out);
-    mem_free(out);
-    request_free(r);
-    r = request_new(REQUEST_LEVEL);
-    r->now_ms = world_now_ms(w);
-    r->principal = SLICE_LIT("controller");
-    out = play_now(w, r, &changed);
     result_free(out);
     mem_free(out);
     request_free(r);

@@ -819,8 +819,6 @@ static void cluster_close(struct cluster *c)
     }
     for (int i = 0; i < WRITERS; i++)
         mem_free(c->writer[i].offset);
-    for (int i = 0; i < COMMITTERS; i++)
-        mem_free(c->committer[i].progress.known_us);
     ladder_close(c);
     members_free_all(c);
     workloads_close(c);
@@ -864,7 +862,6 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
     c->result = result;
     cluster_plant_set(options->plant);
     log_set_sink(options->trace ? trace_log : NULL, c, LOG_INFO);
-    calls_open(c);
     cluster_open(c, options);
     known_fault_play(c);
     cluster_until(c, c->faults_end_us);
@@ -889,7 +886,7 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
         cluster_close(c->other);
     }
     cluster_close(c);
-    calls_close(c);
+    calls_close();
     log_set_sink(NULL, NULL, LOG_ERROR);
     mem_free(c->other);
     mem_free(c);

@@ -31,7 +31,6 @@ enum cluster_mode {
     MODE_damage,             /* stored bytes change */
     MODE_snapshots,          /* a disk is put back to an earlier moment */
     MODE_calls,              /* peer calls are lost, delayed and repeated */
-    MODE_edition,            /* the cluster begins with the last edition; no seed chooses it */
     MODES,
 };
 #define MODE_BIT(name) (1u << MODE_##name)
@@ -59,9 +58,9 @@ struct cluster_result {
     uint64_t call_kinds;      /* a bit for each peer_call_kind that was sent to another node */
     uint64_t acked, read, elections, controllers, crashes, power_cuts, cuts, stalls, wipes, revokes,
         jumps;
-    uint64_t truncations, commits, starts;  /* starts: log starts heard that were higher ones */
-    uint64_t calls, old_calls, call_faults; /* between nodes */
-    uint64_t assignments, late_commits;     /* of members of groups: told; refused */
+    uint64_t truncations, commits, starts; /* starts: log starts heard that were higher ones */
+    uint64_t calls, call_faults;           /* between nodes */
+    uint64_t assignments, late_commits;    /* of members of groups: told; refused */
     uint64_t ids, epochs, refused_probes, deletes; /* of producers */
     uint64_t compactions, recopies;                /* cleaned offsets that rose; that fell */
     uint64_t snapshots, conflicts;                 /* disks put back; asked to choose a replica */

@@ -1,9 +1,7 @@
 #include "harness/cluster_calls.h"
 #include "harness/cluster_plant.h"
 
-#include "broker/old_forms.h"
 #include "broker/partitions/produce.h"
-#include "placement/controller.h"
 
 enum {
     FRAME_LEAST_BYTES = 8, /* a real connection is closed on a shorter one */
@@ -24,50 +22,23 @@ struct delayed {
 };
 
 /* One cluster is played at a time, on one thread. */
-static struct cluster *playing;
 static struct delayed *delayed;
 static size_t delayed_n, delayed_cap;
 
-void calls_open(struct cluster *c)
+void calls_close(void)
 {
-    playing = c;
-}
-
-void calls_close(struct cluster *c)
-{
-    ASSERT(playing == c);
     while (delayed_n > 0)
         buf_unref(delayed[--delayed_n].frame);
     mem_free(delayed);
     delayed = NULL;
     delayed_cap = 0;
-    playing = NULL;
-}
-
-/* ---- a node of release 0.2.0 ---- */
-
-static bool has_old_node(const struct cluster *c)
-{
-    return c->options.modes & MODE_BIT(calls) && c->options.seed % 2 == 1 &&
-           c->now_us < c->faults_end_us - (int64_t)c->options.duration_ms * 500;
-}
-
-WRAPPED(size_t, controller_below_level, const struct controller *c, enum view_level level,
-        int32_t *out, size_t cap)
-{
-    size_t n = __real_controller_below_level(c, level, out, cap);
-    if (n > 0 || level < VIEW_LEVEL_THIRD || !has_old_node(playing))
-        return n;
-    out[0] = 1;
-    return 1;
 }
 
 /* ---- the network ---- */
 
 static void delay(struct cluster *c, const struct sim_conn *k, int direction, struct buf *frame)
 {
-    /* The old form does not name the quarantine's epoch, so it must not outlast two elections. */
-    bool is_long = cluster_random(c, LONG_DELAY_ONE_IN) == 0 && !has_old_node(c);
+    bool is_long = cluster_random(c, LONG_DELAY_ONE_IN) == 0;
     int64_t delay_us = cluster_between(c, 1, is_long ? LONG_DELAY_US : DELAY_US);
     MEM_ROOM(delayed, delayed_n, delayed_cap, 16);
     delayed[delayed_n++] = (struct delayed){k->id, direction, c->now_us + delay_us, frame};
@@ -76,16 +47,10 @@ static void delay(struct cluster *c, const struct sim_conn *k, int direction, st
 
 static void count_request(struct cluster *c, struct slice frame)
 {
-    bool is_new = be16_get(frame.p) == WIRE_PEER_CALL;
+    int16_t principal_n = (int16_t)be16_get(frame.p + AT_PRINCIPAL);
+    const uint8_t *kind = frame.p + AT_PRINCIPAL + 2 + (principal_n > 0 ? principal_n : 0);
     c->result->calls++;
-    c->result->old_calls += !is_new;
-    if (is_new) {
-        int16_t principal_n = (int16_t)be16_get(frame.p + AT_PRINCIPAL);
-        const uint8_t *kind = frame.p + AT_PRINCIPAL + 2 + (principal_n > 0 ? principal_n : 0);
-        c->result->call_kinds |= UINT64_C(1) << be16_get(kind) % 64;
-    }
-    if (is_new && has_old_node(c))
-        cluster_violation(c, "peer calls: the new form is sent while a node runs 0.2.0");
+    c->result->call_kinds |= UINT64_C(1) << be16_get(kind) % 64;
 }
 
 void calls_carry(struct cluster *c, struct sim_conn *k, int direction, struct buf *frame)
@@ -142,13 +107,4 @@ WRAPPED(void, produce_quarantined, struct broker *b, struct produce_part *part, 
 {
     bool served = planted(PLANT_TIMEOUT_IS_SUCCESS) && error == WIRE_E_REQUEST_TIMED_OUT;
     __real_produce_quarantined(b, part, served ? 0 : error);
-}
-
-WRAPPED(struct buf *, old_form_encode_request, struct broker *b, const struct peer_request *request,
-        int32_t correlation_id)
-{
-    struct buf *frame = __real_old_form_encode_request(b, request, correlation_id);
-    if (frame && planted(PLANT_NEW_FORM_TOO_EARLY))
-        be16_put(frame->data + 4, WIRE_PEER_CALL);
-    return frame;
 }

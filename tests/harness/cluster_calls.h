@@ -1,5 +1,4 @@
-/* `cluster_sim --calls`: peer calls and their responses are lost, delayed and repeated, and
- * histories with an odd seed use the wire forms of 0.2.0 for the first half of their faults. */
+/* `cluster_sim --calls`: peer calls and their responses are lost, delayed and repeated. */
 #ifndef HARNESS_CLUSTER_CALLS_H
 #define HARNESS_CLUSTER_CALLS_H
 
@@ -9,7 +8,6 @@ enum calls_plant {
     PLANT_CALLS_FIRST = 400,
     PLANT_RESPONSE_BY_NODE = PLANT_CALLS_FIRST,
     PLANT_TIMEOUT_IS_SUCCESS,
-    PLANT_NEW_FORM_TOO_EARLY,
     PLANT_CALLS_END,
 };
 
@@ -17,12 +15,10 @@ enum calls_plant {
 /* clang-format off */
 #define CALLS_PLANTS \
     {PLANT_RESPONSE_BY_NODE, "peer calls", "a response completes any call to its node"}, \
-    {PLANT_TIMEOUT_IS_SUCCESS, "peer calls", "a call that timed out counts as served"}, \
-    {PLANT_NEW_FORM_TOO_EARLY, "peer calls", "a call has the new form while a node runs 0.2.0"}
+    {PLANT_TIMEOUT_IS_SUCCESS, "peer calls", "a call that timed out counts as served"}
 /* clang-format on */
 
-void calls_open(struct cluster *c);
-void calls_close(struct cluster *c);
+void calls_close(void);
 /* Takes a frame between two nodes, and sends it now, later, twice or never. */
 void calls_carry(struct cluster *c, struct sim_conn *k, int direction, struct buf *frame);
 void calls_release(struct cluster *c,

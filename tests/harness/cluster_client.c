@@ -321,8 +321,6 @@ const struct workload workload_basic = {
 static struct document *parse_document(struct cluster *c, const struct json_doc *doc, uint32_t node,
                                        struct document_errors *errors)
 {
-    if (!(c->options.modes & MODE_BIT(edition)))
-        return document_parse(doc, node, errors);
     const struct view *v = catalogue_view(c->truth);
     struct defaults_source defaults = view_defaults(v);
     struct document *d = document_parse_with_defaults(doc, node, &defaults, errors);

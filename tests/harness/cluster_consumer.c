@@ -114,8 +114,6 @@ int16_t consumer_hears(struct cluster *c, struct group_member *m, const struct b
     if (!r)
         return 0;
     m->joins_unanswered -= m->state == MEMBER_OUT;
-    if (r->error_code == WIRE_E_UNSUPPORTED_VERSION) /* the cluster's level is not raised yet */
-        return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     if (r->error_code == WIRE_E_UNRELEASED_INSTANCE_ID)
         return WIRE_E_FENCED_INSTANCE_ID;
     if (r->error_code == WIRE_E_FENCED_MEMBER_EPOCH) {

@@ -317,8 +317,6 @@ static struct request *bootstrap(const struct cluster *c)
         voter[i] = row_of(&c->node[i]);
     r->bootstrap.is_standby = c->site > 0;
     r->bootstrap.await_restore = c->awaits_restore;
-    if (c->options.modes & MODE_BIT(edition) && c->site == 0 && !c->awaits_restore)
-        r->bootstrap.edition = EDITION_LAST; /* the others must get it with the catalogue */
     r->bootstrap.voter = voter;
     r->bootstrap.voters_n = (size_t)c->nodes;
     r->principal = SLICE_LIT("node");

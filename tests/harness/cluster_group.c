@@ -66,7 +66,7 @@ static void hear_commit(struct cluster *c, struct committer *g, const struct buf
     if (!r || caller_refused(c, &g->at, r->topics[0].partitions[0].error_code))
         return;
     g->at.asked = ASKED_NOTHING;
-    progress_known(c, &g->progress, g->sent);
+    progress_known(&g->progress, g->sent);
     g->committed_last = c->ending;
     c->result->commits++;
 }

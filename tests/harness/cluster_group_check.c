@@ -4,9 +4,6 @@
 #include <stdio.h>
 
 enum {
-    /* Without FEATURE_LEAD_CHECKS, a replaced coordinator may return older offsets for this long:
-     * its lease, or BROKER_GROUP_FOLLOWED_MS, which is the same. */
-    OLD_US = LEASE_MS * 1050,
     SLACK_MS = 1500,
     /* A join phase, and the sync phase with its write, each end by their time-outs. */
     ANSWER_US = (MEMBER_REBALANCE_MS + MEMBER_WRITE_MS + SLACK_MS) * 1000,
@@ -17,16 +14,8 @@ enum {
 
 /* ---- 27: what is committed does not go back ---- */
 
-void progress_known(const struct cluster *c, struct group_progress *p, int64_t offset)
+void progress_known(struct group_progress *p, int64_t offset)
 {
-    if (offset >= p->cap) {
-        int64_t cap = offset * 2 + 64;
-        p->known_us = mem_realloc(p->known_us, (size_t)cap * sizeof *p->known_us);
-        memset(p->known_us + p->cap, 0, (size_t)(cap - p->cap) * sizeof *p->known_us);
-        p->cap = cap;
-    }
-    if (offset >= 0 && !p->known_us[offset])
-        p->known_us[offset] = c->now_us;
     if (offset > p->known)
         p->known = offset;
 }
@@ -34,17 +23,11 @@ void progress_known(const struct cluster *c, struct group_progress *p, int64_t o
 void check_shown(struct cluster *c, const struct sim_caller *at, struct group_progress *p,
                  int64_t shown, int64_t least)
 {
-    int64_t next = shown + 1;
     if (shown >= least) {
-        progress_known(c, p, shown);
+        progress_known(p, shown);
         return;
     }
-    while (!p->known_us[next])
-        next++;
     const struct sim_node *n = &c->node[net_find(c, at->conn)->server];
-    if (n->no_lead_checks_us >= at->sent_us && n->at != true_coordinator(c, at->group) &&
-        c->now_us - p->known_us[next] < OLD_US)
-        return;
     cluster_violation(c, "%s has committed %lld by node %d, and had %lld", at->group,
                       (long long)shown, n->at + 1, (long long)least);
 }
@@ -146,7 +129,7 @@ void check_commit_taken(struct cluster *c, struct group_member *m)
     if (m->group == MIXED_GROUP ? m->commit.superseded : m->commit.generation < m->commit.told)
         cluster_violation(c, "%s: member %d commits in generation %d, after %d was told",
                           m->at.group, (int)(m - c->member), m->commit.generation, m->commit.told);
-    progress_known(c, &g->progress[m->commit.partition], m->commit.offset);
+    progress_known(&g->progress[m->commit.partition], m->commit.offset);
     c->result->commits++;
 }
 
@@ -188,8 +171,6 @@ static void watch_group(void *arg, const struct group_fact *f)
 
 void check_groups(struct cluster *c, struct sim_node *n)
 {
-    if (n->broker->view && !view_allows(n->broker->view, FEATURE_LEAD_CHECKS))
-        n->no_lead_checks_us = c->now_us;
     struct watch w = {c, n};
     broker_groups_each(n->broker, watch_group, &w);
 }

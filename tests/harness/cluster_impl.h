@@ -223,7 +223,6 @@ struct sim_node {
     uint64_t outdated_leaders; /* its broker's metric after the last step */
     uint64_t viewed;           /* the last view that reached the data thread */
     int64_t view_us;           /* when the next one may come */
-    int64_t no_lead_checks_us; /* its last step with a view that lacks FEATURE_LEAD_CHECKS */
     int64_t tick_us;
     struct seen seen[PARTITIONS];
     struct phase phase[GROUPS];
@@ -320,8 +319,6 @@ struct sim_caller {
 
 struct group_progress { /* of a group in one partition: the offsets that it commits rise by one */
     int64_t known;      /* the highest that was acknowledged or shown; -1: none */
-    int64_t *known_us;  /* since when, by offset; 0: not */
-    int64_t cap;
 };
 
 struct committer {
@@ -665,7 +662,7 @@ void members_free_all(struct cluster *c);
 void members_tick_all(struct cluster *c);
 
 /* cluster_group_check.c */
-void progress_known(const struct cluster *c, struct group_progress *p, int64_t offset);
+void progress_known(struct group_progress *p, int64_t offset);
 /* A client is shown what its group has committed; least: what was known when it asked. */
 void check_shown(struct cluster *c, const struct sim_caller *at, struct group_progress *p,
                  int64_t shown, int64_t least);

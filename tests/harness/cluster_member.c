@@ -464,8 +464,6 @@ void members_free_all(struct cluster *c)
 {
     for (int i = 0; i < GROUPS; i++) {
         mem_free(c->group[i].owner);
-        for (int p = 0; p < ASSIGNED; p++)
-            mem_free(c->group[i].progress[p].known_us);
     }
 }
 

@@ -169,9 +169,8 @@ static void tell(const struct cluster_result *r, uint64_t seed)
                " in conflicts)\n",
                r->snapshots, r->elections, r->conflicts);
     if (r->call_faults)
-        printf("  peer calls %" PRIu64 " (%" PRIu64
-               " in old forms); lost, delayed or repeated %" PRIu64 "\n",
-               r->calls, r->old_calls, r->call_faults);
+        printf("  peer calls %" PRIu64 "; lost, delayed or repeated %" PRIu64 "\n", r->calls,
+               r->call_faults);
     if (r->compactions)
         printf("  compactions %" PRIu64 ", replicas copied anew %" PRIu64 "\n", r->compactions,
                r->recopies);

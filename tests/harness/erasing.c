@@ -210,7 +210,7 @@ static const char *erasing_documents(struct cluster *c)
                         erasing->min_lag_ms);
 }
 
-/* Under the edition, erasures wait until the operator has removed these files. */
+/* Erasures wait until the operator has removed these files. */
 static void review_discarded(const struct sim_node *n)
 {
     struct discarded_files *all = store_discarded(n->broker->store);
@@ -240,7 +240,7 @@ static void erasing_tick(struct cluster *c)
         if (line_is_free(c, &place->reader.line) && !(c->ending && c->tiered))
             consume(c, &place->reader);
     }
-    for (int i = 0; i < c->nodes && (c->options.modes & MODE_BIT(edition)); i++)
+    for (int i = 0; i < c->nodes; i++)
         if (c->node[i].broker)
             review_discarded(&c->node[i]);
     erasing_operator_tick(c);

@@ -142,24 +142,13 @@ struct wire_produce_request *exact_produce(struct cluster *c, const struct exact
     ",{\"kind\":\"Topic\",\"name\":\"" name "\",\"team\":\"ops\",\"value\":{\"format\":\"bytes\"}" \
     ",\"replicas\":3,\"min_insync_replicas\":2," more "}"
 
-/* A node that has not heard of it yet refuses transactions for good. */
-static bool all_have_level(const struct cluster *c)
-{
-    for (int i = 0; i < c->nodes; i++) {
-        const struct broker *b = c->node[i].broker;
-        if (b && b->view && b->view->level < VIEW_LEVEL_ONCE)
-            return false;
-    }
-    return true;
-}
-
 /* Asked for until it is there: faults have begun. */
 static void exact_set_up(struct cluster *c)
 {
     const struct view *v = catalogue_view(c->truth);
     bool there = view_topic_by_name(v, SLICE_LIT("x.wide")) != NULL;
     view_unref(v);
-    c->exact->made = there && all_have_level(c);
+    c->exact->made = there;
     if (there || c->now_us < c->exact->setup_us || c->leader < 0 || !c->node[c->leader].core ||
         !node_runs(c, &c->node[c->leader]))
         return;
@@ -188,8 +177,6 @@ static void exact_free(struct cluster *c)
 {
     for (int i = 0; i < EXACT_PLACES; i++)
         mem_free(c->exact->ledger[i].fact);
-    for (int i = 0; i < TXN_NAMES; i++)
-        mem_free(c->exact->txn->name[i].offsets.known_us);
     ghosts_free(c);
     mem_free(c->exact->txn);
     mem_free(c->exact);

@@ -45,7 +45,7 @@ void ledger_outcome(struct cluster *c, int32_t txn, enum outcome outcome, const 
     for (int i = 0; committed && i < t->acked_n && !c->result->violated; i++)
         ledger_id(c, t->acked[i].place, t->acked[i].id)->owed = true;
     if (committed && t->offsets)
-        progress_known(c, &c->exact->txn->name[t->name].offsets, txn);
+        progress_known(&c->exact->txn->name[t->name].offsets, txn);
 }
 
 bool exact_marker_commits(const struct wire_batch *marker)

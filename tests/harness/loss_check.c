@@ -180,11 +180,9 @@ static void add_tiered(struct reading r, int64_t start)
 }
 
 /* 67: a replica that was not eligible may lack records of the outdated leader that it replaces. */
-static void check_successor(struct cluster *c, const struct sim_node *n, int at,
-                            const struct partition *p)
+static void check_successor(struct cluster *c, int at, const struct partition *p)
 {
-    if (!p || p->standing.term.yield.cause != YIELD_TO_COMPLETE ||
-        n->broker->view->level < VIEW_LEVEL_SIXTH)
+    if (!p || p->standing.term.yield.cause != YIELD_TO_COMPLETE)
         return;
     int32_t index, node = p->standing.term.yield.node;
     const struct view_topic *t = loss_topic(c, at, &index);
@@ -217,7 +215,7 @@ void loss_follow(struct cluster *c, struct sim_node *n)
         if (log && r.log->n >= start && plog_stable_offset(log) > r.log->n &&
             plog_scan(n->broker->store, log, r.log->n, read_batch, &r, NULL))
             cluster_violation(c, "place %d: node %d cannot read its log", at, n->at + 1);
-        check_successor(c, n, at, log ? plog_user(log) : NULL);
+        check_successor(c, at, log ? plog_user(log) : NULL);
         loss_watch_leader(c, r.place, log ? plog_user(log) : NULL, r.log);
         loss_copy_leader(r.place, log ? plog_user(log) : NULL, r.log);
     }

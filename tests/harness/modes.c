@@ -26,10 +26,11 @@ enum {
 
 const char *mode_option(int mode)
 {
-    static const char *const option[MODES] = {
-        [MODE_ladder] = "--ladder", [MODE_schemas] = "--schemas",
-        [MODE_damage] = "--damage", [MODE_snapshots] = "--snapshots",
-        [MODE_calls] = "--calls",   [MODE_edition] = "--edition"};
+    static const char *const option[MODES] = {[MODE_ladder] = "--ladder",
+                                              [MODE_schemas] = "--schemas",
+                                              [MODE_damage] = "--damage",
+                                              [MODE_snapshots] = "--snapshots",
+                                              [MODE_calls] = "--calls"};
     return mode < WORKLOADS ? workloads[mode]->option : option[mode];
 }
 

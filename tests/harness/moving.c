@@ -39,7 +39,6 @@ static void commit_there(struct cluster *c, const struct moving_topic *t, int32_
         .ends_us = is_transactional ? c->now_us + cluster_between(c, 0, 1500000) : 0};
 }
 
-/* Only with the edition does a link allow for a divergence below the log start. */
 static void clean_there(struct cluster *c, struct moving_topic *t, int32_t partition)
 {
     struct model_log *l = moving->source.now.topic[t->index].log[partition];
@@ -47,8 +46,7 @@ static void clean_there(struct cluster *c, struct moving_topic *t, int32_t parti
     int64_t copied = p->end, start = l->start;
     if (t->index == MODEL_COMPACTED)
         model_compact(l);
-    else if (t->view &&
-             (moving_is_prefix(t, partition, l) || (c->options.modes & MODE_BIT(edition))))
+    else if (t->view)
         model_delete_before(
             l, moving->has_losses && one_in(c, 8) ? l->end : copied - cluster_between(c, 0, 10));
     if (l->start > max_i64(start, copied) && !p->overtaken_us)

@@ -348,8 +348,7 @@ static bool has_reason(struct moving *m, const struct moving_topic *t)
         const struct model_log *l = source->log[s->partition];
         struct partition_link row = link_partition(t->view->link, s->partition);
         int64_t position = max_i64(copied_end(t, s->partition), row.first_offset);
-        bool may_have_replaced = (m->source.cluster->options.modes & MODE_BIT(edition)) &&
-                                 l->start == position && l->epoch > row.source_epoch;
+        bool may_have_replaced = l->start == position && l->epoch > row.source_epoch;
         return t->has_reader && (l->start > position || may_have_replaced);
     }
     return s->cause == LINK_CAUSE_WRITTEN && !is_orderly(t);

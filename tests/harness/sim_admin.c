@@ -4,7 +4,6 @@
 #include "api/question.h"
 #include "api/standby/site_status.h"
 #include "broker/damage.h"
-#include "catalogue/features_used.h"
 #include "catalogue/restore/archive.h"
 #include "catalogue/standby/audit_copies.h"
 
@@ -148,8 +147,7 @@ static void reply_question(const struct admin_visit *v, const struct api_questio
     struct slice operation = slice_str(q->operation);
     struct err err = {0};
     if (slice_eq_str(operation, "saveCatalogue")) {
-        struct archive_readers readers = {q->saving.command, q->saving.oldest};
-        (void)catalogue_save_for(member_catalogue(v->n->core), readers, &reply->body, &err);
+        (void)catalogue_save(member_catalogue(v->n->core), &reply->body, &err);
     } else if (slice_eq_str(operation, "listAudit")) {
         reply_audit(v, &q->entries, reply);
     } else if (slice_eq_str(operation, "getStatus")) {

@@ -221,7 +221,7 @@ static void pair_close(struct cluster *c)
 const struct workload workload_standby = {
     .option = "--standby",
     .plants = sites_plants,
-    .excludes = ~(MODES_OF_COPIES | MODE_BIT(schemas) | MODE_BIT(edition)),
+    .excludes = ~(MODES_OF_COPIES | MODE_BIT(schemas)),
     .open = pair_open,
     .configure = site_configure,
     .tick = pair_tick,

@@ -191,7 +191,7 @@ static void operate_guarded(struct cluster *c)
 /* ---- The readers ---- */
 
 /* The node's view can only be newer than it was when the node responded. Each era counts versions
- * on its own. Without the edition, a failover confirms the standby's copy as it is. */
+ * on its own.  */
 static void hear_guarded_fetch(struct cluster *c, struct line *l, void *response)
 {
     struct guarded_reader *r = (struct guarded_reader *)l;
@@ -208,8 +208,7 @@ static void hear_guarded_fetch(struct cluster *c, struct line *l, void *response
                           r->node + 1, 'A' + c->site);
     if (!t || r->era != era_of_view(n->broker->view))
         return;
-    if ((c->options.modes & MODE_BIT(edition)) &&
-        guarded.era_of[t->contract->record_limit_bytes - FIRST_RECORD_LIMIT] < r->era) /* 181 */
+    if (guarded.era_of[t->contract->record_limit_bytes - FIRST_RECORD_LIMIT] < r->era) /* 181 */
         cluster_violation(c, "node %d of site %c serves under a contract from before a failover",
                           r->node + 1, 'A' + c->site);
     if (t->version < r->least_version) /* 181 */

@@ -133,9 +133,8 @@ static void set_up(struct cluster *c)
     char text[512];
     const struct view *v = catalogue_view(c->truth);
     t->made = view_topic_by_name(v, SLICE_LIT(TABLE_TOPIC)) != NULL;
-    bool may = v->level >= VIEW_LEVEL_ONCE;
     view_unref(v);
-    if (t->made || !may || c->now_us < t->setup_us || c->leader < 0 || !c->node[c->leader].core ||
+    if (t->made || c->now_us < t->setup_us || c->leader < 0 || !c->node[c->leader].core ||
         !node_runs(c, &c->node[c->leader]))
         return;
     t->setup_us = c->now_us + SETUP_US;

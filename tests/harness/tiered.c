@@ -156,12 +156,7 @@ static void tiered_configure(struct cluster *c, struct broker_config *config,
 
 static void tiered_tick(struct cluster *c)
 {
-    const struct view *v = catalogue_view(c->truth);
-    bool is_allowed = view_allows(v, FEATURE_TIERING);
-    view_unref(v);
     bucket_faults_tick(c);
-    if (!is_allowed)
-        return;
     tiered_rewind_tick(c);
     for (int i = 0; i < c->nodes; i++)
         if (c->node[i].serving)

@@ -427,7 +427,7 @@ static bool operator_removes(const struct cluster *c, const struct view *v,
     for (size_t i = 0; i < c->tiered->partitions_n; i++)
         if (strstr(o->name, c->tiered->partition[i].prefix))
             return needs_operator(c, &c->tiered->partition[i], o);
-    return o->is_foreign && v->edition != EDITION_NONE && view_pending_erasure(v, 0);
+    return o->is_foreign && view_pending_erasure(v, 0);
 }
 
 void tiered_remove_reported(struct cluster *c, const struct sim_node *n)

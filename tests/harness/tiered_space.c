@@ -27,8 +27,7 @@ bool tiered_space_is_free(const struct cluster *c, char *why, size_t size)
     const struct broker *b = all->short_node < 0 ? NULL : c->node[all->short_node].broker;
     const struct topic_row *t = b ? topic_by_name(b, SLICE_LIT(TIERED_KEPT)) : NULL;
     const struct partition *p = t ? t->partition[0] : NULL;
-    if (!p || !view_allows(b->view, FEATURE_TIER_SPACE) ||
-        plog_start_offset(p->log) >= partition_tier_row(p).end)
+    if (!p || plog_start_offset(p->log) >= partition_tier_row(p).end)
         return true;
     (void)snprintf(why, size, TIERED_KEPT ": the full disk of node %d keeps tiered offset %" PRId64,
                    all->short_node + 1, plog_start_offset(p->log));

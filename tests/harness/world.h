@@ -29,7 +29,6 @@ struct world_options {
     uint64_t seed;
     bool governance_off; /* for the whole cluster */
     bool auto_create;
-    bool older_node;                        /* the cluster stays at its first level */
     bool large_journal;                     /* 16 times the usual size */
     uint64_t segment_bytes;                 /* 0: 256 KiB */
     uint64_t replay_memory_bytes;           /* 0: 1 MiB */
