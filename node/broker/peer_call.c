@@ -81,6 +81,7 @@ void peer_call(struct broker *b, struct peer_call *call, const struct peer_reque
     calls->last_id = calls->last_id % INT32_MAX + 1; /* calls expire long before an ID recurs */
     call->id = calls->last_id;
     call->node = request->node;
+    call->kind = request->kind;
     call->timer.fire = call_expired;
     call->latest_ms = b->now_ms + request->timeout_ms + PEER_CALL_EXTENSION_MAX_MS;
     idmap_put(&calls->pending, (uint64_t)call->id, call);

@@ -62,7 +62,7 @@ struct peer_call {
     void *arg;
     int32_t id; /* 0: not pending */
     int32_t node;
-
+    enum peer_call_kind kind;
     struct broker_timer timer;
     int64_t latest_ms; /* to which the timer may be extended */
 };

@@ -28,12 +28,12 @@ static inline void deny(enum access_resource resource)
 }
 
 /* It has the topic "t" with two partitions, and a coordinator. */
-static inline struct world *open_share_world(bool older_node, uint64_t *c)
+static inline struct world *open_share_world(uint64_t *c)
 {
     denies = false;
     struct world *w = world_new(&(struct world_options){.seed = 1,
                                                         .governance_off = true,
-                                                        .older_node = older_node,
+
                                                         .groups_partitions = 1,
                                                         .access = decide});
     struct wire_find_coordinator_request req = wire_find_coordinator_request_default;

@@ -57,11 +57,10 @@ static void release_held(struct broker *b, void *arg)
     held = NULL;
 }
 
-static struct trio *echoing_trio(bool older)
+static struct trio *echoing_trio(void)
 {
     static peer_handler *const handlers[PEER_CALL_KINDS] = {[ECHO_KIND] = echo};
     struct trio *t = trio_new(1, 3, 3, 2);
-    t->older = older;
     trio_publish(t);
     trio_run_ms(t, 100);
     for (int i = 1; i <= 3; i++)
@@ -119,7 +118,7 @@ static void expect(struct trio *t, struct asking *a, int16_t error, const char *
 static void test_a_call_is_the_same_to_this_node_and_to_another(void **state)
 {
     (void)state;
-    struct trio *t = echoing_trio(false);
+    struct trio *t = echoing_trio();
     struct asking a;
     for (int32_t node = 1; node <= 2; node++) {
         begin(t, &a, ECHO_KIND, node, "hello");
@@ -137,7 +136,7 @@ static void test_a_call_is_the_same_to_this_node_and_to_another(void **state)
 static void test_a_late_response_completes_no_other_call(void **state)
 {
     (void)state;
-    struct trio *t = echoing_trio(false);
+    struct trio *t = echoing_trio();
     for (int32_t node = 1; node <= 2; node++) {
         struct asking late, next;
         begin(t, &late, ECHO_KIND, node, "hold");
@@ -161,7 +160,7 @@ static void test_a_late_response_completes_no_other_call(void **state)
 static void test_a_call_ends_with_its_connection_or_when_cancelled(void **state)
 {
     (void)state;
-    struct trio *t = echoing_trio(false);
+    struct trio *t = echoing_trio();
     struct asking lost, cancelled, other;
     begin(t, &cancelled, ECHO_KIND, 2, "hold");
     in_step(t, 1, cancel_now, &cancelled);
@@ -172,20 +171,6 @@ static void test_a_call_ends_with_its_connection_or_when_cancelled(void **state)
     expect(t, &other, WIRE_E_REQUEST_TIMED_OUT, "");
     assert_int_equal(cancelled.completions, 0);
     trio_free(t); /* with a call that node 3 has not replied to */
-}
-
-static void test_below_the_level_only_old_forms_are_sent(void **state)
-{
-    (void)state;
-    struct trio *t = echoing_trio(true);
-    struct asking a;
-    begin(t, &a, ECHO_KIND, 2, "hello");
-    expect(t, &a, 0, ":hello"); /* the old forms have no principal */
-    uint64_t served = t->node[2].broker->peers.last_served_id;
-    begin(t, &a, PEER_CALL_KINDS, 2, "without an old form");
-    expect(t, &a, WIRE_E_UNSUPPORTED_VERSION, "");
-    assert_int_equal(t->node[2].broker->peers.last_served_id, served);
-    trio_free(t);
 }
 
 /* Sends the frame directly to node 1. Returns the number of effects of this kind. */
@@ -394,7 +379,6 @@ int main(void)
         cmocka_unit_test(test_a_call_is_the_same_to_this_node_and_to_another),
         cmocka_unit_test(test_a_late_response_completes_no_other_call),
         cmocka_unit_test(test_a_call_ends_with_its_connection_or_when_cancelled),
-        cmocka_unit_test(test_below_the_level_only_old_forms_are_sent),
         cmocka_unit_test(test_only_nodes_call_and_bad_payloads_are_survived),
         cmocka_unit_test(test_an_append_wakes_a_read_without_any_request),
         cmocka_unit_test(test_a_cut_log_is_scanned_again),

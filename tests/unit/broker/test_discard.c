@@ -99,19 +99,16 @@ static void test_a_failing_disk_does_not_stop_replication(void **state)
     }
 }
 
-static void test_nothing_is_saved_beyond_the_limit_or_below_the_level(void **state)
+static void test_nothing_is_saved_beyond_the_limit(void **state)
 {
     (void)state;
-    for (int is_older = 0; is_older < 2; is_older++) {
-        struct trio *t = diverge(1);
-        trio_set_full(t, 1, false);
-        t->node[1].broker->total_bytes = is_older ? -1 : 1000;
-        t->older = is_older;
-        trio_publish(t);
-        rejoin(t);
-        assert_int_equal(files_n(t), 0);
-        trio_free(t);
-    }
+    struct trio *t = diverge(1);
+    trio_set_full(t, 1, false);
+    t->node[1].broker->total_bytes = 1000;
+    trio_publish(t);
+    rejoin(t);
+    assert_int_equal(files_n(t), 0);
+    trio_free(t);
 }
 
 static void test_the_copy_is_removed_when_it_is_due(void **state)
@@ -274,8 +271,6 @@ static void test_only_files_for_review_raise_the_alarm_and_survive_a_full_disk(v
         trio_run_ms(t, 2000);
         discarded_path(&saved(t)->name, path);
         assert_int_equal(discard_count_for_review(t->node[1].broker), cases[i].needs_review);
-        assert_false(has_alarm(t, ALARM_RECORDS_DISCARDED));
-        ((struct view *)t->node[1].broker->view)->edition = EDITION_2027;
         assert_int_equal(has_alarm(t, ALARM_RECORDS_DISCARDED), cases[i].needs_review);
         trio_set_full(t, 1, true);
         trio_run_ms(t, 2000);
@@ -334,7 +329,7 @@ static void test_an_unreadable_directory_stops_only_erasures(void **state)
 
 enum event_since { FAILOVER, OUTAGE, RECOVERY, UNCLEAN_ELECTION, EVENTS };
 
-static struct trio *diverge_by(enum event_since event, bool has_edition)
+static struct trio *diverge_by(enum event_since event)
 {
     struct trio *t = diverge(1);
     struct history_change *change = arena_alloc(&t->arena, sizeof *change);
@@ -342,7 +337,6 @@ static struct trio *diverge_by(enum event_since event, bool has_edition)
                                       event == RECOVERY ? HISTORY_BY_RECOVERY : HISTORY_BY_ELECTION,
                                       COMMON, 0};
     t->change = event >= RECOVERY ? change : NULL;
-    t->edition = has_edition ? EDITION_2027 : EDITION_NONE;
     t->part[0].leader_epoch += event == FAILOVER ? 0 : OUTAGE_SKIP_LEAST_EPOCHS;
     if (event == UNCLEAN_ELECTION)
         plog_set_high_watermark(t->node[1].broker->store, trio_part(t, 1, 0)->log, COMMON + 1);
@@ -351,10 +345,10 @@ static struct trio *diverge_by(enum event_since event, bool has_edition)
     return t;
 }
 
-static void check_waiting(enum event_since event, bool has_edition, bool is_full)
+static void check_waiting(enum event_since event, bool is_full)
 {
-    struct trio *t = diverge_by(event, has_edition);
-    bool waits = has_edition && (event == OUTAGE || event == RECOVERY);
+    struct trio *t = diverge_by(event);
+    bool waits = event == OUTAGE || event == RECOVERY;
     trio_set_full(t, 1, is_full);
     sim_disk_fail(t->node[1].disk, is_full ? 0 : SIM_DISK_WRITE, DISCARDED_DIR, 1, EIO, 0);
     trio_cut(t, 1, false);
@@ -375,14 +369,14 @@ static void test_only_a_last_copy_stays_in_the_log_until_it_is_saved(void **stat
 {
     (void)state;
     for (enum event_since event = FAILOVER; event < EVENTS; event++)
-        for (int i = 0; i < 4; i++)
-            check_waiting(event, i / 2, i % 2);
+        for (int is_full = 0; is_full < 2; is_full++)
+            check_waiting(event, is_full);
 }
 
 static void test_a_tail_from_before_an_outage_is_not_evicted(void **state)
 {
     (void)state;
-    struct trio *t = diverge_by(OUTAGE, true);
+    struct trio *t = diverge_by(OUTAGE);
     rejoin(t);
     trio_crash(t, 1, true);
     trio_start(t, 1);
@@ -394,38 +388,10 @@ static void test_a_tail_from_before_an_outage_is_not_evicted(void **state)
     trio_free(t);
 }
 
-static void test_without_the_edition_such_tails_are_evicted_last(void **state)
-{
-    (void)state;
-    for (int has_ordinary = 0; has_ordinary < 2; has_ordinary++) {
-        struct trio *t = diverge_by(OUTAGE, false);
-        struct broker *b = t->node[1].broker;
-        struct discarded_files *all = store_discarded(b->store);
-        struct discarded_name name = {.id = *plog_id(trio_part(t, 1, 0)->log), .end = 1};
-        all->check_at_ms = INT64_MAX; /* the old files are only in the list */
-        for (; name.saved_ms < 2; name.saved_ms++) {
-            name.kind = has_ordinary && name.saved_ms == 1 ? DISCARDED_TAIL : DISCARDED_KEEP;
-            discarded_add(all, &name, OLD_BYTES)->state = DISCARDED_SAVED;
-        }
-        b->total_bytes = 20 * (int64_t)OLD_BYTES;
-        discard_observe_space(b, 1, 0);
-        rejoin(t);
-        assert_int_equal(saved(t)->name.first, COMMON);
-        for (const struct discarded_file *f = all->first; f; f = f->next)
-            assert_int_equal(f->state == DISCARDED_REMOVED, f->name.saved_ms == has_ordinary);
-        for (int left_n = 1; left_n >= 0; left_n--) { /* each report of the space evicts one */
-            trio_set_full(t, 1, true);
-            trio_run_ms(t, 2000);
-            assert_int_equal(all->of_kind[DISCARDED_KEEP].files, left_n);
-        }
-        trio_free(t);
-    }
-}
-
 static void test_a_small_last_copy_is_saved_on_a_full_disk_and_beyond_the_limit(void **state)
 {
     (void)state;
-    struct trio *t = diverge_by(OUTAGE, true);
+    struct trio *t = diverge_by(OUTAGE);
     trio_set_space(t, 1, 1, 1000);
     discard_observe_space(t->node[1].broker, 1000, 2000);
     trio_cut(t, 1, false);
@@ -437,7 +403,7 @@ static void test_a_small_last_copy_is_saved_on_a_full_disk_and_beyond_the_limit(
 static void test_a_waiting_replica_follows_the_log_start(void **state)
 {
     (void)state;
-    struct trio *t = diverge_by(RECOVERY, true);
+    struct trio *t = diverge_by(RECOVERY);
     trio_set_full(t, 1, true);
     trio_cut(t, 1, false);
     start_wish(t->node[2].broker, trio_part(t, 2, 0), COMMON - 1);
@@ -464,9 +430,9 @@ static void remove_as_operator(struct trio *t)
 static void test_a_missed_erasure_waits_for_the_review(void **state)
 {
     (void)state;
-    for (int i = 0; i < 2 * EVENTS; i++) {
-        struct trio *t = diverge_by((enum event_since)(i / 2), i % 2);
-        bool waits = (i / 2 == OUTAGE || i / 2 == RECOVERY) && i % 2;
+    for (enum event_since event = FAILOVER; event < EVENTS; event++) {
+        struct trio *t = diverge_by(event);
+        bool waits = event == OUTAGE || event == RECOVERY;
         const struct partition_erasures *erased = &(struct partition_erasures){.sequence = 1};
         t->erasures = &(struct topic_erasures){.partition = &erased, .partitions_n = 1};
         trio_publish(t);
@@ -486,9 +452,9 @@ static void test_a_missed_erasure_waits_for_the_review(void **state)
 
 enum rule { CUT_OF_PART, ERASURE, MAX_LAG, CUT_OF_ALL, RETENTION, RULES };
 
-static void check_rule(enum rule rule, enum event_since event, bool has_edition)
+static void check_rule(enum rule rule, enum event_since event)
 {
-    struct trio *t = diverge_by(event, has_edition);
+    struct trio *t = diverge_by(event);
     rejoin(t);
     trio_run_ms(t, 2000);
     assert_int_equal(files_n(t), 1);
@@ -505,7 +471,7 @@ static void check_rule(enum rule rule, enum event_since event, bool has_edition)
     topic->compaction.max_lag_ms = 1000;
     topic->retention_ms = rule == RETENTION ? YEAR_MS : -1;
     saved(t)->name.newest_ms -= 2 * YEAR_MS;
-    bool is_kept = has_edition && (event == OUTAGE || event == RECOVERY) && rule < CUT_OF_ALL;
+    bool is_kept = (event == OUTAGE || event == RECOVERY) && rule < CUT_OF_ALL;
     assert_int_equal(discard_why_not_kept(t->node[1].broker, &saved(t)->name) == NULL, is_kept);
     if (is_kept) {
         saved(t)->name.newest_ms += 2 * YEAR_MS;
@@ -521,14 +487,14 @@ static void test_only_a_rule_for_all_its_records_removes_a_last_copy(void **stat
 {
     (void)state;
     for (enum rule rule = CUT_OF_PART; rule < RULES; rule++)
-        for (int i = 0; i < 2 * EVENTS; i++)
-            check_rule(rule, (enum event_since)(i / 2), i % 2);
+        for (enum event_since event = FAILOVER; event < EVENTS; event++)
+            check_rule(rule, event);
 }
 
 static void test_a_pending_election_accepts_no_earlier_loss(void **state)
 {
     (void)state;
-    struct trio *t = diverge_by(RECOVERY, true);
+    struct trio *t = diverge_by(RECOVERY);
     const struct partition_erasures *erased = &(struct partition_erasures){.sequence = 1};
     t->erasures = &(struct topic_erasures){.partition = &erased, .partitions_n = 1};
     trio_publish(t);
@@ -546,7 +512,7 @@ static void test_a_pending_election_accepts_no_earlier_loss(void **state)
 static void test_a_standby_saves_what_it_discards_of_a_retained_topic(void **state)
 {
     (void)state;
-    struct trio *t = diverge_by(FAILOVER, true);
+    struct trio *t = diverge_by(FAILOVER);
     plog_set_high_watermark(t->node[1].broker->store, trio_part(t, 1, 0)->log, COMMON + OWN);
     t->is_retained = true;
     trio_publish(t);
@@ -564,7 +530,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_power_cut_at_any_moment_leaves_one_copy),
         cmocka_unit_test(test_a_failing_disk_does_not_stop_replication),
-        cmocka_unit_test(test_nothing_is_saved_beyond_the_limit_or_below_the_level),
+        cmocka_unit_test(test_nothing_is_saved_beyond_the_limit),
         cmocka_unit_test(test_the_copy_is_removed_when_it_is_due),
         cmocka_unit_test(test_a_copy_that_expires_is_not_begun_again),
         cmocka_unit_test(test_space_returns_on_a_full_disk_and_after_a_manual_removal),
@@ -576,7 +542,6 @@ int main(void)
         cmocka_unit_test(test_an_unreadable_directory_stops_only_erasures),
         cmocka_unit_test(test_only_a_last_copy_stays_in_the_log_until_it_is_saved),
         cmocka_unit_test(test_a_tail_from_before_an_outage_is_not_evicted),
-        cmocka_unit_test(test_without_the_edition_such_tails_are_evicted_last),
         cmocka_unit_test(test_a_small_last_copy_is_saved_on_a_full_disk_and_beyond_the_limit),
         cmocka_unit_test(test_a_waiting_replica_follows_the_log_start),
         cmocka_unit_test(test_a_missed_erasure_waits_for_the_review),

@@ -3,6 +3,7 @@
 #include "governed.h"
 
 #include "policy/delivery/quarantine.h"
+#include "wire/append.h"
 
 #define T      "shop.paid"
 #define RUNG_1 T ".retry-1.billing"
@@ -397,23 +398,17 @@ static void test_who_may(void **state)
 static int16_t redrive(struct shop *s)
 {
     struct client_fetch f = {.partition_max_bytes = 1, .leader_epoch = -1};
-    struct wire_produce_request req = wire_produce_request_default;
-    struct wire_produce_request_topic t = wire_produce_request_topic_default;
-    struct wire_produce_request_partition p = wire_produce_request_partition_default;
+    struct wire_append_request req = {
+        .purpose = WIRE_PURPOSE_REDRIVE, .timeout_ms = 5000, .topic = SLICE_LIT(RUNG_1)};
     uint64_t conn = world_connect_as(
         s->w, (struct broker_visitor){.caller = &(struct caller){.principal = "op"}});
-    p.records = arena_copy(world_arena(s->w),
-                           client_fetch(s->w, conn, DEAD, 0, &f)->responses->partitions->records);
-    wire_batch_clear_attributes((uint8_t *)p.records.p, WIRE_BATCH_LOG_APPEND_TIME);
-    wire_batch_set_producer((uint8_t *)p.records.p, p.records.n, QUARANTINE_PRODUCER_ID, 0, 0);
-    t.name = SLICE_LIT(RUNG_1);
-    t.partition_data = &p;
-    t.partition_data_n = 1;
-    req.acks = -1;
-    req.redrives = 1;
-    req.topic_data = &t;
-    req.topic_data_n = 1;
-    return client_outcome(world_call(s->w, conn, WIRE_PRODUCE, 9, &req)).error;
+    req.records = arena_copy(world_arena(s->w),
+                             client_fetch(s->w, conn, DEAD, 0, &f)->responses->partitions->records);
+    wire_batch_clear_attributes((uint8_t *)req.records.p, WIRE_BATCH_LOG_APPEND_TIME);
+    wire_batch_set_producer((uint8_t *)req.records.p, req.records.n, QUARANTINE_PRODUCER_ID, 0, 0);
+    const struct wire_append_response *r =
+        world_call(s->w, conn, WIRE_APPEND, WIRE_APPEND_VERSION, &req);
+    return r->error_code;
 }
 
 static void test_redrive(void **state)

@@ -2,11 +2,13 @@
  * quarantine that goes to another topic, and the rest is stored where its producer expects it. */
 #include "governed.h"
 
+#include "base/codec.h"
 #include "broker/limits.h"
 #include "broker/partitions/partition.h"
 #include "broker/quarantine_report.h"
 #include "broker/sessions/conn.h"
 #include "policy/delivery/quarantine.h"
+#include "wire/append.h"
 
 #include <stdlib.h>
 
@@ -295,27 +297,33 @@ static void test_clients_do_not_write_there(void **state)
     world_free(s.w);
 }
 
-/* What another node sends there as who leads the topic's partition in this epoch. */
+/* What another node sends there as the leader of the topic's partition in this epoch. */
 static int16_t send_refused(struct shop *s, uint64_t node, int32_t epoch, const char *text)
 {
-    struct wire_produce_request req = wire_produce_request_default;
-    struct wire_produce_request_topic t = wire_produce_request_topic_default;
-    struct wire_produce_request_partition p = wire_produce_request_partition_default;
+    struct broker *b = world_broker(s->w);
+    struct wire_peer_quarantine q = wire_peer_quarantine_default;
     struct client_producer none = CLIENT_PRODUCER_NONE;
-    struct client_record r = {.value = slice_str(text)};
-    struct bytes batch = {0};
-    client_batch(s->w, &none, &r, 1, &batch);
-    p.records = bytes_slice(&batch);
-    t = (struct wire_produce_request_topic){
-        .name = SLICE_LIT(REFUSED), .partition_data = &p, .partition_data_n = 1};
-    req.acks = -1;
-    req.topic_data = &t;
-    req.topic_data_n = 1;
-    req.from_partition = 0;
-    req.from_epoch = epoch;
-    struct wire_produce_response *answer = world_call(s->w, node, WIRE_PRODUCE, 10, &req);
+    struct bytes batch = {0}, payload = {0}, frame = {0};
+    client_batch(s->w, &none, &(struct client_record){.value = slice_str(text)}, 1, &batch);
+    q.topic = SLICE_LIT(REFUSED);
+    q.leader_epoch = topic_by_name(b, q.topic)->view->partition[0].leader_epoch;
+    q.from_partition = 0;
+    q.from_epoch = epoch;
+    q.records = bytes_slice(&batch);
+    assert_int_equal(wire_encode_data(WIRE_DATA_peer_quarantine, 0, &q, &payload), 0);
+    wire_begin_request(&frame, &(struct wire_request_header){.api_key = WIRE_PEER_CALL,
+                                                             .api_version = PEER_CALL_VERSION,
+                                                             .correlation_id = -1});
+    bytes_add_be16(&frame, PEER_CALL_QUARANTINE);
+    bytes_add_be32(&frame, 1000);
+    bytes_add_slice(&frame, bytes_slice(&payload));
+    world_expect_any(s->w, node);
+    world_send_bytes(s->w, node, slice_from(bytes_slice(&frame), sizeof(uint32_t)));
+    world_run_ms(s->w, 100);
+    bytes_free(&frame);
+    bytes_free(&payload);
     bytes_free(&batch);
-    return answer->responses[0].partition_responses[0].error_code;
+    return (int16_t)be16_get(world_last_frame(s->w, node).p + 4);
 }
 
 /* What was sent in another epoch may come after its successor has sent the same. */
@@ -325,9 +333,9 @@ static void test_a_former_leader_quarantines_nothing(void **state)
     struct shop s = shop_open_seed(25);
     struct client_fetched got[4];
     apply_mode(&s, "quarantine");
-    uint64_t node = world_connect(s.w);
     struct broker *b = world_broker(s.w);
     int32_t epoch = topic_by_name(b, SLICE_LIT("shop.tried"))->view->partition[0].leader_epoch;
+    uint64_t node = world_connect(s.w);
     ((struct conn *)idmap_get(&b->sessions.conns, node))->node = 2;
     assert_int_equal(send_refused(&s, node, epoch, "now"), 0);
     assert_int_equal(send_refused(&s, node, epoch + 1, "other"), WIRE_E_NOT_LEADER_OR_FOLLOWER);
@@ -418,9 +426,6 @@ static void test_each_partition_has_its_time(void **state)
 static int32_t put_back(struct shop *s, int64_t offset, int32_t sequence)
 {
     struct client_fetch from = {.offset = offset, .leader_epoch = -1};
-    struct wire_produce_request req = wire_produce_request_default;
-    struct wire_produce_request_topic t = wire_produce_request_topic_default;
-    struct wire_produce_request_partition p = wire_produce_request_partition_default;
     struct wire_batch first;
     struct bytes batch = {0};
     const struct wire_fetch_response *r = client_fetch(s->w, s->conn, REFUSED, 0, &from);
@@ -429,17 +434,15 @@ static int32_t put_back(struct shop *s, int64_t offset, int32_t sequence)
     wire_batch_set_producer(batch.p, batch.n, QUARANTINE_PRODUCER_ID, 0, sequence);
     const struct caller socket = {.via = CALLER_SOCKET, .principal = "admin"};
     uint64_t root = world_connect_as(s->w, (struct broker_visitor){.caller = &socket});
-    p.records = bytes_slice(&batch);
-    t = (struct wire_produce_request_topic){
-        .name = SLICE_LIT("shop.tried"), .partition_data = &p, .partition_data_n = 1};
-    req.acks = -1;
-    req.topic_data = &t;
-    req.topic_data_n = 1;
-    req.redrives = 1;
-    const struct wire_produce_response *answer = world_call(s->w, root, WIRE_PRODUCE, 9, &req);
+    struct wire_append_request req = {.purpose = WIRE_PURPOSE_REDRIVE,
+                                      .timeout_ms = 5000,
+                                      .topic = SLICE_LIT("shop.tried"),
+                                      .records = bytes_slice(&batch)};
+    const struct wire_append_response *answer =
+        world_call(s->w, root, WIRE_APPEND, WIRE_APPEND_VERSION, &req);
     bytes_free(&batch);
-    assert_int_equal(answer->responses[0].partition_responses[0].error_code, 0);
-    return answer->responses[0].partition_responses[0].record_errors_n;
+    assert_int_equal(answer->error_code, 0);
+    return answer->record_errors_n;
 }
 
 /* Where the answer was lost, the second one says the same. */

@@ -16,10 +16,10 @@ static bool decide(const struct access_question *q)
     return !secret || q->need.resource != ACCESS_TOPIC || !slice_eq_str(q->name, secret);
 }
 
-static struct world *open_world(bool older_node, uint64_t *c)
+static struct world *open_world(uint64_t *c)
 {
-    struct world *w = world_new(&(struct world_options){
-        .seed = 1, .governance_off = true, .older_node = older_node, .access = decide});
+    struct world *w =
+        world_new(&(struct world_options){.seed = 1, .governance_off = true, .access = decide});
     struct wire_find_coordinator_request req = wire_find_coordinator_request_default;
     secret = NULL;
     *c = world_connect(w);
@@ -76,23 +76,11 @@ static int32_t listed(struct world *w, uint64_t c, const char *type)
         ->groups_n;
 }
 
-static void test_refused_by_name_while_a_node_is_older(void **state)
-{
-    (void)state;
-    uint64_t c;
-    struct world *w = open_world(true, &c);
-    const struct wire_consumer_group_heartbeat_response *r = beat(w, c, 0, "t", NULL);
-    assert_int_equal(r->error_code, WIRE_E_UNSUPPORTED_VERSION);
-    assert_non_null(memmem(r->error_message.p, r->error_message.n, "upgraded", 8));
-    assert_int_equal(describe(w, c)->error_code, WIRE_E_GROUP_ID_NOT_FOUND);
-    world_free(w);
-}
-
 static void test_listed_described_and_asked_for_offsets(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_world(&c);
     assert_int_equal(partitions_n(beat(w, c, 0, "t", NULL)), 2);
     assert_int_equal(listed(w, c, "Consumer"), 1);
     assert_int_equal(listed(w, c, "classic"), 0);
@@ -111,7 +99,7 @@ static void test_nobody_hears_of_topics_that_he_may_not_describe(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_world(&c);
     secret = "u";
     assert_int_equal(beat(w, c, 0, "u", NULL)->error_code, WIRE_E_TOPIC_AUTHORIZATION_FAILED);
     assert_int_equal(partitions_n(beat(w, c, 0, NULL, "[a-z]")), 2);
@@ -129,7 +117,7 @@ static void test_a_pattern_finds_the_groups_own_topic_like_any_other(void **stat
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_world(&c);
     assert_true(partitions_n(beat(w, c, 0, NULL, "__consumer_.*")) > 0);
     assert_true(slice_eq_str(describe(w, c)->members[0].assignment.topic_partitions[0].topic_name,
                              "__consumer_offsets"));
@@ -158,7 +146,7 @@ static void test_a_group_has_settings_of_its_own(void **state)
     const char *session = "consumer.session.timeout.ms",
                *interval = "consumer.heartbeat.interval.ms";
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_world(&c);
     assert_int_equal(configure(w, c, session, "0", SET), WIRE_E_INVALID_CONFIG);
     assert_int_equal(configure(w, c, session, "99999999999", SET), WIRE_E_INVALID_CONFIG);
     assert_int_equal(configure(w, c, session, "1000", APPEND), WIRE_E_INVALID_CONFIG);
@@ -179,7 +167,6 @@ static void test_a_group_has_settings_of_its_own(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_refused_by_name_while_a_node_is_older),
         cmocka_unit_test(test_listed_described_and_asked_for_offsets),
         cmocka_unit_test(test_nobody_hears_of_topics_that_he_may_not_describe),
         cmocka_unit_test(test_a_pattern_finds_the_groups_own_topic_like_any_other),

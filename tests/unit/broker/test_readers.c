@@ -317,18 +317,6 @@ static void test_who_does_not_go_is_served(void **state)
     trio_free(t);
 }
 
-static void test_not_to_older_nodes(void **state)
-{
-    (void)state;
-    uint64_t at[4];
-    struct trio *t = racks(6, at);
-    t->older = true;
-    trio_publish(t);
-    trio_run_ms(t, 20);
-    assert_served(from(t, at[1], "b", 0));
-    trio_free(t);
-}
-
 static void test_follower_shows_only_what_is_replicated(void **state)
 {
     (void)state;
@@ -465,7 +453,6 @@ int main(void)
         cmocka_unit_test(test_sessions_are_bounded),
         cmocka_unit_test(test_sent_to_its_rack),
         cmocka_unit_test(test_who_does_not_go_is_served),
-        cmocka_unit_test(test_not_to_older_nodes),
         cmocka_unit_test(test_follower_shows_only_what_is_replicated),
         cmocka_unit_test(test_follower_is_told_at_once),
         cmocka_unit_test(test_follower_that_is_cut_off),

@@ -1,5 +1,4 @@
 /* A group's commit for records that a change of history has replaced. */
-#include "../../lib/expected_failure.h"
 #include "harness/client.h"
 #include "harness/sim_store.h"
 
@@ -61,7 +60,6 @@ static void test_a_commit_of_replaced_records_returns_to_the_change(void **state
     world_run_ms(w, 1000);
     b = world_broker(w);
     assert_int_equal(resumed_offset(b, epoch, before_ms), KEPT);
-    expect_failure("read-from-replaced-leader", resumed_offset(b, epoch, b->time_ms) == KEPT);
     world_free(w);
     sim_store_free(&store);
 }

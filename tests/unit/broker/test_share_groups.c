@@ -28,16 +28,11 @@ static int advertised(struct world *w, uint64_t c)
     return n;
 }
 
-static void test_unavailable_while_a_node_is_older(void **state)
+static void test_the_requests_are_advertised(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_share_world(true, &c);
-    assert_int_equal(advertised(w, c), 0);
-    assert_int_equal(beat(w, c, "a", 0, "t")->error_code, WIRE_E_UNSUPPORTED_VERSION);
-    assert_int_not_equal(configure(w, c, "share.ordering", "key"), 0);
-    world_free(w);
-    w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     assert_int_equal(advertised(w, c), 7);
     world_free(w);
 }
@@ -46,7 +41,7 @@ static void test_a_webhook_keeps_its_group(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     struct slice id = SLICE_LIT("webhook.h"), topic = SLICE_LIT("t");
     struct wire_delete_groups_request deletion = {&id, 1};
     struct wire_share_group_heartbeat_request req = {.group_id = id,
@@ -83,7 +78,7 @@ static void test_members_join_follow_topics_and_leave(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     assert_int_equal(beat(w, c, "a", 0, NULL)->error_code, WIRE_E_INVALID_REQUEST);
     assert_int_equal(beat(w, c, "", 0, "t")->error_code, WIRE_E_INVALID_REQUEST);
     assert_int_equal(beat(w, c, "a", 1, NULL)->error_code, WIRE_E_UNKNOWN_MEMBER_ID);
@@ -117,7 +112,7 @@ static void test_members_outlive_their_coordinator(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     beat(w, c, "a", 0, "t");
     int32_t epoch = beat(w, c, "b", 0, "t")->member_epoch;
     c = restart_node(w);
@@ -137,7 +132,7 @@ static void test_each_partition_of_a_large_topic_has_two_readers(void **state)
     (void)state;
     enum { PARTITIONS = 101, MEMBERS = 9 };
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     client_create_topic(w, c, "large", PARTITIONS);
     assert_int_equal(configure(w, c, "share.assignment", "all"), 0);
     for (int members = 1; members <= MEMBERS; members++) {
@@ -205,7 +200,7 @@ static void test_a_name_belongs_to_one_kind_of_group(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     assert_int_equal(commit(w, c), 0);
     assert_int_equal(beat(w, c, "a", 0, "t")->error_code, WIRE_E_GROUP_ID_NOT_FOUND);
     assert_int_equal(delete_group(w, c), 0);
@@ -245,7 +240,7 @@ static void test_settings(void **state)
                                              {"share.unknown", "1"}};
     const char *reset = "share.auto.offset.reset";
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++)
         assert_int_equal(configure(w, c, invalid[i][0], invalid[i][1]), WIRE_E_INVALID_CONFIG);
     assert_true(has_setting(w, c, reset, "latest"));
@@ -273,7 +268,7 @@ static void test_permissions(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     beat(w, c, "a", 0, "t");
     deny(ACCESS_GROUP);
     c = world_connect(w);
@@ -293,7 +288,7 @@ static void test_members_divide_the_partitions_and_then_share_them(void **state)
     (void)state;
     enum { PARTITIONS = 5, MEMBERS = 12 };
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     client_create_topic(w, c, "five", PARTITIONS);
     for (int step = 0; step < 2 * MEMBERS - 1; step++) { /* all join, and all but one leave */
         int readers[PARTITIONS] = {0};
@@ -342,7 +337,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_members_divide_the_partitions_and_then_share_them),
         cmocka_unit_test(test_a_set_of_partitions_has_few_nodes),
-        cmocka_unit_test(test_unavailable_while_a_node_is_older),
+        cmocka_unit_test(test_the_requests_are_advertised),
         cmocka_unit_test(test_a_webhook_keeps_its_group),
         cmocka_unit_test(test_members_join_follow_topics_and_leave),
         cmocka_unit_test(test_members_outlive_their_coordinator),

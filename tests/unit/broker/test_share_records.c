@@ -119,7 +119,7 @@ static void produce(struct world *w, uint64_t c, size_t n)
 /* The group starts at the beginning, and the partition has one batch of n records. */
 static struct world *open_queue(size_t n, uint64_t *c)
 {
-    struct world *w = open_share_world(false, c);
+    struct world *w = open_share_world(c);
     assert_int_equal(configure(w, *c, "share.auto.offset.reset", "earliest"), 0);
     if (n > 0)
         produce(w, *c, n);
@@ -202,7 +202,7 @@ static void test_a_new_group_starts_by_its_setting(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     produce(w, c, 2);
     world_sleep_ms(w, 120000);
     produce(w, c, 2);
@@ -565,7 +565,7 @@ static void test_the_gateway_needs_no_session(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_share_world(false, &c);
+    struct world *w = open_share_world(&c);
     struct member *a = member_new(w, "a");
     const struct slice holder = a->req.member_id;
     produce(w, c, 4);

@@ -79,13 +79,13 @@ static void test_members_share_a_rate_beside_their_own(void **state)
     world_free(w);
 }
 
-static void test_released_fields_alone_need_the_edition(void **state)
+static void test_a_rate_alone_limits_a_team(void **state)
 {
     (void)state;
     struct world *w = open_world("[" QUOTA("team", "team:ads", "\"produce\":\"1KiB\"") "]");
     uint64_t c = connect_as(w, "ads-1");
     produce(w, c, "ads.clicks", 40);
-    assert_false(pauses(w, c));
+    assert_true(pauses(w, c));
     world_free(w);
 }
 
@@ -214,7 +214,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_members_share_a_rate_beside_their_own),
-        cmocka_unit_test(test_released_fields_alone_need_the_edition),
+        cmocka_unit_test(test_a_rate_alone_limits_a_team),
         cmocka_unit_test(test_storage_limit_survives_a_restart),
         cmocka_unit_test(test_partitions_limit_kafka_requests),
         cmocka_unit_test(test_kafka_sees_only_rates),

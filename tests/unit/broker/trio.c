@@ -171,8 +171,7 @@ static const struct view *make_view(struct trio *t)
     full->parts.topics = topics;
     full->parts.deleted = none;
     full->v = (struct view){.version = t->version,
-                            .level = t->older ? 0 : VIEW_LEVEL_LAST,
-                            .edition = t->edition,
+                            .level = VIEW_LEVEL_LAST,
                             .site.status = {.role = t->is_retained ? SITE_STANDBY : SITE_PRIMARY,
                                             .resynced_ms = t->is_retained},
                             .cluster_id = SLICE_LIT("trio"),

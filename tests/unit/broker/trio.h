@@ -97,7 +97,6 @@ struct trio {
     int64_t retention_ms;                /* -1: everything is kept */
     const struct history_change *change; /* of every partition; NULL: none */
     const struct topic_erasures *erasures;
-    enum edition edition;
     bool is_retained; /* by a standby that has been resynced */
     bool log_append_time;
     bool refilling;    /* a restore holds every partition back from clients */
@@ -115,7 +114,6 @@ struct trio {
     uint64_t response_bytes;   /* that have been sent to other brokers */
     int64_t sync_delay_ms;
     bool lease_checked;
-    bool older;  /* not all nodes run this program: view.level is 0 */
     bool groups; /* the topic is __consumer_offsets; a topic "t" is known beside it */
     struct group_config group_config;
     struct arena arena;

@@ -28,10 +28,6 @@ enum { NO = CONDITION_FALSE, YES = CONDITION_TRUE, FAILS = CONDITION_FAILED };
 static void open_with(struct world *w, const char *topic)
 {
     world_open(w);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
-    struct result raised = world_do(w, world_request(w, REQUEST_LEVEL));
-    result_free(&raised);
     world_must(w, "[" TEAM("t") "]", true);
     world_must(w, topic, true);
 }

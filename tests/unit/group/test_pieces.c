@@ -19,22 +19,14 @@ struct fixture {
     struct test_log log;
     struct group_out out;
     struct arena arena;
-    bool allows;
 };
-
-static bool allows_pieces(const void *arg)
-{
-    return ((const struct fixture *)arg)->allows;
-}
 
 static void open_fixture(struct fixture *f, uint64_t memory_bytes)
 {
-    *f = (struct fixture){.config = group_config_default(), .allows = true};
+    *f = (struct fixture){.config = group_config_default()};
     f->config.memory_max_bytes = memory_bytes;
     f->config.batch_max_bytes = 256 << 10;
     f->config.initial_rebalance_delay_ms = 1;
-    f->config.allows_pieces = allows_pieces;
-    f->config.topics_arg = f;
     f->s = group_shard_new(&f->config, 0, NOW_MS);
     group_shard_loaded(f->s, NOW_MS);
 }
@@ -177,10 +169,6 @@ static void test_limits(void **state)
 {
     (void)state;
     struct fixture f;
-    open_fixture(&f, 64 << 20);
-    f.allows = false; /* as with a node of an earlier release */
-    assert_in_range(join_all(&f), 300, GROUP_RECORD_MAX_BYTES / SUBSCRIPTION_BYTES);
-    close_fixture(&f);
 
     open_fixture(&f, 6 << 20);
     assert_int_equal(join_all(&f), MEMBERS);

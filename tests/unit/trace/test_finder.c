@@ -93,7 +93,6 @@ static struct finder_play *play_new(uint64_t seed)
                                               .role = SLICE_LIT("voter"),
                                               .state = SLICE_LIT("active")};
     commit_request(p->catalogue, 2, r);
-    catalogue_allow_level(p->catalogue, NULL, 0);
     commit_request(p->catalogue, 3, contract_request());
     p->view = catalogue_view(p->catalogue);
     p->topic = view_topic_by_name(p->view, SLICE_LIT("u.a"));

@@ -6,7 +6,6 @@
 #include "harness/client.h"
 #include "harness/inside.h"
 
-#include "broker/old_forms.h"
 #include "broker/partitions/partition.h"
 #include "broker/partitions/repair/repair_peer.h"
 
@@ -21,13 +20,12 @@ enum { PEER = 2, CALLS_MAX = 32, TIMEOUT_MS = 50, AWAIT_MS = 3000, ANSWER_MS = 6
 enum form {
     CALL,
     ONE_WAY,
-    OLD_PRODUCE,  /* the payload is the request's body, and the kind is ignored */
-    OLD_MARKERS,  /* likewise */
     RESPONSE,     /* to the broker's next call of this kind */
     RAW_RESPONSE, /* likewise, but for PEER the payload is all that follows the correlation ID */
     PAUSE,        /* for as many milliseconds as the kind's number */
-    FORMS,
 };
+static const enum form forms[8] = {CALL,     ONE_WAY,      CALL,  ONE_WAY,
+                                   RESPONSE, RAW_RESPONSE, PAUSE, CALL};
 
 static const char *const placeholder[][2] = {{"<ID of a topic.>", "t"},
                                              {"<ID of a store.>", "t.objects"}};
@@ -121,21 +119,13 @@ static void call(enum form form, enum peer_call_kind kind, int32_t id, struct sl
                                          .api_version = PEER_CALL_VERSION,
                                          .correlation_id = form == ONE_WAY ? 0 : -id};
     struct bytes frame = {0};
-    if (form == OLD_PRODUCE || form == OLD_MARKERS) {
-        header.api_key = form == OLD_PRODUCE ? WIRE_PRODUCE : WIRE_WRITE_TXN_MARKERS;
-        header.api_version = form == OLD_PRODUCE ? 10 : 1;
-    }
     wire_begin_request(&frame, &header);
-    if (header.api_key == WIRE_PEER_CALL) {
-        bytes_add_be16(&frame, (uint16_t)kind);
-        bytes_add_be32(&frame, TIMEOUT_MS);
-    }
+    bytes_add_be16(&frame, (uint16_t)kind);
+    bytes_add_be32(&frame, TIMEOUT_MS);
     bytes_add_slice(&frame, payload);
     world_send_bytes(world, peer, slice_from(bytes_slice(&frame), sizeof(uint32_t)));
     bytes_free(&frame);
     world_run_ms(world, 1);
-    if (header.api_key != WIRE_PEER_CALL && world_closed(world, peer))
-        connect_peer(); /* only an old form can be undecodable */
     ASSERT(!world_closed(world, peer));
 }
 
@@ -219,20 +209,17 @@ static void respond(enum form form, enum peer_call_kind kind, struct slice paylo
     calls->handlers = real;
 }
 
-/* The broker asks for no copy, because it has no damage, and sends no old forms. */
-static void decode_response(enum peer_call_kind kind, struct slice payload)
+/* The broker asks for no copy, because it has no damage. */
+static void decode_response(struct slice payload)
 {
     struct copy_response copy;
-    struct slice inner = SLICE_NULL;
     ASSERT(repair_peer_decode(0, payload, &copy));
-    ASSERT(copy.outcome == COPY_UNSUPPORTED || slice_end(copy.batches) == slice_end(payload));
-    if (old_form_decode_response(kind, payload, &inner) == 0 && inner.n > 0)
-        ASSERT(inner.p > payload.p && slice_end(inner) <= slice_end(payload));
+    ASSERT(!copy.batches.p || slice_end(copy.batches) == slice_end(payload));
 }
 
 static void play(uint8_t what, int32_t id, struct slice text)
 {
-    enum form form = (enum form)((what >> 5) % FORMS);
+    enum form form = forms[what >> 5];
     enum peer_call_kind kind = (enum peer_call_kind)((what & 31) % PEER_CALL_KINDS);
     struct bytes payload = {0};
     bytes_add_slice(&payload, text);
@@ -242,7 +229,7 @@ static void play(uint8_t what, int32_t id, struct slice text)
     } else if (form < RESPONSE) {
         call(form, kind, id, bytes_slice(&payload));
     } else if (payload.n > 0) {
-        decode_response(kind, text);
+        decode_response(text);
         respond(form, kind, bytes_slice(&payload));
     }
     bytes_free(&payload);

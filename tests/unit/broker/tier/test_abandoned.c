@@ -488,13 +488,6 @@ static void test_a_log_behind_a_lost_store_is_saved_and_leads(void **state)
     site_free(s);
 }
 
-static void move_to_edition(const struct site *s)
-{
-    struct request *r = request_new(REQUEST_EDITION);
-    r->edition.year = EDITION_2027;
-    request_and_succeed(s, r);
-}
-
 /* An unclean request about the partition, by this node and for this node. */
 static void request_unclean(const struct site *s, enum request_kind kind)
 {
@@ -516,7 +509,6 @@ static void test_an_unsaved_log_leads_if_it_only_lags_or_its_loss_is_accepted(vo
     (void)state;
     for (int only_lags = 0; only_lags < 2; only_lags++) {
         struct site *s = site_new("new", LONG, RECORDS, 1);
-        move_to_edition(s);
         if (!only_lags)
             change_history(s, RECORDS);
         produce(s, "new", RECORDS);
@@ -582,17 +574,15 @@ static void expect_nothing_served(const struct site *s)
 
 static void test_files_of_an_untiered_partition_stay_unless_its_log_covers_them(void **state)
 {
-    enum { COVERED, LONGER, CHANGED, NO_EDITION, CASES };
+    enum { COVERED, LONGER, CHANGED, CASES };
     (void)state;
     for (int i = 0; i < CASES; i++) {
-        bool waits = i == LONGER || i == CHANGED;
+        bool waits = i != COVERED;
         struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
         end_tiering(s);
         world_run_ms(s->w, 6 * SETTLE_MS);
         assert_null(replica(s)->tier);
-        if (i != NO_EDITION)
-            move_to_edition(s);
-        if (i >= CHANGED)
+        if (i == CHANGED)
             change_history(s, RECORDS);
         copy_abandoned(s, TIER_OBJECTS, "new", RECORDS + (i == LONGER), 1);
         copy_abandoned(s, TIER_ROOTS, "new", RECORDS + (i == LONGER), 1);
@@ -692,11 +682,9 @@ static void test_returned_files_of_a_removed_topic_are_deleted(void **state)
     expect_failure("orphan-in-store", sim_store_find(&s->store, unknown) == NULL);
     expect_nothing_served(s);
     erase_first_record(s);
-    assert_true(confirms_erasure(s)); /* without the edition */
+    assert_false(confirms_erasure(s));
     struct broker *b = world_broker(s->w);
     char text[512];
-    assert_false(first_alarm(tier_unaccounted_alarm, b, text, sizeof text));
-    ((struct view *)b->view)->edition = EDITION_2027;
     assert_true(first_alarm(tier_unaccounted_alarm, b, text, sizeof text));
     assert_non_null(strstr(text, prefix));
     assert_true(tier_unaccounted_hold(b, view_erasure_at(b->view, 0)));

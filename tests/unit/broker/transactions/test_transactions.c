@@ -534,19 +534,6 @@ static void test_markers_and_aborted_records_are_no_lag(void **state)
     world_free(w);
 }
 
-static void test_not_beside_an_older_node(void **state)
-{
-    (void)state;
-    struct world *w =
-        world_new(&(struct world_options){.seed = 11, .governance_off = true, .older_node = true});
-    struct app p = {.w = w, .conn = world_connect(w), .id = "a"};
-    struct slice message;
-    assert_int_equal(find(w, p.conn, "a", &message), WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-    assert_non_null(strstr(arena_strdup(world_arena(w), message), "node 2"));
-    assert_int_equal(init(&p, 60000, false), WIRE_E_COORDINATOR_NOT_AVAILABLE);
-    world_free(w);
-}
-
 /* The coordinator passes back the offset whose time it remembers. */
 static void test_lag_ends_when_the_transaction_aborts(void **state)
 {
@@ -594,7 +581,6 @@ int main(void)
         cmocka_unit_test(test_list_by_pattern),
         cmocka_unit_test(test_markers_and_aborted_records_are_no_lag),
         cmocka_unit_test(test_lag_ends_when_the_transaction_aborts),
-        cmocka_unit_test(test_not_beside_an_older_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
