@@ -7,7 +7,7 @@
 
 #include "base/json_read.h"
 #include "base/json_value.h"
-#include "catalogue/features_used.h"
+#include "catalogue/features.h"
 
 /* Does the request give a topic that exists without a contract its first one, and leave the
  * defaults to the cluster? */

@@ -102,11 +102,6 @@ struct api_kafka {
     bool beyond_limit; /* admitted beyond max-connections */
 };
 
-struct api_saving {
-    enum view_level command, oldest; /* as in archive_readers */
-    bool pins_behaviour;
-};
-
 struct api_promotion {
     int32_t node;
     struct slice correlation_id;
@@ -142,7 +137,6 @@ struct api_question {
         struct api_skip skip;           /* skipDamage */
         struct api_unused unused;       /* getUnused, deleteUnused */
         struct api_kafka kafka;         /* takeKafka */
-        struct api_saving saving;       /* getCatalogue, saveCatalogue */
         struct api_promotion promotion; /* promoteNode */
         struct api_scan scan;           /* getActivity */
         struct flows_selection flows;   /* listFlows */

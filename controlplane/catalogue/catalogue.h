@@ -98,6 +98,8 @@ void catalogue_digest(struct catalogue *c, uint8_t out[32]);
 
 /* Queries for the API that the view does not answer; JSON into out. */
 int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err); /* documents */
+/* The same, without the documents that Links follow. */
+void catalogue_export_own(struct catalogue *c, struct bytes *out);
 /* The contracts that a topic has had, newest first: JSON objects separated by commas. */
 int catalogue_topic_history(struct catalogue *c, struct slice topic, struct bytes *out,
                             struct err *err);

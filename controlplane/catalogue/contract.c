@@ -6,10 +6,8 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/schemas/newer_schemas.h"
 #include "policy/limits.h"
 #include "schema/comparisons.h"
-#include "schema/newer.h"
 
 #include <stdatomic.h>
 
@@ -189,29 +187,4 @@ bool view_topic_check(const struct view_topic *t)
 bool view_topic_is_broken(const struct view_topic *t)
 {
     return atomic_load_explicit(&leaf_of(t)->body->broken, memory_order_relaxed);
-}
-
-static bool has_newer_schema(struct leaf_body *b)
-{
-    const struct contract *k = &b->document->topic;
-    const struct schema *compiled = atomic_load_explicit(&b->schema, memory_order_acquire);
-    struct arena a;
-    arena_init(&a, 0);
-    struct slice text = contract_schema_text(b, &a);
-    bool is_newer = text.n > POLICY_SMALL_SCHEMA_MAX_BYTES ||
-                    (compiled ? schema_is_newer(compiled)
-                              : schema_text_is_newer(k->value.format, text, NULL, 0)) ||
-                    schema_text_is_newer(contract_key_schema(k), k->key.schema_text, NULL, 0);
-    arena_free(&a);
-    return is_newer;
-}
-
-bool view_topic_has_newer_schema(const struct view *v, const struct view_topic *t)
-{
-    struct leaf_body *b = leaf_of(t)->body;
-    if (b->document && atomic_load(&b->schema_age) == SCHEMA_AGE_UNKNOWN) {
-        bool is_newer = view_allows(v, FEATURE_PUBLISHED_SCHEMAS) && has_newer_schema(b);
-        atomic_store(&b->schema_age, is_newer ? SCHEMA_AGE_NEWER : SCHEMA_AGE_OLDER);
-    }
-    return atomic_load(&b->schema_age) == SCHEMA_AGE_NEWER;
 }

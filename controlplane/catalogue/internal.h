@@ -3,7 +3,6 @@
 #define CATALOGUE_INTERNAL_H
 
 #include "catalogue/catalogue.h"
-#include "catalogue/editions/legacy.h"
 #include "catalogue/facts.h"
 #include "catalogue/fitness.h"
 #include "catalogue/history/lost_history.h"
@@ -11,6 +10,7 @@
 #include "catalogue/limits.h"
 #include "catalogue/meta_parts.h"
 #include "catalogue/rows.h"
+#include "catalogue/schemas/legacy.h"
 #include "catalogue/sorted.h"
 #include "policy/masks/pseudonym.h"
 
@@ -46,7 +46,6 @@ struct packed_text {
 struct leaf_body {
     _Atomic uint32_t refs;
     atomic_bool broken;                  /* the schema does not compile */
-    _Atomic uint8_t schema_age;          /* enum schema_age (newer_schemas.h) */
     _Atomic(struct schema *) schema;     /* a reference; NULL: nobody has needed it yet */
     _Atomic(struct schema *) key_schema; /* the same */
     struct view_mask *mask;              /* a reference, or NULL (view_mask.c) */

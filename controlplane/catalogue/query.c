@@ -1,43 +1,34 @@
 /* What the view does not answer: the export and the history. */
 #include "base/check.h"
 #include "base/codec.h"
-#include "catalogue/editions/origin_json.h"
 #include "catalogue/editions/view_defaults.h"
-#include "catalogue/features_used.h"
 #include "catalogue/links/link_scope.h"
 #include "catalogue/schemas/subject.h"
 
 #include <stdio.h>
 
-static void put_document(struct json_writer *w, const struct document *d, enum view_level level)
+static void put_document(struct json_writer *w, const struct document *d)
 {
     struct bytes text = {0};
-    document_write_at(d, level, &text);
+    document_write(d, &text);
     json_put_raw(w, bytes_slice(&text));
     bytes_free(&text);
 }
 
 struct exporting {
     const struct view *view;
-    enum view_level level;
-    bool pins;
     struct link_scopes *followed; /* what these links follow is left out; NULL: nothing is */
-    int64_t unpinned;             /* documents that would give other results in another cluster */
 };
 
 static void put_exported(struct json_writer *w, struct exporting *x, const struct document *d)
 {
-    struct document pinned = *d;
-    x->unpinned += origin_pin(x->view, &pinned) && !x->pins;
     /* Otherwise an older contract would get the exported Policies' defaults in another cluster. */
-    struct document exported = x->pins ? pinned : *d;
+    struct document exported = *d;
     if (d->kind == DOCUMENT_TOPIC && view_has_default(x->view, d->name, NULL))
         defaults_pin(&exported.topic);
     if (d->kind == DOCUMENT_TOPIC)
         exported.topic.pins_edition = x->view->edition != EDITION_NONE;
-    bool is_earlier =
-        d->kind == DOCUMENT_WEBHOOK && view_comes_from_earlier(x->view, ORIGIN_WEBHOOK, d->name);
-    put_document(w, &exported, is_earlier ? VIEW_LEVEL_THIRD : x->level);
+    put_document(w, &exported);
 }
 
 static void put_kind(struct json_writer *w, struct exporting *x, enum document_kind kind)
@@ -104,8 +95,6 @@ static void write_export(struct catalogue *c, struct exporting x, struct bytes *
     put_kind(&w, &x, DOCUMENT_WEBHOOK);
     put_kind(&w, &x, DOCUMENT_LINK);
     json_end_array(&w);
-    if (x.unpinned > 0)
-        json_member_int(&w, "behaviour_omitted", x.unpinned);
     json_name(&w, "ungoverned_topics");
     json_begin_array(&w);
     for (size_t i = 0; i < v->topics_n; i++)
@@ -120,20 +109,17 @@ static void write_export(struct catalogue *c, struct exporting x, struct bytes *
 int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
 {
     (void)err;
-    write_export(c, (struct exporting){.view = cat_view(c), .level = VIEW_LEVEL_LAST}, out);
+    write_export(c, (struct exporting){.view = cat_view(c)}, out);
     return 0;
 }
 
 /* Applied later, a followed Grant could bring back a permission that the source has revoked. */
-void catalogue_export_as(struct catalogue *c, enum view_level level, bool pins, struct bytes *out)
+void catalogue_export_own(struct catalogue *c, struct bytes *out)
 {
     struct arena a;
     arena_init(&a, 0);
     struct link_scopes followed = {.view = cat_view(c), .arena = &a};
-    write_export(c,
-                 (struct exporting){
-                     .view = followed.view, .level = level, .pins = pins, .followed = &followed},
-                 out);
+    write_export(c, (struct exporting){.view = followed.view, .followed = &followed}, out);
     arena_free(&a);
 }
 
@@ -144,7 +130,7 @@ static void put_contract(struct json_writer *w, struct slice skeleton, struct sl
         return;
     }
     struct document *d = document_of(text);
-    put_document(w, d, VIEW_LEVEL_LAST);
+    put_document(w, d);
     document_free(d);
 }
 

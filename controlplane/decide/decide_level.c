@@ -7,8 +7,8 @@
 #include "decide/decisions.h"
 
 #include "base/check.h"
-#include "catalogue/editions/legacy.h"
 #include "catalogue/proofs/retired_keys.h"
+#include "catalogue/schemas/legacy.h"
 
 /* Nodes and commands of release 0.7.0 follow the present rules only if the row has this number. */
 enum { STORED_EDITION = 2027 };

@@ -2,7 +2,7 @@
  * ignored, because clients add new ones with each release. */
 #include "registry/internal.h"
 
-#include "catalogue/editions/legacy.h"
+#include "catalogue/schemas/legacy.h"
 #include "schema/bundle.h"
 
 bool registry_body(struct registry_ctx *x, struct json_doc *doc)

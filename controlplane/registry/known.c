@@ -2,7 +2,7 @@
 #include "registry/internal.h"
 
 #include "catalogue/access/team_policies.h"
-#include "catalogue/editions/legacy.h"
+#include "catalogue/schemas/legacy.h"
 #include "policy/policy.h"
 #include "schema/messages.h"
 

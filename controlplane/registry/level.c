@@ -2,7 +2,7 @@
 #include "registry/internal.h"
 
 #include "base/mem.h"
-#include "catalogue/editions/legacy.h"
+#include "catalogue/schemas/legacy.h"
 #include "policy/policy.h"
 #include "schema/numbers.h"
 

@@ -44,12 +44,6 @@ static size_t warnings_omitted(const void *compiled, bool *is_exact)
     return s->warnings_n > AVRO_WARNINGS_MAX ? s->warnings_n - AVRO_WARNINGS_MAX : 0;
 }
 
-static const char *needs(const void *compiled)
-{
-    (void)compiled;
-    return "format.avro";
-}
-
 /* Copies the text from *from on, replacing each type of the form {"type":"int"} under node `at`
  * with "int". The caller copies the text after the last replacement. */
 static void shorten(const struct json_doc *doc, uint32_t at, size_t *from, struct bytes *out)
@@ -200,7 +194,6 @@ const struct record_format avro_record_format = {
     .size_bytes = size_bytes,
     .warning = warning,
     .warnings_omitted = warnings_omitted,
-    .needs = needs,
     .same_text = same_text,
     .normal = normal,
     .convert = convert,

@@ -105,9 +105,6 @@ struct record_format {
     bool (*warning)(const void *compiled, size_t i, struct slice *path, struct slice *message);
     /* How many further warnings there are. *is_exact is cleared if counting stopped. Optional. */
     size_t (*warnings_omitted)(const void *compiled, bool *is_exact);
-    /* The name of the feature that a node must support to compile the schema, as nodes announce
-     * it to each other; NULL if every release can compile it. Optional. */
-    const char *(*needs)(const void *compiled);
     /* Do two schema texts mean the same, though their bytes differ? */
     bool (*same_text)(struct slice a, struct slice b);
     /* Appends the normal form of the text, in which equivalent schemas have the same bytes. The

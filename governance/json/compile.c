@@ -247,7 +247,6 @@ static bool load_metaschema(struct compiler *c, const struct document *d, uint32
         c->documents_n == c->documents_cap)
         return true;
     uint32_t i = c->documents_n++;
-    c->program->metaschemas = true;
     return load_document(c, i, uri, text) && discover(c, i, 0, RULE_NONE);
 }
 
@@ -456,11 +455,6 @@ size_t json_program_warnings_omitted(const struct json_program *p, bool *is_exac
 {
     *is_exact = p->warnings_omitted < JSON_WARNINGS_COUNTED_MAX;
     return p->warnings_omitted;
-}
-
-bool json_program_has_metaschema(const struct json_program *p)
-{
-    return p->metaschemas;
 }
 
 size_t json_program_size(const struct json_program *p)

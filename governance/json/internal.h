@@ -89,9 +89,8 @@ struct json_program {
     struct json_warning *warnings;
     uint32_t warnings_n, warnings_omitted;
     struct json_gap gaps[JSON_GAP_KINDS];
-    bool plain;       /* plain.h */
-    bool is_newer;    /* json_program_is_newer */
-    bool metaschemas; /* some of the drafts' own are part of it */
+    bool plain;    /* plain.h */
+    bool is_newer; /* json_program_is_newer */
     struct json_compile_options options;
     struct source *sources;
     uint32_t sources_n;

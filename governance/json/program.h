@@ -51,8 +51,6 @@ void json_program_free(struct json_program *program);
 /* The first few, owned by the program. */
 size_t json_program_warnings(const struct json_program *program, const struct json_warning **list);
 size_t json_program_warnings_omitted(const struct json_program *program, bool *is_exact);
-/* Does the schema refer to a draft's own metaschema? The first release refuses that. */
-bool json_program_has_metaschema(const struct json_program *program);
 /* Do releases before 0.5.0 reject the schema? */
 bool json_program_is_newer(const struct json_program *program);
 size_t json_program_size(const struct json_program *program); /* bytes of memory */

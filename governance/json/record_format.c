@@ -41,11 +41,6 @@ static size_t warnings_omitted(const void *compiled, bool *is_exact)
     return json_program_warnings_omitted(compiled, is_exact);
 }
 
-static const char *needs(const void *compiled)
-{
-    return json_program_has_metaschema(compiled) ? "schema.metaschema" : NULL;
-}
-
 static bool same_text(struct slice a, struct slice b)
 {
     static const struct json_limits limits = {.max_depth = JSON_SCHEMA_DEPTH_MAX};
@@ -94,7 +89,6 @@ const struct record_format json_record_format = {
     .size_bytes = size_bytes,
     .warning = warning,
     .warnings_omitted = warnings_omitted,
-    .needs = needs,
     .same_text = same_text,
     .normal = normal,
     .reads = reads,

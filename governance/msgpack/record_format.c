@@ -38,12 +38,6 @@ static size_t warnings_omitted(const void *compiled, bool *is_exact)
     return json_record_format.warnings_omitted(compiled, is_exact);
 }
 
-static const char *needs(const void *compiled)
-{
-    (void)compiled;
-    return "format.msgpack";
-}
-
 static bool same_text(struct slice a, struct slice b)
 {
     return json_record_format.same_text(a, b);
@@ -176,7 +170,6 @@ const struct record_format msgpack_record_format = {
     .size_bytes = size_bytes,
     .warning = warning,
     .warnings_omitted = warnings_omitted,
-    .needs = needs,
     .same_text = same_text,
     .normal = normal,
     .reads = reads,

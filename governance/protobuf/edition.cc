@@ -188,8 +188,8 @@ void read_features(const pb::UninterpretedOption &option, pb::UnknownFieldSet *o
 }
 
 // Moves the options that the parser left uninterpreted, and that the pool would reject, to unknown
-// fields. Returns whether there were any.
-bool interpret(pb::Message *options, bool is_edition)
+// fields.
+void interpret(pb::Message *options, bool is_edition)
 {
     const std::string &kind = options->GetDescriptor()->name();
     const pb::FieldDescriptor *f =
@@ -220,7 +220,6 @@ bool interpret(pb::Message *options, bool is_edition)
         values->RemoveLast(options, f);
     if (!set.empty())
         set.SerializeToString(unknown_of(options)->AddLengthDelimited(features_field(kind)));
-    return kept < n;
 }
 
 // Leaves one FeatureSet in the options, with the known features in order, and adds their text.
@@ -275,13 +274,12 @@ void check_field(const pb::FieldDescriptorProto &f)
 }
 
 // A file that defines a language's features extends a message that this libprotobuf lacks.
-void drop_feature_extensions(pb::RepeatedPtrField<pb::FieldDescriptorProto> *list, bool *any)
+void drop_feature_extensions(pb::RepeatedPtrField<pb::FieldDescriptorProto> *list)
 {
     for (int i = list->size(); i-- > 0;) {
         const std::string &of = list->Get(i).extendee();
         if (of == "google.protobuf.FeatureSet" || of == ".google.protobuf.FeatureSet") {
             list->DeleteSubrange(i, 1);
-            *any = true;
         }
     }
 }
@@ -421,16 +419,16 @@ int rewrite(pb::io::Tokenizer *tokens, bool all_tokens, std::string *out)
     return number;
 }
 
-bool lower(pb::FileDescriptorProto *file, int number)
+void lower(pb::FileDescriptorProto *file, int number)
 {
-    bool parsed = number != 0, newer = false;
+    bool parsed = number != 0;
     if (file->syntax() == "editions") {
         uint64_t given = number_in(file->unknown_fields(), FILE_EDITION);
         if (given != EDITION_2023 && given != EDITION_2024)
             throw Invalid{"the edition must be \"2023\" or \"2024\"", nullptr, -1, 0};
         number = static_cast<int>(given);
     }
-    drop_feature_extensions(file->mutable_extension(), &newer);
+    drop_feature_extensions(file->mutable_extension());
     visit(file, [&](pb::Message *element) {
         auto *m = dynamic_cast<pb::DescriptorProto *>(element);
         if (m && parsed)
@@ -443,7 +441,7 @@ bool lower(pb::FileDescriptorProto *file, int number)
             return;
         unknown_of(options)->DeleteByNumber(WAS);
         unknown_of(options)->DeleteByNumber(SHOWN);
-        newer |= interpret(options, number != 0);
+        interpret(options, number != 0);
         if (number)
             settle_features(options);
     });
@@ -451,7 +449,6 @@ bool lower(pb::FileDescriptorProto *file, int number)
         file->clear_syntax();
         unknown_of(file->mutable_options())->AddVarint(WAS, static_cast<uint64_t>(number));
     }
-    return newer || number != 0;
 }
 
 void lower_importer(pb::FileDescriptorProto *file, const pb::DescriptorPool &pool)

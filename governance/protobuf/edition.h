@@ -32,8 +32,8 @@ int rewrite(google::protobuf::io::Tokenizer *tokens, bool all_tokens, std::strin
 bool non_finite_options(google::protobuf::FileDescriptorProto *file, bool convert);
 
 // Prepares a parsed or decoded file for a DescriptorPool. number: the result of rewrite, or 0.
-// Returns whether the file uses anything that release 0.2.0 rejects. Throws Invalid.
-bool lower(google::protobuf::FileDescriptorProto *file, int number);
+// Throws Invalid.
+void lower(google::protobuf::FileDescriptorProto *file, int number);
 
 // libprotobuf rejects the enums of a proto2 file in a proto3 message, so a proto3 file that imports
 // a lowered file is lowered too. Call it when the imports are in the pool.

@@ -31,12 +31,6 @@ static bool warning(const void *compiled, size_t i, struct slice *path, struct s
     return i == 0 && message->n > 0;
 }
 
-static const char *needs(const void *compiled)
-{
-    (void)compiled;
-    return "format.protobuf";
-}
-
 static void normal(struct slice text, const struct schema_reference *refs, size_t refs_n,
                    struct bytes *out)
 {
@@ -158,7 +152,6 @@ const struct record_format proto_record_format = {
     .free = release,
     .size_bytes = size_bytes,
     .warning = warning,
-    .needs = needs,
     .same_text = same_text,
     .normal = normal,
     .convert = convert,

@@ -28,8 +28,8 @@ extern "C" {
 #include <google/protobuf/wrappers.pb.h>
 
 #include <algorithm>
-#include <cstring>
 #include <cstdio>
+#include <cstring>
 #include <map>
 #include <memory>
 #include <set>
@@ -69,12 +69,6 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
     const pb::FileDescriptor *read(const std::string &name)
     {
         return read_file(name, files_.at(name));
-    }
-
-    // The first release that accepts all that it has read.
-    proto_release release() const
-    {
-        return non_finite_ ? PROTO_RELEASE_0_4 : newer_ ? PROTO_RELEASE_0_3 : PROTO_RELEASE_0_2;
     }
 
     // Counts the superlinear work that libprotobuf would do for a file, and rejects the file if it
@@ -183,7 +177,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         int edition = 0;
         std::unique_ptr<Places> places = load(text, &proto, &edition);
         try {
-            newer_ |= edition::lower(&proto, edition);
+            edition::lower(&proto, edition);
         } catch (const edition::Invalid &e) {
             refuse(e, places.get());
         }
@@ -197,7 +191,6 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         edition::lower_importer(&proto, pool_);
         const pb::FileDescriptor *file = nullptr;
         if (places && edition::non_finite_options(&proto, false)) {
-            non_finite_ = true;
             file = pool_.BuildFile(proto); // succeeds if the words are symbols of an enum
             edition::non_finite_options(&proto, true);
         }
@@ -212,8 +205,6 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
 
     void import(const std::string &name, int line, int column)
     {
-        newer_ |= name.rfind("google/protobuf/", 0) == 0 &&
-                  proto_standard_file(slice_of(name.data(), name.size())).p != nullptr;
         if (alone_ || pool_.FindFileByName(name))
             return;
         // Like the built-in files, a standard file takes precedence over a supplied one.
@@ -240,7 +231,8 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         try {
             pb::io::ArrayInputStream input(text.p, static_cast<int>(text.n));
             pb::io::Tokenizer tokens(&input, this);
-            bool has_sign = text.n > 0 && (memmem(text.p, text.n, "-inf", 4) || memmem(text.p, text.n, "-nan", 4));
+            bool has_sign = text.n > 0 && (memmem(text.p, text.n, "-inf", 4) ||
+                                           memmem(text.p, text.n, "-nan", 4));
             *edition = edition::rewrite(&tokens, has_sign, &rewritten);
         } catch (const edition::Invalid &e) {
             refuse(e, nullptr);
@@ -332,8 +324,6 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
     bool alone_;
     int parts_ = 0;
     bool failed_ = false;
-    bool newer_ = false;
-    bool non_finite_ = false;
 };
 
 // Lists each file after the files that it imports.
@@ -524,7 +514,6 @@ void read_text(const struct proto_text *t, enum proto_text_form form, struct byt
             *error = {};
     Reader reader(files, normal, error);
     write(reader.read(own_name), form, out);
-    proto_release release = reader.release();
     std::sort(brought.begin(), brought.end());
     for (const std::string &name : brought) {
         if (!normal)
@@ -534,10 +523,7 @@ void read_text(const struct proto_text *t, enum proto_text_form form, struct byt
         Reader other(files, true, error);
         bytes_printf(out, "\n//// file %s\n", name.c_str());
         write(other.read(name), form, out);
-        release = std::max(release, other.release());
     }
-    if (t->release)
-        *t->release = release;
 }
 
 } // namespace

@@ -11,14 +11,11 @@
 
 #include "base/record_format.h"
 
-enum proto_release { PROTO_RELEASE_0_2 = 2, PROTO_RELEASE_0_3, PROTO_RELEASE_0_4 };
-
 struct proto_text {
     struct slice text;
     const struct schema_reference *refs;
     size_t refs_n;
-    bool bounded;                /* as in schema_options */
-    enum proto_release *release; /* receives the first one that accepts the text; may be NULL */
+    bool bounded; /* as in schema_options */
 };
 
 struct proto_text_error {

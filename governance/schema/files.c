@@ -2,7 +2,6 @@
 #include "schema/files.h"
 
 #include "protobuf/standard.h"
-#include "protobuf/text.h"
 
 static const char mark[] = "\n//// file ";
 
@@ -37,17 +36,6 @@ size_t schema_files(struct slice text, struct schema_file *out, size_t max)
 bool schema_file_is_known(struct slice name)
 {
     return slice_starts(name, SLICE_LIT("google/protobuf/")) || proto_standard_file(name).p;
-}
-
-int schema_files_release(struct slice text)
-{
-    enum proto_release release = PROTO_RELEASE_0_2;
-    const struct proto_text t = {.text = text, .release = &release};
-    struct proto_text_error error;
-    struct bytes unused = {0};
-    (void)proto_text_read(&t, PROTO_TEXT_NORMAL, &unused, &error);
-    bytes_free(&unused);
-    return (int)release;
 }
 
 /* Reads the next word, string (without its quotes) or punctuation mark, skipping comments. */

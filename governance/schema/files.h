@@ -16,10 +16,6 @@ size_t schema_files(struct slice text, struct schema_file *out, size_t max);
 /* Is this file built into every node, so that a schema need not embed it? */
 bool schema_file_is_known(struct slice name);
 
-/* The first release that accepts it: 3 for 0.3.0, with an edition or an option such as
- * debug_redact; 4 with inf or nan in an option; otherwise 2. Parses the text. */
-int schema_files_release(struct slice text);
-
 /* Iterates over the imports of a .proto text. Initialize with {.rest = text}. */
 struct schema_imports {
     struct slice rest;

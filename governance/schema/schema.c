@@ -181,11 +181,6 @@ size_t schema_warnings_omitted(const struct schema *s, bool *is_exact)
                                                 : 0;
 }
 
-const char *schema_needs(const struct schema *s)
-{
-    return s->room && s->room->needs ? s->room->needs(s->compiled) : NULL;
-}
-
 bool schema_same_text(enum schema_format format, struct slice a, struct slice b)
 {
     return slice_eq(a, b) || (formats[format].room && formats[format].room->same_text(a, b));
@@ -364,25 +359,9 @@ const struct json_gap *schema_gap(const struct schema *s, enum json_gap_kind kin
     return gap && gap->places > 0 ? gap : NULL;
 }
 
-bool schema_format_has_newer(enum schema_format format)
-{
-    return format == SCHEMA_JSON || format == SCHEMA_MSGPACK;
-}
-
 bool schema_is_newer(const struct schema *s)
 {
     return is_json_schema(s) && json_program_is_newer(s->compiled);
-}
-
-bool schema_text_is_newer(enum schema_format format, struct slice text,
-                          const struct schema_reference *refs, size_t refs_n)
-{
-    struct schema *s = NULL;
-    bool is_newer = schema_format_has_newer(format) &&
-                    schema_compile(format, text, refs, refs_n, NULL, &s, NULL, NULL) == 0 &&
-                    schema_is_newer(s);
-    schema_unref(s);
-    return is_newer;
 }
 
 /* Is it an Avro or Protobuf schema whose values cannot hold any data? */

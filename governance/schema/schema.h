@@ -34,9 +34,6 @@ enum schema_format schema_format_of(const struct schema *s);
 bool schema_warning(const struct schema *s, size_t i, struct slice *path, struct slice *message);
 /* How many further warnings there are. *is_exact is cleared if counting stopped at a limit. */
 size_t schema_warnings_omitted(const struct schema *s, bool *is_exact);
-/* What a node must know to compile it, as a word that nodes tell each other; NULL: every release
- * can. */
-const char *schema_needs(const struct schema *s);
 /* Do two texts of the format mean the same schema, though their bytes differ? */
 bool schema_same_text(enum schema_format format, struct slice a, struct slice b);
 /* Appends the text in the form in which schemas that mean the same are the same bytes. It compiled

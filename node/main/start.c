@@ -17,7 +17,6 @@
 #include "base/mem.h"
 #include "broker/limits.h"
 #include "catalogue/limits.h"
-#include "catalogue/schemas/newer_schemas.h"
 #include "commands/recover/install.h"
 #include "disk/descriptors.h"
 #include "identity/identity.h"
@@ -501,7 +500,6 @@ static void task_check_contracts(void *arg, struct ledger *l)
     (void)l;
     for (size_t i = 0; i < check->view->topics_n && !atomic_load(&check->node->stopping); i++)
         view_topic_check(view_topic_at(check->view, i));
-    view_learn_schema_ages(check->view, &check->node->stopping);
     view_unref(check->view);
     mem_free(check);
 }

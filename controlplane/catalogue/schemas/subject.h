@@ -28,7 +28,6 @@ struct leaf_schema {
     struct view_schema v; /* must be first */
     _Atomic uint32_t refs;
     atomic_bool broken;
-    _Atomic uint8_t age;                  /* enum schema_age (newer_schemas.h) */
     _Atomic(struct schema *) compiled[2]; /* references; by contract_variant */
     atomic_bool options_known;
     _Atomic uint64_t options;  /* view_schema_options */

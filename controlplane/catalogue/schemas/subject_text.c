@@ -2,10 +2,8 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/schemas/newer_schemas.h"
 #include "catalogue/schemas/subject.h"
 #include "schema/bundle.h"
-#include "schema/newer.h"
 
 #include <stdatomic.h>
 
@@ -317,19 +315,6 @@ struct schema *view_schema_compile(const struct view *v, const struct view_schem
     if (!made)
         tell_broken(leaf, &err);
     return made;
-}
-
-bool view_schema_is_newer(const struct view *v, const struct view_schema *s)
-{
-    struct leaf_schema *leaf = (struct leaf_schema *)(uintptr_t)s;
-    if (schema_format_has_newer(s->format) && atomic_load(&leaf->age) == SCHEMA_AGE_UNKNOWN) {
-        struct schema *compiled =
-            view_allows(v, FEATURE_PUBLISHED_SCHEMAS) ? view_schema_compile(v, s) : NULL;
-        bool is_newer = compiled && schema_is_newer(compiled);
-        atomic_store(&leaf->age, is_newer ? SCHEMA_AGE_NEWER : SCHEMA_AGE_OLDER);
-        schema_unref(compiled);
-    }
-    return atomic_load(&leaf->age) == SCHEMA_AGE_NEWER;
 }
 
 struct slice view_schema_whole(const struct view *v, enum schema_format format, struct slice text,

@@ -136,32 +136,6 @@ static void mistakes_name_their_line(void **state)
     }
 }
 
-static enum proto_release release_of(const char *text)
-{
-    enum proto_release release = PROTO_RELEASE_0_2;
-    const struct proto_text t = {.text = slice_str(text), .release = &release};
-    struct proto_text_error error;
-    struct bytes out = {0};
-    assert_true(proto_text_read(&t, PROTO_TEXT_NORMAL, &out, &error));
-    bytes_free(&out);
-    return release;
-}
-
-static bool is_newer(const char *text)
-{
-    return release_of(text) == PROTO_RELEASE_0_3;
-}
-
-static void what_older_nodes_reject_is_reported(void **state)
-{
-    (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        assert_true(is_newer(cases[i].schema));
-    assert_true(is_newer("syntax = \"proto2\"; import \"google/protobuf/java_features.proto\";"));
-    assert_false(is_newer("syntax = \"proto3\"; import \"google/protobuf/any.proto\";\n"
-                          "message edition { int32 retention = 1 [deprecated = true]; }"));
-}
-
 static bool is_same(const char *a, const char *b)
 {
     return proto_record_format.same_text(slice_str(a), slice_str(b));
@@ -206,13 +180,9 @@ static void options_may_be_infinite(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
         assert_int_equal(options_digest(same[i][0]), options_digest(same[i][1]));
-        assert_int_equal(release_of(same[i][0]), PROTO_RELEASE_0_4);
-        assert_int_not_equal(release_of(same[i][1]), PROTO_RELEASE_0_4);
     }
     assert_int_not_equal(options_digest(same[0][0]),
                          options_digest(WITH_OPTION(PROTO3, "(b).d = inf")));
-    assert_int_equal(release_of("message M { optional double d = 1 [default = -inf]; }"),
-                     PROTO_RELEASE_0_2);
 }
 
 int main(void)
@@ -222,7 +192,6 @@ int main(void)
         cmocka_unit_test(mistakes_name_their_line),
         cmocka_unit_test(options_may_be_infinite),
         cmocka_unit_test(only_options_that_descriptors_keep_are_changes),
-        cmocka_unit_test(what_older_nodes_reject_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -71,18 +71,9 @@ static void values_are_read_as_json(void **state)
     schema_scratch_free(scratch);
 }
 
-static void what_a_schema_needs_is_named(void **state)
+static void texts_are_compared_by_their_format(void **state)
 {
     (void)state;
-    struct schema *s = NULL;
-    assert_int_equal(schema_compile(SCHEMA_JSON, SLICE_LIT("{}"), NULL, 0, NULL, &s, NULL, NULL),
-                     0);
-    assert_null(schema_needs(s));
-    schema_unref(s);
-    assert_int_equal(
-        schema_compile(SCHEMA_AVRO, SLICE_LIT("\"int\""), NULL, 0, NULL, &s, NULL, NULL), 0);
-    assert_string_equal(schema_needs(s), "format.avro");
-    schema_unref(s);
     assert_true(schema_same_text(SCHEMA_AVRO, SLICE_LIT("{\"a\":1}"), SLICE_LIT("{ \"a\" : 1 }")));
     assert_false(schema_same_text(SCHEMA_BYTES, SLICE_LIT("a"), SLICE_LIT("b")));
 }
@@ -172,9 +163,12 @@ static void threads_share_a_schema(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(formats_have_names),      cmocka_unit_test(bytes_are_always_valid),
-        cmocka_unit_test(values_are_read_as_json), cmocka_unit_test(what_a_schema_needs_is_named),
-        cmocka_unit_test(json_is_judged),          cmocka_unit_test(threads_share_a_schema),
+        cmocka_unit_test(formats_have_names),
+        cmocka_unit_test(bytes_are_always_valid),
+        cmocka_unit_test(values_are_read_as_json),
+        cmocka_unit_test(texts_are_compared_by_their_format),
+        cmocka_unit_test(json_is_judged),
+        cmocka_unit_test(threads_share_a_schema),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

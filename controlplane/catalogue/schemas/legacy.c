@@ -1,4 +1,4 @@
-#include "catalogue/editions/legacy.h"
+#include "catalogue/schemas/legacy.h"
 
 #include "base/mem.h"
 #include "catalogue/kinds.h"
