@@ -40,15 +40,9 @@ struct asyncapi_options {
     /* NAME=VALUE. A channel becomes a topic for each combination of its parameters' values. */
     const char *const *parameter;
     size_t parameters_n;
-    /* Imports messages as release 0.2.0 did, which overlooked Avro and Protobuf keys, OpenAPI
-     * schemas, headers in allOf, and {schemaFormat, schema} other than as a payload. The topics and
-     * their order are the same. */
-    bool legacy;
     /* For code generators: a topic also gets the member SCHEMA_MESSAGES (schema/messages.h), which
      * is no field of a contract, whether or not its schema has that list. */
     bool lists_messages;
-    /* Returns the edition of a topic whose channel states none. NULL: it has none. */
-    enum edition (*edition_of)(void *context, struct slice topic);
     /* Returns the stored Producer as a JSON object, borrowed, or SLICE_NULL. NULL: there is none.
      */
     struct slice (*producer_of)(void *context, struct slice name);

@@ -9,7 +9,6 @@
 #include "base/check.h"
 #include "base/map.h"
 #include "cli/contracts/load.h"
-#include "policy/editions/edition.h"
 #include "policy/plan_code.h"
 
 #include <sodium.h>
@@ -23,15 +22,12 @@ struct judge {
     struct api *api;
     uint64_t index;
     int64_t now_ms;      /* fixed time for all operations */
-    const char *against; /* path of the baseline state; NULL: none */
+    const char *against; /* the last path of the baseline state; NULL: none */
     struct bytes before; /* the baseline's documents, as a request body */
     struct check_history history;
-    enum edition edition;          /* of new topics */
-    enum edition baseline_edition; /* of the baseline's contracts that state none */
-    struct json_doc baseline;      /* `before`, while the files are read */
-    struct map topics;             /* the nodes of its topics, by name */
-    bool has_history;              /* `history` is open */
-    bool is_export;   /* the baseline is one file; nothing else marks an export in YAML */
+    bool has_history; /* `history` is open */
+    bool is_export;   /* a part of the baseline is a file; nothing else marks an export in YAML */
+    bool is_whole;    /* the baseline is nothing but that file */
     bool lacks_teams; /* the baseline defines no team, or not all that it names */
     bool strict;      /* a schema that cannot be checked completely is a violation */
     size_t unchecked; /* the number of such schemas */
@@ -85,20 +81,11 @@ static void begin(struct judge *j)
     }
 }
 
-static void put_edition(struct judge *j, enum edition edition)
-{
-    struct request *r = request_new(REQUEST_EDITION);
-    r->edition.year = (int32_t)edition;
-    begin_request(j, r);
-}
-
 static void end(struct judge *j)
 {
     catalogue_close(j->catalogue);
     api_free(j->api);
     bytes_free(&j->before);
-    json_free(&j->baseline);
-    map_free(&j->topics);
     check_history_close(&j->history);
 }
 
@@ -216,9 +203,7 @@ static void put_warnings(struct json_writer *w, const struct json_doc *doc, uint
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
         uint32_t at = json_get(doc, i, "code");
         struct slice name = json_raw(doc, at != JSON_NONE ? at : json_get(doc, i, "list"));
-        enum plan_code code = plan_code_find(name);
-        /* Release 0.3.0 leaves host.unmatched out, and scripts may rely on that. */
-        if (code == PLAN_CODES || (plan_code_is_warning(name) && code != WARNING_HOST_UNMATCHED))
+        if (plan_code_find(name) == PLAN_CODES || plan_code_is_warning(name))
             json_put_raw(w, json_raw(doc, i));
     }
     json_end_array(w);
@@ -317,7 +302,7 @@ static int put_before(struct judge *j)
     if (r.status == 0)
         answer_call(j, "/v1/apply", bytes_slice(&j->before), &r);
     catalogue_set_topics_may_exist(j->catalogue,
-                                   !j->is_export || j->lacks_teams || j->history.is_for_team);
+                                   !j->is_whole || j->lacks_teams || j->history.is_for_team);
     int rc = r.status == 200 ? 0 : print_invalid_baseline(j, bytes_slice(&r.body));
     api_response_free(&r);
     return rc;
@@ -351,38 +336,24 @@ static int tell_unchecked(const struct judge *j)
     return j->strict ? CLI_REFUSED : CLI_DONE;
 }
 
-static void index_baseline(struct judge *j)
+static bool lacks_teams(const struct judge *j)
 {
     static const struct json_limits limits = {.max_depth = 512};
-    struct json_doc *doc = &j->baseline;
-    if (json_parse(doc, bytes_slice(&j->before), &limits, NULL) != 0)
-        return;
+    struct json_doc doc = {0};
     struct map teams = {0};
-    uint32_t list = json_get(doc, 0, "documents");
-    index_documents(doc, "Topic", &j->topics);
-    index_documents(doc, "Team", &teams);
-    j->lacks_teams = teams.n == 0 && !j->is_export;
-    JSON_EACH (i, doc, list) {
-        uint32_t team = team_named_by(doc, i);
-        j->lacks_teams |= team != JSON_NONE && !map_get(&teams, json_raw(doc, team));
+    bool lacks = false;
+    if (json_parse(&doc, bytes_slice(&j->before), &limits, NULL) == 0) {
+        uint32_t list = json_get(&doc, 0, "documents");
+        index_documents(&doc, "Team", &teams);
+        lacks = teams.n == 0 && !j->is_whole;
+        JSON_EACH (i, &doc, list) {
+            uint32_t team = team_named_by(&doc, i);
+            lacks |= team != JSON_NONE && !map_get(&teams, json_raw(&doc, team));
+        }
     }
     map_free(&teams);
-}
-
-/* Responds to what cli/contracts/import_edition.c asks: the edition of a topic, or of the cluster.
- */
-static void answer_edition(const struct judge *j, struct slice path, struct answer *a)
-{
-    const struct json_doc *doc = &j->baseline;
-    bool is_topic = slice_take(&path, "/v1/topics/");
-    const struct json_node *topic = is_topic ? map_get(&j->topics, path) : NULL;
-    uint32_t stated = topic ? json_get(doc, (uint32_t)(topic - doc->node), "edition") : JSON_NONE;
-    enum edition edition = is_topic ? j->baseline_edition : j->edition;
-    if (stated != JSON_NONE)
-        (void)edition_parse(json_raw(doc, stated), &edition);
-    a->status = is_topic && !topic ? 404 : 200;
-    bytes_printf(&a->body, is_topic ? "{\"document\":{\"edition\":%d}}" : "{\"edition\":%d}",
-                 (int)edition);
+    json_free(&doc);
+    return lacks;
 }
 
 /* Responds to the request as a node would. */
@@ -393,20 +364,15 @@ static int answer(void *of, const char *method, const char *path, const struct b
     struct api_response r = {0};
     struct bytes now = {0};
     int rc = 0;
-    if (strcmp(method, "GET") == 0) {
-        answer_edition(j, slice_str(path), a);
-        return 0;
-    }
+    ASSERT(strcmp(method, "POST") == 0);
     bytes_add_slice(&now, bytes_slice(body));
     if (j->against != NULL)
         baseline_drop_unknown(&j->before, bytes_slice(&now), j->is_export);
-    stand_in_put(&j->before, j->baseline_edition, &now, j->edition);
-    put_edition(j, j->baseline_edition);
+    stand_in_put(&j->before, &now);
     if (j->against != NULL)
         rc = put_before(j);
     if (j->against == NULL || j->lacks_teams)
         put_teams(j, bytes_slice(&now));
-    put_edition(j, j->edition);
     if (rc == 0)
         answer_call(j, path, bytes_slice(&now), &r);
     a->status = r.status;
@@ -421,40 +387,32 @@ static int answer(void *of, const char *method, const char *path, const struct b
     return rc;
 }
 
-static enum edition edition_of_baseline(void *context, struct slice topic)
+static int add_baseline(struct judge *j, const struct cli *c, const char *path)
 {
-    (void)topic;
-    return *(const enum edition *)context;
+    struct documents d = {0};
+    struct stat st;
+    j->against = path;
+    j->is_export |= stat(path, &st) != 0 || !S_ISDIR(st.st_mode);
+    int rc = cli_load(c, &d, path);
+    if (rc == 0)
+        baseline_add(&j->before, bytes_slice(&d.json));
+    documents_free(&d);
+    if (rc == 0 && !j->has_history) {
+        check_history_close(&j->history);
+        j->has_history = check_history_open(&j->history, path);
+    }
+    return rc;
 }
 
 static int read_before(struct judge *j, const struct cli *c)
 {
-    enum edition edition = EDITION_NONE;
-    struct documents d = {.asyncapi = {.edition_of = edition_of_baseline, .context = &edition}};
-    struct stat st;
-    j->is_export = stat(j->against, &st) != 0 || !S_ISDIR(st.st_mode);
-    if (!j->is_export && cli_value(c, "edition") != NULL) /* choose_editions validates it */
-        (void)edition_parse(slice_str(cli_value(c, "edition")), &edition);
-    int rc = cli_load(c, &d, j->against);
-    if (rc == 0) {
-        bytes_printf(&j->before, "{\"documents\":[%.*s]}", SLICE_FMT(bytes_slice(&d.json)));
-        index_baseline(j);
-    }
-    documents_free(&d);
-    j->has_history = rc == 0 && check_history_open(&j->history, j->against);
+    size_t n = 0;
+    int rc = 0;
+    for (const char *path; rc == 0 && (path = cli_value_at(c, "against", n)) != NULL; n++)
+        rc = add_baseline(j, c, path);
+    j->is_whole = j->is_export && n == 1;
+    j->lacks_teams = rc == 0 && n > 0 && lacks_teams(j);
     return rc;
-}
-
-/* An export shows which edition each topic has. A directory has files like the checked ones. */
-static int choose_editions(struct judge *j, const struct cli *c)
-{
-    const char *given = cli_value(c, "edition");
-    j->edition = j->history.edition;
-    if (given != NULL && !edition_parse(slice_str(given), &j->edition))
-        return cli_usage(c, "--edition must be " EDITION_CHOICES);
-    if (!j->is_export)
-        j->baseline_edition = j->edition;
-    return 0;
 }
 
 int check_run(struct cli *c)
@@ -463,16 +421,8 @@ int check_run(struct cli *c)
     if (sodium_init() < 0)
         return cli_fail(CLI_REFUSED, "no random numbers");
     begin(&j);
-    j.against = cli_value(c, "against");
-    for (size_t i = 0; cli_value_at(c, "against", i + 1) != NULL; i++)
-        (void)fprintf(stderr,
-                      "writ: warning: --against %s is ignored, because only the last --against "
-                      "applies; writ export --team has both a team's contracts and their readers\n",
-                      cli_value_at(c, "against", i));
     j.strict = cli_flag(c, "strict");
-    int rc = j.against ? read_before(&j, c) : 0;
-    if (rc == 0)
-        rc = choose_editions(&j, c);
+    int rc = read_before(&j, c);
     if (rc == 0) {
         c->instead = answer;
         c->of = &j;

@@ -27,6 +27,41 @@ static struct slice key_of(const struct json_doc *doc, uint32_t node, struct are
                                   json_get_cstr(doc, node, "name", a)));
 }
 
+static void index_request(struct slice request, struct map *out, struct arena *a)
+{
+    struct json_doc doc = {0};
+    bool ok = json_parse(&doc, request, &limits, NULL) == 0;
+    uint32_t list = ok ? json_get(&doc, 0, "documents") : JSON_NONE;
+    JSON_EACH (i, &doc, list)
+        map_put(out, key_of(&doc, i, a), out);
+    json_free(&doc);
+}
+
+void baseline_add(struct bytes *baseline, struct slice documents)
+{
+    struct bytes all = {0};
+    struct json_doc doc = {0};
+    struct map added = {0};
+    struct arena a;
+    arena_init(&a, 0);
+    bytes_printf(&all, "{\"documents\":[%.*s]}", SLICE_FMT(documents));
+    index_request(bytes_slice(&all), &added, &a);
+    all.n -= strlen("]}");
+    if (baseline->n > 0 && json_parse(&doc, bytes_slice(baseline), &limits, NULL) == 0) {
+        uint32_t list = json_get(&doc, 0, "documents");
+        JSON_EACH (i, &doc, list)
+            if (!map_get(&added, key_of(&doc, i, &a)))
+                bytes_printf(&all, "%s%.*s", all.p[all.n - 1] == '[' ? "" : ",",
+                             SLICE_FMT(json_verbatim(&doc, i)));
+    }
+    bytes_add_str(&all, "]}");
+    json_free(&doc);
+    map_free(&added);
+    arena_free(&a);
+    bytes_free(baseline);
+    *baseline = all;
+}
+
 static void write_without(struct json_writer *w, const struct json_doc *doc, uint32_t node,
                           const bool *is_dropped, struct arena *a)
 {
@@ -75,6 +110,43 @@ static bool is_unknown(const struct dropping *d, const struct json_doc *doc, con
     return plan_code_is(code, VIOLATION_FIELD_UNKNOWN) ||
            (d->is_export && plan_code_is(code, VIOLATION_VALUE_INVALID) &&
             !json_string_is(doc, json_get(doc, 0, "kind"), SLICE_LIT("Policy")));
+}
+
+static bool is_of_removed_field(const char *pointer)
+{
+    static const char *const fields[] = {"/edition", "/safeguards", "/behaviour"};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        struct slice rest = slice_str(pointer);
+        if (slice_take(&rest, fields[i]) && (rest.n == 0 || rest.p[0] == '/'))
+            return true;
+    }
+    return false;
+}
+
+static void drop_removed(struct dropping *d, struct bytes *text)
+{
+    struct document_errors errors = {0};
+    struct json_doc doc = {0};
+    struct bytes rest = {0};
+    struct json_writer w;
+    if (json_parse(&doc, bytes_slice(text), &limits, NULL) == 0)
+        document_free(document_parse_with_defaults(&doc, 0, &(struct defaults_source){0}, &errors));
+    bool *is_dropped = errors.n ? arena_zalloc(&d->arena, doc.n, sizeof *is_dropped) : NULL;
+    for (size_t i = 0; i < errors.n; i++) {
+        const char *pointer = errors.item[i].pointer;
+        uint32_t at =
+            is_of_removed_field(pointer) ? json_at(&doc, 0, slice_str(pointer)) : JSON_NONE;
+        if (at != JSON_NONE)
+            is_dropped[at] = true;
+    }
+    if (errors.n > 0) {
+        json_writer_init(&w, &rest);
+        write_without(&w, &doc, 0, is_dropped, &d->arena);
+        bytes_free(text);
+        *text = rest;
+    }
+    json_free(&doc);
+    document_errors_free(&errors);
 }
 
 /* Replaces the text of one document. It becomes empty if nothing of it can be used. Returns whether
@@ -130,6 +202,7 @@ static void put_documents(struct dropping *d, const struct json_doc *doc, struct
         int round = 0;
         bytes_clear(&text);
         bytes_add_slice(&text, json_verbatim(doc, i));
+        drop_removed(d, &text);
         while (!is_checked && round < ROUNDS_MAX && text.n > 0 && drop_once(d, &text, round > 0))
             round++;
         d->documents_n += round > 0;
@@ -147,11 +220,7 @@ void baseline_drop_unknown(struct bytes *baseline, struct slice checked, bool is
     struct json_doc doc = {0};
     struct bytes rest = {0};
     arena_init(&d.arena, 0);
-    if (json_parse(&doc, checked, &limits, NULL) == 0) {
-        uint32_t list = json_get(&doc, 0, "documents");
-        JSON_EACH (i, &doc, list)
-            map_put(&d.checked, key_of(&doc, i, &d.arena), &d);
-    }
+    index_request(checked, &d.checked, &d.arena);
     if (json_parse(&doc, bytes_slice(baseline), &limits, NULL) == 0)
         put_documents(&d, &doc, &rest);
     if (d.documents_n > 0) {
@@ -159,6 +228,8 @@ void baseline_drop_unknown(struct bytes *baseline, struct slice checked, bool is
                       "writ: note: the check ignores what this release does not know in %zu other "
                       "document%s, such as %s\n",
                       d.documents_n, d.documents_n == 1 ? "" : "s", d.first);
+    }
+    if (rest.n > 0) {
         bytes_clear(baseline);
         bytes_add_slice(baseline, bytes_slice(&rest));
     }

@@ -3,34 +3,10 @@
 #include "cli/contracts/export_history.h"
 #include "cli/tool.h"
 #include "documents/text.h"
-#include "policy/editions/edition.h"
 
 #include <sys/stat.h>
 
 enum { EXPORT_MAX_BYTES = 1 << 30, PIECE_VERSIONS = 1000 };
-
-/* The edition of a later release includes the last one that this release knows. */
-static enum edition known_edition(struct slice year)
-{
-    enum edition edition;
-    if (edition_parse(year, &edition))
-        return edition;
-    return slice_to_int(year, INT32_MAX) > EDITION_LAST ? EDITION_LAST : EDITION_NONE;
-}
-
-/* Only the comments before the first document count. */
-static enum edition edition_of_yaml(struct slice yaml)
-{
-    for (const uint8_t *end;
-         slice_starts(yaml, SLICE_LIT("#")) && (end = slice_find(yaml, '\n'));) {
-        struct slice line = slice_of(yaml.p, (size_t)(end - yaml.p));
-        yaml = slice_from(yaml, line.n + 1);
-        line.n -= line.p[line.n - 1] == '\r';
-        if (slice_take(&line, EXPORT_EDITION_MARK))
-            return known_edition(line);
-    }
-    return EDITION_NONE;
-}
 
 bool check_history_open(struct check_history *h, const char *path)
 {
@@ -43,7 +19,6 @@ bool check_history_open(struct check_history *h, const char *path)
         file_read(path, EXPORT_MAX_BYTES, &h->text, &err) != 0 ||
         text_decode(path, &h->text, &err) != 0)
         return false;
-    h->edition = edition_of_yaml(bytes_slice(&h->text));
     h->is_for_team = slice_starts(bytes_slice(&h->text), SLICE_LIT(EXPORT_TEAM_MARK));
     if (export_history_read(bytes_slice(&h->text), &of_yaml)) {
         bytes_clear(&h->text);
@@ -53,9 +28,6 @@ bool check_history_open(struct check_history *h, const char *path)
     if (json_parse(&h->doc, bytes_slice(&h->text), &limits, NULL) != 0 ||
         json_type(&h->doc, 0) != JSON_OBJECT)
         return false;
-    uint32_t year = json_get(&h->doc, 0, "edition");
-    if (year != JSON_NONE && json_get(&h->doc, 0, "documents") != JSON_NONE)
-        h->edition = known_edition(json_raw(&h->doc, year));
     h->is_for_team |= json_get(&h->doc, 0, "team") != JSON_NONE;
     h->list = json_get(&h->doc, 0, "subjects");
     if (json_type(&h->doc, h->list) != JSON_ARRAY)

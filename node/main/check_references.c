@@ -55,8 +55,8 @@ static const struct contract *stored_contract(const void *contracts, struct slic
 }
 
 /* `before` is the current state, or NULL if this is it. */
-static void open_side(struct side *s, struct bytes *request, enum edition edition,
-                      const struct side *before, struct arena *a)
+static void open_side(struct side *s, struct bytes *request, const struct side *before,
+                      struct arena *a)
 {
     *s = (struct side){.request = request, .list = JSON_NONE};
     if (request->n > 0 && json_parse(&s->doc, bytes_slice(request), &limits, NULL) == 0)
@@ -72,8 +72,7 @@ static void open_side(struct side *s, struct bytes *request, enum edition editio
             s->policies[s->policies_n++] = d;
         }
     }
-    s->defaults =
-        (struct defaults_source){.policies = all, .policies_n = s->policies_n, .edition = edition};
+    s->defaults = (struct defaults_source){.policies = all, .policies_n = s->policies_n};
     if (before) {
         s->defaults.policies_n = policies_add_others(all, s->policies_n, before->defaults.policies,
                                                      before->defaults.policies_n);
@@ -170,7 +169,6 @@ static void replace(struct side *s, const struct map *names, bool tells, struct 
             }
             d->topic.value.reference_names.n = d->topic.value.references.n = 0;
             defaults_pin(&d->topic);
-            d->topic.pins_edition = true;
             document_write(d, &text);
             MEM_ROOM(list, n, cap, 8);
             list[n++] = (struct splice){s->doc.node[i].start, s->doc.node[i].length,
@@ -188,15 +186,14 @@ static void replace(struct side *s, const struct map *names, bool tells, struct 
     mem_free(list);
 }
 
-void stand_in_put(struct bytes *before, enum edition edition_before, struct bytes *now,
-                  enum edition edition_now)
+void stand_in_put(struct bytes *before, struct bytes *now)
 {
     struct side side[2];
     struct map names = {0};
     struct arena arena;
     arena_init(&arena, 0);
-    open_side(&side[0], before, edition_before, NULL, &arena);
-    open_side(&side[1], now, edition_now, &side[0], &arena);
+    open_side(&side[0], before, NULL, &arena);
+    open_side(&side[1], now, &side[0], &arena);
     for (size_t i = 0; i < 2; i++)
         find_referring(&side[i], &names);
     for (size_t i = 0; i < 2; i++)

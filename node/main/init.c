@@ -3,6 +3,7 @@
 #include "address/address.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "cli/terminal.h"
 #include "identity/cluster_file.h"
 #include "main/conf.h"
 #include "main/init_addresses.h"
@@ -456,7 +457,7 @@ int init_run(int argc, char **argv)
     int status = take_flags(argc, argv, &w, &voters, &hosts);
     if (status)
         return status;
-    if (!voters && !hosts && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)) {
+    if (!voters && !hosts && terminal_can_prompt()) {
         if (!converse(&w)) {
             fprintf(stderr, "\nwrit init: nothing was written\n");
             return EXIT_USAGE;
