@@ -11,12 +11,11 @@ if(NOT WRIT_SANITIZE)
            --only bulk-load,hung-leader,lost-rack,accounts)
   add_test(NAME company_sites COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --scale 0.02 --standby --source)
   # Pauses are checked only from scale 1 on.
-  add_test(NAME company_edition COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --scale 0.02 --edition 2027 --only bulk-load,accounts)
   add_test(NAME company_upgrade COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --only upgrade,accounts
            --upgrade-from ${CMAKE_BINARY_DIR}/releases/$<TARGET_PROPERTY:writ,PREVIOUS_RELEASE>/build/release/writ)
   set_tests_properties(company_upgrade PROPERTIES LABELS soak FIXTURES_REQUIRED previous_release)
   set_tests_properties(company PROPERTIES LABELS ci)
-  set_tests_properties(company_sites company_edition PROPERTIES LABELS soak)
-  set_tests_properties(company company_sites company_edition company_upgrade PROPERTIES TIMEOUT 1200 RUN_SERIAL ON
+  set_tests_properties(company_sites PROPERTIES LABELS soak)
+  set_tests_properties(company company_sites company_upgrade PROPERTIES TIMEOUT 1200 RUN_SERIAL ON
                        ENVIRONMENT WRIT_BINARY=$<TARGET_FILE:writ>)
 endif()

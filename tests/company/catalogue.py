@@ -115,7 +115,7 @@ def install(company):
     """Creates everything but the groups, which exist once the traffic has committed their offsets."""
     catalogue = generate(company.seed, company.scale)
     for topic in catalogue.topics.values():
-        if company.edition and topic.is_expiring:  # the first records are older than the retention
+        if topic.is_expiring:  # the first records are older than the retention
             topic.fields = {**topic.fields, "timestamp": {"past": "forever"}}
     for user in *USERS, *(team + "-owner" for team in catalogue.teams):
         company.add_user(user)

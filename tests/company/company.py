@@ -24,8 +24,8 @@ class Company(Site):
     """with Company(seed, scale) as company: six running nodes from writ init --production, with the administrator `operator`."""
     say = staticmethod(say)
 
-    def __init__(self, seed, scale, settings=None, edition=None, is_timed=False):
-        self.edition, self.is_timed = edition, is_timed or scale >= 1
+    def __init__(self, seed, scale, settings=None, is_timed=False):
+        self.is_timed = is_timed or scale >= 1
         self.seed, self.scale, self.passwords, self.backing_up = seed, scale, {}, threading.RLock()
         self.replace_after_s = 25 if self.is_timed else 3  # stands for ten minutes
         self.settings = {"tier-upload-after": "10s" if self.is_timed else "1s", "replace-after": f"{self.replace_after_s}s", **(settings or {})}
@@ -42,7 +42,7 @@ class Company(Site):
             super().__init__(self, "node", {**self.bucket.settings, **self.settings})
             self.plan(RACKS)
             self.disk[SMALL_NODE].capacity_bytes = int((1 + 2 * self.scale) * (1 << 30))
-            self.form("--administrator", "operator", "--backup", BACKUP, *(("--edition", self.edition) if self.edition else ()))
+            self.form("--administrator", "operator", "--backup", BACKUP)
             self.admit_operator()
             self.stack = stack.pop_all()
         return self

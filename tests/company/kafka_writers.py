@@ -18,8 +18,7 @@ class Writer(Application):
     def __init__(self, traffic, name=None, settings=None):
         super().__init__(traffic, name)
         self.producer = Producer({**client_config(self.company, WRITER, self.name),
-                                  **({"partitioner": "murmur2_random"} if self.company.edition else {}),
-                                  "enable.idempotence": True, "acks": "all",
+                                  "partitioner": "murmur2_random", "enable.idempotence": True, "acks": "all",
                                   "linger.ms": 0, "message.timeout.ms": 0, **(settings or {})})
 
     def send(self, topic, partition, **fields):

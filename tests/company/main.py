@@ -27,7 +27,6 @@ def parse():
     parser.add_argument("--only", type=step_names, default=story.STEPS, metavar="STEP,...", help="run only these steps")
     parser.add_argument("--skip", type=step_names, default=[], metavar="STEP,...", help="leave out these steps")
     parser.add_argument("--keep", action="store_true", help="leave the cluster running, and print how to use and stop it")
-    parser.add_argument("--edition", metavar="YEAR", help="create the cluster with this edition, instead of the production Policy")
     parser.add_argument("--standby", action="store_true", help="add a standby site 100 ms away")
     parser.add_argument("--source", action="store_true", help="add a cluster 100 ms away from which a link copies")
     parser.add_argument("--upgrade-from", type=os.path.realpath, metavar="PROGRAM",
@@ -47,8 +46,8 @@ def parse():
         options.skip = [*options.skip, "age", *story.EVENTS]
     options.skip = [*options.skip, "age" if options.upgrade_from else "upgrade"]
     options.steps = [name for name in options.only if name not in options.skip]
-    if options.upgrade_from and ("upgrade" not in options.steps or options.standby or options.source or options.edition):
-        parser.error("--upgrade-from needs the step upgrade, and cannot be combined with --standby, --source or --edition")
+    if options.upgrade_from and ("upgrade" not in options.steps or options.standby or options.source):
+        parser.error("--upgrade-from needs the step upgrade, and cannot be combined with --standby or --source")
     return options
 
 

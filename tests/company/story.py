@@ -110,7 +110,7 @@ def run(options, detach):
     say(f"six nodes, with --seed {options.seed} --scale {options.scale:g}")
     age.check_coverage(findings)
     settings = (week_careless.SETTINGS if "careless-team" in options.steps else {}) | dict(pair.split("=", 1) for pair in options.set)
-    arguments = options.seed, options.scale, settings, options.edition, bool(options.idle)
+    arguments = options.seed, options.scale, settings, bool(options.idle)
     with upgrading.EarlierCompany(options.upgrade_from, *arguments) if options.upgrade_from else Company(*arguments) as company:
         with findings.attempt("company.played"):
             say(f"catalogue, in {company.dir}")

@@ -75,8 +75,7 @@ def restore(week, keeps_company):
     site.plan(RACKS if week.is_timed else "abc")
     site.form("--restore")
     site.writ("restore", BACKUP, timeout=1800)
-    if company.edition:
-        site.writ("restore", "--open", timeout=1800)
+    site.writ("restore", "--open", timeout=1800)
     company.say("  the new cluster is open")
     week.ask_status(site)
     week.rows.append(Row("restore", time.monotonic() - start, time.monotonic() - start, None, None, week.worst_status()))

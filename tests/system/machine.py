@@ -118,7 +118,7 @@ def test_a_start_by_root_leaves_the_files_to_their_owner() -> None:
         with Served(data=d / "data") as n:
             run("status", "--data", d / "data")
             assert shell(f"find {d}/data ! -user {NOBODY} -o ! -group {NOBODY}") == "", n.log()
-        # Root keeps its access to other files, also to those that an earlier release has left.
+        # Root keeps its access to other files, also to those that it has left.
         shell(f"chown -R 0:0 {d}/data/raft")
         assert start(d / "data") == (0, "")
         if subprocess.run([*as_owner, node.BINARY, "version"], check=False, capture_output=True).returncode == 0:
@@ -152,7 +152,7 @@ def test_the_memory_limit_follows_a_resized_container() -> None:
     with scratch() as d, mounted(f"--bind {d}", "/sys"):  # which is empty in a chroot
         (d / "fs/cgroup").mkdir(parents=True)
         (d / "groups").write_text("0::/\n")
-        with Served("sh", "-c", f'mount --bind {d}/groups /proc/$$/cgroup && exec "$@"', "sh", edition=2027) as n:
+        with Served("sh", "-c", f'mount --bind {d}/groups /proc/$$/cgroup && exec "$@"', "sh") as n:
             for container_mib in 2048, 1024:
                 (d / "new").write_text(f"{container_mib * MIB}\n")
                 (d / "new").rename(d / "fs/cgroup/memory.max")
