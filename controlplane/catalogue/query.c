@@ -76,8 +76,6 @@ static void write_export(struct catalogue *c, struct exporting x, struct bytes *
     json_put_string(&w, bytes_slice(&hex));
     json_name(&w, "cluster_id");
     json_put_string(&w, v->cluster_id);
-    if (v->edition != EDITION_NONE)
-        json_member_int(&w, "edition", v->edition);
     json_name(&w, "documents");
     json_begin_array(&w);
     put_kind(&w, &x, DOCUMENT_TEAM);

@@ -1,11 +1,9 @@
 /* This node's topic offsets, the history of contracts, and exports of the whole catalogue. */
 #include "admin/ask.h"
-#include "catalogue/features_used.h"
 #include "catalogue/restore/archive.h"
 
 #include "base/codec.h"
 #include "broker/broker.h"
-#include "catalogue/editions/origin_json.h"
 #include "threads/thread.h"
 
 static void put_followers(struct json_writer *w, const struct report_partition *p)
@@ -85,14 +83,12 @@ int answer_history(struct ask *a, struct catalogue *c, struct err *err)
 
 int answer_saved_catalogue(struct ask *a, struct catalogue *c, struct err *err)
 {
-    struct archive_readers readers = {a->question->saving.command, a->question->saving.oldest};
-    return catalogue_save_for(c, readers, &a->reply->body, err);
+    return catalogue_save(c, &a->reply->body, err);
 }
 
 int answer_catalogue(struct ask *a, struct catalogue *c, struct err *err)
 {
     (void)err;
-    catalogue_export_as(c, a->question->saving.command, a->question->saving.pins_behaviour,
-                        &a->reply->body);
+    catalogue_export_own(c, &a->reply->body);
     return 0;
 }

@@ -6,7 +6,6 @@
 #include "api/visible.h"
 #include "base/json_write.h"
 #include "catalogue/access/disclosure.h"
-#include "catalogue/features_used.h"
 
 /* If the shell has taken over the connection, this response is discarded. */
 static void on_taken(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
@@ -167,18 +166,8 @@ void api_restore_registry(struct api_ctx *x)
 
 void api_save_catalogue(struct api_ctx *x)
 {
-    enum view_level command = api_command_level(x);
-    enum view_level oldest = command < VIEW_LEVEL_FOURTH ? command : VIEW_LEVEL_FOURTH;
-    struct slice release = api_query(x, "release");
-    if (!api_may_back_up(x) || !api_may_see_all(x) || !api_may_see_documents(x))
-        return;
-    if (release.n > 0 && !level_of_release(release, &oldest)) {
-        api_problem(x, 400, "query.invalid", "release must be a version, such as 0.4.0");
-        return;
-    }
-    struct api_pending *p = api_pending_new(x);
-    p->question.saving = (struct api_saving){.command = command, .oldest = oldest};
-    api_ask(x, p);
+    if (api_may_back_up(x) && api_may_see_all(x) && api_may_see_documents(x))
+        api_ask(x, api_pending_new(x));
 }
 
 static bool take_units(struct api_ctx *x, const struct json_doc *doc, struct slice *out)
@@ -223,7 +212,6 @@ void api_note_backup(struct api_ctx *x)
         return;
     struct request *r = api_request_new(x, REQUEST_RESTORE);
     r->restore.step = RESTORE_STEP_SAVED;
-    r->restore.backup_id = slice_str(level_release(api_command_level(x)));
     r->restore.units = arena_copy(&r->arena, api_saved_secrets_version(x));
     ask_restore(x, r);
 }

@@ -11,18 +11,6 @@
  * password verifiers and token digests. Returns ERR_UNAVAILABLE while an entry is being applied. */
 int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err);
 
-/* Releases are given as their levels. */
-struct archive_readers {
-    enum view_level command; /* of the writ backup that asks; it is only recorded */
-    enum view_level oldest;  /* must be able to restore it, unless a newer feature is in use */
-};
-/* The same. Units that the oldest reader would reject are in "later_state", which it ignores. */
-int catalogue_save_for(struct catalogue *c, struct archive_readers readers, struct bytes *out,
-                       struct err *err);
-
-/* Whether the body of a request to restore units has a contract that masks. It may be malformed. */
-bool archive_request_has_masks(struct slice body, struct arena *a);
-
 /* The response to a piece has "items": objects with kind, name, outcome and perhaps a note. */
 #define ARCHIVE_ADDED    "added"
 #define ARCHIVE_RELATED  "related"  /* the cluster has this topic, or one restored from it */
@@ -77,10 +65,6 @@ void archive_set_histories(struct archive *a, struct slice topic, struct slice m
 /* Sends with each topic what its mask hides in `saved`, the result of a trial of this archive. */
 void archive_set_masks(struct archive *a, const struct view *saved);
 void archive_set_governance(struct archive *a, enum governance governance);
-/* Catalogues and definitions that were saved before release 0.5.0 do not state the origin of their
- * objects (origin.h). This makes them come from release 0.3.0 or earlier. */
-void archive_assume_earlier(struct archive *a);
-bool archive_group_is_earlier(const struct archive *a, struct slice group);
 
 struct archive_selection {
     /* NULL: everything. Otherwise only the topics that it selects, with their quarantine and retry

@@ -2,7 +2,6 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/editions/origin.h"
 #include "catalogue/kinds.h"
 #include "catalogue/masks/mask_summary.h"
 #include "catalogue/masks/view_personal.h"
@@ -87,7 +86,7 @@ static int add_unit(struct archive *a, const struct json_doc *d, uint32_t node,
     return 0;
 }
 
-/* A later release may have saved kinds of state that this one lacks. */
+/* Of a unit in "later_state", which holds the kinds of state that a reader may lack. */
 static bool is_known(struct archive *a, const struct json_doc *d, uint32_t unit)
 {
     const struct table *table = saved_table_of(d, unit);
@@ -152,9 +151,6 @@ void archive_put_unit(struct archive *a, const struct unit *u, struct bytes *lis
     bytes_add_str(list, list->n > 1 ? ",{" : "{");
     if (u->from_definition && u->table == TABLE_TOPIC)
         bytes_add_str(list, "\"deleted\":true,");
-    if (a->assumes_earlier && (u->table == TABLE_TOPIC || u->table == TABLE_DOCUMENT) &&
-        json_get(u->doc, u->node, ORIGIN_SAVED) == JSON_NONE)
-        bytes_add_str(list, "\"" ORIGIN_SAVED "\":true,");
     if (u->hold)
         bytes_add_str(list, "\"hold\":true,");
     if (u->mask.n > 0) {
@@ -192,28 +188,6 @@ void archive_set_masks(struct archive *a, const struct view *saved)
     bytes_free(&summary);
 }
 
-bool archive_request_has_masks(struct slice body, struct arena *a)
-{
-    struct json_doc d = {0}, contract = {0};
-    bool masks = false;
-    uint32_t list =
-        json_parse(&d, body, NULL, NULL) == 0 ? json_at(&d, 0, SLICE_LIT("/units")) : JSON_NONE;
-    for (uint32_t i = cell_at(&d, list, 0); i != JSON_NONE && !masks;
-         i = json_sibling(&d, list, i)) {
-        struct row r;
-        if (saved_table_of(&d, i) != table_of(TABLE_TOPIC) ||
-            !saved_row_read(&d, json_get(&d, i, "row"), TABLE_TOPIC, a, &r) ||
-            json_parse(&contract, r.cell[TOPIC_DOCUMENT].b, NULL, NULL) != 0)
-            continue;
-        uint32_t mode = json_at(&contract, 0, SLICE_LIT("/personal/mode"));
-        masks = json_type(&contract, mode) == JSON_STRING &&
-                json_string_is(&contract, mode, SLICE_LIT("mask"));
-    }
-    json_free(&contract);
-    json_free(&d);
-    return masks;
-}
-
 bool archive_omits_parent(struct archive *a)
 {
     for (size_t i = 0; i < a->units_n; i++) {
@@ -243,24 +217,4 @@ void archive_set_histories(struct archive *a, struct slice topic, struct slice m
     struct unit *u = archive_unit(a, TABLE_TOPIC, topic);
     if (u)
         u->histories = arena_copy(&a->arena, member);
-}
-
-void archive_assume_earlier(struct archive *a)
-{
-    a->assumes_earlier = true;
-}
-
-bool archive_group_is_earlier(const struct archive *a, struct slice group)
-{
-    const struct json_doc *d = a->doc[0];
-    uint32_t list = json_get(d, 0, ORIGIN_SAVED_GROUPS);
-    if (json_type(d, list) != JSON_ARRAY)
-        return list == JSON_NONE ? a->assumes_earlier : json_type(d, list) == JSON_TRUE;
-    struct bytes name = {0};
-    hex_add(&name, group);
-    uint32_t i = json_first(d, list);
-    while (i != JSON_NONE && !json_string_is(d, i, bytes_slice(&name)))
-        i = json_sibling(d, list, i);
-    bytes_free(&name);
-    return i != JSON_NONE;
 }

@@ -31,7 +31,6 @@ struct archive {
     size_t units_n, units_cap;
     struct map by_name[TABLE_ID_END]; /* of meta, team, text and topic: name -> struct unit */
     bool converted;
-    bool assumes_earlier;
     int64_t time_ms;
     struct map plain; /* if converted: name -> its node in "ungoverned_topics" */
     /* The sequence of requests: */

@@ -3,9 +3,7 @@
 
 #include "base/codec.h"
 #include "catalogue/document_row.h"
-#include "catalogue/editions/origin_json.h"
 #include "catalogue/erasure/erasure_list.h"
-#include "catalogue/features_used.h"
 #include "catalogue/internal.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/masks/pseudonym_secret.h"
@@ -186,36 +184,8 @@ static void put_link(struct json_writer *w, enum view_level level, const struct 
     arena_free(&a);
 }
 
-static void put_webhook_origin(struct json_writer *w, const struct view *v, const struct row *r)
-{
-    struct slice name;
-    enum document_kind kind;
-    if (document_row_of(r, &kind, &name) && kind == DOCUMENT_WEBHOOK)
-        json_member_bool(w, ORIGIN_SAVED, view_comes_from_earlier(v, ORIGIN_WEBHOOK, name));
-}
-
-struct unit_lists {
-    enum view_level reader;
-    struct json_writer known, later;
-    struct bytes document;
-};
-
-/* The stored text may have defaults of fields that the reader does not know. */
-static void rewrite_document(const struct view *v, struct row *r, struct unit_lists *lists)
-{
-    struct slice name;
-    enum document_kind kind;
-    if ((r->table->id != TABLE_DOCUMENT && r->table->id != TABLE_POLICY) ||
-        !document_row_of(r, &kind, &name))
-        return;
-    bytes_clear(&lists->document);
-    document_write_at(view_document_by_name(v, kind, name)->document, lists->reader,
-                      &lists->document);
-    document_row_text(r)->b = bytes_slice(&lists->document);
-}
-
 static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const *query,
-                      struct unit_lists *lists)
+                      struct json_writer *w)
 {
     char sql[64];
     (void)snprintf(sql, sizeof sql, "SELECT * FROM %s", table_of(id)->name);
@@ -225,9 +195,6 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
         rows_column_row(st, id, &r);
         if (!is_unit(&r) || is_of_site_link(c, &r))
             continue;
-        struct json_writer *w =
-            state_of_row(&r)->level > lists->reader ? &lists->later : &lists->known;
-        rewrite_document(cat_view(c), &r, lists);
         saved_unit_begin(w, &r);
         put_parts(w, &r, query);
         if (id == TABLE_TOPIC) {
@@ -236,9 +203,7 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
             json_member_int(w, "replicas", partition_replicas_wanted(&t->partition[0]));
             put_identity(w, t);
             put_link(w, cat_view(c)->level, t);
-            json_member_bool(w, ORIGIN_SAVED, view_topic_comes_from_earlier(cat_view(c), t));
         }
-        put_webhook_origin(w, cat_view(c), &r);
         json_end_object(w);
     }
     sqlite3_finalize(st);
@@ -275,30 +240,22 @@ static void put_erasures(const struct view *v, struct bytes *out)
     view_erasures_write_pieces(v, out);
 }
 
-static void put_units(struct catalogue *c, enum view_level reader, struct bytes *out)
+/* Documents are saved as they are stored, so that a restore reads them as this cluster does. */
+static void put_units(struct catalogue *c, struct bytes *out)
 {
     sqlite3_stmt *query[TABLE_ID_END] = {0};
-    struct bytes later = {0};
-    /* Releases before 0.3.0 ignore all units. */
-    struct unit_lists lists = {.reader = reader > VIEW_LEVEL_THIRD ? reader : VIEW_LEVEL_THIRD};
+    struct json_writer w;
     bytes_add_str(out, ",\"state\":");
-    json_writer_init(&lists.known, out);
-    json_begin_array(&lists.known);
-    json_writer_init(&lists.later, &later);
-    json_begin_array(&lists.later);
+    json_writer_init(&w, out);
+    json_begin_array(&w);
     for (const enum table_id *id = state_tables; *id; id++)
         query[*id] = query_parts(c, *id);
     for (const enum table_id *id = state_tables; *id; id++)
         if (has_units(*id) && rows_has_table(&c->rows, *id))
-            put_table(c, *id, query, &lists);
+            put_table(c, *id, query, &w);
     for (const enum table_id *id = state_tables; *id; id++)
         sqlite3_finalize(query[*id]);
-    json_end_array(&lists.known);
-    json_end_array(&lists.later);
-    bytes_add_str(out, ",\"later_state\":");
-    bytes_add_slice(out, bytes_slice(&later));
-    bytes_free(&later);
-    bytes_free(&lists.document);
+    json_end_array(&w);
 }
 
 /* It reveals no more than the stamp that every reader of pseudonyms gets. */
@@ -312,13 +269,17 @@ static void put_pseudonym_stamp(const struct view *v, struct bytes *out)
     bytes_printf(out, ",\"pseudonym_stamp\":\"%.*s\"", (int)sizeof stamp, (const char *)stamp);
 }
 
-int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
+/* The writ backup of release 0.7.0 needs all of these members, under these names. */
+static void put_release(const struct view *v, struct bytes *out)
 {
-    return catalogue_save_for(c, (struct archive_readers){.command = VIEW_LEVEL_LAST}, out, err);
+    const char *release = level_release(v->level);
+    bytes_printf(out, ",\"releases\":{\"cluster\":\"%s\",\"command\":\"%s\",\"needed\":\"%s\"}",
+                 release, release, release);
+    if (v->upgraded_ms != INT64_MAX)
+        bytes_printf(out, ",\"edition\":2027,\"edition_since_ms\":%lld", (long long)v->upgraded_ms);
 }
 
-int catalogue_save_for(struct catalogue *c, struct archive_readers readers, struct bytes *out,
-                       struct err *err)
+int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
 {
     if (catalogue_is_applying(c))
         return err_set(err, ERR_UNAVAILABLE, "a change of the catalogue is being applied");
@@ -326,18 +287,11 @@ int catalogue_save_for(struct catalogue *c, struct archive_readers readers, stru
     if (rc != 0)
         return rc;
     out->n--; /* remove the closing brace */
-    if (cat_view(c)->edition != EDITION_NONE)
-        bytes_printf(out, ",\"edition_since_ms\":%lld", (long long)cat_view(c)->upgraded_ms);
+    put_release(cat_view(c), out);
     put_pseudonym_stamp(cat_view(c), out);
     put_restoring(cat_view(c), out);
     put_erasures(cat_view(c), out);
-    origin_save_groups(cat_view(c), out);
-    enum view_level needed = view_newest_feature(cat_view(c)).level;
-    needed = needed > readers.oldest ? needed : readers.oldest;
-    bytes_printf(out, ",\"releases\":{\"cluster\":\"%s\",\"command\":\"%s\",\"needed\":\"%s\"}",
-                 level_release(cat_view(c)->level), level_release(readers.command),
-                 level_release(needed));
-    put_units(c, needed, out);
+    put_units(c, out);
     bytes_add_u8(out, '}');
     return 0;
 }

@@ -30,9 +30,7 @@ static bool is_document(struct slice text, enum document_kind kind, struct slice
 {
     struct json_doc json = {0};
     struct document_errors errors = {0};
-    struct document *d = NULL;
-    if (json_parse(&json, text, NULL, NULL) == 0)
-        d = (kind == DOCUMENT_TOPIC ? document_parse_cut : document_parse)(&json, 0, &errors);
+    struct document *d = document_try_stored(&json, text, kind == DOCUMENT_TOPIC, &errors);
     bool is_valid = d && d->kind == kind && (!name.p || slice_eq(d->name, name));
     document_free(d);
     document_errors_free(&errors);

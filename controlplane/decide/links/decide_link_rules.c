@@ -150,7 +150,7 @@ void decide_link_rules(struct plan *p)
     if (!d)
         outcome_set(p->out, ERR_NOT_FOUND, "not-found", "there is no Link %.*s",
                     SLICE_FMT(p->r->name));
-    if (!d || !plan_owner(p, -1, SLICE_NULL) || !plan_needs(p, FEATURE_LINK_RULES))
+    if (!d || !plan_owner(p, -1, SLICE_NULL))
         return;
     p->strict = true;
     if (p->r->link_rules.sets_secret)

@@ -434,12 +434,10 @@ static const char *options_fault(const struct plan *p)
 
 static bool has_valid_options(struct plan *p)
 {
-    const struct request_link *asked = &p->r->link;
     const char *fault = options_fault(p);
     if (fault)
         outcome_set(p->out, ERR_INVALID, "value.invalid", "%s", fault);
-    return !fault && (!(has_promotion_options(&asked->handover) || asked->handover.merges) ||
-                      plan_needs(p, FEATURE_LINK_HANDOVER));
+    return !fault;
 }
 
 void decide_link_command(struct plan *p)

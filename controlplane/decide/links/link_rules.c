@@ -68,8 +68,7 @@ static bool goes_on_following(struct plan *p, struct slice link, enum document_k
 static struct slice importing_link(struct plan *p)
 {
     struct slice link = p->apply->imported_for;
-    return link.n > 0 && !p->r->owner_checked && view_allows(p->v, FEATURE_LINK_RULES) &&
-                   view_document_by_name(p->v, DOCUMENT_LINK, link)
+    return link.n > 0 && !p->r->owner_checked && view_document_by_name(p->v, DOCUMENT_LINK, link)
                ? link
                : SLICE_NULL;
 }

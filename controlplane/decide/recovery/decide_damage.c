@@ -48,8 +48,6 @@ static void put_detail(struct plan *p, const struct request_partition *asked)
 void damage_note_skip(struct plan *p, const struct view_topic *t, int32_t partition,
                       struct slice offsets)
 {
-    if (!view_allows(p->v, FEATURE_LOST_HISTORY))
-        return;
     struct topic_skip skip = {partition, p->r->now_ms, offsets};
     const char *text = skips_with(view_skips(t), skip, &p->arena);
     if (!text)

@@ -308,10 +308,7 @@ static void skip_producer_ids(struct plan *p)
 static void await_restore(struct plan *p)
 {
     struct row open = meta_row(META_KEY_RESTORING, RESTORE_BESIDE, SLICE_LIT(""));
-    if (!view_allows(p->v, FEATURE_HISTORY))
-        outcome_set(p->out, ERR_CONFLICT, "nodes.older",
-                    "--await-restore needs a cluster whose nodes had all been upgraded to 0.4.0");
-    else if (p->v->restore == RESTORE_NONE)
+    if (p->v->restore == RESTORE_NONE)
         facts_put_any(&p->facts, &open);
 }
 

@@ -7,7 +7,6 @@
 #include "catalogue/standby/site_rows.h"
 #include "catalogue/values.h"
 #include "decide/decisions.h"
-#include "decide/standby/standby.h"
 
 static void put_hold(struct plan *p, struct view_hold hold)
 {
@@ -75,13 +74,9 @@ bool hold_begin_restore(struct plan *p, enum view_restore kind, uint64_t restore
             HOLD_RESTORES_MAX);
         return false;
     }
-    bool holds = p->r->restore.holds ||
-                 (kind == RESTORE_ALONE && edition_has(v->edition, EDITION_HOLDS_RESTORE));
-    if (holds && !plan_needs(p, FEATURE_HOLD))
-        return false;
+    bool holds = p->r->restore.holds || kind == RESTORE_ALONE;
     /* A standby copies the restored topics and the hold, but does not know of the restore. */
-    bool protects_standby = view_has_partner(v) && view_allows(v, FEATURE_HOLD);
-    enum hold_scope scope = holds ? HOLD_ALL : protects_standby ? HOLD_REFUSING : HOLD_NOTHING;
+    enum hold_scope scope = holds ? HOLD_ALL : view_has_partner(v) ? HOLD_REFUSING : HOLD_NOTHING;
     if (scope > scope_of_restore(v, kind, mark))
         set_scope(p, kind, mark, scope);
     return true;
@@ -132,8 +127,7 @@ void hold_after_recovery(struct plan *p)
 /* The site cannot know whether the primary has acknowledged changes since its last lease. */
 void hold_after_failover(struct plan *p)
 {
-    if (edition_has(p->v->edition, EDITION_HOLDS_FAILOVER))
-        hold_refusing_topics(p);
+    hold_refusing_topics(p);
 }
 
 /* A failover keeps the surplus that a resync has not truncated yet, but the resync has replaced the
@@ -142,8 +136,7 @@ void hold_after_failover(struct plan *p)
 bool hold_surplus(struct plan *p)
 {
     struct view_hold h = p->v->hold;
-    if (h.cluster == HOLD_ALL ||
-        !(edition_has(p->v->edition, EDITION_HOLDS_FAILOVER) || abandoned_masks_hid_more(p)))
+    if (h.cluster == HOLD_ALL)
         return false;
     h.cluster = HOLD_ALL;
     h.is_after_recovery = true;
@@ -160,7 +153,6 @@ void hold_open(struct plan *p)
                     "a restore is in progress: finish it, or end it with writ restore --give-up");
     } else if (hold_exists(&p->v->hold)) {
         put_hold(p, (struct view_hold){0});
-        abandoned_masks_forget(p);
     }
 }
 

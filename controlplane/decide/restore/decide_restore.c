@@ -2,7 +2,6 @@
  * restoring process, so that an interrupted restore does not expose half of the records to
  * clients. */
 #include "base/codec.h"
-#include "catalogue/features_used.h"
 #include "catalogue/restore/last_backup.h"
 #include "decide/decide_history.h"
 #include "decide/decisions.h"
@@ -58,20 +57,8 @@ static bool may_begin(struct plan *p, const struct row *now, enum view_restore s
 
 static void put_backup_time(struct plan *p)
 {
-    struct last_backup last = last_backup_read(p->c);
-    enum view_level command = VIEW_LEVEL_FIRST;
-    if (p->r->restore.step == RESTORE_STEP_SAVED)
-        (void)level_of_release(p->r->restore.backup_id, &command);
-    last.time_ms = p->r->now_ms;
-    last.is_restore =
-        p->r->restore.step != RESTORE_STEP_SAVED && view_allows(p->v, FEATURE_BACKUP_RELEASES);
-    if (command < VIEW_LEVEL_FIFTH || !view_allows(p->v, FEATURE_ERASURE_ARCHIVE))
-        last.older_ms = last.time_ms;
-    struct row row = last_backup_row(last, &p->arena);
-    facts_put_any(&p->facts, &row);
-    if (command == VIEW_LEVEL_FIRST || !view_allows(p->v, FEATURE_BACKUP_RELEASES))
-        return;
-    row = last_backup_by_row(command, last.time_ms, &p->arena);
+    struct row row = last_backup_row((struct last_backup){
+        .time_ms = p->r->now_ms, .is_restore = p->r->restore.step != RESTORE_STEP_SAVED});
     facts_put_any(&p->facts, &row);
 }
 
@@ -102,9 +89,9 @@ static void begin_or_end(struct plan *p)
     p->target = slice_str(
         arena_printf(&p->arena, "Backup/%.*s",
                      SLICE_FMT(begins ? r->restore.backup_id : now.cell[META_CONTENT].b)));
-    /* The topics of a backup without an edition precede that of the cluster. */
-    if (wanted == RESTORE_ALONE && p->v->edition != EDITION_NONE)
-        plan_put_edition(p, p->v->edition, r->now_ms);
+    /* The saved cluster counts as upgraded now, unless a unit brings its own time. */
+    if (wanted == RESTORE_ALONE)
+        plan_put_upgraded(p, r->now_ms);
     if (!begins)
         restoring_release_all(p);
     if (!begins && named && state == RESTORE_ALONE) /* the saved counters are in place by now */
@@ -128,8 +115,6 @@ static bool restore_unit(struct restoring *x)
     };
     if (json_get(x->doc, x->unit, "refill") != JSON_NONE)
         return restore_refill_step(x);
-    if (origin_restore_group(x->p, x->doc, x->unit))
-        return true;
     uint32_t erasures = json_get(x->doc, x->unit, "erasures");
     if (erasures != JSON_NONE && x->doc->node[0].count == 1) {
         erasure_import(x->p, json_raw(x->doc, erasures));
@@ -177,7 +162,7 @@ static void add_units(struct plan *p)
         outcome_set(p->out, ERR_CONFLICT, "restore.none", "no restore is open: begin one first");
         return;
     }
-    if (!has_room(p) || !plan_needs(p, FEATURE_RESTORE_UNITS))
+    if (!has_room(p))
         return;
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_init(maps[i], be64_get(p->r->random));

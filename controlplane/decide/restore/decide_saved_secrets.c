@@ -6,7 +6,6 @@
 #include "catalogue/values.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/decisions.h"
-#include "policy/editions/edition.h"
 
 /* A pause and headers that were set while the webhook had no secret are newer than the backup. */
 static bool merge_webhook_state(struct plan *p, struct slice name, struct slice *content)
@@ -33,11 +32,6 @@ static void restore_saved_secret(struct plan *p)
         return;
     p->target = slice_str(arena_printf(&p->arena, "%s/%.*s", document_kind_name(s.document->kind),
                                        SLICE_FMT(s.document->name)));
-    if (!edition_has(p->v->edition, EDITION_RESTORES_SECRETS)) {
-        outcome_set(p->out, ERR_CONFLICT, "edition.missing",
-                    "only a cluster with edition 2027 restores the secrets of webhooks and links");
-        return;
-    }
     if (s.key == META_KEY_WEBHOOK ? !merge_webhook_state(p, s.document->name, &content)
                                   : content.n == 0 || content.n > LINK_SECRET_MAX_BYTES) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the request contains no secret");
@@ -78,8 +72,6 @@ static bool has_secrets_after(struct plan *p, uint64_t version)
 
 void saved_secrets_note_backup(struct plan *p)
 {
-    if (!view_allows(p->v, FEATURE_BACKUP_RELEASES))
-        return;
     int64_t version = slice_to_int(p->r->restore.units, INT64_MAX / 16);
     bool lacks = has_secrets_after(p, version > 0 ? (uint64_t)version : 0);
     struct row row = meta_row(META_KEY_BACKUP_LACKS_SECRETS, lacks, SLICE_LIT(""));

@@ -14,7 +14,6 @@
 #include "decide/decisions.h"
 #include "decide/plan_rules.h"
 #include "policy/access/caller.h"
-#include "policy/editions/edition.h"
 
 #include <string.h>
 
@@ -133,8 +132,7 @@ static bool may_restore_owner(struct restoring *x, enum meta_key key, struct sli
     struct slice name = slice_from(row_name, strlen(meta_name(key)));
     enum document_kind kind = slice_take(&name, "Grant/") ? DOCUMENT_GRANT : DOCUMENT_QUOTA;
     (void)slice_take(&name, "Quota/");
-    return (key == META_KEY_SUBJECT_OWNER || !view_document_by_name(x->p->v, kind, name)) &&
-           plan_needs(x->p, FEATURE_LINK_RULES);
+    return key == META_KEY_SUBJECT_OWNER || !view_document_by_name(x->p->v, kind, name);
 }
 
 /* A deny or Policy that the cluster already has must not become a team's. */
@@ -145,22 +143,17 @@ static bool may_restore_author(struct restoring *x, struct slice row_name)
                               : slice_take(&name, "Policy/") ? DOCUMENT_POLICY
                                                              : DOCUMENT_WEBHOOK;
     (void)slice_take(&name, kind == DOCUMENT_WEBHOOK ? "Webhook/" : "");
-    return !view_document_by_name(x->p->v, kind, name) && plan_needs(x->p, FEATURE_AUTHORS);
+    return !view_document_by_name(x->p->v, kind, name);
 }
 
-/* The time of the move is restored too, even if the cluster began with the same edition. */
-static bool restore_edition(struct restoring *x, const struct row *r)
+/* Replaces the time that the restore has recorded at its beginning. */
+static bool restore_upgrade_time(struct restoring *x, const struct row *r)
 {
-    int64_t year = r->cell[META_NUMBER].i;
-    enum edition edition;
-    if (!edition_parse(slice_str(arena_printf(&x->p->arena, "%lld", (long long)year)), &edition))
+    int64_t upgraded_ms = slice_to_int(r->cell[META_CONTENT].b, INT64_MAX / 16);
+    if (upgraded_ms < 0)
         return false;
-    if (edition < x->p->v->edition ||
-        (edition == x->p->v->edition &&
-         slice_to_int(r->cell[META_CONTENT].b, INT64_MAX) == x->p->v->upgraded_ms))
-        return true;
-    restoring_put(x, r);
-    restoring_tell(x, ARCHIVE_SETTING, r->cell[META_NAME].b, ARCHIVE_ADDED, NULL);
+    plan_put_upgraded(x->p, upgraded_ms);
+    map_put(&x->written, key_of(x, r), x);
     return true;
 }
 
@@ -187,7 +180,7 @@ bool restore_meta(struct restoring *x, struct row *r)
         if (key == META_KEY_LINK_SOURCE && !x->fresh &&
             view_document_by_name(x->p->v, DOCUMENT_LINK, slice_from(name, strlen(meta_name(key)))))
             return true; /* the cluster's own Link may have another source */
-        if (key == META_KEY_ACCEPTED && (!x->fresh || !plan_needs(x->p, FEATURE_FINDINGS)))
+        if (key == META_KEY_ACCEPTED && !x->fresh)
             return true; /* in a cluster that is in use, it would hide another object's finding */
         if ((key == META_KEY_LINK_OWNER || key == META_KEY_SUBJECT_OWNER) &&
             !may_restore_owner(x, key, name))
@@ -212,7 +205,7 @@ bool restore_meta(struct restoring *x, struct row *r)
         break;
     }
     if (key == META_KEY_EDITION && x->fresh)
-        return restore_edition(x, r);
+        return restore_upgrade_time(x, r);
     /* A backup never turns off access control in a cluster that already enforces it. */
     if (!x->fresh || (found ? now.cell[META_NUMBER].i : 0) == r->cell[META_NUMBER].i ||
         (key == META_KEY_ACCESS && r->cell[META_NUMBER].i == 0))
@@ -318,8 +311,6 @@ static void put_document(struct restoring *x, struct row *r, struct document *d)
     bytes_free(&text);
     x->p->policies_moved |= d->kind == DOCUMENT_POLICY;
     x->p->created_of[d->kind]++;
-    if (d->kind == DOCUMENT_WEBHOOK)
-        origin_restore(x->p, x->doc, x->unit, ORIGIN_WEBHOOK, d->name);
 }
 
 /* Grants outlive the teams that they name. Returns NULL unless the team revives one. */

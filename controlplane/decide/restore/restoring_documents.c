@@ -1,21 +1,16 @@
 /* Reads the documents in the units of a backup. */
 #include "decide/restore/restoring.h"
 
-#include "decide/decisions.h"
-
 struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
                                  struct slice name, const char **why)
 {
     struct document_errors errors = {0};
-    struct json_doc *json = &x->p->c->json;
-    struct document *d =
-        json_parse(json, text, NULL, NULL) == 0 ? document_parse(json, 0, &errors) : NULL;
+    struct document *d = document_try_stored(&x->p->c->json, text, false, &errors);
     *why = errors.n ? arena_printf(&x->p->arena, "its document is not valid at %s: %s",
                                    errors.item[0].pointer, errors.item[0].detail)
                     : "its document is damaged";
     document_errors_free(&errors);
-    if (d && d->kind == kind && slice_eq(d->name, name) &&
-        plan_allows_document(x->p, &(struct request_document){.document = d}))
+    if (d && d->kind == kind && slice_eq(d->name, name))
         return d;
     document_free(d);
     return NULL;

@@ -32,6 +32,7 @@ struct returning {
     int64_t replicas_wanted; /* 0 unless it gets fewer for now */
     bool hold;               /* keep its records regardless of their age */
     bool deleted;            /* deleted before the backup saved the registry */
+    bool is_changed;         /* the restore has changed its contract */
     bool registered;         /* its subjects have been restored exactly as they were */
     const char *note;
 };
@@ -64,7 +65,26 @@ static struct slice digest_cell(const struct text_part *part)
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
 }
 
-/* Writes a history row in the current canonical form, with its texts. */
+/* The audit log and proofs refer to a contract by the digest of its text, so the saved text stays
+ * if it fits the texts that `pre` has cut out. Release 0.2.0 saved contracts in one piece. */
+static bool keep_saved_text(struct returning *t, struct request_prepared *pre,
+                            struct slice skeleton, struct slice schema_digest,
+                            struct slice examples_digest)
+{
+    struct document_errors errors = {0};
+    struct document *cut = slice_eq(schema_digest, digest_cell(&pre->schema)) &&
+                                   slice_eq(examples_digest, digest_cell(&pre->examples))
+                               ? document_try_stored(&t->x->p->c->json, skeleton, true, &errors)
+                               : NULL;
+    bool fits = cut != NULL;
+    if (fits)
+        pre->skeleton = skeleton;
+    document_free(cut);
+    document_errors_free(&errors);
+    return fits;
+}
+
+/* Writes a history row with its texts. */
 static void put_version(struct returning *t, struct row *r, struct request_prepared *pre)
 {
     prepared_compress(pre);
@@ -88,6 +108,8 @@ static void put_earlier(struct returning *t, struct row *r)
         return;
     }
     struct request_prepared *pre = prepared_new(d);
+    (void)keep_saved_text(t, pre, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
+                          r->cell[HISTORY_EXAMPLES].b);
     put_version(t, r, pre);
     prepared_free(pre);
     document_free(d);
@@ -163,6 +185,9 @@ static bool put_contract(struct returning *t)
     if (!put_history(t, &now))
         return false;
     struct request_prepared *pre = prepared_new(t->document);
+    if (!t->is_changed && c[TOPIC_CONTENT].b.n == DIGEST_BYTES &&
+        keep_saved_text(t, pre, c[TOPIC_DOCUMENT].b, c[TOPIC_SCHEMA].b, c[TOPIC_EXAMPLES].b))
+        memcpy(pre->content, c[TOPIC_CONTENT].b.p, DIGEST_BYTES);
     int32_t id = schema_number(t, &d);
     c[TOPIC_SCHEMA_ID].i = now.cell[HISTORY_SCHEMA_ID].i = id;
     c[TOPIC_TEAM].b = t->document->topic.team;
@@ -213,13 +238,6 @@ static bool put_settings(struct returning *t)
             return false;
         if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_CUT)
             continue; /* release 0.2.0 exports it as a setting */
-        if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_RETRY_TEAM &&
-            !view_allows(t->x->p->v, FEATURE_TEAM_QUOTAS))
-            continue;
-        /* Without its mark, Grants would open an internal topic. */
-        if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_INTERNAL_TEAM &&
-            !plan_needs(t->x->p, FEATURE_INTERNAL_TOPICS))
-            return false;
         if (r.cell[CONFIG_NAME].b.n > SETTING_MAX_BYTES ||
             r.cell[CONFIG_VALUE].b.n > SETTING_MAX_BYTES)
             return false;
@@ -304,12 +322,11 @@ static const char *obstacle(struct returning *t)
 static void adjust(struct returning *t, int64_t least_partitions)
 {
     struct cell *c = t->row->cell;
-    bool changed = false;
     if (t->document) {
         struct contract *k = &t->document->topic;
         t->partitions = k->partitions;
         t->replicas = k->replicas;
-        changed = (t->hold && k->retention.time_ms >= 0) || k->partitions < least_partitions;
+        t->is_changed = (t->hold && k->retention.time_ms >= 0) || k->partitions < least_partitions;
         if (t->hold)
             k->retention.time_ms = -1;
         if (k->partitions < least_partitions)
@@ -317,8 +334,8 @@ static void adjust(struct returning *t, int64_t least_partitions)
     }
     if (t->partitions < least_partitions)
         t->partitions = least_partitions;
-    c[TOPIC_VERSION].i += changed;
-    if (changed)
+    c[TOPIC_VERSION].i += t->is_changed;
+    if (t->is_changed)
         c[TOPIC_UPDATED].i = t->x->p->r->now_ms;
     /* The version is the topic's ETag, which must not repeat one of a deleted topic. */
     int64_t first = topic_first_version(t->x->p, t->name);
@@ -407,7 +424,6 @@ static bool put_topic(struct returning *t)
     view_mark_restoring(p->v, id);
     t->row->cell[TOPIC_ID].b = slice_of(id->bytes, sizeof id->bytes);
     put_identity(t, saved_id);
-    origin_restore(p, t->x->doc, t->x->unit, ORIGIN_TOPIC, t->row->cell[TOPIC_ID].b);
     topic_put_claim(p, t->name);
     p->first_epoch = history_unused_epoch(p);
     topic_put_partitions(p, t->row->cell[TOPIC_ID].b, NULL, (int32_t)t->partitions,

@@ -65,8 +65,6 @@ void decide_audit_copy(struct plan *p)
     struct audit_copies all;
     struct audit_page page;
     p->action = "site.audit";
-    if (!plan_needs(p, FEATURE_LINK))
-        return;
     if (!audit_page_unpack(p->r->name, &page)) {
         outcome_set(p->out, ERR_INVALID, "link.audit", "a page of the audit log is malformed");
         return;

@@ -112,8 +112,6 @@ static void advance_checkpoint(struct plan *p, const struct site_checkpoint *to)
         partition_list_add(p, &list, &to->partition[i]);
     partition_list_sort(&list, &next);
     put_checkpoint(p, &next);
-    if (view_checkpoint(p->v)->state != CHECKPOINT_HOLDING)
-        abandoned_masks_forget(p);
 }
 
 /* Without a checkpoint that holds, all that the log has is final. */
@@ -208,8 +206,6 @@ void decide_checkpoint(struct plan *p)
                                                              "release"};
     struct checkpoint_change change;
     p->action = "site.checkpoint";
-    if (!plan_needs(p, FEATURE_WHOLE_TRANSACTIONS))
-        return;
     if (!checkpoint_change_unpack(p->r->site.data, &p->arena, &change)) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the checkpoint is malformed");
         return;
@@ -237,8 +233,6 @@ void checkpoint_follow_role(struct plan *p, const struct site_status *next)
     bool yields = next->role == SITE_STANDBY && role != SITE_STANDBY;
     bool leads_without_decision = next->role == SITE_PRIMARY && !site_role_leads(role) &&
                                   (role == SITE_STANDBY || !view_checkpoint_is_decided(p->v));
-    if (!view_allows(p->v, FEATURE_WHOLE_TRANSACTIONS))
-        return;
     if (p->r->site.action == SITE_RESYNC)
         put_checkpoint(p, &(struct site_checkpoint){.state = CHECKPOINT_AWAITED});
     else if (yields || leads_without_decision)

@@ -66,8 +66,6 @@ static void switch_over(struct plan *p)
     int64_t timeout_ms = p->r->site.timeout_ms;
     if (timeout_ms <= 0 || timeout_ms > SWITCHOVER_MAX_MS) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the timeout must be between 1ms and 1d");
-    } else if (p->r->site.status.max_pause_ms != 0 && !plan_needs(p, FEATURE_SITE_PAUSE)) {
-        return;
     } else if (s.role == SITE_DEPOSED) {
         reject(p, "site.role", "it must follow the new primary first (writ link resync)");
     } else if (s.role == SITE_TAKING_OVER) {
@@ -131,7 +129,6 @@ static void resync(struct plan *p)
         struct row ended = meta_row(META_KEY_RESTORING, RESTORE_NONE, SLICE_LIT(""));
         facts_put_any(&p->facts, &ended);
     }
-    abandoned_masks_note(p);
     put_status(p, s, false);
 }
 
@@ -225,8 +222,9 @@ static void take_over(struct plan *p)
         if (!view_topic_at(p->v, i)->is_retained)
             lead_topic(&g, view_topic_at(p->v, i), steps);
     placing_close(&g);
-    if (p->v->hold.cluster != HOLD_ALL)
-        abandoned_masks_forget(p);
+    /* A copy of a primary of release 0.7.0 may have removed the time of this site's own upgrade. */
+    if (p->v->upgraded_ms == INT64_MAX && p->v->level > VIEW_LEVEL_LIVE)
+        plan_put_upgraded(p, p->r->now_ms);
     if (is_failover) {
         skip_ids(p, steps);
         hold_after_failover(p);

@@ -14,7 +14,7 @@ void decide_site_addresses(struct plan *p)
                     "the list of addresses is invalid, or this site has no Link");
         return;
     }
-    if (slice_eq(list, view_site_addresses(p->v)) || !plan_needs(p, FEATURE_SITE_ADDRESSES))
+    if (slice_eq(list, view_site_addresses(p->v)))
         return;
     struct row r =
         link_meta_row(META_KEY_LINK_ADDRESSES, SLICE_LIT(SITE_ADDRESSES_ROW), list, &p->arena);

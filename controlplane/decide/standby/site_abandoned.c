@@ -2,10 +2,7 @@
 
 #include "base/minmax.h"
 #include "catalogue/history/history_chain.h"
-#include "catalogue/masks/mask_summary.h"
-#include "catalogue/pack.h"
 #include "catalogue/standby/copied.h"
-#include "policy/masks/personal.h"
 
 #include <inttypes.h>
 
@@ -60,73 +57,4 @@ void abandoned_delete(struct plan *p, const struct view_topic *t, int32_t partit
     struct row r = stored_row(p, t, partition);
     if (r.cell[CONFIG_VALUE].b.n > 0)
         facts_delete_any(&p->facts, &r);
-}
-
-/* ---- Masks ---- */
-
-static bool get_noted_mask(struct plan *p, const struct view_topic *t, struct row *r)
-{
-    *r = topic_state_row(topic_id_slice(&t->id), TOPIC_STATE_FORMER_MASK, SLICE_LIT(""));
-    return p->v->site.status.resynced_ms > 0 && rows_get(&p->c->rows, r, &p->arena);
-}
-
-static bool has_own_mask(const struct view *v, const struct view_topic *t)
-{
-    return v->access && contract_masks(t->contract);
-}
-
-static struct slice summary_text(struct plan *p, const struct view_topic *t)
-{
-    struct bytes summary = {0};
-    mask_summary_write(p->v, t, &summary);
-    return pack_to_text(&summary, &p->arena);
-}
-
-static bool hid_more(struct plan *p, const struct view_topic *t, struct slice noted)
-{
-    if (noted.n == 0 || !has_own_mask(p->v, t))
-        return true;
-    if (slice_eq(noted, summary_text(p, t)))
-        return false; /* the summary of a very large mask hides more than the mask itself */
-    struct unpack u = unpack_of_text(noted, arena_alloc(&p->arena, noted.n), noted.n);
-    struct view_mask *mask = view_mask_open(p->v, t);
-    struct slice field = mask_summary_revealed(slice_of(u.p, (size_t)(u.end - u.p)), mask, false);
-    view_mask_close(mask);
-    return field.p != NULL;
-}
-
-/* If an earlier resync has already weakened a mask, no single summary describes the surplus. The
- * value is then empty, which no mask satisfies. */
-void abandoned_masks_note(struct plan *p)
-{
-    if (!view_allows(p->v, FEATURE_FORMER_MASKS))
-        return;
-    for (size_t i = 0; i < p->v->topics_all_n; i++) {
-        const struct view_topic *t = view_topic_at(p->v, i);
-        struct row r;
-        if (!has_own_mask(p->v, t))
-            continue;
-        bool is_weakened = get_noted_mask(p, t, &r) && hid_more(p, t, r.cell[CONFIG_VALUE].b);
-        r.cell[CONFIG_VALUE].b = is_weakened ? SLICE_LIT("") : summary_text(p, t);
-        facts_put_any(&p->facts, &r);
-    }
-}
-
-void abandoned_masks_forget(struct plan *p)
-{
-    struct row r;
-    for (size_t i = 0; i < p->v->topics_all_n; i++)
-        if (get_noted_mask(p, view_topic_at(p->v, i), &r))
-            facts_delete_any(&p->facts, &r);
-}
-
-bool abandoned_masks_hid_more(struct plan *p)
-{
-    for (size_t i = 0; i < p->v->topics_all_n; i++) {
-        const struct view_topic *t = view_topic_at(p->v, i);
-        struct row r;
-        if (get_noted_mask(p, t, &r) && hid_more(p, t, r.cell[CONFIG_VALUE].b))
-            return true;
-    }
-    return false;
 }

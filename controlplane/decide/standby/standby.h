@@ -44,10 +44,5 @@ bool plan_keeps_site_link(const struct plan *p, const struct view_document *d);
 /* An import replaces a row of the table `config` with `now`. */
 void abandoned_note(struct plan *p, const struct row *now);
 void abandoned_delete(struct plan *p, const struct view_topic *t, int32_t partition);
-/* A resync also replaces the masks of the surplus. Their summaries are kept until the site has
- * caught up, or admits clients as the primary. */
-void abandoned_masks_note(struct plan *p);
-void abandoned_masks_forget(struct plan *p);
-bool abandoned_masks_hid_more(struct plan *p); /* than the current masks */
 
 #endif

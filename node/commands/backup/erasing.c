@@ -49,11 +49,9 @@ static int add_text(struct erasing *e, struct slice text, const char *source)
 int erasing_add_cluster(struct erasing *e, const struct cli *c)
 {
     struct answer a = {0};
-    int exit = answer_any(c, "GET", "/v1/erasures/export", NULL, &a);
-    if (exit == 0 && a.status / 100 == 2)
+    int exit = answer_get(c, "GET", "/v1/erasures/export", NULL, &a);
+    if (exit == 0)
         exit = add_text(e, bytes_slice(&a.body), "the response of the cluster");
-    else if (exit == 0 && a.status != 404) /* an earlier release has no erasures */
-        exit = answer_tell(&a);
     answer_free(&a);
     return exit;
 }

@@ -1,7 +1,6 @@
 #include "commands/backup/fallback.h"
 
 #include "base/codec.h"
-#include "catalogue/features_used.h"
 #include "commands/backup/erasing.h"
 #include "commands/backup/parts.h"
 
@@ -178,7 +177,7 @@ int fallback_create(struct location *p, enum view_level level, fallback_step *st
     manifest_init(&m);
     int rc = manifest_read(p, MANIFEST_DONE, &m, err);
     m.garbage_n = 0;
-    m.has_fallback = false;
+    m.newest_fallback = VIEW_LEVEL_FIRST;
     rc = rc == 0 ? copy_backup(&w, &m) : rc == ERR_NOT_FOUND ? 0 : rc;
     manifest_free(&m);
     bytes_free(&w.data);

@@ -14,8 +14,8 @@ struct histories {
     struct map by_name; /* "TOPIC" and "TOPIC/PARTITION" -> their items */
 };
 
-/* Leaves every history unknown if the request fails. So does `has_chains` false, which is for a
- * cluster below the level of FEATURE_HISTORY_CHAIN. */
+/* Leaves every history unknown if the request fails. So does `has_chains` false, as for a
+ * data directory from before release 0.5.0, whose copies have no histories. */
 void histories_read(struct histories *h, const struct cli *c, bool has_chains);
 void histories_free(struct histories *h);
 /* The partition's own changes, without a pending one. */

@@ -7,7 +7,6 @@
 #include "base/map.h"
 #include "catalogue/features.h"
 #include "commands/backup/location/location.h"
-#include "policy/editions/behaviour.h"
 
 enum {
     MANIFEST_FORMAT = 1,
@@ -117,11 +116,10 @@ struct manifest {
     /* The IDs of the run that wrote this manifest and of the finished run that it started from.
      * NULL or "" if there is none, or if release 0.2.0 wrote the manifest. */
     const char *run, *base;
-    /* The release of the command from which the location comes, and the release that gets a
-     * fallback before it can no longer restore this backup. VIEW_LEVEL_FIRST: not recorded. */
-    enum view_level origin, restorable_by;
-    enum behaviour_choice cut_records;
-    bool has_fallback;             /* perhaps an incomplete one */
+    /* The level of the latest release that has a fallback here, perhaps an incomplete one, or a
+     * lower level if that is before VIEW_LEVEL_LIVE. VIEW_LEVEL_FIRST: there is none. */
+    enum view_level newest_fallback;
+    bool forgets_cuts;             /* --cut-records forget */
     bool is_selective;             /* the last run may have left out topics, by --topic */
     int64_t began_ms, finished_ms; /* of the last run; 0: it has not ended */
     struct manifest_file catalogue, groups, secrets;
@@ -142,6 +140,11 @@ struct manifest {
     size_t indexed_n;
     struct arena arena; /* owns all strings */
 };
+
+static inline void manifest_note_fallback(struct manifest *m, enum view_level level)
+{
+    m->newest_fallback = level > m->newest_fallback ? level : m->newest_fallback;
+}
 
 void manifest_init(struct manifest *m);
 void manifest_free(struct manifest *m);

@@ -4,20 +4,31 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "catalogue/features_used.h"
 
 #include <stdio.h>
 
-/* Only MANIFEST_WORK has these formats. Earlier releases read that file to save, not to restore. */
-enum { FORMAT_WITH_FALLBACK = 2, FORMAT_WITH_EARLIER_TOPICS = 3 };
-static const char fallback_marker[] = "{\"writ_backup\":2,\"has_fallback\":true}\n";
-static const char earlier_marker[] = "{\"writ_backup\":3}\n";
+/* Only MANIFEST_WORK has these formats. Earlier releases read that file to save, not to restore.
+ * A release does not know of a fallback for itself, so it would not erase from that. */
+enum { FORMAT_WITH_FALLBACK = 2, FORMAT_WITH_EARLIER_TOPICS = 3, FORMAT_WITH_SEVENTH_FALLBACK = 4 };
+static const char *const markers[] = {[FORMAT_WITH_FALLBACK] =
+                                          "{\"writ_backup\":2,\"has_fallback\":true}\n",
+                                      [FORMAT_WITH_EARLIER_TOPICS] = "{\"writ_backup\":3}\n",
+                                      [FORMAT_WITH_SEVENTH_FALLBACK] = "{\"writ_backup\":4}\n"};
 
 static int work_format(const struct manifest *m)
 {
-    return m->earlier_n > 0  ? FORMAT_WITH_EARLIER_TOPICS
-           : m->has_fallback ? FORMAT_WITH_FALLBACK
-                             : MANIFEST_FORMAT;
+    return m->newest_fallback >= VIEW_LEVEL_SEVENTH ? FORMAT_WITH_SEVENTH_FALLBACK
+           : m->earlier_n > 0                       ? FORMAT_WITH_EARLIER_TOPICS
+           : m->newest_fallback != VIEW_LEVEL_FIRST ? FORMAT_WITH_FALLBACK
+                                                    : MANIFEST_FORMAT;
+}
+
+static bool is_marker(struct slice text)
+{
+    for (int format = FORMAT_WITH_FALLBACK; format <= FORMAT_WITH_SEVENTH_FALLBACK; format++)
+        if (slice_eq_str(text, markers[format]))
+            return true;
+    return false;
 }
 
 /* ---- writing ---- */
@@ -218,8 +229,7 @@ int manifest_end_work(struct location *p, const struct manifest *m, struct err *
 {
     if (work_format(m) == MANIFEST_FORMAT)
         return p->remove(p, MANIFEST_WORK, err);
-    const char *marker = m->earlier_n > 0 ? earlier_marker : fallback_marker;
-    int rc = p->put(p, MANIFEST_WORK, slice_str(marker), err);
+    int rc = p->put(p, MANIFEST_WORK, slice_str(markers[work_format(m)]), err);
     return rc == ERR_CONFLICT ? 0 : rc; /* a later run has begun */
 }
 
@@ -231,20 +241,18 @@ int manifest_write(struct location *p, const char *name, const struct manifest *
     json_begin_object(&w);
     json_member_int(&w, "writ_backup",
                     strcmp(name, MANIFEST_WORK) == 0 ? work_format(m) : MANIFEST_FORMAT);
-    if (m->has_fallback)
+    if (m->newest_fallback != VIEW_LEVEL_FIRST) {
         json_member_bool(&w, "has_fallback", true);
+        json_member_cstr(&w, "newest_fallback", level_release(m->newest_fallback));
+    }
     json_member_bool(&w, "is_selective", m->is_selective);
     json_member_cstr(&w, "id", m->id);
     json_member_cstr(&w, "cluster_id", m->cluster_id);
     json_member_cstr(&w, "source", m->source != NULL && m->source[0] != '\0' ? m->source : NULL);
     json_member_cstr(&w, "run", m->run);
     json_member_cstr(&w, "base", m->base);
-    if (m->origin != VIEW_LEVEL_FIRST)
-        json_member_cstr(&w, "origin", level_release(m->origin));
-    if (m->restorable_by != VIEW_LEVEL_FIRST)
-        json_member_cstr(&w, "restorable_by", level_release(m->restorable_by));
-    if (m->cut_records != BEHAVIOUR_UNSET)
-        json_member_cstr(&w, "cut_records", behaviour_word(BEHAVIOUR_CUT_RECORDS, m->cut_records));
+    if (m->forgets_cuts)
+        json_member_cstr(&w, "cut_records", "forget");
     json_member_time_if(&w, "began_at", m->began_ms > 0, m->began_ms);
     json_member_time_if(&w, "finished_at", m->finished_ms > 0, m->finished_ms);
     put_own_file(&w, "catalogue", &m->catalogue);
@@ -459,19 +467,19 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     int64_t format = get_int(r, 0, "writ_backup");
     if (r->bad)
         return err_set(err, ERR_CORRUPT, "%s is not the manifest of a backup", name);
-    m->has_fallback = json_type(d, member(r, 0, "has_fallback")) == JSON_TRUE;
-    if (format != MANIFEST_FORMAT && format != FORMAT_WITH_EARLIER_TOPICS &&
-        (format != FORMAT_WITH_FALLBACK || !m->has_fallback))
+    bool has_fallback = json_type(d, member(r, 0, "has_fallback")) == JSON_TRUE;
+    if (format < MANIFEST_FORMAT || format > FORMAT_WITH_SEVENTH_FALLBACK ||
+        (format == FORMAT_WITH_FALLBACK && !has_fallback))
         return err_set(err, ERR_UNSUPPORTED, "%s was written by a later release", name);
     m->id = get_text(r, 0, "id");
     m->cluster_id = get_text(r, 0, "cluster_id");
     m->source = get_optional_text(r, 0, "source");
     m->run = get_optional_text(r, 0, "run");
     m->base = get_optional_text(r, 0, "base");
-    (void)level_of_release(slice_str(get_optional_text(r, 0, "origin")), &m->origin);
-    (void)level_of_release(slice_str(get_optional_text(r, 0, "restorable_by")), &m->restorable_by);
-    m->cut_records =
-        behaviour_parse(BEHAVIOUR_CUT_RECORDS, slice_str(get_optional_text(r, 0, "cut_records")));
+    m->newest_fallback = has_fallback ? VIEW_LEVEL_ONCE : VIEW_LEVEL_FIRST;
+    (void)level_of_release(slice_str(get_optional_text(r, 0, "newest_fallback")),
+                           &m->newest_fallback);
+    m->forgets_cuts = strcmp(get_optional_text(r, 0, "cut_records"), "forget") == 0;
     m->is_selective = json_type(d, member(r, 0, "is_selective")) != JSON_FALSE;
     m->began_ms = get_time(r, 0, "began_at");
     m->finished_ms = get_time(r, 0, "finished_at");
@@ -512,8 +520,7 @@ int manifest_read(struct location *p, const char *name, struct manifest *m, stru
     struct bytes text = {0};
     struct reader r = {.m = m};
     int rc = p->get(p, name, MANIFEST_MAX_BYTES, &text, err);
-    if (rc == 0 && (slice_eq_str(bytes_slice(&text), fallback_marker) ||
-                    slice_eq_str(bytes_slice(&text), earlier_marker)))
+    if (rc == 0 && is_marker(bytes_slice(&text)))
         rc = err_set(err, ERR_NOT_FOUND, "%s describes no run", name);
     if (rc == 0 && json_parse(&r.doc, bytes_slice(&text), NULL, err) != 0)
         rc = err_set(err, ERR_CORRUPT, "%s is damaged: %s", name, r.doc.error);

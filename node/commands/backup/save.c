@@ -2,7 +2,6 @@
  * the last run. Unreachable parts are reported, and the rest is still saved. */
 #include "commands/backup/backup.h"
 
-#include "catalogue/features_used.h"
 #include "commands/backup/fallback.h"
 #include "commands/backup/steps.h"
 #include "commands/migrate/resync.h"
@@ -16,26 +15,6 @@
 enum { CUTS_MAX = 10, NOTE_TIMEOUT_MS = 10000 };
 
 /* ---- the catalogue ---- */
-
-/* Adds the response, an object, to the catalogue: as the member `name`, or member by member.
- * Release 0.1.0 lacks these resources. */
-static int add_resource(struct save *s, const char *path, const char *name)
-{
-    struct bytes *text = &s->catalogue;
-    struct answer a = {0};
-    int exit = answer_any(s->c, "GET", path, NULL, &a);
-    if (exit == 0 && a.status == 200 && cJSON_IsObject(a.json) && a.json->child != NULL) {
-        text->n = (size_t)((const uint8_t *)memrchr(text->p, '}', text->n) - text->p);
-        if (name != NULL)
-            bytes_printf(text, ",\"%s\":%.*s}", name, SLICE_FMT(bytes_slice(&a.body)));
-        else
-            bytes_printf(text, ",%.*s", (int)a.body.n - 1, (const char *)a.body.p + 1);
-    } else if (exit == 0 && a.status != 404) {
-        exit = answer_tell(&a);
-    }
-    answer_free(&a);
-    return exit;
-}
 
 static void note_restoring(struct save *s)
 {
@@ -51,26 +30,12 @@ static int read_catalogue(struct save *s)
 {
     struct answer a = {0};
     struct err err;
-    enum view_level reader =
-        s->m.restorable_by < VIEW_LEVEL_LAST ? s->m.restorable_by : VIEW_LEVEL_FIRST;
-    const char *path =
-        arena_printf(&s->notes, "/v1/restore/catalogue?release=%s", level_release(reader));
-    int exit = answer_any(s->c, "GET", path, NULL, &a);
-    if (exit == 0 && a.status == 404) { /* release 0.2.0: a restore converts its export */
-        answer_free(&a);
-        exit = answer_any(s->c, "GET", "/v1/catalogue", NULL, &a);
-    }
-    if (exit == 0 && a.status / 100 != 2)
-        exit = answer_tell(&a);
+    int exit = answer_get(s->c, "GET", "/v1/restore/catalogue", NULL, &a);
     if (exit == 0 && !cJSON_IsArray(cJSON_GetObjectItemCaseSensitive(a.json, "ungoverned_topics")))
         exit = cli_fail(CLI_UNREACHABLE, "the server did not return a catalogue");
     bytes_clear(&s->catalogue);
     bytes_add_slice(&s->catalogue, bytes_slice(&a.body));
     answer_free(&a);
-    if (exit == 0) /* in the form that writ restore of release 0.2.0 can read */
-        exit = add_resource(s, "/v1/restore/users", NULL);
-    if (exit == 0)
-        exit = add_resource(s, "/v1/access", "rights");
     if (exit == 0 && json_parse(&s->doc, bytes_slice(&s->catalogue), NULL, &err) != 0)
         exit = parts_fail(&err);
     if (exit == 0)
@@ -203,7 +168,7 @@ static void note_complete(struct save *s)
     secrets_report(s->location, &s->m, s->c, &report);
     if (client_call(t, "POST", "/v1/backups", report.n > 0 ? &report : NULL, &status, &response,
                     &err) != 0 ||
-        (status / 100 != 2 && status != 404))
+        status / 100 != 2)
         (void)fprintf(stderr,
                       "Warning: the cluster has not recorded the time of this backup: %s.\n",
                       err.msg);
@@ -296,8 +261,8 @@ static int claim_backup(struct save *s, const char **where, const char **foreign
         rc = save_open(s, err);
         why = rc == 0 ? why_foreign(s, cluster_id, source) : NULL;
     }
-    if (rc == 0)
-        rc = save_note_origin(s, err);
+    if (cli_value(s->c, "cut-records") != NULL)
+        s->m.forgets_cuts = strcmp(cli_value(s->c, "cut-records"), "forget") == 0;
     return rc != 0 ? rc : save_claim(s, cluster_id, source, err);
 }
 
@@ -439,9 +404,9 @@ int backup_run(struct cli *c)
     if (verify && cli_flag(c, "repair"))
         return cli_usage(c,
                          "--verify cannot be combined with --repair, which reads every file too");
-    const char *cuts = cli_value(c, behaviour_name(BEHAVIOUR_CUT_RECORDS));
+    const char *cuts = cli_value(c, "cut-records");
     bool changes_location = cuts != NULL || cli_flag(c, "forget-fallback");
-    if (cuts != NULL && behaviour_parse(BEHAVIOUR_CUT_RECORDS, slice_str(cuts)) == BEHAVIOUR_UNSET)
+    if (cuts != NULL && strcmp(cuts, "keep") != 0 && strcmp(cuts, "forget") != 0)
         return cli_usage(c, "--cut-records takes keep or forget");
     if (verify && changes_location)
         return cli_usage(c, "--verify cannot be combined with --cut-records or --forget-fallback");

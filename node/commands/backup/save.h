@@ -192,10 +192,9 @@ int save_apply_late_erasures(struct save *s);
  * their records. */
 int save_erase_finished(struct save *s, size_t *failures, struct err *err);
 
-/* save_upgrade.c */
-/* Before save_claim: sets the manifest's releases and options. */
-int save_note_origin(struct save *s, struct err *err);
-/* Before s->catalogue is written: creates a fallback if it needs a later release. */
+/* save_fallback.c */
+/* Before s->catalogue is written: creates a fallback if the cluster's level has risen since the
+ * last run. */
 int save_keep_fallback(struct save *s, struct err *err);
 /* Applies the run's erasures and purges to the fallbacks, or removes them. Reports those for which
  * that fails, and returns their number. */
@@ -210,8 +209,6 @@ bool save_was_resynced(struct save *s);
 bool save_take_from_partner(struct save *s, const char *cluster_id);
 /* Whether the cluster has recorded a complete backup. */
 bool save_was_ever_complete(struct save *s);
-/* The last level in the cluster's audit log; VIEW_LEVEL_FIRST if it has none. */
-enum view_level save_audited_level(struct save *s);
 int save_audit(struct save *s, struct err *err);
 
 #endif

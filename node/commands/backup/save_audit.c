@@ -247,20 +247,6 @@ bool save_was_rolled_back(struct save *s)
     return s->m.audit.end > 0 && (has_happened(s, AUDIT_ACTION_RECOVER) || has_diverged(s));
 }
 
-enum view_level save_audited_level(struct save *s)
-{
-    enum view_level level = VIEW_LEVEL_FIRST;
-    struct page p;
-    /* Release 0.2.0 saves no units. */
-    if (json_get(&s->doc, 0, "state") == JSON_NONE)
-        return VIEW_LEVEL_ONCE;
-    if (page_read(s, NULL, "action=cluster.level&limit", 1, &p) &&
-        json_first(&p.doc, 0) != JSON_NONE)
-        releases_note_entry(&p.doc, json_first(&p.doc, 0), &level);
-    page_free(&p);
-    return level;
-}
-
 bool save_was_ever_complete(struct save *s)
 {
     struct page p;

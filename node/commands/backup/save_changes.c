@@ -1,10 +1,10 @@
-/* The changes of history that the cluster has recorded. A node of release 0.3.0 has none. */
+/* The changes of history that the cluster has recorded. */
 #include "commands/backup/save.h"
 
 #include "base/codec.h"
 #include "catalogue/history/partition_history.h"
 #include "cli/internal.h"
-#include "commands/backup/steps.h"
+#include "commands/backup/saved.h"
 
 enum { LINK_ASK_EVERY_MS = 2000, RESYNC_WAIT_MS = 20 * 60000, RESYNC_PAUSE_MS = 200 };
 
@@ -96,10 +96,7 @@ int save_check_resync(struct save *s, struct err *err)
 
 void save_read_changes(struct save *s)
 {
-    struct saved_releases releases;
-    histories_read(&s->histories, s->c,
-                   releases_of_catalogue(&s->doc, &releases) &&
-                       releases.cluster >= VIEW_LEVEL_FIFTH);
+    histories_read(&s->histories, s->c, saved_level(&s->doc) >= VIEW_LEVEL_FIFTH);
 }
 
 void save_rewind_offset(struct save *s, struct offset *o)

@@ -5,12 +5,10 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
-#include "catalogue/features_used.h"
 #include "cli/internal.h"
 #include "commands/backup/fallback.h"
 #include "commands/backup/saved.h"
 #include "commands/backup/steps.h"
-#include "policy/editions/edition.h"
 #include "policy/policy.h"
 
 #include <fnmatch.h>
@@ -39,8 +37,7 @@ static bool is_requested(const struct cli *c, const struct manifest_topic *t, co
 bool save_forgets(struct save *s, const struct manifest_topic *t, enum save_kept what)
 {
     const char *flag = what == KEPT_LOST ? "forget-lost" : "forget-deleted";
-    if (what == KEPT_CUT &&
-        behaviour_resolve(s->m.cut_records, s->m.origin <= VIEW_LEVEL_THIRD) == BEHAVIOUR_EARLIER)
+    if (what == KEPT_CUT && s->m.forgets_cuts)
         return true;
     if (!cli_flag(s->c, flag) && cli_value(s->c, "forget") == NULL)
         return false;
@@ -117,9 +114,8 @@ static void note_deletions(struct save *s)
 }
 
 struct expiry {
-    enum edition edition;
-    int64_t since_ms;   /* when the cluster moved to it */
-    struct saved saved; /* of the topics that are not earlier ones; opened when it is needed */
+    int64_t upgraded_ms; /* view.upgraded_ms: nothing expires for the time before it */
+    struct saved saved;  /* of the topics that are not earlier ones; opened when it is needed */
     bool is_open;
 };
 
@@ -129,11 +125,11 @@ static int64_t expiry_in(const struct view *v, const struct expiry *x,
     const struct view_topic *t = view_topic_by_name(v, slice_str(saved->name));
     if (t == NULL || t->deleted || t->retention_ms < 0 || t->cleanup == CLEANUP_COMPACT)
         return MANIFEST_NEVER;
-    struct policy rules = policy_resolve_under(x->edition, v->policy, v->policies_n, t->name);
+    struct policy rules = policy_resolve(v->policy, v->policies_n, t->name);
     int64_t grace_ms = max_i64(rules.deletion_grace_ms, 0);
     return max_i64(t->retention_ms, grace_ms) > KEPT_EXPIRY_MAX_MS
                ? MANIFEST_NEVER
-               : max_i64(saved->deleted_ms, x->since_ms) + t->retention_ms + grace_ms;
+               : max_i64(saved->deleted_ms, x->upgraded_ms) + t->retention_ms + grace_ms;
 }
 
 /* Leaves the date open if the topic's own definition cannot be read. */
@@ -157,14 +153,14 @@ static void set_expiry(struct save *s, struct expiry *x, struct manifest_topic *
     saved_close(&own);
 }
 
-/* A derived topic that was deleted with its owner expires with it. */
+/* A derived topic that was deleted with its owner expires with it. Nothing gets a date before the
+ * cluster has recorded the time of its upgrade. */
 static void set_expiries(struct save *s)
 {
     const struct json_doc *d = &s->doc;
-    uint32_t year = json_get(d, 0, "edition"), since = json_get(d, 0, "edition_since_ms");
+    uint32_t since = json_get(d, 0, "edition_since_ms");
     struct expiry x = {0};
-    if (year == JSON_NONE || since == JSON_NONE || !edition_parse(json_raw(d, year), &x.edition) ||
-        !edition_has(x.edition, EDITION_BACKUPS_EXPIRE) || !json_int64(d, since, &x.since_ms))
+    if (since == JSON_NONE || !json_int64(d, since, &x.upgraded_ms))
         return;
     for (int derived = 0; derived <= 1; derived++)
         for (size_t i = 0; i < manifest_all_topics_n(&s->m); i++) {

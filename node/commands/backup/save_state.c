@@ -87,7 +87,7 @@ static int confirm_base(struct save *s, struct err *err)
     done.run = "";
     int rc = manifest_read(s->location, MANIFEST_DONE, &done, err);
     bool same = strcmp(done.run, s->m.base) == 0;
-    s->m.has_fallback |= done.has_fallback;
+    manifest_note_fallback(&s->m, done.newest_fallback);
     if (!same && (rc == 0 || rc == ERR_NOT_FOUND))
         (void)manifest_end_work(s->location, done.earlier_n > 0 ? &done : &s->m, err);
     manifest_free(&done);

@@ -1,6 +1,6 @@
 /* Asks the leaders whether their logs still have the last saved batches, for many partitions in one
- * ListOffsets request. Only a confirmation is a result. Without one, as from nodes before release
- * 0.5.0, the caller fetches the batch. */
+ * ListOffsets request. Only a confirmation is a result. Without one, the caller fetches the batch.
+ */
 #ifndef BACKUP_SAVE_TIPS_H
 #define BACKUP_SAVE_TIPS_H
 

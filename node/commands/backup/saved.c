@@ -7,27 +7,22 @@
 
 enum { MISSING_TOLD_MAX = 20 };
 
-/* For objects whose origin is not saved. Once the cluster runs release 0.5.0, these are only the
- * deleted topics that the location has kept from before the upgrade. */
-static bool has_earlier_objects(const struct manifest *m, enum view_level cluster)
+enum view_level saved_level(const struct json_doc *catalogue)
 {
-    if (cluster <= VIEW_LEVEL_FOURTH)
-        return cluster < VIEW_LEVEL_FOURTH;
-    return m->origin != VIEW_LEVEL_FIRST && m->origin < VIEW_LEVEL_FOURTH;
+    enum view_level level = VIEW_LEVEL_FIRST;
+    uint32_t release = json_at(catalogue, 0, SLICE_LIT("/releases/cluster"));
+    if (json_type(catalogue, release) == JSON_STRING)
+        (void)level_of_release(json_raw(catalogue, release), &level);
+    return level;
 }
 
 int saved_open_last(struct location *p, const struct manifest *m, struct archive **out,
                     struct err *err)
 {
     struct bytes text = {0};
-    struct saved_releases releases;
     int rc = manifest_get(p, &m->catalogue, &text, err);
     if (rc == 0)
-        rc = releases_of_backup(p, m, &releases, err);
-    if (rc == 0)
         rc = archive_open(bytes_slice(&text), m->began_ms, out, err);
-    if (rc == 0 && has_earlier_objects(m, releases.cluster))
-        archive_assume_earlier(*out);
     bytes_free(&text);
     return rc;
 }

@@ -178,7 +178,7 @@ static int fetch_pseudonym_secret(const struct cli *c, const uint8_t *key, struc
     struct answer a = {0};
     int rc = post_with_key(c, "/v1/personal/secret/export", "pseudonyms", key, SLICE_NULL,
                            SLICE_NULL, &a);
-    if (rc == 0 && a.status != 200 && a.status != 404) /* earlier releases have no pseudonyms */
+    if (rc == 0 && a.status != 200)
         rc = answer_tell(&a);
     else if (rc == 0 && !hex_get(slice_str(answer_text(a.json, "sealed")), s->pseudonyms,
                                  sizeof s->pseudonyms, &s->pseudonyms_n))
@@ -187,17 +187,15 @@ static int fetch_pseudonym_secret(const struct cli *c, const uint8_t *key, struc
     return rc;
 }
 
-/* Releases before 0.6.0 do not export them, and leave *out empty. */
 static int fetch_document_secrets(const struct cli *c, const uint8_t *key, struct bytes *out)
 {
     struct answer a = {0};
     int rc = post_with_key(c, "/v1/backups/secrets", "documents", key, SLICE_NULL, SLICE_NULL, &a);
-    if (rc == 0 && a.status != 200 && a.status != 404)
+    if (rc == 0 && a.status != 200)
         rc = answer_tell(&a);
-    else if (rc == 0 && a.status == 200 &&
-             !cJSON_IsArray(cJSON_GetObjectItemCaseSensitive(a.json, "items")))
+    else if (rc == 0 && !cJSON_IsArray(cJSON_GetObjectItemCaseSensitive(a.json, "items")))
         rc = cli_fail(CLI_UNREACHABLE, "the server did not return the secrets of its documents");
-    else if (rc == 0 && a.status == 200)
+    else if (rc == 0)
         bytes_add_slice(out, bytes_slice(&a.body));
     answer_free(&a);
     return rc;
@@ -462,10 +460,9 @@ static int import_document_secret(const struct cli *c, const uint8_t *key, const
     struct answer a = {0};
     int rc = post_with_key(c, "/v1/restore/secrets", "documents", key, slice_str(name),
                            slice_str(answer_text(item, "sealed")), &a);
-    if (rc == 0 && (a.status == 409 || a.status == 404))
+    if (rc == 0 && a.status == 409)
         (void)fprintf(stderr, "Left out: the secret %s: %s.\n", name,
-                      a.status == 404 ? "the cluster's release cannot restore it"
-                                      : answer_text(a.json, "detail"));
+                      answer_text(a.json, "detail"));
     else if (rc == 0 && a.status != 200)
         rc = answer_tell(&a);
     *restored += cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "restored")) ? 1 : 0;

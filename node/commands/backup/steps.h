@@ -39,24 +39,6 @@ bool erased_keys_have(const struct map *keys, const struct view_erasure *e, stru
 /* Lists the erasures, which are done and have been applied, in the manifest. */
 void erased_keys_add(struct manifest *m, const struct view_erasure *const *e, size_t n);
 
-/* ---- releases.c: Determines which releases made a backup, and which ones can restore it. */
-/* Each release is given as its level. */
-struct saved_releases {
-    enum view_level cluster; /* of the oldest node during the last run */
-    enum view_level command; /* that made the last run */
-    enum view_level needed;  /* the oldest one that is known to restore the catalogue */
-};
-
-/* Reads the member "releases" of a saved catalogue. Returns false if a node before release 0.5.0
- * has written it. */
-bool releases_of_catalogue(const struct json_doc *catalogue, struct saved_releases *out);
-/* The level that an entry of the audit log has set. Leaves *level unchanged for other entries. */
-void releases_note_entry(const struct json_doc *d, uint32_t entry, enum view_level *level);
-/* Needs no node. Damaged files are ignored, and without evidence the result is release 0.4.0. Fails
- * if the location cannot be read. */
-int releases_of_backup(struct location *p, const struct manifest *m, struct saved_releases *out,
-                       struct err *err);
-
 /* ---- save_ahead.c: Reads ahead across partitions. A run saves one partition after the other, but
  * each of its Fetch requests also asks for the next partitions of the same leader. Their responses
  * are kept as they came, so the run examines them as if it had just fetched them. */

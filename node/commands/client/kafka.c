@@ -120,21 +120,18 @@ static struct kafka_node *learn_broker(struct kafka *k, int32_t id)
     return n;
 }
 
-int kafka_know_releases(struct kafka *k, struct err *err)
+int kafka_connect(struct kafka *k, int32_t node, struct err *err)
 {
-    for (size_t i = 0; i < k->nodes_n; i++) {
-        struct kafka_node *n = &k->node[i];
-        if (n->stream == NULL && route_connect(k, n, err) == ERR_UNSUPPORTED)
-            return ERR_UNSUPPORTED;
-    }
-    return 0;
+    struct kafka_node *n = find_node(k, node);
+    if (n == NULL)
+        return err_set(err, ERR_UNAVAILABLE, "node %d is not known", node);
+    return n->stream != NULL ? 0 : route_connect(k, n, err);
 }
 
 void kafka_hang_up(struct kafka_node *n)
 {
     stream_close(n->stream);
     n->stream = NULL;
-    n->knows_apis = false;
 }
 
 bool kafka_read_as_backup(struct kafka *k)
@@ -222,26 +219,6 @@ int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, cons
         kafka_hang_up(n);
     bytes_free(&text);
     return rc;
-}
-
-int kafka_has_append(struct kafka *k, int32_t node, bool *has, struct err *err)
-{
-    struct kafka_node *n = find_node(k, node);
-    if (n == NULL || !n->knows_apis) {
-        void *response = NULL;
-        int rc = kafka_call(k, node, WIRE_API_VERSIONS, 0, &wire_api_versions_request_default,
-                            &response, err);
-        if (rc != 0)
-            return rc;
-        const struct wire_api_versions_response *r = response;
-        n = find_node(k, node);
-        n->knows_apis = true;
-        n->has_append = false;
-        for (int32_t i = 0; i < r->api_keys_n; i++)
-            n->has_append |= r->api_keys[i].api_key == WIRE_APPEND;
-    }
-    *has = n->has_append;
-    return 0;
 }
 
 /* ---- metadata and leaders ---- */

@@ -20,7 +20,6 @@ struct kafka_node {
     struct client_target target; /* its admin address */
     struct stream *stream;       /* NULL: not connected */
     int32_t correlation_id;
-    bool knows_apis, has_append;            /* of this connection */
     bool is_given;                          /* `target` is a server that the command was given */
     char no_route[512];                     /* see kafka_no_route */
     int16_t newest_version[WIRE_API_SLOTS]; /* that a foreign broker offers; -1: none */
@@ -69,8 +68,8 @@ void kafka_close(struct kafka *k);
 void kafka_hang_up(struct kafka_node *n); /* the next request connects again */
 /* Reconnects with backs_up set. False: the caller may not make a backup, or no node responds. */
 bool kafka_read_as_backup(struct kafka *k);
-/* Returns ERR_UNSUPPORTED if some node runs a release that does not let operators write records. */
-int kafka_know_releases(struct kafka *k, struct err *err);
+/* Connects to a node of a cluster from kafka_open, unless it is connected. */
+int kafka_connect(struct kafka *k, int32_t node, struct err *err);
 
 /* Sends one request and returns the decoded response, valid until the next call. ERR_UNAVAILABLE
  * means that the node is unreachable or the connection broke, and the caller may retry. */
@@ -79,8 +78,6 @@ int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, cons
 /* Why the command has no way to a node that may well be running, or NULL. Valid until kafka_close;
  * the text can change with the next attempt. */
 const char *kafka_no_route(struct kafka *k, int32_t node);
-/* Finds out whether the node serves Append, which release 0.2.0 does not. */
-int kafka_has_append(struct kafka *k, int32_t node, bool *has, struct err *err);
 /* Sends a request that any node can serve, trying the nodes in turn until one responds. */
 int kafka_call_any(struct kafka *k, int16_t api, int16_t version, const void *request,
                    void **response, struct err *err);

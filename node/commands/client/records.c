@@ -129,50 +129,28 @@ int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, in
     return rc != 0 || *offset >= 0 ? rc : kafka_offsets(k, topic, partition, &start, offset, err);
 }
 
-/* A node of release 0.2.0 takes the same write as a Produce. It recognizes a restore by itself. */
-static int append_as_produce(struct kafka *k, int32_t node, const struct wire_append_request *req,
-                             void **response, struct err *err)
-{
-    struct wire_produce_request_partition p = {.index = req->partition, .records = req->records};
-    struct wire_produce_request_topic t = {
-        .name = req->topic, .partition_data = &p, .partition_data_n = 1};
-    struct wire_produce_request produce = wire_produce_request_default;
-    produce.acks = -1;
-    produce.timeout_ms = req->timeout_ms;
-    produce.topic_data = &t;
-    produce.topic_data_n = 1;
-    if (req->purpose == WIRE_PURPOSE_REDRIVE || req->purpose == WIRE_PURPOSE_REDRIVE_DRY_RUN)
-        produce.redrives = req->purpose == WIRE_PURPOSE_REDRIVE ? 1 : 2;
-    int rc = kafka_call(k, node, WIRE_PRODUCE, PRODUCE_VERSION, &produce, response, err);
-    if (rc != 0)
-        return rc;
-    const struct wire_produce_response *r = *response;
-    if (r->responses_n != 1 || r->responses[0].partition_responses_n != 1)
-        return err_set(err, ERR_CORRUPT, "node %d sent a response to a different request", node);
-    const struct wire_produce_response_partition *o = r->responses[0].partition_responses;
-    struct wire_append_response *out = *response = arena_alloc(&k->arena, sizeof *out);
-    *out = (struct wire_append_response){.error_code = o->error_code,
-                                         .error_message = o->error_message,
-                                         .base_offset = o->base_offset,
-                                         .record_errors = o->record_errors,
-                                         .record_errors_n = o->record_errors_n,
-                                         .repeats = o->repeats};
-    return 0;
-}
-
 int records_produce(struct kafka *k, struct slice topic, int32_t partition, struct slice batch,
                     struct err *err)
 {
-    const struct wire_append_request req = {
-        .timeout_ms = APPEND_TIMEOUT_MS, .topic = topic, .partition = partition, .records = batch};
+    struct wire_produce_request_partition p = {.index = partition, .records = batch};
+    struct wire_produce_request_topic t = {
+        .name = topic, .partition_data = &p, .partition_data_n = 1};
+    struct wire_produce_request req = wire_produce_request_default;
     void *decoded = NULL;
     int32_t node;
+    req.acks = -1;
+    req.timeout_ms = APPEND_TIMEOUT_MS;
+    req.topic_data = &t;
+    req.topic_data_n = 1;
     int rc = kafka_leader(k, topic, partition, &node, err);
     if (rc == 0)
-        rc = append_as_produce(k, node, &req, &decoded, err);
+        rc = kafka_call(k, node, WIRE_PRODUCE, PRODUCE_VERSION, &req, &decoded, err);
     if (rc != 0)
         return rc;
-    const struct wire_append_response *r = decoded;
+    const struct wire_produce_response *response = decoded;
+    if (response->responses_n != 1 || response->responses[0].partition_responses_n != 1)
+        return err_set(err, ERR_CORRUPT, "node %d sent a response to a different request", node);
+    const struct wire_produce_response_partition *r = response->responses[0].partition_responses;
     rc = kafka_error_of("write", r->error_code, "topic", topic, partition, err);
     return rc == 0 || r->error_message.n == 0
                ? rc
@@ -190,14 +168,10 @@ int records_append(struct kafka *k, enum wire_append_purpose purpose, struct sli
                                       .records = batches};
     void *decoded = NULL;
     int32_t node;
-    bool has_append = false;
     *response = NULL;
     int rc = kafka_leader(k, topic, partition, &node, err);
     if (rc == 0)
-        rc = kafka_has_append(k, node, &has_append, err);
-    if (rc == 0)
-        rc = has_append ? kafka_call(k, node, WIRE_APPEND, WIRE_APPEND_VERSION, &req, &decoded, err)
-                        : append_as_produce(k, node, &req, &decoded, err);
+        rc = kafka_call(k, node, WIRE_APPEND, WIRE_APPEND_VERSION, &req, &decoded, err);
     if (rc != 0)
         return rc;
     const struct wire_append_response *r = *response = decoded;

@@ -68,20 +68,16 @@ static bool responds(struct stream *s)
     return ok;
 }
 
-/* Connects through one server. `is_node`: the server is believed to be the node itself. That can be
- * wrong, as with a load balancer, and the server then relays the connection. */
+/* Connects through one server. Unless that is the node itself, it relays the connection. A node's
+ * own address can lead to another one too, as with a load balancer. */
 static int connect_through(const struct kafka *k, struct kafka_node *n,
-                           const struct client_target *server, bool is_node, bool *is_down,
-                           struct err *err)
+                           const struct client_target *server, bool *is_down, struct err *err)
 {
     struct client_upgraded got;
     int rc = upgrade(k, n, server, &got, err);
     if (rc != 0)
         return rc;
-    if (!is_node && got.node < 0) {
-        rc = err_set(err, ERR_UNAVAILABLE, "%s port %s runs a release that relays no connections",
-                     server->host, server->port);
-    } else if (got.node >= 0 && got.node != n->id && !responds(got.stream)) {
+    if (got.node >= 0 && got.node != n->id && !responds(got.stream)) {
         *is_down = true;
         rc = err_set(err, ERR_UNAVAILABLE, "node %d cannot reach it", got.node);
     }
@@ -115,8 +111,8 @@ static bool is_same_address(const struct client_target *a, const struct client_t
     return strcmp(a->host, b->host) == 0 && strcmp(a->port, b->port) == 0;
 }
 
-/* Prefers a server that is the node itself, which also works with earlier releases. Otherwise the
- * first server that responds relays the connection. */
+/* Prefers a server that is the node itself. Otherwise the first server that responds relays the
+ * connection. */
 static int connect_given(const struct kafka *k, struct kafka_node *n, bool *is_down,
                          struct err *err)
 {
@@ -126,13 +122,13 @@ static int connect_given(const struct kafka *k, struct kafka_node *n, bool *is_d
     for (size_t i = 0; i < count; i++, (void)client_target_next(&server)) {
         int32_t id = is_same_address(&server, &n->target) ? -1 : identify(&server);
         if (id == n->id)
-            return connect_through(k, n, &server, true, is_down, err);
+            return connect_through(k, n, &server, is_down, err);
         if (id >= 0 && !has_relay)
             relay = server;
         has_relay |= id >= 0;
     }
     if (has_relay)
-        return connect_through(k, n, &relay, false, is_down, err);
+        return connect_through(k, n, &relay, is_down, err);
     return err_set(err, ERR_NOT_FOUND, "no other server responds");
 }
 
@@ -144,7 +140,7 @@ int route_connect(struct kafka *k, struct kafka_node *n, struct err *err)
     n->no_route[0] = '\0';
     if (given_first && connect_given(k, n, &is_down, &given) == 0)
         return 0;
-    int rc = connect_through(k, n, &n->target, true, &is_down, err);
+    int rc = connect_through(k, n, &n->target, &is_down, err);
     if (rc == 0 || rc == ERR_DENIED) /* another route must not hide a wrong certificate */
         return rc;
     if (!given_first && connect_given(k, n, &is_down, &given) == 0) {

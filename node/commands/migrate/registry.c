@@ -200,7 +200,7 @@ static int highest_id(struct import *m, const struct found *last)
     return id > last->id && id < INT32_MAX ? id : last->id;
 }
 
-/* Nodes of earlier releases cannot reserve IDs. That only causes a warning. */
+/* A rejection only causes a warning. */
 static int reserve_context(struct import *m, struct slice context, int id)
 {
     struct answer a = {0};

@@ -43,7 +43,7 @@ static struct slice recopied_key(struct recopied *r, const char *topic_id, int32
     return slice_str(arena_printf(&r->arena, "%s/%d", topic_id, partition));
 }
 
-/* A leader that does not know the offset, such as one of release 0.5.0, reports 0. */
+/* A leader that does not know the offset reports 0. */
 static void note_reported(struct recopied *r, struct map *offsets, struct slice key, int64_t offset)
 {
     if (offset != 0)

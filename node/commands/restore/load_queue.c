@@ -126,8 +126,7 @@ static void send_to(struct load_queue *q, struct kafka *k, int32_t node, const i
 {
     struct load_item *asked[LOAD_QUEUE_MAX];
     struct err ignored;
-    bool has_append = false;
-    if (kafka_has_append(k, node, &has_append, &ignored) != 0 || !has_append) /* it also connects */
+    if (kafka_connect(k, node, &ignored) != 0)
         return;
     for (enum load_step step = LOAD_APPEND; step < LOAD_DONE; step++) {
         struct pipeline p = {

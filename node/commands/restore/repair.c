@@ -202,8 +202,6 @@ static int send_offer(struct repair *r, int32_t node, struct err *err)
     const struct wire_append_response *got = response;
     if (rc != 0 || got->error_code == 0 || got->error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
         return rc; /* the latter: it has just been repaired */
-    if (got->error_code == WIRE_E_INVALID_REQUEST)
-        return err_set(err, ERR_UNSUPPORTED, "node %d runs an earlier release; upgrade it", node);
     return err_set(err, ERR_CONFLICT, "node %d rejects the records: %.*s", node,
                    SLICE_FMT(got->error_message));
 }

@@ -18,8 +18,7 @@ static int begin(struct restore *r)
     json_begin_object(&w);
     json_member_cstr(&w, "backup", r->m.id);
     json_member_bool(&w, "clients_stay", r->beside);
-    if (cli_flag(r->c, "hold") || restore_ends_held(r)) /* earlier releases reject the member */
-        json_member_bool(&w, "hold", true);
+    json_member_bool(&w, "hold", cli_flag(r->c, "hold") || !r->beside);
     json_end_object(&w);
     int exit = answer_get(r->c, "POST", "/v1/restore", &body, &a);
     answer_free(&a);
@@ -129,7 +128,7 @@ static int finish(struct restore *r, int exit)
         exit = restore_import_erasures(r);
     if (exit == 0 && ended == 0)
         tell_done(r);
-    if (ended == 0 && !r->dry_run && !stays_open && restore_hold_tell(r->c) && restore_ends_held(r))
+    if (ended == 0 && !r->dry_run && !stays_open && restore_hold_tell(r->c) && !r->beside)
         (void)fputs(
             "Until then, retention pauses, and restored users and tokens can change "
             "nothing. writ restore --open --dry-run lists what will expire or has no mask.\n",

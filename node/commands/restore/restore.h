@@ -5,7 +5,6 @@
 #include "commands/backup/histories.h"
 #include "commands/backup/saved.h"
 #include "commands/restore/load.h"
-#include "policy/editions/edition.h"
 
 /* The restore state of a topic in the manifest. */
 enum restore_topic {
@@ -21,11 +20,9 @@ struct restore {
     struct cli *c;
     const char *given_location; /* the argument, before restore_names_first */
     bool beside, dry_run;
-    enum edition edition; /* the cluster's or the backup's, whichever is later */
-    bool older_cluster;   /* it cannot hold partitions for a refill */
-    bool imports_last;    /* restore_imports_last */
-    bool half_loaded;     /* a topic created by this restore lacks records that a rerun can add */
-    bool was_ended;       /* by another command */
+    bool imports_last; /* restore_imports_last */
+    bool half_loaded;  /* a topic created by this restore lacks records that a rerun can add */
+    bool was_ended;    /* by another command */
     struct load l;
     struct reach reach;
     struct manifest m;
@@ -51,18 +48,11 @@ struct restore {
  * options to the archive. */
 int restore_check(struct restore *r);
 
-/* Whether the edition makes this restore end held, as with --hold. */
-static inline bool restore_ends_held(const struct restore *r)
-{
-    return !r->beside && edition_has(r->edition, EDITION_HOLDS_RESTORE);
-}
-
 /* restore_location.c */
 /* If the argument is LOCATION/successor-0, the location's first backup, replaces it with LOCATION
  * and returns true. The new argument is allocated in `a`. */
 bool restore_names_first(struct cli *c, struct arena *a);
-/* Names the location's successors. Fails if the edition of the cluster or of any of the backups
- * requires the choice of one. */
+/* Fails if the location has successors, and lists the commands that choose one of its backups. */
 int restore_check_successors(struct restore *r);
 /* For a command that the user can paste, these append a space and a quoted word, or the given
  * options. `is_wanted` NULL: all of them. */
@@ -154,9 +144,6 @@ int restore_find_erasures(struct restore *r);
 bool restore_imports_last(const struct restore *r);
 /* Makes all of them known to the cluster. */
 int restore_import_erasures(struct restore *r);
-
-/* restore_origins.c: after restore_catalogue, and before any of these sorted offsets is loaded. */
-void restore_group_origins(struct restore *r, const struct offsets *saved);
 
 /* restore_failure.c */
 /* Reports something that could not be restored. The run continues, and ends with an error. */

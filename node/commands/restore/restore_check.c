@@ -7,8 +7,6 @@
 #include "commands/restore/steps.h"
 
 enum {
-    LEVEL_WAIT_MS = 10000, /* new nodes report their release in a heartbeat */
-    LEVEL_PAUSE_MS = 200,
     EXPIRES_SOON_MS = 3600000,
     EXPIRING_TOLD_MAX = 50,
 };
@@ -27,19 +25,9 @@ static enum governance governance_of(const char *word)
 /* Sends an empty dry run, to find any reason for rejection that does not depend on the backup. */
 static int ask_cluster(struct restore *r, enum governance *governance)
 {
-    int64_t since_ms = clock_monotonic_ms();
     struct answer a = {0};
-    int exit;
-    while ((exit = restore_send_units(r, SLICE_LIT("[]"), true, &a)) == 0 &&
-           strcmp(answer_text(a.json, "code"), "nodes.older") == 0 &&
-           clock_monotonic_ms() - since_ms < LEVEL_WAIT_MS) {
-        answer_free(&a);
-        clock_pause_ms(LEVEL_PAUSE_MS);
-    }
-    if (exit == 0 && (a.status == 404 || a.status == 405))
-        exit = cli_fail(CLI_REFUSED, "a node runs an older release: upgrade every node first, or "
-                                     "restore with the writ program of that release");
-    else if (exit == 0 && a.status / 100 != 2)
+    int exit = restore_send_units(r, SLICE_LIT("[]"), true, &a);
+    if (exit == 0 && a.status / 100 != 2)
         exit = answer_tell(&a);
     if (strcmp(answer_text(a.json, "code"), "cluster.not-empty") == 0)
         (void)fprintf(stderr,
@@ -172,7 +160,7 @@ static void check_retention(struct restore *r)
                       "Retention will delete the expired records of %zu %s within minutes of %s. "
                       "--hold-retention keeps them.\n",
                       n, n == 1 ? "topic" : "topics",
-                      restore_ends_held(r) ? "writ restore --open" : "the restore");
+                      r->beside ? "the restore" : "writ restore --open");
 }
 
 int restore_check(struct restore *r)
@@ -189,12 +177,8 @@ int restore_check(struct restore *r)
         return cli_usage(r->c, "--accept takes loses-records, and needs --beside and --topic");
     int exit = kafka_open(&r->l.k, cli_nodes(r->c));
     r->l.k.backs_up = true; /* it reads records to compare them with the backup */
-    if (exit == 0 && kafka_know_releases(&r->l.k, &err) != 0)
-        exit = parts_fail(&err);
     if (exit == 0)
         exit = ask_cluster(r, &governance);
-    if (exit == 0)
-        exit = restore_ask_edition(r->c, &r->edition);
     if (exit != 0)
         return exit;
     int64_t since_ms = 0;
@@ -206,8 +190,6 @@ int restore_check(struct restore *r)
         saved_try(&r->saved, r->l.location, &r->m, &r->selection, governance, &err) != 0 ||
         saved_add_masks(&r->saved, &err) != 0)
         return parts_fail(&err);
-    if (r->saved.view->edition > r->edition)
-        r->edition = r->saved.view->edition;
     exit = check_patterns(r);
     if (exit == 0)
         exit = check_nodes(r);

@@ -4,26 +4,11 @@
 #include "base/codec.h"
 #include "commands/backup/steps.h"
 
-#include <unistd.h>
-
-static bool states_personal_data(const struct view *v)
-{
-    for (size_t i = 0; i < v->topics_n; i++) {
-        const struct contract *c = view_topic_at(v, i)->contract;
-        if (c != NULL && c->personal.mode != PERSONAL_UNSTATED)
-            return true;
-    }
-    return false;
-}
-
-/* Records of any topic can be erased by offset. But a script that restores a cluster with no sign
- * of this feature gets no new output. */
+/* Records of any topic can be erased by offset, so the backup need not show a sign of erasures. */
 static void warn_without_list(const struct restore *r, int64_t known_ms)
 {
     if (cli_value(r->c, "erasures") != NULL ||
-        slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id) ||
-        (erasing_known(&r->l.erasing) == 0 && !states_personal_data(r->saved.view) &&
-         !isatty(STDERR_FILENO)))
+        slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id))
         return;
     (void)fprintf(stderr,
                   "Warning: records that the saved cluster erased after %s come back with this "

@@ -2,19 +2,9 @@
 
 #include "base/codec.h"
 #include "catalogue/masks/view_personal.h"
-#include "cli/contracts/edition_choice.h"
 #include "commands/backup/backup.h"
 #include "commands/restore/restore.h"
 #include "decide/restore/archive_trial.h"
-
-int restore_ask_edition(const struct cli *c, enum edition *out)
-{
-    struct answer a = {0};
-    int exit = answer_get(c, "GET", "/v1/cluster", NULL, &a);
-    *out = cli_edition_of(a.json);
-    answer_free(&a);
-    return exit;
-}
 
 /* ---- What opening the cluster affects ---- */
 
@@ -111,16 +101,14 @@ static int tell_effects(const struct cli *c)
 
 /* ---- The hold ---- */
 
-/* Whether the whole cluster is known to be held under an edition. */
-static bool is_protected(const struct cli *c)
+/* Whether the whole cluster is known to be held. */
+static bool is_all_held(const struct cli *c)
 {
     struct answer a = {0};
-    enum edition edition;
     bool is_held = answer_any(c, "GET", "/v1/restore/hold", NULL, &a) == 0 &&
                    strcmp(answer_text(a.json, "cluster"), "all") == 0;
     answer_free(&a);
-    return is_held && restore_ask_edition(c, &edition) == 0 &&
-           edition_has(edition, EDITION_HOLDS_RESTORE);
+    return is_held;
 }
 
 int restore_hold_open(const struct cli *c)
@@ -132,7 +120,7 @@ int restore_hold_open(const struct cli *c)
                             "option but --dry-run");
     if (cli_flag(c, "dry-run"))
         return tell_effects(c);
-    if (is_protected(c) && tell_effects(c) != 0) /* its failure must not keep a cluster closed */
+    if (is_all_held(c) && tell_effects(c) != 0) /* its failure must not keep a cluster closed */
         (void)fputs("Warning: what will expire or has no mask could not be listed.\n", stderr);
     int exit = answer_get(c, "DELETE", "/v1/restore/hold", NULL, &a);
     if (exit == 0)
@@ -143,7 +131,6 @@ int restore_hold_open(const struct cli *c)
     return exit;
 }
 
-/* A cluster of an earlier release has neither the route nor holds. */
 bool restore_hold_tell(const struct cli *c)
 {
     struct answer a = {0};

@@ -23,23 +23,6 @@ bool restore_names_first(struct cli *c, struct arena *a)
     return true;
 }
 
-/* A damaged catalogue states no edition. */
-static bool needs_choice(struct location *location, const char *directory, struct manifest *m)
-{
-    struct bytes text = {0};
-    struct json_doc doc = {0};
-    struct err ignored;
-    enum edition edition = EDITION_NONE;
-    if (location_get_known(location, arena_printf(&m->arena, "%s%s", directory, m->catalogue.name),
-                           m->catalogue.size_bytes, m->catalogue.sha256, &text, &ignored) == 0 &&
-        json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0 &&
-        json_get(&doc, 0, "edition") != JSON_NONE)
-        (void)edition_parse(json_raw(&doc, json_get(&doc, 0, "edition")), &edition);
-    json_free(&doc);
-    bytes_free(&text);
-    return edition_has(edition, EDITION_RESTORES_NAMED_BACKUP);
-}
-
 void restore_add_word(struct bytes *out, const char *word)
 {
     bytes_add_u8(out, ' ');
@@ -72,7 +55,6 @@ static void add_command(struct bytes *out, const struct cli *c, int number, stru
 int restore_check_successors(struct restore *r)
 {
     struct bytes commands = {0};
-    bool must_choose = false;
     int rc = 0, found = 0, exit = 0;
     add_command(&commands, r->c, 0, &r->m);
     while (rc == 0 && found < KEPT_SUCCESSORS_MAX) {
@@ -82,26 +64,16 @@ int restore_check_successors(struct restore *r)
         const char *directory = arena_printf(&m.arena, KEPT_SUCCESSOR "/", found + 1);
         rc = manifest_read(r->l.location, arena_printf(&m.arena, "%s" MANIFEST_DONE, directory), &m,
                            &ignored);
-        if (rc == 0) {
-            must_choose = must_choose || needs_choice(r->l.location, directory, &m);
+        if (rc == 0)
             add_command(&commands, r->c, ++found, &m);
-        }
         manifest_free(&m);
     }
-    bool has_cluster = cli_value(r->c, "token-out") == NULL;
-    enum edition edition = EDITION_NONE;
-    if (found > 0 && !must_choose && has_cluster)
-        exit = restore_ask_edition(r->c, &edition);
-    if (found > 0 && exit == 0 &&
-        (must_choose || edition_has(edition, EDITION_RESTORES_NAMED_BACKUP) ||
-         needs_choice(r->l.location, "", &r->m))) {
+    if (found > 0) {
         exit = cli_fail(CLI_REFUSED,
                         "%s has %d backups, because its cluster was recovered, restored or "
                         "replaced. Nothing was changed; name one of them",
                         r->c->argument[0], found + 1);
         (void)fputs(bytes_cstr(&commands), stderr);
-    } else if (found > 0 && exit == 0 && has_cluster) {
-        (void)kept_tell_successors(r->l.location, r->c->argument[0]);
     }
     bytes_free(&commands);
     return exit;

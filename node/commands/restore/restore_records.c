@@ -432,8 +432,6 @@ int restore_records(struct restore *r, struct err *err)
     if (rc == 0 && r->beside && !cli_flag(r->c, "split-transactions"))
         rc = restore_check_losses(r, err);
     parts_expect_records(r->l.location, &r->m, is_wanted, r);
-    if (rc == 0)
-        restore_group_origins(r, &groups.all);
     for (size_t i = 0; i < r->m.topics_n && rc == 0; i++) {
         struct err why;
         if (!is_wanted(r, i) || restore_topic(r, i, &target[i], &groups, &why) == 0)

@@ -51,9 +51,7 @@ int refill_find_held(struct restore *r)
     bytes_clear(&r->held_others);
     r->holds_unsaved = false;
     int exit = restore_send_units(r, SLICE_LIT("[{\"refill\":\"list\"}]"), true, &a);
-    if (exit == 0 && strcmp(answer_text(a.json, "code"), "units.invalid") == 0)
-        r->older_cluster = true;
-    else if (exit == 0 && a.status / 100 != 2)
+    if (exit == 0 && a.status / 100 != 2)
         exit = answer_tell(&a);
     cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(a.json, "items"))
     {
@@ -137,7 +135,7 @@ static bool needs_refill(const struct manifest_topic *t, const struct bound *b)
 bool refill_would_hold(const struct restore *r, size_t i, const struct bound *now, size_t n)
 {
     bool holds = r->held[i];
-    for (size_t k = 0; k < n && r->beside && !r->older_cluster; k++)
+    for (size_t k = 0; k < n && r->beside; k++)
         holds |= needs_refill(&r->m.topic[i], &now[k]);
     return holds;
 }
@@ -154,11 +152,9 @@ int refill_begin(struct restore *r, size_t i, struct bound *now, size_t n, struc
         leaderless += now[k].unreachable != NULL;
     }
     bytes_add_str(&unit, "]}]");
-    if (held == 0 || r->older_cluster) {
+    if (held == 0) {
         bytes_free(&unit);
-        return leaderless == 0
-                   ? 0
-                   : err_set(err, ERR_UNSUPPORTED, "a refill needs every node at this release");
+        return 0;
     }
     bool begun = r->held[i];
     struct err ignored;

@@ -1,8 +1,7 @@
-/* A cluster that has lost changes lacks two kinds of saved permissions: those that it has lost, and
- * those that someone has removed. Its audit log tells them apart. */
+/* A cluster in use lacks two kinds of saved permissions: those that it has lost, and those that
+ * someone has removed. Its audit log tells them apart. */
 #include "commands/restore/restore.h"
 
-#include "audit/terms.h"
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/access/tokens.h"
@@ -77,9 +76,8 @@ static void note_revocations(struct restore *r, const cJSON *entry, int64_t time
     }
 }
 
-static void note_removals(struct restore *r, const cJSON *entry, bool *has_lost)
+static void note_removals(struct restore *r, const cJSON *entry)
 {
-    const char *action = answer_text(entry, "action");
     struct slice user = slice_str(answer_text(entry, "target"));
     bool has_one_user = slice_take(&user, "User/");
     const cJSON *item;
@@ -87,10 +85,7 @@ static void note_removals(struct restore *r, const cJSON *entry, bool *has_lost)
     if (strcmp(answer_text(entry, "result"), "done") != 0 ||
         !time_parse(slice_str(answer_text(entry, "time")), &ms))
         return;
-    *has_lost |=
-        strcmp(action, AUDIT_ACTION_RECOVER) == 0 || strcmp(action, AUDIT_ACTION_FAILOVER) == 0;
-    if (edition_has(r->edition, EDITION_KEEPS_REMOVED))
-        note_revocations(r, entry, ms);
+    note_revocations(r, entry, ms);
     cJSON_ArrayForEach(item, output_member(entry, "detail.changes"))
     {
         if (strcmp(answer_text(item, "action"), "delete") == 0)
@@ -104,7 +99,7 @@ static void note_removals(struct restore *r, const cJSON *entry, bool *has_lost)
     }
 }
 
-static int read_removals(struct restore *r, bool *has_lost)
+static int read_removals(struct restore *r)
 {
     struct bytes path = {0}, cursor = {0}, items = {0};
     int exit = 0;
@@ -123,7 +118,7 @@ static int read_removals(struct restore *r, bool *has_lost)
             exit = CLI_UNREACHABLE;
         cJSON_ArrayForEach(entry, output_member(a.json, "items"))
         {
-            note_removals(r, entry, has_lost);
+            note_removals(r, entry);
         }
         answer_free(&a);
     }
@@ -137,27 +132,21 @@ static bool has_removables(const struct restore *r)
 {
     const struct view *v = r->saved.view;
     size_t from;
-    return (v->tokens_n > 0 && edition_has(r->edition, EDITION_KEEPS_REMOVED)) ||
-           view_credentials_n(v) > 0 || view_documents_of(v, DOCUMENT_GRANT, &from) > 0 ||
+    return v->tokens_n > 0 || view_credentials_n(v) > 0 ||
+           view_documents_of(v, DOCUMENT_GRANT, &from) > 0 ||
            view_documents_of(v, DOCUMENT_PRODUCER, &from) > 0;
 }
 
-/* Without an edition, a plain --beside undoes the deletions of a cluster that has lost nothing. */
 int restore_find_removed(struct restore *r)
 {
     if (!r->beside || r->selection.topic != NULL || cli_flag(r->c, "with-removed") ||
         !has_removables(r))
         return 0;
-    bool keeps = edition_has(r->edition, EDITION_KEEPS_REMOVED) ||
-                 !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id) ||
-                 cli_value(r->c, "erasures") != NULL || cli_flag(r->c, "secrets");
-    int exit = read_removals(r, &keeps);
+    int exit = read_removals(r);
     if (exit != 0)
         return cli_fail((enum cli_exit)exit,
                         "without the audit log, removed permissions cannot be told from lost ones; "
                         "--with-removed restores both, and --topic '*' neither");
-    if (!keeps)
-        map_free(&r->removed);
     for (struct map_iter it = {0}; map_next(&r->removed, &it);) {
         struct answer a = {0};
         struct slice key = it.key;

@@ -8,7 +8,7 @@
 void restore_note_skip(struct restore *r, const struct bound *at, const struct salvage *s)
 {
     struct bytes unit = {0};
-    struct answer ignored = {0}; /* an older cluster rejects the unit */
+    struct answer ignored = {0};
     bytes_printf(&unit,
                  "[{\"refill\":\"skip\",\"topic\":\"%.*s\",\"partitions\":[%d],\"first\":%lld,"
                  "\"last\":%lld}]",

@@ -73,7 +73,7 @@ static int find_divergence(struct load *l, const struct manifest_partition *p,
     return rc;
 }
 
-/* ERR_LIMIT: the cluster does not agree, or is of a release that does not know this step. */
+/* ERR_LIMIT: the cluster does not agree. */
 static int send_rewind(struct restore *r, const struct bound *now, int64_t from, int32_t epoch,
                        bool dry_run, struct err *err)
 {

@@ -4,7 +4,6 @@
 
 #include "cli/tool.h"
 #include "commands/backup/parts.h"
-#include "policy/editions/edition.h"
 
 /* ---- lost_ranges.c: Records that the cluster lists as lost, on the nodes' disks or in its tier
  * store. Neither a restore nor a repair can put the latter back in place, because a log grows only
@@ -48,7 +47,5 @@ struct cli;
 int restore_hold_open(const struct cli *c); /* returns an exit code */
 /* After a restore has ended. Returns whether anything is held. */
 bool restore_hold_tell(const struct cli *c);
-/* The cluster's edition. Returns an exit code. */
-int restore_ask_edition(const struct cli *c, enum edition *out);
 
 #endif

@@ -55,7 +55,6 @@ struct copy_partition {
     int32_t source_leader, source_epoch; /* -1: unknown */
     struct copy_lane *asked_by;          /* a response from any other lane is outdated */
     bool is_out_of_range;                /* so said the last Fetch */
-    bool is_fresh; /* this node has chosen its first offset, and has not fetched yet */
     struct batch_summary last;
     bool refetches_last; /* Kafka can lose records without beginning a new epoch */
     struct lag lag;

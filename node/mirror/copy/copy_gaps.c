@@ -254,8 +254,6 @@ void copy_check_gaps(struct copier *c)
     for (struct copy_partition *p = TAILQ_FIRST(&c->partitions); p; p = TAILQ_NEXT(p, order)) {
         p->is_gap_asked = p->gap_end > 0;
         has_gaps |= p->is_gap_asked;
-        if (p->is_gap_asked && !view_allows(c->run->view, FEATURE_LINK_GAPS))
-            stop_for(p, SLICE_LIT("")); /* the catalogue could not store the gap */
     }
     if (!has_gaps)
         return;

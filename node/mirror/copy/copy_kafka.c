@@ -83,7 +83,6 @@ static void take_records(struct copy_partition *p, const struct wire_fetch_respo
     p->last = b.last;
     p->refetches_last &= b.input.n == got->records.n;
     act_on(p, &b, result);
-    p->is_fresh &= p->next <= copy_row(p).first_offset && got->high_watermark > copy_position(p);
 }
 
 static bool is_copied(const struct link_run *run, const struct view_topic *t)

@@ -3,7 +3,6 @@
 #include "mirror/copy/copy.h"
 
 #include "base/minmax.h"
-#include "policy/editions/edition.h"
 
 /* A compacted topic would lack the keys whose latest record is older. */
 static bool begins_at_time(const struct copy_partition *p)
@@ -48,14 +47,10 @@ static void check_bounds(struct copy_partition *p, int64_t start, int64_t end, i
 {
     bool has_begun = copy_row(p).version > 0;
     int64_t position = copy_position(p);
-    /* Where the catalogue cannot store gaps, a copy that has fetched nothing yet begins again. */
-    bool begins_again = p->is_fresh && start > position &&
-                        !view_allows(p->topic->copier->run->view, FEATURE_LINK_GAPS);
     if (!has_begun && p->next > 0) {
         copy_stop(p->topic, LINK_CAUSE_NOT_EMPTY, p->index, p->next);
-    } else if (!has_begun || begins_again) {
+    } else if (!has_begun) {
         copy_want_row(p, copy_first_row(p, max_i64(start, min_i64(wanted, end))));
-        p->is_fresh = true;
         p->phase = COPY_UNVALIDATED;
     } else if (start > position) {
         p->gap_from = position;
@@ -102,10 +97,10 @@ static void on_validated(void *arg)
     bounds_read(&l->ends);
     bounds_read(&l->times);
     bounds_read(&l->local_starts);
-    const struct bound *local = l->local_starts.first; /* all of the partitions, or none */
+    const struct bound *local = l->local_starts.first;
     const struct bound *next_time = l->times.first; /* some of the partitions, in the same order */
     for (const struct bound *start = l->starts.first, *end = l->ends.first; start;
-         start = start->next, end = end->next, local = local ? local->next : NULL) {
+         start = start->next, end = end->next, local = local->next) {
         struct copy_partition *p =
             copy_find(map_get(&l->copier->by_name, start->topic), start->partition);
         const struct bound *time = next_time && next_time->partition == start->partition &&
@@ -121,8 +116,7 @@ static void on_validated(void *arg)
         else
             check_bounds(p, start->offset, end->offset,
                          time && begins_at_time(p) ? time->offset : 0);
-        if (local)
-            check_deleted_epochs(p, start->offset, local);
+        check_deleted_epochs(p, start->offset, local);
     }
     copy_lane_end(l);
 }
@@ -153,8 +147,7 @@ static void ask_about(struct copy_lane *l, struct copy_topic *t,
         bounds_add(&l->ends, asked->topic, i, l->broker, p->source_epoch);
         if (begins_at_time(p))
             bounds_add(&l->times, asked->topic, i, l->broker, p->source_epoch);
-        if (edition_has(l->copier->run->view->edition, EDITION_SUSPECTS_GAP))
-            bounds_add_local(&l->local_starts, t->view, i)->topic = asked->topic;
+        bounds_add_local(&l->local_starts, t->view, i)->topic = asked->topic;
         p->asked_by = l;
     }
 }

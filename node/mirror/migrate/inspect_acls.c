@@ -139,8 +139,7 @@ void inspect_write_acls(struct inspection *x, struct json_writer *w)
     const struct wire_describe_user_scram_credentials_response *users =
         x->users ? x->users->response : NULL;
     struct map seen = {0};
-    if (view_allows(x->view, FEATURE_LINK_RULES))
-        json_member_text(w, "imported_for", x->link->name);
+    json_member_text(w, "imported_for", x->link->name);
     json_name(w, "grants");
     json_begin_array(w);
     for (size_t i = 0; i < x->grants_n && !link_follows(x->link, LINK_ACLS); i++) {

@@ -5,7 +5,6 @@
 #include "access/rules.h"
 #include "base/name_summary.h"
 #include "catalogue/links/link_scope.h"
-#include "policy/editions/edition.h"
 
 enum { SUBJECTS_NAMED_MAX = 200 };
 
@@ -85,12 +84,9 @@ void inspect_write_subjects(struct inspection *x, struct json_writer *w)
                      arena_printf(&x->task.arena, "no followed ACL covers these subjects: %s",
                                   bytes_cstr(&names)));
     json_member_cstr(w, "remedy",
-                     edition_has(x->view->edition, EDITION_SHARES_REFERENCES)
-                         ? "consumers can read the versions that their topics' schemas refer to, "
-                           "but serializers that use these subjects may need a Grant that lists "
-                           "them under topics"
-                         : "serializers that use them, and consumers of schemas that refer to "
-                           "them, need a Grant that lists them under topics");
+                     "consumers can read the versions that their topics' schemas refer to, "
+                     "but serializers that use these subjects may need a Grant that lists "
+                     "them under topics");
     json_end_object(w);
     json_end_array(w);
     bytes_free(&names);

@@ -77,15 +77,14 @@ static enum copy_admission admit(struct copy_lane *l, struct mirror_problem *why
                            (long long)r->catalogue_version);
         return COPY_HOLD;
     }
-    if (view_allows(view, FEATURE_WHOLE_TRANSACTIONS) &&
-        view_checkpoint(view)->state == CHECKPOINT_NONE) {
+    if (view_checkpoint(view)->state == CHECKPOINT_NONE) {
         mirror_problem_set(why, "link.catalogue", "records wait for this site's first checkpoint");
         return COPY_HOLD;
     }
     /* The barrier comes first, so that each sample after the mark has the offsets' transactions. */
     if (l->is_dependent && admit_groups(l) == COPY_WAIT)
         return COPY_WAIT;
-    if (view_allows(view, FEATURE_WHOLE_TRANSACTIONS) && copy_awaits_inexact_checkpoint(l)) {
+    if (copy_awaits_inexact_checkpoint(l)) {
         mirror_problem_set(why, "link.catalogue",
                            "compacted records wait for a change of this site's checkpoint");
         return l->is_dependent ? COPY_WAIT : COPY_HOLD; /* the barrier can outlast a hold */

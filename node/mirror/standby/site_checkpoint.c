@@ -46,9 +46,8 @@ struct checkpoint_job {
 
 bool site_needs_checkpoint(const struct view *v)
 {
-    return view_allows(v, FEATURE_WHOLE_TRANSACTIONS) &&
-           (site_copies(&v->site) ||
-            (v->site.status.role == SITE_TAKING_OVER && !view_checkpoint_is_decided(v)));
+    return site_copies(&v->site) ||
+           (v->site.status.role == SITE_TAKING_OVER && !view_checkpoint_is_decided(v));
 }
 
 static int64_t checkpoint_now_ms(const struct checkpoint_job *c)

@@ -49,8 +49,7 @@ static void ask_addresses(void *arg)
     struct site_compare *c = arg;
     struct job *j = &c->job;
     const struct mirror_partner *other = &j->run->partner.state;
-    if (!other->is_known || other->level < VIEW_LEVEL_FIFTH ||
-        !view_allows(j->view, FEATURE_SITE_ADDRESSES) ||
+    if (!other->is_known ||
         (c->own_version == j->view->version && c->other_version == other->catalogue_version)) {
         job_end_round(j, other->is_known ? SITE_POLL_MS : MIRROR_RETRY_MS);
         return;

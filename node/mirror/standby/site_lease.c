@@ -52,9 +52,7 @@ static void on_lease(void *arg)
 
 static bool request_is_due(const struct lease_job *l)
 {
-    const struct mirror_partner *primary = &l->job.run->partner.state;
-    return (!primary->is_known || primary->level >= VIEW_LEVEL_FIFTH) &&
-           (l->reported != l->enforced || lease_now_ms(l) >= l->next_ms);
+    return l->reported != l->enforced || lease_now_ms(l) >= l->next_ms;
 }
 
 static void ask_lease(struct lease_job *l)

@@ -1,5 +1,5 @@
-/* Continues a location across upgrades: records the release that it comes from, keeps a fallback
- * for that release, and removes erased and purged records from the fallbacks. */
+/* Keeps a fallback for the previous release when the cluster has been upgraded, and removes erased
+ * and purged records from the fallbacks of all releases. */
 #include "commands/backup/save.h"
 
 #include "base/mem.h"
@@ -7,52 +7,6 @@
 #include "commands/backup/fallback.h"
 #include "commands/backup/saved.h"
 #include "commands/backup/steps.h"
-
-/* A node before release 0.5.0 does not say which features its catalogue uses. */
-static struct saved_releases current_releases(struct save *s)
-{
-    struct saved_releases now = {0};
-    if (!releases_of_catalogue(&s->doc, &now))
-        now.cluster = now.needed = save_audited_level(s);
-    return now;
-}
-
-/* s->m may be the manifest of an interrupted run, but a fallback is a copy of the finished one. */
-static int adopt_location(struct save *s, struct err *err)
-{
-    struct saved_releases last = {0};
-    struct manifest done;
-    manifest_init(&done);
-    int rc = manifest_read(s->location, MANIFEST_DONE, &done, err);
-    if (rc == 0 || rc == ERR_NOT_FOUND)
-        rc = releases_of_backup(s->location, rc == 0 ? &done : &s->m, &last, err);
-    enum view_level oldest = last.command < last.cluster ? last.command : last.cluster;
-    bool is_recorded = done.origin != VIEW_LEVEL_FIRST;
-    s->m.origin = is_recorded ? done.origin : last.command;
-    s->m.restorable_by = is_recorded            ? done.restorable_by
-                         : last.needed > oldest ? last.needed
-                                                : oldest;
-    s->m.cut_records = done.cut_records;
-    manifest_free(&done);
-    return rc;
-}
-
-int save_note_origin(struct save *s, struct err *err)
-{
-    const char *given = cli_value(s->c, behaviour_name(BEHAVIOUR_CUT_RECORDS));
-    int rc = 0;
-    if (s->m.id == NULL) {
-        s->m.origin = VIEW_LEVEL_LAST;
-        s->m.restorable_by = current_releases(s).cluster;
-    } else if (s->m.origin == VIEW_LEVEL_FIRST) {
-        rc = adopt_location(s, err);
-    }
-    if (given != NULL)
-        s->m.cut_records = behaviour_parse(BEHAVIOUR_CUT_RECORDS, slice_str(given));
-    return rc;
-}
-
-/* ---- fallbacks ---- */
 
 /* In a bucket, writing unfinished.json stops a run that another one has overtaken. */
 static int note_copied(void *arg, bool now, struct err *err)
@@ -62,25 +16,36 @@ static int note_copied(void *arg, bool now, struct err *err)
     return save_unfinished(s, now, err);
 }
 
+/* Whether the previous release can restore the catalogue that the location has so far. */
+static int has_previous_catalogue(struct save *s, bool *has, struct err *err)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    int rc = s->m.catalogue.name[0] != '\0' ? manifest_get(s->location, &s->m.catalogue, &text, err)
+                                            : ERR_CORRUPT;
+    *has = rc == 0 && json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0 &&
+           saved_level(&doc) <= VIEW_LEVEL_LIVE;
+    json_free(&doc);
+    bytes_free(&text);
+    return rc == ERR_CORRUPT ? 0 : rc;
+}
+
 int save_keep_fallback(struct save *s, struct err *err)
 {
-    struct saved_releases now = current_releases(s);
-    enum view_level level = s->m.restorable_by;
-    int rc = 0;
-    if (level != VIEW_LEVEL_FIRST && !save_forgets_fallback(s, level)) {
-        if (now.needed <= level)
-            return 0;
-        progress_start(&s->progress, "keeping the backup of the earlier release");
-        s->m.has_fallback = true;
-        rc = fallback_create(s->location, level, note_copied, s, err);
-        progress_end(&s->progress);
-        s->done = 0;
-    }
-    if (rc != 0)
-        return err_wrap(err, "the last backup for the earlier release cannot be kept; "
-                             "--forget-fallback continues without it");
-    s->m.restorable_by = now.cluster;
-    return 0;
+    bool is_needed = false;
+    if (saved_level(&s->doc) <= VIEW_LEVEL_LIVE || save_forgets_fallback(s, VIEW_LEVEL_LIVE))
+        return 0;
+    int rc = has_previous_catalogue(s, &is_needed, err);
+    if (rc != 0 || !is_needed)
+        return rc;
+    progress_start(&s->progress, "keeping the backup of the earlier release");
+    s->m.newest_fallback = VIEW_LEVEL_LIVE;
+    rc = fallback_create(s->location, VIEW_LEVEL_LIVE, note_copied, s, err);
+    progress_end(&s->progress);
+    s->done = 0;
+    return rc == 0 ? 0
+                   : err_wrap(err, "the last backup for the earlier release cannot be kept; "
+                                   "--forget-fallback continues without it");
 }
 
 static int cut_partition(struct save *f, struct manifest_topic *t, size_t k,
@@ -190,15 +155,16 @@ static int update_fallback(struct save *s, enum view_level level, const char *wh
     mem_free(trial);
     if (rc == ERR_NOT_FOUND || save_forgets_fallback(s, level))
         return fallback_remove(s->location, level, err);
-    s->m.has_fallback |= rc == 0;
+    if (rc == 0)
+        manifest_note_fallback(&s->m, level);
     return rc == 0 && changes ? rewrite_fallback(s, where, err) : rc;
 }
 
 size_t save_update_fallbacks(struct save *s, const char *where)
 {
     size_t failures = 0;
-    bool had_fallback = s->m.has_fallback;
-    s->m.has_fallback = false;
+    enum view_level newest_before = s->m.newest_fallback;
+    s->m.newest_fallback = VIEW_LEVEL_FIRST;
     EACH_FALLBACK(level)
     {
         const char *address = fallback_location(where, level, &s->notes);
@@ -206,7 +172,7 @@ size_t save_update_fallbacks(struct save *s, const char *where)
         if (update_fallback(s, level, address, &err) == 0)
             continue;
         failures++;
-        s->m.has_fallback |= had_fallback;
+        manifest_note_fallback(&s->m, newest_before);
         s->refused += err.code != ERR_UNAVAILABLE;
         if (s->only_erases)
             (void)cli_fail(CLI_REFUSED, "%s may still have erased records: %s", address, err.msg);
