@@ -1,7 +1,9 @@
 #include "apiclient/answer.h"
 
+#include "apiclient/limits.h"
 #include "base/json.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static cJSON *parse(const struct bytes *body)
@@ -57,6 +59,45 @@ const char *answer_text(const cJSON *object, const char *name)
 {
     const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, name));
     return text != NULL ? text : "";
+}
+
+static bool is_unsupported(const char *version)
+{
+    enum { OLDEST_MINOR = 7 };
+    char *end;
+    if (strncmp(version, "0.", 2) != 0)
+        return false;
+    long minor = strtol(version + 2, &end, 10);
+    return *end == '.' && minor < OLDEST_MINOR;
+}
+
+int answer_check_release(struct client_target *t, struct err *err)
+{
+    struct answer health = {0};
+    if (t->is_release_checked)
+        return 0;
+    /* The route is public, and wrong credentials must not count as two failed logins. */
+    struct client_target probe = *t;
+    probe.token[0] = '\0';
+    probe.answer_timeout_ms = CLIENT_CONNECT_TIMEOUT_MS;
+    int rc = client_call(&probe, "GET", "/healthz", NULL, &health.status, &health.body, err);
+    t->connected = false;
+    if (probe.connected) { /* the request that follows reports any other problem */
+        probe.token[0] = t->token[0];
+        probe.answer_timeout_ms = t->answer_timeout_ms;
+        *t = probe; /* the server that has responded now comes first */
+        answer_parse(&health);
+        const char *version = answer_text(health.json, "version");
+        t->is_release_checked = !is_unsupported(version);
+        rc = t->is_release_checked
+                 ? 0
+                 : err_set(err, ERR_UNSUPPORTED,
+                           "the node runs release %s, and this command needs 0.7.0 or later. Use "
+                           "the writ of that release, or upgrade the cluster to 0.7.0 first",
+                           version);
+    }
+    answer_free(&health);
+    return rc;
 }
 
 bool answer_page(const struct answer *a, struct bytes *items, struct bytes *next)

@@ -20,6 +20,9 @@ void answer_parse(struct answer *a);
  * response. Call answer_free in any case. */
 int answer_fetch(struct client_target *t, const char *method, const char *path,
                  const struct bytes *body, struct answer *out, struct err *err);
+/* Once for each target: returns ERR_UNSUPPORTED if the node runs a release before 0.7.0, and
+ * client_call's error if no server can be reached. */
+int answer_check_release(struct client_target *t, struct err *err);
 /* A member that is a text; "" when there is none. */
 const char *answer_text(const cJSON *object, const char *name);
 void answer_free(struct answer *a);

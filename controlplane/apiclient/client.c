@@ -378,9 +378,6 @@ static int not_upgraded(const struct client_target *t, const char *path, struct 
                         struct bytes *raw, int status, struct err *err)
 {
     char name[400], detail[sizeof err->msg] = "";
-    if (status == 404)
-        return err_set(err, ERR_UNSUPPORTED, "%s runs an older release: upgrade it first",
-                       where(t, name));
     if (status == 401 || status == 403) {
         receive_detail(s, raw, detail, sizeof detail);
         return err_set(err, ERR_DENIED, "%s", detail[0] != '\0' ? detail : "permission denied");

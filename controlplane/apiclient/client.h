@@ -26,8 +26,9 @@ struct client_target {
     char others[1024]; /* further servers, with commas: tried when the first does not answer */
     char reason[401];  /* for the audit log, or "" */
     int64_t answer_timeout_ms; /* 0: 2 minutes, as an apply waits for leases */
-    bool connected;  /* the last client_call reached a server, so it may have taken effect */
-    bool *lacks_tls; /* as in stream_to */
+    bool connected; /* the last client_call reached a server, so it may have taken effect */
+    bool is_release_checked;  /* the node has passed answer_check_release */
+    bool *lacks_tls;          /* as in stream_to */
     uint64_t standby_version; /* the last change that a standby should copy; 0: none */
     /* Asked while a call waits; true ends it with ERR_UNAVAILABLE. NULL: nobody can. */
     bool (*stopped)(void *arg);
@@ -65,7 +66,7 @@ int client_call(struct client_target *t, const char *method, const char *path,
 
 struct client_upgraded {
     struct stream *stream; /* NULL after an error */
-    int32_t node;          /* the one that has responded; -1: its release does not tell */
+    int32_t node;          /* the one that has responded; -1: the response does not say */
 };
 
 /* Asks the first server to go on with another protocol on the same connection (HTTP's Upgrade),
@@ -74,7 +75,7 @@ int client_upgrade(const struct client_target *t, const char *path, const char *
                    struct client_upgraded *out, struct err *err);
 
 /* Reaches the first server through the admin socket in its data directory from now on. False: there
- * is none, as with releases before 0.3.0. */
+ * is none. */
 bool client_target_use_socket(struct client_target *t, const char *directory);
 
 /* Asks the local node, through its socket, which certificates the nodes present, and trusts exactly

@@ -8,6 +8,16 @@
 
 #include <strings.h>
 
+/* These commands show an old cluster, or explain themselves how to upgrade it. */
+static bool serves_any_release(const struct cli_command *command)
+{
+    static const char *const paths[] = {"status", "version", "upgrade", "node turn", "node wait"};
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
+        if (strcmp(command->path, paths[i]) == 0)
+            return true;
+    return false;
+}
+
 int answer_any(const struct cli *c, const char *method, const char *path, const struct bytes *body,
                struct answer *out)
 {
@@ -22,7 +32,11 @@ int answer_any(const struct cli *c, const char *method, const char *path, const 
     int rc = context_target(c);
     if (rc != 0)
         return rc;
-    rc = answer_fetch(c->target, method, path, body, out, &err);
+    rc = serves_any_release(c->command) ? 0 : answer_check_release(c->target, &err);
+    if (rc == ERR_UNSUPPORTED)
+        return cli_fail(CLI_REFUSED, "%s", err.msg);
+    if (rc == 0)
+        rc = answer_fetch(c->target, method, path, body, out, &err);
     if (rc == ERR_UNAVAILABLE)
         return cli_fail(
             CLI_UNREACHABLE,

@@ -1,7 +1,6 @@
 /* plan, apply, diff, export, delete. */
 #include "cli/bodies.h"
 #include "cli/contracts/contracts.h"
-#include "cli/contracts/edition_choice.h"
 #include "cli/contracts/export_history.h"
 #include "cli/contracts/load.h"
 #include "cli/effects.h"
@@ -14,21 +13,14 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { ERRORS_TOLD = 100 }; /* by the node, at most */
 
-/* Scripts may read a plan's lines, so further ones need a terminal, or an option that is as new. */
-static bool shows_details(const struct cli *c, int fd)
-{
-    return isatty(fd) || (strcmp(c->command->path, "plan") == 0 && cli_flag(c, "strict"));
-}
-
-static void print_incompatibility(const struct cli *c, const cJSON *violation)
+static void print_incompatibility(const cJSON *violation)
 {
     enum { EXAMPLE_SHOWN_BYTES = 600 };
     const cJSON *about = output_member(violation, "incompatibility");
-    if (!about || !shows_details(c, STDERR_FILENO))
+    if (!about)
         return;
     const char *example = answer_text(about, "example"), *advice = answer_text(about, "advice");
     example = example[0] ? example : answer_text(about, "undeclared_example");
@@ -53,7 +45,7 @@ static void print_older_release(const cJSON *violation)
                               "be used once all nodes are upgraded\n");
 }
 
-static void tell_errors(const struct cli *c, const struct documents *d, const cJSON *errors)
+static void tell_errors(const struct documents *d, const cJSON *errors)
 {
     struct bytes place = {0}, detail = {0};
     const cJSON *e;
@@ -65,7 +57,7 @@ static void tell_errors(const struct cli *c, const struct documents *d, const cJ
         documents_put_detail(d, answer_text(e, "pointer"), answer_text(e, "detail"), &detail);
         (void)fprintf(stderr, "  %s%s%s (%s)\n", bytes_cstr(&place), place.n > 0 ? ": " : "",
                       bytes_cstr(&detail), answer_text(e, "code"));
-        print_incompatibility(c, e);
+        print_incompatibility(e);
         print_older_release(e);
     }
     bytes_free(&detail);
@@ -166,25 +158,17 @@ static void print_summary(const struct cli *c, const cJSON *plan, bool applied)
 static int load_files(const struct cli *c, struct documents *d)
 {
     struct cli direct = *c;
-    struct legacy_import legacy = {.c = &direct};
     bool is_offline = strcmp(c->command->path, "check") == 0;
-    struct import_edition editions = {.c = is_offline ? c : &direct};
+    struct import_producers producers = {.c = is_offline ? c : &direct};
     const char *path;
     int rc = 0;
     direct.instead = NULL;
-    d->keeps_legacy = is_offline ? NULL : legacy_import_keeps;
-    d->context = &legacy;
-    d->asyncapi.edition_of = import_edition_of;
     d->asyncapi.producer_of = import_producer_of;
-    d->asyncapi.context = &editions;
+    d->asyncapi.context = &producers;
     for (size_t i = 0; rc == 0 && (path = cli_value_at(c, "file", i)) != NULL; i++)
-        rc = cli_load(c, d, path) != 0 ? CLI_USAGE
-             : legacy.status           ? legacy.status
-                                       : editions.status;
-    d->keeps_legacy = NULL;
-    d->context = NULL;
+        rc = cli_load(c, d, path) != 0 ? CLI_USAGE : producers.status;
     d->asyncapi = (struct asyncapi_options){0};
-    import_edition_free(&editions);
+    arena_free(&producers.arena);
     return rc;
 }
 
@@ -199,10 +183,7 @@ static int make_request(struct cli *c, struct documents *d, struct bytes *body)
                             "documents with that prefix that are not in the input");
     if (version != NULL && (version[0] == '\0' || strspn(version, "0123456789") != strlen(version)))
         return cli_usage(c, "--if-version must be a number, not %s", version);
-    enum edition edition = EDITION_NONE;
-    int rc = cli_choose_edition(c, &edition);
-    if (rc == 0)
-        rc = load_files(c, d);
+    int rc = load_files(c, d);
     if (rc != 0)
         return rc;
     json_writer_init(&w, body);
@@ -222,10 +203,6 @@ static int make_request(struct cli *c, struct documents *d, struct bytes *body)
     for (size_t i = 0; (name = cli_value_at(c, "accept", i)) != NULL; i++)
         json_put_cstr(&w, name);
     json_end_array(&w);
-    if (cli_value(c, "edition") != NULL) {
-        json_name(&w, "edition");
-        json_put_cstr(&w, cli_value(c, "edition"));
-    }
     if (version != NULL) {
         json_name(&w, "if_version");
         json_put_raw(&w, slice_str(version));
@@ -234,14 +211,14 @@ static int make_request(struct cli *c, struct documents *d, struct bytes *body)
     return 0;
 }
 
-static int tell_problem(const struct cli *c, const struct documents *d, const struct answer *a)
+static int tell_problem(const struct documents *d, const struct answer *a)
 {
     const char *detail = answer_text(a->json, "detail");
     const cJSON *errors = cJSON_GetObjectItemCaseSensitive(a->json, "errors");
     if (!cJSON_IsArray(errors))
         return answer_tell(a);
     (void)fprintf(stderr, "writ: %s (%s)\n", detail, answer_text(a->json, "code"));
-    tell_errors(c, d, errors);
+    tell_errors(d, errors);
     omitted_print_of_plan(bytes_slice(&a->body));
     return CLI_REFUSED;
 }
@@ -276,13 +253,12 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
         }
         (void)output_value(c, bytes_slice(&a->body));
         cli_tell_notices(a->json);
-        return rc == CLI_DONE ? cli_check_broken_clients(c, bytes_slice(&a->body)) : rc;
+        return rc;
     }
     if (lacking != NULL && lacking->n > 0)
         print_lacking(lacking);
     cli_print_changes(a);
-    if (shows_details(c, STDOUT_FILENO))
-        cli_print_access(stdout, a);
+    cli_print_access(stdout, a);
     cli_tell_weaknesses(a->json);
     cli_tell_notices(a->json);
     if (rc == CLI_DONE) {
@@ -292,22 +268,17 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
     } else {
         (void)fflush(stdout);
         (void)fprintf(stderr, "writ: this would be refused:\n");
-        tell_errors(c, d, violations);
+        tell_errors(d, violations);
     }
     omitted_print_of_plan(bytes_slice(&a->body));
-    return rc == CLI_DONE ? cli_check_broken_clients(c, bytes_slice(&a->body)) : rc;
+    return rc;
 }
 
 int cli_tell_change(struct cli *c, struct answer *a, bool applied)
 {
     struct documents none = {0};
     bool good = a->status >= 200 && a->status <= 299;
-    return good ? tell_plan(c, &none, a, applied, NULL) : tell_problem(c, &none, a);
-}
-
-bool cli_is_readable(const struct cli *c)
-{
-    return cli_flag(c, "readable") || (c->format == CLI_TABLE && isatty(STDOUT_FILENO));
+    return good ? tell_plan(c, &none, a, applied, NULL) : tell_problem(&none, a);
 }
 
 static bool has_same(const cJSON *a, const cJSON *b, const char *name)
@@ -344,7 +315,7 @@ int cli_post_change(struct cli *c, const char *path, const struct bytes *body,
                     const char *preview_path, const struct bytes *preview, struct answer *a)
 {
     struct answer plan = {0};
-    bool previews = preview != NULL && c->format == CLI_TABLE && cli_is_readable(c);
+    bool previews = preview != NULL && c->format == CLI_TABLE;
     *a = (struct answer){0};
     int rc = previews ? answer_any(c, "POST", preview_path, preview, &plan) : 0;
     if (rc == 0)
@@ -361,13 +332,13 @@ static int change(struct cli *c, const char *path, bool applied, struct answer *
     struct documents d = {0};
     struct bytes body = {0};
     *a = (struct answer){0};
-    if (c->format != CLI_TABLE || !isatty(STDOUT_FILENO))
+    if (c->format != CLI_TABLE || terminal_columns() == 0)
         progress_silence();
     int rc = make_request(c, &d, &body);
     if (rc == 0)
         rc = cli_post_change(c, path, &body, "/v1/plan", applied ? &body : NULL, a);
     if (rc == 0 && (a->status < 200 || a->status > 299))
-        rc = tell_problem(c, &d, a);
+        rc = tell_problem(&d, a);
     else if (rc == 0 && (lacking == NULL || (rc = diff_lacking(c, &d, lacking)) == 0))
         rc = tell_plan(c, &d, a, applied, lacking);
     documents_free(&d);
@@ -428,12 +399,6 @@ static int print_documents(struct slice json)
             "writ: warning: the older versions of schemas are left out, because the file would be "
             "too large for writ apply; "
             "writ check cannot validate transitive compatibility levels against this export\n");
-    if (ok && json_get(&doc, 0, "behaviour_omitted") != JSON_NONE)
-        (void)fprintf(stderr, "Note: some objects keep the results of release 0.3.0. To get these "
-                              "results in another cluster, export with --behaviour.\n");
-    if (ok && json_get(&doc, 0, "edition") != JSON_NONE)
-        (void)printf(EXPORT_EDITION_MARK "%.*s\n",
-                     SLICE_FMT(json_raw(&doc, json_get(&doc, 0, "edition"))));
     (void)fwrite(out.p, 1, out.n, stdout);
     bytes_free(&out);
     json_free(&doc);
@@ -463,8 +428,6 @@ int cli_export(struct cli *c)
         return export_schemas(c);
     if (cli_value(c, "file") || cli_value(c, "parameter"))
         return cli_usage(c, "-f and --parameter require --schemas");
-    if (cli_flag(c, "asyncapi") && cli_flag(c, "behaviour"))
-        return cli_usage(c, "--behaviour cannot be combined with --asyncapi");
     if (cli_flag(c, "asyncapi"))
         return cli_export_asyncapi(c);
     if (cli_flag(c, "no-observed"))
@@ -474,12 +437,9 @@ int cli_export(struct cli *c)
     if (cli_value(c, "topic"))
         return cli_usage(c, "--topic requires --asyncapi or --schemas; to print part of the "
                             "catalogue, use --team, or writ get topic NAME -o yaml");
-    if (cli_value(c, "team") && cli_flag(c, "behaviour"))
-        return cli_usage(c, "--behaviour cannot be combined with --team");
     if (cli_value(c, "team"))
         return export_for_team(c);
-    const char *path = cli_flag(c, "behaviour") ? "/v1/catalogue?behaviour=true" : "/v1/catalogue";
-    int rc = answer_get(c, "GET", path, NULL, &a);
+    int rc = answer_get(c, "GET", "/v1/catalogue", NULL, &a);
     if (rc == 0)
         rc = c->format == CLI_JSON ? output_value(c, bytes_slice(&a.body))
                                    : print_documents(bytes_slice(&a.body));

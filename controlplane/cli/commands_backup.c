@@ -45,8 +45,7 @@ static const struct cli_option restore_options[] = {
     {"hold", 0, NULL, "keep clients out of what is restored until --open"},
     {"open", 0, NULL, "confirm contracts, Grants and erasures, and open what is held"},
     {"give-up", 0, NULL, "end an interrupted restore as it is, and let clients in"},
-    {"secrets", 0, NULL,
-     "also restore the secret of pseudonyms and, with edition 2027, those of webhooks and links"},
+    {"secrets", 0, NULL, "also restore the secret of pseudonyms, and those of webhooks and links"},
     {"replace-secret", 0, NULL, "with --secrets: even if the cluster's own pseudonyms then change"},
     {"token-out", 0, "FILE", "only write the saved admin token to this file; needs no node"},
     {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
@@ -81,9 +80,9 @@ static const struct cli_command commands[] = {
      "deleted. If a restore is interrupted, run it again.\n\n"
      "A backup lacks later masks, revocations and erasures. With --hold, clients stay\n"
      "out while you repeat those, until you run --open. Topics with \"stale: refuse\"\n"
-     "cannot be read until then in any case, also after writ recover. With edition\n"
-     "2027, an empty cluster is always held. --open --dry-run lists what will expire\n"
-     "or has no mask. LOCATION/successor-0 names the first backup of a location.\n\n"
+     "cannot be read until then in any case, also after writ recover. An empty\n"
+     "cluster is always held. --open --dry-run lists what will expire or has no mask.\n"
+     "LOCATION/successor-0 names the first backup of a location.\n\n"
      "  writ restore /backup/week-51 --hold\n"
      "  writ restore --open\n"
      "  writ restore /backup/week-51 --beside --dry-run\n"

@@ -28,9 +28,8 @@ static const char *address_warning(const struct cli *c)
         return strpbrk(given, "?#")
                    ? "the link cannot work, because --url has a query or a fragment"
                    : NULL;
-    if (is_local && isatty(STDERR_FILENO) &&
-        (getenv("SSH_CONNECTION") || getenv("KUBERNETES_SERVICE_HOST") ||
-         access("/.dockerenv", F_OK) == 0))
+    if (is_local && (getenv("SSH_CONNECTION") || getenv("KUBERNETES_SERVICE_HOST") ||
+                     access("/.dockerenv", F_OK) == 0))
         return "the link has a loopback address; if your browser runs outside this machine or "
                "container, forward the port or give the node's address with --url";
     return NULL;
@@ -47,11 +46,11 @@ static int print_link(const struct cli *c, const cJSON *link)
     bytes_add_str(&url, answer_text(link, "path"));
     if (c->format == CLI_TABLE) {
         (void)printf("%s\n", bytes_cstr(&url));
-        if (isatty(STDOUT_FILENO))
-            (void)fprintf(stderr,
-                          "Open this link in a browser. It signs in once, with your permissions, "
-                          "and expires at %s.\n",
-                          answer_text(link, "expires_at"));
+        (void)fflush(stdout);
+        (void)fprintf(stderr,
+                      "Open this link in a browser. It signs in once, with your permissions, "
+                      "and expires at %s.\n",
+                      answer_text(link, "expires_at"));
     } else {
         json_writer_init(&w, &text);
         json_begin_object(&w);
@@ -84,9 +83,7 @@ int cli_console(struct cli *c)
         json_member_cstr(&w, "lifetime", lifetime);
     json_end_object(&w);
     int rc = answer_any(c, "POST", "/v1/session/links", &body, &a);
-    if (rc == 0 && a.status == 404)
-        rc = cli_fail(CLI_REFUSED, "this node has no console: it needs release 0.3.0 or later");
-    else if (rc == 0)
+    if (rc == 0)
         rc = a.status == 201 ? print_link(c, a.json) : answer_tell(&a);
     answer_free(&a);
     bytes_free(&body);

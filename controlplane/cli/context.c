@@ -195,7 +195,7 @@ static int data_folder(struct client_target *t, const char *folder)
         return cli_fail(CLI_UNREACHABLE, "%s", err.msg);
     }
     cJSON *json = cJSON_ParseWithLength((const char *)status.p, status.n);
-    /* Where it listens on this machine; older nodes tell only what others are told. */
+    /* Where it listens on this machine; writ upgrade also meets nodes that report only "admin". */
     const char *told = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "admin"));
     const char *admin = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "admin_local"));
     admin = admin != NULL ? admin : told;

@@ -1,8 +1,8 @@
 /* writ scrub finds damaged records, and writ topic skip abandons those with no intact copy. */
 #include "cli/table.h"
+#include "cli/terminal.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 enum {
     POLL_MS = 200,
@@ -100,7 +100,7 @@ static int wait_for_scrub(struct cli *c, struct answer *a)
         if (!s.works && (!s.waits || now_ms - worked_ms > PATIENCE_MS))
             break;
         progress_step(&bar, (uint64_t)s.done_bytes, (uint64_t)s.total_bytes);
-        if (now_ms - line_ms >= LINE_MS && !isatty(STDERR_FILENO)) {
+        if (now_ms - line_ms >= LINE_MS && !terminal_can_draw_progress()) {
             line_ms = now_ms;
             (void)fprintf(stderr, "Scrubbing: %lld of %lld bytes checked\n",
                           (long long)s.done_bytes, (long long)s.total_bytes);
@@ -171,8 +171,7 @@ static int verdict(const cJSON *damage, const cJSON *ranges)
         rc = cli_fail(CLI_REFUSED, "some files could not be read; the logs of the nodes name them");
     output_cell(damage, "missing", &missing);
     if (cJSON_GetArraySize(member(damage, "missing")) > 0)
-        rc = cli_fail(CLI_REFUSED, "node %s did not respond, or runs a release without scrubs",
-                      bytes_cstr(&missing));
+        rc = cli_fail(CLI_REFUSED, "node %s did not respond", bytes_cstr(&missing));
     bytes_free(&missing);
     return rc;
 }

@@ -1,6 +1,5 @@
 #include "cli/dead_letters.h"
 
-#include "cli/display.h"
 #include "cli/table.h"
 #include "policy/delivery/retry.h"
 
@@ -120,7 +119,7 @@ static void print_dead_topic(const struct body_described_dead_letters *d, struct
                output_escaped(a, d->group), d->topic, d->name);
     if (strcmp(d->accuracy, "at-least") == 0 || strcmp(d->accuracy, "estimate") == 0)
         table_note("Some partitions were not counted, because their leader is "
-                   "unavailable or runs an older release.");
+                   "unavailable.");
     if (d->newest.n > 0)
         output_body_table(BODY_VALUE(dead_letter_array, &d->newest), columns,
                           sizeof columns / sizeof *columns);
@@ -133,8 +132,6 @@ static void print_dead_topic(const struct body_described_dead_letters *d, struct
 
 void dead_letters_print(const struct cli *c, const char *kind, const char *name)
 {
-    if (display_columns() == 0)
-        return;
     struct answer list = {0};
     struct body_described_dead_letters_array all = describe_dead_letters(c, kind, name, &list);
     BODY_EACH (d, all)

@@ -5,9 +5,9 @@
 #include "cli/bodies.h"
 
 /* `kind` is "group" or "topic". Both functions add nothing if there are no dead letters, or if the
- * node does not list them, as one of an earlier release does not. */
+ * node does not list them. */
 
-/* Prints a section if standard output is a terminal. */
+/* Prints a section for each dead-letter topic. */
 void dead_letters_print(const struct cli *c, const char *kind, const char *name);
 /* Adds the member "dead_letters" to the text of a JSON object that has members. */
 void dead_letters_add_member(const struct cli *c, const char *kind, const char *name,

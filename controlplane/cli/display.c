@@ -3,26 +3,8 @@
 #include "base/codec.h"
 
 #include <locale.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 #include <wchar.h>
-
-enum { COLUMNS_MIN = 20, COLUMNS_DEFAULT = 80, COLUMNS_MAX = 10000 };
-
-size_t display_columns(void)
-{
-    struct winsize size = {0};
-    if (!isatty(STDOUT_FILENO))
-        return 0;
-    const char *given = getenv("COLUMNS");
-    long n = given != NULL ? strtol(given, NULL, 10) : 0;
-    if (n <= 0 || n > COLUMNS_MAX)
-        n = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
-                                                                            : COLUMNS_DEFAULT;
-    return n < COLUMNS_MIN ? COLUMNS_MIN : (size_t)n;
-}
 
 /* Output is always UTF-8, so widths come from that locale and not from the user's. */
 static size_t cells_of(uint32_t code)

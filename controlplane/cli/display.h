@@ -7,9 +7,6 @@
 
 #include <stdio.h>
 
-/* The width of the terminal on standard output (COLUMNS overrides it), or 0 if standard output is
- * not a terminal. */
-size_t display_columns(void);
 /* The number of terminal cells that UTF-8 text occupies. */
 size_t display_width(struct slice text);
 /* Removes the first line from *rest and returns it. The line is at most `width` cells wide and ends

@@ -15,8 +15,6 @@ void cli_print_access(FILE *to, struct answer *a)
 void cli_print_deletion(struct answer *a, const char *kind, const char *name)
 {
     const cJSON *item;
-    if (a->json == NULL) /* an earlier release */
-        return;
     (void)fflush(stdout);
     cJSON_ArrayForEach(item, output_member(a->json, "changes"))
     {

@@ -46,28 +46,9 @@ static int put_record_value(struct cli *c, struct slice value, struct json_write
     return 0;
 }
 
-static bool repeats_a_header(const struct record *rec)
-{
-    for (size_t i = 0; i < rec->r.headers_n; i++)
-        for (size_t k = 0; k < i; k++)
-            if (slice_eq(rec->header[k].name, rec->header[i].name))
-                return true;
-    return false;
-}
-
-/* Only a list can repeat a name, but nodes before release 0.4.0 accept only an object. */
 static void put_record_headers(const struct record *rec, struct json_writer *w)
 {
     json_name(w, "headers");
-    if (!repeats_a_header(rec)) {
-        json_begin_object(w);
-        for (size_t i = 0; i < rec->r.headers_n; i++) {
-            json_name_slice(w, rec->header[i].name);
-            json_put_string(w, rec->header[i].value);
-        }
-        json_end_object(w);
-        return;
-    }
     json_begin_array(w);
     for (size_t i = 0; i < rec->r.headers_n; i++) {
         json_begin_object(w);

@@ -3,17 +3,15 @@
 
 #include "base/codec.h"
 #include "cli/access/access.h"
-#include "cli/contracts/contracts.h"
 #include "cli/dead_letters.h"
-#include "cli/display.h"
 #include "cli/effects.h"
 #include "cli/links/link.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 #include "cli/webhook.h"
 #include "policy/attachments.h"
 
 #include <strings.h>
-#include <unistd.h>
 
 static const struct column topic_columns[] = {
     {"NAME", "name"},
@@ -222,8 +220,6 @@ static int get_one(struct cli *c, const struct kind *k, const char *name)
             cli_tell_webhook_states(c, list);
         cJSON_Delete(list);
     }
-    if (rc == 0 && c->format == CLI_TABLE)
-        cli_tell_behaviour(bytes_slice(&a.body));
     answer_free(&a);
     bytes_free(&path);
     return rc;
@@ -344,7 +340,7 @@ static void describe_clearance(const cJSON *rights)
     {
         struct bytes who = {0};
         output_cell(row, "principals", &who);
-        if (output_member(row, "unmasked") && isatty(STDOUT_FILENO))
+        if (output_member(row, "unmasked"))
             (void)printf("Cleared to read personal data unmasked: %s\n", bytes_cstr(&who));
         bytes_free(&who);
     }
@@ -441,7 +437,7 @@ static int describe_object(struct cli *c, const struct kind *k, const char *name
         return describe_as_value(c, k, name);
     if (c->format != CLI_TABLE || group)
         return get_one(c, k, name);
-    if (display_columns() == 0 || (!topic && strcmp(k->one, "node") != 0)) {
+    if (terminal_columns() == 0 || (!topic && strcmp(k->one, "node") != 0)) {
         c->format = CLI_YAML;
         int rc = get_one(c, k, name);
         c->format = CLI_TABLE;
@@ -455,8 +451,6 @@ static int describe_object(struct cli *c, const struct kind *k, const char *name
         summary_topic(a.json, mode_note(a.json));
     else if (rc == 0)
         summary_node(a.json);
-    if (rc == 0)
-        cli_tell_behaviour(bytes_slice(&a.body));
     answer_free(&a);
     bytes_free(&path);
     return rc;
@@ -489,8 +483,7 @@ static int describe_rules(struct cli *c, const char *name)
     const cJSON *rule;
     kind_path(&path, "topics", name);
     bytes_add_str(&path, "/rules");
-    int rc =
-        answer_any(c, "GET", bytes_cstr(&path), NULL, &a); /* earlier releases lack the route */
+    int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
     const cJSON *items = rc == 0 && a.status == 200 ? output_member(a.json, "items") : NULL;
     if (cJSON_GetArraySize(items) > 0)
         table_note("\nRules");

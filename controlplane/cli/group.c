@@ -1,12 +1,12 @@
 /* describe group: who is in it, and how far it is behind. */
-#include "cli/display.h"
 #include "cli/kinds.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 
 static void put_line(const cJSON *group, const char *title, const char *path, const char *unit)
 {
     struct bytes cell = {0};
-    if (display_columns() > 0 && strcmp(unit, " s") == 0) {
+    if (terminal_columns() > 0 && strcmp(unit, " s") == 0) {
         table_cell(group, path, &cell);
         unit = "";
     } else {

@@ -3,6 +3,7 @@
 #include "cli/commands.h"
 #include "cli/display.h"
 #include "cli/kinds.h"
+#include "cli/terminal.h"
 
 #include <ctype.h>
 
@@ -10,7 +11,7 @@ enum { HELP_WIDTH = 80, HELP_WIDTH_MAX = 100, HELP_INDENT = 30, HELP_NARROW = 60
 
 static size_t help_width(void)
 {
-    size_t columns = display_columns();
+    size_t columns = terminal_columns();
     return columns == 0 ? HELP_WIDTH : columns < HELP_WIDTH_MAX ? columns : HELP_WIDTH_MAX;
 }
 

@@ -151,7 +151,7 @@ void cli_tell_notices(const cJSON *plan);
 
 /* change.c: what an apply did or a plan says, or why it was refused. */
 int cli_tell_change(struct cli *c, struct answer *a, bool applied);
-/* Posts a change. A node describes changed schemas line by line only in a plan, so for a person
+/* Posts a change. A node describes changed schemas line by line only in a plan, so for prose
  * `preview` is posted to preview_path first, and its lines are added to a->json. */
 int cli_post_change(struct cli *c, const char *path, const struct bytes *body,
                     const char *preview_path, const struct bytes *preview, struct answer *a);
@@ -170,8 +170,8 @@ int cli_export_asyncapi(struct cli *c); /* asyncapi.c */
 int cli_get(struct cli *c);
 int cli_describe_flows(struct cli *c, const char *topic);
 int cli_delete(struct cli *c);
-/* Prints what a node reports on its status socket as tables. Returns false, and prints nothing, if
- * standard output is not a terminal or the text is not a status. */
+/* Prints what a node reports on its status socket, and returns whether that included the tables.
+ * Otherwise the caller prints the text itself: it is not a status, or it goes to a pipe. */
 bool cli_status_local(struct slice json);
 /* Of a topic that was just deleted: whether it can be brought back. */
 void cli_tell_kept(const struct cli *c, const char *topic);

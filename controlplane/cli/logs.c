@@ -116,7 +116,7 @@ static int take_page(struct listing *l, const struct answer *a)
     struct slice nodes = json_raw(&doc, missing);
     if (nodes.n > 2 && !slice_eq(nodes, bytes_slice(&l->missing)))
         (void)fprintf(stderr,
-                      "writ: node %.*s is unreachable or runs an earlier release: only the lines "
+                      "writ: node %.*s is unreachable: only the lines "
                       "that it has copied to other nodes are shown\n",
                       (int)nodes.n - 2, (const char *)nodes.p + 1);
     set_text(&l->missing, nodes);

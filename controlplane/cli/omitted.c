@@ -1,6 +1,6 @@
 #include "cli/omitted.h"
 
-#include "base/json_read.h"
+#include "base/json.h"
 
 #include <stdio.h>
 
@@ -18,14 +18,8 @@ void omitted_print_of_plan(struct slice response)
 {
     struct json_doc doc = {0};
     struct omissions o = {0};
-    int64_t impacts;
-    if (json_parse(&doc, response, &(struct json_limits){.max_depth = 128}, NULL) == 0) {
+    if (json_parse(&doc, response, &(struct json_limits){.max_depth = 128}, NULL) == 0)
         omissions_read(&o, &doc, 0);
-        /* Releases before 0.5.0 report only this total. */
-        if (json_find(&doc, 0, "omitted") == JSON_NONE &&
-            json_int64(&doc, json_find(&doc, 0, "impact_omitted"), &impacts) && impacts > 0)
-            omissions_add(&o, OMITTED_AT_LEAST, "impacts", SLICE_NULL, (size_t)impacts);
-    }
     omitted_print(&o);
     json_free(&doc);
 }

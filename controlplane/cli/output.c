@@ -1,8 +1,8 @@
 #include "cli/internal.h"
 
 #include "base/codec.h"
-#include "cli/display.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 
 static void put_number(const cJSON *v, struct bytes *out)
 {
@@ -123,8 +123,8 @@ void output_table(const cJSON *items, const struct column *columns, size_t n)
     size_t width[16];
     struct bytes cell = {0};
     const cJSON *item;
-    if (display_columns() > 0) {
-        table_print(stdout, items, columns, n, display_columns());
+    if (terminal_columns() > 0) {
+        table_print(stdout, items, columns, n, terminal_columns());
         return;
     }
     for (size_t k = 0; k < n; k++) {

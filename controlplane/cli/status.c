@@ -2,7 +2,6 @@
 #include "cli/status.h"
 
 #include "alarm/table.h"
-#include "cli/display.h"
 #include "cli/health/health.h"
 #include "cli/links/link_site.h"
 #include "cli/table.h"
@@ -229,6 +228,13 @@ static void print_section(const char *title, const cJSON *value, const struct co
     cJSON_Delete(one);
 }
 
+static void print_node_problems(const cJSON *nodes, const cJSON *node)
+{
+    tell_alarms(nodes, node);
+    tell_waiting(nodes);
+    status_tell_quarantines(nodes);
+}
+
 static void tell_node(const cJSON *nodes, const cJSON *node)
 {
     static const struct column own[] = {{"NODE", "node"},       {"READY", "ready"},
@@ -262,9 +268,7 @@ static void tell_node(const cJSON *nodes, const cJSON *node)
     table_fact("Kafka", answer_text(node, "kafka"));
     table_fact("Admin", answer_text(node, "admin"));
     table_fact("Peer", answer_text(node, "peer"));
-    tell_alarms(nodes, node);
-    tell_waiting(nodes);
-    status_tell_quarantines(nodes);
+    print_node_problems(nodes, node);
     print_section("", node, own, sizeof own / sizeof own[0]);
     print_section("Catalogue\n", node, catalogue, sizeof catalogue / sizeof catalogue[0]);
     print_section("Partitions\n", output_member(node, "partitions"), partitions,
@@ -275,8 +279,8 @@ static void tell_node(const cJSON *nodes, const cJSON *node)
 
 bool cli_status_local(struct slice json)
 {
-    cJSON *node =
-        display_columns() > 0 ? cJSON_ParseWithLength((const char *)json.p, json.n) : NULL;
+    cJSON *node = cJSON_ParseWithLength((const char *)json.p, json.n);
+    bool has_tables = terminal_columns() > 0;
     if (!cJSON_IsObject(node)) {
         cJSON_Delete(node);
         return false;
@@ -284,10 +288,17 @@ bool cli_status_local(struct slice json)
     cJSON *nodes = cJSON_CreateArray();
     cJSON_AddItemToArray(nodes, node);
     terminal_guard();
-    tell_node(nodes, node);
+    if (has_tables) {
+        tell_node(nodes, node);
+    } else {
+        terminal_begin_further_facts();
+        print_site_role(output_member(node, "site"));
+        print_node_problems(nodes, node);
+        terminal_end_further_facts();
+    }
     status_print_notes(json, false);
     cJSON_Delete(nodes);
-    return true;
+    return has_tables;
 }
 
 static int count_of(const cJSON *object, const char *name)

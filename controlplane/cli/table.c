@@ -3,6 +3,7 @@
 #include "base/arena.h"
 #include "base/codec.h"
 #include "cli/display.h"
+#include "cli/terminal.h"
 
 enum {
     GAP = 2,
@@ -229,7 +230,7 @@ void table_print(FILE *out, const cJSON *items, const struct column *columns, si
 
 void table_fact(const char *label, const char *text)
 {
-    size_t width = display_columns(), indent = strlen(label) + 2;
+    size_t width = terminal_columns(), indent = strlen(label) + 2;
     if (*text == '\0')
         return;
     indent = indent > LABEL_WIDTH ? indent : LABEL_WIDTH;
@@ -245,7 +246,7 @@ void table_fact(const char *label, const char *text)
 void table_note(const char *fmt, ...)
 {
     struct bytes text = {0};
-    size_t width = display_columns();
+    size_t width = terminal_columns();
     va_list ap;
     va_start(ap, fmt);
     bytes_vprintf(&text, fmt, ap);

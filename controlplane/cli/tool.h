@@ -17,7 +17,4 @@ struct cli_tool {
  * rejected or different, 2 usage error, 3 unreachable. */
 int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t tools_n);
 
-/* Should the output be human-readable? True with --readable, or for a table on a terminal. */
-bool cli_is_readable(const struct cli *c);
-
 #endif

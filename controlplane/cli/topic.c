@@ -126,7 +126,6 @@ void cli_tell_kept(const struct cli *c, const char *topic)
     const cJSON *t;
     bytes_add_str(&path, "/v1/deleted-topics");
     query_add(&path, "prefix", topic);
-    /* A node of an older release keeps nothing, and does not know the question. */
     if (answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 && a.status == 200)
         cJSON_ArrayForEach(t, cJSON_GetObjectItemCaseSensitive(a.json, "items"))
         {

@@ -1,6 +1,5 @@
 #include "cli/webhook.h"
 
-#include "cli/contracts/contracts.h"
 #include "cli/internal.h"
 
 #include <stdlib.h>
@@ -78,7 +77,6 @@ int cli_describe_webhook(struct cli *c, const char *name)
         cJSON_AddItemReferenceToObject(webhook.json, "status", status.json);
     if (rc == 0 && c->format == CLI_TABLE) {
         print_webhook(webhook.json);
-        cli_tell_behaviour(bytes_slice(&webhook.body));
     } else if (rc == 0) {
         char *text = cJSON_PrintUnformatted(webhook.json);
         rc = output_value(c, slice_str(text));

@@ -151,10 +151,8 @@ void connect_write(const struct connect_description *d, struct bytes *out)
     json_end_object(&w);
     if (*d->issuer)
         write_oauth(&w, d);
-    if (d->edition)
-        json_member_int(&w, "edition", d->edition);
-    if (d->has_moved)
-        json_member_bool(&w, "edition_moved", true);
+    if (d->defaults_to_murmur2)
+        json_member_bool(&w, "defaults_to_murmur2", true);
     if (d->copies)
         json_member_cstr(&w, "linked_topics", copies_names[d->copies]);
     json_name(&w, "missing");
@@ -240,6 +238,14 @@ static struct connect_http *read_http(const struct json_doc *doc, const char *na
     return list;
 }
 
+static bool read_defaults_to_murmur2(const struct json_doc *doc)
+{
+    /* A node of release 0.7.0 says it with these two members. */
+    if (json_find(doc, 0, "edition") != JSON_NONE)
+        return !read_flag(doc, 0, "edition_moved");
+    return read_flag(doc, 0, "defaults_to_murmur2");
+}
+
 static void read_members(const struct json_doc *doc, struct arena *a, struct connect_description *d)
 {
     uint32_t listeners = json_find(doc, 0, "listeners"), missing = json_find(doc, 0, "missing");
@@ -256,8 +262,7 @@ static void read_members(const struct json_doc *doc, struct arena *a, struct con
     d->audience = json_get_cstr(doc, oauth, "audience", a);
     d->scope = json_get_cstr(doc, oauth, "scope", a);
     d->token_endpoint = json_get_cstr(doc, oauth, "token_endpoint", a);
-    d->edition = read_number(doc, json_find(doc, 0, "edition"));
-    d->has_moved = read_flag(doc, 0, "edition_moved");
+    d->defaults_to_murmur2 = read_defaults_to_murmur2(doc);
     d->copies = (enum connect_copies)name_index(doc, json_find(doc, 0, "linked_topics"),
                                                 copies_names, CONNECT_COPIES_NONE);
     d->missing = room_for(doc, missing, sizeof *d->missing, a);

@@ -87,8 +87,9 @@ struct connect_description {
     const char *issuer, *audience, *scope, *token_endpoint;
     int32_t *missing; /* the nodes that did not describe themselves */
     size_t missing_n;
-    int edition;    /* the cluster's enum edition; only in a merged description */
-    bool has_moved; /* the cluster began without that edition */
+    /* murmur2 has always been the default of this cluster's contracts, so settings that are made
+     * for no particular topic can have it without moving keys. Only in a merged description. */
+    bool defaults_to_murmur2;
     enum connect_copies copies;
 };
 

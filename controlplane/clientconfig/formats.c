@@ -243,8 +243,7 @@ static void add_json(const struct connect_client *c, struct arena *a, struct byt
     put_http(&w, c, a);
     json_member_cstr(&w, "partitioner", partitioner_name(c->partitioner));
     put_settings(&w, "librdkafka", &librdkafka);
-    if (c->has_short_timeouts)
-        put_aiokafka(&w);
+    put_aiokafka(&w);
     put_settings(&w, "schema_registry", &registry);
     json_end_object(&w);
     bytes_add_u8(out, '\n');

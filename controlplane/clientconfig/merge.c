@@ -189,8 +189,7 @@ struct connect_description connect_merge(const struct view *v, const struct conn
                                          size_t parts_n, struct arena *a)
 {
     struct merging m = {.all = connect_empty(), .arena = a, .nodes_n = v->nodes_n};
-    m.all.edition = (int)v->edition;
-    m.all.has_moved = v->upgraded_ms > 0;
+    m.all.defaults_to_murmur2 = v->upgraded_ms == 0;
     reserve_lists(&m, v);
     for (size_t i = 0; i < v->nodes_n; i++) {
         struct merged_node n = node_at(v, i, part, parts_n);

@@ -1,7 +1,7 @@
 /* Combines what the nodes say about themselves into the description of the cluster.
  *
  * Addresses come from the view, as those in a Metadata response do, so they include the nodes that
- * are down or run an earlier release. Such a node is assumed to have the settings that other nodes
+ * are down. Such a node is assumed to have the settings that other nodes
  * give to the listener of the same name. */
 #ifndef CLIENTCONFIG_MERGE_H
 #define CLIENTCONFIG_MERGE_H

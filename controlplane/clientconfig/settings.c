@@ -219,9 +219,9 @@ void connect_java_settings(const struct connect_client *c, unsigned parts, struc
     if (parts & CONNECT_PART_PRODUCER && c->partitioner == PARTITIONER_MURMUR2)
         set(out, "partitioner.ignore.keys", "false"); /* the default, which hashes by murmur2 */
     /* JoinGroup has a longer timeout, and a quota's pause is not counted. */
-    if (parts & CONNECT_PART_CONNECTION && c->has_short_timeouts)
+    if (parts & CONNECT_PART_CONNECTION)
         set(out, "request.timeout.ms", SHORT_TIMEOUT_MS);
-    if (parts & CONNECT_PART_CONSUMER && c->has_short_timeouts)
+    if (parts & CONNECT_PART_CONSUMER)
         set(out, "fetch.max.bytes", SHORT_FETCH_BYTES);
     if (parts & CONNECT_PART_CONNECTION)
         set_java_credentials(c, a, out);
@@ -245,13 +245,12 @@ void connect_librdkafka_settings(const struct connect_client *c, struct arena *a
     set_servers(c, a, out);
     set_protocol(c, out);
     set(out, "partitioner", partitioners[c->partitioner]);
-    if (c->has_short_timeouts) { /* Fetch adds its wait to it, and JoinGroup has a longer one */
-        set(out, "socket.timeout.ms", SHORT_TIMEOUT_MS);
-        set(out, CONNECT_SETUP_TIMEOUT, SHORT_TIMEOUT_MS);
-        set(out, "fetch.max.bytes", SHORT_FETCH_BYTES);
-        /* It sends during a quota's pause, and repeats what times out meanwhile. */
-        set(out, "enable.idempotence", "true");
-    }
+    /* Fetch adds its wait to it, and JoinGroup has a longer one */
+    set(out, "socket.timeout.ms", SHORT_TIMEOUT_MS);
+    set(out, CONNECT_SETUP_TIMEOUT, SHORT_TIMEOUT_MS);
+    set(out, "fetch.max.bytes", SHORT_FETCH_BYTES);
+    /* It sends during a quota's pause, and repeats what times out meanwhile. */
+    set(out, "enable.idempotence", "true");
     if (connect_uses_oauth(c)) {
         set(out, "sasl.oauthbearer.method", "oidc");
         set(out, "sasl.oauthbearer.token.endpoint.url", c->token_endpoint);

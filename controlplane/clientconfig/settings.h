@@ -19,7 +19,6 @@ struct connect_client {
     const char *authorities, *authorities_file;
     const char *certificate_file, *key_file; /* in PEM; for Java they are the same file */
     enum contract_partitioner partitioner;   /* Java has no setting for crc32 */
-    bool has_short_timeouts;
 };
 
 enum { CONNECT_SETTINGS_MAX = 28 };

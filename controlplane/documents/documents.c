@@ -331,24 +331,13 @@ static int add_taken(struct loading *l, struct slice json, uint32_t line, struct
     return rc;
 }
 
-static struct slice choose_contract(struct loading *l, struct slice contract, struct slice legacy,
-                                    uint32_t line)
-{
-    const char *note =
-        slice_eq(contract, legacy) ? NULL : l->d->keeps_legacy(l->d->context, contract, legacy);
-    if (note == NULL)
-        return contract;
-    bytes_printf(&l->d->notes, "%s:%u: %s\n", l->file, line, note);
-    return legacy;
-}
-
 static int add_channels(struct loading *l, const struct asyncapi_files *f, struct err *err)
 {
     struct asyncapi_options options = l->d->asyncapi;
     options.team = l->d->team;
     options.parameter = l->d->parameter;
     options.parameters_n = l->d->parameters_n;
-    struct asyncapi_reading r, legacy = {0};
+    struct asyncapi_reading r;
     const char *file = l->file;
     bool refused = false;
     uint32_t line;
@@ -363,19 +352,12 @@ static int add_channels(struct loading *l, const struct asyncapi_files *f, struc
         bytes_add_slice(&l->d->notes, bytes_slice(&f->trouble));
     if (refused)
         rc = err_set(err, ERR_INVALID, "%s: its channels cannot be converted to topics", l->file);
-    options.legacy = rc == 0 && l->d->keeps_legacy != NULL;
-    if (options.legacy)
-        asyncapi_read_with(&f->doc, &options, &legacy);
     for (size_t i = 0; i < r.topics_n + r.producers_n && rc == 0; i++) {
         const struct asyncapi_topic *d = i < r.topics_n ? &r.topic[i] : &r.producer[i - r.topics_n];
         l->file = asyncapi_files_place(f, d->node, &line);
-        struct slice json =
-            i < legacy.topics_n ? choose_contract(l, d->json, legacy.topic[i].json, line) : d->json;
-        rc = add_taken(l, json, line, err);
+        rc = add_taken(l, d->json, line, err);
     }
     l->file = file;
-    if (options.legacy)
-        asyncapi_reading_free(&legacy);
     asyncapi_reading_free(&r);
     return rc;
 }

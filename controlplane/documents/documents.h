@@ -29,10 +29,6 @@ struct documents {
     struct bytes notes; /* lines for the user about AsyncAPI documents; appended to, owned */
     void (*on_file)(void *arg, size_t files_n); /* before each file is read; may be NULL */
     void *arg;
-    /* For a channel that release 0.2.0 imported differently: returns a note if the topic is to get
-     * that release's contract, or NULL. Both contracts are JSON. May be NULL. */
-    const char *(*keeps_legacy)(void *context, struct slice contract, struct slice legacy);
-    void *context;
     struct asyncapi_options asyncapi; /* its team and parameters are replaced by those above */
 };
 

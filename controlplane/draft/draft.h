@@ -16,7 +16,6 @@ struct draft_cluster {
     const struct policy *const *policy;
     size_t policies_n;
     size_t nodes_n;
-    enum edition edition;     /* of new topics, unless the author has chosen one */
     const char *principal;    /* of the caller */
     const char *callers_team; /* if the caller has exactly one */
 };
@@ -38,7 +37,6 @@ struct draft {
     const char *name, *file, *team, *description;
     const struct draft_source *source;
     struct draft_cluster cluster;
-    bool declines_edition; /* that the cluster would give the topic */
     /* These may be set after draft_compose. */
     enum draft_fact has_team;
     enum draft_fact has_producer; /* also yes if the caller needs none */

@@ -68,8 +68,7 @@ static void edit_properties(struct editing *e, uint32_t node, enum treatment tre
         struct slice name = json_raw(&e->doc, i);
         bool identifies = treatment != TREAT_OPTIONAL &&
                           (slice_eq_str(name, "kind") || slice_eq_str(name, "name"));
-        if (treatment == TREAT_DEFAULTS &&
-            (identifies || slice_eq_str(name, "edition") || slice_eq_str(name, "policy_defaults")))
+        if (treatment == TREAT_DEFAULTS && (identifies || slice_eq_str(name, "policy_defaults")))
             continue;
         json_name_slice(&e->w, name);
         if (treatment == TREAT_POLICY && slice_eq_str(name, "defaults"))

@@ -1,12 +1,11 @@
-/* Chooses the fields of a first contract. It states a field only if neither the Policies nor the
- * edition supply a value, or if the Policies' limits reject that value. */
+/* Chooses the fields of a first contract. It states a field only if its default is not enough, or
+ * if the Policies' limits reject that default. */
 #include "draft/draft.h"
 
 #include "base/codec.h"
 #include "base/json_read.h"
 #include "base/minmax.h"
 #include "policy/editions/defaults.h"
-#include "policy/editions/edition.h"
 #include "policy/limits.h"
 #include "policy/name_list.h"
 #include "policy/policy.h"
@@ -25,14 +24,11 @@ static void set_text(struct draft *d, const char *path, const char *text, const 
     draft_set(d, path, draft_quote(d, slice_str(text)), comment);
 }
 
-/* The default for a field whose values are words. NULL: there is none. */
+/* The Policies' default for a field whose values are words. NULL: there is none. */
 static const char *default_word(struct draft *d, const char *path)
 {
     struct slice json =
         defaults_find(d->cluster.policy, d->cluster.policies_n, slice_str(d->name), path);
-    const struct edition_value *row = edition_default_find(d->cluster.edition, path);
-    if (json.n == 0 && row)
-        json = slice_str(row->json);
     if (slice_take(&json, "\""))
         json.n--;
     return json.n > 0 ? arena_strdup(&d->arena, json) : NULL;
@@ -78,12 +74,6 @@ static void choose_identity(struct draft *d, const struct policy *limits)
 {
     set_text(d, "kind", "Topic", NULL);
     set_text(d, "name", d->name, NULL);
-    if (d->cluster.edition != EDITION_NONE)
-        draft_set(
-            d, "edition", arena_printf(&d->arena, "%d", (int)d->cluster.edition),
-            "It supplies safe defaults, which are the same in writ check and in every cluster.");
-    else if (d->declines_edition)
-        set_text(d, "edition", "none", NULL);
     choose_team(d, limits);
     if (d->description || !default_word(d, "description"))
         set_text(d, "description", d->description ? d->description : "",
@@ -101,21 +91,16 @@ static void choose_storage(struct draft *d, const struct policy *limits)
     bool changes_flush = !is_allowed(limits->flush_allowed, flush ? flush : "sync");
     if (changes_flush)
         flush = arena_strdup(&d->arena, limits->flush_allowed.item[0]);
-    int64_t given_replicas = default_number(d, "replicas", 0);
+    int64_t nodes_n = d->cluster.nodes_n ? (int64_t)d->cluster.nodes_n : SAFE_REPLICAS;
+    int64_t given_replicas = default_number(d, "replicas", min_i64(nodes_n, SAFE_REPLICAS));
     int64_t given_insync = default_number(d, "min_insync_replicas", 0);
-    bool has_edition = d->cluster.edition != EDITION_NONE;
-    int64_t nodes_n =
-        has_edition && !d->cluster.nodes_n ? SAFE_REPLICAS : (int64_t)d->cluster.nodes_n;
-    int64_t replicas =
-        given_replicas ? given_replicas : max_i64(1, min_i64(nodes_n, SAFE_REPLICAS));
-    given_replicas = has_edition ? replicas : given_replicas;
-    replicas = max_i64(replicas, limits->replicas_min);
+    int64_t replicas = max_i64(given_replicas, limits->replicas_min);
     int64_t insync = replicas >= SAFE_REPLICAS ? SAFE_MIN_INSYNC : 1;
     insync = max_i64(given_insync ? given_insync : insync, limits->min_insync_min);
     if (slice_eq_str(slice_str(flush), "replicated"))
         insync = max_i64(insync, SAFE_MIN_INSYNC);
     replicas = max_i64(replicas, insync);
-    if (has_edition && !given_insync)
+    if (!given_insync)
         given_insync = replicas >= SAFE_REPLICAS ? SAFE_MIN_INSYNC : 1;
     if (!default_word(d, "partitions"))
         draft_set(d, "partitions", "1", "It can be increased later, but not decreased.");
@@ -123,7 +108,7 @@ static void choose_storage(struct draft *d, const struct policy *limits)
     bool is_known = !d->cluster.why_no_policies;
     if (is_known && replicas != given_replicas)
         draft_set(d, "replicas", arena_printf(&d->arena, "%d", (int)replicas), NULL);
-    if (is_known && insync != max_i64(given_insync, 1))
+    if (is_known && insync != given_insync)
         draft_set(d, "min_insync_replicas", arena_printf(&d->arena, "%d", (int)insync), NULL);
     if (changes_flush)
         set_text(d, "flush", flush, REQUIRED_BY_POLICY);
@@ -184,27 +169,17 @@ static void choose_enforcement(struct draft *d, const struct policy *limits)
         set_text(d, "mode", strictest_first[i], REQUIRED_BY_POLICY);
     if (limits->signing_required == 1 && !default_is(d, "signing.required", "true"))
         draft_set(d, "signing.required", "true", REQUIRED_BY_POLICY);
-    if (!default_word(d, "derived_topics"))
-        set_text(d, "derived_topics", "unlisted",
-                 "Subscriptions by pattern do not match its quarantine and retry topics.");
 }
 
-static void choose_value(struct draft *d, const struct policy *limits)
+static void choose_value(struct draft *d)
 {
     const struct draft_source *s = d->source;
     struct slice schema = bytes_slice(&s->schema);
     const char *comment = s->repair;
     set_text(d, "value.format", schema_format_name(s->format), NULL);
-    if (s->format == SCHEMA_JSON && !default_is(d, "value.formats", "assert"))
+    if (s->format == SCHEMA_JSON && default_is(d, "value.formats", "annotate"))
         set_text(d, "value.formats", "assert", "Formats such as date-time are checked.");
-    if (limits->compatibility.n > 0 && !default_word(d, "value.compatibility"))
-        draft_set(d, "value.compatibility", draft_quote(d, limits->compatibility),
-                  REQUIRED_BY_POLICY);
-    else if (!default_word(d, "value.compatibility"))
-        set_text(d, "value.compatibility", "BACKWARD",
-                 "A new schema must accept what the previous one accepted.");
-    if (s->format == SCHEMA_AVRO && d->cluster.edition != EDITION_NONE &&
-        !default_word(d, "value.framing"))
+    if (s->format == SCHEMA_AVRO && !default_word(d, "value.framing"))
         set_text(d, "value.framing", "confluent",
                  "Values begin with their schema's ID, as the serializers of Kafka clients write "
                  "them. With none, they are plain Avro.");
@@ -228,7 +203,7 @@ void draft_compose(struct draft *d)
     choose_retention(d, &limits);
     choose_record_limit(d, &limits);
     choose_enforcement(d, &limits);
-    choose_value(d, &limits);
+    choose_value(d);
     draft_check(d);
 }
 

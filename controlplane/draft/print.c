@@ -85,15 +85,11 @@ static void put_introduction(struct draft *d, struct bytes *out)
                              strcmp(d->file, "-") == 0 ? "standard input" : d->file),
                 out);
     if (d->cluster.why_no_policies)
-        put_comment(
-            0,
-            arena_printf(
-                &d->arena, "It was made without the cluster's Policies, because %s.%s",
-                d->cluster.why_no_policies,
-                d->cluster.edition != EDITION_NONE
-                    ? ""
-                    : " It has one replica unless you state replicas or a Policy supplies them."),
-            out);
+        put_comment(0,
+                    arena_printf(&d->arena,
+                                 "It was made without the cluster's Policies, because %s.",
+                                 d->cluster.why_no_policies),
+                    out);
     else if (d->todos_n == 0)
         put_comment(0, "It meets the cluster's Policies.", out);
     if (d->supplied)

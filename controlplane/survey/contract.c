@@ -176,8 +176,11 @@ static const char *framing_word(enum framing framing)
 static void put_key(struct exam *x, const struct needs *n, struct json_writer *w)
 {
     enum contract_partitioner found = key_tally_result(&n->keys);
+    if (found == PARTITIONER_MURMUR2 && x->key == NULL)
+        return;
     begin_group(w, "key");
-    json_member_cstr(w, "partitioner", found ? partitioner_name(found) : "any");
+    if (found != PARTITIONER_MURMUR2)
+        json_member_cstr(w, "partitioner", found ? partitioner_name(found) : "any");
     if (x->key != NULL) {
         json_member_cstr(w, "format", schema_format_name(x->key->source->format));
         json_member_cstr(w, "framing", framing_word(x->key_framing));
@@ -197,8 +200,8 @@ static void put_value(struct exam *x, const struct needs *n, const struct contra
         json_member_cstr(w, "framing", framing_word(x->framing));
         if (c->lists_types)
             json_member_cstr(w, "subjects", "record");
-        json_member_cstr(w, "accept", "compatible");
-        json_member_cstr(w, "compatibility", schema_level_name(c->level));
+        if (c->level != LEVEL_FULL)
+            json_member_cstr(w, "compatibility", schema_level_name(c->level));
     }
     if (c->format == SCHEMA_JSON)
         json_member_cstr(w, "formats", "annotate");
@@ -218,7 +221,6 @@ static void put_contract(struct exam *x, const struct needs *n, const struct con
     json_member_cstr(&w, "kind", "Topic");
     json_member_cstr(&w, "name", x->topic->name);
     json_member_cstr(&w, "team", SURVEY_TEAM);
-    json_member_int(&w, "edition", EDITION_LAST);
     json_member_cstr(&w, "mode", "shadow");
     json_member_int(&w, "partitions",
                     min_i64(max_i64(x->topic->partitions, 1), POLICY_PARTITIONS_MAX));

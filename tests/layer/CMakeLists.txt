@@ -4,7 +4,9 @@ add_test(NAME layer_self_test
 add_test(NAME layer COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/layer.py
          ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 add_test(NAME layer_words COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/words.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(layer layer_self_test layer_words PROPERTIES LABELS "layer" TIMEOUT 900)
+add_test(NAME layer_terminals
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/terminals.py ${CMAKE_SOURCE_DIR})
+set_tests_properties(layer layer_self_test layer_words layer_terminals PROPERTIES LABELS "layer" TIMEOUT 900)
 add_test(NAME layer_service_calls COMMAND ${CMAKE_SOURCE_DIR}/tests/packages/calls $<TARGET_FILE:writ>
          ${CMAKE_SOURCE_DIR}/deploy/writ.service)
 set_tests_properties(layer_service_calls PROPERTIES LABELS "layer" TIMEOUT 300 SKIP_RETURN_CODE 77)

@@ -1,5 +1,6 @@
 /* Access control commands: switching it on and off, the dry run, and explaining a decision. */
 #include "cli/internal.h"
+#include "cli/terminal.h"
 
 #include <unistd.h>
 
@@ -46,23 +47,26 @@ static int tell(struct cli *c, struct answer *a)
     return CLI_DONE;
 }
 
-/* On a terminal, shows the unchecked changes and asks whether to keep them. */
+/* Shows the unchecked changes and, on a terminal, asks whether to keep them. */
 static int ask(struct cli *c, bool *accepts)
 {
     struct answer a;
     char said[8] = "";
     for (size_t i = 0; cli_value_at(c, "accept", i) != NULL; i++)
         *accepts |= strcmp(cli_value_at(c, "accept", i), "unchecked-changes") == 0;
-    if (*accepts || c->format != CLI_TABLE || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
+    if (*accepts || c->format != CLI_TABLE)
         return 0;
-    int rc = answer_get(c, "GET", "/v1/access", NULL, &a);
-    if (rc == 0 && tell_unchecked(a.json)) {
+    int rc = answer_any(c, "GET", "/v1/access", NULL, &a); /* the change reports a problem */
+    bool has_unchecked = rc == 0 && tell_unchecked(a.json);
+    if (has_unchecked)
         tell_administrators(a.json);
+    if (has_unchecked && terminal_can_prompt()) {
         (void)printf("Keep these changes? [y/N] ");
         (void)fflush(stdout);
         *accepts = fgets(said, sizeof said, stdin) != NULL && (said[0] == 'y' || said[0] == 'Y');
         rc = *accepts ? 0 : cli_fail(CLI_REFUSED, "access control remains off");
     }
+    (void)fflush(stdout);
     answer_free(&a);
     return rc;
 }
@@ -158,8 +162,9 @@ int cli_access_preview(struct cli *c)
         bool has_items = cJSON_GetArraySize(items) > 0;
         if (has_items)
             output_table(items, columns, sizeof columns / sizeof columns[0]);
-        if (isatty(STDOUT_FILENO))
-            print_remedies(items);
+        terminal_begin_further_facts();
+        print_remedies(items);
+        terminal_end_further_facts();
         (void)printf("%s%d of %d client operations in the last 24 hours would be denied.\n",
                      has_items ? "\n" : "", cJSON_IsNumber(refused) ? refused->valueint : 0,
                      cJSON_IsNumber(seen) ? seen->valueint : 0);

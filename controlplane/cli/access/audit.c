@@ -20,8 +20,8 @@ struct source {
     char site[AUDIT_COPY_NAME_SIZE]; /* that other site, or empty */
     struct bytes taken;              /* its last entry, with the site */
     int64_t last;                    /* the sequence number of the last entry that was taken */
-    bool may_fail;                   /* a node of an earlier release has no such list */
-    unsigned long limit;             /* entries per page */
+    bool is_of_refusals;
+    unsigned long limit; /* entries per page */
     struct answer page;
     struct json_doc doc;
     uint32_t list, item;  /* item is JSON_NONE at the end of the page */
@@ -76,14 +76,13 @@ static int load(struct cli *c, struct source *s, bool ascending)
     (void)snprintf(limit, sizeof limit, "%lu", s->limit);
     query_add(&path, "site", *s->site ? s->site : cli_value(c, "site"));
     query_add(&path, "limit", limit);
-    query_add(&path, "own", !s->may_fail && people_only(c) ? "false" : NULL);
+    query_add(&path, "own", !s->is_of_refusals && people_only(c) ? "false" : NULL);
     query_add(&path, "order", ascending ? "asc" : NULL);
     query_add(&path, "cursor", s->cursor.n > 0 ? bytes_cstr(&s->cursor) : NULL);
     if (rc == 0)
-        rc = s->may_fail ? answer_any(c, "GET", bytes_cstr(&path), NULL, &s->page)
-                         : answer_get(c, "GET", bytes_cstr(&path), NULL, &s->page);
+        rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &s->page);
     bytes_free(&path);
-    s->ended = rc != 0 || s->page.status != 200;
+    s->ended = rc != 0;
     if (s->ended)
         return rc;
     if (json_parse(&s->doc, bytes_slice(&s->page.body), AUDIT_JSON_LIMITS, NULL) != 0)
@@ -232,8 +231,8 @@ static void print_line(const struct cli *c, struct slice raw, size_t columns_n)
     /* The entry is the only item of that array. */
     cJSON *item =
         named.n > 2 ? cJSON_ParseWithLength((const char *)named.p + 1, named.n - 2) : NULL;
-    bytes_free(&named);
     if (item == NULL) {
+        bytes_free(&named);
         (void)printf("%s", c->format == CLI_YAML ? "---\n" : "");
         (void)output_value(c, raw);
         return;
@@ -244,6 +243,8 @@ static void print_line(const struct cli *c, struct slice raw, size_t columns_n)
         output_cell(item, columns[k].path, &cell);
     }
     (void)printf("%.*s\n", SLICE_FMT(bytes_slice(&cell)));
+    audit_notes_print_people(bytes_slice(&named));
+    bytes_free(&named);
     bytes_free(&cell);
     cJSON_Delete(item);
 }
@@ -257,7 +258,7 @@ static int open_sources(struct cli *c, struct sources *all, unsigned long limit)
         limit = CLI_PAGE_ITEMS;
     all->item[0] = (struct source){.path = "/v1/audit", .limit = limit, .item = JSON_NONE};
     all->item[1] = (struct source){
-        .path = "/v1/audit/refused", .limit = limit, .may_fail = true, .item = JSON_NONE};
+        .path = "/v1/audit/refused", .limit = limit, .is_of_refusals = true, .item = JSON_NONE};
     all->n = cli_value(c, "site") ? 1 : 2;
     return load_all(c, all, false);
 }

@@ -3,9 +3,8 @@
 #include "audit/audit.h"
 #include "audit/effects.h"
 #include "base/json_value.h"
+#include "cli/terminal.h"
 #include "policy/access/caller.h"
-
-#include <unistd.h>
 
 struct entries {
     struct json_doc doc;
@@ -60,6 +59,12 @@ static const char *token_text(struct entries *e, uint32_t entry)
                : "";
 }
 
+/* Scripts select the columns of a pipe's table, so there the details follow on standard error. */
+static bool names_people_in_table(void)
+{
+    return terminal_columns() > 0;
+}
+
 /* An approval runs the request again, so its record has the requester as its principal. */
 static const char *people_text(struct entries *e, uint32_t entry)
 {
@@ -67,9 +72,9 @@ static const char *people_text(struct entries *e, uint32_t entry)
     struct slice principal = text_of(e, entry, "principal");
     if (slice_eq_str(text_of(e, entry, "action"), "change.approve"))
         return arena_strdup(&e->arena, text_of(e, detail, "accepted_by"));
-    return isatty(STDOUT_FILENO) ? arena_printf(&e->arena, "%.*s%s%s", SLICE_FMT(principal),
-                                                token_text(e, entry), approvers_text(e, detail))
-                                 : arena_strdup(&e->arena, principal);
+    return names_people_in_table() ? arena_printf(&e->arena, "%.*s%s%s", SLICE_FMT(principal),
+                                                  token_text(e, entry), approvers_text(e, detail))
+                                   : arena_strdup(&e->arena, principal);
 }
 
 static void write_with_people(struct entries *e, uint32_t entry, struct json_writer *w)
@@ -141,19 +146,24 @@ static void print_documents(struct entries *e, uint32_t detail, struct slice seq
     }
 }
 
-static void print_entry(struct entries *e, uint32_t entry)
+static void print_people(struct entries *e, uint32_t entry, bool is_search)
+{
+    uint32_t detail = json_get(&e->doc, entry, "detail");
+    struct slice seq = text_of(e, entry, "seq"), change = text_of(e, detail, "change");
+    const char *token = token_text(e, entry), *approvers = approvers_text(e, detail);
+    if (token[0] != '\0' && !names_people_in_table())
+        (void)fprintf(stderr, "%s:%s\n", seq.n > 0 ? arena_strdup(&e->arena, seq) : "-", token);
+    if (approvers[0] != '\0' && (is_search || !names_people_in_table()))
+        (void)fprintf(stderr, "%.*s: change %.*s%s\n", SLICE_FMT(seq), SLICE_FMT(change),
+                      approvers);
+}
+
+static void print_effects(struct entries *e, uint32_t entry)
 {
     const struct json_doc *doc = &e->doc;
     uint32_t detail = json_get(doc, entry, "detail"), list = json_get(doc, detail, "access");
-    struct slice seq = text_of(e, entry, "seq"), change = text_of(e, detail, "change");
-    const char *approvers = approvers_text(e, detail);
+    struct slice seq = text_of(e, entry, "seq");
     bool wants_all = e->target.n == 0 || slice_starts(e->target, SLICE_LIT("Change/"));
-    if (!isatty(STDOUT_FILENO) && token_text(e, entry)[0] != '\0')
-        (void)fprintf(stderr, "%s:%s\n", seq.n > 0 ? arena_strdup(&e->arena, seq) : "-",
-                      token_text(e, entry));
-    if (approvers[0] != '\0')
-        (void)fprintf(stderr, "%.*s: change %.*s%s\n", SLICE_FMT(seq), SLICE_FMT(change),
-                      approvers);
     for (uint32_t i = json_first_item(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
         struct slice text = text_of(e, i, "text"), title = text_of(e, i, "document");
         if (wants_all || is_target(e, title) ||
@@ -167,15 +177,27 @@ static void print_entry(struct entries *e, uint32_t entry)
         (void)fprintf(stderr, "%.*s: and more; see -o json\n", SLICE_FMT(seq));
 }
 
+void audit_notes_print_people(struct slice entries)
+{
+    struct entries e = {0};
+    (void)fflush(stdout);
+    for (uint32_t i = entries_open(&e, entries); i != JSON_NONE; i = json_sibling(&e.doc, 0, i))
+        print_people(&e, i, false);
+    entries_close(&e);
+}
+
 void audit_notes_print(const struct cli *c, struct slice entries)
 {
     struct entries e = {.target = slice_str(cli_value(c, "target"))};
-    if (!isatty(STDERR_FILENO) ||
-        (e.target.n == 0 && !cli_value(c, "principal") && !cli_value(c, "action")))
+    if (e.target.n == 0 && !cli_value(c, "principal") && !cli_value(c, "action")) {
+        audit_notes_print_people(entries);
         return;
+    }
     (void)fflush(stdout);
-    for (uint32_t i = entries_open(&e, entries); i != JSON_NONE; i = json_sibling(&e.doc, 0, i))
-        print_entry(&e, i);
+    for (uint32_t i = entries_open(&e, entries); i != JSON_NONE; i = json_sibling(&e.doc, 0, i)) {
+        print_people(&e, i, true);
+        print_effects(&e, i);
+    }
     if (slice_take(&e.target, "Topic/"))
         (void)fprintf(stderr, "To include who was given access, use --target %.*s.\n",
                       SLICE_FMT(e.target));

@@ -2,9 +2,9 @@
 
 #include "base/json_read.h"
 #include "base/map.h"
-#include "cli/display.h"
 #include "cli/limits.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 
 /* As the API names the principals and topics that have no team. */
 static const char no_team[] = "(none)";
@@ -31,7 +31,7 @@ static void index_usage(const struct answer *page, struct map *by_team, struct a
     json_free(&doc);
 }
 
-/* team NULL: all. Releases before 0.6.0 lack the route, and the map then stays empty. */
+/* team NULL: all. The map stays empty if the node does not report the usage. */
 static void fetch_usage(const struct cli *c, const char *team, struct map *by_team, struct arena *a)
 {
     const char *cursor = "";
@@ -118,7 +118,7 @@ static void print_usage_tables(const char *text)
 /* A pipe gets one YAML or JSON document. */
 static int print_team(struct cli *c, struct slice team, const char *usage)
 {
-    bool has_tables = usage && c->format == CLI_TABLE && display_columns() > 0;
+    bool has_tables = usage && c->format == CLI_TABLE && terminal_columns() > 0;
     struct bytes out = {0};
     add_with_usage(&out, team, has_tables ? NULL : usage);
     int rc = output_value(c, bytes_slice(&out));

@@ -108,8 +108,7 @@ static void write_password(const struct cli *c, struct slice password, const cha
     json_end_object(&w);
 }
 
-/* Returns false if the command is not logged in with this user's password, or if the node's release
- * lacks the route. */
+/* Returns false if the command is not logged in with this user's password. */
 static bool change_own_password(struct cli *c, struct slice password, int *rc)
 {
     const char *login = c->target->token, *colon = strchr(login, ':');
@@ -120,7 +119,7 @@ static bool change_own_password(struct cli *c, struct slice password, int *rc)
     write_password(c, password, colon + 1, false, &body);
     *rc = answer_any(c, "POST", "/v1/session/password", &body, &a);
     /* With a token as the password, the name before the colon means nothing. */
-    bool is_done = *rc != 0 || (a.status != 404 && a.status != 403);
+    bool is_done = *rc != 0 || a.status != 403;
     if (*rc == 0 && is_done && a.status >= 300)
         *rc = answer_tell(&a);
     if (*rc == 0 && is_done)
@@ -145,12 +144,6 @@ static int put_password(struct cli *c, bool is_new)
         write_password(c, bytes_slice(&password), NULL, is_new, &body);
         add_user_path(&path, c->argument[0]);
         rc = answer_get(c, "PUT", bytes_cstr(&path), &body, &a);
-        const char *stored = answer_text(a.json, "name");
-        if (rc == 0 && stored[0] != '\0' && strcmp(stored, c->argument[0]) != 0)
-            (void)fprintf(stderr,
-                          "warning: an earlier release stored this user as %s, which is its name "
-                          "for logins; after the upgrade, remove it and add it again\n",
-                          stored);
         answer_free(&a);
     }
     if (rc == 0 && made) /* alone on standard output, so scripts can capture it */

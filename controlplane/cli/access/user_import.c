@@ -48,7 +48,7 @@ static int read_user_files(struct user_import *x)
     return rc;
 }
 
-/* A listener that is not described, as by a node of an earlier release, may offer any mechanism. */
+/* A listener that is not described, because its nodes are down, may offer any mechanism. */
 static void find_offered(struct user_import *x)
 {
     struct connect_description d;
@@ -180,10 +180,8 @@ static int send_users(const struct user_import *x, struct imported_user **user, 
             if (user[i]->credential[hash].is_set)
                 write_credential(x, user[i]->name, &user[i]->credential[hash], &w);
     json_end_array(&w);
-    if (x->replaces) /* release 0.4.0 knows neither member */
-        json_member_bool(&w, "replace", true);
-    if (x->is_dry_run)
-        json_member_bool(&w, "dry_run", true);
+    json_member_bool(&w, "replace", x->replaces);
+    json_member_bool(&w, "dry_run", x->is_dry_run);
     json_end_object(&w);
     int rc = answer_get(x->c, "POST", "/v1/restore/users", &body, &a);
     answer_free(&a);

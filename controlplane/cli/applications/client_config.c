@@ -7,7 +7,6 @@
 #include "cli/commands.h"
 #include "cli/development.h"
 #include "clientconfig/formats.h"
-#include "policy/editions/edition.h"
 
 #include <stdarg.h>
 
@@ -145,16 +144,7 @@ static int fetch_description(struct client_job *j)
     bytes_add_str(&path, "/v1/connection");
     query_add(&path, "writer", cli_value(c, "user"));
     int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
-    for (size_t left = rc ? 0 : client_target_count(c->target); left > 1; left--) {
-        if (rc || a.status != 404 || !client_target_next(c->target))
-            break;
-        answer_free(&a);
-        rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
-    }
-    if (!rc && a.status == 404)
-        rc = cli_fail(CLI_REFUSED, "this node cannot describe its listeners: use --server with a "
-                                   "node of release 0.5.0 or later");
-    else if (!rc && a.status != 200)
+    if (!rc && a.status != 200)
         rc = answer_tell(&a);
     else if (!rc && !connect_read(bytes_slice(&a.body), &j->arena, &j->cluster))
         rc = cli_fail(CLI_UNREACHABLE, "the response is not a description of listeners");
@@ -167,8 +157,7 @@ static void print_listener(const struct connect_listener *l)
 {
     struct connect_security s = l->security;
     (void)fprintf(stderr, "  %s: %s", l->name,
-                  l->is_known ? connect_protocol_name(s)
-                              : "not known, because its nodes are down or run an earlier release");
+                  l->is_known ? connect_protocol_name(s) : "not known, because its nodes are down");
     for (unsigned m = 0; m < CONNECT_MECHANISMS; m++)
         if (s.mechanisms & 1U << m)
             (void)fprintf(stderr, ", %s", connect_mechanism_name(m));
@@ -212,7 +201,7 @@ static int choose_listener(struct client_job *j)
                     "cannot use the partitions that the others lead",
                     l->addresses_n, d->registry_n, l->name);
     for (size_t i = 0; i < d->missing_n; i++)
-        client_note("node %d is down or runs an earlier release; it is assumed to have the "
+        client_note("node %d is down; it is assumed to have the "
                     "settings and the authority of the others",
                     d->missing[i]);
     return 0;
@@ -220,10 +209,10 @@ static int choose_listener(struct client_job *j)
 
 static int take_partitioner(struct client_job *j)
 {
-    if (cli_flag(j->cli, "topic") ||
-        !edition_has((enum edition)j->cluster.edition, EDITION_CONFIGURES_PARTITIONER))
+    if (cli_flag(j->cli, "topic"))
         return client_partitioner_find(j->cli, is_for_jvm(j), &j->client.partitioner);
-    if (j->cluster.has_moved) { /* its applications run this command with each deployment */
+    /* Applications that are older than the default run this command with each deployment. */
+    if (!j->cluster.defaults_to_murmur2) {
         if (!is_for_jvm(j))
             client_note("these settings keep the client's own partitioner; for a topic that has "
                         "key.partitioner, as new topics do, use --topic");
@@ -241,9 +230,8 @@ static int take_partitioner(struct client_job *j)
     }
     j->client.partitioner = PARTITIONER_MURMUR2;
     if (!is_for_jvm(j))
-        client_note(
-            "these settings partition keys by murmur2, as the cluster's edition does; for a "
-            "topic that has been written with librdkafka's default, use --topic");
+        client_note("these settings partition keys by murmur2, the default of contracts; for a "
+                    "topic that has been written with librdkafka's default, use --topic");
     return 0;
 }
 
@@ -455,8 +443,6 @@ static int deliver_settings(struct client_job *j)
     struct bytes text = {0};
     struct err err = {0};
     int rc = 0;
-    j->client.has_short_timeouts =
-        edition_has((enum edition)j->cluster.edition, EDITION_CONFIGURES_TIMEOUTS);
     for (size_t i = 0; i < sizeof steps / sizeof *steps && !rc; i++)
         rc = steps[i](j);
     if (!rc && connect_format(&j->client, (enum connect_format)j->format, &j->arena, &text, &err))

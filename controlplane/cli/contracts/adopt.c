@@ -78,8 +78,6 @@ static int check(struct cli *c, const struct json_doc *doc, uint32_t item)
     uint32_t unenforced = json_get(doc, item, "unenforced");
     if (unenforced != JSON_NONE)
         note_unenforced(doc, unenforced, name);
-    else if (cli_flag(c, "rules"))
-        return cli_fail(CLI_REFUSED, "the node runs a release that does not support --rules");
     if (json_type(doc, json_get(doc, item, "has_contract")) == JSON_TRUE &&
         (cli_value(c, "team") || cli_value(c, "mode")))
         (void)fprintf(stderr, "%.*s has a contract, which keeps its team and mode.\n",

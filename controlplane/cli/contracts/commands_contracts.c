@@ -7,14 +7,12 @@
 #define TEAM_OPTION {"team", 0, "TEAM", "owner of the topics in an AsyncAPI document that names no team"}
 #define PARAMETER_OPTION {"parameter", 0, "NAME=VALUE", "value of a parameter in the addresses of AsyncAPI channels; can be repeated"}
 #define REASON_OPTION {"reason", 0, "TEXT", "reason to record in the audit log"}
-#define READABLE_OPTION {"readable", 0, NULL, "show the changes to a schema line by line, as plan does (default on a terminal)"}
-#define NEW_EDITION_OPTION {"edition", 0, "YEAR", "edition of new topics that state none (default: that of the cluster)"}
+#define READABLE_OPTION {"readable", 0, NULL, "show the changes to a schema line by line, as plan does (the default)"}
 #define CHANGE_OPTIONS \
-    FILE_OPTION, NEW_EDITION_OPTION, \
+    FILE_OPTION, \
     {"if-version", 0, "N", "fail if any document has changed since catalogue version N"}, \
     {"prune", 0, NULL, "delete documents that are not in the input (requires --scope)"}, \
     {"scope", 0, "PREFIX", "limit --prune to names with this prefix"}, \
-    {"enforce-all", 0, NULL, "also enforce the parts of an AsyncAPI document that release 0.2.0 left out of a contract"}, \
     ACCEPT_OPTION, TEAM_OPTION, PARAMETER_OPTION
 /* clang-format on */
 
@@ -25,8 +23,6 @@ static const struct cli_option refuse_options[] = {
 static const struct cli_option diff_options[] = {CHANGE_OPTIONS, END_OF_OPTIONS};
 static const struct cli_option plan_options[] = {
     CHANGE_OPTIONS,
-    {"strict", 0, NULL,
-     "fail if a schema can break running clients, unless --accept breaks-schema is given"},
     {"sample", 0, "N",
      "validate the last N records of each topic against its new contract, and count the rejections "
      "by producer and by rule"},
@@ -39,8 +35,6 @@ static const struct cli_option check_options[] = {
     FILE_OPTION,
     {"against", 0, "PATH",
      "the catalogue before the change: a directory, or the output of writ export"},
-    {"edition", 0, "YEAR",
-     "the cluster's edition, or none (default: that of the export in --against)"},
     {"strict", 0, NULL, "fail if --against lacks the older versions that a transitive level needs"},
     ACCEPT_OPTION,
     TEAM_OPTION,
@@ -72,8 +66,6 @@ static const struct cli_option export_options[] = {
     {"no-observed", 0, NULL,
      "with --asyncapi: leave out the writers and readers that the nodes have seen"},
     {"services", 0, NULL, "with --asyncapi: name the services of those writers and readers"},
-    {"behaviour", 0, NULL,
-     "include the options that objects have because they come from release 0.3.0 or earlier"},
     END_OF_OPTIONS,
 };
 static const struct cli_option generate_options[] = {
@@ -139,7 +131,6 @@ static const struct cli_option new_topic_options[] = {
     {"type", 0, "NAME", "message type of the topic; selects a message of a Protobuf schema"},
     {"separator", 0, "CHAR",
      "what separates the columns of CSV, or tab (default: as in its first row)"},
-    NEW_EDITION_OPTION,
     {"offline", 0, NULL, "do not ask a cluster for its Policies"},
     END_OF_OPTIONS,
 };
@@ -253,9 +244,8 @@ static const struct cli_command commands[] = {
      "The kind unused deletes the groups without members and the transactional IDs without a "
      "transaction of a principal, or of team:NAME. Without --accept loses-offsets it only counts "
      "them. It needs the alter permission on the cluster.\n\n"
-     "If a policy (deletion.grace) or the topic's edition sets a grace period, a deleted topic is "
-     "kept for that long and "
-     "writ topic undelete restores it.\n\n"
+     "A deleted topic that has a contract is kept for 7 days, or for a policy's deletion.grace, "
+     "and writ topic undelete restores it.\n\n"
      "  writ delete topic shop.old --accept loses-records\n"
      "  writ delete group billing\n"
      "  writ delete unused ads-report --for 2d\n"},
@@ -283,9 +273,8 @@ static const struct cli_command commands[] = {
     {"topic undelete", "NAME", 1, 1, NULL, true, true, cli_topic_undelete,
      "restore a deleted topic",
      "Restores the topic with its records, contract, subjects and committed offsets. This is "
-     "possible during the grace period that a policy (deletion.grace) or the topic's edition sets. "
-     "The topic keeps its id "
-     "and its offsets.\n\n"
+     "possible during the grace period, which a policy can set (deletion.grace). The topic keeps "
+     "its id and its offsets.\n\n"
      "  writ topic undelete shop.orders\n"},
     {"change list", "", 0, 0, NULL, true, true, cli_change_list,
      "list changes that are waiting for approval",

@@ -4,15 +4,9 @@
 
 #include "base/arena.h"
 #include "base/bytes.h"
-#include "base/map.h"
 #include "base/slice.h"
 #include "cli/internal.h"
 #include "policy/contract.h"
-
-/* ---- behaviour.c: Tells on standard error which objects keep the results of an earlier
- * release. */
-/* For the response that describes a topic, a webhook or a group. */
-void cli_tell_behaviour(struct slice response);
 
 /* ---- export_schemas.c: writ export --schemas. */
 int export_schemas(struct cli *c);
@@ -34,37 +28,16 @@ struct cli;
  * far as the caller may see them. Returns an exit code, having reported any failure. */
 int export_team_fetch(const struct cli *c, const char *team, struct bytes *json);
 
-/* ---- import_edition.c: Finds the edition under which a channel of an AsyncAPI document is
- * imported: that of its topic if the topic exists, and otherwise the one that a new topic gets. */
+/* ---- import_producers.c: Fetches the stored Producers that the import of an AsyncAPI document
+ * needs. */
 /* Set `c`, and zero-initialize the rest. */
-struct import_edition {
+struct import_producers {
     const struct cli *c;
-    int status; /* the exit code after a message, if the cluster could not be asked */
-    bool knows_default;
-    enum edition of_new_topics;
-    struct map known; /* by topic */
-    struct arena arena;
+    int status;         /* the exit code after a message, if the cluster could not be asked */
+    struct arena arena; /* owns the results; the caller frees it */
 };
 
-/* The callback `edition_of` of struct documents; context is a struct import_edition. */
-enum edition import_edition_of(void *context, struct slice topic);
-struct slice import_producer_of(void *context, struct slice name); /* for producer_of */
-void import_edition_free(struct import_edition *e);
-
-/* ---- legacy_import.c: Keeps a contract that release 0.2.0 made from an AsyncAPI document from
- * becoming stricter when that document is applied again. Its producers may never have sent what
- * that release left out. */
-struct legacy_import {
-    const struct cli *c;
-    int status; /* the exit code after a message, if the cluster could not be asked */
-    char note[640];
-};
-
-/* The callback `keeps_legacy` of struct documents; context is a struct legacy_import. */
-const char *legacy_import_keeps(void *context, struct slice contract, struct slice legacy);
-
-/* plan_warnings.c: warns if a plan without violations says that a schema breaks running clients.
- * Returns the exit code, which is CLI_REFUSED for writ plan --strict. */
-int cli_check_broken_clients(const struct cli *c, struct slice plan);
+/* The callback `producer_of` of struct asyncapi_options; context is a struct import_producers. */
+struct slice import_producer_of(void *context, struct slice name);
 
 #endif

@@ -166,7 +166,7 @@ static int print_result(const struct cli *c, const struct selection *all, size_t
 
 static int check_options(struct cli *c)
 {
-    static const char *const others[] = {"asyncapi", "no-observed", "services", "behaviour"};
+    static const char *const others[] = {"asyncapi", "no-observed", "services"};
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         if (cli_flag(c, others[i]))
             return cli_usage(c, "--%s cannot be combined with --schemas", others[i]);

@@ -2,7 +2,6 @@
 #include "cli/internal.h"
 
 #include "base/mem.h"
-#include "cli/contracts/edition_choice.h"
 #include "cli/contracts/new_topic_cluster.h"
 #include "cli/contracts/new_topic_model.h"
 #include "cli/records/csv_options.h"
@@ -145,9 +144,6 @@ int cli_new_topic(struct cli *c)
     d->source = &source;
     if (rc == 0)
         rc = cluster_survey_take(&survey, c, &d->cluster);
-    if (rc == 0)
-        rc = cli_choose_edition(c, &d->cluster.edition);
-    d->declines_edition = cli_value(c, "edition") && d->cluster.edition == EDITION_NONE;
     if (rc == 0) {
         draft_compose(d);
         cluster_survey_review(&survey, c, d);

@@ -3,7 +3,6 @@
 #include "base/json_read.h"
 #include "base/mem.h"
 #include "cli/context.h"
-#include "cli/contracts/edition_choice.h"
 #include "policy/name_list.h"
 #include "policy/plan_code.h"
 #include "policy/policy.h"
@@ -112,7 +111,6 @@ int cluster_survey_take(struct cluster_survey *s, const struct cli *c, struct dr
     s->is_reachable = answer_fetch(c->target, "GET", "/v1/session", NULL, &session, &err) == 0;
     if (answer_text(session.json, "principal")[0])
         out->principal = arena_strdup(&s->arena, slice_str(answer_text(session.json, "principal")));
-    out->edition = cli_edition_of(session.json);
     struct json_doc doc = {0};
     if (json_parse(&doc, bytes_slice(&session.body), &list_limits, NULL) == 0) {
         s->has_access_control = json_type(&doc, json_find(&doc, 0, "access")) == JSON_TRUE;

@@ -4,8 +4,7 @@
 #include "base/json_value.h"
 #include "base/json_write.h"
 #include "cli/effects.h"
-
-#include <unistd.h>
+#include "cli/terminal.h"
 
 static void make_path(const struct cli *c, const char *more, struct bytes *path)
 {
@@ -33,12 +32,11 @@ static void write_row(const struct json_doc *doc, uint32_t change, struct arena 
                       struct json_writer *w)
 {
     static const char *const copied[] = {"id", "principal", "created_at", "expires_at"};
-    const char *separator = isatty(STDOUT_FILENO) ? "; " : ",";
     struct slice summary = json_get_text(doc, change, "summary", a);
     struct bytes what = {0};
     for (size_t i = 0; i < summary.n; i++)
         if (summary.p[i] == '\n')
-            bytes_add_str(&what, separator);
+            bytes_add_str(&what, "; ");
         else
             bytes_add_u8(&what, summary.p[i]);
     json_begin_object(w);
@@ -75,11 +73,12 @@ static void print_list(struct answer *page)
         output_table(rows, columns, sizeof columns / sizeof columns[0]);
     else
         (void)printf("No changes are waiting for approval.\n");
-    if (isatty(STDOUT_FILENO) &&
-        json_first_item(&doc, json_get(&doc, root, "ended")) != JSON_NONE) {
+    if (json_first_item(&doc, json_get(&doc, root, "ended")) != JSON_NONE) {
+        terminal_begin_further_facts();
         (void)printf("\nNo longer pending:\n");
         output_table(output_member(page->json, "ended"), ended_columns,
                      sizeof ended_columns / sizeof ended_columns[0]);
+        terminal_end_further_facts();
     }
     cJSON_Delete(rows);
     bytes_free(&text);
@@ -98,44 +97,6 @@ int cli_change_list(struct cli *c)
         rc = output_value(c, bytes_slice(&items));
     answer_free(&a);
     bytes_free(&items);
-    return rc;
-}
-
-/* Copies JSON without the members that release 0.6.0 did not have. `depth` is that of node i. */
-static void copy_released(const struct json_doc *doc, uint32_t i, int depth, struct bytes *out)
-{
-    enum { FIELD_DEPTH = 4 }; /* of /changes/N/fields/N */
-    bool is_object = json_type(doc, i) == JSON_OBJECT, is_first = true;
-    bytes_add_u8(out, is_object ? '{' : '[');
-    for (uint32_t k = json_first(doc, i); k != JSON_NONE; k = json_sibling(doc, i, k + is_object)) {
-        struct slice name = is_object ? json_raw(doc, k) : SLICE_NULL;
-        if ((depth == 0 && slice_starts(name, SLICE_LIT("access"))) ||
-            (depth == FIELD_DEPTH && slice_eq_str(name, "difference")))
-            continue;
-        bytes_add_str(out, is_first ? "" : ",");
-        is_first = false;
-        if (is_object)
-            bytes_printf(out, "%.*s:", SLICE_FMT(json_verbatim(doc, k)));
-        bool leads_to_field = is_object ? slice_eq_str(name, depth == 0 ? "changes" : "fields") &&
-                                              json_type(doc, k + 1) == JSON_ARRAY
-                                        : json_type(doc, k) == JSON_OBJECT;
-        if (leads_to_field && depth < FIELD_DEPTH)
-            copy_released(doc, k + is_object, depth + 1, out);
-        else
-            bytes_add_slice(out, json_verbatim(doc, k + is_object));
-    }
-    bytes_add_u8(out, is_object ? '}' : ']');
-}
-
-static int print_piped(struct cli *c, struct slice change)
-{
-    struct json_doc doc = {0};
-    struct bytes text = {0};
-    if (json_parse(&doc, change, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT)
-        copy_released(&doc, 0, 0, &text);
-    int rc = output_value(c, text.n > 0 ? bytes_slice(&text) : change);
-    json_free(&doc);
-    bytes_free(&text);
     return rc;
 }
 
@@ -168,6 +129,7 @@ static int print_request(const struct cli *c, const struct json_doc *doc, struct
     return rc;
 }
 
+/* Shows the members of the YAML that a pipe gets as a plan does. */
 static int print_readable(const struct cli *c, struct answer *a)
 {
     struct json_doc doc = {0};
@@ -199,9 +161,8 @@ int cli_change_show(struct cli *c)
     if (asked == CLI_TABLE)
         c->format = CLI_YAML;
     if (rc == 0)
-        rc = asked != CLI_TABLE      ? output_value(c, bytes_slice(&a.body))
-             : isatty(STDOUT_FILENO) ? print_readable(c, &a)
-                                     : print_piped(c, bytes_slice(&a.body));
+        rc = asked == CLI_TABLE && terminal_columns() > 0 ? print_readable(c, &a)
+                                                          : output_value(c, bytes_slice(&a.body));
     c->format = asked;
     answer_free(&a);
     bytes_free(&path);

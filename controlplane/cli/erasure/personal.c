@@ -1,8 +1,6 @@
 /* writ personal list. */
 #include "cli/table.h"
 
-#include <unistd.h>
-
 enum { UNSTATED_NAMED_MAX = 20 };
 
 static bool has(const cJSON *item, const char *member, const char *text)
@@ -100,7 +98,7 @@ static void add_readers(const cJSON *topic, const char *effect, struct bytes *te
         separate(text);
         output_cell(reader, "principals", text);
         bytes_printf(text, " (%s %s)", answer_text(reader, "kind"), answer_text(reader, "name"));
-        if (isatty(STDOUT_FILENO) && output_member(reader, "without_read")) {
+        if (output_member(reader, "without_read")) {
             bytes_add_str(text, ", but no rule lets ");
             output_cell(reader, "without_read", text);
             bytes_add_str(text, " read the topic");

@@ -27,12 +27,7 @@ static int get_findings(const struct cli *c, const char *code, int objects, stru
     struct bytes path = {0};
     bytes_printf(&path, "/v1/findings?objects=%d", objects);
     query_add(&path, "finding", code);
-    int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, a);
-    if (rc == 0 && a->status == 404 &&
-        strcmp(ANSWER_READ(a, problem)->code, "finding.unknown") != 0)
-        rc = cli_fail(CLI_REFUSED, "writ doctor needs a node of release 0.5.0 or later");
-    else if (rc == 0 && a->status != 200)
-        rc = answer_tell(a);
+    int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, a);
     bytes_free(&path);
     return rc;
 }

@@ -161,11 +161,9 @@ static cJSON *fetch_node(const struct bundle *b, int id)
     char path[64], what[64];
     (void)snprintf(path, sizeof path, "/v1/nodes/%d/diagnostics", id);
     cJSON *node = fetch_for_bundle(b, path);
-    bool has_metrics = *answer_text(node, "metrics");
     if (node && !cJSON_IsArray(output_member(node, "settings"))) {
-        (void)snprintf(what, sizeof what, "the settings%s of node %d",
-                       has_metrics ? "" : " and metrics", id);
-        note_missing(b, what, has_metrics ? "it runs an earlier release" : "it does not respond");
+        (void)snprintf(what, sizeof what, "the settings and metrics of node %d", id);
+        note_missing(b, what, "it does not respond");
     }
     if (!node) {
         node = cJSON_CreateObject();

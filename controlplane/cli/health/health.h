@@ -9,7 +9,7 @@
 /* ---- status_health.c: Prints the member "health" of /v1/status, which the console shows too. */
 /* The problems and the affected partitions. Returns the exit code. */
 int status_print_health(struct cli *c, const cJSON *status);
-/* One line, on a terminal and only if there is a problem. */
+/* One line, only if there is a problem. */
 void status_hint_health(const cJSON *status);
 
 /* ---- status_moves.c: The moves of replicas, for writ status. */

@@ -1,6 +1,6 @@
 #include "cli/health/health.h"
 
-#include <unistd.h>
+#include "cli/terminal.h"
 
 static void print_findings(const cJSON *list, const char *label)
 {
@@ -43,7 +43,7 @@ int status_print_health(struct cli *c, const cJSON *status)
 {
     const cJSON *health = output_member(status, "health");
     if (!cJSON_IsObject(health))
-        return cli_fail(CLI_REFUSED, "--health needs a node of release 0.4.0 or later");
+        return cli_fail(CLI_REFUSED, "the node does not report the health of the cluster");
     table_note("%s", answer_text(health, "summary"));
     print_findings(output_member(health, "problems"), NULL);
     print_findings(output_member(health, "notices"), "notice");
@@ -52,9 +52,11 @@ int status_print_health(struct cli *c, const cJSON *status)
 
 void status_hint_health(const cJSON *status)
 {
-    if (!isatty(STDOUT_FILENO) || cJSON_GetArraySize(output_member(status, "health.problems")) == 0)
+    if (cJSON_GetArraySize(output_member(status, "health.problems")) == 0)
         return;
+    terminal_begin_further_facts();
     (void)printf("\n");
     table_note("%s: see writ status --health",
                answer_text(output_member(status, "health"), "summary"));
+    terminal_end_further_facts();
 }

@@ -6,10 +6,9 @@
 #include "cli/links/link_rules.h"
 #include "cli/links/link_site.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 #include "documents/text.h"
 #include "policy/access/access.h"
-
-#include <unistd.h>
 
 enum { SECRET_FILE_MAX_BYTES = 65536 };
 
@@ -226,7 +225,7 @@ int cli_link_list(struct cli *c)
 static int read_secret(const struct cli *c, struct bytes *secret)
 {
     struct err err;
-    if (isatty(STDIN_FILENO))
+    if (terminal_is_input())
         return cli_usage(c,
                          "the secret is read from standard input, which must be a file or a pipe");
     if (text_read_secret("-", SECRET_FILE_MAX_BYTES, secret, &err) != 0)

@@ -4,6 +4,7 @@
 #include "base/map.h"
 #include "cli/display.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 
 enum {
     TOPIC_ROWS_MAX = 20, /* of a team; more are combined by their states, unless --topic is given */
@@ -100,7 +101,7 @@ static void print_moving_topics(const struct body_link_team *team, bool combines
 /* A command is never wrapped, so that it can be pasted. */
 static void print_next_steps(const char *title, struct body_link_step_array steps, struct arena *a)
 {
-    size_t width = display_columns();
+    size_t width = terminal_columns();
     int number = 0;
     BODY_EACH (step, steps) {
         if (number++ == 0)

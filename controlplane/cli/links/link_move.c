@@ -9,8 +9,6 @@
 #include "policy/plan_code.h"
 #include "policy/webhooks/webhook_group.h"
 
-#include <unistd.h>
-
 enum {
     MOVE_TIMEOUT_MS = 300000,
     MOVE_IDLE_TIMEOUT_MS = 3600000,
@@ -117,7 +115,6 @@ static struct slice duration_member(int64_t ms, struct arena *a)
     return ms > 0 ? slice_str(arena_printf(a, "%lldms", (long long)ms)) : SLICE_NULL;
 }
 
-/* Nodes of release 0.4.0 reject the newer members, so each is sent only if it is set. */
 static struct body_link_command new_move_request(const struct move *m, struct arena *a)
 {
     return (struct body_link_command){.timeout = duration_member(m->timeout_ms, a),
@@ -316,7 +313,7 @@ static int request_move(struct move *m)
     if (rc == 0 && m->is_revert) {
         warn_of_changelogs(m);
         warn_of_groups_and_schemas(m);
-    } else if (rc == 0 && !m->is_forced && isatty(STDERR_FILENO)) {
+    } else if (rc == 0 && !m->is_forced) {
         cli_link_warn_of_readers(m->c, &m->by_name);
     }
     return rc;

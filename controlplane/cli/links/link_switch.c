@@ -12,7 +12,6 @@ enum {
     SWITCH_GRACE_MS = 15000, /* likewise, for the nodes to give up */
     SWITCH_POLL_MS = 100,
     SWITCH_TELL_MS = 2000,
-    SWITCH_PAUSE_LEVEL = 4, /* the first cluster level at which a primary knows --max-pause */
 };
 
 struct role_change {
@@ -200,10 +199,6 @@ static int check_partner(const struct role_change *s)
     if (cli_site_lacks_link_back(s->site))
         return cli_fail(CLI_REFUSED, "the other site has no working Link to this one: apply one "
                                      "there, and set its secret");
-    if (s->comes_here && cli_value(s->c, "max-pause") != NULL && BODY_HAS(partner, level) &&
-        partner->level < SWITCH_PAUSE_LEVEL)
-        return cli_fail(CLI_REFUSED, "--max-pause needs release 0.5.0 or later on all nodes of the "
-                                     "primary");
     return 0;
 }
 

@@ -253,7 +253,7 @@ static const struct cli_command records[] = {
      "grants are checked as they are now. Records that still fail are appended to TOPIC.quarantine "
      "with their new reasons.\n\n"
      "In a compacted topic, a record whose key has been written or deleted since is left out, "
-     "counted and removed from the quarantine. Under the edition, it stays there if a policy "
+     "counted and removed from the quarantine. It stays there if a policy "
      "requires an approval for deletions.\n\n"
      "An interrupted redrive resumes where it stopped, and no record is written to the topic "
      "twice. With --group, the dead letters of that group are validated and written to its first "

@@ -196,7 +196,7 @@ int cli_describe_flows(struct cli *c, const char *topic)
     bytes_add_str(&path, "/v1/flows");
     query_add(&path, "topic", topic);
     int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
-    if (rc == 0 && a.status == 200) /* earlier releases do not have the route */
+    if (rc == 0 && a.status == 200)
         print_tables(output_member(a.json, "items"), a.json, true, WRITERS);
     answer_free(&a);
     bytes_free(&path);

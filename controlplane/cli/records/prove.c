@@ -30,31 +30,12 @@ static void add_parameter(struct bytes *path, const char *name, struct slice val
         bytes_printf(path, "%%%02X", value.p[i]);
 }
 
-static int fetch_statement(const struct cli *c, struct bytes *path, struct answer *out)
-{
-    int rc = answer_any(c, "GET", bytes_cstr(path), NULL, out);
-    if (rc != 0 || out->status == 200)
-        return rc;
-    if (out->status == 404 && strcmp(answer_text(out->json, "code"), "path.unknown") == 0)
-        return cli_fail(CLI_REFUSED, "proofs need release 0.3.0 or later on every node");
-    return answer_tell(out);
-}
-
 static int fetch_evidence(const struct cli *c, struct bytes *path, int64_t arrived_ms,
                           struct answer *out)
 {
-    size_t n = path->n;
-    if (arrived_ms > 0) {
+    if (arrived_ms > 0)
         bytes_printf(path, "&arrived_ms=%lld", (long long)arrived_ms);
-        int rc = answer_any(c, "GET", bytes_cstr(path), NULL, out);
-        if (rc != 0 || out->status == 200)
-            return rc;
-        if (out->status != 400) /* release 0.3.0 rejects the parameter */
-            return answer_tell(out);
-        answer_free(out);
-        path->n = n;
-    }
-    return fetch_statement(c, path, out);
+    return answer_get(c, "GET", bytes_cstr(path), NULL, out);
 }
 
 static int fetch_proof(const struct cli *c, struct bytes *out)
@@ -66,7 +47,7 @@ static int fetch_proof(const struct cli *c, struct bytes *out)
     arena_init(&arena, 0);
     kind_path(&path, "topics", c->argument[0]);
     bytes_printf(&path, "/statement?partition=%s&offset=%s", c->argument[1], c->argument[2]);
-    int rc = fetch_statement(c, &path, &record);
+    int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &record);
     if (rc == 0 && proof_subject_of(bytes_slice(&record.body), &arena, &subject)) {
         bytes_clear(&path);
         bytes_printf(&path, "/v1/audit/statement?time_ms=%lld", (long long)subject.time_ms);

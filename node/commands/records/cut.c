@@ -126,8 +126,7 @@ static int await_cut(struct cut *u)
             if (clock_monotonic_ms() > until_ms)
                 return cli_fail(CLI_UNREACHABLE,
                                 "the cut is recorded, but has not taken effect in partition %d "
-                                "yet. That needs enough replicas in sync, and a leader that runs "
-                                "release 0.3.0 or later",
+                                "yet. That needs enough replicas in sync",
                                 i);
             clock_pause_ms(PAUSE_MS);
             (void)kafka_metadata(&u->k, true, &err);

@@ -36,27 +36,6 @@ static void unfinished_add(struct unfinished *u, const struct wire_queue_manage_
     u->request.max_records--;
 }
 
-static int nodes_are_older(struct err *err)
-{
-    return err_set(err, ERR_CONFLICT,
-                   "writ group records needs every node at release 0.4.0 or later");
-}
-
-/* A node of an earlier release would close the connection at the request. */
-static int check_node(struct kafka *k, int32_t node, struct err *err)
-{
-    void *response = NULL;
-    int rc = kafka_call(k, node, WIRE_API_VERSIONS, 0, &wire_api_versions_request_default,
-                        &response, err);
-    if (rc != 0)
-        return rc;
-    const struct wire_api_versions_response *r = response;
-    for (int32_t i = 0; i < r->api_keys_n; i++)
-        if (r->api_keys[i].api_key == WIRE_QUEUE_MANAGE)
-            return 0;
-    return nodes_are_older(err);
-}
-
 static int unfinished_ask(struct unfinished *u, struct err *err)
 {
     const struct wire_queue_manage_request *req = &u->request;
@@ -64,14 +43,10 @@ static int unfinished_ask(struct unfinished *u, struct err *err)
     int32_t node;
     int rc = kafka_leader(&u->k, req->topic, req->partition, &node, err);
     if (rc == 0)
-        rc = check_node(&u->k, node, err);
-    if (rc == 0)
         rc = kafka_call(&u->k, node, WIRE_QUEUE_MANAGE, 0, req, &response, err);
     if (rc != 0)
         return rc;
     const struct wire_queue_manage_response *got = response;
-    if (got->error_code == WIRE_E_UNSUPPORTED_VERSION)
-        return nodes_are_older(err);
     if (got->error_code == WIRE_E_GROUP_AUTHORIZATION_FAILED)
         return err_set(err, ERR_DENIED, "you need the read permission on the group");
     if (got->error_code == WIRE_E_NOT_LEADER_OR_FOLLOWER && kafka_has_other_primary(&u->k))

@@ -9,7 +9,6 @@
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
 #include "policy/editions/defaults.h"
-#include "policy/editions/edition.h"
 #include "policy/masks/shown.h"
 #include "policy/partitioner.h"
 #include "policy/plan_code.h"
@@ -154,9 +153,8 @@ static int put_readers(struct planning *p, const char *topic, struct bytes *text
 
 /* ---- sampling the last records ---- */
 
-/* Returns NULL if the topic has no contract, and then sets *edition to that of its first one.
- * `edition` may be NULL. */
-static struct document *load_contract(struct planning *p, struct slice name, enum edition *edition)
+/* Returns NULL if the topic has no contract. */
+static struct document *load_contract(struct planning *p, struct slice name)
 {
     struct bytes path = {0};
     struct answer a = {0};
@@ -168,8 +166,6 @@ static struct document *load_contract(struct planning *p, struct slice name, enu
     bool found =
         rc == 0 && a.status == 200 && json_parse(&doc, bytes_slice(&a.body), &limits, NULL) == 0;
     struct document *d = found ? listed_document(&doc, 0) : NULL;
-    if (found && edition && json_get(&doc, 0, "default_edition") != JSON_NONE)
-        (void)edition_parse(json_raw(&doc, json_get(&doc, 0, "default_edition")), edition);
     p->missed = rc ? rc : p->missed;
     json_free(&doc);
     answer_free(&a);
@@ -191,8 +187,7 @@ static struct document *document_named(struct planning *p, const struct json_doc
     struct document *found = NULL;
     struct defaults_source defaults = {
         .policies = p->after.item, .policies_n = p->after.n, .stored = contract_of};
-    struct document *stored =
-        strcmp(kind, "Topic") == 0 ? load_contract(p, name, &defaults.edition) : NULL;
+    struct document *stored = strcmp(kind, "Topic") == 0 ? load_contract(p, name) : NULL;
     defaults.arg = stored;
     uint32_t list = json_get(request, 0, "documents");
     for (uint32_t i = json_first(request, list); i != JSON_NONE && !found;
@@ -290,20 +285,15 @@ static void sample_under(struct planning *p, const struct policy *policy)
 
 /* ---- the plan ---- */
 
-/* Without the edition, standard output stays as scripts know it. */
 static int tell_readers(struct planning *p, const char *topic)
 {
     struct bytes text = {0};
     bool has_hidden = false;
     int rc = put_readers(p, topic, &text, &has_hidden);
-    struct document *stored = has_hidden ? load_contract(p, slice_str(topic), NULL) : NULL;
-    if (stored && edition_has(contract_edition(&stored->topic), EDITION_TEAM_RIGHTS))
+    if (has_hidden)
         put_hidden_readers(&text);
-    else if (has_hidden)
-        (void)fprintf(stderr, "Topic %s is read by groups that are hidden from you.\n", topic);
     if (rc == 0 && text.n > 0)
         add_impact(p, IMPACT_READERS, topic, bytes_cstr(&text), -1);
-    document_free(stored);
     bytes_free(&text);
     return rc;
 }
@@ -344,9 +334,9 @@ static void sample_unchanged(struct planning *p, const char *topic, const struct
     p->missed = rc ? rc : p->missed;
 }
 
-/* Does a field change that only the edition makes relevant to a sample? */
-static bool changes_edition_checks(struct planning *p, const cJSON *change,
-                                   const struct json_doc *request)
+/* Does the change affect a sample through the age of records, or the partitions of their keys? */
+static bool changes_age_or_layout(struct planning *p, const cJSON *change,
+                                  const struct json_doc *request)
 {
     bool of_layout = changes(change, "/key/partitioner") || changes(change, "/key/window");
     bool of_age = changes(change, "/timestamp/past");
@@ -354,8 +344,7 @@ static bool changes_edition_checks(struct planning *p, const cJSON *change,
         return false;
     struct document *d =
         document_named(p, request, "Topic", slice_str(answer_text(change, "name")));
-    bool is_enforced = d && ((of_layout && contract_rejects_misplaced(&d->topic)) ||
-                             (of_age && edition_has(d->topic.edition, EDITION_REJECTS_EXPIRED)));
+    bool is_enforced = d && (of_age || contract_rejects_misplaced(&d->topic));
     document_free(d);
     return is_enforced;
 }
@@ -371,7 +360,7 @@ static void look_at(struct planning *p, const cJSON *change, const struct json_d
             sample_unchanged(p, topic, request);
         return;
     }
-    bool rules = !gone && (changes_rules(change) || changes_edition_checks(p, change, request));
+    bool rules = !gone && (changes_rules(change) || changes_age_or_layout(p, change, request));
     int rc = 0;
     if (rules || gone || changes(change, "/retention/time") || changes(change, "/retention/bytes"))
         rc = tell_readers(p, topic);
@@ -433,7 +422,7 @@ static void tell_observed_users(struct planning *p, const cJSON *impacts)
     }
 }
 
-/* ---- a topic that gets an edition ---- */
+/* ---- the clients of a topic that becomes stricter ---- */
 
 static bool has_impact(const cJSON *plan, enum plan_code code, const char *topic)
 {
@@ -451,7 +440,7 @@ static void add_writer(void *planning, const char *topic, const char *detail)
 {
     struct planning *p = planning;
     add_impact(p, IMPACT_PRODUCERS_REJECTED, topic,
-               arena_printf(&p->names, "edition: %s%s", detail,
+               arena_printf(&p->names, "%s%s", detail,
                             p->sample ? "" : "; --sample N validates the last records"),
                -1);
 }
@@ -490,14 +479,15 @@ static int tell_derived_readers(struct planning *p, const char *topic)
     return rc;
 }
 
-static void tell_clients_of_editions(struct planning *p, const cJSON *plan)
+static void tell_affected_clients(struct planning *p, const cJSON *plan)
 {
     const cJSON *change;
     cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(plan, "changes"))
     {
         const char *topic = answer_text(change, "name");
         int rc = 0;
-        if (strcmp(answer_text(change, "action"), "update") != 0 || !changes(change, "/edition"))
+        if (strcmp(answer_text(change, "kind"), "Topic") != 0 ||
+            strcmp(answer_text(change, "action"), "update") != 0)
             continue;
         if (has_impact(plan, IMPACT_PRODUCERS_REJECTED, topic) ||
             has_impact(plan, IMPACT_KEY_PARTITIONER, topic))
@@ -544,7 +534,7 @@ static int answer(void *of, const char *method, const char *path, const struct b
         look_at_all(p, cJSON_GetObjectItemCaseSensitive(out->json, "changes"), &request);
         sample_linked(p, cJSON_GetObjectItemCaseSensitive(out->json, "impact"), &request);
         tell_observed_users(p, cJSON_GetObjectItemCaseSensitive(out->json, "impact"));
-        tell_clients_of_editions(p, out->json);
+        tell_affected_clients(p, out->json);
         int links = cli_check_links(p->c, &request, out, &p->impact, &p->link_fails);
         p->missed = links ? links : p->missed;
         put_impact(p, &out->body);

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "cli/terminal.h"
 #include "commands/records/internal.h"
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/quarantine.h"
@@ -12,7 +13,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum {
     LAST_N = 10,             /* records shown without --from */
@@ -70,7 +70,7 @@ static int take_options(struct look *l)
     if (l->follow && cli_value(l->c, "to") != NULL)
         return cli_usage(l->c, "--to cannot be combined with --follow");
     l->p.raw = cli_flag(l->c, "raw");
-    l->p.checks_copies = l->c->format == CLI_JSON && isatty(STDERR_FILENO); /* not in scripts */
+    l->p.checks_copies = l->c->format == CLI_JSON;
     if (l->p.raw && cli_flag(l->c, "readable"))
         return cli_usage(l->c, "give only one of --raw and --readable");
     if (key != NULL)
@@ -349,7 +349,8 @@ int read_run(struct cli *c)
         return rc;
     l.p.origin = origin_of(c, c->argument[0]);
     rc = sources_open(&l.p.sources, &l.p.values, c, l.p.origin, l.p.origin.n < l.p.topic.n);
-    l.p.values.readable = cli_is_readable(c);
+    l.p.values.readable =
+        cli_flag(c, "readable") || (c->format == CLI_TABLE && terminal_columns() > 0);
     if (rc == 0)
         rc = kafka_open(&l.k, cli_nodes(c));
     if (rc == 0) {

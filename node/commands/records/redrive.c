@@ -247,12 +247,6 @@ static int submit(struct redrive *r, int32_t from, const struct wire_batch *b, i
     if (rc == ERR_CONFLICT && (left_out > 0 || r->is_cut) && answer != NULL &&
         answer->error_code == WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER)
         return 0;
-    if (rc == ERR_CONFLICT && keeps && left_out > 0 &&
-        phrase_in(PHRASE_NOT_FROM_QUARANTINE, err->msg))
-        return err_set(err, rc,
-                       "the key of a record has been written or deleted since, and a node of an "
-                       "earlier release cannot skip it, so it stays in the quarantine with those "
-                       "after it: finish the upgrade, or write them all with --overwrite");
     if (rc != 0)
         return rc;
     for (int32_t i = 0; answer != NULL && i < answer->record_errors_n; i++)

@@ -73,21 +73,6 @@ static int send_once(struct queue_return *q, struct err *err)
     return kafka_error_of("alter", got->error_code, "topic", req->topic, req->partition, err);
 }
 
-/* A node of release 0.3.0 would return the superseded letters too. */
-static int check_node_keeps(struct queue_return *q, struct err *err)
-{
-    bool dry_run = q->request.dry_run;
-    q->request.dry_run = true;
-    int rc = send_once(q, err);
-    q->request.dry_run = dry_run;
-    if (rc != 0 || q->response.superseded == q->request.superseded_n)
-        return rc;
-    return err_set(err, ERR_CONFLICT,
-                   "the key of a dead letter has been written or deleted since, and a node of an "
-                   "earlier release cannot skip it, so it stays with those after it: finish the "
-                   "upgrade, or return them all with --overwrite");
-}
-
 /* A redrive deletes each batch before it sends the next. So if the batch is still there, and the
  * queue's last batch is the same before and after that was seen, it has not come back earlier. */
 static int send_if_still_there(struct queue_return *q, struct err *err)
@@ -95,8 +80,6 @@ static int send_if_still_there(struct queue_return *q, struct err *err)
     int64_t start = 0, end = 0;
     int rc = kafka_offsets(q->k, q->dead_letters, q->request.partition, &start, &end, err);
     q->was_taken = rc == 0 && start >= q->end;
-    if (rc == 0 && !q->was_taken && q->request.superseded_n > 0)
-        rc = check_node_keeps(q, err);
     return rc != 0 || q->was_taken ? rc : send_once(q, err);
 }
 

@@ -541,7 +541,7 @@ static int commit(struct reset *r)
     if (rc == 0)
         return 0;
     rc = fail(rc, &err);
-    if (stored > 0) /* a share group, or a coordinator of release 0.2.0 */
+    if (stored > 0) /* of a share group */
         (void)fprintf(stderr, "%zu of %zu offsets were reset.\n", stored, r->moves_n);
     else if (retried)
         (void)fputs("The offsets may have been reset. Check them with writ describe group.\n",

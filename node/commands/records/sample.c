@@ -44,7 +44,6 @@ static const char *const rules[] = {
 
 /* The fields that these rules read. */
 static const char *const fields[] = {
-    "/edition",
     "/type",
     "/value/format",
     "/value/schema",
@@ -52,6 +51,7 @@ static const char *const fields[] = {
     "/value/unknown_fields",
     "/value/framing",
     "/value/accept",
+    "/value/fallback",
     "/value/tombstones",
     "/value/protovalidate",
     "/key/format",
@@ -263,7 +263,7 @@ static void tell(const struct sample *s, bool refuses, struct bytes *out)
         bytes_printf(out, "; the first is at %.*s", SLICE_FMT(bytes_slice(&s->first)));
     if (s->misplaced_n > 0 && s->fit_fewer_n == s->misplaced_n)
         bytes_add_str(out, "; if partitions were added, the misplaced keys may be older than that");
-    if (s->old_n > 0 && edition_has(s->ctx.contract->edition, EDITION_REJECTS_EXPIRED))
+    if (s->old_n > 0)
         bytes_printf(out,
                      "; %llu are older than timestamp.past allows, and would be rejected if they "
                      "were sent now",

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/random.h"
 #include "cli/development.h"
+#include "cli/terminal.h"
 #include "commands/records/policy_list.h"
 #include "commands/records/send_repair.h"
 #include "policy/judge.h"
@@ -13,7 +14,6 @@
 
 #include <inttypes.h>
 #include <sodium.h>
-#include <unistd.h>
 
 enum {
     GENERATED_MAX = 1000000000,
@@ -82,7 +82,7 @@ static int confirm_generating(const struct cli *c, int64_t count)
                   "from real ones. Send %" PRId64 "? [y/N] ",
                   c->argument[0], count);
     bool has_said = fgets(said, sizeof said, stdin) != NULL;
-    if (!has_said || !isatty(STDIN_FILENO))
+    if (!has_said || !terminal_is_input())
         (void)fputc('\n', stderr);
     if (has_said && (said[0] == 'y' || said[0] == 'Y'))
         return 0;

@@ -2,7 +2,6 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/editions/origin_json.h"
 
 enum { KEYS_MAX = 1000 }; /* further keys are fetched each time */
 

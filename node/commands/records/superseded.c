@@ -62,7 +62,6 @@ static void take_history(const cJSON *changes, struct history_list *out)
     }
 }
 
-/* A node of release 0.3.0 reports none. */
 static int read_histories(struct superseded *s, const struct cli *c, struct bytes *topic_path)
 {
     struct answer a = {0};

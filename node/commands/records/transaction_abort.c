@@ -28,10 +28,7 @@ static int send_marker(struct transactions *t, int32_t node, const struct transa
     const struct wire_write_txn_markers_response *got = response;
     if (got->markers_n != 1 || got->markers[0].topics_n != 1 ||
         got->markers[0].topics[0].partitions_n != 1)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "node %d runs an older release that cannot abort by transactional id; use "
-                       "--topic, --partition and --start-offset",
-                       node);
+        return err_set(err, ERR_CORRUPT, "the response of node %d has no result", node);
     int16_t code = got->markers[0].topics[0].partitions[0].error_code;
     if (code == WIRE_E_CLUSTER_AUTHORIZATION_FAILED)
         return err_set(err, ERR_DENIED, "you do not have the \"alter\" permission on the cluster");

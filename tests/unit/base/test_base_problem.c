@@ -21,7 +21,6 @@ static const char *const message_with[PHRASE_COUNT] = {
     [PHRASE_YAML_BAD_MAPPING] = "mapping values are not allowed in this context",
     [PHRASE_YAML_UNDEFINED_ALIAS] = "found undefined alias",
     [PHRASE_YAML_BAD_ESCAPE] = "found invalid Unicode character escape code",
-    [PHRASE_NOT_FROM_QUARANTINE] = "record 0 does not come from a quarantine",
     [PHRASE_SUBJECT_HAS_CONTRACT] = "The topic a has a contract, which controls this setting",
     [PHRASE_TOPIC_IS_KEPT] = "the topic a was deleted and is kept until 2026-01-31T09:30:00Z",
     [PHRASE_REFERENCE_UNKNOWN] = "Invalid schema: no schema reference found for subject",

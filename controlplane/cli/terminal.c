@@ -1,0 +1,150 @@
+#include "cli/terminal.h"
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/codec.h"
+#include "os/files.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+enum { COLUMNS_MIN = 20, COLUMNS_DEFAULT = 80, COLUMNS_MAX = 10000 };
+
+size_t terminal_columns(void)
+{
+    struct winsize size = {0};
+    if (!isatty(STDOUT_FILENO))
+        return 0;
+    const char *given = getenv("COLUMNS");
+    long n = given != NULL ? strtol(given, NULL, 10) : 0;
+    if (n <= 0 || n > COLUMNS_MAX)
+        n = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
+                                                                            : COLUMNS_DEFAULT;
+    return n < COLUMNS_MIN ? COLUMNS_MIN : (size_t)n;
+}
+
+bool terminal_is_input(void)
+{
+    return isatty(STDIN_FILENO);
+}
+
+bool terminal_can_prompt(void)
+{
+    return terminal_is_input() && isatty(STDOUT_FILENO);
+}
+
+bool terminal_can_draw_progress(void)
+{
+    return isatty(STDERR_FILENO);
+}
+
+/* ---- Further facts ---- */
+
+static FILE *main_output; /* standard output, while further facts are printed */
+
+void terminal_begin_further_facts(void)
+{
+    ASSERT(main_output == NULL);
+    (void)fflush(stdout);
+    main_output = stdout;
+    if (!isatty(STDOUT_FILENO))
+        stdout = stderr;
+}
+
+void terminal_end_further_facts(void)
+{
+    ASSERT(main_output != NULL);
+    (void)fflush(stdout);
+    stdout = main_output;
+    main_output = NULL;
+}
+
+/* ---- Control characters ----
+ *
+ * Names, reasons and files come from others, and terminals obey what stands in them. So control
+ * characters are shown, not sent. */
+
+static bool output_lost;
+
+struct guarded {
+    int fd;
+    uint8_t begun[4]; /* a character whose end is still to come */
+    size_t begun_n;
+};
+
+/* In JSON, where only the last two kinds can stand, \u means the same as the character. */
+static void put_visible(struct bytes *out, const uint8_t *p, size_t n)
+{
+    if (n == 0) /* no UTF-8 */
+        bytes_printf(out, "\\x%02x", p[0]);
+    else if (n == 1 && p[0] < 0x20 && p[0] != '\n' && p[0] != '\t')
+        bytes_printf(out, "\\x%02x", p[0]);
+    else if (n == 1 && p[0] == 0x7F)
+        bytes_add_str(out, "\\u007f");
+    else if (n == 2 && p[0] == 0xC2 && p[1] < 0xA0) /* U+0080 to U+009F */
+        bytes_printf(out, "\\u00%02x", p[1]);
+    else
+        bytes_add(out, p, n);
+}
+
+static size_t expected(uint8_t first)
+{
+    return first < 0xC2 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : first < 0xF5 ? 4 : 1;
+}
+
+static ssize_t on_write(void *arg, const char *text, size_t n)
+{
+    struct guarded *g = arg;
+    struct bytes in = {0}, out = {0};
+    bytes_add(&in, g->begun, g->begun_n);
+    bytes_add(&in, text, n);
+    g->begun_n = 0;
+    for (size_t i = 0; i < in.n;) {
+        size_t left = in.n - i, k = utf8_sequence(in.p + i, in.p + in.n);
+        if (k == 0 && left < expected(in.p[i])) {
+            memcpy(g->begun, in.p + i, left);
+            g->begun_n = left;
+            break;
+        }
+        put_visible(&out, in.p + i, k);
+        i += k > 0 ? k : 1;
+    }
+    bool ok = file_write_all(g->fd, bytes_slice(&out));
+    if (!ok && g->fd == STDOUT_FILENO &&
+        (errno == ENOSPC || errno == EDQUOT || errno == EFBIG || errno == EIO))
+        output_lost = true;
+    bytes_free(&in);
+    bytes_free(&out);
+    return ok ? (ssize_t)n : 0;
+}
+
+static FILE *guard(FILE *stream, struct guarded *g)
+{
+    cookie_io_functions_t io = {.write = on_write};
+    FILE *f = fopencookie(g, "w", io);
+    if (f == NULL)
+        return stream;
+    (void)fflush(stream);
+    (void)setvbuf(f, NULL, isatty(g->fd) || g->fd == STDERR_FILENO ? _IOLBF : _IOFBF, 65536);
+    return f;
+}
+
+bool terminal_output_is_lost(void)
+{
+    return output_lost;
+}
+
+void terminal_guard(void)
+{
+    static struct guarded out = {.fd = STDOUT_FILENO}, err = {.fd = STDERR_FILENO};
+    static bool done;
+    if (done)
+        return;
+    done = true;
+    stdout = guard(stdout, &out);
+    stderr = guard(stderr, &err);
+}
