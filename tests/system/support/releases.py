@@ -18,11 +18,13 @@ from support.upgrade_state import StateOf030
 from support.upgrade_state_0_4_0 import StateOf040
 from support.upgrade_state_0_5_0 import StateOf050
 from support.upgrade_state_0_6_0 import StateOf060
+from support.upgrade_state_0_7_0 import StateOf070
 from support.webhook_receiver import Receiver
 
 MAIN = "main"
 CLUSTER_LEVELS = {release: level for level, release in enumerate([*RELEASES, MAIN])}  # the highest cluster level of each
 AVRO = {"type": "record", "name": "Order", "fields": [{"name": "total", "type": "long"}]}
+REMOVED_FIELDS = {"Topic": ("edition", "behaviour"), "Policy": ("safeguards",)}
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 # What a record is, besides its bytes: partition, offset, time, key, headers.
 RECORD = "%p %o %T %k %h %s\n"
@@ -54,6 +56,7 @@ class Upgraded(Cluster):
         self.of_0_4_0: StateOf040 | None = None
         self.of_0_5_0: StateOf050 | None = None
         self.of_0_6_0: StateOf060 | None = None
+        self.of_0_7_0: StateOf070 | None = None
         self.others = contextlib.ExitStack()
         self.upgrade(release)
 
@@ -75,10 +78,17 @@ class Upgraded(Cluster):
         self.upgrade(release)
         self.call("start", str(number), "--wait")
 
+    def restart_all(self, release: str = MAIN, stop: str = "term") -> None:
+        """The only way to this build from a release before 0.7.0."""
+        self.call(stop, "all")
+        self.upgrade(release)
+        self.call("start", "all", "--wait")
+        node.wait(lambda: CLUSTER_LEVELS[release] in self.levels(), seen=self.levels)
+
     def fill_as(self, release: str, with_summaries: bool = False, with_edition: bool = True) -> None:
         self.fill()
         for fill in (self.fill_more, self.fill_0_3_0, self.fill_0_4_0, self.fill_0_5_0,
-                     lambda: self.fill_0_6_0(with_edition))[:CLUSTER_LEVELS[release]]:
+                     lambda: self.fill_0_6_0(with_edition), self.fill_0_7_0)[:CLUSTER_LEVELS[release]]:
             fill()
         if with_summaries:
             assert self.of_0_5_0
@@ -105,6 +115,11 @@ class Upgraded(Cluster):
         self.of_0_6_0 = StateOf060(self.of_0_5_0)
         self.of_0_6_0.fill(with_edition)
 
+    def fill_0_7_0(self) -> None:
+        assert self.of_0_6_0
+        self.of_0_7_0 = StateOf070(self.of_0_6_0)
+        self.of_0_7_0.fill()
+
     def add_tier_store(self) -> None:
         if "WRIT_TIER_STORE" in self.env:
             return
@@ -125,8 +140,7 @@ class Upgraded(Cluster):
 
     def levels(self) -> list[int]:
         """The cluster levels that the audit log has recorded."""
-        return sorted(r["detail"]["level"] for r in self.http("GET", "/v1/audit?limit=1000")[1]["items"]
-                      if r["action"] == "cluster.level")
+        return sorted(r["detail"]["level"] for r in self.http("GET", "/v1/audit?action=cluster.level")[1]["items"])
 
     def fill_more(self) -> None:
         """What 0.2.0 added to a data directory."""
@@ -183,6 +197,12 @@ class Upgraded(Cluster):
         return {topic: sorted(self.kcat("-C", "-t", topic, "-o", "beginning", "-e", "-q",
                                         "-f", RECORD).stdout.splitlines()) for topic in topics}
 
+    def document(self, kind: str, name: str) -> dict[str, Any]:
+        """With all its values, unlike in an export, but without the fields that release 0.8.0 has removed."""
+        path = "policies" if kind == "Policy" else kind.lower() + "s"
+        found = self.http("GET", f"/v1/{path}/{name}")[1]["document"]
+        return {field: value for field, value in found.items() if field not in REMOVED_FIELDS.get(kind, ())}
+
     def look(self) -> dict[str, Any]:
         """All that must stay."""
         def items(path: str) -> list[Any]:
@@ -191,7 +211,7 @@ class Upgraded(Cluster):
         seen = self.records(self.topics)
         for path in self.lists:
             seen[path] = [item["name"] for item in items(path)]
-        seen["documents"] = {(d["kind"], d["name"]): d
+        seen["documents"] = {(d["kind"], d["name"]): self.document(d["kind"], d["name"])
                              for d in self.http("GET", "/v1/catalogue")[1]["documents"]}
         seen["audit"] = items("/v1/audit?order=asc&limit=1000")
         seen["refusals"] = items("/v1/rejections?order=asc&limit=1000")
@@ -238,8 +258,10 @@ def go_on(c: Upgraded) -> None:
         c.of_0_4_0.go_on()
     if c.of_0_3_0:
         c.of_0_3_0.go_on()
-    if c.of_0_6_0:  # last, because it may move the cluster to the edition
+    if c.of_0_6_0:
         c.of_0_6_0.go_on()
+    if c.of_0_7_0:
+        c.of_0_7_0.go_on()
 
 
 def go_on_with_more(c: Upgraded) -> None:

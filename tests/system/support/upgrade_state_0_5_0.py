@@ -1,6 +1,6 @@
 """The state that release 0.5.0 added to a data directory and to a backup, for the tests in upgrade.py.
 
-standby_transactions_upgrade.py has the state of a pair of sites, and behaviour_upgrade.py that of objects from release 0.3.0."""
+standby_transactions_upgrade.py has the state of a pair of sites."""
 import json
 import pathlib
 import subprocess
@@ -74,7 +74,7 @@ class StateOf050:
             self.topic("shown", stale="refuse", personal={"mode": "mask", "show": ["/n"], "pseudonyms": {"/user": "email", "key": "customer"}}),
             self.topic("options", value={**OBJECTS, "accept": "compatible", "fallback": "none"}, partitions=3, mode="quarantine",
                        derived_topics="unlisted", key={"partitioner": "crc32"}, timestamp={"future": "30d"}, signing={"foreign": "ignore"},
-                       behaviour={"decoding": "newest"}),
+                       behaviour={"decoding": "writer"}),
             self.topic("unsynced", **({"flush": "replicated", "min_insync_replicas": 2} if len(self.c.status["nodes"]) > 1 else {})),
             self.topic("customers", personal={"mode": "label", "fields": ["/user"], "subjects": {"/n": "customer", "/user": "email"}}),
             self.topic("typed", value={**pair("n"), "framing": "confluent", "subjects": "record"}),

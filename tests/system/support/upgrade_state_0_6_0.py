@@ -29,7 +29,7 @@ class StateOf060:
         self.earlier = earlier
         self.ok, self.read, self.topic, self.run, self.apply_as = earlier.ok, earlier.read, earlier.topic, earlier.run, earlier.apply_as
         self.location = str(earlier.directory / "generations")
-        self.has_edition = False
+        self.remembers_access = False
         self.made: dict[str, Any] = {}
 
     @property
@@ -54,7 +54,8 @@ class StateOf060:
         self.made["producer"] = self.finished_producer()
         self.c.topics += names
         if with_edition:
-            self.move_to_edition()
+            self.run("upgrade", "--edition", "2027")
+            self.delete_visited_topic()
 
     def fill_team(self) -> None:
         """The team holds a queue of another team's topic, and is charged for its dead letters."""
@@ -92,24 +93,21 @@ class StateOf060:
         listed = json.loads(self.run("transaction", "list", "--all", "-o", "json"))
         return int(next(item["producer_id"] for item in listed if item["transactional_id"] == "finished"))
 
-    def move_to_edition(self) -> None:
-        """Only then does the cluster remember who had access to a deleted topic."""
-        self.run("upgrade", "--edition", "2027")
+    def delete_visited_topic(self) -> None:
+        """Releases 0.6.0 and 0.7.0 remember who had access to it only with their edition."""
         self.apply_as(None, self.topic("visits"), VISITORS)
         self.run("delete", "topic", "shop.visits", "--now", *LOSES)
-        self.has_edition = True
+        self.remembers_access = True
 
     def go_on_after_restore(self) -> None:
         """What a backup contains."""
-        assert self.ok("GET", "/v1/topics/sales.calls")["document"]["edition"] == 2027
         self.apply_as(self.made["token"], sales_topic(partitions=2))
         assert "quota.partitions" in self.apply_as(self.made["token"], sales_topic(partitions=3), code=1), "the dead letters count"
         assert self.read("shop.drafts") == [1, 2] and self.earlier.earlier.earlier.position("editors") == [1]
         assert exists(self.c, "shop.scans", self.made["named"]) and exists(self.c, "shop.scans", self.made["unnamed"])
 
-        assert self.ok("PUT", "/v1/cluster/edition", {"edition": 2027, "dry_run": True})["changed"] != self.has_edition
-        if not self.has_edition:
-            self.move_to_edition()
+        if not self.remembers_access:
+            self.delete_visited_topic()
         assert self.c.http("GET", "/subjects/amount/versions/1", token=False, headers=basic("leo", PASSWORD))[0] == 200
         assert "inherits-access" in self.apply_as(None, self.topic("visits", team="sales"), VISITORS, code=1)
 

@@ -3,7 +3,7 @@ import sys
 from typing import Any
 
 from suites import needs
-from support.releases import CLUSTER_LEVELS, MAIN, Upgraded
+from support.releases import Upgraded
 from support.teams import (
     accept,
     admins,
@@ -33,31 +33,26 @@ def test_changes_stay_pending_and_denies_get_their_authors() -> None:
         changes = [request(c, "bob", document) for document in (
             grant("reads", "app", groups=["shop-x"]), grant("approved", "other"),
             {"kind": "Producer", "name": "app", "team": "billing", "topics": ["shop.a"], "principals": ["app"]})]
-        c.restart(1)
-        node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
+        c.restart_all()
         assert [accept(c, "sam", change) for change in changes] == ["done"] * 3
         apply(c, "sam", grant("new", "eve", effect="deny", operations=["write"]))
         writ(c, "backup", f"{c.base}/backup")
         with node.Node() as restored:
             writ(restored, "restore", f"{c.base}/backup")
+            writ(restored, "restore", "--open")
             for n in c, restored:
                 pending(send(n, "sam", "DELETE", "/v1/grants/old"))
                 assert send(n, "sam", "DELETE", "/v1/grants/new")[0] == 204
 
 
 @needs("0.6.0")
-def test_teams_approve_their_parts_only_after_the_upgrade() -> None:
-    with Upgraded(3, "0.6.0") as c:
+def test_teams_approve_their_parts_of_an_earlier_change() -> None:
+    with Upgraded(1, "0.6.0") as c:
         set_up(c, "ada sam bob eve", admins("ada"), team("shop", "sam"), team("billing", "bob"), team("hr", "eve"),
                topic("shop.a", "shop"))
-        changes = [request(c, "eve", grant("before", "app", groups=["billing-x"]))]
-        for upgraded in 1, 2:
-            c.restart(upgraded)
-        changes.append(request(c, "eve", grant("during", "other", groups=["billing-x"])))
-        assert [accept(c, "sam", change) for change in changes] == ["change.other-person"] * 2
-        c.restart(3)
-        node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
-        assert [accept(c, who, change) for change in changes for who in ("sam", "bob")] == ["change.waits", "done"] * 2
+        change = request(c, "eve", grant("before", "app", groups=["billing-x"]))
+        c.restart_all()
+        assert [accept(c, who, change) for who in ("sam", "bob")] == ["change.waits", "done"]
 
 
 @needs("0.6.0")
@@ -72,8 +67,7 @@ def test_an_earlier_request_keeps_its_groups() -> None:
     with Upgraded(1, "0.6.0") as c:
         set_up(c, "ada sam bob", admins("ada"), team("shop", "sam"), team("billing-eu", "bob"), topic("shop.a", "shop"),
                requested("old"))
-        c.restart(1)
-        node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
+        c.restart_all()
         assert may_read("old", "billing-eu-app")
         apply(c, "ada", {**requested("old"), "description": "edited"})
         assert may_read("old", "billing-eu-app")

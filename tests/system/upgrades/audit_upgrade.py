@@ -18,7 +18,7 @@ def test_a_repeated_member_is_no_damage() -> None:
         assert status == 200, body
         log = Path(c.node(1)["data"], "audit", "audit.log")
         node.wait(lambda: any(line.count('"placement"') == 2 for line in log.read_text().splitlines()))
-        c.restart(1)
+        c.restart_all()
 
         def writ(*words: str) -> str:
             return str(c.writ(*words, at=1).stdout)

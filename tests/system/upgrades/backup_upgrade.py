@@ -7,7 +7,7 @@ from suites import needs
 from support.backup_shop import ORDERS, TEAM, WEB, apply, delete
 from support.backups import Place, backup, restore, writ
 from support.raw_client import Client, Transactions
-from support.releases import files_of
+from support.releases import Upgraded, files_of
 
 import node
 
@@ -25,20 +25,17 @@ def test_a_backup_of_0_2_0_is_restored() -> None:
             old.produce("plain", ["one"])
             apply(old, {**ORDERS, "mode": "enforce"})
             subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
-            backup(old, place / "new")  # this program, against the older node
             delete(old, "shop.gone")
             subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
-            backup(old, place / "new")
         assert "not its contract" in writ("backup", place / "b", "--verify").stderr
-        for where, governance, has_contract in (place / "b", "on", False), (place / "new", "off", True):
-            with node.Node("--governance", governance) as new:
-                told = restore(new, where).stderr
-                assert "Assumed: governance: optional" in told and ("not its contract" in told) != has_contract, told
-                found = [new.consume(t) for t in ("shop.orders", "shop.orders.quarantine", "shop.gone", "plain")]
-                assert found == [["{}"], ["bad"], ["{}"], ["one"]], found
-                assert new.produce("shop.orders", ["bad"], check=False).returncode != 0
-                new.produce("plain", ["two"])
-                apply(new, ORDERS)  # the quarantine is recognised as one
+        with node.Node("--governance", "on") as new:
+            told = restore(new, place / "b").stderr
+            assert "Assumed: governance: optional" in told and "not its contract" in told, told
+            found = [new.consume(t) for t in ("shop.orders", "shop.orders.quarantine", "shop.gone", "plain")]
+            assert found == [["{}"], ["bad"], ["{}"], ["one"]], found
+            assert new.produce("shop.orders", ["bad"], check=False).returncode != 0
+            new.produce("plain", ["two"])
+            apply(new, ORDERS)  # the quarantine is recognised as one
 
 
 @needs("0.2.0")
@@ -62,12 +59,10 @@ def test_deleted_topics_of_0_2_0_leave_governance_on() -> None:
 
 
 def continue_backup_of(release: str) -> None:
-    """The node has that release too, so neither it nor the backup has a record of histories."""
-    program, tool = files_of(release)
-    released = node.Node("--governance", "off", env={"WRIT_BINARY": program})
-    released.tool = tool
+    """The node had that release too, so neither it nor the backup has a record of histories."""
+    program = files_of(release)[0]
     with Place() as place:
-        with released as old:
+        with Upgraded(1, release, governance="off") as old:
             for topic in "lost", "intact":
                 old.produce(topic, lines("old", 0, 5))
             old.kill()  # a new leader epoch
@@ -84,9 +79,10 @@ def continue_backup_of(release: str) -> None:
             roll_back(old, place / "disk")
             for topic in "lost", "intact":
                 old.produce(topic, lines("new", 5, 15))
+            old.restart_all()
             done = backup(old, place / "b", check=False)
             assert done.returncode == 1 and "lost/0 has lost" in done.stderr and "intact/0" not in done.stderr, done
-        subprocess.run([program, "backup", place / "b", "--verify"], check=True, capture_output=True)
+        writ("backup", place / "b", "--verify")
         assert restored(place / "b", ["lost", "intact"]) == [lines("old", 0, 10), [*lines("old", 0, 5), "last", *lines("new", 5, 15)]]
 
 

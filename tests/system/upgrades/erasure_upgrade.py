@@ -1,4 +1,4 @@
-"""A cluster of release 0.4.0 whose catalogue erasures have filled upgrades node by node, and then has room again."""
+"""A cluster of release 0.4.0 whose catalogue erasures have filled is migrated, and then has room again."""
 import sys
 
 from suites import needs, suite
@@ -34,10 +34,8 @@ def test_long_a_full_cluster_upgrades_and_recovers() -> None:
         assert c.http("POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "gone"}]})[0] == 200
         erasures = fill(c)
         assert "catalogue.full" in delete_team()
-        c.restart(1)  # it can register only by taking over from the older controller
+        c.restart_all()
         node.wait(lambda: delete_team().startswith(("(200", "(404")), 120)
-        for number in 2, 3:
-            c.restart(number)
         node.wait(lambda: c.http("GET", "/v1/status")[1]["catalogue"]["state_bytes"] < 20 * MIB, 300)
         assert len(c.http("GET", "/v1/erasures?limit=1000")[1]["items"]) >= erasures
         c.apply_at_new_level([{"kind": "Team", "name": "new"}])

@@ -1,4 +1,4 @@
-"""What release 0.2.0 decided about schemas and AsyncAPI documents stays decided, and newer state keeps the newer rules."""
+"""What release 0.2.0 decided about schemas stays decided, and newer state keeps the newer rules."""
 import json
 import os
 import struct
@@ -19,15 +19,6 @@ MILLIS = {"type": "long", "logicalType": "timestamp-millis"}
 MICROS = {"type": "long", "logicalType": "timestamp-micros"}
 NOTE = {"name": "note", "type": "string", "default": ""}
 LEVELS = ("BACKWARD", "BACKWARD_TRANSITIVE", "FULL_TRANSITIVE")
-RECORD = {"type": "record", "name": "Key", "fields": [{"name": "id", "type": "long"}]}
-WRAPPED = {"schemaFormat": "application/schema+json;version=draft-07", "schema": {"type": "object", "required": ["tenant"]}}
-MESSAGES = {  # what 0.2.0 did not import, and the record "{}" with the key "k" violates
-    "key": {"payload": {"type": "object"}, "bindings": {"kafka": {"key": RECORD}}},
-    "bytes": {"bindings": {"kafka": {"key": RECORD}}},
-    "headers": {"payload": {"type": "object"}, "headers": WRAPPED},
-    "component": {"payload": {"allOf": [{"$ref": "#/components/schemas/Tenant"}]}},
-    "openapi": {"payload": {**WRAPPED, "schemaFormat": "application/vnd.oai.openapi;version=3.0.0"}},
-}
 
 
 def register(c: Upgraded, subject: str, doc: str | None, query: str = "", **more: Any) -> int:
@@ -60,20 +51,6 @@ def takes_version_1(c: Upgraded, name: str) -> bool:
     return bool(c.produce(f"shop.{name}", [], path, check=False).returncode == 0)
 
 
-def run_asyncapi(c: Upgraded, command: str, *flags: str, names: Any = MESSAGES, **channel: Any) -> str:
-    """With the command line of the release that is installed."""
-    channels = {f"shop.{name}": {"messages": {"m": MESSAGES[name]}, **channel} for name in names}
-    document = {"asyncapi": "3.0.0", "channels": channels, "components": {"schemas": {"Tenant": WRAPPED}}}
-    done = subprocess.run([c.program, command, "-f", "-", "--team", "shop", "--data", c.data, "-o", "table", *flags],
-                          input=json.dumps(document), text=True, capture_output=True, timeout=120, check=False)
-    assert done.returncode == 0, done
-    return done.stdout + done.stderr
-
-
-def unenforced(c: Upgraded) -> set[str]:
-    return {name for name in MESSAGES if c.produce(f"shop.{name}", ["key:{}"], "-K:", check=False).returncode == 0}
-
-
 def fill_with_0_2_0(c: Upgraded) -> Callable[[Upgraded], None]:
     """Returns the check for a later release."""
     normal, plain = register(c, "Normal", "a", "?normalize=true"), register(c, "Plain", "a")
@@ -82,8 +59,6 @@ def fill_with_0_2_0(c: Upgraded) -> Callable[[Upgraded], None]:
         assert [apply_order(c, level, placed) for placed in ("long", MILLIS)] == [200, 200]
     assert [apply_order(c, "BACKWARD", placed, *more, name="defaults") for placed, more in (("long", []), (MILLIS, [NOTE]))] == [200, 200]
     assert [apply_order(c, LEVELS[1], placed, accept=("breaks-schema",), name="broken") for placed in ("string", MILLIS)] == [200, 200]
-    run_asyncapi(c, "apply")
-    assert unenforced(c) == set(MESSAGES)
 
     def check(c: Upgraded) -> None:
         assert register(c, "Normal", "a", "?normalize=true") == normal
@@ -103,24 +78,12 @@ def fill_with_0_2_0(c: Upgraded) -> Callable[[Upgraded], None]:
     return check
 
 
-def check_asyncapi(c: Upgraded) -> None:
-    told = run_asyncapi(c, "plan")
-    assert "Nothing to change" in told and told.count("writ apply --enforce-all") == 4 and "create a new topic" in told, told
-    for _ in range(2):
-        run_asyncapi(c, "apply", description="Changed after the upgrade.")
-    assert unenforced(c) == set(MESSAGES)
-    run_asyncapi(c, "apply", "--enforce-all")
-    told = run_asyncapi(c, "apply")
-    assert "Nothing to change" in told and "--enforce-all" not in told and unenforced(c) == {"openapi"}, told
-
-
 @needs("0.2.0")
 def test_from_0_2_0() -> None:
     with Upgraded(1, "0.2.0") as c:
         check = fill_with_0_2_0(c)
         c.restart(1)
         check(c)
-        check_asyncapi(c)
 
 
 @needs("0.2.0", "0.3.0")
@@ -133,10 +96,9 @@ def test_from_0_2_0_through_the_next_release() -> None:
         moved = register(c, "Moved", "a", "?normalize=true")
         c.restart(1)
         assert register(c, "Moved", "a", "?normalize=true") == moved != first
-        node.wait(lambda: c.levels() == [1, 2, CLUSTER_LEVELS[MAIN]])
+        node.wait(lambda: c.levels() == [1, 2, CLUSTER_LEVELS["0.7.0"], CLUSTER_LEVELS[MAIN]])
         c.restart(1)
         check(c)
-        check_asyncapi(c)
 
 
 def restored_keeps_decisions(release: str) -> None:
@@ -145,8 +107,8 @@ def restored_keeps_decisions(release: str) -> None:
         old.restart(1, release)
         subprocess.run([old.program, "backup", place / "b", "--data", old.data], check=True, timeout=300, stdout=subprocess.DEVNULL)
         writ("restore", place / "b", "--data", new.data)
+        new.writ("restore", "--open")
         check(new)
-        assert "Nothing to change" in run_asyncapi(new, "plan", names=["key", "headers", "component"])
 
 
 @needs("0.2.0")
@@ -165,13 +127,9 @@ def test_state_of_0_3_0_keeps_its_rules() -> None:
         node.wait(lambda: c.levels() == [2])
         without = register(c, "Normal", None, "?normalize=true")
         assert [apply_order(c, LEVELS[1], placed, accept=("breaks-schema",)) for placed in ("long", MILLIS)] == [200, 200]
-        topic = {"kind": "Topic", "name": "shop.key", "team": "shop", "value": {"format": "json", "schema": {"type": "object"}}}
-        c.change("POST", "/v1/apply", {"documents": [topic]})
         c.restart(1)
         assert register(c, "Normal", "a", "?normalize=true") != without
         assert apply_order(c, LEVELS[1], MILLIS, NOTE) != 200
-        assert "--enforce-all" not in run_asyncapi(c, "apply", names=["key"])
-        assert c.http("GET", "/v1/topics/shop.key")[1]["document"]["key"]["format"] == "avro"
 
 
 if __name__ == "__main__":

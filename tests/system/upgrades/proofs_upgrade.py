@@ -10,7 +10,7 @@ from support.signing import ORDERS, PRODUCER, apply, contract, new_key
 import node
 
 
-@needs("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0")
+@needs("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0")
 def test_records_of_earlier_releases() -> None:
     for release in RELEASES:
         with Upgraded(1, release) as c:

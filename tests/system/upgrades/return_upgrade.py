@@ -4,6 +4,7 @@ import sys
 from typing import Any
 
 from suites import PREVIOUS, needs
+from support.release_commands import run
 from support.releases import (
     CLUSTER_LEVELS,
     MAIN,
@@ -16,18 +17,12 @@ from support.releases import (
 )
 
 import node
-from upgrades.fallback_upgrade import NEWER
 
 CASE_DEFAULTS = needs("previous release")
 ELECTIONS_MAX = 5
 TEAM = {"kind": "Team", "name": "other"}
 TOPIC = {"kind": "Topic", "name": "other.t", "team": "other", "value": {"format": "bytes"}}
-POLICY = {"kind": "Policy", "name": "other", "prefix": "other."}
-# For a release, documents that need the next one.
-NEWER_DOCUMENTS = {
-    "0.5.0": [{**TOPIC, **NEWER["0.5.0"]}, {**TOPIC, "policy_defaults": {"key.partitioner": "any"}},
-              {**POLICY, "defaults": {"key": {"partitioner": "any"}}}, {**POLICY, "defaults": {"timestamp": {"past": "forever"}}}],
-    "0.6.0": [{"kind": "Producer", "name": "other", "team": "other", "internal": ["other.state"]}]}
+NEWER_DOCUMENTS = [{**TOPIC, "access": "listed"}]  # the previous release cannot read them
 
 
 def controller(c: Upgraded, *among: int) -> int:
@@ -80,13 +75,15 @@ def test_nodes_return_with_all_that_they_have_stored() -> None:
     """Two upgraded nodes store every kind of state. Each is the controller when it is stopped, and the first is killed."""
     with Upgraded(3, PREVIOUS) as c:
         c.add_tier_store()
+        run(PREVIOUS, c, "upgrade", "--edition", "2027")
         c.restart(1)
         c.restart(2)
         c.call("term", "3")
         first = controller(c, 1, 2)
         second = 3 - first
         start(c, 3, PREVIOUS)
-        c.fill_as(PREVIOUS)
+        c.upgrade()  # for the commands
+        c.fill_as(PREVIOUS, with_edition=False)
         # The third node can stop before kcat has reconnected to the other two. Without -E, kcat would then end.
         with under_load(c, "return", "-E"):
             stop_controller(c, first, "kill", {second: MAIN, 3: PREVIOUS})
@@ -101,7 +98,7 @@ def test_nodes_return_with_all_that_they_have_stored() -> None:
         node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
 
 
-def level_waits_for_a_node_that_is_down(release: str) -> None:
+def test_the_level_waits_for_a_node_that_is_down() -> None:
     """The observer is upgraded last, so the controller keeps its majority and the last report of the stopped voter."""
     def awaited(document: dict[str, Any]) -> str:
         status, problem, _ = c.http("POST", "/v1/apply", {"documents": [TEAM, document]})
@@ -110,40 +107,29 @@ def level_waits_for_a_node_that_is_down(release: str) -> None:
 
     def has_reported_upgrade(number: int) -> bool:
         nodes = c.at(controller(c, 1, 2, 3), "GET", "/v1/status")[1]["nodes"]
-        return any(n["node"] == number and n.get("version") not in (None, release) for n in nodes)
+        return any(n["node"] == number and n.get("version") not in (None, PREVIOUS) for n in nodes)
 
-    documents = NEWER_DOCUMENTS.get(release, [])
-    with Upgraded(3, release) as c:
+    with Upgraded(3, PREVIOUS) as c:
         c.call("add", "--wait")
         for number in 1, 2, 3:
             c.restart(number)
-        for document in documents:
+        for document in NEWER_DOCUMENTS:
             node.wait(lambda document=document: "for node 4:" in awaited(document))
-        # A contract stores these values as omitted fields.
-        c.apply_at_new_level([TEAM, {**TOPIC, "name": "other.plain", "edition": "none", "key": {"partitioner": "any"}}])
+        c.apply_at_new_level([TEAM, {**TOPIC, "name": "other.plain"}])
         stopped = controller(c, 1, 2, 3) % 3 + 1
         c.call("kill", str(stopped))
         c.restart(4)
         node.wait(lambda: has_reported_upgrade(4))
-        for document in documents:
+        for document in NEWER_DOCUMENTS:
             node.wait(lambda document=document: f"for node {stopped}:" in awaited(document))
         change_catalogue(c)
-        start(c, stopped, release)
+        start(c, stopped, PREVIOUS)
         assert c.at(stopped, "GET", "/v1/topics/other.plain")[0] == 200
-        assert c.levels() == [CLUSTER_LEVELS[release]] and {directory_format(c, number) for number in (1, 2, 3, 4)} == {format_of(release)}
+        assert c.levels() == [CLUSTER_LEVELS[PREVIOUS]] and {directory_format(c, number) for number in (1, 2, 3, 4)} == {format_of(PREVIOUS)}
         c.restart(stopped)
         node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
-        for document in documents:
+        for document in NEWER_DOCUMENTS:
             c.apply_at_new_level([document])
-
-
-def test_the_level_waits_for_a_node_that_is_down() -> None:
-    level_waits_for_a_node_that_is_down(PREVIOUS)
-
-
-@needs("0.5.0")
-def test_newer_documents_wait_for_a_node_of_0_5_0() -> None:
-    level_waits_for_a_node_that_is_down("0.5.0")
 
 
 if __name__ == "__main__":

@@ -9,11 +9,11 @@ from standby.standby_surplus import check_held_failback
 from storage.snapshots import discarded
 from suites import needs
 from support.backup_shop import TEAM, WEB
+from support.release_commands import PEOPLE
 from support.releases import CLUSTER_LEVELS, Upgraded, files_of
 from tools.dev import Dev, project
 
 import node
-from upgrades.commands_upgrade import PEOPLE
 from upgrades.standby_transactions_upgrade import Released
 
 CASE_DEFAULTS = needs("0.6.0")
@@ -40,7 +40,7 @@ def test_discarded_records_stay_readable() -> None:
         c.produce("t", ["instead"])
         c.call("start", "all", "--wait")
         node.wait(lambda: discarded(c, 2, "t"))
-        c.restart(2)
+        c.restart_all()
         assert [record["value"] for record in discarded(c, 2, "t")] == ["discarded"]
         node.wait(lambda: int(c.at(2, "GET", "/metrics")[1].partition("\nwrit_discarded_bytes ")[2].split()[0]))
 

@@ -1,16 +1,8 @@
-"""A standby that is upgraded first keeps transactions whole, even if its primary knows nothing of that (see upgrade.py)."""
-import json
-import pathlib
+"""A standby that is upgraded first keeps transactions whole (see upgrade.py)."""
 import sys
 
-from standby.standby_roles import await_ends, balanced, topic_id
-from standby.standby_transactions import (
-    FAILOVER,
-    await_values,
-    prepare_bank,
-    stored,
-    transfer,
-)
+from standby.standby_roles import balanced, topic_id
+from standby.standby_transactions import await_values, prepare_bank, stored, transfer
 from suites import PREVIOUS, needs
 from support.raw_client import Client, Transactions
 from support.releases import MAIN, files_of
@@ -20,7 +12,7 @@ from node import main, wait
 
 
 class Released(SiteNode):
-    release = "0.4.0"
+    release = PREVIOUS
 
     def __init__(self, *flags):
         program, self.tool = files_of(self.release)
@@ -32,14 +24,10 @@ class Released(SiteNode):
         self.start()
 
 
-class Previous(Released):
-    release = PREVIOUS
-
-
 @needs("previous release")
 def test_a_pair_is_upgraded_site_by_site():
     """The standby comes first, and is restarted with a part of a transaction."""
-    with balanced(Previous, Previous) as (a, b):
+    with balanced(Released, Released) as (a, b):
         prepare_bank(a)
         with Client(a) as client:
             worker = Transactions(client, "worker")
@@ -58,42 +46,6 @@ def test_a_pair_is_upgraded_site_by_site():
         assert b.position("g", "orders") == 2
         b.produce("debits", ["t3"])
         await_values(a, debits=["t1", "t2", "t3"])
-
-
-@needs("0.4.0")
-def test_a_primary_of_0_4_0():
-    with balanced(Released, SiteNode) as (a, b), Client(a) as client:
-        prepare_bank(a)
-        worker = Transactions(client, "worker")
-        transfer(worker, 1)
-        await_values(b, debits=["t1"], credits=["t1"])
-        a.balancer.stalled_topic = topic_id(a, "__consumer_offsets")
-        transfer(worker, 2)
-        wait(lambda: stored(b, "debits") == ["t1", "t2"])
-        a.kill()
-        assert json.loads(b.command(*FAILOVER, "-o", "json").stdout)["whole_transactions"]
-        await_values(b, debits=["t1"], credits=["t1"])
-        assert b.position("g", "orders") == 1
-
-
-@needs("0.4.0")
-def test_a_split_transaction_is_listed_at_a_standby_of_0_4_0():
-    """Its offsets are the part that does not arrive. The command is that of this release."""
-    with balanced(Released, Released) as (a, b), Client(a) as client:
-        prepare_bank(a)
-        worker = Transactions(client, "worker")
-        transfer(worker, 1)
-        await_ends(b, a, "debits", "credits")
-        a.balancer.stalled_topic = topic_id(a, "__consumer_offsets")
-        transfer(worker, 2)
-        await_values(b, debits=["t1", "t2"], credits=["t1", "t2"])
-        a.kill()
-        assert "Without an offset" in b.command("link", "failover", "site", "--dry-run").stdout
-        saved = pathlib.Path(b.base, "left-out")
-        result = json.loads(b.command(*FAILOVER, "--save", str(saved), "-o", "json").stdout)
-        cut = [(t["transactional_id"], t["topic"], t["first_offset"]) for t in result["cut_transactions"]]
-        assert (cut, result["whole_transactions"]) == ([("worker", "__consumer_offsets", None)], False), result
-        assert not list(saved.iterdir())
 
 
 if __name__ == "__main__":

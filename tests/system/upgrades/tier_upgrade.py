@@ -1,5 +1,4 @@
-"""Tiering begins only when no node of release 0.3.0 is left, and then takes the records that it wrote.
-A manifest is rebuilt from the objects of release 0.4.0."""
+"""Tiering takes the records that release 0.3.0 wrote, and a manifest is rebuilt from the objects of release 0.4.0."""
 import os
 import sys
 from pathlib import Path
@@ -17,20 +16,14 @@ OTHERS = [{"kind": "Team", "name": "shop"}, {"kind": "Producer", "name": "p", "t
 
 
 @needs("0.3.0")
-def test_rolling() -> None:
+def test_records_of_0_3_0_are_tiered() -> None:
     with DirectoryStore() as store, Upgraded(3, "0.3.0") as c:
         tiered = [{**TOPIC, "retention": MOVES | {"time": "30d"}}]
         c.apply_at_new_level([*OTHERS, TOPIC])
         c.produce("t", lines(range(100)))
         c.env["WRIT_TIER_STORE"] = os.fspath(store.path)
-        for number in 1, 2:
-            c.restart(number)
-            status = []
-            node.wait(lambda number=number, status=status: status.append(c.at(number, "POST", "/v1/apply", {"documents": tiered})[0])
-                      or status[-1] != 503)
-            assert status[-1] in (409, 422) and not store.sizes(), (status, store.sizes())
-        c.restart(3)
-        node.wait(lambda: c.http("POST", "/v1/apply", {"documents": tiered})[0] == 200)
+        c.restart_all()
+        c.apply_at_new_level(tiered)
         c.produce("t", lines(range(100, 200)))
         node.wait(lambda: {item["tier"]["local_start"] for item in c.http("GET", "/v1/topics/t/offsets")[1]["items"]} == {200}, 120,
                   lambda: c.http("GET", "/v1/topics/t/offsets")[1])
@@ -39,7 +32,7 @@ def test_rolling() -> None:
 
 @suite("soak")
 @needs("0.4.0")
-def test_a_lost_manifest_of_the_previous_release() -> None:
+def test_a_lost_manifest_of_0_4_0() -> None:
     with Upgraded(1, "0.4.0") as c:
         c.add_tier_store()
         c.apply_at_new_level([*OTHERS, {**TOPIC, "replicas": 1, "partitions": 1, "retention": MOVES}])

@@ -1,6 +1,5 @@
-"""writ trace during an upgrade from release 0.2.0, and that release on a data directory with an index."""
+"""writ trace finds the records that release 0.2.0 stored."""
 import sys
-from pathlib import Path
 
 from monitoring.tracing import ANYBODY, TEAM, topic
 from suites import needs
@@ -11,7 +10,7 @@ import node
 
 
 @needs("0.2.0")
-def test_mixed_cluster() -> None:
+def test_earlier_records_are_indexed() -> None:
     with Upgraded(3, "0.2.0") as c:
         def seen(wanted: str) -> tuple[list[int], list[int]]:
             page = c.at(1, "GET", "/v1/trace/" + wanted)[1]
@@ -22,15 +21,8 @@ def test_mixed_cluster() -> None:
 
         apply(c, TEAM, ANYBODY, topic("t.a", replicas=3))
         c.produce("t.a", ['{"order":"o-1"}'], "-H", "correlation-id=r-1")
-        c.restart(1)
-        node.wait(lambda: seen("r-1") == ([0], [2, 3]), seen=lambda: seen("r-1"))
-        node.wait(lambda: list(Path(c.node(1)["data"]).glob("ids/*/*.ids")))
-        assert add_index() >= 400
-        c.restart(1, "0.2.0")
+        c.restart_all()
         c.produce("t.a", ['{"order":"o-1"}'], "-H", "correlation-id=r-1")
-        assert len(c.consume("t.a")) == 2
-        for number in (1, 2, 3):
-            c.restart(number)
         node.wait(lambda: add_index() == 200)
         for wanted in ("r-1", "o-1"):
             node.wait(lambda w=wanted: seen(w) == ([0, 1], []), seen=lambda w=wanted: seen(w))

@@ -1,0 +1,52 @@
+"""What `writ upgrade` lists before its first restart."""
+import sys
+
+from suites import needs
+from support.backup_shop import TEAM, WEB, apply
+from support.backups import Place
+from support.release_commands import PEOPLE, run
+from support.releases import MAIN, Upgraded
+
+import node
+
+RULES = "Rules that apply"
+CONCERNED = ["Quota sales had no effect", "Policy shop gives the prefix shop. to no team", "Grant hidden will also deny",
+             "Topic app-changelog is named like", "restore --open", "backup-passphrase"]
+
+
+def notes(c: Upgraded) -> str:
+    pid = c.pid()
+    done = run(MAIN, c, "upgrade", "--dry-run", "--run", "exit 1")
+    assert done.stdout.endswith("Nothing was changed.\n") and not done.stderr and c.call("status") and c.pid() == pid, done
+    return str(done.stdout)
+
+
+@needs("0.7.0")
+def test_only_what_concerns_the_cluster_is_listed() -> None:
+    with Place() as place, Upgraded(1, "0.7.0", governance="optional") as c:
+        told = notes(c)
+        assert RULES in told and not any(text in told for text in CONCERNED) and "Node 1 on 127.0.0.1 would be upgraded" in told, told
+        c.produce("app-changelog", ["one"])
+        apply(c, TEAM, WEB, PEOPLE, {**PEOPLE, "name": "shop.real-changelog"},
+              {"kind": "Quota", "name": "sales", "principal": "team:shop", "fetch": "1MiB"},
+              {"kind": "Policy", "name": "shop", "prefix": "shop."},
+              {"kind": "Policy", "name": "owned", "prefix": "owned.", "owner": "shop"},
+              {"kind": "Grant", "name": "hidden", "principals": ["eve"], "topics": ["shop.*"], "role": "consumer", "effect": "deny"},
+              {"kind": "Grant", "name": "silent", "principals": ["eve"], "topics": ["shop.*"], "operations": ["write"], "effect": "deny"})
+        run("0.7.0", c, "backup", place / "b")
+        run("0.7.0", c, "access", "on", "--accept", "no-administrator")
+        told = notes(c)
+        assert all(text in told for text in CONCERNED), told
+        assert not any(text in told for text in ("Policy owned", "Grant silent", "real-changelog is named", "failover", "release 0.3.0")), told
+        kept = told[told.index("Topics that keep"):told.index("Node 1")]
+        assert "shop.people" in kept and "partitioner: murmur2" in kept, kept
+
+        run("0.7.0", c, "upgrade", "--edition", "2027")
+        told = notes(c)
+        assert RULES not in told and kept in told, told
+        c.restart(1)
+        assert notes(c) == kept + "Nothing was changed.\n"
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
