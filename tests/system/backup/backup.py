@@ -206,6 +206,7 @@ def test_killed_at_any_moment():
             assert listed["garbage"] == [] and not os.path.exists(place / "b/unfinished.json")
         with Node("--governance", "off") as b:
             killed += kill_until_done(chance, "restore", place / "b", b, None)
+            writ("restore", "--open", "--data", b.data)
             assert {t: b.consume(t) for t in whole} == whole
         assert killed >= 4, "too fast to be killed"
 
@@ -267,6 +268,7 @@ def test_a_new_cluster_waits_for_its_backup(saved):
                 kcat = ["kcat", "-b", kafka, "-m", "1", "-X", "socket.timeout.ms=1000"]
                 assert subprocess.run([*kcat, "-L"], capture_output=True, check=False).returncode != 0
                 writ("restore", saved, *data)
+                writ("restore", "--open", *data)
                 wait(lambda: json.loads(writ("status", *data).stdout)["ready"])
                 out = subprocess.run(["kcat", "-b", kafka, "-m", "60", "-C", "-t", "t", "-e", "-q"], capture_output=True,
                                      text=True, check=True)

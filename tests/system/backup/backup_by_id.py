@@ -148,7 +148,7 @@ def test_an_earlier_quarantine_is_forgotten_with_its_restored_topic() -> None:
 
 
 @suite("soak")
-def test_deleted_topics_expire_under_the_edition_by_the_clusters_clock() -> None:
+def test_deleted_topics_expire_by_the_clusters_clock() -> None:
     n = Faulty("--governance", "optional")
     clock = Path(n.base, "clock")
     clock.write_bytes(bytes(8))
@@ -179,15 +179,12 @@ def test_deleted_topics_expire_under_the_edition_by_the_clusters_clock() -> None
         Path(where, "manifest.json").write_text(json.dumps(manifest), encoding="utf-8")
         delete(n, *periods)
         apply(n, topics[1])
-        advance(30)
-        assert "Expires" not in backup(n, where).stderr
-        run(n, "upgrade", "--edition", "2027")
         assert "Expires" in backup(n, where).stderr
         backup(n, where, env={"LD_PRELOAD": os.environ["FAULT_IO"], "FAULT_CLOCK": str(400 * DAY)})
-        advance(37)
+        advance(7)
         backup(n, where)
         assert all(has(where, name) for name in periods)
-        advance(39)
+        advance(9)
         backup(n, where)
         assert [has(where, name) for name in periods] == [False, False, True, True]
         assert "earlier_topics" not in json_of(where)

@@ -8,7 +8,7 @@ from support.webhook_receiver import POLICY, Receiver, apply, writ
 
 from node import Node, main
 
-EDITION = "--governance", "on", "--edition", "2027"
+GOVERNED = "--governance", "on"
 SHOP = {"kind": "Team", "name": "shop"}, POLICY, {"kind": "Topic", "name": "shop.t", "team": "shop", "value": {"format": "bytes"}}
 
 
@@ -32,7 +32,7 @@ def test_the_doctor_reports_what_the_last_backup_lacks():
         writ(n, "backup", f"{n.base}/b", *words)
         return "backup.no-secrets" in writ(n, "doctor")
 
-    with EventsNode(*EDITION) as n, Receiver(listening=False) as receiver:
+    with EventsNode(*GOVERNED) as n, Receiver(listening=False) as receiver:
         apply(n, *SHOP)
         assert not is_reported()
         apply(n, receiver.hook("mail", "shop.t"))
@@ -49,7 +49,7 @@ def test_the_doctor_reports_what_the_last_backup_lacks():
 
 @suite("soak")
 def test_long_a_secret_returns_only_to_its_recipient():
-    with Node(*EDITION) as old, Node(*EDITION) as new, Receiver(listening=False) as receiver:
+    with Node(*GOVERNED) as old, Node(*GOVERNED) as new, Receiver(listening=False) as receiver:
         place, secrets = f"{old.base}/b", options(old)
         source = {"servers": [f"127.0.0.1:{receiver.server_port}"], "login": {"mechanism": "scram-sha-512", "user": "copier"}}
         apply(old, *SHOP, *(receiver.hook(name, "shop.t") for name in ("kept", "moved")),
@@ -74,18 +74,6 @@ def test_long_a_secret_returns_only_to_its_recipient():
         own = secret_of(new, "kept")
         writ(new, "restore", place, "--beside", *secrets)
         assert secret_of(new, "kept") == own and secret_of(new, "moved") is None
-
-
-@suite("soak")
-def test_long_without_the_edition_a_trial_restore_reaches_no_receiver():
-    with Node("--governance", "on") as old, Node("--governance", "on") as new, Receiver(listening=False) as receiver:
-        apply(old, *SHOP, receiver.hook("mail", "shop.t"))
-        writ(old, "backup", f"{old.base}/b")
-        findings = old.http("GET", "/v1/findings")[1]
-        assert "--secrets" in findings["note"] and "backup.no-secrets" not in str(findings["items"]), findings
-        writ(old, "backup", f"{old.base}/b", *options(old))
-        writ(new, "restore", f"{old.base}/b", *options(old))
-        assert secret_of(new, "mail") is None
 
 
 if __name__ == "__main__":

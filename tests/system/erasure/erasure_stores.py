@@ -82,7 +82,6 @@ def test_long_an_erasure_waits_for_unused_files() -> None:
         n.make_tiered("shop.t", **PERSONAL)
         n.produce("shop.t", [record("ada"), record("bob")])
         n.drain("shop.t")
-        n.command("upgrade", "--edition", "2027")
         (name,) = n.files(n.prefix("shop.t") + "0/data/")
         unused = Path(store.path, name.replace("/0/data/", "/1/data/"))  # of a forgotten partition
         unused.parent.mkdir(parents=True)

@@ -1,7 +1,6 @@
 """writ link status --applications: where the groups and producers of a link's topics run, and what comes next."""
 import contextlib
 import json
-import pty
 import shlex
 import subprocess
 import sys
@@ -16,7 +15,7 @@ from support.link_node import LinkCluster, LinkNode
 from support.raw_client import ADD_PARTITIONS, Client, Transactions, one_partition
 from support.teams import admins, apply, send, set_up, team, topic
 
-from node import BINARY, main, wait
+from node import main, wait
 
 CASE_DEFAULTS = suite("gate")
 HOUR_MS = 3_600_000
@@ -116,24 +115,16 @@ def test_a_move_by_its_steps(source: LinkNode, n: LinkNode) -> None:
     assert not applications(n, "move")["next"]
 
 
-def errors_on_terminal(n: LinkNode, *words: str) -> str:
-    screen, device = pty.openpty()
-    with open(screen, "rb", buffering=0) as reader, open(device, "wb", buffering=0) as writer:
-        subprocess.run([BINARY, *words, "--data", n.data], stdout=subprocess.DEVNULL, stderr=writer, timeout=300, check=True)
-        writer.write(b"\n")
-        return reader.read(4096).decode()
-
-
 def test_a_promotion_before_its_group_has_moved(source: LinkNode, n: LinkNode) -> None:
     link(source, n, "late", "late.read", "late.unread", groups=["slow"])
     commit(source, "unlisted", "late.read", 1)
     with member(source, "slow", "late.read"):
         expect(n, "late", {"slow": "source"})
         promote = ("link", "promote", "late", "--topic")
-        assert "slow" not in errors_on_terminal(n, *promote, "late.unread") + n.command(*promote, "late.read", "--dry-run").stderr
+        assert "slow" not in n.command(*promote, "late.unread").stderr
         assert "promoted topics" not in steps(applications(n, "late"))["stop-groups"]["text"]
         for options in ["--dry-run"], []:
-            shown = errors_on_terminal(n, *promote, "late.read", *options)
+            shown = n.command(*promote, "late.read", *options).stderr
             assert all(f"the group {group} has not left the source" in shown for group in ("slow", "unlisted")), shown
         assert "promoted topics" in steps(applications(n, "late"))["stop-groups"]["text"]
 

@@ -121,6 +121,7 @@ def test_restore_cut_and_resync(source: Any, n: Any) -> None:
     source.produce(topic, ["c"])
     with node.Node() as restored:
         writ(restored, "restore", n.base + "/backup")
+        writ(restored, "restore", "--open")
         wait_for_copy(source, restored, topic)
         commit_and_follow(source, restored, topic, 3)
 

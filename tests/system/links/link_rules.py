@@ -182,6 +182,7 @@ def test_imported_grants_are_replaced_and_owners_are_restored() -> None:
         n.command("backup", directory + "/saved")
         old.command("delete", "grant", "a")
         restored.command("restore", directory + "/saved")
+        restored.command("restore", "--open")
         node.wait(lambda: not can(restored, "alice", "read", "shop.b"), 60, restored.link_status)
         assert can(restored, "alice", "read", "shop.a")
 

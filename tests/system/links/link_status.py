@@ -205,6 +205,7 @@ def test_resync(source: LinkNode, n: LinkNode) -> None:
     wait(lambda: n.position("there", "re.same") == 2 and n.consume("re.new") == ["x", "y", "z"] and not alarms(n, "re"))
     with LinkNode() as other:
         writ(other, "restore", str(saved), "--topic", "re.new")
+        writ(other, "restore", "--open")
         assert other.consume("re.new") == ["a", "b"]
 
 

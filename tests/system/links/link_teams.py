@@ -29,7 +29,7 @@ CASE_DEFAULTS = suite("gate")
 
 @contextlib.contextmanager
 def shared() -> Iterator[LinkNode]:
-    with LinkNode() as source, LinkNode("--edition", "2027", "--set", f"listener=inside=127.0.0.1:{port_stem()}1 login=plain") as n:
+    with LinkNode() as source, LinkNode("--set", f"listener=inside=127.0.0.1:{port_stem()}1 login=plain") as n:
         for name in "shop.keyed", "shop.app-repartition", "shop.app-reset", "hr.people", "shop_payroll":
             source.new_topic(name, 3)
         source.kcat("-P", "-t", "shop.keyed", "-K", ":", stdin="".join(f"c-{i}:x\n" for i in range(40)))

@@ -172,6 +172,7 @@ def test_surplus():
 
         with SiteNode() as scratch:
             scratch.command("restore", place, "--hold-retention")
+            scratch.command("restore", "--open")
             assert not scratch.http("GET", "/v1/links")[1]["items"] and "site" not in scratch.http("GET", "/v1/status")[1]
             assert (scratch.consume("only-here"), scratch.consume("quiet")) == (["whole"], [])
             records = scratch.command("read", "t", "--from", "start", "--raw", "-o", "json").stdout

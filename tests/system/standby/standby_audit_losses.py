@@ -167,6 +167,7 @@ def test_a_resync_saves_what_a_refill_has_skipped():
         b.await_records(a, "shop.t")
         with SiteNode() as c:
             c.command("restore", f"{b.base}/surplus")
+            c.command("restore", "--open")
             assert c.consume("shop.t") == ["only-copy", "unsaved"]
 
 
@@ -225,6 +226,7 @@ def test_a_surplus_has_whole_attachments():
         resync(a)
         with SiteNode(*GOVERNED) as scratch:
             scratch.command("restore", f"{a.base}/surplus", "--hold-retention")
+            scratch.command("restore", "--open")
             for data in cut, named:
                 status, body, _ = objects.call(scratch, "GET", f"shop.files/objects/{hashlib.sha256(data).hexdigest()}")
                 assert body == data, (status, body[:200])

@@ -283,6 +283,7 @@ def test_a_resync_saves_what_it_copies_again():
         assert "recopied is a separate" in a.command("backup", saved["saved_to"], "--erasures", f"{a.base}/list").stderr
         with SiteNode() as temporary:
             temporary.command("restore", whole["saved_to"])
+            temporary.command("restore", "--open")
             assert values(temporary, "table") == ["old", "surplus"]
 
 

@@ -1,6 +1,5 @@
 """The surplus of a resynced site that takes over again."""
 import sys
-from collections.abc import Callable
 from typing import Any
 
 from masks.personal_stale import (
@@ -26,10 +25,8 @@ def masked_fields(n: Any) -> Any:
     return n.http("GET", f"/v1/topics/{GUARDED}")[1]["document"]["personal"]["fields"]
 
 
-def check_held_failback(has_edition: bool, site: type[SiteNode] = SiteNode, after_resync: Callable[[Any], None] = lambda _: None) -> None:
-    with pair(site, site, "--governance", "on") as (a, b):
-        if has_edition:
-            a.command("upgrade", "--edition", "2027")
+def test_a_failover_holds_an_untruncated_surplus() -> None:
+    with pair(SiteNode, SiteNode, "--governance", "on") as (a, b):
         fill(a, "serve")
         a.command("access", "on", "--accept", "no-administrator")
         a.produce(GUARDED, [RECORD.replace("c-1", "c-2")])
@@ -50,7 +47,6 @@ def check_held_failback(has_edition: bool, site: type[SiteNode] = SiteNode, afte
         a.command("link", "resync", "site", "--save", f"{a.base}/surplus")
         node.wait(lambda: masked_fields(a) == ["/id"])
         b.kill()
-        after_resync(a)
 
         warnings = a.command("link", "failover", "site", "--accept", "loses-records", "--save", f"{a.base}/left-out").stderr
         assert fetch(a, GUARDED) is None, fetch(a, GUARDED)
@@ -60,14 +56,6 @@ def check_held_failback(has_edition: bool, site: type[SiteNode] = SiteNode, afte
         a.command("restore", "--open")
         node.wait(lambda: shows(a, GUARDED, b"{"))
         assert not shows(a, GUARDED, b"bob@")
-
-
-def test_a_failover_holds_an_untruncated_surplus() -> None:
-    check_held_failback(has_edition=True)
-
-
-def test_a_weakened_mask_holds_it_without_the_edition() -> None:
-    check_held_failback(has_edition=False)
 
 
 if __name__ == "__main__":

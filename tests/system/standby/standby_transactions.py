@@ -209,6 +209,7 @@ def test_a_resync_saves_a_revoked_commit_that_the_primary_has_forgotten():
         fail_over_beyond(a, b, lambda: a.drain("table"), forget)
         with One("--tier") as temporary:
             temporary.command("restore", f"{a.base}/surplus/recopied")
+            temporary.command("restore", "--open")
             assert values(temporary, "table") == ["kept", "lost"]
 
 

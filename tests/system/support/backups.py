@@ -40,7 +40,11 @@ def backup(c, where, *words, **more):
 
 
 def restore(c, where, *words, **more):
-    return writ("restore", where, "--data", c.me["data"], *words, **more)
+    """Also opens a cluster that was empty, as an operator would afterwards."""
+    done = writ("restore", where, "--data", c.me["data"], *words, **more)
+    if "The cluster is held" in done.stderr and "--hold" not in words:
+        writ("restore", "--open", "--data", c.me["data"])
+    return done
 
 
 def key(path):

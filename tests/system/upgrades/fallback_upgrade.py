@@ -2,12 +2,13 @@
 import os
 import shutil
 import sys
+import time
 from typing import Any
 
 from backup.backup_bucket import WHERE, Handler, Store
 from suites import PREVIOUS, needs, suite
-from support.backup_shop import apply
-from support.backups import Place
+from support.backup_shop import TEAM, WEB, apply
+from support.backups import Place, json_of
 from support.release_commands import ACCEPT, ADA, BOB, CY, PEOPLE, PERSONAL, contents, fill, restored, run
 from support.releases import MAIN, Upgraded
 
@@ -50,6 +51,7 @@ def test_the_previous_release_keeps_a_fallback() -> None:
         shutil.copytree(where, place / "retired")
         apply(n, {**PEOPLE, **NEWER, **PERSONAL})
         erase(n, "bob")
+        assert "later release" in run(PREVIOUS, n, "backup", where, code=1).stderr  # it would not erase from the fallback
         run(MAIN, n, "backup", where)
         run(MAIN, None, "backup", place / "retired", "--erasures", where + "/erasures.json")
         assert not has(where, BOB) and not has(place / "retired", BOB)
@@ -66,6 +68,71 @@ def test_the_previous_release_keeps_a_fallback() -> None:
         run(MAIN, n, "backup", where, "--forget-fallback")
         assert run(MAIN, n, "backup", where).stderr == "" and not os.path.exists(fallback)
         assert restored(MAIN, where) == [CY, "{}"]
+
+
+@needs("previous release")
+def test_a_job_of_the_previous_release_goes_on() -> None:
+    """It saves contracts that it cannot read, and fails rather than leave erased records in their topics."""
+    with Place() as place, Upgraded(1, PREVIOUS) as n:
+        where = place / "b"
+        apply(n, TEAM, WEB, {**PEOPLE, "name": "shop.old"})
+        run(PREVIOUS, n, "backup", where)
+        n.restart_all()
+        apply(n, {**PEOPLE, **PERSONAL, **NEWER})
+        n.produce("shop.people", [ADA, BOB])
+        run(PREVIOUS, n, "backup", where)
+        assert restored(MAIN, where) == [ADA, BOB]
+        erase(n, "bob")
+        assert run(PREVIOUS, n, "backup", where, code=None).returncode != 0 or not has(where, BOB)
+        run(MAIN, n, "backup", where)
+        assert not has(where, BOB) and not os.path.exists(f"{where}/release-{PREVIOUS}")
+
+
+@needs("previous release")
+def test_deleted_topics_expire_from_the_upgrade_on() -> None:
+    with Place() as place, Upgraded(1, PREVIOUS) as n:
+        apply(n, TEAM, WEB, {**PEOPLE, "retention": {"time": "1d"}})
+        n.produce("shop.people", [ADA])
+        run(MAIN, n, "backup", place / "b")
+        run(PREVIOUS, n, "delete", "topic", "shop.people", *ACCEPT)
+        assert "Expires" not in run(MAIN, n, "backup", place / "b").stderr
+        time.sleep(1)
+        earliest = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() + 8 * 86400))
+        n.restart_all()
+        assert "Expires" in run(MAIN, n, "backup", place / "b").stderr
+        assert [t["expires_at"] >= earliest for t in json_of(place / "b")["topics"]] == [True]
+
+
+@needs("previous release")
+def test_a_location_keeps_its_choice_for_cut_records() -> None:
+    with Place() as place, Upgraded(1, PREVIOUS) as n:
+        fill(n)
+        run(PREVIOUS, n, "backup", place / "plain")
+        for name in "purging", "changed":
+            run(PREVIOUS, n, "backup", place / name, "--cut-records", "forget")
+        n.restart_all()
+        run(MAIN, n, "backup", place / "changed", "--cut-records", "keep")
+        run(MAIN, n, "backup", place / "new", "--cut-records", "never", code=2)
+        run(MAIN, n, "backup", place / "new", "--cut-records", "forget")
+        cut(n, "1")
+        keeps = {"plain": True, "purging": False, "changed": True, "new": False}
+        for name in keeps:
+            run(MAIN, n, "backup", place / name)
+        assert {name: has(place / name, ADA) for name in keeps} == keeps
+
+
+@needs("previous release")
+def test_a_fallback_ignores_the_cut_of_an_earlier_topic() -> None:
+    with Place() as place, Upgraded(1, PREVIOUS) as n:
+        fill(n)
+        cut(n, "2")
+        run(PREVIOUS, n, "delete", "topic", "shop.people", *ACCEPT)
+        fill(n)
+        run(PREVIOUS, n, "backup", place / "b")
+        n.restart_all()
+        apply(n, {**PEOPLE, **NEWER})
+        run(MAIN, n, "backup", place / "b", "--forget-deleted")
+        assert has(place / f"b/release-{PREVIOUS}", ADA)
 
 
 @needs("0.3.0", "0.7.0")

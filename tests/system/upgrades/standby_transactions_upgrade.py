@@ -1,12 +1,13 @@
-"""A standby that is upgraded first keeps transactions whole (see upgrade.py)."""
+"""A pair of sites is upgraded from the previous release, the standby first."""
 import sys
 
 from standby.standby_roles import balanced, topic_id
 from standby.standby_transactions import await_values, prepare_bank, stored, transfer
 from suites import PREVIOUS, needs
+from support.backup_shop import TEAM, WEB, apply
 from support.raw_client import Client, Transactions
 from support.releases import MAIN, files_of
-from support.standby_node import SiteNode
+from support.standby_node import SiteNode, pair
 
 from node import main, wait
 
@@ -46,6 +47,21 @@ def test_a_pair_is_upgraded_site_by_site():
         assert b.position("g", "orders") == 2
         b.produce("debits", ["t3"])
         await_values(a, debits=["t1", "t2", "t3"])
+
+
+@needs("previous release")
+def test_a_standby_takes_over_before_its_primary_is_upgraded():
+    """Its topics keep their values, and it gets a time of its upgrade although its copy had none."""
+    dated = {"type": "object", "properties": {"at": {"type": "string", "format": "date"}}}
+    contract = {"kind": "Topic", "name": "shop.dated", "team": "shop", "value": {"format": "json", "schema": dated}}
+    with pair(Released, SiteNode, "--governance", "on", both_ways=False) as (a, b):
+        apply(a, TEAM, WEB, contract)
+        a.produce("shop.dated", ['{"at": "today"}'])
+        b.await_records(a, "shop.dated")
+        a.kill()
+        b.fail_over()
+        b.produce("shop.dated", ['{"at": "tomorrow"}'])
+        assert b.http("GET", "/v1/restore/catalogue")[1]["edition_since_ms"] > 0
 
 
 if __name__ == "__main__":

@@ -71,7 +71,6 @@ static void test_offsets_wait_for_the_mark_without_a_limit(void **state)
     assert_int_equal(admit_rewrite(PRIMARY_START, PRIMARY_START + 1), COPY_TAKE);
 }
 
-/* A primary of release 0.5.0 sends no compacted_end either. */
 static void test_plain_groups_need_no_mark(void **state)
 {
     (void)state;

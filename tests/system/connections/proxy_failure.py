@@ -1,4 +1,4 @@
-"""A server that the proxy does not reach is reached directly, as releases up to 0.2.0 did. Loopback addresses never use a
+"""A server that the proxy does not reach is reached directly only if no_proxy names it. Loopback addresses never use a
 proxy, so the test runs in a network namespace of its own, which has ADDRESS."""
 import http.server
 import socket
@@ -16,6 +16,7 @@ import node
 from connections.outgoing import Proxy, copy, with_tls
 
 ADDRESS = "192.0.2.1"
+REACHED: list[int] = []  # the port of each connection to ADDRESS
 
 
 def expose(port: int) -> str:
@@ -25,6 +26,7 @@ def expose(port: int) -> str:
     def serve() -> None:
         while True:
             client, upstream = listener.accept()[0], socket.create_connection(("127.0.0.1", port))
+            REACHED.append(port)
             for pair in ((client, upstream), (upstream, client)):
                 threading.Thread(target=copy, args=pair, daemon=True).start()
 
@@ -35,7 +37,7 @@ def expose(port: int) -> str:
 class Unreachable(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.server.seen.append(self.path)
-        self.send_error(503)
+        self.send_error(502)
 
     do_HEAD = do_PUT = do_CONNECT = do_GET
 
@@ -43,7 +45,7 @@ class Unreachable(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def test_direct_when_the_proxy_fails() -> None:
+def test_a_proxy_that_fails_is_not_bypassed() -> None:
     enter_namespace(f"ip address add {ADDRESS}/32 dev lo")
     down = {name: "http://127.0.0.1:1" for name in ("http_proxy", "https_proxy")} | {"no_proxy": ""}
     with Place() as place, Issuer("EdDSA") as issuer, Store() as store, Proxy(1) as denying, Proxy(1) as failing:
@@ -57,19 +59,22 @@ def test_direct_when_the_proxy_fails() -> None:
         flags = [word for k, v in settings.items() for word in ("--set", f"{k}={v}")]
         with node.Node("--governance", "off", *flags, env={"https_proxy": down["https_proxy"], "no_proxy": ""}) as n, \
                 with_tls(Source({"a": [(7, record("A"), {})]}), certificate) as source:
-            node.wait(lambda: "writ_oauth_issuer_reachable 1" in n.http("GET", "/metrics")[1], seen=n.log)
-            assert n.log().count("connecting directly") == 1, n.log()
+            node.wait(lambda: "through the proxy" in n.log(), seen=n.log)
+            assert "writ_oauth_issuer_reachable 0" in n.http("GET", "/metrics")[1]
             bucket = {**store.env, "AWS_ENDPOINT_URL_S3": "http://" + expose(store.server_port)}
-            for i, env in enumerate((down, failing.env())):
-                told = backup(n, f"s3://bucket/{i}", env={**bucket, **env}).stderr
-                assert told.count("Connecting directly") == 1 and f"/bucket/{i}/manifest.json" in store.objects, told
-            assert failing.seen
-            url = "https://" + expose(source.server_port)
+            for env, reason in (down, "through the proxy 127.0.0.1:1 (see no_proxy)"), (failing.env(), "502"):
+                done = backup(n, "s3://bucket/b", env={**bucket, **env}, check=False)
+                assert done.returncode != 0 and reason in done.stderr, done
+            importing = "registry", "import", "https://" + expose(source.server_port), "--data", n.data
             for env in (down, failing.env(), denying.env("hidden")):
-                done = writ("registry", "import", url, "--data", n.data, env={**env, "SSL_CERT_FILE": authority.path})
-                assert done.stderr.count("Connecting directly") == 1 and "hidden" not in done.stderr, done.stderr
-            told = writ("registry", "import", f"https://{ADDRESS}:1", "--data", n.data, env=denying.env("hidden"), check=False).stderr
-            assert "status 407" in told and "directly: " in told and "hidden" not in told and "Warning" not in told, told
+                done = writ(*importing, env={**env, "SSL_CERT_FILE": authority.path}, check=False)
+                assert done.returncode != 0 and "see no_proxy" in done.stderr and "hidden" not in done.stderr, done
+            assert failing.seen and not REACHED, REACHED
+
+            direct = {**down, "no_proxy": ADDRESS}
+            backup(n, "s3://bucket/b", env={**bucket, **direct})
+            writ(*importing, env={**direct, "SSL_CERT_FILE": authority.path})
+            assert len(set(REACHED)) == 2 and "/bucket/b/manifest.json" in store.objects
 
 
 if __name__ == "__main__":

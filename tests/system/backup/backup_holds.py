@@ -1,12 +1,12 @@
-"""Restores under the edition: the hold, removed permissions, and locations with successors."""
+"""The hold after a restore, removed permissions, and locations with successors."""
 import shlex
-import shutil
 import sys
 import time
 from typing import Any
 
 from suites import suite
 from support.events_node import EventsNode
+from support.raw_client import Client
 from support.teams import (
     admins,
     apply,
@@ -20,17 +20,20 @@ from support.teams import (
 )
 from support.users import user, writ, writ_as
 
-from editions.edition_records import DAY_MS, log_start, produce
 from node import main, wait
 
 CASE_DEFAULTS = suite("gate")
-EDITION = ("--edition", "2027")
+DAY_MS = 86400000
 LABELLED = {"value": {"format": "json", "schema": {"type": "object", "properties": {"email": {"type": "string"}}}},
             "personal": {"mode": "label", "fields": ["/email"]}}
 
 
 def is_held(n: EventsNode) -> bool:
     return bool(n.http("GET", "/v1/restore/hold")[1]["cluster"] == "all")
+
+
+def log_start(n: EventsNode, name: str) -> int:
+    return int(n.kcat("-Q", "-t", f"{name}:0:-2").stdout.split()[-1])
 
 
 def add_team(n: EventsNode, who: str | None, name: str) -> Any:
@@ -40,7 +43,7 @@ def add_team(n: EventsNode, who: str | None, name: str) -> Any:
 
 
 def test_restored_credentials_change_nothing_until_the_cluster_is_open() -> None:
-    with EventsNode(*EDITION) as old, EventsNode() as n:
+    with EventsNode() as old, EventsNode() as n:
         set_up(old, "ada", admins("ada", "otto", "bea"), team("shop"), topic("shop.people", "shop", **LABELLED))
         saved = token(old, None, "saved", "administrator", "ada")
         own = token(n, None, "own", "administrator", "otto")
@@ -73,9 +76,11 @@ def test_retention_waits_until_the_cluster_is_open() -> None:
         return [topic("plain", "shop", retention={"time": retention}), topic("tiered", "shop", retention={"time": retention, "local": "1s"}),
                 topic("kept", "shop", retention={"time": "7d"})]
 
-    with EventsNode("--tier") as old, EventsNode("--tier", *EDITION) as n:
+    with EventsNode("--tier") as old, EventsNode("--tier") as n:
         apply(old, None, team("shop"), producer("web", "shop", "anonymous", "*"), *topics("7d"))
-        assert [produce(old, name, age_ms=2 * DAY_MS) for name in (*names, "kept")] == [0] * 3
+        with Client(old) as client:
+            for name in *names, "kept":
+                client.produce(name, 0, [(b"k", b"1")], int(time.time() * 1000) - 2 * DAY_MS)
         writ(old, "backup", f"{old.base}/b")
         writ(n, "restore", f"{old.base}/b")
         for each in old, n:
@@ -88,7 +93,7 @@ def test_retention_waits_until_the_cluster_is_open() -> None:
 
 
 def test_removed_permissions_stay_removed() -> None:
-    with EventsNode(*EDITION) as n:
+    with EventsNode() as n:
         set_up(n, "ada leaver", grant("stays", "ada", role="administrator"), admins("leaver"),
                team("shop"), grant("reads", "agency", role="viewer"), producer("web", "shop", "web", "shop.*"))
         tokens = token(n, None, "theirs", "administrator", "leaver"), token(n, None, "job", "viewer", "job")
@@ -105,23 +110,16 @@ def test_removed_permissions_stay_removed() -> None:
 
 
 def test_one_backup_of_a_location_must_be_named() -> None:
-    with EventsNode() as plain, EventsNode(*EDITION) as having, EventsNode() as n:
-        for source, name in (plain, "plain"), (having, "having"):
+    with EventsNode() as first, EventsNode() as second, EventsNode() as n:
+        where = f"{n.base}/first's then second"
+        for source, name, place in (first, "first", where), (second, "second", f"{where}/successor-1"):
             apply(source, None, team(name))
-            writ(source, "backup", f"{n.base}/{name}")
-
-        def location(first: str, successor: str) -> str:
-            where = f"{n.base}/{first}'s then {successor}"
-            shutil.copytree(f"{n.base}/{first}", where, dirs_exist_ok=True)
-            shutil.copytree(f"{n.base}/{successor}", f"{where}/successor-1", dirs_exist_ok=True)
-            return where
-
-        assert "separate backup" in writ(n, "restore", location("plain", "plain"), "--dry-run").stderr
-        for target, first, successor in (having, "plain", "plain"), (n, "having", "plain"), (n, "plain", "having"):
-            done = writ(target, "restore", location(first, successor), "--beside", check=False)
+            writ(source, "backup", place)
+        for words in ["--dry-run"], ["--beside"]:
+            done = writ(n, "restore", where, *words, check=False)
             commands = [shlex.split(line)[1:] for line in done.stderr.splitlines() if line.startswith("    writ restore")]
             assert done.returncode == 1 and len(commands) == 2, done
-        for command, teams in zip(commands, (["plain"], ["having", "plain"]), strict=True):
+        for command, teams in zip(commands, (["first"], ["first", "second"]), strict=True):
             writ(n, *command)
             assert [t["name"] for t in n.http("GET", "/v1/teams")[1]["items"]] == teams
 
