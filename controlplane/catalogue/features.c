@@ -26,7 +26,7 @@ bool level_of_release(struct slice release, enum view_level *out)
 }
 
 static const struct feature_row rows[FEATURES] = {
-#define FEATURE(name, level, word, description) {VIEW_LEVEL_##level, word, description},
+#define FEATURE(name, level, description) {VIEW_LEVEL_##level, description},
 #include "catalogue/features.def"
 #undef FEATURE
 };
@@ -38,5 +38,5 @@ const struct feature_row *feature_row(enum feature feature)
 
 bool view_allows(const struct view *v, enum feature feature)
 {
-    return rows[feature].level <= VIEW_LEVEL_LIVE || v->level >= rows[feature].level;
+    return v->level >= rows[feature].level;
 }

@@ -29,7 +29,7 @@ const char *level_release(enum view_level level);
 bool level_of_release(struct slice release, enum view_level *out);
 
 enum feature {
-#define FEATURE(name, level, word, description) FEATURE_##name,
+#define FEATURE(name, level, description) FEATURE_##name,
 #include "catalogue/features.def"
 #undef FEATURE
     FEATURES
@@ -37,7 +37,6 @@ enum feature {
 
 struct feature_row {
     enum view_level level;
-    const char *word; /* may be NULL */
     const char *description;
 };
 

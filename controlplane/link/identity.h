@@ -56,7 +56,6 @@ struct link_bundle {
     bool await_restore;
     bool is_standby;
     struct link_production production;
-    int32_t edition; /* with which the cluster begins; 0: none */
 };
 
 /* Bundles for `voters` (node_id and address filled in), out[i] for voters[i]. Makes the cluster id,

@@ -2,6 +2,7 @@
 
 #include "policy/access/quota.h"
 #include "policy/frameworks.h"
+#include "policy/kept_values.h"
 
 #include <stdarg.h>
 
@@ -9,6 +10,7 @@ struct notes {
     const struct cli *cli;
     struct arena arena;
     const char *heading; /* printed before the next note; NULL: it has been */
+    int32_t nodes_n;
     bool has_backups;
 };
 
@@ -98,8 +100,9 @@ static void visit_documents(struct notes *x, const char *path,
     {
         struct document_errors errors = {0};
         uint32_t node = at(&f, item, "/document");
-        struct document *d =
-            json_type(&f.doc, node) == JSON_OBJECT ? document_parse(&f.doc, node, &errors) : NULL;
+        struct document *d = json_type(&f.doc, node) == JSON_OBJECT
+                                 ? document_parse_stored(&f.doc, node, &errors)
+                                 : NULL;
         if (d) {
             visit(x, d);
             document_free(d);
@@ -311,7 +314,19 @@ static void note_earlier_objects(struct notes *x)
 
 static void note_kept_values(struct notes *x, const struct document *d)
 {
-    (void)x, (void)d;
+    struct kept_value kept[KEPT_VALUES_MAX];
+    struct document_errors errors = {0};
+    struct schema *value = NULL, *key = NULL;
+    /* Without a schema, the list only gets longer. */
+    (void)document_compile(d, &value, &errors);
+    (void)document_compile_key(d, &key, &errors);
+    size_t n = contract_kept_values(&d->topic, value, key, x->nodes_n, kept);
+    for (size_t i = 0; i < n; i++)
+        note(x, "Topic %.*s keeps `%s: %s`, so %s. To end that, state `%s`.", SLICE_FMT(d->name),
+             kept[i].path, kept[i].value, kept[i].risk, kept[i].line);
+    schema_unref(value);
+    schema_unref(key);
+    document_errors_free(&errors);
 }
 
 void upgrade_notes_print(const struct cli *c, const struct waiting_node *nodes, size_t n)
@@ -319,6 +334,7 @@ void upgrade_notes_print(const struct cli *c, const struct waiting_node *nodes, 
     struct notes x = {.cli = c};
     size_t earlier = 0, later = 0;
     for (size_t i = 0; i < n; i++) {
+        x.nodes_n += !nodes[i].gone;
         earlier += nodes[i].answers && release_is_before(&nodes[i].runs, RELEASE_AFTER_LIVE);
         later += nodes[i].answers && !release_is_before(&nodes[i].runs, RELEASE_AFTER_LIVE);
     }

@@ -11,7 +11,7 @@ def writ(n: Any, *args: str, code: int = 0, by: str = "") -> str:
     with tempfile.NamedTemporaryFile("w", suffix=".token") as token:
         token.write(by or n.status["token"])
         token.flush()
-        done = subprocess.run([BINARY, *args, "--server", ",".join(m["admin"] for m in n.status["nodes"]),
+        done = subprocess.run([getattr(n, "program", BINARY), *args, "--server", ",".join(m["admin"] for m in n.status["nodes"]),
                                "--token-file", token.name],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
     assert done.returncode == code, f"writ {args}: {done.returncode} {done.stdout}"

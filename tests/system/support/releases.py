@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import shutil
+import subprocess
 import threading
 from collections.abc import Iterator
 from typing import Any
@@ -67,6 +68,13 @@ class Upgraded(Cluster):
     def kcat(self, *args: str, **options: Any) -> Any:
         """Finds the end of a partition sooner than with the default of half a second."""
         return super().kcat(*(("-X", "fetch.wait.max.ms=10") if "-P" not in args else ()), *args, **options)
+
+    def writ(self, *words: str, at: int | None = None, check: bool = True, stdin: str | None = None, timeout: int = 60) -> Any:
+        """Runs the command that is installed, because this build rejects the nodes of early releases."""
+        data = (self.node(at) if at else self.me)["data"]
+        done = subprocess.run([self.program, *words, "--data", data], text=True, input=stdin, capture_output=True, timeout=timeout, check=False)
+        assert not check or done.returncode == 0, done
+        return done
 
     def upgrade(self, release: str = MAIN) -> None:
         program, self.tool = files_of(release)

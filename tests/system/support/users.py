@@ -8,7 +8,7 @@ from node import BINARY
 
 
 def writ(c: Any, *words: str, check: bool = True) -> "subprocess.CompletedProcess[str]":
-    done = subprocess.run([BINARY, *words, "--data", c.status["nodes"][0]["data"]], capture_output=True, text=True,
+    done = subprocess.run([getattr(c, "program", BINARY), *words, "--data", c.status["nodes"][0]["data"]], capture_output=True, text=True,
                           timeout=60, check=False)
     assert not check or done.returncode == 0, f"writ {words}: {done.stderr}{done.stdout}"
     return done

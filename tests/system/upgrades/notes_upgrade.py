@@ -27,7 +27,7 @@ def test_only_what_concerns_the_cluster_is_listed() -> None:
         told = notes(c)
         assert RULES in told and not any(text in told for text in CONCERNED) and "Node 1 on 127.0.0.1 would be upgraded" in told, told
         c.produce("app-changelog", ["one"])
-        apply(c, TEAM, WEB, PEOPLE, {**PEOPLE, "name": "shop.real-changelog"},
+        apply(c, TEAM, WEB, {**PEOPLE, "partitions": 2}, {**PEOPLE, "name": "shop.real-changelog"},
               {"kind": "Quota", "name": "sales", "principal": "team:shop", "fetch": "1MiB"},
               {"kind": "Policy", "name": "shop", "prefix": "shop."},
               {"kind": "Policy", "name": "owned", "prefix": "owned.", "owner": "shop"},

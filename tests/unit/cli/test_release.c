@@ -1,6 +1,8 @@
 /* Which nodes `writ upgrade` leaves alone. */
 #include "cli/upgrade/release.h"
 
+#include "catalogue/features.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -82,10 +84,21 @@ static void test_invalid_names(void **state)
     assert_false(release_parse(text, &r));
 }
 
+static void test_the_earliest_release_of_a_live_upgrade(void **state)
+{
+    (void)state;
+    assert_int_equal(RELEASE_LIVE_LEVEL, VIEW_LEVEL_LIVE);
+    assert_string_equal(RELEASE_LIVE, level_release(VIEW_LEVEL_LIVE));
+    assert_true(release_is_before(&(struct release){.version = "0.6.12"}, RELEASE_LIVE));
+    assert_false(release_is_before(&(struct release){.version = "0.7.0"}, RELEASE_LIVE));
+    assert_false(release_is_before(&(struct release){.version = "0.10.0"}, RELEASE_LIVE));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_satisfies),
-                                       cmocka_unit_test(test_words_of_writ_version),
-                                       cmocka_unit_test(test_invalid_names)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_satisfies), cmocka_unit_test(test_words_of_writ_version),
+        cmocka_unit_test(test_invalid_names),
+        cmocka_unit_test(test_the_earliest_release_of_a_live_upgrade)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

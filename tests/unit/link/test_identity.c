@@ -3,7 +3,6 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "link/identity.h"
-#include "policy/editions/years.h"
 
 #include <openssl/sha.h>
 #include <setjmp.h>
@@ -254,14 +253,9 @@ static void test_bundle_text(void **state)
     link_bundle_write(back, &text);
     assert_int_equal(link_bundle_read(bytes_slice(&text), back, &err), 0);
     assert_memory_equal(&back->production, &written, sizeof written);
-    for (int32_t year = EDITION_LAST + 1; year >= EDITION_LAST; year--) {
-        back->edition = year;
-        bytes_clear(&text);
-        link_bundle_write(back, &text);
-        assert_int_equal(link_bundle_read(bytes_slice(&text), back, &err),
-                         year == EDITION_LAST ? 0 : ERR_INVALID);
-    }
-    assert_int_equal(back->edition, EDITION_LAST);
+    text.n -= strlen("}\n");
+    bytes_add_str(&text, ",\"edition\":2027}"); /* as release 0.7.0 wrote it */
+    assert_int_equal(link_bundle_read(bytes_slice(&text), back, &err), 0);
     (void)bytes_cstr(&text);
     *strstr((char *)text.p, "verifiers") = 'X';
     assert_int_equal(link_bundle_read(bytes_slice(&text), back, &err), ERR_INVALID);

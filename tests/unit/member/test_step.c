@@ -4,6 +4,8 @@
 #include "member/member.h"
 
 #include "base/mem.h"
+#include "catalogue/facts.h"
+#include "catalogue/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -337,18 +339,54 @@ static void test_a_call_comes_back_to_the_next_controller(void **state)
     is_answered(1, ERR_OK, "");
 }
 
-/* A controller of an older release cannot read the request to raise the cluster level. */
-static void test_an_older_controller_is_named(void **state)
+/* Makes the catalogue look as release 0.3.0 has left it. */
+static void commit_earlier_level(void)
 {
-    (void)state;
+    struct row level = meta_row(META_KEY_LEVEL, VIEW_LEVEL_THIRD, SLICE_LIT(""));
+    struct row edition = meta_row(META_KEY_EDITION, 0, SLICE_LIT(""));
+    struct facts_head head = {.kind = REQUEST_LEVEL,
+                              .base_version = member_view(member)->version,
+                              .time_ms = now.time_ms,
+                              .principal = SLICE_LIT("controller"),
+                              .action = SLICE_LIT("cluster.level"),
+                              .detail = SLICE_LIT("{}")};
+    struct facts facts = {0};
+    struct bytes body = {0};
+    facts_put_any(&facts, &level);
+    facts_delete_any(&facts, &edition);
+    assert_int_equal(facts_encode(&head, &facts, &body, NULL), 0);
+    append(bytes_slice(&body));
+    deliver(member, last_index);
+    carry();
+    facts_free(&facts);
+    bytes_free(&body);
+}
+
+/* It does not wait for node 2, but the next level does. */
+static void test_the_migration_comes_first(void **state)
+{
+    struct member_facts facts;
+    open_member(true);
+    leads(true);
+    ticks(1);
     leads(false);
-    now.raft.leader_id = 72;
-    now.raft.leader = 2;
-    ask(request_new(REQUEST_LEVEL), 1);
-    assert_true(call);
-    happens(&(struct member_event){.kind = MEMBER_ON_RETURN, .id = call, .code = ERR_INVALID});
-    is_answered(1, ERR_CONFLICT, "nodes.older");
-    assert_non_null(strstr(answer[1].message, "node 2"));
+    commit_earlier_level();
+    assert_true(member_view(member)->upgraded_ms == INT64_MAX);
+    raft = REFUSES;
+    proposals = 0;
+    leads(true);
+    happens(&(struct member_event){.kind = MEMBER_ON_RECOVERED, .yes = true});
+    ask(request_new(REQUEST_PRODUCER_IDS), 1);
+    member_facts(member, &facts);
+    assert_true(proposals == 1 && !answer[1].times && !facts.registered);
+    assert_int_equal(member_view(member)->level, VIEW_LEVEL_THIRD);
+    raft = COMMITS;
+    ticks(100);
+    member_facts(member, &facts);
+    assert_true(answer[1].times == 1 && facts.serving);
+    assert_int_equal(member_view(member)->level, VIEW_LEVEL_LIVE);
+    assert_true(member_view(member)->upgraded_ms == now.time_ms);
+    close_stage(state);
 }
 
 /* A change in parts has no end, and Raft takes nothing: it is asked again later, not at once. */
@@ -605,7 +643,7 @@ int main(void)
         cmocka_unit_test_teardown(test_a_repeated_request_waits_as_the_first_one, close_stage),
         cmocka_unit_test_setup_teardown(test_a_call_comes_back_to_the_next_controller, open_stage,
                                         close_stage),
-        cmocka_unit_test_setup_teardown(test_an_older_controller_is_named, open_stage, close_stage),
+        cmocka_unit_test(test_the_migration_comes_first),
         cmocka_unit_test_setup_teardown(test_parts_that_cannot_be_dropped_yet, open_stage,
                                         close_stage),
         cmocka_unit_test_teardown(test_a_cluster_that_cannot_be_made_yet, close_stage),

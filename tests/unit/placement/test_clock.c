@@ -128,28 +128,6 @@ static void test_wrong_from_the_start(void **state)
     assert_true(is_right(&p, 2) && !p.clock[2].wrong);
 }
 
-/* The first node of a release that can tell, among older ones: of these only the controller is
- * heard, by its bare clock (control/clock.c). It alone decides nothing. */
-static void test_an_older_controller(void **state)
-{
-    (void)state;
-    for (size_t k = 0; k < sizeof jumps / sizeof *jumps; k++) {
-        struct clock c;
-        int64_t boot = 1000000, wall = 1700000000000;
-        clock_begin(&c, boot, wall, 1);
-        for (int i = 0; i < 2 * 3600; i++, boot += SECOND, wall += SECOND) {
-            struct clock_word told = {.time_ms = wall + (i < 60 ? 0 : jumps[k])};
-            clock_heard(&c, 2, &told, boot);
-            clock_look(&c, boot, wall, 1, 2);
-            assert_true(c.sure && !c.wrong && c.offset_ms == wall - boot);
-        }
-        clock_begin(&c, boot, wall, 1); /* who is right? Nobody knows: nothing is deleted */
-        clock_heard(&c, 2, &(struct clock_word){.time_ms = wall + jumps[k]}, boot);
-        clock_look(&c, boot, wall, 1, 2);
-        assert_true(!c.sure && !c.wrong);
-    }
-}
-
 /* The other one has left the cluster: what it said last is no majority. */
 static void test_the_last_one(void **state)
 {
@@ -507,7 +485,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_of_three),
         cmocka_unit_test(test_wrong_from_the_start),
-        cmocka_unit_test(test_an_older_controller),
         cmocka_unit_test(test_the_last_one),
         cmocka_unit_test(test_alone),
         cmocka_unit_test(test_set_right),

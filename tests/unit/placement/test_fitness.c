@@ -86,13 +86,11 @@ static void beat(struct stage *s, int32_t id)
                           .disk_age_ms = m->vitals.disk_age_ms,
                           .ready = true,
                           .level = VIEW_LEVEL_LAST,
-                          .has_vitals = view_allows(v, FEATURE_FITNESS)};
-    if (h.has_vitals) {
-        h.vitals = m->network;
-        h.vitals.sync_us = m->vitals.sync_us;
-        h.vitals.paused_s += m->vitals.paused_s;
-        h.vitals.starved_ms = m->vitals.starved_ms;
-    }
+                          .has_vitals = true};
+    h.vitals = m->network;
+    h.vitals.sync_us = m->vitals.sync_us;
+    h.vitals.paused_s += m->vitals.paused_s;
+    h.vitals.starved_ms = m->vitals.starved_ms;
     controller_heard(s->c, &h, s->now_ms, &a);
     m->is_suspected = diagnoses_want_probes(&a.diagnoses, id);
 }
@@ -135,22 +133,15 @@ static void place(struct stage *s, const char *topic, const char *replicas, int3
 }
 
 /* Node 1 is the controller, and leads the topic t. */
-static void open_stage_at(struct stage *s, int32_t nodes, enum view_level level)
+static void open_stage(struct stage *s, int32_t nodes)
 {
     *s = (struct stage){.now_ms = 1000000, .nodes = nodes};
     cluster_open(&s->w, nodes);
-    catalogue_allow_levels_to(s->w.a, level, NULL, 0);
-    cluster_do(&s->w, cluster_about(&s->w, REQUEST_LEVEL, 0), true);
     place(s, "t", "1,2,3", 2);
     for (int32_t id = 1; id <= nodes; id++)
         s->at[id].sync_us = FAST_US;
     s->c = new_controller(s, 1);
     run_for(s, 30000);
-}
-
-static void open_stage(struct stage *s, int32_t nodes)
-{
-    open_stage_at(s, nodes, VIEW_LEVEL_LAST);
 }
 
 static void close_stage(struct stage *s)
@@ -417,19 +408,6 @@ static void test_busy_and_deaf_nodes(void **state)
     close_stage(&s);
 }
 
-/* Leaders of release 0.4.0 would propose the node again at once. */
-static void test_mixed_cluster_moves_only_leaderships(void **state)
-{
-    struct stage s;
-    (void)state;
-    open_stage_at(&s, 3, VIEW_LEVEL_FOURTH);
-    s.at[1].hung_since_ms = s.now_ms;
-    run_for(&s, 10000);
-    cluster_is(&s.w, "t", "leader 2 isr 1,2,3 replicas 1,2,3");
-    assert_int_equal(s.requests, 1);
-    close_stage(&s);
-}
-
 static void test_probes_are_rare(void **state)
 {
     struct vitals idle = {0}, busy = {0};
@@ -481,7 +459,6 @@ int main(void)
         cmocka_unit_test(test_network_faults_are_attributed),
         cmocka_unit_test(test_one_starved_node_is_excluded),
         cmocka_unit_test(test_busy_and_deaf_nodes),
-        cmocka_unit_test(test_mixed_cluster_moves_only_leaderships),
         cmocka_unit_test(test_probes_are_rare),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

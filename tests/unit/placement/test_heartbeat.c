@@ -62,15 +62,19 @@ static void test_heartbeat(void **state)
         check(&h);
 }
 
-/* Release 0.2.0 reads four separate flags where later releases read a level. */
-static void test_flags_of_0_2_0(void **state)
+/* Peers are rejected by it, also those whose form of heartbeat is no longer read. */
+static void test_the_level_of_any_release(void **state)
 {
     (void)state;
-    struct heartbeat h = example();
+    struct heartbeat h = example(), heard;
+    h.has_vitals = true;
     for (h.level = 0; h.level <= VIEW_LEVEL_LAST; h.level++) {
         struct bytes b = {0};
         heartbeat_encode(&h, &b);
-        assert_int_equal(b.p[b.n - 8] >> 4, h.level ? 15 : 0);
+        b.p[0] = 2; /* the version that release 0.5.0 sent */
+        assert_false(heartbeat_decode(bytes_slice(&b), &heard));
+        assert_int_equal(heartbeat_level(bytes_slice(&b)), h.level);
+        assert_int_equal(heartbeat_level(slice_of(b.p, 20)), 0);
         bytes_free(&b);
     }
 }
@@ -149,7 +153,7 @@ static void test_clock(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_heartbeat),
-                                       cmocka_unit_test(test_flags_of_0_2_0),
+                                       cmocka_unit_test(test_the_level_of_any_release),
                                        cmocka_unit_test(test_vitals_and_diagnoses),
                                        cmocka_unit_test(test_answer), cmocka_unit_test(test_clock)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,20 +18,12 @@ const struct view_topic *__wrap_view_topic_at(const struct view *v, size_t i)
     return __real_view_topic_at(v, i);
 }
 
-static void raise_level(struct stage *s)
-{
-    catalogue_allow_level(s->w.a, NULL, 0);
-    catalogue_allow_level(s->w.b, NULL, 0);
-    cluster_do(&s->w, world_request(&s->w, REQUEST_LEVEL), true);
-}
-
 /* A node for each letter, which names its rack, and a topic "t" with three replicas. */
 static void open_racks(struct stage *s, const char *racks, int64_t rebalance_ms, int64_t replace_ms)
 {
     open_stage_with(s, 0, rebalance_ms, replace_ms);
     for (int32_t i = 0; racks[i]; i++)
         join_rack(s, i + 1, (char[]){racks[i], 0});
-    raise_level(s);
     cluster_topic(&s->w, "t", 6, 3, 2);
     run_for(s, 3 * REBALANCE);
     s->moves = 0;
@@ -166,7 +158,6 @@ static void test_a_move_tells_its_reason_and_progress(void **state)
     struct controller_move m;
     (void)state;
     open_stage(&s, 2, REBALANCE);
-    raise_level(&s);
     cluster_topic(&s.w, "big", 1, 1, 0);
     cluster_place(&s.w, "big", "1");
     s.held = true;
@@ -289,8 +280,6 @@ static void test_an_operators_role_is_recorded(void **state)
     struct stage s;
     (void)state;
     open_stage(&s, 3, REBALANCE);
-    assert_false(choose_role(&s, "observer", "olga")); /* the cluster's level is too low */
-    raise_level(&s);
     assert_true(choose_role(&s, "voter", "olga"));
     assert_false(choose_role(&s, "observer", "controller"));
     assert_false(choose_role(&s, "voter", "controller"));

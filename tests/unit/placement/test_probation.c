@@ -64,7 +64,6 @@ static void beat(struct stage *s, int32_t id)
                           .full = m->is_full,
                           .level = VIEW_LEVEL_LAST,
                           .has_vitals = true,
-                          .has_probation = true,
                           .address = m->address,
                           .write_delay_ms = m->write_delay_ms};
     heartbeat_encode(&h, &b);
@@ -124,8 +123,6 @@ static struct stage *open_stage(int32_t nodes)
     struct stage *s = &stage;
     *s = (struct stage){.now_ms = 1000000, .nodes = nodes};
     cluster_open(&s->w, nodes);
-    catalogue_allow_levels_to(s->w.a, VIEW_LEVEL_LAST, NULL, 0);
-    cluster_do(&s->w, cluster_about(&s->w, REQUEST_LEVEL, 0), true);
     cluster_topic(&s->w, "t", 1, 3, 2);
     cluster_place(&s->w, "t", "3,2,1");
     for (int32_t id = 1; id <= nodes; id++)

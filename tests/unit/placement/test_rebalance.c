@@ -394,7 +394,12 @@ static void test_a_stopped_node_keeps_the_level_from_rising(void **state)
     struct stage s;
     int32_t behind[3];
     open_stage(&s, 3, 0);
-    assert_true(view_of(&s)->level < VIEW_LEVEL_LAST);
+    struct facts facts = {0};
+    struct row level = meta_row(META_KEY_LEVEL, VIEW_LEVEL_LIVE, SLICE_LIT(""));
+    facts_put_any(&facts, &level);
+    world_commit(&s.w, &facts);
+    facts_free(&facts);
+    controller_view(s.c, view_of(&s), s.now_ms);
     beat(&s);
     assert_int_equal(controller_below_level(s.c, VIEW_LEVEL_LAST, behind, 3), 0);
     controller_lost(s.c, 2, s.now_ms);
