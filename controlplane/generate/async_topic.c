@@ -31,7 +31,7 @@ struct topic_part {
 
 static uint32_t setting(const struct topic_module *t, const char *group, const char *name)
 {
-    return contract_field(t->doc, t->contract, group, name);
+    return topic_field(t->doc, t->contract, group, name);
 }
 
 static struct slice setting_text(const struct topic_module *t, const char *group, const char *name)

@@ -14,8 +14,8 @@ static void add_one(struct choices *c, struct slice type)
 }
 
 /* The members of a union are added one by one, so that none appears twice. */
-uint32_t contract_field(const struct json_doc *doc, uint32_t contract, const char *group,
-                        const char *name)
+uint32_t topic_field(const struct json_doc *doc, uint32_t contract, const char *group,
+                     const char *name)
 {
     char path[64];
     uint32_t stated = json_get(doc, json_get(doc, contract, group), name);

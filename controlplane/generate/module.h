@@ -36,8 +36,8 @@ struct module {
 
 /* Returns the value of a field such as key.partitioner in the Topic document `contract`: the one
  * that it states, or else that of its policy_defaults, or else JSON_NONE. */
-uint32_t contract_field(const struct json_doc *doc, uint32_t contract, const char *group,
-                        const char *name);
+uint32_t topic_field(const struct json_doc *doc, uint32_t contract, const char *group,
+                     const char *name);
 
 /* Builds a union type annotation such as "str | None". Zero-initialize. */
 enum { CHOICES_MAX = 32 };

@@ -106,7 +106,7 @@ static void put_names(const struct json_doc *doc, uint32_t list, struct slice mo
 
 static struct slice partitioner_of(const struct json_doc *doc, uint32_t k, struct arena *a)
 {
-    struct slice hash = json_string_or_null(doc, contract_field(doc, k, "key", "partitioner"), a);
+    struct slice hash = json_string_or_null(doc, topic_field(doc, k, "key", "partitioner"), a);
     return hash.n ? hash : SLICE_LIT("murmur2");
 }
 
@@ -114,12 +114,11 @@ void generated_note_partitioner(struct generated *g, const struct json_doc *doc,
 {
     struct arena *a = &g->arena;
     struct slice hash = partitioner_of(doc, contract, a);
-    struct slice format =
-        json_string_or_null(doc, contract_field(doc, contract, "key", "format"), a);
+    struct slice format = json_string_or_null(doc, topic_field(doc, contract, "key", "format"), a);
     struct slice cleanup =
-        json_string_or_null(doc, contract_field(doc, contract, "retention", "cleanup"), a);
+        json_string_or_null(doc, topic_field(doc, contract, "retention", "cleanup"), a);
     bool is_keyed = (format.n && !slice_eq_str(format, "any") && !slice_eq_str(format, "none")) ||
-                    is_true(doc, contract_field(doc, contract, "key", "required")) ||
+                    is_true(doc, topic_field(doc, contract, "key", "required")) ||
                     slice_starts(cleanup, SLICE_LIT("compact"));
     if (is_keyed && slice_eq_str(hash, "any"))
         generated_note(g, json_get_text(doc, contract, "name", a),
@@ -132,27 +131,24 @@ void generated_note_partitioner(struct generated *g, const struct json_doc *doc,
 static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
 {
     int64_t most;
-    struct slice limit = json_string_or_null(doc, contract_field(doc, k, "limits", "record"), a);
-    struct slice cleanup =
-        json_string_or_null(doc, contract_field(doc, k, "retention", "cleanup"), a);
-    if (!json_string_is(doc, contract_field(doc, k, "value", "formats"), SLICE_LIT("annotate")))
+    struct slice limit = json_string_or_null(doc, topic_field(doc, k, "limits", "record"), a);
+    struct slice cleanup = json_string_or_null(doc, topic_field(doc, k, "retention", "cleanup"), a);
+    if (!json_string_is(doc, topic_field(doc, k, "value", "formats"), SLICE_LIT("annotate")))
         bytes_add_str(out, "    formats_count=True,\n");
-    if (is_true(doc, contract_field(doc, k, "key", "required")))
+    if (is_true(doc, topic_field(doc, k, "key", "required")))
         bytes_add_str(out, "    key_required=True,\n");
-    if (slice_eq_str(json_string_or_null(doc, contract_field(doc, k, "key", "format"), a),
-                     "string"))
+    if (slice_eq_str(json_string_or_null(doc, topic_field(doc, k, "key", "format"), a), "string"))
         bytes_add_str(out, "    key_text=True,\n");
-    put_names(doc, contract_field(doc, k, "headers", "required"),
-              json_string_or_null(doc, contract_field(doc, k, "once", "header"), a), "headers", a,
+    put_names(doc, topic_field(doc, k, "headers", "required"),
+              json_string_or_null(doc, topic_field(doc, k, "once", "header"), a), "headers", a,
               out);
-    if (is_true(doc, contract_field(doc, k, "signing", "required")))
+    if (is_true(doc, topic_field(doc, k, "signing", "required")))
         bytes_add_str(out, "    signed=True,\n");
-    put_names(doc, contract_field(doc, k, "signing", "headers"), SLICE_NULL, "signed_headers", a,
-              out);
+    put_names(doc, topic_field(doc, k, "signing", "headers"), SLICE_NULL, "signed_headers", a, out);
     if (limit.p && size_parse(limit, &most) && most > 0)
         bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
     struct slice tombstones =
-        json_string_or_null(doc, contract_field(doc, k, "value", "tombstones"), a);
+        json_string_or_null(doc, topic_field(doc, k, "value", "tombstones"), a);
     if (tombstones.n ? slice_eq_str(tombstones, "allow")
                      : slice_starts(cleanup, SLICE_LIT("compact")))
         bytes_add_str(out, "    deletes=True,\n");
@@ -215,14 +211,14 @@ struct coding {
 static struct coding coding_of(const struct json_doc *doc, uint32_t k, const char *group,
                                struct arena *a)
 {
-    uint32_t schema = contract_field(doc, k, group, "schema");
-    struct coding c = {
-        .format = json_string_or_null(doc, contract_field(doc, k, group, "format"), a),
-        .framing = json_string_or_null(doc, contract_field(doc, k, group, "framing"), a),
-        .schema = json_string_or_null(doc, schema, a),
-        .type = "bytes"};
+    uint32_t schema = topic_field(doc, k, group, "schema");
+    struct coding c = {.format = json_string_or_null(doc, topic_field(doc, k, group, "format"), a),
+                       .framing =
+                           json_string_or_null(doc, topic_field(doc, k, group, "framing"), a),
+                       .schema = json_string_or_null(doc, schema, a),
+                       .type = "bytes"};
     c.is_resolvable =
-        json_string_is(doc, contract_field(doc, k, "value", "accept"), SLICE_LIT("resolvable"));
+        json_string_is(doc, topic_field(doc, k, "value", "accept"), SLICE_LIT("resolvable"));
     if (!c.schema.p && schema != JSON_NONE && json_type(doc, schema) != JSON_NULL)
         c.schema = json_raw(doc, schema); /* the schema is inline JSON */
     /* Protobuf's framing also identifies the message type, so its bytes are passed through. */
@@ -312,8 +308,8 @@ static void put_topic(struct package *p, const struct json_doc *doc, uint32_t k)
 {
     struct arena *a = &p->out->arena;
     struct slice topic = json_get_string(doc, k, "name", a);
-    struct slice format = json_string_or_null(doc, contract_field(doc, k, "value", "format"), a);
-    struct slice framing = json_string_or_null(doc, contract_field(doc, k, "value", "framing"), a);
+    struct slice format = json_string_or_null(doc, topic_field(doc, k, "value", "format"), a);
+    struct slice framing = json_string_or_null(doc, topic_field(doc, k, "value", "framing"), a);
     if (slice_eq_str(format, "protobuf") && framing.n && !slice_eq_str(framing, "none"))
         add_note(p, topic,
                  "its values are bytes here, as Protobuf serializers for registries write them");
