@@ -3,7 +3,7 @@
 #define API_HANDLERS_H
 
 #include "api/internal.h"
-#include "catalogue/editions/view_defaults.h"
+#include "catalogue/view_defaults.h"
 
 /* ---- actions.c: GET /v1/access/action: may the caller perform an action? An action can need
  * several permissions and the membership of a team. The response is advice; every request is still
@@ -40,7 +40,7 @@ enum view_level api_command_level(const struct api_ctx *x);
 bool api_command_is_recent(struct api_ctx *x);
 
 /* ---- policy_defaults.c: The defaults that complete the contracts of a request
- * (policy/editions/defaults.h). */
+ * (policy/defaults.h). */
 /* The defaults of the Policies as they will be after the request. Parses the valid Policies among
  * `documents` into their places in `apply`. */
 struct defaults_source api_defaults_after(struct api_ctx *x, const struct json_doc *doc,

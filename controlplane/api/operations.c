@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "base/json_value.h"
 #include "catalogue/access/sessions.h"
-#include "catalogue/editions/view_defaults.h"
+#include "catalogue/view_defaults.h"
 
 #include <stdlib.h>
 

@@ -6,7 +6,9 @@
 #include "base/json_read.h"
 #include "base/json_value.h"
 #include "base/json_write.h"
+#include "catalogue/view_defaults.h"
 #include "policy/rules/rule_json.h"
+#include "policy/stated.h"
 
 struct channel {
     const struct view *view;
@@ -346,7 +348,8 @@ static void put_bindings(struct channel *c)
     json_begin_object(w);
     json_member_string(w, "topic", k->name);
     json_member_int(w, "partitions", k->partitions);
-    json_member_int(w, "replicas", k->replicas);
+    if (!contract_leaves_count(&c->document->topic, "replicas"))
+        json_member_int(w, "replicas", k->replicas);
     json_name(w, "topicConfiguration");
     json_begin_object(w);
     json_name(w, "cleanup.policy");
@@ -434,6 +437,8 @@ static void put_rest(struct channel *c)
     if (!has_several(c))
         k->type = SLICE_NULL;           /* it is the message's name */
     k->defaults = (struct defaults){0}; /* they concern only this cluster */
+    if (contract_leaves_count(k, "min_insync_replicas"))
+        k->min_insync_replicas = -1; /* unset */
     document_write(&rest, &text);
     json_name(c->w, "x-writ");
     if (!json_parse(&doc, bytes_slice(&text), NULL, NULL))
@@ -471,7 +476,9 @@ void asyncapi_put_channel(struct json_writer *w, const struct view *v, const str
 {
     struct channel c = {.view = v, .topic = t, .services = services, .w = w};
     arena_init(&c.arena, 0);
-    c.document = view_topic_document(t, &c.arena);
+    struct document whole = *view_topic_document(t, &c.arena);
+    view_topic_read_stated(c.view, t, &whole.topic);
+    c.document = &whole;
     c.contract = &c.document->topic;
     json_begin_object(w);
     json_member_string(w, "address", t->name);

@@ -386,7 +386,6 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     full->v.development = c->development;
     if (c->development)
         full->v.governance = c->development->governance;
-    full->v.edition = EDITION_2027;
     full->v.upgraded_ms = meta_get(c, meta_name(META_KEY_EDITION), &r)
                               ? slice_to_int(r.cell[META_CONTENT].b, INT64_MAX)
                               : INT64_MAX;

@@ -2,6 +2,8 @@
  * cluster but uses few of them. These texts therefore stay compressed, as they are stored, until
  * they are needed, and a schema is compiled when the first record must be validated against it. */
 #include "catalogue/leaf.h"
+#include "catalogue/view_defaults.h"
+#include "policy/stated.h"
 
 #include "base/codec.h"
 #include "base/log.h"
@@ -99,6 +101,12 @@ const struct document *view_topic_document(const struct view_topic *t, struct ar
         return NULL;
     return document_join(b->document, text_unpack(&b->schema_text, a), text_unpack(&b->examples, a),
                          a);
+}
+
+void view_topic_read_stated(const struct view *v, const struct view_topic *t, struct contract *c)
+{
+    const struct defaults_source source = view_defaults(v);
+    contract_read_stated(c, leaf_of(t)->body->stated, defaults_replicas(&source, t->name, c));
 }
 
 static struct schema *compile(const struct leaf_body *b, bool is_key, struct err *err)

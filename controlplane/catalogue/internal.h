@@ -59,6 +59,7 @@ struct leaf_body {
     int32_t history_n, abandoned_n;
     bool was_tiered;                /* tier_rows.h */
     struct slice schema_starts;     /* owned (schema_history.h) */
+    struct slice stated;            /* owned (policy/stated.h) */
     struct slice skips;             /* owned (skips.h) */
     struct slice retry_team;        /* owned (team_quotas.h) */
     struct slice internal_team;     /* owned */
@@ -386,7 +387,8 @@ void digest_of(struct slice s, uint8_t out[DIGEST_BYTES]);
 /* Parses the canonical text of a document; it was valid when it was stored (asserted). */
 struct document *document_of(struct slice text);
 /* Without schema and examples. doc: memory that is used again, the caller's to free. */
-struct document *document_of_cut(struct json_doc *doc, struct slice skeleton);
+struct document *document_of_cut(struct json_doc *doc, struct slice skeleton,
+                                 const struct packed_text *schema);
 /* What those two do, but returns NULL and the errors where they would assert. */
 struct document *document_try_stored(struct json_doc *doc, struct slice text, bool cut,
                                      struct document_errors *errors);

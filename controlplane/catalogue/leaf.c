@@ -346,6 +346,7 @@ static void body_unref(struct leaf_body *b)
     mem_free(b->cut);
     mem_free(b->deferral);
     mem_free((void *)(uintptr_t)b->schema_starts.p);
+    mem_free((void *)(uintptr_t)b->stated.p);
     mem_free((void *)(uintptr_t)b->skips.p);
     mem_free((void *)(uintptr_t)b->retry_team.p);
     mem_free((void *)(uintptr_t)b->internal_team.p);
@@ -416,7 +417,7 @@ static struct leaf_topic *topic_begin(struct catalogue *c, const struct row *row
         topic_kind_parse(slice_of(t->name.p + kept, t->name.n - kept), t->schema_id, &t->parent);
     t->internal = t->kind == TOPIC_INTERNAL;
     if (row->cell[TOPIC_DOCUMENT].b.n) {
-        leaf->body->document = document_of_cut(&c->json, row->cell[TOPIC_DOCUMENT].b);
+        leaf->body->document = document_of_cut(&c->json, row->cell[TOPIC_DOCUMENT].b, schema);
         t->contract = &leaf->body->document->topic;
         memcpy(leaf->content, row->cell[TOPIC_CONTENT].b.p, sizeof leaf->content);
     }

@@ -1,34 +1,40 @@
 /* What the view does not answer: the export and the history. */
 #include "base/check.h"
 #include "base/codec.h"
-#include "catalogue/editions/view_defaults.h"
 #include "catalogue/links/link_scope.h"
 #include "catalogue/schemas/subject.h"
+#include "catalogue/view_defaults.h"
+#include "policy/stated.h"
 
 #include <stdio.h>
 
-static void put_document(struct json_writer *w, const struct document *d)
+struct exporting {
+    const struct view *view;
+    /* Is it for users, and has only what authors have stated? A saved catalogue is complete. */
+    bool is_as_stated;
+    struct link_scopes *followed; /* what these links follow is left out; NULL: nothing is */
+};
+
+static void put_exported(struct json_writer *w, const struct exporting *x, const struct document *d)
 {
     struct bytes text = {0};
-    document_write(d, &text);
+    if (x->is_as_stated)
+        document_write_export(d, &text);
+    else
+        document_write(d, &text);
     json_put_raw(w, bytes_slice(&text));
     bytes_free(&text);
 }
 
-struct exporting {
-    const struct view *view;
-    struct link_scopes *followed; /* what these links follow is left out; NULL: nothing is */
-};
-
-static void put_exported(struct json_writer *w, struct exporting *x, const struct document *d)
+static void put_topic(struct json_writer *w, const struct exporting *x, const struct view_topic *t,
+                      struct arena *a)
 {
+    struct document d = *view_topic_document(t, a);
+    view_topic_read_stated(x->view, t, &d.topic);
     /* Otherwise an older contract would get the exported Policies' defaults in another cluster. */
-    struct document exported = *d;
-    if (d->kind == DOCUMENT_TOPIC && view_has_default(x->view, d->name, NULL))
-        defaults_pin(&exported.topic);
-    if (d->kind == DOCUMENT_TOPIC)
-        exported.topic.pins_edition = x->view->edition != EDITION_NONE;
-    put_document(w, &exported);
+    if (view_has_default(x->view, d.name, NULL))
+        defaults_pin(&d.topic);
+    put_exported(w, x, &d);
 }
 
 static void put_kind(struct json_writer *w, struct exporting *x, enum document_kind kind)
@@ -86,7 +92,7 @@ static void write_export(struct catalogue *c, struct exporting x, struct bytes *
     arena_init(&whole, 0);
     for (size_t i = 0; i < v->topics_n; i++) {
         if (view_topic_at(v, i)->contract)
-            put_exported(&w, &x, view_topic_document(view_topic_at(v, i), &whole));
+            put_topic(&w, &x, view_topic_at(v, i), &whole);
         arena_reset(&whole);
     }
     arena_free(&whole);
@@ -117,19 +123,18 @@ void catalogue_export_own(struct catalogue *c, struct bytes *out)
     struct arena a;
     arena_init(&a, 0);
     struct link_scopes followed = {.view = cat_view(c), .arena = &a};
-    write_export(c, (struct exporting){.view = followed.view, .followed = &followed}, out);
+    write_export(
+        c, (struct exporting){.view = followed.view, .is_as_stated = true, .followed = &followed},
+        out);
     arena_free(&a);
 }
 
-static void put_contract(struct json_writer *w, struct slice skeleton, struct slice text)
+static void put_contract(struct json_writer *w, struct slice stored)
 {
-    if (!document_is_stored_form(skeleton)) {
-        json_put_raw(w, text);
-        return;
-    }
-    struct document *d = document_of(text);
-    put_document(w, d);
-    document_free(d);
+    struct bytes text = {0};
+    document_write_audited(stored, &text);
+    json_put_raw(w, bytes_slice(&text));
+    bytes_free(&text);
 }
 
 static void put_version(struct catalogue *c, struct json_writer *w, const struct view_topic *t,
@@ -153,9 +158,8 @@ static void put_version(struct catalogue *c, struct json_writer *w, const struct
                      r->cell[HISTORY_TIME].i < view_legacy(cat_view(c)).end_ms ||
                          view_topic_has_legacy_schema(cat_view(c), t));
     json_name(w, "contract");
-    put_contract(w, r->cell[HISTORY_DOCUMENT].b,
-                 text_join(c, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
-                           r->cell[HISTORY_EXAMPLES].b, &c->scratch));
+    put_contract(w, text_join(c, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
+                              r->cell[HISTORY_EXAMPLES].b, &c->scratch));
     json_end_object(w);
 }
 

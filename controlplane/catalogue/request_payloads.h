@@ -214,7 +214,6 @@ struct request_bootstrap {
     /* For decide/decide_production.h. Not forwarded. */
     bool is_production;
     struct slice administrator, verifiers;
-    enum edition edition; /* not forwarded */
     struct slice ca_cert_pem, ca_key_pem;
     /* The first voters (id, raft_id, peer_address and link_key). Each gets a row at once, so that
      * one that has not started yet is counted, and can be removed or replaced. */

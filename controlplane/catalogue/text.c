@@ -90,28 +90,11 @@ static struct slice splice(struct slice text, const struct slice *cut, const str
     return slice_of(out, size);
 }
 
-/* What older nodes can read, where that differs from the text that people see. */
-static void keep_stored_alike(struct request_prepared *p, const struct document *d)
-{
-    struct bytes text = {0};
-    if (!document_write_stored(d, &text))
-        return;
-    struct json_doc doc = {0};
-    struct slice cut[2], with[2];
-    bool is_schema[2];
-    int rc = json_parse(&doc, bytes_slice(&text), NULL, NULL);
-    ASSERT(rc == 0);
-    size_t n = find_parts(&doc, cut, with, is_schema);
-    p->skeleton = splice(bytes_slice(&text), cut, with, n, &p->arena);
-    json_free(&doc);
-    bytes_free(&text);
-}
-
 struct request_prepared *prepared_new(const struct document *d)
 {
     struct request_prepared *p = MEM_NEW(struct request_prepared);
     arena_init(&p->arena, 0);
-    document_write(d, &p->text);
+    document_write_stored(d, &p->text);
     digest_of(bytes_slice(&p->text), p->content);
     int rc = json_parse(&p->json, bytes_slice(&p->text), NULL, NULL);
     ASSERT(rc == 0);
@@ -124,7 +107,6 @@ struct request_prepared *prepared_new(const struct document *d)
         digest_of(cut[i], part->digest);
     }
     p->skeleton = splice(bytes_slice(&p->text), cut, with, n, &p->arena);
-    keep_stored_alike(p, d);
     return p;
 }
 
@@ -236,19 +218,36 @@ bool text_used(struct catalogue *c, struct slice digest)
     return used;
 }
 
+/* `schema` is NULL for a whole text. */
+static struct document *try_stored(struct json_doc *doc, struct slice text,
+                                   const struct packed_text *schema, struct document_errors *errors)
+{
+    if (json_parse(doc, text, NULL, NULL) != 0) {
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "", "%s", doc->error);
+        return NULL;
+    }
+    if (!schema)
+        return document_parse_stored(doc, 0, errors);
+    struct arena a;
+    arena_init(&a, 0);
+    struct slice plain = document_needs_schema(doc, 0) ? text_unpack(schema, &a) : SLICE_NULL;
+    struct document *d = document_parse_cut(doc, 0, plain, errors);
+    arena_free(&a);
+    return d;
+}
+
 struct document *document_try_stored(struct json_doc *doc, struct slice text, bool cut,
                                      struct document_errors *errors)
 {
-    if (json_parse(doc, text, NULL, NULL) == 0)
-        return cut ? document_parse_cut(doc, 0, errors) : document_parse(doc, 0, errors);
-    document_errors_add(errors, VIOLATION_VALUE_INVALID, "", "%s", doc->error);
-    return NULL;
+    static const struct packed_text none;
+    return try_stored(doc, text, cut ? &none : NULL, errors);
 }
 
-static struct document *parse_stored(struct json_doc *doc, struct slice text, bool cut)
+static struct document *parse_stored(struct json_doc *doc, struct slice text,
+                                     const struct packed_text *schema)
 {
     struct document_errors errors = {0};
-    struct document *d = document_try_stored(doc, text, cut, &errors);
+    struct document *d = try_stored(doc, text, schema, &errors);
     if (!d && errors.n)
         log_event(LOG_ERROR, "catalogue", "a stored document is not valid",
                   LOG_T("code", errors.item[0].code), LOG_T("pointer", errors.item[0].pointer),
@@ -261,12 +260,13 @@ static struct document *parse_stored(struct json_doc *doc, struct slice text, bo
 struct document *document_of(struct slice text)
 {
     struct json_doc doc = {0};
-    struct document *d = parse_stored(&doc, text, false);
+    struct document *d = parse_stored(&doc, text, NULL);
     json_free(&doc);
     return d;
 }
 
-struct document *document_of_cut(struct json_doc *doc, struct slice skeleton)
+struct document *document_of_cut(struct json_doc *doc, struct slice skeleton,
+                                 const struct packed_text *schema)
 {
-    return parse_stored(doc, skeleton, true);
+    return parse_stored(doc, skeleton, schema);
 }

@@ -275,7 +275,6 @@ struct view {
     int64_t producer_ids_from; /* lower ids may belong to producers of a restored cluster */
     int64_t backup_ms;         /* when the last complete backup finished; 0: there was none */
     enum view_level level;
-    enum edition edition;
     /* When a cluster of an earlier release took on the rules that it has now. 0: it began with
      * them. INT64_MAX: it is being upgraded, and the time is not recorded yet. */
     int64_t upgraded_ms;

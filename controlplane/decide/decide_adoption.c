@@ -2,9 +2,9 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "catalogue/editions/view_defaults.h"
 #include "catalogue/schemas/adoption.h"
 #include "catalogue/schemas/conditions.h"
+#include "catalogue/view_defaults.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
 

@@ -42,6 +42,8 @@ bool plan_put_document(struct plan *p, const struct document *d)
         plan_change(p, "unchanged", d->kind, d->name, NULL, NULL);
         return false;
     }
+    if (!document_fits_release_0_7(d) && !plan_needs(p, FEATURE_TOPIC_ACCESS))
+        return false;
     struct row row = document_row(d->kind, d->name);
     document_row_updated(&row)->i = p->r->now_ms;
     document_row_text(&row)->b = text;

@@ -8,6 +8,7 @@
 #include "catalogue/leaf.h"
 #include "catalogue/schemas/conditions.h"
 #include "catalogue/schemas/parsed_schemas.h"
+#include "catalogue/view_defaults.h"
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
 #include "decide/access/plan_internal.h"
@@ -23,6 +24,7 @@
 #include "decide/readers/plan_readers.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/tier.h"
+#include "policy/stated.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -415,10 +417,35 @@ static void tell_replicas(struct plan *p, const struct contract *k, const struct
                     nodes);
 }
 
+static void put_stated(struct plan *p, const struct contract *now, const struct document *was)
+{
+    struct bytes text = {0};
+    if (!view_allows(p->v, FEATURE_STATED_FIELDS))
+        return;
+    contract_write_stated(now, was ? &was->topic : NULL, &text);
+    struct row r =
+        topic_state_row(topic_id_slice(&p->topic_id), TOPIC_STATE_STATED, bytes_slice(&text));
+    facts_put_any(&p->facts, &r);
+    bytes_free(&text);
+}
+
+/* The topic's whole contract, with the fields that its author has stated. NULL: it has none. */
+static const struct document *stored_document(struct plan *p, const struct view_topic *t)
+{
+    if (!t || !t->contract)
+        return NULL;
+    struct document *d = arena_alloc(&p->arena, sizeof *d);
+    *d = *parsed_document(p->apply->parsed, t, &p->arena);
+    view_topic_read_stated(p->v, t, &d->topic);
+    return d;
+}
+
 static void plan_changed(struct plan *p, int index, const struct request_document *rd,
                          const struct view_topic *old, struct request_prepared *pre)
 {
-    const struct document *d = rd->document;
+    const struct document *d = rd->document, *was = stored_document(p, old);
+    if (!document_fits_release_0_7(d) && !plan_needs(p, FEATURE_TOPIC_ACCESS))
+        return;
     if (!old)
         check_name(p, index, d->name);
     plan_check_stored(p, index, pre->skeleton, true);
@@ -443,8 +470,8 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     logins_report_opened(p, &d->topic, old);
     approval_note(p, NULL, d);
     int32_t schema_id = put_topic(p, rd, old, pre);
-    plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
-                old ? parsed_document(p->apply->parsed, old, &p->arena) : NULL, d);
+    put_stated(p, &d->topic, was);
+    plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name, was, d);
     if (old && !old->contract)
         adopted(p, &d->topic, old);
     plan_schemas(p, index, d, schema, schema_id, old);
@@ -470,6 +497,18 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
                        CATALOGUE_TOPICS_MAX);
 }
 
+/* Equal texts are the usual case. A text of an earlier release differs although it means the same.
+ */
+static bool is_unchanged(struct plan *p, const struct contract *now,
+                         const struct request_prepared *pre, const struct view_topic *old)
+{
+    if (memcmp(leaf_of(old)->content, pre->content, DIGEST_BYTES) != 0)
+        return contract_restates(now, &stored_document(p, old)->topic);
+    struct contract was = *old->contract;
+    view_topic_read_stated(p->v, old, &was);
+    return !contract_releases_replicas(now, &was);
+}
+
 void plan_topic(struct plan *p, int index, const struct request_document *rd)
 {
     const struct view_topic *old = view_topic_live(p->v, rd->document->name);
@@ -482,7 +521,7 @@ void plan_topic(struct plan *p, int index, const struct request_document *rd)
     struct request_prepared *made = rd->prepared ? NULL : prepared_new(rd->document);
     struct request_prepared *pre = rd->prepared ? rd->prepared : made;
     bool governed = old && old->contract;
-    bool same = governed && memcmp(leaf_of(old)->content, pre->content, DIGEST_BYTES) == 0;
+    bool same = governed && is_unchanged(p, &rd->document->topic, pre, old);
     struct document kept = *rd->document; /* the request's own stays as its sender made it */
     struct request_document now = *rd;
     if (governed && !same &&
@@ -490,7 +529,7 @@ void plan_topic(struct plan *p, int index, const struct request_document *rd)
         prepared_free(made);
         pre = made = prepared_new(&kept);
         now.document = &kept;
-        same = memcmp(leaf_of(old)->content, pre->content, DIGEST_BYTES) == 0;
+        same = is_unchanged(p, &kept.topic, pre, old);
     }
     if (same)
         plan_change(p, "unchanged", DOCUMENT_TOPIC, rd->document->name, NULL, NULL);

@@ -4,11 +4,11 @@
 
 #include "base/map.h"
 #include "base/omissions.h"
-#include "catalogue/editions/view_edition.h"
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
 #include "decide/plan_marks.h"
 #include "policy/plan_code.h"
+#include "policy/policy.h"
 
 struct viewer;
 

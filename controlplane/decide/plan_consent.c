@@ -12,7 +12,6 @@
 #include "decide/plan_waiting.h"
 #include "policy/access/approval.h"
 #include "policy/access/ownership.h"
-#include "policy/editions/edition.h"
 
 /* Uses the stricter of the current and new policies, so that a request cannot exempt itself. */
 static int32_t approval_for(struct plan *p, struct slice topic)
@@ -63,17 +62,6 @@ static bool has_topics(const struct view *v, struct slice prefix)
     return found;
 }
 
-/* The latest edition among the cluster's and those of the topics with this prefix. */
-static enum edition edition_under(const struct view *v, struct slice prefix)
-{
-    enum edition edition = v->edition;
-    for (size_t i = view_topic_find(v, prefix);
-         i < v->topics_n && slice_starts(view_topic_at(v, i)->name, prefix); i++)
-        if (contract_edition(view_topic_at(v, i)->contract) > edition)
-            edition = view_topic_at(v, i)->contract->edition;
-    return edition;
-}
-
 /* Where a second person is required, weakening the protection of this policy's prefix needs
  * approval. */
 static void ask_weakened(struct plan *p, const struct policy *at)
@@ -81,10 +69,9 @@ static void ask_weakened(struct plan *p, const struct policy *at)
     struct policy was = policy_resolve(p->v->policy, p->v->policies_n, at->prefix);
     if (was.deletion_approval < APPROVAL_SECOND)
         return;
-    enum edition edition = edition_under(p->v, at->prefix);
-    edition_complete_policy(edition, &was);
-    struct policy now = policy_resolve_under(edition, p->policy, p->policies_n, at->prefix);
-    bool shorter = was.deletion_grace_ms > 0 && now.deletion_grace_ms < was.deletion_grace_ms;
+    struct policy now = policy_resolve(p->policy, p->policies_n, at->prefix);
+    bool shorter = policy_deletion_grace_ms(&now, true) < policy_deletion_grace_ms(&was, true) ||
+                   policy_deletion_grace_ms(&now, false) < policy_deletion_grace_ms(&was, false);
     bool weaker = now.deletion_approval < was.deletion_approval;
     if (!(weaker || shorter) || !has_topics(p->v, at->prefix))
         return;

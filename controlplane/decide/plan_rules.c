@@ -4,7 +4,6 @@
 #include "decide/plan_caller.h"
 #include "decide/plan_steps.h"
 #include "decide/schemas/subject_plan.h"
-#include "policy/editions/edition.h"
 #include "policy/rules/rule_effect.h"
 #include "protovalidate/protovalidate.h"
 
@@ -94,10 +93,11 @@ static void rules_tell_effects(struct plan *p, const struct view_topic *old,
     arena_free(&a);
 }
 
-/* The edition enforces the options of every Protobuf schema, also of one that has none. */
+/* By default, a contract enforces the options of every Protobuf schema, also of one that has none.
+ */
 static bool is_unused_default(const struct contract *k, const struct schema *schema)
 {
-    return edition_supplies(k, "value.protovalidate") && schema &&
+    return k->value.format == SCHEMA_PROTOBUF && schema &&
            protovalidate_compare(schema, NULL, SLICE_NULL) == 0;
 }
 

@@ -3,9 +3,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/minmax.h"
-#include "catalogue/editions/view_defaults.h"
-#include "catalogue/editions/view_edition.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/view_defaults.h"
 #include "decide/assign.h"
 #include "decide/placing.h"
 #include "decide/soft_delete.h"
@@ -98,10 +97,9 @@ int64_t soft_delete_time(struct plan *p, struct slice name)
     else if (!quarantine_name(name, &of))
         of = name;
     const struct view_topic *origin = view_contract_origin(p->v, view_topic_live(p->v, name));
-    struct policy rules = policy_resolve_under(contract_edition(origin ? origin->contract : NULL),
-                                               p->policy, p->policies_n, of);
+    struct policy rules = policy_resolve(p->policy, p->policies_n, of);
     p->policies_checked = true;
-    return rules.deletion_grace_ms > 0 ? rules.deletion_grace_ms : 0;
+    return policy_deletion_grace_ms(&rules, origin && origin->contract);
 }
 
 const char *soft_delete_says(struct plan *p, struct slice name)

@@ -3,8 +3,7 @@
 
 #include "base/json_read.h"
 #include "csv/cell.h"
-#include "policy/editions/defaults.h"
-#include "policy/editions/edition.h"
+#include "policy/defaults.h"
 #include "policy/policy.h"
 #include "policy/rules/rule_set.h"
 #include "policy/weakness.h"
@@ -208,7 +207,7 @@ void draft_check(struct draft *d)
     struct document *parsed = parse_contract(d, &errors);
     if (parsed) {
         d->needs_signatures = parsed->topic.signing.required;
-        d->team_may_write = edition_has(contract_edition(&parsed->topic), EDITION_TEAM_RIGHTS);
+        d->team_may_write = parsed->topic.access == CONTRACT_ACCESS_TEAM;
         note_defaults(d, parsed->topic.supplied);
         check_limits(d, parsed, &errors);
         check_schema(d, parsed, &errors);

@@ -5,7 +5,7 @@
 #include "base/codec.h"
 #include "base/json_read.h"
 #include "base/minmax.h"
-#include "policy/editions/defaults.h"
+#include "policy/defaults.h"
 #include "policy/limits.h"
 #include "policy/name_list.h"
 #include "policy/policy.h"

@@ -8,27 +8,22 @@
 #include "base/arena.h"
 #include "base/json.h"
 #include "policy/access/access.h"
-#include "policy/editions/years.h"
 #include "policy/replies/reply.h"
 #include "schema/frame.h"
 #include "schema/schema.h"
-
-/* A document has an enum behaviour_choice for each enum behaviour (behaviour.h). */
-enum { DOCUMENT_BEHAVIOURS_MAX = 12 };
 
 enum document_kind {
     DOCUMENT_TOPIC,
     DOCUMENT_TEAM,
     DOCUMENT_PRODUCER,
     DOCUMENT_POLICY,
-    /* Nodes of the first release do not know these. */
     DOCUMENT_GRANT,
     DOCUMENT_QUOTA,
     DOCUMENT_WEBHOOK, /* since 0.3.0 */
     DOCUMENT_LINK,    /* since 0.4.0 */
     DOCUMENT_KINDS,
 };
-/* `timestamp.past: forever`, which only an edition makes different from an unset field. */
+/* `timestamp.past: forever`. If the field is unset, the retention is the limit. */
 #define CONTRACT_PAST_FOREVER INT64_MAX
 
 enum contract_event { CONTRACT_EVENT, CONTRACT_COMMAND, CONTRACT_CHANGE };
@@ -60,6 +55,8 @@ enum contract_derived { DERIVED_UNSET, DERIVED_LISTED, DERIVED_UNLISTED };
 enum contract_subjects { SUBJECTS_UNSET, SUBJECTS_TOPIC, SUBJECTS_RECORD };
 /* The hash by which senders choose a key's partition. Unset: each has its own. */
 enum contract_partitioner { PARTITIONER_UNSET, PARTITIONER_MURMUR2, PARTITIONER_CRC32 };
+/* Whether the topic's team has rights to it without a Producer or a Grant. */
+enum contract_access { CONTRACT_ACCESS_TEAM, CONTRACT_ACCESS_LISTED };
 enum contract_flush { FLUSH_SYNC, FLUSH_REPLICATED };
 /* What happens to reads while the catalogue is not confirmed as current. */
 enum stale_rule { STALE_UNSET, STALE_SERVE, STALE_REFUSE };
@@ -128,14 +125,18 @@ struct defaults {
     struct name_list paths, values; /* parallel */
 };
 
+/* Rows of a field table, by their index. */
+struct field_set {
+    uint64_t word[2];
+};
+
 /* Defaults stand in policy/contract.c's field table, from which docs/reference/contracts.md is
  * generated. */
 struct contract {
     struct slice name;
     struct slice team;
     struct slice description;
-    enum edition edition;
-    bool pins_edition; /* not stored: document_write states the edition even if there is none */
+    enum contract_access access;
     enum contract_event event;
     struct slice type;
     struct {
@@ -223,7 +224,8 @@ struct contract {
     } deprecated;
     struct defaults defaults; /* those of the Policies when the first contract was applied */
     struct slice supplied;    /* not stored: a JSON array of the values that Policies supply now */
-    int behaviour[DOCUMENT_BEHAVIOURS_MAX];
+    struct field_set stated;  /* not in the text: the fields that its author gave (stated.h) */
+    struct field_set provisional; /* earlier defaults that the next change ends (kept_values.h) */
 };
 
 struct team {
@@ -297,9 +299,6 @@ struct policy {
     enum stale_rule stale;
     int64_t deletion_grace_ms; /* how long a deleted topic can be brought back */
     int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
-    struct {
-        int32_t permissions, schemas, changes; /* -1 unset, 0, 1 */
-    } safeguards;
     struct destination_rules webhooks;
     struct name_list personal_modes; /* if there are any, a contract must state one of them */
     int32_t personal_closed;         /* contracts need personal.show; -1 unset, 0, 1 */
@@ -432,13 +431,22 @@ void document_errors_append(struct document_errors *es, const struct document_er
 void document_errors_write(const struct document_errors *es, struct json_writer *w);
 void document_errors_free(struct document_errors *es);
 
-/* node is the document's object in doc. Returns a new document (document_free) or NULL with at
- * least one error. */
+/* Reads a document that a user wrote, and gives the omitted fields their defaults. node is its
+ * object in doc. Returns a new document (document_free) or NULL with at least one error. */
 struct document *document_parse(const struct json_doc *doc, uint32_t node,
                                 struct document_errors *errors);
-/* A Topic whose schema and examples were cut out of its text (null and [] stand there)... */
-struct document *document_parse_cut(const struct json_doc *doc, uint32_t node,
+/* Reads a complete document, as a node shows it in a response. */
+struct document *document_parse_response(const struct json_doc *doc, uint32_t node,
+                                         struct document_errors *errors);
+/* Reads a text that any release has stored: in the catalogue, a backup, a topic's history or a
+ * proof. A contract that had earlier defaults keeps those that clients rely on (kept_values.h). */
+struct document *document_parse_stored(const struct json_doc *doc, uint32_t node,
+                                       struct document_errors *errors);
+/* A stored Topic whose schema and examples were cut out of its text (null and [] stand there).
+ * `schema` is what was cut out, which matters only if document_needs_schema... */
+struct document *document_parse_cut(const struct json_doc *doc, uint32_t node, struct slice schema,
                                     struct document_errors *errors);
+bool document_needs_schema(const struct json_doc *doc, uint32_t node);
 /* ... and the whole one again. The two are JSON as document_write has it in their places; n 0: the
  * document has none. Lives in the arena, borrows the rest from `cut`, and is never freed. */
 struct document *document_join(const struct document *cut, struct slice schema,
@@ -447,14 +455,12 @@ void document_free(struct document *d);
 /* The document as JSON with every field, in the order of the field table, defaults included; equal
  * documents give equal bytes, so comparing texts is comparing documents. */
 void document_write(const struct document *d, struct bytes *out);
-/* As the catalogue keeps it, for nodes of every release (later_fields.c). False: as document_write
- * has it, and nothing is written. */
-bool document_write_stored(const struct document *d, struct bytes *out);
-/* Is a text of the catalogue other than document_write has it? */
-bool document_is_stored_form(struct slice text);
-/* Does a JSON Pointer into documents name a field, or a group of fields, that the first release did
- * not have? */
-bool document_field_is_later(struct slice pointer);
+/* As the catalogue keeps it. A contract gets a marker, which says that it has today's defaults. */
+void document_write_stored(const struct document *d, struct bytes *out);
+/* Can a node of release 0.7.0 read the stored text, and will it enforce the same? */
+bool document_fits_release_0_7(const struct document *d);
+/* The text whose digest the audit log has. For all but some early contracts, it is `stored`. */
+void document_write_audited(struct slice stored, struct bytes *out);
 /* Of a violation field.unknown, whose detail begins with the kind: does this release have the
  * field? */
 bool document_knows_field(struct slice detail, struct slice pointer);

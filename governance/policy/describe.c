@@ -5,8 +5,6 @@
 #include "policy/fields.h"
 
 /* A year may be a number or a string. */
-#define YEAR_VALUES(year) #year ",\"" #year "\","
-#define EDITION_VALUES    "[" EDITIONS(YEAR_VALUES, YEAR_VALUES) "\"none\",null]"
 
 /* A field that has a default may be null, which selects the default. */
 static bool may_be_null(const struct field *f)
@@ -85,7 +83,8 @@ static void put_boolean(struct json_writer *w, const struct field *f)
 
 static void put_quantity(struct json_writer *w, const struct field *f)
 {
-    bool unbounded = f->most == INT64_MAX && (f->in_edition || strcmp(f->standard, "null") != 0);
+    bool unbounded =
+        f->most == INT64_MAX && (f->may_be_forever || strcmp(f->standard, "null") != 0);
     bool size = f->type == FIELD_SIZE;
     json_name(w, "type");
     json_begin_array(w);
@@ -209,12 +208,6 @@ static void put_field(struct json_writer *w, const struct field *f)
     case FIELD_BOOL:
     case FIELD_TRISTATE:
         put_boolean(w, f);
-        break;
-    case FIELD_EDITION:
-        json_name(w, "type");
-        json_put_raw(w, SLICE_LIT("[\"integer\",\"string\",\"null\"]"));
-        json_name(w, "enum");
-        json_put_raw(w, SLICE_LIT(EDITION_VALUES));
         break;
     case FIELD_CHOICE:
     case FIELD_CHOICE_BOOL:

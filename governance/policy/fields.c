@@ -2,8 +2,9 @@
 
 #include "base/check.h"
 #include "policy/attachments.h"
+#include "policy/defaults.h"
 #include "policy/delivery/retry.h"
-#include "policy/editions/behaviour_fields.h"
+#include "policy/foreign_signature.h"
 #include "policy/limits.h"
 #include "policy/masks/personal.h"
 #include "policy/policy_fields.h"
@@ -207,6 +208,13 @@ static const struct field_choice derived_topics[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice accesses[] = {
+    {"team", CONTRACT_ACCESS_TEAM, true,
+     "the team's members, logins and tokens, and whom Producers and Grants list"},
+    {"listed", CONTRACT_ACCESS_LISTED, true, "only those whom Producers and Grants list"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice rule_modes[] = {
     {"enforce", RULE_ENFORCE, true, "a violation is handled as the contract's `mode` says"},
     {"shadow", RULE_SHADOW, true, "a violation is only counted and recorded in the ledger"},
@@ -235,6 +243,27 @@ const struct field_choice field_personal_modes[] = {
     END_OF_CHOICES,
 };
 
+static bool has_schema(const struct contract *c)
+{
+    return c->value.format != SCHEMA_BYTES || c->key.schema_text.n > 0;
+}
+
+static bool is_protobuf(const struct contract *c)
+{
+    return c->value.format == SCHEMA_PROTOBUF;
+}
+
+static bool has_room_for_dead_letters(const struct contract *c)
+{
+    return ladder_topic_ok(c->name);
+}
+
+/* With fewer, a write must not need the replica whose node is restarting. */
+static bool has_three_replicas(const struct contract *c)
+{
+    return c->replicas >= DEFAULT_REPLICAS;
+}
+
 #define AT(type, member)  .offset = (uint16_t)offsetof(struct type, member)
 #define AT2(type, member) .offset2 = (uint16_t)offsetof(struct type, member)
 
@@ -245,10 +274,6 @@ static const struct field topic_fields[] = {
      .about = "The team that owns the topic. It must exist."},
     {"description", FIELD_TEXT, AT(contract, description), .most = POLICY_TEXT_MAX, .standard = "",
      .about = "What the records mean, for readers outside the team."},
-    {"edition", FIELD_EDITION, AT(contract, edition), AT2(contract, pins_edition),
-     .standard = "null", .later = true, .feature = "EDITION",
-     .about = "The [edition](editions.md), whose defaults replace those of this table. Default: "
-              "the topic's present edition, or the cluster's for a new topic."},
     {"event", FIELD_CHOICE, AT(contract, event), .choices = field_events, .standard = "event",
      .about = "The kind of message."},
     {"type", FIELD_TEXT, AT(contract, type), .most = POLICY_TYPE_MAX, .standard = "",
@@ -262,7 +287,7 @@ static const struct field topic_fields[] = {
               "with `./`, `../` or `/` is a path relative to that file. Not allowed for bytes; "
               "required for other formats."},
     {"value.formats", FIELD_CHOICE_BOOL, AT(contract, value.check_formats),
-     .choices = format_asserts, .standard = "annotate",
+     .choices = format_asserts, .standard = "assert", .otherwise = "annotate",
      .about = "Whether the JSON Schema keyword `format` is validated."},
     {"value.unknown_fields", FIELD_CHOICE, AT(contract, value.unknown_fields),
      .choices = unknown_fields, .standard = "refuse", .later = true,
@@ -270,7 +295,7 @@ static const struct field topic_fields[] = {
     {"value.framing", FIELD_CHOICE, AT(contract, value.framing), .choices = framings,
      .standard = "none", .about = "How a value identifies its schema."},
     {"value.compatibility", FIELD_CHOICE_TEXT, AT(contract, value.compatibility),
-     .choices = field_compatibilities, .standard = "NONE",
+     .choices = field_compatibilities, .standard = "FULL", .otherwise = "NONE",
      .about = "The compatibility required of a new schema version. An incompatible version is "
               "rejected unless `breaks-schema` is accepted."},
     {"value.examples", FIELD_SOURCES, AT(contract, value.examples), .most = POLICY_EXAMPLES_MAX,
@@ -278,23 +303,23 @@ static const struct field topic_fields[] = {
      .about = "Payloads that must be valid: text, inline JSON, or paths as for the schema. "
               "Examples are JSON for every format."},
     {"value.accept", FIELD_CHOICE, AT(contract, value.accept), .choices = field_accepts,
-     .standard = "latest", .later = true, .in_edition = true,
+     .standard = "compatible", .later = true, .applies = has_schema, .otherwise = "latest",
      .about = "Which schema versions a value or key may use."},
     {"value.fallback", FIELD_CHOICE, AT(contract, value.fallback), .choices = fallbacks,
-     .standard = "null", .later = true, .feature = "SAFEGUARDS",
+     .standard = "none", .later = true, .otherwise = "null",
      .about = "What happens to a JSON or MessagePack key or value that names no schema version and "
-              "violates the latest. Default: `older`."},
+              "violates the latest."},
     {"value.subjects", FIELD_CHOICE, AT(contract, value.subjects), .choices = subject_strategies,
-     .standard = "null", .later = true, .feature = "RECORD_SUBJECTS",
+     .standard = "null", .later = true,
      .about = "Where producers register the schemas of values; see [record "
               "types](registry.md#record-types). Default: `topic`."},
     {"value.tombstones", FIELD_CHOICE, AT(contract, value.tombstones), .choices = tombstones,
-     .standard = "null", .later = true, .feature = "TOMBSTONES",
+     .standard = "null", .later = true,
      .about = "Whether a record may have a null value, as Debezium sends after a delete. Default: "
               "`allow` if `retention.cleanup` includes compaction, otherwise `refuse`."},
     {"value.protovalidate", FIELD_CHOICE, AT(contract, value.protovalidate),
-     .choices = field_rule_imports, .standard = "ignore", .later = true, .feature = "RULES",
-     .in_edition = true,
+     .choices = field_rule_imports, .standard = "enforce", .later = true, .applies = is_protobuf,
+     .otherwise = "ignore",
      .about = "Protobuf only: whether the schema's `buf.validate` options apply as rules."},
     {"value.references", FIELD_TAGS, AT(contract, value.reference_names),
      AT2(contract, value.references), .most = POLICY_HEADERS_MAX,
@@ -307,7 +332,7 @@ static const struct field topic_fields[] = {
     {"key.required", FIELD_BOOL, AT(contract, key.required), .standard = "false",
      .about = "Whether a record without a key is rejected."},
     {"key.window", FIELD_CHOICE, AT(contract, key.window), .choices = key_windows,
-     .standard = "none", .later = true, .feature = "KEY_WINDOW",
+     .standard = "none", .later = true,
      .about = "The [window](../how-to/frameworks.md#windowed-keys) that Kafka Streams appends "
               "to each key. The format applies to the part before it."},
     {"key.schema", FIELD_SOURCE, AT(contract, key.schema_text), .most = POLICY_KEY_SCHEMA_MAX_BYTES,
@@ -319,15 +344,13 @@ static const struct field topic_fields[] = {
     {"key.framing", FIELD_CHOICE, AT(contract, key.framing), .choices = framings,
      .standard = "none", .later = true, .about = "How a key identifies its schema, as for values."},
     {"key.canonical", FIELD_BOOL, AT(contract, key.canonical), .standard = "false", .later = true,
-     .feature = "CANONICAL_KEYS",
      .about = "Whether HTTP routes write JSON keys in [one spelling](events.md#json-keys), as "
               "Confluent's REST Proxy does."},
     {"key.partitioner", FIELD_CHOICE, AT(contract, key.partitioner), .choices = partitioners,
-     .standard = "null", .later = true, .feature = "PARTITIONER", .in_edition = true,
+     .standard = "murmur2", .later = true, .otherwise = "any",
      .about = "The hash that [maps a key to its "
               "partition](../how-to/client-config.md#keep-each-key-in-one-partition). Records "
-              "in other partitions are counted, and under an edition a compacted topic rejects "
-              "them. Default: `any`."},
+              "in other partitions are counted, and a compacted topic rejects them."},
     {"headers.required", FIELD_LIST, AT(contract, headers_required), .most = POLICY_HEADERS_MAX,
      .item_most = POLICY_HEADER_NAME_MAX, .standard = "",
      .about = "Header names that each record must carry, with a value."},
@@ -342,15 +365,15 @@ static const struct field topic_fields[] = {
      .item_most = POLICY_HEADER_NAME_MAX, .standard = "",
      .about = "Header names that a signature must cover."},
     {"signing.groups", FIELD_CHOICE, AT(contract, signing.groups), .choices = groups,
-     .standard = "null", .later = true, .feature = "GROUP_SIGNATURES",
-     .about = "Whether [group signatures](signatures.md#group-signatures) are accepted. Consumers "
-              "need a "
-              "helper of release 0.3.0 or later to verify them. Default: `refuse`."},
+     .standard = "null", .later = true,
+     .about = "Whether [group signatures](signatures.md#group-signatures) are accepted. Default: "
+              "`refuse`."},
     {"signing.foreign", FIELD_CHOICE, AT(contract, signing.foreign), .choices = foreign_signatures,
-     .standard = "null", .later = true, .feature = "FOREIGN_SIGNATURES",
+     .standard = "ignore", .later = true, .applies = foreign_signature_may_be_ignored,
+     .otherwise = "null",
      .about = "What happens to a [signature that was made for another topic, key or header "
               "value](signatures.md#foreign-signatures), such as one that a stream processor "
-              "forwards. Default: `reject`."},
+              "forwards. With `signing.required` or `once.id: signature`, it is always rejected."},
     {"signing.replay", FIELD_CHOICE, AT(contract, signing.replay), .choices = replays,
      .standard = "null", .later = true,
      .about = "Shorthand for `once: { id: signature, replay: ... }`, and stored in that form."},
@@ -376,11 +399,11 @@ static const struct field topic_fields[] = {
     {"retention.cleanup", FIELD_CHOICE, AT(contract, retention.cleanup), .choices = cleanups,
      .standard = "delete", .about = "How old records are removed."},
     {"retention.local", FIELD_DURATION, AT(contract, retention.local_ms), .least = 1000,
-     .most = INT64_MAX, .standard = "null", .later = true, .feature = "TIERING",
+     .most = INT64_MAX, .standard = "null", .later = true,
      .about = "Turns tiered storage on: older records are kept only in the object store. At most "
               "`retention.time`."},
     {"retention.local_bytes", FIELD_SIZE, AT(contract, retention.local_bytes), .least = 1,
-     .most = INT64_MAX, .standard = "null", .later = true, .feature = "TIERING",
+     .most = INT64_MAX, .standard = "null", .later = true,
      .about = "Turns tiered storage on: the size per partition that stays on the nodes' disks. At "
               "most `retention.bytes`."},
     {"compaction.min_lag", FIELD_DURATION, AT(contract, compaction.min_lag_ms), .most = INT64_MAX,
@@ -401,27 +424,30 @@ static const struct field topic_fields[] = {
      .about = "The source of record timestamps, which are used for lookups and retention. Default: "
               "`create`."},
     {"timestamp.past", FIELD_DURATION, AT(contract, timestamp.past_ms), .least = 1000,
-     .most = INT64_MAX, .standard = "null", .later = true, .in_edition = true,
-     .about = "Maximum age of a record's timestamp; older records are rejected. Default: no limit, "
-              "and records older than `retention.time` are deleted within minutes."},
+     .most = INT64_MAX, .standard = "null", .later = true, .may_be_forever = true,
+     .about = "Maximum age of a record's timestamp; older records are rejected. With `forever`, "
+              "records older than `retention.time` are deleted within minutes. Default: "
+              "`retention.time`, or no limit if `retention.cleanup` is `compact`."},
     {"timestamp.future", FIELD_DURATION, AT(contract, timestamp.future_ms), .least = 1000,
-     .most = INT64_MAX, .standard = "1h", .later = true, .feature = "TIMESTAMP_FUTURE",
+     .most = INT64_MAX, .standard = "1h", .later = true,
      .about = "How far a record's timestamp may be ahead of the cluster's clock; `forever` means "
               "no limit. It also applies while the contract is not enforced."},
     {"attachments.max_size", FIELD_SIZE, AT(contract, attachments.max_bytes), .least = 1,
-     .most = ATTACHMENT_MAX_BYTES, .standard = "null", .later = true, .feature = "ATTACHMENTS",
+     .most = ATTACHMENT_MAX_BYTES, .standard = "null", .later = true,
      .about = "Allows [uploading objects](attachments.md) up to this size."},
     {"attachments.unused", FIELD_DURATION, AT(contract, attachments.unused_ms), .least = 1000,
      .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
      .about = "How long an object is kept if no record names it. Default: `1d`."},
     {"attachments.prefixes", FIELD_LIST, AT(contract, attachments.prefixes),
      .most = ATTACHMENT_PREFIXES_MAX, .item_most = ATTACHMENT_URL_MAX, .standard = "",
-     .later = true, .feature = "ATTACHMENTS", .form = "^[a-z][a-z0-9+.-]*://[^/].*/$",
+     .later = true, .form = "^[a-z][a-z0-9+.-]*://[^/].*/$",
      .about = "URL prefixes under which records may name external objects."},
     {"partitions", FIELD_INT, AT(contract, partitions), .least = 1, .most = POLICY_PARTITIONS_MAX,
      .standard = "1", .about = "Number of partitions. It can be increased but not decreased."},
     {"replicas", FIELD_INT, AT(contract, replicas), .least = 1, .most = POLICY_REPLICAS_MAX,
-     .standard = "1", .about = "Number of nodes that hold each partition."},
+     .standard = "3", .otherwise = "1",
+     .about = "Number of nodes that hold each partition. In a cluster of fewer than three nodes, "
+              "the default is one on each."},
     {"limits.record", FIELD_SIZE, AT(contract, record_limit_bytes), .least = 1,
      .most = POLICY_RECORD_MAX_BYTES, .standard = "1MiB",
      .about =
@@ -429,8 +455,9 @@ static const struct field topic_fields[] = {
     {"limits.rate", FIELD_NOT_BUILT,
      .about = "leave it out, and limit the producers with a Quota document"},
     {"min_insync_replicas", FIELD_INT, AT(contract, min_insync_replicas), .least = 1,
-     .most = POLICY_REPLICAS_MAX, .standard = "1",
-     .about = "How many replicas must have a record before it is acknowledged (`acks=all`)."},
+     .most = POLICY_REPLICAS_MAX, .standard = "2", .applies = has_three_replicas, .otherwise = "1",
+     .about = "How many replicas must have a record before it is acknowledged (`acks=all`). With "
+              "fewer than three replicas, the default is 1."},
     {"flush", FIELD_CHOICE, AT(contract, flush), .choices = field_flushes, .standard = "sync",
      .about = "When a record is acknowledged."},
     {"mode", FIELD_CHOICE, AT(contract, mode), .choices = field_modes, .standard = "enforce",
@@ -441,32 +468,32 @@ static const struct field topic_fields[] = {
               "redelivered to its group ([retries](../how-to/retries.md)). Each is between 100ms "
               "and 30d."},
     {"queue.ordering", FIELD_CHOICE, AT(contract, queue.ordering), .choices = orderings,
-     .standard = "null", .later = true, .feature = "QUEUES",
+     .standard = "null", .later = true,
      .about = "The order in which [queues](../how-to/queues.md) deliver. Default: `none`."},
     {"queue.dead_letters", FIELD_CHOICE, AT(contract, queue.dead_letters), .choices = dead_letters,
-     .standard = "null", .later = true, .feature = "QUEUES",
-     .about = "What queues do with a record that they give up. Default: `keep` with `retry`."},
+     .standard = "keep", .later = true, .applies = has_room_for_dead_letters, .otherwise = "null",
+     .about = "What queues and webhooks do with a record that they give up. The default does not "
+              "apply if the topic's name leaves no room for that of a dead-letter topic."},
     {"index", FIELD_LIST, AT(contract, index), .most = INDEX_ITEMS_MAX,
-     .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true, .feature = "INDEX",
-     .form = INDEX_ITEM_FORM,
+     .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true, .form = INDEX_ITEM_FORM,
      .about = "Further IDs by which [`writ trace`](../how-to/trace-a-request.md) finds a record: "
               "`key`, `header:NAME`, or a JSON Pointer such as `/order/id`. More than 8 need "
               "`personal.subjects`."},
     {"rules", FIELD_RULES, AT(contract, rules), .most = POLICY_RULES_MAX, .standard = "",
-     .later = true, .feature = "RULES", .about = "[Conditions](#rule) that each record must meet."},
+     .later = true, .about = "[Conditions](#rule) that each record must meet."},
     {"personal.mode", FIELD_CHOICE, AT(contract, personal.mode), .choices = field_personal_modes,
-     .standard = "null", .later = true, .feature = "PERSONAL",
+     .standard = "null", .later = true,
      .about = "Whether the records have [personal data](../how-to/personal-data.md), and whether "
               "it is hidden. Masks apply in every `mode`, and also where governance is off."},
     {"personal.show", FIELD_LIST, AT(contract, personal.show), .most = PERSONAL_SHOW_MAX,
-     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "null", .later = true, .feature = "SHOW",
-     .keeps_empty = true, .form = "^(header:.|(attachments|value|key|(key)?(/([^~/]|~[01])*)+)$)",
+     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "null", .later = true, .keeps_empty = true,
+     .form = "^(header:.|(attachments|value|key|(key)?(/([^~/]|~[01])*)+)$)",
      .about = "[What readers without clearance see](masks.md#show): JSON Pointers into the value, "
               "`key`, `key/POINTER`, `header:NAME` or `attachments`. Everything else is hidden, so "
               "an empty list hides everything."},
     {"personal.pseudonyms", FIELD_TAGS, AT(contract, personal.pseudonym_places),
      AT2(contract, personal.pseudonym_kinds), .most = PERSONAL_FIELDS_MAX,
-     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true, .feature = "SHOW",
+     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
      .about =
          "The fields, keys or headers whose IDs are replaced by [pseudonyms](masks.md#pseudonyms), "
          "each with the kind of its ID, such as `key: email`."},
@@ -482,7 +509,7 @@ static const struct field topic_fields[] = {
               "or `confluent.field_meta`. `debug_redact` selects that Protobuf option."},
     {"personal.subjects", FIELD_TAGS, AT(contract, personal.subject_places),
      AT2(contract, personal.subject_kinds), .most = INDEX_ITEMS_MAX,
-     .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true, .feature = "SUBJECT_KINDS",
+     .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true,
      .about = "The fields, keys or headers that identify a person, each with the "
               "[kind](erasures.md#what-is-erased) of its ID, such as `/customer/id: customer`. "
               "They are added to `index`."},
@@ -501,26 +528,27 @@ static const struct field topic_fields[] = {
      .about = "Maps the pointer of a masked field, or of a required part of one, to the value that "
               "readers without clearance see. It is used instead of the [one that Writ "
               "chooses](masks.md#replacements)."},
-#define BEHAVIOUR                  BEHAVIOUR_FIELD
-#define BEHAVIOUR_FIELD_TOPIC(...) BEHAVIOUR_FIELD_ROW(contract, __VA_ARGS__)
-#define BEHAVIOUR_FIELD_WEBHOOK(...)
-#include "policy/editions/behaviour.def"
     {"derived_topics", FIELD_CHOICE, AT(contract, derived_topics), .choices = derived_topics,
-     .standard = "null", .later = true, .feature = "UNLISTED",
+     .standard = "unlisted", .later = true, .otherwise = "null",
      .about = "How Kafka clients find the topic's quarantine, retry and dead-letter topics "
-              "([derived topics](../how-to/live-topics.md#derived-topics)). Default: `listed`."},
+              "([derived topics](../how-to/live-topics.md#derived-topics))."},
+    {"access", FIELD_CHOICE, AT(contract, access), .choices = accesses, .standard = "team",
+     .later = true,
+     .about = "With access control, [who may read and "
+              "write](../how-to/permissions.md#what-a-team-may-do) the topic."},
     {"stale", FIELD_CHOICE, AT(contract, stale), .choices = field_stale_rules, .standard = "null",
-     .later = true, .feature = "STALE",
+     .later = true,
      .about = "Whether records can be read while masks and permissions [may be "
-              "outdated](../how-to/personal-data.md#refuse-reads-under-outdated-rules). Default: "
+              "outdated](../how-to/"
+              "personal-data.md#refuse-reads-under-outdated-masks-and-permissions). Default: "
               "as the Policy says, or `serve`."},
     {"deprecated.successor", FIELD_NAME, AT(contract, deprecated.successor), .least = 1,
-     .most = POLICY_TOPIC_NAME_MAX, .standard = "null", .later = true, .feature = "DEPRECATION",
+     .most = POLICY_TOPIC_NAME_MAX, .standard = "null", .later = true,
      .about = "Marks the topic as [deprecated](../how-to/change-a-contract.md#deprecate-a-topic), "
               "and names the topic "
               "to use instead."},
     {"deprecated.sunset", FIELD_TIME, AT(contract, deprecated.sunset_ms), .or_date = true,
-     .standard = "null", .later = true, .feature = "DEPRECATION",
+     .standard = "null", .later = true,
      .about = "Marks the topic as deprecated, and says from when its team may delete it: a date "
               "such as `2027-06-30`, or a time (RFC 3339). Nothing stops by itself."},
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),
@@ -528,10 +556,11 @@ static const struct field topic_fields[] = {
      .about = "User-defined names and values."},
     {"policy_defaults", FIELD_VALUES, AT(contract, defaults.paths), AT2(contract, defaults.values),
      .most = POLICY_DEFAULTS_MAX, .item_most = POLICY_DEFAULTS_MAX_BYTES, .standard = "",
-     .keeps_empty = true, .later = true, .feature = "POLICY_DEFAULTS",
+     .keeps_empty = true, .later = true,
      .about = "Set by the cluster: the [defaults of Policies](../how-to/policies.md#defaults) at "
-              "the time of the topic's first contract. They supply the fields that later versions "
-              "of the contract omit."},
+              "the time of the topic's first contract, and the [values that an upgraded topic "
+              "keeps](../how-to/upgrade.md#values-that-existing-topics-keep). They supply the "
+              "fields that later versions of the contract omit."},
 };
 
 static const struct field rule_fields[] = {
@@ -562,6 +591,20 @@ const struct field_table *field_table_of(enum document_kind kind)
         [DOCUMENT_WEBHOOK] = &webhook_table,   [DOCUMENT_LINK] = &link_table};
     ASSERT((unsigned)kind < DOCUMENT_KINDS);
     return tables[kind];
+}
+
+const struct field *contract_field(const char *path)
+{
+    for (size_t i = 0; i < COUNT(topic_fields); i++)
+        if (strcmp(topic_fields[i].path, path) == 0)
+            return &topic_fields[i];
+    return NULL;
+}
+
+size_t contract_field_index(const struct field *f)
+{
+    ASSERT(f >= topic_fields && f < topic_fields + COUNT(topic_fields));
+    return (size_t)(f - topic_fields);
 }
 
 const struct field_table *field_table_rules(void)

@@ -16,7 +16,6 @@ enum field_type {
     FIELD_CHOICE_BOOL, /* a bool, by name */
     FIELD_CHOICE_TEXT, /* struct slice, one of the names */
     FIELD_INT,         /* int32_t */
-    FIELD_EDITION,     /* enum edition; the bool at offset2 has "none" written */
     FIELD_DURATION,    /* int64_t milliseconds; -1: forever, or unset when the default is null */
     FIELD_SIZE,        /* int64_t bytes; -1: unlimited, or unset when the default is null */
     FIELD_TIME,        /* int64_t milliseconds since the epoch; 0: none */
@@ -56,16 +55,17 @@ struct field {
     /* What else parse.c asks of the text, or of each item, as document_describe tells it: a regular
      * expression of JSON Schema, or NULL. */
     const char *form;
-    const char *third; /* of a tristate: a word besides true and false, stored as 2; or NULL */
-    bool repeats;      /* of a list: an item may stand in it twice */
-    bool or_date;      /* of a time: it can also be a date, as in deprecation.h */
-    bool keeps_empty;  /* of a list: an empty one has an `item`, and differs from none */
-    /* Of a Topic: an edition changes its default. The value that it has without one can then be
-     * stated, and is written. */
-    bool in_edition;
-    bool later; /* came after the first release: written only when it is set (later_fields.c) */
-    /* Of a later field: the name of the feature that all nodes must support before it is set. */
-    const char *feature;
+    const char *third;   /* of a tristate: a word besides true and false, stored as 2; or NULL */
+    bool repeats;        /* of a list: an item may stand in it twice */
+    bool or_date;        /* of a time: it can also be a date, as in deprecation.h */
+    bool keeps_empty;    /* of a list: an empty one has an `item`, and differs from none */
+    bool may_be_forever; /* of a duration that can also be unset: CONTRACT_PAST_FOREVER */
+    bool later;          /* came after the first release: written only when it is set */
+    /* Of a Topic: does `standard` apply to this contract? NULL: always. */
+    bool (*applies)(const struct contract *c);
+    /* Of a Topic: the value where `standard` does not apply, and where a complete text lacks the
+     * field. NULL: it is `standard`. Any other value is written. */
+    const char *otherwise;
     /* Of a map. If it may be `off` instead, that sets the bool at offset. */
     const struct field_table *members;
     bool may_be_off;
@@ -80,7 +80,39 @@ struct field_table {
 
 enum { FIELDS_MAX = 96, DOCUMENT_ERRORS_MAX = 100 };
 
+_Static_assert(FIELDS_MAX <= sizeof(struct field_set) * 8, "a set has a bit for each field");
+
+static inline void field_set_add(struct field_set *set, size_t index)
+{
+    set->word[index / 64] |= UINT64_C(1) << index % 64;
+}
+
+static inline void field_set_remove(struct field_set *set, size_t index)
+{
+    set->word[index / 64] &= ~(UINT64_C(1) << index % 64);
+}
+
+static inline bool field_set_has(struct field_set set, size_t index)
+{
+    return (set.word[index / 64] >> index % 64 & 1) != 0;
+}
+
 const struct field_table *field_table_of(enum document_kind kind);
+/* The row of a Topic's field, such as "retention.time". NULL if there is none. */
+const struct field *contract_field(const char *path);
+size_t contract_field_index(const struct field *f);
+
+static inline bool contract_states(const struct contract *c, const struct field *f)
+{
+    return field_set_has(c->stated, contract_field_index(f));
+}
+
+/* The numbers of replicas, whose defaults depend on the cluster. */
+static inline bool field_is_count(struct slice path)
+{
+    return slice_eq_str(path, "replicas") || slice_eq_str(path, "min_insync_replicas");
+}
+
 extern const struct field_table team_table, producer_table;
 extern const struct field_table grant_table, quota_table, webhook_table, link_table;
 extern const struct field_table link_tls_table, link_login_table;

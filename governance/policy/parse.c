@@ -129,10 +129,14 @@ static void parse_members(struct parse *p, const struct field_table *t, void *ba
         /* A NUL inside the name would end the comparison early. */
         int found = slice_find(name, 0) != NULL || name.n == 0 ? NOT_A_FIELD
                                                                : field_find(t, group, name, next);
-        if (found == NOT_A_FIELD) {
+        if (found == NOT_A_FIELD && group[0] == '\0' && removed_field_is(t, name)) {
+            removed_field_read(p, t, name, at, value);
+        } else if (found == NOT_A_FIELD) {
             unknown_field(p, t, group, at, name);
         } else if (found != IS_A_GROUP) {
             seen[found] = true;
+            if (t == field_table_of(DOCUMENT_TOPIC) && json_type(p->doc, value) != JSON_NULL)
+                field_set_add(&((struct contract *)base)->stated, (size_t)found);
             parse_set_field(p, &t->field[found], base, at, value);
         } else if (json_type(p->doc, value) == JSON_OBJECT) {
             char inner[32];
@@ -252,13 +256,22 @@ static void blank_comments(struct parse *p, enum schema_format format, struct sl
     *text = slice_of(plain, text->n);
 }
 
+/* The defaults that depend on the cluster or on other fields. */
+static void adapt_defaults(struct parse *p, struct contract *c)
+{
+    const struct field_table *t = field_table_of(DOCUMENT_TOPIC);
+    if (p->default_replicas > 0 && !contract_states(c, contract_field("replicas")))
+        c->replicas = p->default_replicas;
+    for (const struct field *f = t->field; f < t->field + t->n; f++)
+        if (f->applies != NULL && !contract_states(c, f) && !f->applies(c))
+            parse_set_text(p, f, c, f->otherwise);
+}
+
 static void check_topic(struct parse *p, struct contract *c)
 {
-    if (c->timestamp.past_ms == CONTRACT_PAST_FOREVER && c->edition == EDITION_NONE)
-        parse_meaningless(p, "/timestamp/past", "has no unlimited value; leave it out");
     if (c->timestamp.past_ms == CONTRACT_PAST_FOREVER && c->timestamp.source == TIMESTAMP_APPEND)
         c->timestamp.past_ms = -1;
-    later_read(p, c);
+    timestamp_tag_read(p, c);
     defaults_check_stored(p, c);
     note_meaningless_details(p, c);
     blank_comments(p, c->value.format, &c->value.schema_text);
@@ -269,6 +282,8 @@ static void check_topic(struct parse *p, struct contract *c)
             "has no meaning with source append: the records' own timestamps are not kept");
     check_key(p, c);
     once_read(p->errors, c);
+    if (p->form == PARSE_FILE)
+        adapt_defaults(p, c);
     if (c->signing.foreign == FOREIGN_IGNORE && !foreign_signature_may_be_ignored(c))
         parse_meaningless(p, "/signing/foreign",
                           "cannot be ignore with signing.required or once.id: signature, which "
@@ -384,6 +399,33 @@ bool document_kind_parse(struct slice name, enum document_kind *out)
     return false;
 }
 
+static bool ends_in(struct slice pointer, const char *path, size_t n)
+{
+    if (pointer.n <= n || pointer.p[pointer.n - n - 1] != '/')
+        return false;
+    for (size_t i = 0; i < n; i++)
+        if (pointer.p[pointer.n - n + i] != (path[i] == '.' ? '/' : path[i]))
+            return false;
+    return true;
+}
+
+bool document_knows_field(struct slice detail, struct slice pointer)
+{
+    if (slice_take(&pointer, "/documents/"))
+        while (pointer.n > 0 && pointer.p[0] != '/')
+            pointer = slice_from(pointer, 1);
+    for (int k = 0; k < DOCUMENT_KINDS; k++) {
+        const struct field_table *t = field_table_of((enum document_kind)k);
+        for (size_t i = 0; slice_starts(detail, slice_str(t->title)) && i < t->n; i++) {
+            const char *path = t->field[i].path;
+            size_t n = pointer.n - 1;
+            if ((n == strlen(path) || n == strcspn(path, ".")) && ends_in(pointer, path, n))
+                return true;
+        }
+    }
+    return false;
+}
+
 #define KINDS "Topic, Team, Producer, Policy, Grant, Quota, Webhook or Link"
 
 static bool parse_kind(struct parse *p, uint32_t node, enum document_kind *kind)
@@ -428,6 +470,12 @@ static void check_document(struct parse *p, uint32_t node, struct document *d)
         d->name = d->topic.name;
         check_topic(p, &d->topic);
         check_deprecated(p, node, &d->topic);
+        if (p->form == PARSE_STORED)
+            kept_values_read(p, &d->topic);
+        if (p->form != PARSE_VERBATIM)
+            defaults_prune(&d->topic);
+        if (p->form != PARSE_FILE)
+            d->topic.stated = (struct field_set){0}; /* see contract_read_stated */
         break;
     case DOCUMENT_TEAM:
         d->name = d->team.name;
@@ -463,22 +511,22 @@ static void check_document(struct parse *p, uint32_t node, struct document *d)
     }
 }
 
-static struct document *parse_document(const struct json_doc *doc, uint32_t node, bool cut,
-                                       struct meaningless *meaningless,
-                                       struct document_errors *errors)
+struct document *parse_document(const struct parse *how, uint32_t node)
 {
     /* Errors of its own, so that a full list of the caller's cannot hide one. */
     struct document_errors own = {0};
     struct document *d = MEM_NEW(struct document);
     arena_init(&d->arena, 0);
-    struct parse p = {doc, &d->arena, &own, cut, meaningless};
+    struct parse p = *how;
+    p.arena = &d->arena;
+    p.errors = &own;
     if (parse_kind(&p, node, &d->kind)) {
         parse_fields(&p, field_table_of(d->kind), &d->topic, node, "");
         if (own.n == 0)
             check_document(&p, node, d);
     }
     if (own.n > 0) {
-        document_errors_append(errors, &own);
+        document_errors_append(how->errors, &own);
         document_free(d);
         d = NULL;
     }
@@ -489,20 +537,35 @@ static struct document *parse_document(const struct json_doc *doc, uint32_t node
 struct document *document_parse(const struct json_doc *doc, uint32_t node,
                                 struct document_errors *errors)
 {
-    return parse_document(doc, node, false, NULL, errors);
+    return parse_document(&(struct parse){.doc = doc, .errors = errors}, node);
 }
 
-struct document *document_parse_noting(const struct json_doc *doc, uint32_t node,
-                                       struct meaningless *meaningless,
+struct document *document_parse_response(const struct json_doc *doc, uint32_t node,
+                                         struct document_errors *errors)
+{
+    return parse_document(&(struct parse){.doc = doc, .errors = errors, .form = PARSE_RESPONSE},
+                          node);
+}
+
+struct document *document_parse_stored(const struct json_doc *doc, uint32_t node,
                                        struct document_errors *errors)
 {
-    return parse_document(doc, node, false, meaningless, errors);
+    return parse_document(&(struct parse){.doc = doc, .errors = errors, .form = PARSE_STORED},
+                          node);
 }
 
-struct document *document_parse_cut(const struct json_doc *doc, uint32_t node,
+struct document *document_parse_cut(const struct json_doc *doc, uint32_t node, struct slice schema,
                                     struct document_errors *errors)
 {
-    return parse_document(doc, node, true, NULL, errors);
+    const struct parse how = {
+        .doc = doc, .errors = errors, .form = PARSE_STORED, .cut = true, .schema = schema};
+    return parse_document(&how, node);
+}
+
+bool document_needs_schema(const struct json_doc *doc, uint32_t node)
+{
+    uint32_t formats = json_get(doc, json_get(doc, node, "value"), "formats");
+    return json_string_is(doc, formats, SLICE_LIT("annotate"));
 }
 
 /* What stands in a text that document_write made. */

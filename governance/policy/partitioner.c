@@ -1,7 +1,6 @@
 #include "policy/partitioner.h"
 
 #include "base/check.h"
-#include "policy/editions/edition.h"
 #include "policy/frameworks.h"
 #include "policy/verdict.h"
 
@@ -187,9 +186,8 @@ void key_misplaced_verdict(struct key_layout layout, struct slice key, int32_t p
 
 bool contract_rejects_misplaced(const struct contract *c)
 {
-    return edition_has(contract_edition(c), EDITION_REJECTS_MISPLACED) && c->mode != MODE_OFF &&
-           c->key.partitioner != PARTITIONER_UNSET && c->retention.cleanup != CLEANUP_DELETE &&
-           !contract_is_adopted(c);
+    return c != NULL && c->mode != MODE_OFF && c->key.partitioner != PARTITIONER_UNSET &&
+           c->retention.cleanup != CLEANUP_DELETE && !contract_is_adopted(c);
 }
 
 /* ---- The hash of stored keys ---- */

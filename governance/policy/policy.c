@@ -3,7 +3,6 @@
 #include "base/codec.h"
 #include "base/json_read.h"
 #include "policy/access/ownership.h"
-#include "policy/editions/edition.h"
 #include "policy/masks/personal.h"
 #include "policy/name_list.h"
 #include "policy/pattern.h"
@@ -48,10 +47,9 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
                        .record_limit_max_bytes = -1,
                        .deletion_grace_ms = -1,
                        .deletion_approval = -1,
-                       .safeguards = {-1, -1, -1},
                        .personal_closed = -1};
     /* Per field, the policy that set it. */
-    const struct policy *of[26] = {NULL};
+    const struct policy *of[23] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
         if ((is_set) && policy_precedes(p, of[slot])) {                                            \
@@ -87,22 +85,18 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(20, p->owner.n > 0, r.owner = p->owner);
         LAY(21, p->discoverable >= 0, r.discoverable = p->discoverable);
         LAY(22, p->team_logins >= 0, r.team_logins = p->team_logins);
-        LAY(23, p->safeguards.permissions >= 0,
-            r.safeguards.permissions = p->safeguards.permissions);
-        LAY(24, p->safeguards.schemas >= 0, r.safeguards.schemas = p->safeguards.schemas);
-        LAY(25, p->safeguards.changes >= 0, r.safeguards.changes = p->safeguards.changes);
     }
 #undef LAY
     r.stale = policy_stale(policies, n, topic);
     return r;
 }
 
-struct policy policy_resolve_under(enum edition edition, const struct policy *const *policies,
-                                   size_t n, struct slice topic)
+int64_t policy_deletion_grace_ms(const struct policy *resolved, bool has_contract)
 {
-    struct policy resolved = policy_resolve(policies, n, topic);
-    edition_complete_policy(edition, &resolved);
-    return resolved;
+    const int64_t week_ms = INT64_C(7) * 86400000;
+    if (resolved->deletion_grace_ms >= 0)
+        return resolved->deletion_grace_ms;
+    return has_contract ? week_ms : 0;
 }
 
 enum governance policy_governance(const struct policy *const *policies, size_t n,

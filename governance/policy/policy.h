@@ -13,9 +13,8 @@ size_t policies_add_others(const struct policy **list, size_t n, const struct po
                            size_t others_n);
 /* What a topic name gets when all policies are laid over one another. */
 struct policy policy_resolve(const struct policy *const *policies, size_t n, struct slice topic);
-/* The same, with the values of an edition below all policies. */
-struct policy policy_resolve_under(enum edition edition, const struct policy *const *policies,
-                                   size_t n, struct slice topic);
+/* How long a deleted topic can be restored. Without a Policy, only one with a contract can. */
+int64_t policy_deletion_grace_ms(const struct policy *resolved, bool has_contract);
 /* What holds for this name. cluster: where no policy says anything; never UNSET. */
 enum governance policy_governance(const struct policy *const *policies, size_t n,
                                   struct slice topic, enum governance cluster);

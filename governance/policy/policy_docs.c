@@ -1,11 +1,9 @@
 /* Prints the generated parts of the documentation, so that they follow from the tables:
  *   policy_docs contracts    the reference section of docs/reference/contracts.md
- *   policy_docs behaviour    the options in docs/reference/behaviour.md
  *   policy_docs verdicts     docs/reference/verdicts.md */
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/codec.h"
-#include "policy/editions/behaviour.h"
 #include "policy/fields.h"
 #include "policy/verdict.h"
 
@@ -23,9 +21,6 @@ static const char *type_text(const struct field *f)
         return "true, false";
     case FIELD_INT:
         return "whole number";
-    case FIELD_EDITION:
-#define YEAR_CHOICE(year) "`" #year "`, "
-        return EDITIONS(YEAR_CHOICE, YEAR_CHOICE) "`none`";
     case FIELD_DURATION:
         return "duration";
     case FIELD_SIZE:
@@ -124,58 +119,6 @@ static void put_default(struct bytes *out, const struct field *f)
         bytes_printf(out, "`%s`", f->standard);
 }
 
-/* The edition's defaults. The last one follows from the rule REJECTS_EXPIRED. */
-static const struct edition_value {
-    enum document_kind kind;
-    const char *path, *json;
-} edition_values[] = {
-#define DEFAULT(edition, path, json, ...) {DOCUMENT_TOPIC, path, json},
-#define POLICY(edition, path, json, ...)  {DOCUMENT_POLICY, path, json},
-#include "policy/editions/editions.def"
-    {DOCUMENT_TOPIC, "timestamp.past", "retention.time"},
-};
-
-/* NULL if the edition does not change the field's default. */
-static const char *edition_json(const struct field_table *t, const struct field *f)
-{
-    for (size_t i = 0; i < sizeof edition_values / sizeof *edition_values; i++) {
-        const struct edition_value *v = &edition_values[i];
-        if (field_table_of(v->kind) == t && strcmp(v->path, f->path) == 0)
-            return v->json;
-    }
-    return NULL;
-}
-
-static void put_unquoted(struct bytes *out, const char *json)
-{
-    bool is_quoted = json[0] == '"';
-    bytes_printf(out, "%.*s", (int)strlen(json) - 2 * is_quoted, json + is_quoted);
-}
-
-/* A description can end with the default that applies without the edition. Nodes publish it in that
- * form, but here it would contradict the edition's default, so it moves to the same column. */
-static void put_default_and_description(struct bytes *out, const struct field_table *t,
-                                        const struct field *f)
-{
-    static const char label[] = " Default: ";
-    const char *json = edition_json(t, f);
-    const char *stated = json != NULL ? strstr(f->about, label) : NULL;
-    if (json != NULL) {
-        bytes_add_str(out, "`");
-        put_unquoted(out, json);
-        bytes_add_str(out, "`; without the edition, ");
-    }
-    if (stated == NULL) {
-        put_default(out, f);
-        bytes_printf(out, " | %s", f->about);
-        return;
-    }
-    const char *value = stated + strlen(label);
-    size_t length = strlen(value);
-    ASSERT(length > 0 && value[length - 1] == '.' && strstr(value, ". ") == NULL);
-    bytes_printf(out, "%.*s | %.*s", (int)length - 1, value, (int)(stated - f->about), f->about);
-}
-
 /* Does the description name a field of contracts that has the same choices? */
 static bool refers_to_choices(const struct field *f)
 {
@@ -217,7 +160,8 @@ static void put_table(struct bytes *out, const struct field_table *t)
         if (f->third != NULL)
             bytes_printf(out, ", `%s`", f->third);
         bytes_add_str(out, " | ");
-        put_default_and_description(out, t, f);
+        put_default(out, f);
+        bytes_printf(out, " | %s", f->about);
         put_limit(out, f);
         put_meanings(out, f);
         bytes_add_str(out, " |\n");
@@ -264,47 +208,6 @@ static void put_verdicts(struct bytes *out)
                      verdict_cause((enum verdict_code)c), verdict_remedy((enum verdict_code)c));
 }
 
-static void put_behaviours(struct bytes *out)
-{
-    static const char *const owners[] = {
-        [BEHAVIOUR_OF_TOPIC] = "Topic | `behaviour.",
-        [BEHAVIOUR_OF_WEBHOOK] = "Webhook | `behaviour.",
-        [BEHAVIOUR_OF_GROUP] = "Share group | `",
-        [BEHAVIOUR_OF_LOCATION] = "Backup location | `",
-    };
-    bytes_add_str(out, "| Object | Option | Meaning | Default for the earlier origin | Default "
-                       "otherwise |\n|---|---|---|---|---|\n");
-    for (enum behaviour b = 0; b < BEHAVIOURS; b++) {
-        bytes_printf(out, "| %s%s` | %s |", owners[behaviour_owner(b)], behaviour_name(b),
-                     behaviour_question(b));
-        for (enum behaviour_choice c = BEHAVIOUR_EARLIER; c <= BEHAVIOUR_CURRENT; c++)
-            bytes_printf(out, " `%s`: %s |", behaviour_word(b, c), behaviour_meaning(b, c));
-        bytes_add_str(out, "\n");
-    }
-}
-
-static void put_edition_value(struct bytes *out, const char *kind, const char *path,
-                              const char *json, const char *effect)
-{
-    bytes_printf(out, "| %s | `%s: ", kind, path);
-    put_unquoted(out, json);
-    bytes_printf(out, "` | %s |\n", effect);
-}
-
-static void put_editions(struct bytes *out)
-{
-    bytes_add_str(out, "| Document | Default | Effect |\n|---|---|---|\n");
-#define DEFAULT(edition, path, json, production, when, effect)                                     \
-    put_edition_value(out, "Topic", path, json, effect);
-#define POLICY(edition, path, json, production, member, value, effect)                             \
-    put_edition_value(out, "Policy", path, json, effect);
-#include "policy/editions/editions.def"
-    bytes_add_str(out, "\n| Edition of the | Behaviour |\n|---|---|\n");
-#define RULE(edition, symbol, of, effect)                                                          \
-    bytes_printf(out, "| %s | %s |\n", #of[0] == 'T' ? "topic" : "cluster", effect);
-#include "policy/editions/editions.def"
-}
-
 int main(int argc, char **argv)
 {
     struct bytes out = {0};
@@ -312,12 +215,8 @@ int main(int argc, char **argv)
         put_contracts(&out);
     } else if (argc == 2 && strcmp(argv[1], "verdicts") == 0) {
         put_verdicts(&out);
-    } else if (argc == 2 && strcmp(argv[1], "behaviour") == 0) {
-        put_behaviours(&out);
-    } else if (argc == 2 && strcmp(argv[1], "editions") == 0) {
-        put_editions(&out);
     } else {
-        (void)fprintf(stderr, "usage: policy_docs contracts|behaviour|editions|verdicts\n");
+        (void)fprintf(stderr, "usage: policy_docs contracts|verdicts\n");
         return 2;
     }
     size_t written = fwrite(out.p, 1, out.n, stdout);

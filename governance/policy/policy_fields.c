@@ -41,22 +41,19 @@ static const struct field policy_fields[] = {
      .about = "Whether contracts are required and enforced. If unset, the policy with the next "
               "shorter prefix applies, and finally the cluster's setting."},
     {"owner", FIELD_NAME, AT(policy, owner), .least = 1, .most = POLICY_NAME_MAX,
-     .standard = "null", .later = true, .feature = "SELF_SERVICE",
+     .standard = "null", .later = true,
      .about = "The team that [owns the prefix](../how-to/policies.md#reserve-a-prefix). Only "
               "its members and administrators create topics there."},
     {"discoverable", FIELD_TRISTATE, AT(policy, discoverable), .standard = "null", .later = true,
-     .feature = "SELF_SERVICE",
      .about = "If true, everyone who is signed in may [read the "
               "contracts](../how-to/policies.md#let-others-find-your-topics), but no records, "
               "and may request access."},
     {"team_logins", FIELD_TRISTATE, AT(policy, team_logins), .standard = "null", .later = true,
-     .feature = "SELF_SERVICE",
      .about = "If true, the members of the prefix's `owner` may [create and remove "
               "logins](../how-to/policies.md#create-logins-for-services) for the team's "
               "services."},
     {"defaults", FIELD_VALUES, AT(policy, default_names), AT2(policy, default_values),
      .most = FIELDS_MAX, .item_most = POLICY_DEFAULTS_MAX_BYTES, .standard = "", .later = true,
-     .feature = "POLICY_DEFAULTS",
      .about = "Fields of a Topic, whose values [complete new "
               "contracts](../how-to/policies.md#defaults). Existing contracts do not change."},
     {"naming.pattern", FIELD_PATTERN, AT(policy, naming_pattern), .least = 1,
@@ -84,10 +81,9 @@ static const struct field policy_fields[] = {
      .about = "Minimum `min_insync_replicas`. If 2 or more, a contract also needs at least that "
               "many `replicas`."},
     {"flush", FIELD_CHOICES, AT(policy, flush_allowed), .choices = field_flushes,
-     .most = POLICY_LIST_MAX, .standard = "", .later = true, .feature = "FLUSH_POLICY",
-     .about = "Allowed values of `flush`."},
+     .most = POLICY_LIST_MAX, .standard = "", .later = true, .about = "Allowed values of `flush`."},
     {"stale", FIELD_CHOICE, AT(policy, stale), .choices = field_stale_rules, .standard = "null",
-     .later = true, .feature = "STALE",
+     .later = true,
      .about = "`refuse` applies at once to all topics with the prefix, also those without a "
               "contract, and no contract may then say `serve`."},
     {"signing.required", FIELD_TRISTATE, AT(policy, signing_required), .standard = "null",
@@ -111,11 +107,11 @@ static const struct field policy_fields[] = {
      .standard = "null", .later = true,
      .about = "`value.accept` of these contracts. Default: `compatible`."},
     {"adopt.event", FIELD_CHOICE_TEXT, AT(policy, adopt.event), .choices = field_events,
-     .standard = "null", .later = true, .feature = "ADOPT_EVENT",
+     .standard = "null", .later = true,
      .about = "`event` of these contracts. Default: `change` for a schema of Debezium's, otherwise "
               "`event`."},
     {"adopt.rules", FIELD_CHOICE_TEXT, AT(policy, adopt.rules), .choices = field_rule_imports,
-     .standard = "null", .later = true, .feature = "RULES",
+     .standard = "null", .later = true,
      .about = "Whether these contracts get the CEL conditions of the schema's `ruleSet` as rules, "
               "and in which mode. Default: `ignore`."},
     {"proposals", FIELD_CHOICE, AT(policy, proposals), .choices = proposals, .standard = "null",
@@ -127,42 +123,30 @@ static const struct field policy_fields[] = {
      .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
      .about = "How long a deleted topic can be restored with its records ([deleting a "
               "topic](../how-to/change-a-contract.md#delete-a-topic)). With `0s`, deletion is "
-              "immediate. That is the default, unless the topic has the [edition](editions.md)."},
+              "immediate. Default: `7d` for a topic with a contract, otherwise `0s`."},
     {"deletion.approval", FIELD_TRISTATE, AT(policy, deletion_approval), .standard = "null",
-     .later = true, .feature = "DELETION_POLICY", .third = "independent",
+     .later = true, .third = "independent",
      .about = "If true, changes that can lose records wait for approval by a second person. "
               "`independent`: even if the requester is an administrator, the approver must not be "
               "someone whom the requester created or added "
               "([approvals](../how-to/policies.md#require-approval-for-changes))."},
-    {"safeguards.permissions", FIELD_TRISTATE, AT(policy, safeguards.permissions),
-     .standard = "null", .later = true, .feature = "SAFEGUARDS",
-     .about = "If true, permissions end with their user, team or topic "
-              "([safeguards](../how-to/policies.md#safeguards))."},
-    {"safeguards.schemas", FIELD_TRISTATE, AT(policy, safeguards.schemas), .standard = "null",
-     .later = true, .feature = "SAFEGUARDS",
-     .about = "If true, guards stop a change that reverts a schema or reuses a reserved Protobuf "
-              "number ([safeguards](../how-to/policies.md#safeguards))."},
-    {"safeguards.changes", FIELD_TRISTATE, AT(policy, safeguards.changes), .standard = "null",
-     .later = true, .feature = "SAFEGUARDS",
-     .about = "If true, an apply replaces its requester's pending changes of the same documents "
-              "([safeguards](../how-to/policies.md#safeguards))."},
     {"webhooks.networks", FIELD_LIST, AT(policy, webhooks.networks), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_HOST_MAX, .standard = "", .later = true, .feature = "WEBHOOKS",
+     .item_most = POLICY_HOST_MAX, .standard = "", .later = true,
      .about = "Addresses and CIDR ranges to which [webhooks](../how-to/webhooks.md) of these "
               "topics may connect."},
     {"webhooks.hosts", FIELD_LIST, AT(policy, webhooks.hosts), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true, .feature = "WEBHOOKS",
+     .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true,
      .about = "Host names, such as `*.example.com`, to which webhooks may connect if the name "
               "resolves to a public address."},
     {"personal.modes", FIELD_CHOICES, AT(policy, personal_modes), .choices = field_personal_modes,
-     .most = POLICY_LIST_MAX, .standard = "", .later = true, .feature = "PERSONAL",
+     .most = POLICY_LIST_MAX, .standard = "", .later = true,
      .about = "Allowed values of `personal.mode`. If any are listed, a contract must state one."},
     {"personal.closed", FIELD_TRISTATE, AT(policy, personal_closed), .standard = "null",
-     .later = true, .feature = "SHOW",
+     .later = true,
      .about = "If true, a contract needs `personal.show`, unless it states `personal.mode: none`. "
               "Adopted topics get an empty list."},
     {"rules", FIELD_RULES, AT(policy, rules), .most = POLICY_RULES_MAX, .standard = "",
-     .later = true, .feature = "RULES",
+     .later = true,
      .about = "[Conditions](#rule) on the records of every contract with this prefix. The rules of "
               "all matching policies apply; a longer prefix replaces a rule of the same name."},
 };

@@ -5,7 +5,6 @@
 #include "base/codec.h"
 #include "base/field_path.h"
 #include "policy/deprecation.h"
-#include "policy/editions/edition.h"
 #include "policy/pattern.h"
 #include "sign/sign.h"
 
@@ -80,7 +79,7 @@ static void set_number(struct parse *p, const struct field *f, void *base, const
     /* -1 is "forever" or "unlimited", which a field knows whose default is not "unset". */
     bool unbounded =
         v == -1 && f->type != FIELD_INT && f->most == INT64_MAX && strcmp(f->standard, "null") != 0;
-    if (v == -1 && f->type == FIELD_DURATION && f->in_edition)
+    if (v == -1 && f->type == FIELD_DURATION && f->may_be_forever)
         v = CONTRACT_PAST_FOREVER;
     if (!unbounded && (v < f->least || v > f->most)) {
         char limit[TIME_TEXT_SIZE];
@@ -204,9 +203,9 @@ static void set_text(struct parse *p, const struct field *f, void *base, const c
     }
 }
 
-void parse_set_default(struct parse *p, const struct field *f, void *base)
+void parse_set_text(struct parse *p, const struct field *f, void *base, const char *text)
 {
-    bool unset = strcmp(f->standard, "null") == 0;
+    bool unset = strcmp(text, "null") == 0;
     switch (f->type) {
     case FIELD_LIST:
     case FIELD_CHOICES:
@@ -220,12 +219,12 @@ void parse_set_default(struct parse *p, const struct field *f, void *base)
     case FIELD_MAP:
         return; /* zero is empty */
     case FIELD_BOOL:
-        PUT(bool, base, f->offset) = strcmp(f->standard, "true") == 0;
+        PUT(bool, base, f->offset) = strcmp(text, "true") == 0;
         return;
     case FIELD_INT:
     case FIELD_TRISTATE:
         PUT(int32_t, base, f->offset) =
-            unset ? -1 : (int32_t)slice_to_int(slice_str(f->standard), INT32_MAX);
+            unset ? -1 : (int32_t)slice_to_int(slice_str(text), INT32_MAX);
         return;
     case FIELD_DURATION:
     case FIELD_SIZE:
@@ -234,11 +233,22 @@ void parse_set_default(struct parse *p, const struct field *f, void *base)
             return;
         }
         break;
+    case FIELD_CHOICE:
+        if (unset) {
+            PUT(int, base, f->offset) = 0;
+            return;
+        }
+        break;
     default:
         if (unset)
             return;
     }
-    set_text(p, f, base, "", slice_str(f->standard));
+    set_text(p, f, base, "", slice_str(text));
+}
+
+void parse_set_default(struct parse *p, const struct field *f, void *base)
+{
+    parse_set_text(p, f, base, f->otherwise && p->form != PARSE_FILE ? f->otherwise : f->standard);
 }
 
 static struct slice node_text(struct parse *p, uint32_t node)
@@ -516,16 +526,6 @@ static void set_map(struct parse *p, const struct field *f, void *base, const ch
         parse_invalid(p, pointer, "must be a map, on or off");
 }
 
-static void set_edition(struct parse *p, const struct field *f, void *base, const char *pointer,
-                        uint32_t node)
-{
-    enum edition edition;
-    if (edition_parse(json_raw(p->doc, node), &edition))
-        PUT(enum edition, base, f->offset) = edition;
-    else
-        parse_invalid(p, pointer, "must be " EDITION_CHOICES);
-}
-
 static void set_scalar(struct parse *p, const struct field *f, void *base, const char *pointer,
                        uint32_t node)
 {
@@ -534,8 +534,6 @@ static void set_scalar(struct parse *p, const struct field *f, void *base, const
     int64_t v;
     if (f->type == FIELD_BOOL && boolean) {
         PUT(bool, base, f->offset) = type == JSON_TRUE;
-    } else if (f->type == FIELD_EDITION) {
-        set_edition(p, f, base, pointer, node);
     } else if (f->type == FIELD_TRISTATE && boolean) {
         PUT(int32_t, base, f->offset) = type == JSON_TRUE;
     } else if (f->third != NULL && json_string_is(p->doc, node, slice_str(f->third))) {

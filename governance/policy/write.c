@@ -1,12 +1,11 @@
 /* A document as JSON, field by field from the tables, and the difference of two. */
-#include "policy/field_features.h"
-#include "policy/fields.h"
+#include "policy/parse.h"
 
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "policy/deprecation.h"
-#include "policy/editions/edition.h"
+#include "policy/stated.h"
 
 #define GET(type, base, offset) (*(const type *)(const void *)((const char *)(base) + (offset)))
 
@@ -38,7 +37,7 @@ static void write_quantity(struct json_writer *w, const struct field *f, int64_t
         return;
     }
     if (f->type == FIELD_DURATION)
-        duration_text(f->in_edition && v == CONTRACT_PAST_FOREVER ? -1 : v, text);
+        duration_text(f->may_be_forever && v == CONTRACT_PAST_FOREVER ? -1 : v, text);
     else
         size_text(v, text);
     json_put_cstr(w, text);
@@ -155,27 +154,6 @@ static void write_tristate(struct json_writer *w, const struct field *f, int32_t
         json_put_bool(w, number != 0);
 }
 
-static void write_edition(struct json_writer *w, const struct field *f, const void *base)
-{
-    if (GET(enum edition, base, f->offset) != EDITION_NONE)
-        json_put_int(w, GET(enum edition, base, f->offset));
-    else if (GET(bool, base, f->offset2))
-        json_put_cstr(w, "none");
-    else
-        json_put_null(w);
-}
-
-/* If such a field were left out, the edition's default would replace its value. */
-static bool is_of_edition(const struct field *f, const void *base)
-{
-    return f->in_edition && edition_supplies(base, f->path);
-}
-
-static bool is_unset_choice(const struct field *f, const void *base)
-{
-    return GET(int, base, f->offset) == 0 && !is_of_edition(f, base);
-}
-
 static void write_value(struct json_writer *w, const struct field *f, const void *base)
 {
     int32_t number;
@@ -193,14 +171,8 @@ static void write_value(struct json_writer *w, const struct field *f, const void
     case FIELD_TRISTATE:
         write_tristate(w, f, GET(int32_t, base, f->offset));
         return;
-    case FIELD_EDITION:
-        write_edition(w, f, base);
-        return;
     case FIELD_CHOICE:
-        if (f->in_edition && is_unset_choice(f, base) && strcmp(f->standard, "null") == 0)
-            json_put_null(w);
-        else
-            write_choice(w, f, GET(int, base, f->offset));
+        write_choice(w, f, GET(int, base, f->offset));
         return;
     case FIELD_CHOICE_BOOL:
         write_choice(w, f, GET(bool, base, f->offset));
@@ -260,7 +232,7 @@ static int64_t unwritten_duration_ms(const struct field *f)
 }
 
 /* As unset as in documents that were written before the field was there. */
-static bool is_unwritten(const struct field *f, const void *base)
+static bool is_unset(const struct field *f, const void *base)
 {
     if (!f->later)
         return false;
@@ -268,10 +240,8 @@ static bool is_unwritten(const struct field *f, const void *base)
     case FIELD_BOOL:
     case FIELD_CHOICE_BOOL:
         return !GET(bool, base, f->offset);
-    case FIELD_EDITION:
-        return GET(enum edition, base, f->offset) == EDITION_NONE && !GET(bool, base, f->offset2);
     case FIELD_CHOICE:
-        return is_unset_choice(f, base);
+        return GET(int, base, f->offset) == 0;
     case FIELD_INT:
         return GET(int32_t, base, f->offset) == -1;
     case FIELD_TRISTATE: /* deletion.approval, which has a third value, is always written */
@@ -303,34 +273,35 @@ static bool is_unwritten(const struct field *f, const void *base)
     }
 }
 
-/* Some later fields are written although they have their default. */
-static bool has_own_value(const struct field *f, const void *base)
+/* A later field is left out while it is unset, unless a file would then get its default. */
+static bool is_written(const struct field *f, const void *base)
 {
-    if (f->type == FIELD_EDITION)
-        return GET(enum edition, base, f->offset) != EDITION_NONE;
-    if (f->type == FIELD_TRISTATE)
-        return GET(int32_t, base, f->offset) >= 0;
-    if (f->type == FIELD_INT && strcmp(f->standard, "0") == 0)
-        return GET(int32_t, base, f->offset) > 0;
-    return !is_unwritten(f, base);
+    bool has_default = f->otherwise != NULL && (f->applies == NULL || f->applies(base));
+    return has_default || !is_unset(f, base);
 }
 
-const char *document_next_feature(const struct document *d, size_t *row)
+static bool was_written(const struct field *f, const void *base)
 {
-    for (const struct field_table *t = field_table_of(d->kind); *row < t->n;) {
-        const struct field *f = &t->field[(*row)++];
-        if (f->feature && has_own_value(f, &d->topic))
-            return f->feature;
-    }
-    return NULL;
+    return !is_unset(f, base);
 }
 
-static void write_fields(struct json_writer *w, const struct field_table *t, const void *base)
+static struct field_set select_fields(const struct field_table *t, const void *base,
+                                      bool (*is_selected)(const struct field *, const void *))
+{
+    struct field_set set = {0};
+    for (size_t i = 0; i < t->n; i++)
+        if (t->field[i].type != FIELD_NOT_BUILT && is_selected(&t->field[i], base))
+            field_set_add(&set, i);
+    return set;
+}
+
+static void write_selected(struct json_writer *w, const struct field_table *t, const void *base,
+                           struct field_set fields)
 {
     struct slice group = SLICE_NULL; /* the open one */
     for (size_t i = 0; i < t->n; i++) {
         const struct field *f = &t->field[i];
-        if (f->type == FIELD_NOT_BUILT || is_unwritten(f, base))
+        if (!field_set_has(fields, i))
             continue;
         const char *dot = strchr(f->path, '.');
         struct slice mine = dot != NULL ? slice_of(f->path, (size_t)(dot - f->path)) : SLICE_NULL;
@@ -350,44 +321,75 @@ static void write_fields(struct json_writer *w, const struct field_table *t, con
         json_end_object(w);
 }
 
-static void write_document(const struct document *d, const struct field_table *t, struct bytes *out)
+static void write_fields(struct json_writer *w, const struct field_table *t, const void *base)
+{
+    write_selected(w, t, base, select_fields(t, base, is_written));
+}
+
+static void begin_document(struct json_writer *w, const struct document *d, struct bytes *out)
+{
+    json_writer_init(w, out);
+    json_begin_object(w);
+    json_member_cstr(w, "kind", document_kind_name(d->kind));
+}
+
+static void write_document(const struct document *d, struct field_set fields, struct bytes *out)
 {
     struct json_writer w;
-    json_writer_init(&w, out);
-    json_begin_object(&w);
-    json_name(&w, "kind");
-    json_put_cstr(&w, document_kind_name(d->kind));
-    write_fields(&w, t, &d->topic);
+    begin_document(&w, d, out);
+    write_selected(&w, field_table_of(d->kind), &d->topic, fields);
     json_end_object(&w);
 }
 
 void document_write(const struct document *d, struct bytes *out)
 {
-    write_document(d, field_table_of(d->kind), out);
+    write_document(d, select_fields(field_table_of(d->kind), &d->topic, is_written), out);
 }
 
-void document_write_for(const struct document *d,
-                        bool (*has_feature)(const void *reader, const char *feature),
-                        const void *reader, struct bytes *out)
+void write_verbatim(const struct document *d, struct bytes *out)
 {
-    const struct field_table *all = field_table_of(d->kind);
-    struct field field[FIELDS_MAX];
-    struct field_table kept = {.field = field};
-    ASSERT(all->n <= FIELDS_MAX);
-    for (const struct field *f = all->field; f < all->field + all->n; f++)
-        if (!f->feature || has_own_value(f, &d->topic) ||
-            (!is_unwritten(f, &d->topic) && has_feature(reader, f->feature)))
-            field[kept.n++] = *f;
-    write_document(d, &kept, out);
+    write_document(d, select_fields(field_table_of(d->kind), &d->topic, was_written), out);
 }
 
-/* One field's value as text, for comparing. */
-static void value_text(const struct field *f, const struct document *d, struct bytes *out)
+void write_contract_fields(const struct document *d, struct field_set fields, struct bytes *out)
+{
+    const struct field_table *t = field_table_of(DOCUMENT_TOPIC);
+    ASSERT(d->kind == DOCUMENT_TOPIC);
+    for (size_t i = 0; i < t->n; i++)
+        if (field_set_has(fields, i) && t->field[i].type != FIELD_CHOICE &&
+            is_unset(&t->field[i], &d->topic) && strcmp(t->field[i].standard, "null") == 0)
+            field_set_remove(&fields, i); /* it would be null */
+    write_document(d, fields, out);
+}
+
+/* The marker stands where release 0.7.0 writes it, so that both give a contract the same digest. */
+void document_write_stored(const struct document *d, struct bytes *out)
+{
+    if (d->kind != DOCUMENT_TOPIC) {
+        document_write(d, out);
+        return;
+    }
+    const struct field_table *t = field_table_of(DOCUMENT_TOPIC);
+    struct field_set head = {0}, rest = select_fields(t, &d->topic, is_written);
+    struct json_writer w;
+    for (size_t i = 0; i <= contract_field_index(contract_field("description")); i++) {
+        field_set_add(&head, i);
+        field_set_remove(&rest, i);
+    }
+    begin_document(&w, d, out);
+    write_selected(&w, t, &d->topic, head);
+    json_name(&w, STORED_MARKER_NAME);
+    json_put_raw(&w, SLICE_LIT(STORED_MARKER_VALUE));
+    write_selected(&w, t, &d->topic, rest);
+    json_end_object(&w);
+}
+
+void field_write_value(const struct field *f, const void *base, struct bytes *out)
 {
     struct json_writer w;
     bytes_clear(out);
     json_writer_init(&w, out);
-    write_value(&w, f, &d->topic);
+    write_value(&w, f, base);
 }
 
 void document_diff(const struct document *old, const struct document *now, struct json_writer *w)
@@ -399,8 +401,13 @@ void document_diff(const struct document *old, const struct document *now, struc
         const struct field *f = &t->field[i];
         if (f->type == FIELD_NOT_BUILT)
             continue;
-        value_text(f, old, &before);
-        value_text(f, now, &after);
+        field_write_value(f, &old->topic, &before);
+        field_write_value(f, &now->topic, &after);
+        if (f == contract_field("replicas") && old->topic.replicas == now->topic.replicas &&
+            contract_releases_replicas(&now->topic, &old->topic)) {
+            bytes_clear(&after);
+            bytes_add_str(&after, "null");
+        }
         if (slice_eq(bytes_slice(&before), bytes_slice(&after)))
             continue;
         bytes_clear(&pointer);

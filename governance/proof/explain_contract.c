@@ -139,7 +139,7 @@ static void try_version(struct reading *x, uint32_t version, struct trial *t)
     struct schema *own = NULL;
     *t = (struct trial){.registered = JSON_NONE};
     if (strcmp(reading_text(x, text, "kind"), "Topic") == 0)
-        t->contract = document_parse(&x->doc, text, &errors);
+        t->contract = document_parse_stored(&x->doc, text, &errors);
     bool compiles = t->contract != NULL && document_compile(t->contract, &own, &errors) == 0;
     if (t->contract == NULL || t->contract->topic.value.format == SCHEMA_BYTES ||
         x->stored.r.value.p == NULL)
@@ -258,7 +258,7 @@ static int64_t window_near(struct reading *x, uint32_t version, int64_t time_ms,
     uint32_t text = json_get(&x->doc, version, "contract");
     struct document_errors errors = {0};
     struct document *d = strcmp(reading_text(x, text, "kind"), "Topic") == 0
-                             ? document_parse(&x->doc, text, &errors)
+                             ? document_parse_stored(&x->doc, text, &errors)
                              : NULL;
     int64_t window_ms = d != NULL ? d->topic.signing.window_ms : -1;
     *enforced = d != NULL && is_enforced(&d->topic);

@@ -78,7 +78,7 @@ static void add_policy(struct reading *x, uint32_t node, struct applied_policies
     struct document_errors errors = {0};
     struct document *d =
         out->n < PROOF_POLICIES_MAX && strcmp(reading_text(x, node, "kind"), "Policy") == 0
-            ? document_parse(&x->doc, node, &errors)
+            ? document_parse_stored(&x->doc, node, &errors)
             : NULL;
     document_errors_free(&errors);
     if (d == NULL) {

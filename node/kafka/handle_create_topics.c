@@ -1,7 +1,7 @@
 /* CreateTopics (19): topics without contract, where governance is off. Elsewhere the answer is 44
  * with the command that registers a contract. */
 #include "broker/sessions/nodes.h"
-#include "catalogue/editions/view_defaults.h"
+#include "catalogue/view_defaults.h"
 #include "kafka/access/checks.h"
 #include "kafka/admin.h"
 #include "kafka/configs.h"

@@ -1,5 +1,5 @@
 /* DeleteTopics (20): topics without contract, and adopted internal topics of Kafka Streams. */
-#include "catalogue/editions/view_defaults.h"
+#include "catalogue/view_defaults.h"
 #include "kafka/access/checks.h"
 #include "kafka/admin.h"
 #include "kafka/handlers.h"

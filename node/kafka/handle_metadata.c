@@ -9,7 +9,7 @@
 #include "kafka/software.h"
 
 #include "base/log.h"
-#include "catalogue/editions/view_defaults.h"
+#include "catalogue/view_defaults.h"
 
 struct metadata_work {
     int16_t *error; /* per requested topic: what automatic creation said */

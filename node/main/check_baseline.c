@@ -3,7 +3,7 @@
 #include "base/json_read.h"
 #include "base/json_write.h"
 #include "base/map.h"
-#include "policy/editions/defaults.h"
+#include "policy/defaults.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>

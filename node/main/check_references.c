@@ -3,7 +3,7 @@
 #include "base/json_read.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "policy/editions/defaults.h"
+#include "policy/defaults.h"
 #include "policy/policy.h"
 #include "schema/bundle.h"
 

@@ -3,7 +3,7 @@
 #include "harness/tiered.h"
 #include "harness/workload.h"
 
-#include "catalogue/editions/view_defaults.h"
+#include "catalogue/view_defaults.h"
 
 #include <stdio.h>
 

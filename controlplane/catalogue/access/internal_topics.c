@@ -1,8 +1,8 @@
 #include "catalogue/access/internal_topics.h"
 
 #include "base/minmax.h"
-#include "catalogue/editions/view_defaults.h"
 #include "catalogue/internal.h"
+#include "catalogue/view_defaults.h"
 #include "policy/access/ownership.h"
 #include "policy/limits.h"
 

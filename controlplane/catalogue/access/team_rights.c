@@ -8,14 +8,13 @@
 #include "catalogue/groups/view_groups.h"
 #include "catalogue/internal.h"
 #include "policy/access/ownership.h"
-#include "policy/editions/edition.h"
 #include "policy/limits.h"
 
 #include <stdio.h>
 
 bool team_rights_cover(const struct contract *k)
 {
-    return edition_has(contract_edition(k), EDITION_TEAM_RIGHTS);
+    return k != NULL && k->access == CONTRACT_ACCESS_TEAM;
 }
 
 /* `t` may be NULL. */

@@ -214,7 +214,7 @@ static bool convert_document(struct making *m, uint32_t node)
     saved_unit_begin(&m->w, &r);
     if (kind == DOCUMENT_PRODUCER) { /* if it is not valid, the restore reports why */
         struct document_errors errors = {0};
-        struct document *d = document_parse(m->d, node, &errors);
+        struct document *d = document_parse_stored(m->d, node, &errors);
         put_keys(m, d ? &d->producer : NULL);
         document_free(d);
         document_errors_free(&errors);

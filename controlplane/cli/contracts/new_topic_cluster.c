@@ -39,7 +39,8 @@ static void fetch_documents(struct cluster_survey *s, const struct cli *c, const
     out->is_known = fetch_list(s, c, path, &text, &doc);
     JSON_EACH (item, &doc, out->is_known ? 0 : JSON_NONE) {
         uint32_t node = json_find(&doc, item, "document");
-        struct document *d = node != JSON_NONE ? document_parse(&doc, node, &errors) : NULL;
+        struct document *d =
+            node != JSON_NONE ? document_parse_response(&doc, node, &errors) : NULL;
         out->is_known &= d != NULL;
         if (!d)
             continue;

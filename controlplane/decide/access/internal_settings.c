@@ -6,7 +6,7 @@
 #include "base/minmax.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/config.h"
-#include "catalogue/editions/view_defaults.h"
+#include "catalogue/view_defaults.h"
 #include "decide/placing.h"
 #include "policy/frameworks.h"
 

@@ -1,6 +1,11 @@
 /* Reads the documents in the units of a backup. */
 #include "decide/restore/restoring.h"
 
+#include "catalogue/restore/saved.h"
+#include "decide/decisions.h"
+
+#include "decide/decisions.h"
+
 struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
                                  struct slice name, const char **why)
 {
@@ -10,7 +15,8 @@ struct document *restoring_parse(struct restoring *x, struct slice text, enum do
                                    errors.item[0].pointer, errors.item[0].detail)
                     : "its document is damaged";
     document_errors_free(&errors);
-    if (d && d->kind == kind && slice_eq(d->name, name))
+    if (d && d->kind == kind && slice_eq(d->name, name) &&
+        (document_fits_release_0_7(d) || plan_needs(x->p, FEATURE_TOPIC_ACCESS)))
         return d;
     document_free(d);
     return NULL;
@@ -18,7 +24,8 @@ struct document *restoring_parse(struct restoring *x, struct slice text, enum do
 
 struct document *restoring_read_contract(struct restoring *x, struct slice name,
                                          struct slice skeleton, struct slice schema_digest,
-                                         struct slice examples_digest, const char **why)
+                                         struct slice examples_digest, struct slice *text,
+                                         const char **why)
 {
     static const struct slice none;
     const struct slice *schema = schema_digest.n ? map_get(&x->texts, schema_digest) : &none;
@@ -26,6 +33,6 @@ struct document *restoring_read_contract(struct restoring *x, struct slice name,
     *why = "the backup lacks its schema";
     if (!schema || !examples)
         return NULL;
-    return restoring_parse(x, text_splice(skeleton, *schema, *examples, &x->p->arena),
-                           DOCUMENT_TOPIC, name, why);
+    *text = text_splice(skeleton, *schema, *examples, &x->p->arena);
+    return restoring_parse(x, *text, DOCUMENT_TOPIC, name, why);
 }

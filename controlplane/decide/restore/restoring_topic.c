@@ -17,6 +17,7 @@
 #include "decide/soft_delete.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/masks/personal.h"
+#include "policy/stated.h"
 
 #include <string.h>
 #include <zstd.h>
@@ -28,6 +29,7 @@ struct returning {
     struct row *row;
     struct slice name;
     struct document *document; /* owned; NULL: it has no contract */
+    struct slice text;         /* of the contract, as it was saved */
     int64_t partitions, replicas;
     int64_t replicas_wanted; /* 0 unless it gets fewer for now */
     bool hold;               /* keep its records regardless of their age */
@@ -65,25 +67,6 @@ static struct slice digest_cell(const struct text_part *part)
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
 }
 
-/* The audit log and proofs refer to a contract by the digest of its text, so the saved text stays
- * if it fits the texts that `pre` has cut out. Release 0.2.0 saved contracts in one piece. */
-static bool keep_saved_text(struct returning *t, struct request_prepared *pre,
-                            struct slice skeleton, struct slice schema_digest,
-                            struct slice examples_digest)
-{
-    struct document_errors errors = {0};
-    struct document *cut = slice_eq(schema_digest, digest_cell(&pre->schema)) &&
-                                   slice_eq(examples_digest, digest_cell(&pre->examples))
-                               ? document_try_stored(&t->x->p->c->json, skeleton, true, &errors)
-                               : NULL;
-    bool fits = cut != NULL;
-    if (fits)
-        pre->skeleton = skeleton;
-    document_free(cut);
-    document_errors_free(&errors);
-    return fits;
-}
-
 /* Writes a history row with its texts. */
 static void put_version(struct returning *t, struct row *r, struct request_prepared *pre)
 {
@@ -100,16 +83,15 @@ static void put_version(struct returning *t, struct row *r, struct request_prepa
 static void put_earlier(struct returning *t, struct row *r)
 {
     const char *why;
-    struct document *d =
-        restoring_read_contract(t->x, t->name, r->cell[HISTORY_DOCUMENT].b,
-                                r->cell[HISTORY_SCHEMA].b, r->cell[HISTORY_EXAMPLES].b, &why);
+    struct slice text;
+    struct document *d = restoring_read_contract(t->x, t->name, r->cell[HISTORY_DOCUMENT].b,
+                                                 r->cell[HISTORY_SCHEMA].b,
+                                                 r->cell[HISTORY_EXAMPLES].b, &text, &why);
     if (!d) {
         t->note = "an earlier version of its contract cannot be read, and was omitted";
         return;
     }
-    struct request_prepared *pre = prepared_new(d);
-    (void)keep_saved_text(t, pre, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
-                          r->cell[HISTORY_EXAMPLES].b);
+    struct request_prepared *pre = prepared_of_stored(text);
     put_version(t, r, pre);
     prepared_free(pre);
     document_free(d);
@@ -157,15 +139,15 @@ static int32_t schema_number(struct returning *t, const struct request_document 
     return id;
 }
 
-static void put_schema_starts(struct returning *t)
+static void put_saved_state(struct returning *t, enum topic_state key, size_t most_bytes)
 {
     const struct json_doc *d = t->x->doc;
     uint32_t list = json_get(d, t->x->unit, table_of(TABLE_CONFIG)->name);
     uint32_t i = json_first_item(d, list);
     for (struct row r; i != JSON_NONE; i = json_sibling(d, list, i)) {
         if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r) ||
-            topic_state_of(r.cell[CONFIG_NAME].b) != TOPIC_STATE_SCHEMA_STARTS ||
-            !r.cell[CONFIG_VALUE].b.n || r.cell[CONFIG_VALUE].b.n > SCHEMA_STARTS_MAX_BYTES)
+            topic_state_of(r.cell[CONFIG_NAME].b) != key || !r.cell[CONFIG_VALUE].b.n ||
+            r.cell[CONFIG_VALUE].b.n > most_bytes)
             continue;
         r.cell[CONFIG_TOPIC].b = t->row->cell[TOPIC_ID].b;
         facts_put_any(&t->x->p->facts, &r);
@@ -184,10 +166,12 @@ static bool put_contract(struct returning *t)
     now.cell[HISTORY_TIME].i = c[TOPIC_UPDATED].i;
     if (!put_history(t, &now))
         return false;
-    struct request_prepared *pre = prepared_new(t->document);
-    if (!t->is_changed && c[TOPIC_CONTENT].b.n == DIGEST_BYTES &&
-        keep_saved_text(t, pre, c[TOPIC_DOCUMENT].b, c[TOPIC_SCHEMA].b, c[TOPIC_EXAMPLES].b))
-        memcpy(pre->content, c[TOPIC_CONTENT].b.p, DIGEST_BYTES);
+    if (t->is_changed && !document_fits_release_0_7(t->document) &&
+        !plan_needs(p, FEATURE_TOPIC_ACCESS))
+        return true; /* the plan has failed */
+    /* The saved text decides which defaults the topic keeps, and proofs have its digest. */
+    struct request_prepared *pre =
+        t->is_changed ? prepared_new(t->document) : prepared_of_stored(t->text);
     int32_t id = schema_number(t, &d);
     c[TOPIC_SCHEMA_ID].i = now.cell[HISTORY_SCHEMA_ID].i = id;
     c[TOPIC_TEAM].b = t->document->topic.team;
@@ -196,7 +180,9 @@ static bool put_contract(struct returning *t)
     c[TOPIC_SCHEMA].b = digest_cell(&pre->schema);
     c[TOPIC_EXAMPLES].b = digest_cell(&pre->examples);
     put_version(t, &now, pre);
-    put_schema_starts(t);
+    put_saved_state(t, TOPIC_STATE_SCHEMA_STARTS, SCHEMA_STARTS_MAX_BYTES);
+    if (view_allows(p->v, FEATURE_STATED_FIELDS))
+        put_saved_state(t, TOPIC_STATE_STATED, STATED_TEXT_MAX_BYTES);
     if (!t->registered)
         contract_version_restore(p, &d, &pre->schema, id);
     restoring_put(t->x, t->row);
@@ -476,7 +462,7 @@ bool restore_topic(struct restoring *x, struct row *r)
     if (r->cell[TOPIC_DOCUMENT].b.n)
         t.document =
             restoring_read_contract(x, t.name, r->cell[TOPIC_DOCUMENT].b, r->cell[TOPIC_SCHEMA].b,
-                                    r->cell[TOPIC_EXAMPLES].b, &why);
+                                    r->cell[TOPIC_EXAMPLES].b, &t.text, &why);
     if (t.document || !why) {
         const char *reveals = restoring_mask_new(x, r, t.document);
         adjust(&t, read_count(x, "at_least", CATALOGUE_TOPIC_PARTITIONS_MAX, &least) ? least : 0);

@@ -124,7 +124,8 @@ static int32_t next_min_insync(struct importing *x, const struct imported_topic 
     struct row r = config_row(t->id, SLICE_LIT("min.insync.replicas"), SLICE_NULL);
     config_defaults(&next);
     if (topic->cell[TOPIC_DOCUMENT].b.n > 0) {
-        struct document *d = document_of_cut(&x->p->c->json, topic->cell[TOPIC_DOCUMENT].b);
+        struct document *d = document_of_cut(&x->p->c->json, topic->cell[TOPIC_DOCUMENT].b,
+                                             &(struct packed_text){0});
         next.min_insync_replicas = d->topic.min_insync_replicas;
         document_free(d);
     } else if (import_get(x, &r)) {

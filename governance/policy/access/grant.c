@@ -58,7 +58,7 @@ static const struct field grant_fields[] = {
      .about = "Who the grant applies to: principals, `team:NAME` for the members of a Team, `*` "
               "for everyone, or `anonymous` for unauthenticated connections."},
     {"issuer_groups", FIELD_LIST, AT(grant, issuer_groups), NAMES,
-     .item_most = POLICY_PRINCIPAL_MAX, .later = true, .feature = "ISSUER_GROUPS",
+     .item_most = POLICY_PRINCIPAL_MAX, .later = true,
      .about =
          "The grant also applies to callers whose OAuth token lists one of these exact names in "
          "the claim `oauth-groups-claim`."},
@@ -80,7 +80,6 @@ static const struct field grant_fields[] = {
      .about = "The clients that the grant applies to, as IPv4 or IPv6 addresses or CIDR ranges. "
               "Empty: all."},
     {"personal", FIELD_BOOL, AT(grant, personal), .standard = "false", .later = true,
-     .feature = "PERSONAL",
      .about = "If true, the principals may see the [personal data](../how-to/personal-data.md) of "
               "these topics unmasked. Such a Grant needs no role or operations."},
     {"effect", FIELD_CHOICE_BOOL, AT(grant, deny), .choices = effects, .standard = "allow",
@@ -110,11 +109,11 @@ static const struct field quota_fields[] = {
     {"mutations", FIELD_INT, AT(quota, mutations), .least = 1, .most = 100000, .standard = "null",
      .about = "Maximum partitions created or deleted per second."},
     {"storage", FIELD_SIZE, AT(quota, storage), .least = 1, .most = INT64_MAX, .standard = "null",
-     .later = true, .feature = "TEAM_QUOTAS",
+     .later = true,
      .about =
          "Maximum bytes on disk of the team's topics, counting one replica of each partition."},
     {"partitions", FIELD_INT, AT(quota, partitions), .least = 1, .most = 100000, .standard = "null",
-     .later = true, .feature = "TEAM_QUOTAS", .about = "Maximum partitions of the team's topics."},
+     .later = true, .about = "Maximum partitions of the team's topics."},
 };
 
 const struct field_table grant_table = {

@@ -45,23 +45,22 @@ static const struct field producer_fields[] = {
      .about = "The principals that may write unsigned records as this producer. `anonymous` "
               "matches every connection on a listener without authentication."},
     {"groups", FIELD_LIST, AT(producer, groups), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_TOPIC_NAME_MAX + 1, .standard = "", .later = true,
-     .feature = "PRODUCER_GROUPS", .form = "^[^*]*\\*?$",
+     .item_most = POLICY_TOPIC_NAME_MAX + 1, .standard = "", .later = true, .form = "^[^*]*\\*?$",
      .about = "The groups by which this [service](../how-to/trace-a-request.md#services) "
               "reads: exact names, or prefixes that end in `*`. This grants no permission."},
     {"internal", FIELD_LIST, AT(producer, internal), .most = POLICY_LIST_MAX,
      .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true,
-     .feature = "INTERNAL_TOPICS", .form = "^[A-Za-z0-9._-]+(-\\*)?$",
+     .form = "^[A-Za-z0-9._-]+(-\\*)?$",
      .about = "Its [internal topics](../how-to/live-topics.md#internal-topics-of-frameworks), "
               "which need no contract and which only its team can use: exact names, or one of "
               "its `groups` followed by `-*`."},
     {"reads", FIELD_READS, AT(producer, reads), .most = POLICY_LIST_MAX, .standard = "",
-     .later = true, .feature = "DECLARED_READS",
+     .later = true,
      .about = "The topics and fields on which the service "
               "[relies](../how-to/change-a-schema.md#declare-the-fields-that-a-service-reads); "
               "see below. This grants no permission."},
     {"replies", FIELD_REPLIES, AT(producer, replies), .most = POLICY_REPLIES_MAX, .standard = "",
-     .later = true, .feature = "REPLIES",
+     .later = true,
      .about = "The records that the service promises to answer; see below. `writ overdue` lists "
               "those without a reply. This grants no permission."},
 };

@@ -83,11 +83,10 @@ static const struct field fields[] = {
      .about = "The topics to copy: names, or prefixes that end in `*`. Kafka's internal topics are "
               "never copied. Required for `kafka`; a standby copies all topics."},
     {"exclude", FIELD_LIST, AT(exclude), PATTERNS, .standard = "", .later = true,
-     .feature = "LINK_SELECTION", .form = "^[A-Za-z0-9._-]*\\*?$",
+     .form = "^[A-Za-z0-9._-]*\\*?$",
      .about = "Topics that are not copied although `topics` matches them: names, or prefixes that "
               "end in `*`."},
     {"start", FIELD_TIME, AT(start_ms), .or_date = true, .standard = "null", .later = true,
-     .feature = "LINK_SELECTION",
      .about = "The copy of each partition [begins](links.md#start-at-a-time) at its first "
               "record of this time or later. A date means midnight in UTC. Compacted topics are "
               "always copied whole."},
@@ -96,29 +95,27 @@ static const struct field fields[] = {
     {"registry", FIELD_TEXT, AT(registry), .most = POLICY_URL_MAX, .standard = "",
      .form = "^$|^https?://.",
      .about = "The URL of the source's schema registry, for `follow` and `writ link import`."},
-    {"registry_ca", FIELD_TEXT, AT(registry_ca), PEM, .later = true, .feature = "LINK_RULES",
+    {"registry_ca", FIELD_TEXT, AT(registry_ca), PEM, .later = true,
      .about = "The authorities, in PEM, with which the nodes verify the registry's certificate. In "
               "a file, it can be a path. If it is empty, those of the system are used."},
     {"follow", FIELD_CHOICES, AT(follow), .choices = followed_rules, .most = LINK_RULES,
-     .standard = "[]", .later = true, .feature = "LINK_RULES",
+     .standard = "[]", .later = true,
      .about = "The [rules](links.md#followed-acls-quotas-and-schemas) that the link keeps equal to "
               "the source until the "
               "promotion."},
     {"shared.users", FIELD_LIST, AT(shared.users), .most = SHARED_USERS_MAX,
-     .item_most = POLICY_PRINCIPAL_MAX, .standard = "", .later = true, .feature = "LINK_RULES",
-     .form = "^[^*]*\\*?$",
+     .item_most = POLICY_PRINCIPAL_MAX, .standard = "", .later = true, .form = "^[^*]*\\*?$",
      .about = "This cluster's [own users](links.md#a-cluster-that-is-already-in-use) to which "
               "followed rules may apply: names, or prefixes that end in `*`."},
     {"shared.groups", FIELD_LIST, AT(shared.groups), PATTERNS, .standard = "", .later = true,
-     .feature = "LINK_RULES", .form = "^[^*]*\\*?$",
-     .about = "This cluster's own groups that followed ACLs may cover."},
+     .form = "^[^*]*\\*?$", .about = "This cluster's own groups that followed ACLs may cover."},
     {"shared.transactional_ids", FIELD_LIST, AT(shared.transactional_ids), PATTERNS, .standard = "",
-     .later = true, .feature = "LINK_RULES", .form = "^[^*]*\\*?$",
+     .later = true, .form = "^[^*]*\\*?$",
      .about = "This cluster's own transactional IDs that followed ACLs may cover."},
     {"rate", FIELD_SIZE, AT(rate_bytes), .most = INT64_C(1) << 40, .standard = "0",
      .about = "Maximum number of bytes per second, for all nodes together. 0 sets no limit."},
     {"producers", FIELD_CHOICE, AT(producers), .choices = early_producers, .standard = "reject",
-     .later = true, .feature = "LINK_HANDOVER",
+     .later = true,
      .about = "What happens to producers that write to a topic here before its promotion."},
 };
 

@@ -2,8 +2,8 @@
 #include "broker/partitions/queue_hooks.h"
 
 #include "base/minmax.h"
-#include "policy/editions/edition.h"
 #include "policy/policy.h"
+#include "policy/record_age.h"
 
 /* The contract whose records the topic has, or NULL. */
 static const struct contract *contract_of_records(const struct broker *b,

@@ -125,8 +125,9 @@ static int64_t expiry_in(const struct view *v, const struct expiry *x,
     const struct view_topic *t = view_topic_by_name(v, slice_str(saved->name));
     if (t == NULL || t->deleted || t->retention_ms < 0 || t->cleanup == CLEANUP_COMPACT)
         return MANIFEST_NEVER;
+    /* A topic without a contract gets the same time, since its records may be the last copy too. */
     struct policy rules = policy_resolve(v->policy, v->policies_n, t->name);
-    int64_t grace_ms = max_i64(rules.deletion_grace_ms, 0);
+    int64_t grace_ms = policy_deletion_grace_ms(&rules, true);
     return max_i64(t->retention_ms, grace_ms) > KEPT_EXPIRY_MAX_MS
                ? MANIFEST_NEVER
                : max_i64(saved->deleted_ms, x->upgraded_ms) + t->retention_ms + grace_ms;

@@ -63,7 +63,7 @@ static struct schema *of_contract(const struct json_doc *history, int32_t id)
          i = json_sibling(history, 0, i)) {
         int64_t its;
         if (json_int64(history, json_get(history, i, "schema_id"), &its) && its == id)
-            d = document_parse(history, json_get(history, i, "contract"), &errors);
+            d = document_parse_stored(history, json_get(history, i, "contract"), &errors);
     }
     if (d != NULL && document_compile(d, &schema, &errors) != 0)
         schema = NULL;

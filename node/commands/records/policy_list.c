@@ -8,7 +8,7 @@ struct document *listed_document(const struct json_doc *list, uint32_t item)
     struct document_errors errors = {0};
     uint32_t at = json_get(list, item, "document");
     struct document *d =
-        json_type(list, at) == JSON_OBJECT ? document_parse(list, at, &errors) : NULL;
+        json_type(list, at) == JSON_OBJECT ? document_parse_response(list, at, &errors) : NULL;
     document_errors_free(&errors);
     return d;
 }

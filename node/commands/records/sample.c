@@ -4,10 +4,10 @@
 #include "commands/records/accepted_schemas.h"
 #include "commands/records/internal.h"
 #include "os/clock.h"
-#include "policy/editions/edition.h"
 #include "policy/foreign_signature.h"
 #include "policy/masks/personal.h"
 #include "policy/partitioner.h"
+#include "policy/record_age.h"
 
 enum { WHO_MAX = 20, WAIT_MS = 2000, TROUBLE_MS = 20000 /* enough for an election */ };
 

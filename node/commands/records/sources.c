@@ -80,7 +80,7 @@ static struct document *take_contract(struct values *v, struct slice answer)
     if (json_parse(&doc, answer, &values_limits, NULL) == 0) {
         uint32_t node = json_get(&doc, 0, "document");
         if (json_type(&doc, node) == JSON_OBJECT)
-            d = document_parse(&doc, node, &errors);
+            d = document_parse_response(&doc, node, &errors);
         if (d != NULL) {
             v->value.framing = d->topic.value.framing;
             v->key.framing = d->topic.key.framing;

@@ -1,7 +1,7 @@
 /* The defaults of Policies: which apply, and that a contract keeps those that it began with. */
-#include "policy/editions/defaults.h"
-#include "policy/editions/edition.h"
+#include "policy/defaults.h"
 #include "policy/policy.h"
+#include "policy/record_age.h"
 #include "policy_help.h"
 
 #include <setjmp.h>

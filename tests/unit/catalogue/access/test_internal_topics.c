@@ -2,7 +2,7 @@
 #include "../help.h"
 #include "access/rules.h"
 #include "catalogue/access/internal_topics.h"
-#include "catalogue/editions/view_defaults.h"
+#include "catalogue/view_defaults.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

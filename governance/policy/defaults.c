@@ -1,14 +1,14 @@
-#include "policy/editions/defaults.h"
+#include "policy/defaults.h"
 
 #include "base/check.h"
 #include "base/json_read.h"
 #include "base/json_write.h"
 #include "base/minmax.h"
-#include "policy/editions/edition.h"
 #include "policy/limits.h"
 #include "policy/parse.h"
 #include "policy/partitioner.h"
 #include "policy/policy.h"
+#include "policy/record_age.h"
 
 #include <stdio.h>
 
@@ -26,14 +26,12 @@ enum entry_use {
 struct entry {
     struct slice path, json;
     const struct policy *policy; /* NULL: it is from an earlier version of the contract */
-    bool is_of_edition;          /* such an entry is not stored in `policy_defaults` */
     enum entry_use use;
 };
 
 /* Sorted by path, as a parsed `policy_defaults` is. */
 struct entries {
-    /* One more than the parser accepts, the field `edition`, and its defaults. */
-    struct entry item[POLICY_DEFAULTS_MAX + 2 + EDITION_DEFAULTS];
+    struct entry item[POLICY_DEFAULTS_MAX + 1]; /* one more than the parser accepts */
     size_t n;
 };
 
@@ -100,7 +98,12 @@ static bool has_members(struct slice name)
 static bool may_have_default(struct slice name)
 {
     return !slice_eq_str(name, "kind") && !slice_eq_str(name, "name") &&
-           !slice_eq_str(name, "edition") && !slice_eq_str(name, STORED_FIELD);
+           !slice_eq_str(name, STORED_FIELD);
+}
+
+static bool is_removed(struct slice name)
+{
+    return removed_field_is(field_table_of(DOCUMENT_TOPIC), name);
 }
 
 static void add_default(struct parse *p, struct defaults *to, const char *path, uint32_t value)
@@ -139,6 +142,19 @@ static void check_canonical_form(const struct parse *p, uint32_t node)
     bytes_free(&text);
 }
 
+static void forget_written(struct policy *policy, const char *name)
+{
+    struct name_list *names = &policy->default_names, *values = &policy->default_values;
+    size_t kept = 0;
+    for (size_t i = 0; i < names->n; i++) {
+        if (slice_eq_str(names->item[i], name))
+            continue;
+        names->item[kept] = names->item[i];
+        values->item[kept++] = values->item[i];
+    }
+    names->n = values->n = kept;
+}
+
 void defaults_read(struct parse *p, uint32_t node, struct policy *policy)
 {
     struct defaults *to = &policy->defaults;
@@ -152,7 +168,9 @@ void defaults_read(struct parse *p, uint32_t node, struct policy *policy)
     for (uint32_t i = json_first(p->doc, node); i != JSON_NONE && !p->errors->n;
          i = json_sibling(p->doc, node, i + 1)) {
         const char *name = json_cstr(p->doc, i, p->arena);
-        if (!may_have_default(slice_str(name)))
+        if (is_removed(slice_str(name)))
+            forget_written(policy, name);
+        else if (!may_have_default(slice_str(name)))
             parse_invalid(p, arena_printf(p->arena, "/defaults/%s", name), "cannot have a default");
         else if (!has_members(slice_str(name)))
             add_default(p, to, name, i + 1);
@@ -177,8 +195,39 @@ void defaults_check_stored(struct parse *p, struct contract *c)
         document_errors_add(p->errors, VIOLATION_LIMIT, "/" STORED_FIELD,
                             "the defaults are %zu bytes long; at most %d", bytes,
                             POLICY_DEFAULTS_MAX_BYTES);
-    if (c->defaults.paths.n == 0)
-        c->defaults = (struct defaults){0}; /* an empty map is not stored */
+}
+
+/* A null withdrew the default of another Policy, which leaves that of the field table. */
+void defaults_prune(struct contract *c)
+{
+    struct defaults *list = &c->defaults;
+    size_t kept = 0;
+    for (size_t i = 0; i < list->paths.n; i++) {
+        struct slice path = list->paths.item[i], json = list->values.item[i];
+        if (slice_eq_str(json, "null") || is_removed(path_group(path)) ||
+            kept_value_has_ended(c, path, json))
+            continue;
+        list->paths.item[kept] = path;
+        list->values.item[kept++] = json;
+    }
+    list->paths.n = list->values.n = kept;
+    if (kept == 0)
+        *list = (struct defaults){0}; /* an empty map is not stored */
+}
+
+struct slice contract_default_entry(const struct contract *c, const char *path)
+{
+    for (size_t i = 0; i < c->defaults.paths.n; i++)
+        if (slice_eq_str(c->defaults.paths.item[i], path))
+            return c->defaults.values.item[i];
+    return SLICE_NULL;
+}
+
+const char *defaults_standard(const char *path)
+{
+    const struct field *f = contract_field(path);
+    bool has_one = f && f->standard && f->standard[0] != '\0' && strcmp(f->standard, "null") != 0;
+    return has_one ? f->standard : NULL;
 }
 
 void defaults_pin(struct contract *c)
@@ -198,11 +247,19 @@ static void put_entry(struct entries *list, struct entry e)
     if (at < list->n && slice_eq(list->item[at].path, e.path)) {
         if (e.policy && policy_precedes(e.policy, list->item[at].policy))
             list->item[at] = e;
-    } else if (e.is_of_edition ||
-               (list->n <= POLICY_DEFAULTS_MAX && may_have_default(path_group(e.path)))) {
+    } else if (list->n <= POLICY_DEFAULTS_MAX && may_have_default(path_group(e.path)) &&
+               !is_removed(path_group(e.path))) {
         memmove(&list->item[at + 1], &list->item[at], (list->n++ - at) * sizeof e);
         list->item[at] = e;
     }
+}
+
+static bool has_entry(const struct entries *list, struct slice path)
+{
+    for (const struct entry *e = list->item; e < list->item + list->n; e++)
+        if (slice_eq(e->path, path))
+            return true;
+    return false;
 }
 
 static void put_entries(struct entries *list, const struct defaults *of, const struct policy *from)
@@ -239,13 +296,11 @@ int64_t defaults_number(const struct policy *const *policies, size_t n, struct s
     struct slice text = defaults_find(policies, n, topic, path);
     if (!text.n)
         return otherwise;
-    const struct field *f = field_table_of(DOCUMENT_TOPIC)->field;
+    const struct field *f = contract_field(path); /* a Policy has it, so the table has it too */
     struct document_errors errors = {0};
     struct json_doc doc = {0};
     struct contract c = {0};
     struct arena arena;
-    while (strcmp(f->path, path) != 0) /* a Policy has the field, so the table has it too */
-        f++;
     arena_init(&arena, 0);
     int rc = json_parse(&doc, text, NULL, NULL);
     parse_set_field(&(struct parse){.doc = &doc, .arena = &arena, .errors = &errors}, f, &c, "", 0);
@@ -268,132 +323,86 @@ struct completion {
     struct entries list;
 };
 
-static void collect(struct completion *c)
+/* A file's own list replaces the topic's, or that of the Policies. It leaves their numbers of
+ * replicas, which an export omits, and the values that an upgraded topic keeps. */
+static void collect_given(struct completion *c, uint32_t given)
 {
     const struct json_doc *doc = c->doc;
-    struct entries *out = &c->list;
-    uint32_t given = json_get(doc, c->node, STORED_FIELD);
-    if (json_type(doc, given) == JSON_OBJECT) {
-        for (uint32_t i = json_first(doc, given); i != JSON_NONE;
-             i = json_sibling(doc, given, i + 1))
-            put_entry(out, (struct entry){.path = json_string(doc, i, &c->arena),
-                                          .json = json_verbatim(doc, i + 1)});
-    } else if (c->stored) {
-        put_entries(out, &c->stored->defaults, NULL);
-    } else {
-        resolve(c->source->policies, c->source->policies_n, c->topic, out);
+    const struct entries others = c->list;
+    c->list.n = 0;
+    for (uint32_t i = json_first(doc, given); i != JSON_NONE; i = json_sibling(doc, given, i + 1)) {
+        struct entry e = {.path = json_string(doc, i, &c->arena),
+                          .json = json_verbatim(doc, i + 1)};
+        if (!is_omitted(doc, i + 1))
+            put_entry(&c->list, e);
     }
-    for (struct entry *e = out->item; e < out->item + out->n; e++)
-        e->use = is_omitted(doc, path_value(doc, c->node, e->path)) ? ENTRY_SUPPLIED : ENTRY_STATED;
+    for (const struct entry *e = others.item; e < others.item + others.n; e++)
+        if (!has_entry(&c->list, e->path) &&
+            (field_is_count(e->path) || (c->stored && kept_value_is_entry(e->path, e->json))))
+            put_entry(&c->list, *e);
 }
 
-/* ---- The defaults of the edition ---- */
-
-static bool is_older_topic(const struct defaults_source *source, struct slice topic)
+static void collect(struct completion *c)
 {
-    return source->precedes_edition && source->precedes_edition(source->arg, topic);
-}
-
-enum edition defaults_edition(const struct defaults_source *source, struct slice topic,
-                              const struct contract *stored)
-{
-    if (stored)
-        return stored->edition;
-    return is_older_topic(source, topic) ? EDITION_NONE : source->edition;
-}
-
-/* The parser reports a stated edition that does not exist. */
-static enum edition choose_edition(const struct completion *c)
-{
-    uint32_t stated = json_get(c->doc, c->node, "edition");
-    enum edition edition = EDITION_NONE;
-    if (!is_omitted(c->doc, stated))
-        (void)edition_parse(json_raw(c->doc, stated), &edition);
+    struct entries *out = &c->list;
+    uint32_t given = json_get(c->doc, c->node, STORED_FIELD);
+    if (c->stored)
+        put_entries(out, &c->stored->defaults, NULL);
     else
-        edition = defaults_edition(c->source, c->topic, c->stored);
-    return edition;
+        resolve(c->source->policies, c->source->policies_n, c->topic, out);
+    if (json_type(c->doc, given) == JSON_OBJECT)
+        collect_given(c, given);
+    for (struct entry *e = out->item; e < out->item + out->n; e++)
+        e->use = is_omitted(c->doc, path_value(c->doc, c->node, e->path)) ? ENTRY_SUPPLIED
+                                                                          : ENTRY_STATED;
 }
 
-/* A default that a Policy has for the field stays. */
-static void put_of_edition(struct completion *c, const char *path, const char *json)
+int32_t defaults_replicas(const struct defaults_source *source, struct slice topic,
+                          const struct contract *stored)
 {
-    if (is_omitted(c->doc, path_value(c->doc, c->node, slice_str(path))))
-        put_entry(&c->list,
-                  (struct entry){slice_str(path), slice_str(json), .is_of_edition = true});
+    int32_t nodes_n = source->nodes_n;
+    if (source->awaited_nodes)
+        nodes_n += source->awaited_nodes(source->arg, topic);
+    if (nodes_n == 0)
+        return DEFAULT_REPLICAS;
+    return (int32_t)min_i64(DEFAULT_REPLICAS, max_i64(nodes_n, stored ? stored->replicas : 1));
 }
 
-/* The number that the contract states or is supplied with; 1 if there is no valid one. */
-static int64_t count_of(const struct completion *c, const char *path)
+/* Does the field have the default of the table, since neither the file nor a Policy has a value? */
+static bool has_standard(const struct contract *c, const char *path)
 {
-    int64_t n = 0;
-    (void)json_int64(c->doc, json_get(c->doc, c->node, path), &n);
-    for (const struct entry *e = c->list.item; e < c->list.item + c->list.n; e++)
-        if (e->use == ENTRY_SUPPLIED && slice_eq_str(e->path, path))
-            n = slice_to_int(e->json, INT32_MAX);
-    return max_i64(n, 1);
+    return !contract_states(c, contract_field(path)) && contract_default_entry(c, path).n == 0;
 }
 
-static int64_t edition_count(enum edition edition, const char *path)
-{
-    return slice_to_int(slice_str(edition_default_find(edition, path)->json), INT32_MAX);
-}
-
-/* These come first, because a contract may be invalid without them. The number of replicas grows
- * with the cluster, but does not shrink with it. */
-static void collect_counts(struct completion *c, enum edition edition)
-{
-    int64_t most = edition_count(edition, "replicas");
-    int64_t nodes_n = c->source->nodes_n;
-    if (c->source->awaited_nodes)
-        nodes_n += c->source->awaited_nodes(c->source->arg, c->topic);
-    int64_t possible = nodes_n > 0 ? nodes_n : most;
-    int64_t replicas = min_i64(most, max_i64(possible, c->stored ? c->stored->replicas : 1));
-    put_of_edition(c, "edition", arena_printf(&c->arena, "%d", (int)edition));
-    put_of_edition(c, "replicas", arena_printf(&c->arena, "%d", (int)replicas));
-    int64_t in_sync =
-        count_of(c, "replicas") < most ? 1 : edition_count(edition, "min_insync_replicas");
-    put_of_edition(c, "min_insync_replicas", arena_printf(&c->arena, "%d", (int)in_sync));
-}
-
-static void collect_others(struct completion *c, const struct contract *so_far)
-{
-    for (size_t i = 0; i < EDITION_DEFAULTS; i++)
-        if (edition_default_applies(so_far, &edition_defaults[i]))
-            put_of_edition(c, edition_defaults[i].path, edition_defaults[i].json);
-}
-
-static bool comes_from_edition(const struct entries *list, const char *path)
-{
-    for (const struct entry *e = list->item; e < list->item + list->n; e++)
-        if (slice_eq_str(e->path, path))
-            return e->is_of_edition;
-    return false;
-}
-
-/* Two defaults would stop the producers of an existing topic, or move its keys. The old values are
- * not kept silently, because the file would then mean something else on a test node. */
+/* Three defaults would stop the producers of an existing topic, move its keys or give access to it.
+ * Omitting the field does not keep its value, because the file would then mean something else on a
+ * test node. */
 static void check_existing_topic(const struct completion *c, const struct contract *now,
                                  struct document_errors *errors)
 {
-    static const struct contract none;
-    if (!c->stored && !is_older_topic(c->source, c->topic))
+    static const struct contract without = {.timestamp.past_ms = CONTRACT_PAST_FOREVER};
+    const struct defaults_source *source = c->source;
+    if (!c->stored &&
+        !(source->precedes_upgrade && source->precedes_upgrade(source->arg, c->topic)))
         return;
-    const struct contract *was = c->stored ? c->stored : &none;
-    if (now->key.partitioner != was->key.partitioner &&
-        comes_from_edition(&c->list, "key.partitioner"))
+    const struct contract *was = c->stored ? c->stored : &without;
+    if (now->key.partitioner != was->key.partitioner && has_standard(now, "key.partitioner"))
         document_errors_add(errors, VIOLATION_FIELD_MISSING, "/key/partitioner",
-                            "the edition's default could move this topic's keys and stop its "
+                            "the default could move this topic's keys and stop its "
                             "producers: state key.partitioner: %s to change nothing, or %s if all "
                             "of them use that hash",
                             was->key.partitioner ? partitioner_name(was->key.partitioner) : "any",
                             partitioner_name(now->key.partitioner));
     if (now->timestamp.past_ms < 0 && contract_past_ms(now) >= 0 &&
-        (!edition_has(was->edition, EDITION_REJECTS_EXPIRED) ||
-         was->timestamp.past_ms == CONTRACT_PAST_FOREVER))
+        was->timestamp.past_ms == CONTRACT_PAST_FOREVER)
         document_errors_add(errors, VIOLATION_FIELD_MISSING, "/timestamp/past",
-                            "the edition's default would begin to reject records that are older "
+                            "the default would begin to reject records that are older "
                             "than retention.time, such as reprocessed ones: state timestamp.past: "
                             "forever to accept them, or a maximum age");
+    if (was->access == CONTRACT_ACCESS_LISTED && has_standard(now, "access"))
+        document_errors_add(errors, VIOLATION_FIELD_MISSING, "/access",
+                            "the default would let the topic's team and all its logins read and "
+                            "write it: state access: listed to change nothing, or team");
 }
 
 /* ---- Completing a contract ---- */
@@ -454,8 +463,6 @@ static void complete(const struct json_doc *doc, uint32_t node, const struct ent
     json_name(&w, STORED_FIELD);
     json_begin_object(&w);
     for (const struct entry *e = list->item; e < list->item + list->n; e++) {
-        if (e->is_of_edition)
-            continue;
         json_name_slice(&w, e->path);
         json_put_raw(&w, e->json);
     }
@@ -478,20 +485,23 @@ static bool withdraw(struct entries *list, const struct meaningless *found)
     return any;
 }
 
-static struct document *parse_completed(const struct json_doc *doc, uint32_t node,
-                                        struct entries *list, struct arena *a,
-                                        struct document_errors *errors)
+static struct document *parse_completed(const struct parse *how, uint32_t node,
+                                        struct entries *list, struct arena *a)
 {
+    struct document_errors *errors = how->errors;
     struct json_doc whole = {0};
     struct bytes text = {0};
     struct meaningless found;
     struct document *d = NULL;
+    struct parse p = *how;
+    p.doc = &whole;
+    p.meaningless = &found;
     do { /* each round but the last withdraws an entry */
         found.n = errors->n = errors->omitted = 0;
         bytes_clear(&text);
-        complete(doc, node, list, a, &text);
+        complete(how->doc, node, list, a, &text);
         if (json_parse(&whole, bytes_slice(&text), &limits, NULL) == 0)
-            d = document_parse_noting(&whole, 0, &found, errors);
+            d = parse_document(&p, 0);
         else
             document_errors_add(errors, VIOLATION_VALUE_INVALID, "/" STORED_FIELD,
                                 "does not fit the contract: %s", whole.error);
@@ -512,9 +522,7 @@ static void name_origins(const struct entries *list, struct document_errors *err
         if (e == end)
             continue;
         size_t n = strlen(error->detail);
-        struct slice name = e->policy          ? e->policy->name
-                            : e->is_of_edition ? SLICE_LIT("the edition")
-                                               : SLICE_LIT(STORED_FIELD);
+        struct slice name = e->policy ? e->policy->name : SLICE_LIT(STORED_FIELD);
         (void)snprintf(error->detail + n, sizeof error->detail - n,
                        "; %.*s comes from %s%.*s, unless the contract states it",
                        SLICE_FMT(e->path), e->policy ? "the Policy " : "", SLICE_FMT(name));
@@ -523,25 +531,23 @@ static void name_origins(const struct entries *list, struct document_errors *err
 
 /* Exports omit fields that are unset or empty. If the contract overrides a default in this way, the
  * default is not stored, because applying an export would bring it back. */
-static void forget_cleared(struct document *d, const struct entries *list)
+static void forget_cleared(struct document *d, const struct completion *c)
 {
     struct defaults *stored = &d->topic.defaults;
     struct bytes text = {0};
     struct json_doc doc = {0};
-    size_t kept = 0, next = 0;
-    for (const struct entry *e = list->item; e < list->item + list->n; e++) {
-        if (e->is_of_edition)
-            continue;
-        size_t i = next++;
-        ASSERT(i < stored->paths.n);
-        if (e->use == ENTRY_STATED && !text.n) {
+    size_t kept = 0;
+    for (size_t i = 0; i < stored->paths.n; i++) {
+        struct slice path = stored->paths.item[i];
+        bool is_stated = !is_omitted(c->doc, path_value(c->doc, c->node, path));
+        if (is_stated && !text.n) {
             document_write(d, &text);
             int rc = json_parse(&doc, bytes_slice(&text), &limits, NULL);
             ASSERT(rc == 0);
         }
-        if (e->use == ENTRY_STATED && json_is_empty(&doc, path_value(&doc, 0, e->path)))
+        if (is_stated && json_is_empty(&doc, path_value(&doc, 0, path)))
             continue;
-        stored->paths.item[kept] = stored->paths.item[i];
+        stored->paths.item[kept] = path;
         stored->values.item[kept++] = stored->values.item[i];
     }
     stored->paths.n = stored->values.n = kept;
@@ -549,6 +555,17 @@ static void forget_cleared(struct document *d, const struct entries *list)
         *stored = (struct defaults){0};
     json_free(&doc);
     bytes_free(&text);
+}
+
+/* The parser has seen the supplied values as if the author had written them. */
+static void unstate_supplied(struct contract *k, struct completion *c)
+{
+    for (const struct entry *e = c->list.item; e < c->list.item + c->list.n; e++) {
+        const struct field *f = contract_field(arena_strdup(&c->arena, e->path));
+        if (f != NULL && e->use != ENTRY_STATED)
+            field_set_remove(&k->stated, contract_field_index(f));
+    }
+    field_set_remove(&k->stated, contract_field_index(contract_field(STORED_FIELD)));
 }
 
 static void note_supplied(struct document *d, const struct entries *list)
@@ -560,7 +577,7 @@ static void note_supplied(struct document *d, const struct entries *list)
     json_writer_init(&w, &text);
     json_begin_array(&w);
     for (const struct entry *e = list->item; e < list->item + list->n; e++) {
-        if (e->use != ENTRY_SUPPLIED || !e->policy)
+        if (e->use != ENTRY_SUPPLIED || !e->policy || slice_eq_str(e->json, "null"))
             continue;
         path_pointer(e->path, pointer);
         json_begin_object(&w);
@@ -580,27 +597,22 @@ struct document *document_parse_with_defaults(const struct json_doc *doc, uint32
                                               const struct defaults_source *source,
                                               struct document_errors *errors)
 {
+    struct parse how = {.doc = doc, .errors = errors};
     if (!json_string_is(doc, json_find(doc, node, "kind"), SLICE_LIT("Topic")))
-        return document_parse(doc, node, errors);
+        return parse_document(&how, node);
     struct document_errors own = {0};
     struct completion c = {.doc = doc, .node = node, .source = source};
     arena_init(&c.arena, 0);
     c.topic = slice_str(json_get_cstr(doc, node, "name", &c.arena));
     c.stored = source->stored ? source->stored(source->arg, c.topic) : NULL;
     collect(&c);
-    enum edition edition = choose_edition(&c);
-    if (edition != EDITION_NONE)
-        collect_counts(&c, edition);
-    struct document *d = c.list.n || edition != EDITION_NONE
-                             ? parse_completed(doc, node, &c.list, &c.arena, &own)
-                             : document_parse(doc, node, &own);
-    if (d && edition != EDITION_NONE) {
-        collect_others(&c, &d->topic);
-        document_free(d);
-        d = parse_completed(doc, node, &c.list, &c.arena, &own);
-    }
+    how.errors = &own;
+    how.default_replicas = defaults_replicas(source, c.topic, c.stored);
+    struct document *d =
+        c.list.n ? parse_completed(&how, node, &c.list, &c.arena) : parse_document(&how, node);
     if (d && c.list.n) {
-        forget_cleared(d, &c.list);
+        forget_cleared(d, &c);
+        unstate_supplied(&d->topic, &c);
         note_supplied(d, &c.list);
     }
     name_origins(&c.list, &own);

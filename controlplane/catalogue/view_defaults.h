@@ -1,10 +1,10 @@
-/* The defaults of a view's Policies and contracts (policy/editions/defaults.h). */
+/* The defaults of a view's Policies and contracts (policy/defaults.h). */
 #ifndef CATALOGUE_VIEW_DEFAULTS_H
 #define CATALOGUE_VIEW_DEFAULTS_H
 
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/view.h"
-#include "policy/editions/defaults.h"
+#include "policy/defaults.h"
 
 static inline const struct contract *view_stored_contract(const void *view, struct slice topic)
 {
@@ -12,11 +12,11 @@ static inline const struct contract *view_stored_contract(const void *view, stru
     return t && !t->deleted ? t->contract : NULL;
 }
 
-static inline bool view_topic_precedes_edition(const void *view, struct slice topic)
+static inline bool view_topic_precedes_upgrade(const void *view, struct slice topic)
 {
     const struct view *v = view;
     const struct view_topic *t = view_topic_by_name(v, topic);
-    return t && !t->deleted && (v->edition == EDITION_NONE || t->created_ms < v->upgraded_ms);
+    return t && !t->deleted && t->created_ms < v->upgraded_ms;
 }
 
 /* A voter that has yet to start or is being replaced counts for a new topic, so that this is
@@ -40,20 +40,15 @@ static inline struct defaults_source view_defaults(const struct view *v)
                                      .policies_n = v->policies_n,
                                      .stored = view_stored_contract,
                                      .arg = v,
-                                     .edition = v->edition,
-                                     .precedes_edition = view_topic_precedes_edition,
+                                     .precedes_upgrade = view_topic_precedes_upgrade,
                                      .awaited_nodes = view_awaited_nodes};
     for (size_t i = 0; i < v->nodes_n && !v->development; i++) /* none: as in production */
         source.nodes_n += view_node_takes_replicas(&v->node[i]);
     return source;
 }
 
-/* The edition that the topic's next contract takes unless it states one. */
-static inline enum edition view_default_edition(const struct view *v, struct slice topic)
-{
-    const struct defaults_source source = view_defaults(v);
-    return defaults_edition(&source, topic, view_stored_contract(v, topic));
-}
+/* Sets which fields the author of the topic's contract has stated. `c` is a copy of that. */
+void view_topic_read_stated(const struct view *v, const struct view_topic *t, struct contract *c);
 
 /* What the Policies supply for a field of the topic's first contract; NULL: for any field. */
 static inline bool view_has_default(const struct view *v, struct slice topic, const char *path)
