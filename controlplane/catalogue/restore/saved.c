@@ -98,6 +98,20 @@ void saved_unit_begin(struct json_writer *w, const struct row *r)
     saved_row_write(w, r);
 }
 
+bool saved_text_has_access(struct slice text)
+{
+    static const char *const pointers[] = {"/access", "/policy_defaults/access",
+                                           "/defaults/access"};
+    struct json_doc d = {0};
+    bool has = false;
+    if (memmem(text.p, text.n, "\"access\"", strlen("\"access\"")) &&
+        json_parse(&d, text, NULL, NULL) == 0)
+        for (size_t i = 0; i < sizeof pointers / sizeof *pointers; i++)
+            has |= json_at(&d, 0, slice_str(pointers[i])) != JSON_NONE;
+    json_free(&d);
+    return has;
+}
+
 /* --- saving --- */
 
 /* A restored cluster is no site of the pair, so it must not know the way to either. */
@@ -269,12 +283,29 @@ static void put_pseudonym_stamp(const struct view *v, struct bytes *out)
     bytes_printf(out, ",\"pseudonym_stamp\":\"%.*s\"", (int)sizeof stamp, (const char *)stamp);
 }
 
-/* The writ backup of release 0.7.0 needs all of these members, under these names. */
-static void put_release(const struct view *v, struct bytes *out)
+static bool any_text_has_access(struct catalogue *c)
 {
-    const char *release = level_release(v->level);
+    sqlite3_stmt *st = rows_query(
+        &c->rows, "SELECT document FROM topic_history UNION ALL SELECT document FROM policy");
+    bool has = false;
+    while (!has && rows_step(st)) {
+        const void *text = sqlite3_column_blob(st, 0);
+        has = saved_text_has_access(slice_of(text, (size_t)sqlite3_column_bytes(st, 0)));
+    }
+    sqlite3_finalize(st);
+    return has;
+}
+
+/* `needed` is the oldest release that can restore the catalogue. The writ backup of release 0.7.0
+ * reads all of these members. */
+static void put_releases(struct catalogue *c, struct bytes *out)
+{
+    const struct view *v = cat_view(c);
+    enum view_level needed = view_allows(v, FEATURE_TOPIC_ACCESS) && any_text_has_access(c)
+                                 ? VIEW_LEVEL_EIGHTH
+                                 : VIEW_LEVEL_LIVE;
     bytes_printf(out, ",\"releases\":{\"cluster\":\"%s\",\"command\":\"%s\",\"needed\":\"%s\"}",
-                 release, release, release);
+                 level_release(v->level), level_release(needed), level_release(needed));
     if (v->upgraded_ms != INT64_MAX)
         bytes_printf(out, ",\"edition\":2027,\"edition_since_ms\":%lld", (long long)v->upgraded_ms);
 }
@@ -287,7 +318,7 @@ int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
     if (rc != 0)
         return rc;
     out->n--; /* remove the closing brace */
-    put_release(cat_view(c), out);
+    put_releases(c, out);
     put_pseudonym_stamp(cat_view(c), out);
     put_restoring(cat_view(c), out);
     put_erasures(cat_view(c), out);

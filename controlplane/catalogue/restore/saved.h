@@ -23,4 +23,7 @@ void saved_row_write(struct json_writer *w, const struct row *r);
 /* Opens the object of a unit and writes its row; the caller adds parts and closes it. */
 void saved_unit_begin(struct json_writer *w, const struct row *r);
 
+/* Whether a document's stored text, which may be cut, has a field that release 0.7.0 rejects. */
+bool saved_text_has_access(struct slice text);
+
 #endif

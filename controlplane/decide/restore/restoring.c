@@ -305,7 +305,7 @@ static void put_document(struct restoring *x, struct row *r, struct document *d)
     }
     if (d->kind == DOCUMENT_POLICY && d->policy.rules.n > 0 && !x->fresh)
         document_row_updated(r)->i = x->p->r->now_ms; /* proofs show since when they apply here */
-    document_write(d, &text);
+    document_write_stored(d, &text);
     document_row_text(r)->b = bytes_slice(&text);
     restoring_put(x, r);
     bytes_free(&text);

@@ -4,8 +4,6 @@
 #include "catalogue/restore/saved.h"
 #include "decide/decisions.h"
 
-#include "decide/decisions.h"
-
 struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
                                  struct slice name, const char **why)
 {
@@ -16,7 +14,7 @@ struct document *restoring_parse(struct restoring *x, struct slice text, enum do
                     : "its document is damaged";
     document_errors_free(&errors);
     if (d && d->kind == kind && slice_eq(d->name, name) &&
-        (document_fits_release_0_7(d) || plan_needs(x->p, FEATURE_TOPIC_ACCESS)))
+        (!saved_text_has_access(text) || plan_needs(x->p, FEATURE_TOPIC_ACCESS)))
         return d;
     document_free(d);
     return NULL;
@@ -24,8 +22,7 @@ struct document *restoring_parse(struct restoring *x, struct slice text, enum do
 
 struct document *restoring_read_contract(struct restoring *x, struct slice name,
                                          struct slice skeleton, struct slice schema_digest,
-                                         struct slice examples_digest, struct slice *text,
-                                         const char **why)
+                                         struct slice examples_digest, const char **why)
 {
     static const struct slice none;
     const struct slice *schema = schema_digest.n ? map_get(&x->texts, schema_digest) : &none;
@@ -33,6 +30,6 @@ struct document *restoring_read_contract(struct restoring *x, struct slice name,
     *why = "the backup lacks its schema";
     if (!schema || !examples)
         return NULL;
-    *text = text_splice(skeleton, *schema, *examples, &x->p->arena);
-    return restoring_parse(x, *text, DOCUMENT_TOPIC, name, why);
+    return restoring_parse(x, text_splice(skeleton, *schema, *examples, &x->p->arena),
+                           DOCUMENT_TOPIC, name, why);
 }

@@ -29,7 +29,6 @@ struct returning {
     struct row *row;
     struct slice name;
     struct document *document; /* owned; NULL: it has no contract */
-    struct slice text;         /* of the contract, as it was saved */
     int64_t partitions, replicas;
     int64_t replicas_wanted; /* 0 unless it gets fewer for now */
     bool hold;               /* keep its records regardless of their age */
@@ -67,6 +66,32 @@ static struct slice digest_cell(const struct text_part *part)
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
 }
 
+/* The audit log and proofs refer to a contract by the digest of its text, so the saved text stays
+ * if it fits the texts that `pre` has cut out. Release 0.2.0 saved contracts in one piece. */
+static bool keep_saved_text(struct returning *t, struct request_prepared *pre,
+                            struct slice skeleton, struct slice schema_digest,
+                            struct slice examples_digest)
+{
+    struct document_errors errors = {0};
+    struct document *cut = slice_eq(schema_digest, digest_cell(&pre->schema)) &&
+                                   slice_eq(examples_digest, digest_cell(&pre->examples))
+                               ? document_try_stored(&t->x->p->c->json, skeleton, true, &errors)
+                               : NULL;
+    bool fits = cut != NULL;
+    if (fits)
+        pre->skeleton = skeleton;
+    document_free(cut);
+    document_errors_free(&errors);
+    return fits;
+}
+
+/* A contract that is written anew lists the values that it keeps, which can include `access`. */
+static void require_level(struct returning *t, const struct document *d)
+{
+    if (!document_fits_release_0_7(d))
+        (void)plan_needs(t->x->p, FEATURE_TOPIC_ACCESS); /* or the whole plan fails */
+}
+
 /* Writes a history row with its texts. */
 static void put_version(struct returning *t, struct row *r, struct request_prepared *pre)
 {
@@ -83,15 +108,17 @@ static void put_version(struct returning *t, struct row *r, struct request_prepa
 static void put_earlier(struct returning *t, struct row *r)
 {
     const char *why;
-    struct slice text;
-    struct document *d = restoring_read_contract(t->x, t->name, r->cell[HISTORY_DOCUMENT].b,
-                                                 r->cell[HISTORY_SCHEMA].b,
-                                                 r->cell[HISTORY_EXAMPLES].b, &text, &why);
+    struct document *d =
+        restoring_read_contract(t->x, t->name, r->cell[HISTORY_DOCUMENT].b,
+                                r->cell[HISTORY_SCHEMA].b, r->cell[HISTORY_EXAMPLES].b, &why);
     if (!d) {
         t->note = "an earlier version of its contract cannot be read, and was omitted";
         return;
     }
-    struct request_prepared *pre = prepared_of_stored(text);
+    struct request_prepared *pre = prepared_new(d);
+    if (!keep_saved_text(t, pre, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
+                         r->cell[HISTORY_EXAMPLES].b))
+        require_level(t, d);
     put_version(t, r, pre);
     prepared_free(pre);
     document_free(d);
@@ -166,12 +193,12 @@ static bool put_contract(struct returning *t)
     now.cell[HISTORY_TIME].i = c[TOPIC_UPDATED].i;
     if (!put_history(t, &now))
         return false;
-    if (t->is_changed && !document_fits_release_0_7(t->document) &&
-        !plan_needs(p, FEATURE_TOPIC_ACCESS))
-        return true; /* the plan has failed */
-    /* The saved text decides which defaults the topic keeps, and proofs have its digest. */
-    struct request_prepared *pre =
-        t->is_changed ? prepared_new(t->document) : prepared_of_stored(t->text);
+    struct request_prepared *pre = prepared_new(t->document);
+    if (!t->is_changed && c[TOPIC_CONTENT].b.n == DIGEST_BYTES &&
+        keep_saved_text(t, pre, c[TOPIC_DOCUMENT].b, c[TOPIC_SCHEMA].b, c[TOPIC_EXAMPLES].b))
+        memcpy(pre->content, c[TOPIC_CONTENT].b.p, DIGEST_BYTES);
+    else
+        require_level(t, t->document);
     int32_t id = schema_number(t, &d);
     c[TOPIC_SCHEMA_ID].i = now.cell[HISTORY_SCHEMA_ID].i = id;
     c[TOPIC_TEAM].b = t->document->topic.team;
@@ -181,7 +208,8 @@ static bool put_contract(struct returning *t)
     c[TOPIC_EXAMPLES].b = digest_cell(&pre->examples);
     put_version(t, &now, pre);
     put_saved_state(t, TOPIC_STATE_SCHEMA_STARTS, SCHEMA_STARTS_MAX_BYTES);
-    if (view_allows(p->v, FEATURE_STATED_FIELDS))
+    /* Without that row, an export has the values that the restore has changed, too. */
+    if (!t->is_changed && view_allows(p->v, FEATURE_STATED_FIELDS))
         put_saved_state(t, TOPIC_STATE_STATED, STATED_TEXT_MAX_BYTES);
     if (!t->registered)
         contract_version_restore(p, &d, &pre->schema, id);
@@ -462,7 +490,7 @@ bool restore_topic(struct restoring *x, struct row *r)
     if (r->cell[TOPIC_DOCUMENT].b.n)
         t.document =
             restoring_read_contract(x, t.name, r->cell[TOPIC_DOCUMENT].b, r->cell[TOPIC_SCHEMA].b,
-                                    r->cell[TOPIC_EXAMPLES].b, &t.text, &why);
+                                    r->cell[TOPIC_EXAMPLES].b, &why);
     if (t.document || !why) {
         const char *reveals = restoring_mask_new(x, r, t.document);
         adjust(&t, read_count(x, "at_least", CATALOGUE_TOPIC_PARTITIONS_MAX, &least) ? least : 0);

@@ -193,8 +193,7 @@ int save_apply_late_erasures(struct save *s);
 int save_erase_finished(struct save *s, size_t *failures, struct err *err);
 
 /* save_fallback.c */
-/* Before s->catalogue is written: creates a fallback if the cluster's level has risen since the
- * last run. */
+/* Before s->catalogue is written: creates a fallback if the previous release cannot restore it. */
 int save_keep_fallback(struct save *s, struct err *err);
 /* Applies the run's erasures and purges to the fallbacks, or removes them. Reports those for which
  * that fails, and returns their number. */

@@ -96,7 +96,7 @@ int save_check_resync(struct save *s, struct err *err)
 
 void save_read_changes(struct save *s)
 {
-    histories_read(&s->histories, s->c, saved_level(&s->doc) >= VIEW_LEVEL_FIFTH);
+    histories_read(&s->histories, s->c, saved_level(&s->doc, "cluster") >= VIEW_LEVEL_FIFTH);
 }
 
 void save_rewind_offset(struct save *s, struct offset *o)

@@ -1,5 +1,5 @@
-/* Keeps a fallback for the previous release when the cluster has been upgraded, and removes erased
- * and purged records from the fallbacks of all releases. */
+/* Keeps a fallback for the previous release before it can no longer restore the backup, and
+ * removes erased and purged records from the fallbacks of all releases. */
 #include "commands/backup/save.h"
 
 #include "base/mem.h"
@@ -24,19 +24,32 @@ static int has_previous_catalogue(struct save *s, bool *has, struct err *err)
     int rc = s->m.catalogue.name[0] != '\0' ? manifest_get(s->location, &s->m.catalogue, &text, err)
                                             : ERR_CORRUPT;
     *has = rc == 0 && json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0 &&
-           saved_level(&doc) <= VIEW_LEVEL_LIVE;
+           saved_level(&doc, "needed") <= VIEW_LEVEL_LIVE;
     json_free(&doc);
     bytes_free(&text);
     return rc == ERR_CORRUPT ? 0 : rc;
 }
 
+static bool has_fallback(struct save *s)
+{
+    struct manifest m;
+    struct err ignored;
+    manifest_init(&m);
+    bool has = fallback_read(s->location, VIEW_LEVEL_LIVE, &m, &ignored) == 0;
+    manifest_free(&m);
+    return has;
+}
+
+/* A complete fallback is never replaced: even if the catalogue has become readable again, the
+ * location may have kept deleted topics that are not. */
 int save_keep_fallback(struct save *s, struct err *err)
 {
     bool is_needed = false;
-    if (saved_level(&s->doc) <= VIEW_LEVEL_LIVE || save_forgets_fallback(s, VIEW_LEVEL_LIVE))
+    if (saved_level(&s->doc, "needed") <= VIEW_LEVEL_LIVE ||
+        save_forgets_fallback(s, VIEW_LEVEL_LIVE))
         return 0;
     int rc = has_previous_catalogue(s, &is_needed, err);
-    if (rc != 0 || !is_needed)
+    if (rc != 0 || !is_needed || has_fallback(s))
         return rc;
     progress_start(&s->progress, "keeping the backup of the earlier release");
     s->m.newest_fallback = VIEW_LEVEL_LIVE;

@@ -1,5 +1,6 @@
 #include "commands/backup/saved.h"
 
+#include "base/json_read.h"
 #include "base/mem.h"
 #include "commands/backup/histories.h"
 #include "commands/backup/steps.h"
@@ -7,10 +8,10 @@
 
 enum { MISSING_TOLD_MAX = 20 };
 
-enum view_level saved_level(const struct json_doc *catalogue)
+enum view_level saved_level(const struct json_doc *catalogue, const char *name)
 {
     enum view_level level = VIEW_LEVEL_FIRST;
-    uint32_t release = json_at(catalogue, 0, SLICE_LIT("/releases/cluster"));
+    uint32_t release = json_find(catalogue, json_find(catalogue, 0, "releases"), name);
     if (json_type(catalogue, release) == JSON_STRING)
         (void)level_of_release(json_raw(catalogue, release), &level);
     return level;

@@ -6,9 +6,9 @@
 #include "catalogue/restore/archive.h"
 #include "commands/backup/parts.h"
 
-/* The level of the cluster that a catalogue was saved from. VIEW_LEVEL_FIRST for the nodes before
- * release 0.5.0, which did not state it. */
-enum view_level saved_level(const struct json_doc *catalogue);
+/* Reads a member of "releases" in a saved catalogue, such as "cluster" or "needed". Returns
+ * VIEW_LEVEL_FIRST for the nodes before release 0.5.0, which did not write it. */
+enum view_level saved_level(const struct json_doc *catalogue, const char *name);
 /* Opens only the last catalogue, without the deleted topics. */
 int saved_open_last(struct location *p, const struct manifest *m, struct archive **out,
                     struct err *err);

@@ -41,7 +41,7 @@ static enum copy_admission admit_rewrite(int64_t compacted_end, int64_t marked_e
         .topic_id = {1}, .partitions = &got, .partitions_n = 1};
     struct wire_fetch_response response = {.responses = &of_topic, .responses_n = 1};
     struct task_reply fetched = {.response = &response}, in_flight = {0};
-    struct view view = {.level = VIEW_LEVEL_SIXTH};
+    struct view view = {.level = VIEW_LEVEL_LAST};
     struct view_topic groups = {.internal = true};
     static struct gateway gateway; /* has the barrier's timer */
     struct link_run run = {.gateway = &gateway, .view = &view};

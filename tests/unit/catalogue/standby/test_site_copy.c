@@ -216,6 +216,8 @@ static void only_its_own_primary_is_followed(void **state)
     world_close(&stranger);
     a->a->view->v.level = a->b->view->v.level = VIEW_LEVEL_LAST + 1;
     expect_rejected(a, b, "link.level");
+    a->a->view->v.level = a->b->view->v.level = VIEW_LEVEL_LIVE - 1;
+    expect_rejected(a, b, "link.level");
 }
 
 static void a_removed_topic_is_retained_for_a_day(void **state)
