@@ -74,7 +74,6 @@ struct request {
         struct request_group group;
         struct request_audit audit;
         struct request_bootstrap bootstrap;
-        struct request_edition edition;
         struct request_registration registration;
         struct request_node node;
         struct request_join_token join_token;

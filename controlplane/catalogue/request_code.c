@@ -12,7 +12,7 @@ enum { REQUEST_FORMAT = 1, RESULT_FORMAT = 1 };
  */
 
 /* A prune scope belongs to documents, which are not sent this way. Its place tells how the caller
- * came in and, on a second line, its reason: a node of 0.1.0 reads over it. */
+ * came in and, on a second line, its reason. */
 static void put_caller(const struct request *r, struct bytes *out)
 {
     char text[CALLER_TEXT_BYTES];

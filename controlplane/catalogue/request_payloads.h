@@ -221,10 +221,6 @@ struct request_bootstrap {
     size_t voters_n;
 };
 
-struct request_edition {
-    int32_t year; /* an enum edition, or that of a later release */
-};
-
 struct request_registration {
     /* A node in the state "active" serves at once if it is the only one; any other is fenced until
      * NODE_UNFENCE. broker_epoch is the last one that its data directory records (0: none). If the

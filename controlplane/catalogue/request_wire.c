@@ -67,7 +67,6 @@ LAYOUT(bootstrap,
        FIELD(bootstrap.ca_key_pem, ca_key_pem),
        FIELD(bootstrap.voter, voter),
        FIELD(bootstrap.voters_n, voters_n));
-LAYOUT(edition, FIELD(edition.year, count));
 LAYOUT(registration,
        FIELD(registration.node, node),
        FIELD(registration.node.listeners, name),

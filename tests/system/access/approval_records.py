@@ -154,7 +154,7 @@ def test_clearance_is_found_after_its_grant_and_team_are_deleted(n: MemberNode) 
     run(n, "ada", "delete", "grant", "clear")
     run(n, "ada", "delete", "team", "gone")
     text = on_terminal(n, "aud", "audit", "--target", "shop.people")
-    assert "gains" not in run(n, "aud", "audit", "--target", "shop.people")
+    assert "gains" in run(n, "aud", "audit", "--target", "shop.people")
     for line in (f"change {change}, approved by sam, ada", "team gone gains clearance on shop.people", "team gone loses clearance",
                  "eve gains read on shop.p*", "Grant/wide", '"role":"administrator"'):
         assert line in text, (line, text)

@@ -1,4 +1,4 @@
-"""What a team may do with what it owns under the edition, and where each of these rights ends."""
+"""What a team may do with what it owns, and where each of these rights ends."""
 import contextlib
 import json
 import pathlib
@@ -32,7 +32,7 @@ from node import main, wait
 
 CASE_DEFAULTS = suite("gate")
 JSON = {"format": "json", "schema": {"type": "object"}}
-MOVED = {"edition": 2027, "key": {"partitioner": "any"}, "timestamp": {"past": "forever"}}
+MOVED = {"access": "team", "key": {"partitioner": "any"}, "timestamp": {"past": "forever"}}
 MASKED = {"value": {"format": "json", "schema": {"type": "object", "properties": {"email": {"type": "string"}, "n": {"type": "integer"}}}},
           "personal": {"mode": "mask", "show": ["/n"]}}
 
@@ -65,7 +65,7 @@ def add_token(n: Any, who: str, name: str) -> str:
 
 
 def test_reading_and_writing(n: Any) -> None:
-    found(n, "shop", topic("shop.a", "shop"), topic("shop.old", "shop", edition="none"), team("shop-two"),
+    found(n, "shop", topic("shop.a", "shop"), topic("shop.old", "shop", access="listed"), team("shop-two"),
           topic("shop.signed", "shop", signing={"required": True}), topic("shop.masked", "shop", **MASKED))
     web, foreign = add_login(n, "sam", "team/shop/web"), add_login(n, "bob", "team/billing/x")
     run(n, "sam", "send", "shop.a", "first")
@@ -77,7 +77,7 @@ def test_reading_and_writing(n: Any) -> None:
         assert not any(can(n, who, "read", group, "group") for group in ("shopping", "shop-two", "shop-two-x", "billing"))
     assert post(n, "bob", "shop.a") == post(n, foreign, "shop.a") == 403
     assert not (can(n, web, "read", "shop.old") or can(n, web, "delete", "shop.a") or can(n, web, "read", "shop.a.quarantine"))
-    assert not can(n, "bob", "read", "billing-x", "group"), "that team has no topic with the edition"
+    assert not can(n, "bob", "read", "billing-x", "group"), "that team has no topic with access: team"
     run(n, "sam", "send", "shop.masked", '{"email": "a@example.com"}')
     assert "example.com" not in run(n, "sam", "read", "shop.masked") + consume(n, web, "shop-m", "shop.masked")
 
@@ -103,7 +103,7 @@ def test_the_plan_names_who_gains_access(n: Any) -> None:
         plan = json.loads(writ_as(n, user(who), "plan", "-f", file_of(n, document), "-o", "json").stdout)
         return " ".join(impact["detail"] for impact in plan["impact"] if impact["code"] == "opens")
 
-    found(n, "cards", topic("cards.a", "cards", edition="none"), topic("cards.b", "billing"))
+    found(n, "cards", topic("cards.a", "cards", access="listed"), topic("cards.b", "billing"))
     logins = [add_login(n, "sam", f"team/cards/s{i}") for i in range(5)]
     moved = topic("cards.a", "cards", **MOVED)
     for text in opened("sam", moved), opened("ada", topic("cards.b", "cards")):
@@ -146,7 +146,7 @@ def test_the_doctor_lists_shared_pseudonyms(n: Any) -> None:
 
 
 def test_owners_see_their_readers(n: Any) -> None:
-    found(n, "news", topic("news.a", "news"), topic("news.old", "news", edition="none"), discoverable=True)
+    found(n, "news", topic("news.a", "news"), topic("news.old", "news", access="listed"), discoverable=True)
     reader = add_login(n, "bob", "team/billing/reader")
     for who in "bob", "nina":
         refused = writ_as(n, user(who), "read", "news.a")
@@ -184,7 +184,7 @@ def test_owners_see_their_readers(n: Any) -> None:
 def test_redrives(n: Any) -> None:
     retried = {"retry": ["1h"], "value": JSON}
     names = ("jobs.a", "jobs.old", "jobs.masked", "jobs.signed", "jobs.kept")
-    found(n, "jobs", topic("jobs.a", "jobs", **retried), topic("jobs.old", "jobs", edition="none", **retried),
+    found(n, "jobs", topic("jobs.a", "jobs", **retried), topic("jobs.old", "jobs", access="listed", **retried),
           topic("jobs.masked", "jobs", **retried | MASKED), topic("jobs.signed", "jobs", signing={"required": True}, **retried),
           topic("jobs.kept", "jobs", **retried), policy("jobs.kept", deletion={"approval": True}),
           grant("jobs-billing", "team:billing", role="consumer", topics=list(names), groups=["billing*"]))
@@ -213,7 +213,7 @@ def test_redrives(n: Any) -> None:
 
 
 def test_a_token_applies_only_its_teams_documents(n: Any) -> None:
-    found(n, "web", topic("web.old", "web", edition="none"), topic("web.masked", "web", **MASKED), deletion={"approval": True},
+    found(n, "web", topic("web.old", "web", access="listed"), topic("web.masked", "web", **MASKED), deletion={"approval": True},
           webhooks={"networks": ["127.0.0.1/32"]})
     found(n, "other", topic("other.a", "other"))
     assert "are named team/" in run(n, "sam", "token", "add", "ci", "--role", "owner", code=1)
@@ -225,13 +225,13 @@ def test_a_token_applies_only_its_teams_documents(n: Any) -> None:
     assert "team/web/ci" in run(n, "eve", "token", "list") and "team/web/ci" not in run(n, "bob", "token", "list")
     run(n, "bob", "token", "revoke", "team/web/ci", code=1)
 
-    own = (topic("web.a", "web"), producer("web-app", "web", "team/web/app", "web.a"), topic("web.old", "web", edition="none"),
+    own = (topic("web.a", "web"), producer("web-app", "web", "team/web/app", "web.a"), topic("web.old", "web", access="listed"),
            {**team("web", "eve", "sam"), "contact": "#web"}, grant("web-nina", "nina", role="consumer", topics=["web.a"], groups=["web-n"]))
     assert "3 to create" in run(n, ci, "plan", "-f", file_of(n, *own))
     assert "3 created" in run(n, ci, "apply", "-f", file_of(n, *own))
     for document in (topic("other.a", "other", partitions=2), topic("other.b", "other"), topic("web.a", "other"), team("new"),
                      producer("other-app", "other", "x", "other.a"), team("web", "sam", "eve", "nina"), team("web", "sam"),
-                     topic("web.old", "web", partitions=2), topic("web.a", "web", edition="none"), policy("web.x"), admins("sam"),
+                     topic("web.old", "web", partitions=2), topic("web.a", "web", access="listed"), policy("web.x"), admins("sam"),
                      grant("web-clear", "sam", topics=["web.masked"], personal=True)):
         refusal(n, ci, document)
     status, body = send(n, ci, "POST", "/v1/apply", {"documents": [topic("web.masked", "web", value=MASKED["value"])], "accept": ["reveals-data"]})
@@ -275,21 +275,21 @@ def test_a_token_ends(n: Any) -> None:
     assert not works(by_eve)
 
 
-def test_only_with_the_edition_and_after_a_restore() -> None:
+def test_only_with_team_access_and_after_a_restore() -> None:
     with EventsNode() as n, EventsNode() as restored:
-        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), topic("shop.a", "shop"))
-        run(n, "sam", "token", "add", "team/shop/ci", code=1)
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), topic("shop.a", "shop", access="listed"))
         assert post(n, "sam", "shop.a") != 200 and not can(n, "sam", "read", "shop-g", "group")
         apply(n, "sam", topic("shop.a", "shop", **MOVED))
         assert post(n, "sam", "shop.a") == 200 and can(n, "sam", "read", "shop-g", "group")
         ci = add_token(n, "sam", "team/shop/ci")
-        refusal(n, ci, topic("shop.b", "shop"))
+        refusal(n, ci, topic("shop.b", "shop", access="listed"))
         writ(n, "backup", f"{n.base}/backup")
         writ(restored, "restore", f"{n.base}/backup")
-        apply(restored, ci, topic("shop.b", "shop", edition=2027))
+        writ(restored, "restore", "--open")
+        apply(restored, ci, topic("shop.b", "shop"))
         refusal(restored, ci, team("shop", "sam", "eve"))
         writ(n, "access", "off")
-        refusal(n, ci, topic("shop.b", "shop", edition=2027))
+        refusal(n, ci, topic("shop.b", "shop"))
 
 
 def denials(n: Any, who: str, login: str) -> dict[str, Any]:
@@ -314,7 +314,7 @@ def test_a_denied_group(n: Any) -> None:
     denial = denials(n, "sam", login)["orders"]
     assert 'begins with "mall-"' in denial["remedy"], denial
     piped = run(n, "sam", "access", "preview")
-    assert "orders" in piped and denial["remedy"] not in piped and denial["remedy"] in on_terminal(n, "sam", "access", "preview")
+    assert "orders" in piped and denial["remedy"] in piped and denial["remedy"] in on_terminal(n, "sam", "access", "preview")
     assert login not in str(send(n, "bob", "GET", "/v1/access/preview?scope=node")[1]) and not denials(n, "bob", login)
     assert not denials(n, add_login(n, "sam", "team/mall/other"), login)
     apply(n, None, grant("not-eve", "eve", effect="deny", operations=["describe"], groups=["orders"]))

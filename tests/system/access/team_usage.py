@@ -84,8 +84,6 @@ def test_a_team_sees_its_own_usage_and_limit():
 
         apply(n, None, quota(fetch="1KiB"))
         assert post(n, "ann", 60000).status == 200
-        assert [read(n, "ann"), read(n, "ann")] == [200, 200]
-        n.change("PUT", "/v1/cluster/edition", {"edition": 2027})
         wait(lambda: read(n, "ann") == 429)
         assert "quota.idle" not in plan(n, quota(fetch="1KiB"))
 

@@ -37,7 +37,7 @@ Document = dict[str, Any]
 
 @contextlib.contextmanager
 def shared() -> Iterator[Node]:
-    with Node("--edition", "2027", "--governance", "on", "--set", f"listener=inside={sasl_address()} login=plain") as n:
+    with Node("--governance", "on", "--set", f"listener=inside={sasl_address()} login=plain") as n:
         set_up(n, "ada sam bob", admins("ada"), team("shop", "sam"), team("billing", "bob"), policy("billing.", owner="billing"),
                policy("shop.", owner="shop", team_logins=True, governance="on", retention={"max": "30d"}, modes=["enforce", "quarantine"]))
         assert send(n, "sam", "PUT", "/v1/users/" + LOGIN.replace("/", "%2F"), {"password": PASSWORD})[0] == 200
@@ -109,7 +109,7 @@ def test_a_login_creates_the_first_topic(n: Node) -> None:
 
 def test_the_rest_is_for_administrators(n: Node) -> None:
     for field, value in (("governance", "off"), ("retention", {"max": "90d"}), ("owner", "shop"), ("defaults", {"partitions": 2}),
-                         ("deletion", {"approval": False}), ("safeguards", {"schemas": False}), ("personal", {"closed": False})):
+                         ("deletion", {"approval": False}), ("personal", {"closed": False})):
         assert f'only an administrator may set \\"{field}\\"' in refusal(n, "sam", adopting("shop.a.", **{field: value}))
     apply(n, None, adopting("shop.given."), policy("shop.wide.pay.", owner="billing"))
     for why, document in (("is not within", adopting("billing.a.", "shop.a")), ("is not within", adopting("", "shop.a")),

@@ -14,7 +14,7 @@ def check(value: dict[str, object], *options: str) -> subprocess.CompletedProces
 
 
 def test_check_reports_on_standard_error() -> None:
-    weak: dict[str, object] = {"format": "json", "schema": {"type": "string", "format": "uuid"}}
+    weak: dict[str, object] = {"format": "json", "formats": "annotate", "schema": {"type": "string", "format": "uuid"}}
     told, silent = check(weak, "--strict"), check(weak | {"formats": "assert"}, "--strict")
     assert "set value.formats: assert (weak.formats)" in told.stderr, told.stderr
     assert told.stdout == silent.stdout and "weak." not in silent.stderr, (told, silent)

@@ -9,8 +9,9 @@ from typing import Any
 
 from links.link_rules import grant, record_type
 from links.link_rules import send as produce
-from suites import suite
+from suites import needs, suite
 from support.link_node import LinkNode
+from support.releases import Upgraded
 from support.standby_node import SiteNode, pair
 from support.teams import admins, apply, send, set_up, team
 
@@ -22,15 +23,15 @@ USERS = "ada reader writer mallory"
 
 @contextlib.contextmanager
 def shared() -> Iterator[LinkNode]:
-    with LinkNode("--edition", "2027", "--governance", "optional") as n:
+    with LinkNode("--governance", "optional") as n:
         set_up(n, USERS, admins("ada"), team("shop", "ada"))
         yield n
 
 
 @contextlib.contextmanager
-def before_the_edition() -> Iterator[LinkNode]:
-    """Only here can a registrant refer to what it may not read."""
-    with LinkNode("--governance", "optional") as n:
+def earlier_release() -> Iterator[Any]:
+    """There, a registrant could refer to what it may not read."""
+    with Upgraded(1, "0.7.0") as n:
         set_up(n, USERS, admins("ada"))
         yield n
 
@@ -87,25 +88,27 @@ def test_exactly_the_referenced_versions_are_readable(n: LinkNode) -> None:
     assert not reads(n, "reader", ":.dev:a.money", 2)
 
 
+@needs("0.7.0")
 def test_a_registration_opens_no_forbidden_subject() -> None:
-    with before_the_edition() as n:
+    with earlier_release() as n:
         order = diamond(n, "b")
         apply(n, None, grant("b.own", "mallory", "write", topics=["b.own*"]), grant("b.line", "mallory", "describe", topics=["b.line"]))
         register(n, "mallory", "b.own1", schema("Bait", Money="b.money@3"))
         register(n, "mallory", "b.own2", schema("Outer", Bait="b.own1@1"))
         for _ in range(2):
             register(n, "mallory", "b.own3", order)  # it gets the ID of the administrator's schema
-        n.command("upgrade", "--edition", "2027")
+        n.restart_all()
         register(n, "mallory", "b.own3", order)  # a running producer goes on working
         assert not reads(n, "mallory", "b.money", 3) and not reads(n, "mallory", "b.tax")
         assert reads(n, "mallory", "b.money", 2), "b.line refers to it"
 
 
+@needs("0.7.0")
 def test_the_registrant_must_read_the_references() -> None:
-    with before_the_edition() as n:
+    with earlier_release() as n:
         apply(n, None, grant("c.writes", "writer", "write", topics=["c.orders"]), grant("c.types", "writer", "describe", topics=["c.line"]))
         order = diamond(n, "c", "writer")
-        n.command("upgrade", "--edition", "2027")
+        n.restart_all()
         assert not reads(n, "reader", "c.tax")
         apply(n, None, grant("c.types", "writer", "describe", topics=["c.line", "c.tax"]))
         assert not reads(n, "reader", "c.tax")
@@ -168,7 +171,7 @@ def test_a_contract_keeps_what_its_earlier_versions_share(n: LinkNode) -> None:
     assert reads(n, "reader", "e.money", 2)
 
 
-def test_a_link_names_uncovered_subjects_and_shares_references_under_the_edition() -> None:
+def test_a_link_names_uncovered_subjects_and_shares_references() -> None:
     with LinkNode() as old, LinkNode() as n:
         diamond(old, "f")
         for topic in ("f.orders", "f.unread", "elsewhere"):
@@ -183,8 +186,6 @@ def test_a_link_names_uncovered_subjects_and_shares_references_under_the_edition
         assert "f.money" not in plan.stdout
 
         node.wait(lambda: send(n, "reader", "GET", path("f.orders-value", "/versions/1"))[0] == 200, 60, n.link_status)
-        assert not reads(n, "reader", "f.money", 2)
-        n.command("upgrade", "--edition", "2027")
         assert reads(n, "reader", "f.money", 2) and not reads(n, "reader", "f.money", 1) and not reads(n, "mallory", "f.money", 2)
 
 
@@ -196,8 +197,7 @@ def test_standbys_and_backups_keep_who_may_read() -> None:
     with pair(SiteNode, SiteNode) as (a, b), LinkNode() as restored, tempfile.TemporaryDirectory() as directory:
         set_up(a, USERS, admins("ada"), grant("own", "mallory", "write", topics=["own"]))
         diamond(a, "g")
-        register(a, "mallory", "own", schema("Bait", Money="g.money@3"))
-        a.command("upgrade", "--edition", "2027")
+        assert send(a, "mallory", "POST", path("own", "/versions"), schema("Bait", Money="g.money@3"))[0] == 403
         node.wait(lambda: send(b, "reader", "GET", path("g.money", "/versions/2"))[0] == 200, 60, b.link_status)
         check(b)
         a.command("backup", directory + "/saved")

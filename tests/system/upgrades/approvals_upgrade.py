@@ -73,5 +73,30 @@ def test_an_earlier_request_keeps_its_groups() -> None:
         assert may_read("old", "billing-eu-app")
 
 
+@needs("0.7.0")
+def test_changes_that_todays_guards_would_stop_stay_approvable() -> None:
+    def cents(kind: str, **more: Any) -> dict[str, Any]:
+        value = {"format": "protobuf", "schema": f'syntax = "proto3"; message P {{ {kind} cents = 1; }}'}
+        return topic("shop.cents", "shop", value=value, **more)
+
+    def ask(name: str, *documents: dict[str, Any]) -> Any:
+        needs_approval = {**grant(name, "app"), "topics": ["hr.a"]}
+        return pending(send(c, "sam", "POST", "/v1/apply", {"documents": [needs_approval, *documents]}))
+
+    with Upgraded(1, "0.7.0") as c:
+        set_up(c, "ada sam eve", admins("ada"), team("shop", "sam"), team("hr", "eve"), topic("hr.a", "hr"), cents("int32"),
+               topic("shop.moved", "shop"), topic("shop.gone", "shop"), {**grant("of-gone", "app"), "topics": ["shop.gone"]},
+               {"kind": "Policy", "name": "shop", "prefix": "shop.", "owner": "shop", "deletion": {"approval": True}})
+        changes = [ask("a", cents("int64")), ask("b", topic("shop.new", "shop")), ask("c", topic("shop.marked", "shop", edition=2027)),
+                   pending(send(c, "sam", "DELETE", "/v1/topics/shop.gone?accept=loses-records"))]
+        outdated = ask("d", topic("shop.moved", "shop", description="first"))
+        c.restart_all()
+        assert [accept(c, "ada", change) for change in changes] == ["done"] * 4
+        apply(c, "ada", topic("shop.moved", "shop", description="second"))
+        assert accept(c, "ada", outdated) == "change.stale"
+        status, body = send(c, "sam", "POST", "/v1/apply", {"documents": [cents("bool")]})
+        assert status == 422 and "breaks-schema" in str(body), body
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

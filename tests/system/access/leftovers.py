@@ -1,4 +1,4 @@
-"""What outlives a user, team, topic or request, and what a subject's history forbids. Without the Policy, each is as in release 0.4.0."""
+"""What outlives a user, team, topic or request, and what a subject's history forbids."""
 import json
 import sys
 from typing import Any
@@ -23,7 +23,6 @@ from access.self_service import ask_access, can, grant, policy, producer, refusa
 from node import Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
-SAFE = policy("", safeguards={"permissions": True, "schemas": True, "changes": True})
 
 
 def test_permissions_end_with_their_names() -> None:
@@ -33,8 +32,6 @@ def test_permissions_end_with_their_names() -> None:
                producer("web", "shop", "amy", "shop.a"), grant("both", "amy", principals=["amy", "bob"], operations=["read"], topics=["shop.x"]),
                grant("no", "amy", operations=["read"], topics=["shop.y"], effect="deny"))
         tokens = {who: token(n, None, who, "owner", who) for who in ("amy", "old")}
-        writ(n, "user", "remove", "old")
-        apply(n, None, SAFE)
         writ(n, "user", "remove", "amy")
         assert [send(n, tokens[who], "GET", "/v1/topics/shop.a")[0] for who in ("amy", "old")] == [401, 200]
         assert not can(n, "amy", "write", "shop.a") and not can(n, "amy", "read", "shop.x") and can(n, "bob", "read", "shop.x")
@@ -59,7 +56,7 @@ def test_permissions_end_with_their_names() -> None:
 def test_a_removal_gives_nothing_and_leaves_an_administrator() -> None:
     read: dict[str, Any] = {"operations": ["read"], "topics": ["shop.a"]}
     with Node() as n:
-        set_up(n, "ada sam bob eve", SAFE, admins("ada"), team("shop", "sam"), team("billing", "bob"), team("guests", "eve"), team("ml"),
+        set_up(n, "ada sam bob eve", admins("ada"), team("shop", "sam"), team("billing", "bob"), team("guests", "eve"), team("ml"),
                topic("shop.a", "shop"), grant("all", "*", **read), grant("no", "team:guests", effect="deny", **read))
         changes = [pending(send(n, "bob", "POST", "/v1/apply", {"documents": [document]}))
                    for document in (grant("a", "eve", **read), producer("b", "billing", "eve", "shop.a"), grant("c", "team:ml", **read), grant("d", "bob", **read))]
@@ -85,9 +82,7 @@ def test_a_large_repository_and_its_pending_changes() -> None:
             return [change["id"] for change in n.http("GET", "/v1/changes")[1]["items"]]
 
         wait(lambda: "records-lost" in json.dumps(push(path="/v1/plan")[1]))
-        first, twin = pending(push()), pending(push())
-        assert listed() == [first, twin]
-        apply(n, None, SAFE)
+        first = pending(push())
         assert pending(push()) == first and listed() == [first]
         assert push(topic("shop.a", "shop"), who="amy")[0] == 200
         apply(n, "sam", rest[0])
@@ -113,9 +108,7 @@ def test_the_history_of_a_schema() -> None:
         apply(n, None, team("shop"), {**WRITER, "principals": ["anonymous", "admin"]}, policy("shop.", proposals="compatible"), avro("id"), proto("int64 cents=2;"))
         wait(lambda: offer(n, "shop.a-value", avro("id", "note")["value"]["schema"])[0] == 200)
         apply(n, None, proto("reserved 2;"))
-        assert n.http("POST", "/v1/plan", {"documents": [avro("id"), proto("int64 user=2;")]})[1]["violations"] == []
-        apply(n, None, SAFE)
-        for outdated in (avro("id"), avro("id", accept="compatible"), avro("id", "other")):
+        for outdated in (avro("id"), avro("id", accept="latest"), avro("id", "other", accept="latest")):
             assert "reverts-schema" in refusal(n, None, outdated)
         apply(n, None, avro("id", "note", accept="compatible"))
         assert "breaks-schema" in refusal(n, None, proto("int64 user=2;"))
@@ -131,7 +124,7 @@ def test_the_history_of_a_schema() -> None:
 
         for framing in ("none", "confluent"):
             amount = {"amount": {"type": "number"}}
-            for properties, fallback, code in (({}, None, 0), (amount, None, 0), (amount, "none", 1)):
+            for properties, fallback, code in (({}, "older", 0), (amount, "older", 0), (amount, None, 1)):
                 apply(n, None, topic(f"shop.{framing}", "shop", value={"format": "json", "framing": framing, "accept": "compatible", "fallback": fallback,
                                                                        "schema": {"type": "object", "properties": properties}}))
                 sent = writ(n, "send", f"shop.{framing}", '{"amount":"lots"}', check=False)
@@ -146,7 +139,7 @@ def test_a_return_to_a_version_with_references() -> None:
         "avro": ("Money", '{"type":"record","name":"Money","fields":[{"name":"cents","type":"long"}]}',
                  '{"type":"record","name":"E","fields":[{"name":"m","type":"Money"}%s]}', ',{"name":"note","type":"string","default":""}')}
     with Node() as n:
-        apply(n, None, team("shop"), SAFE)
+        apply(n, None, team("shop"))
         for kind, (name, shared, event, added) in formats.items():
             body = {"schemaType": kind.upper(), "schema": shared}
             wait(lambda kind=kind, body=body: n.http("POST", f"/subjects/{kind}/versions", body)[0] == 200)
