@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "policy/conversion.h"
 #include "policy/partitioner.h"
+#include "policy/record_age.h"
 
 struct tightening {
     struct plan *p;
