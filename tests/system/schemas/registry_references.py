@@ -11,7 +11,6 @@ from links.link_rules import grant, record_type
 from links.link_rules import send as produce
 from suites import needs, suite
 from support.link_node import LinkNode
-from support.releases import Upgraded
 from support.standby_node import SiteNode, pair
 from support.teams import admins, apply, send, set_up, team
 
@@ -31,6 +30,7 @@ def shared() -> Iterator[LinkNode]:
 @contextlib.contextmanager
 def earlier_release() -> Iterator[Any]:
     """There, a registrant could refer to what it may not read."""
+    from support.releases import Upgraded  # which imports this module
     with Upgraded(1, "0.7.0") as n:
         set_up(n, USERS, admins("ada"))
         yield n
