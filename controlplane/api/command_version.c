@@ -29,6 +29,23 @@ static bool gives_first_contract(struct api_ctx *x)
     return gives;
 }
 
+static bool is_shown_as_stored(enum schema_format format, enum framing framing)
+{
+    return (format == SCHEMA_JSON || format == SCHEMA_BYTES) && framing == FRAMING_NONE;
+}
+
+/* Does the topic have a contract that 0.7.0 cannot parse, and records that it needs to decode? */
+static bool has_undecodable_records(struct api_ctx *x)
+{
+    const struct view_topic *t = view_topic_by_name(x->view, x->param[0]);
+    if (!t || !t->contract)
+        return false;
+    const struct contract *c = t->contract;
+    return !(is_shown_as_stored(c->value.format, c->value.framing) &&
+             is_shown_as_stored(contract_key_schema(c), c->key.framing)) &&
+           !document_fits_release_0_7(view_topic_document(t, x->arena));
+}
+
 static const struct requirement {
     const char *operation;
     enum view_level least; /* of the command */
@@ -40,6 +57,7 @@ static const struct requirement {
     {"saveCatalogue", VIEW_LEVEL_SEVENTH, 409, "back up this cluster", NULL},
     {"noteBackup", VIEW_LEVEL_SEVENTH, 409, "back up this cluster", NULL},
     {"beginRedrive", VIEW_LEVEL_SEVENTH, 409, "redrive records", NULL},
+    {"getTopic", VIEW_LEVEL_EIGHTH, 409, "read this topic's contract", has_undecodable_records},
     /* Commands before 0.8.0 choose unsafe defaults unless the response has a member "edition". */
     {"getCluster", VIEW_LEVEL_EIGHTH, 409, "restore a backup or export contracts", NULL},
     {"beginRestore", VIEW_LEVEL_EIGHTH, 409, "restore a backup", NULL},

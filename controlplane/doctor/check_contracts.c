@@ -1,7 +1,10 @@
-/* The check of contracts that check less than they seem to. Plans use the same function. */
+/* The check of contracts that check less than they seem to, or keep a risky earlier default.
+ * Plans and writ upgrade use the same functions. */
 #include "doctor/checks.h"
 
 #include "base/mem.h"
+#include "policy/defaults.h"
+#include "policy/kept_values.h"
 #include "policy/weakness.h"
 
 /* What one examination may compile. The next one continues with the remaining contracts. */
@@ -11,7 +14,8 @@ enum { COMPILED_MAX_BYTES = 32 << 20, COMPILED_OVERHEAD_BYTES = 1024 };
  * holds only those of the topics that are written through it. */
 struct known_weaknesses {
     uint64_t version;
-    size_t n;
+    struct kept_value kept[KEPT_VALUES_MAX];
+    size_t kept_n, n;
     struct weakness item[];
 };
 
@@ -29,6 +33,7 @@ static struct known_weaknesses *find_weaknesses(const struct view_topic *t, size
     size_t n = contract_weaknesses(&d->topic, value, key, list);
     struct known_weaknesses *known = mem_alloc(sizeof *known + n * sizeof *list);
     known->version = t->version;
+    known->kept_n = contract_kept_values(&d->topic, value, key, DEFAULT_REPLICAS, known->kept);
     known->n = n;
     memcpy(known->item, list, n * sizeof *list);
     *compiled_bytes +=
@@ -47,6 +52,34 @@ void examination_memory_free(struct examination_memory *m)
     map_free(&m->weaknesses);
 }
 
+/* replicas.one reports a kept `replicas`, and two weaknesses have the same remedy as a kept value.
+ */
+static bool has_other_entry(const struct kept_value *k, const struct weakness *w, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if ((w[i].code == WEAKNESS_FORMATS && strcmp(k->path, "value.formats") == 0) ||
+            (w[i].code == WEAKNESS_OPTIONS && strcmp(k->path, "value.protovalidate") == 0))
+            return true;
+    return strcmp(k->path, "replicas") == 0;
+}
+
+/* Kept values are listed even while the contract is not enforced, because some apply regardless. */
+static void add_entries(struct examination *e, const struct view_topic *t,
+                        const struct known_weaknesses *known)
+{
+    size_t n = t->governed ? known->n : 0;
+    for (const struct weakness *w = known->item; w < known->item + n; w++)
+        entry_add(e, t->name,
+                  slice_str(arena_printf(e->arena, "%s%s", plan_code_name(w->code),
+                                         w->is_key ? " of the key" : "")),
+                  "%s; %s", w->detail, w->remedy);
+    for (const struct kept_value *k = known->kept; k < known->kept + known->kept_n; k++)
+        if (!has_other_entry(k, known->item, n))
+            entry_add(e, t->name, slice_str(k->path),
+                      "keeps the earlier default %s: %s, so %s; add \"%s\" to the contract",
+                      k->path, k->value, k->risk, k->line);
+}
+
 void check_weak_contracts(struct examination *e)
 {
     struct map current;
@@ -55,7 +88,7 @@ void check_weak_contracts(struct examination *e)
     for (size_t i = 0; i < e->view->topics_n; i++) {
         const struct view_topic *t = view_topic_at(e->view, i);
         struct slice id = slice_of(t->id.bytes, sizeof t->id.bytes);
-        if (!t->governed || view_is_derived(t))
+        if (!t->contract || view_is_derived(t))
             continue;
         struct known_weaknesses *known = map_remove(&e->memory->weaknesses, id);
         if (!known || known->version != t->version) {
@@ -68,11 +101,7 @@ void check_weak_contracts(struct examination *e)
             continue;
         }
         map_put(&current, id, known);
-        for (const struct weakness *w = known->item; w < known->item + known->n; w++)
-            entry_add(e, t->name,
-                      slice_str(arena_printf(e->arena, "%s%s", plan_code_name(w->code),
-                                             w->is_key ? " of the key" : "")),
-                      "%s; %s", w->detail, w->remedy);
+        add_entries(e, t, known);
     }
     examination_memory_free(e->memory);
     e->memory->weaknesses = current;

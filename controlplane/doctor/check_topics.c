@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "catalogue/findings/risks.h"
 #include "catalogue/partition.h"
+#include "policy/defaults.h"
 
 /* A derived topic has the replicas of its parent, and a deleted one needs no attention. */
 static const struct view_topic *next_own_topic(const struct examination *e, size_t *at)
@@ -36,8 +37,12 @@ void check_one_replica(struct examination *e)
     for (size_t at = 0; (t = next_own_topic(e, &at));) {
         if (!risk_has_one_replica(fewest_replicas(t), nodes))
             continue;
-        struct finding_entry *entry =
-            entry_add(e, t->name, SLICE_NULL, "has one replica in a cluster of %d nodes", nodes);
+        const char *remedy = t->contract
+                                 ? arena_printf(e->arena, "; set \"replicas: %d\" in the contract",
+                                                (int)min_i64(nodes, DEFAULT_REPLICAS))
+                                 : "";
+        struct finding_entry *entry = entry_add(
+            e, t->name, SLICE_NULL, "has one replica in a cluster of %d nodes%s", nodes, remedy);
         if (!t->contract)
             entry->command = "kafka-reassign-partitions.sh --bootstrap-server SERVER "
                              "--reassignment-json-file FILE --execute";

@@ -64,6 +64,22 @@ def test_what_depended_on_the_edition_is_refused() -> None:
 
 
 @needs("previous release")
+def test_a_contract_that_it_cannot_parse() -> None:
+    """Every topic from a cluster without the edition has `access: listed`."""
+    avro = {"format": "avro", "schema": {"type": "long"}}
+    with Node() as n:
+        for document in (TEAM, WRITER, {**ORDERS, "access": "listed"}, {**ORDERS, "name": "shop.own", "value": avro},
+                         {**ORDERS, "name": "shop.listed", "value": avro, "access": "listed"}):
+            n.change("POST", "/v1/apply", {"documents": [document]})
+        n.produce("shop.orders", ['{"id":1}'])
+        n.produce("shop.own", ["T"])
+        assert json.loads(older(n, "read", "shop.orders", "-o", "json").stdout)["value"] == {"id": 1}
+        assert json.loads(older(n, "read", "shop.own", "-o", "json").stdout)["value"] == 42
+        is_refused(n, "read", "shop.listed")
+        is_refused(n, "send", "shop.listed", "42")
+
+
+@needs("previous release")
 def test_the_commands_of_an_upgrade_keep_working() -> None:
     with Cluster() as c:
         for document in TEAM, ORDERS:

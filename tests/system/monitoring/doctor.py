@@ -9,13 +9,14 @@ import sys
 import tempfile
 
 from support.events_node import EventsCluster, EventsNode
+from support.releases import Upgraded
 from support.standby_node import Site, SiteNode
 
 from node import BINARY, ROOT, kcat_is_refused, main, wait
 
 sys.path.insert(0, ROOT + "/tests/harness")
 import certificates
-from suites import suite
+from suites import needs, suite
 
 CASE_DEFAULTS = suite("gate")
 OBJECT = {"format": "json", "schema": {"type": "object", "required": ["id"], "properties": {"id": {"type": "integer"}}}}
@@ -100,6 +101,23 @@ def test_a_cluster_is_reviewed():
         c.call("kill", "3")
         assert 3 in [u["node"] for u in findings(c)["unknown"]] and "unknown: node 3 does not respond" in writ(c, "doctor")
         assert names(c, "replicas.one") == ["shop.cache2"]
+
+
+@needs("previous release")
+def test_kept_values_are_listed_with_their_lines():
+    schema = {"type": "object", "properties": {"at": {"type": "string", "format": "date-time"}}}
+    old = {"kind": "Topic", "name": "shop.old", "team": "shop", "partitions": 2, "value": {"format": "json", "schema": schema}}
+    with Upgraded(3, "0.7.0") as c:
+        c.change("POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "shop"}, old]})
+        c.restart_all()
+        c.change("POST", "/v1/apply", {"documents": [{**old, "name": "shop.new"}]})
+        told = writ(c, "doctor")
+        for line in "replicas: 3", "value.formats: assert", "value: {compatibility: FULL}", "key: {partitioner: murmur2}":
+            assert len(re.findall(f"shop.old.*{re.escape(line)}", told)) == 1, told
+        assert "shop.new" not in told and "edition" not in told and "{formats: assert}" not in told, told
+
+        c.change("POST", "/v1/apply", {"documents": [{**old, "key": {"partitioner": "murmur2"}}]})
+        assert "partitioner" not in writ(c, "doctor")
 
 
 def test_acceptances_are_restored():
