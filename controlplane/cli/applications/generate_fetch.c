@@ -1,5 +1,6 @@
 /* Fetches the contracts from which code is generated. */
 #include "asyncapi/read.h"
+#include "base/check.h"
 #include "base/json_read.h"
 #include "base/map.h"
 #include "cli/applications/applications.h"
@@ -19,13 +20,19 @@ struct fetching {
     int rc;
 };
 
+/* A node states every value that is in force, so a field that it omits has no default. */
+static const char unset_fields[] =
+    ",\"policy_defaults\":{\"key.partitioner\":\"any\",\"value.formats\":\"annotate\"}}";
+
 static void add_contract(struct fetching *f, struct slice json)
 {
     struct json_doc doc = {0};
     if (json_parse(&doc, json, &limits, NULL) != 0 ||
         map_put(&f->seen, json_raw(&doc, json_get(&doc, 0, "name")), f) == NULL) {
         bytes_add_str(f->out, f->n++ > 0 ? "," : "");
-        bytes_add_slice(f->out, json);
+        ASSERT(json.n > 0 && json.p[json.n - 1] == '}');
+        bytes_add(f->out, json.p, json.n - 1);
+        bytes_add_str(f->out, unset_fields);
     }
     json_free(&doc);
 }

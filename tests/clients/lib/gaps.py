@@ -186,7 +186,7 @@ class Gaps:
         place = os.path.join(self.cluster.dir, f"backup-{time.time_ns()}")
         self.write_transactions("gaps.restored")
         self.cluster.writ("backup", place, "--topic", "gaps.restored")
-        self.cluster.writ("delete", "topic", "gaps.restored", "--accept", "loses-records")
+        self.cluster.writ("delete", "topic", "gaps.restored", "--now", "--accept", "loses-records")
         self.cluster.writ("restore", place, "--beside", "--topic", "gaps.restored")
 
     def skip_damage(self) -> None:

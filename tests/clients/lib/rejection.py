@@ -117,5 +117,5 @@ def play(client: dict[str, Any], command: list[str], env: dict[str, str], cluste
             line = {"ok": False, "detail": str(e)}
         finally:
             os.killpg(process.pid, 9)
-    cluster.writ("delete", "topic", topic, "--accept", "loses-records")
+    cluster.writ("delete", "topic", topic, "--now", "--accept", "loses-records")
     return {**line, "s": round(time.monotonic() - began, 1)}

@@ -166,10 +166,10 @@ def test_other_partitions_proceed_while_one_is_offline():
     with node.Node("--nodes", "2", "--governance", "optional", "--set", "rebalance-after=0") as n:
         admin = AdminClient({"bootstrap.servers": n.kafka, "log_level": 0})
         admin.create_topics([NewTopic("spread", 7, replica_assignment=[[1]] * 6 + [[2]])])["spread"].result(100)
-        n.change("POST", "/v1/apply", {"documents": [*OWNERS, TOPICS[1]]})
+        n.change("POST", "/v1/apply", {"documents": [*OWNERS, TOPICS[1] | {"replicas": 1}]})
         install(n)
         m, settings = n.module("spread"), {"bootstrap.servers": n.kafka, "log_level": 0, "batch.num.messages": 10}
-        keys = {i: f"k{i % 23}" for i in range(300)}
+        keys = {i: f"key{i % 23}" for i in range(300)}
         away = {i for i, key in keys.items() if n.module("_routing").key_hash("murmur2", key.encode()) % 7 == 6}
         bad = {*sorted(away)[3::11], *range(7, 300, 41)}
 

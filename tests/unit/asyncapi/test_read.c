@@ -48,7 +48,7 @@ static void test_values(void **state)
         "\\',\\'definitions\\':{\\'S\\':{\\'type\\':\\'object\\',\\'properties\\':{\\'s\\':{\\'$"
         "ref\\':\\'#/"
         "definitions/S\\'}}}},\\'type\\':\\'array\\',\\'items\\':{\\'$ref\\':\\'#/definitions/"
-        "S\\'}}'},'tags':{},"
+        "S\\'},\\'x-writ-messages\\':[{\\'name\\':\\'m\\'}]}'},'tags':{},"
         "'team':'t'}",
         "");
     expect("{'messages':{'m':{'payload':{'$ref':'other.yaml'}}}}",
