@@ -112,6 +112,38 @@ static bool is_unknown(const struct dropping *d, const struct json_doc *doc, con
             !json_string_is(doc, json_get(doc, 0, "kind"), SLICE_LIT("Policy")));
 }
 
+/* Until 0.8.0, an export had a contract's stored text, with all these fields and without `access`.
+ */
+static bool is_stored_contract(const struct json_doc *doc)
+{
+    static const char *const always[] = {"/event",  "/value/formats", "/value/framing", "/headers",
+                                         "/limits", "/flush",         "/mode",          "/tags"};
+    for (size_t i = 0; i < sizeof always / sizeof *always; i++)
+        if (json_at(doc, 0, slice_str(always[i])) == JSON_NONE)
+            return false;
+    return json_get(doc, 0, "access") == JSON_NONE &&
+           json_at(doc, 0, SLICE_LIT("/policy_defaults/access")) == JSON_NONE;
+}
+
+/* Such a contract keeps values that the team's file does not state, here as in its cluster. */
+static void read_as_stored(struct bytes *text)
+{
+    struct document_errors errors = {0};
+    struct json_doc doc = {0};
+    bool is_stored =
+        json_parse(&doc, bytes_slice(text), &limits, NULL) == 0 && is_stored_contract(&doc);
+    struct document *d = is_stored ? document_parse_stored(&doc, 0, &errors) : NULL;
+    if (d != NULL) {
+        struct bytes complete = {0};
+        document_write(d, &complete);
+        bytes_free(text);
+        *text = complete;
+    }
+    document_free(d);
+    json_free(&doc);
+    document_errors_free(&errors);
+}
+
 static bool is_of_removed_field(const char *pointer)
 {
     static const char *const fields[] = {"/edition", "/safeguards", "/behaviour"};
@@ -202,6 +234,8 @@ static void put_documents(struct dropping *d, const struct json_doc *doc, struct
         int round = 0;
         bytes_clear(&text);
         bytes_add_slice(&text, json_verbatim(doc, i));
+        if (d->is_export)
+            read_as_stored(&text);
         drop_removed(d, &text);
         while (!is_checked && round < ROUNDS_MAX && text.n > 0 && drop_once(d, &text, round > 0))
             round++;

@@ -250,7 +250,7 @@ static void open_one(struct doors *d, size_t i, struct runtime_config *config)
 }
 
 /* Sets up the primary address: kafka-listen, or the first other listener if that is off. `writ
- * status` shows it, and nodes of the first release advertise it to their clients. */
+ * status` shows it. */
 static void open_first(struct node *n, struct runtime_config *config)
 {
     const struct config *c = &n->config;
