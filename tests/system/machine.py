@@ -61,7 +61,7 @@ def test_own_name_is_a_loopback_address() -> None:
                                   env={"PATH": f"{os.path.dirname(node.BINARY)}:{os.environ['PATH']}"})
             assert done.returncode == 1 and "loopback address 127.0.1.1" in done.stderr and "give one the address 192.0.2." in done.stderr, done
             assert not (d / "machine").exists()
-            with Served(kafka_listen="one:0") as n:
+            with Served(kafka_listen="one:0", open="on") as n:
                 assert "kafka-listen: one resolves to the loopback address 127.0.1.1" in n.log()
                 assert {line.split()[3].split(":")[0] for line in shell("ss -Hltn").splitlines()} == {"127.0.0.1", "127.0.1.1"}
             for name, warns in ("one", True), ("two", False), ("localhost", False), ("127.0.1.1", False):

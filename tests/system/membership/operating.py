@@ -9,12 +9,12 @@ from support.backups import Place, text_of, writ
 from node import BINARY, Node, main
 
 
-def talk(*answers, folder):
+def talk(*answers, folder, flags=()):
     """writ init on a terminal: what it has printed"""
     pid, fd = pty.fork()
     if pid == 0:
         os.chdir(folder)
-        os.execv(BINARY, ["writ", "init"])
+        os.execv(BINARY, ["writ", "init", *flags])
     told, asked = b"", 0
     try:
         for answer in answers:
@@ -32,7 +32,7 @@ def talk(*answers, folder):
 def test_init_asks():
     with Place() as place:
         code, told = talk("2", "3", "broker-1", "0.0.0.0", "broker-1", "broker-2", "10.0.0.3:9092", "::1", "", "x",
-                          "optional", "out", folder=place.path)
+                          "optional", "out", folder=place.path, flags=["--open"])
         assert code == 0 and "twice" in told and "without a port" in told, told
         for n, host in enumerate(["broker-1", "broker-2", "[::1]"], 1):
             path = place / f"out/node-{n}.conf"
@@ -40,8 +40,10 @@ def test_init_asks():
             text = text_of(path)
             for line in (f"node: {n}\n", f'kafka-listen: "{host}:9092"', f'replica-listen: "{host}:9392"',
                          'data: "/var/lib/writ"', "governance: optional", "cluster-id: ", "\n# ",
-                         "join-role: administrator\n"):
+                         "\nopen: on\n"):
                 assert line in text, (line, text)
+        code, told = talk("3", "a", "b", "::1", "/srv/writ", "", "closed", folder=place.path)
+        assert code == 0 and "\nkafka-listen: off\n" in text_of(place / "closed/::1.sh"), told
         code, told = talk("1", "\x04", folder=place.path)
         assert code == 2 and "nothing was written" in told, told
 
@@ -54,11 +56,9 @@ def test_init_takes_flags():
                       ["--hosts", "a", "--governance", "no"], ["--hosts", "a", "--data", 'x"y'], []):
             assert writ("init", *wrong, "--out", place / "two", check=False).returncode == 2, wrong
         assert not os.path.exists(place / "two")
-        # As programs have always called it.
         old = writ("init", "--voters", "1@127.0.0.1:9291", "--out", place / "old")
         assert old.stdout == f"{place / 'old'}/node-1.bundle\n" and "cluster-id" in old.stderr, old
-        assert text_of(place / "old/node-1.conf").count("\n") == 5
-        assert "join-role: administrator\n" in text_of(place / "old/node-1.conf")
+        assert text_of(place / "old/node-1.conf").count("\n") == 4
 
 
 def test_a_cluster_takes_an_earlier_token():

@@ -67,7 +67,7 @@ def test_the_page():
         assert [topic[key] for key in ("replicas", "min_insync_replicas", "derived_topics")] == [3, 2, "unlisted"], topic
         assert (topic["value"]["formats"], topic["value"]["compatibility"]) == ("assert", "FULL"), topic
         assert topic["value"]["fallback"] == "none", topic
-        assert topic["edition"] == 2027 and "kind: Policy" not in m.type("writ export"), topic
+        assert "kind: Policy" not in m.type("writ export"), topic
         assert [n["rack"] for n in json.loads(m.type("writ node list -o json"))] == ["zone-a", "zone-b", "zone-c"]
 
         m.follow("connect")
@@ -148,9 +148,7 @@ def test_named_nodes():
         c.cluster_of(1, 2, 3)
         c.write("login", "ada:a password of her own")
         ada = f"--server http://{c.address(2, 'admin')} --token-file login"
-        assert "root" in typed(f"writ get policies {ada}; ! writ get topics --server http://{c.address(2, 'admin')}", c.base)
-        assert list(json.loads(typed(f"writ get policy root -o json {ada}", c.base))["document"]["safeguards"].values()) == [True] * 3
-        typed(f"writ delete policy root {ada}", c.base)
+        assert "administrators" in typed(f"writ get grants {ada}; ! writ get topics --server http://{c.address(2, 'admin')}", c.base)
         os.remove(f"{c.base}/password")
         c.kill(1)
         c.start(1, **settings)
@@ -181,7 +179,8 @@ def test_wrong_input_writes_nothing():
                 ((*three, "--backup"), 2, "needs a value"), ((*three, "--renew"), 1, "cluster.conf"), ((*three, "--certificates", "none"), 1, "ca.crt")):
             done = init(directory, *words)
             assert (done.returncode, done.stdout) == (status, "") and message in done.stderr, (words, done.stderr)
-        for line in "kafka-listen: 0.0.0.0:9092", "events-listen: 0.0.0.0:9492", "cluster-tls: off", "cluster-id: x", "no-such-key: 1", "{memory: 1GiB}":
+        for line in ("kafka-listen: 0.0.0.0:9092", "events-listen: 0.0.0.0:9492", "cluster-tls: off", "cluster-id: x", "no-such-key: 1",
+                     "{memory: 1GiB}", "open: on", "edition: none"):
             (directory / "settings").write_text(line)
             assert init(directory, *three, "--settings", "settings").returncode == 1, line
         assert os.listdir(directory) == ["settings"]
@@ -207,7 +206,7 @@ def test_options_reach_the_machines():
         typed(f"writ check-config {third}/etc/writ/writ.conf", name)
         settings = yaml.safe_load((third / "etc/writ/writ.conf").read_text())
         assert [settings[key] for key in ("replace-after", "access-contact", "rack", "data")] == ["1h", "Ada's $team", "2001:db8::1", "/srv/writ"]
-        assert settings["listener"] == "clients=[2001:db8::1]:9093 tls=on login=scram-sha-512,oauthbearer"
+        assert settings["listener"] == "clients=[2001:db8::1]:9093 tls=on login=scram-sha-512,scram-sha-256,oauthbearer"
         assert "ReadWritePaths=/srv/writ" in (third / "etc/systemd/system/writ.service.d/data.conf").read_text()
         assert (first / "etc/writ/backup.env").read_text() == (directory / "env").read_text()
         assert " backup s3://b/p " in (first / "etc/systemd/system/writ-backup.service").read_text()
@@ -219,11 +218,11 @@ def test_options_reach_the_machines():
         assert [str(each.value) for each in names] == ["2001:db8::1", "kafka.test"]
 
 
-def test_the_timer_of_the_edition_saves_the_secrets():
+def test_the_timer_saves_the_secrets():
     with tempfile.TemporaryDirectory() as name:
         directory = pathlib.Path(name)
         words = "--hosts", "a,b,c", "--backup", "/backup"
-        assert "prod/backup.passphrase" in init(directory, *words, "--edition", "2027").stderr
+        assert "prod/backup.passphrase" in init(directory, *words).stderr
         kept = directory / "prod/backup.passphrase"
         assert kept.stat().st_mode & 0o777 == 0o600 and len(passphrase := kept.read_text()) > 32
         assert init(directory, "--renew", "--hosts", "a").returncode == 0 and kept.read_text() == passphrase
@@ -232,9 +231,6 @@ def test_the_timer_of_the_edition_saves_the_secrets():
         installed = first / "etc/writ/backup.passphrase"
         assert (installed.read_text(), installed.stat().st_mode & 0o777) == (passphrase, 0o640)
         assert " --secrets --passphrase-file /etc/writ/backup.passphrase\n" in (first / "etc/systemd/system/writ-backup.service").read_text()
-
-        assert "passphrase" not in init(directory, *words, out="plain").stderr
-        assert not any(b"passphrase" in path.read_bytes() or "passphrase" in path.name for path in files_below(unpacked(name, "plain/a.sh")))
 
 
 def test_the_authority_of_a_company():

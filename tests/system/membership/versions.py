@@ -95,27 +95,26 @@ def test_a_node_that_advertises_the_wildcard_address_starts_with_a_warning() -> 
         assert [e["level"] for e in logged if e.get("why") == warning] == ["warn"], logged
 
 
-def test_a_start_script_with_its_own_variables_and_the_output_of_writ_version() -> None:
+def test_invalid_variables_and_the_output_of_writ_version() -> None:
     variables = {"WRIT_MEMORY": "2g", "WRIT_LOG_LEVEL": "INFO", "WRIT_NODE": "2", "WRIT_CLUSTER_NODES": "3", "WRIT_LOG_FILE": "/"}
     with Place() as place:
         serve = [node.BINARY, "serve", "--data", place / "data", "--kafka-listen=127.0.0.1:0", "--admin-listen=127.0.0.1:0"]
         wait = f"'{node.BINARY}' node wait --data data --timeout 1m"
 
-        def run_node(env: dict[str, str], commands: list[str]) -> str:
-            with open(place / "log", "w", encoding="utf-8") as log, subprocess.Popen(serve, stderr=log, env=os.environ | env) as server:
+        def run_node(commands: list[str]) -> None:
+            with open(place / "log", "w", encoding="utf-8") as log, subprocess.Popen(serve, stderr=log) as server:
                 try:
                     node.wait(lambda: '"event":"ready"' in text_of(place / "log"), seen=lambda: text_of(place / "log"))
                     for command in commands:
                         shell(place.path, f"both=$('{node.BINARY}' version); words=$(echo \"$both\" | cut -d' ' -f2); {command}")
                 finally:
                     server.terminate()
-            return text_of(place / "log")
 
-        run_node({}, [f'{wait} 1 --version "$words"', f"{wait} --version $words 1", f'{wait} 1 --version "${{both##* }}"',
-                      f"{wait} 1 --version ${{both#writ }}", f"'{node.BINARY}' upgrade --data data --to $words",
-                      f"! {wait} 1 2"])
-        log = run_node(variables, [])
-        assert [name for name in variables if f"the variable {name} is ignored" not in log] == [], log
+        run_node([f'{wait} 1 --version "$words"', f"{wait} --version $words 1", f'{wait} 1 --version "${{both##* }}"',
+                  f"{wait} 1 --version ${{both#writ }}", f"'{node.BINARY}' upgrade --data data --to $words",
+                  f"! {wait} 1 2"])
+        for name, value in variables.items():
+            assert writ(*serve[1:], env={name: value}, check=False).returncode != 0, name
         assert writ("check-config", os.devnull, env={"WRIT_DATA": "/d", "WRIT_MEMORY": "2g"}, check=False).returncode == 1
         stopped = writ(*serve[1:], env={"WRIT_ADMIN_TLS": "1"}, check=False)
         assert stopped.returncode == 2 and "admin-tls" in stopped.stderr, stopped

@@ -88,7 +88,8 @@ def test_an_export_has_the_fields_of_a_partly_hidden_reply(n: Any, ci: str) -> N
             is_broken = bool(send(n, "sam", "POST", "/v1/plan", {"documents": [gifts("present")]})[1]["violations"])
             assert is_broken or "gift" not in when
             assert ("breaks-reader" in check(renamed, str(export), int(is_broken))) == is_broken
-            assert "is ignored" in check(renamed, str(export), 0, "--against", renamed)
+            check(renamed, str(export), 0, "--against", renamed)
+            check(renamed, renamed, int(is_broken), "--against", str(export))
     assert send(n, ci, "DELETE", "/v1/producers/wrapping")[0] == 204
 
 
