@@ -18,7 +18,7 @@ QUARANTINE = ".quarantine"
 SHOP = {
     ORDERS: {**MASKED, "mode": "quarantine", "retry": ["1s"], "rules": [{"name": "counted", "expression": "value.n >= 0"}]},
     HISTORY: {**MASKED, **TIERED},
-    PRICES: {"retention": {"cleanup": "compact"}, "compaction": {"max_lag": "1m"}},
+    PRICES: {"retention": {"cleanup": "compact"}, "compaction": {"max_lag": "1m"}, "key": {"partitioner": "any"}},  # its writers choose
     FILES: {"attachments": {"max_size": "1MiB"}},
     DEBITS: {},
     CREDITS: {},

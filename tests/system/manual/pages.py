@@ -199,7 +199,8 @@ def test_commands():
             options = re.findall(r"(?<![\w-])--[a-z-]+", line)
             seen += 1
             wrong += [f"{page}: {line}"] if name not in there or any(o not in helps[name] for o in options) else []
-    assert not wrong and seen > 100, (seen, wrong)
+    removed = {f"docs/how-to/upgrade.md: writ {line}" for line in ("upgrade --edition", "plan --strict")}  # it gives their steps
+    assert set(wrong) == removed and seen > 100, (seen, wrong)
 
 
 def anchors(text):

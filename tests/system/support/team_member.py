@@ -16,7 +16,7 @@ MEMBER = "sam"
 class MemberNode(EventsNode):
     def __init__(self, *flags: str) -> None:
         self.inside = f"127.0.0.1:{port_stem()}1"
-        super().__init__("--edition", "2027", "--set", f"listener=inside={self.inside} login=plain", *flags)
+        super().__init__("--set", f"listener=inside={self.inside} login=plain", *flags)
 
     def admit(self, team: str) -> dict[str, str]:
         """Does what an administrator does for a new team, and no more: there is no Grant and no Producer."""
