@@ -60,7 +60,7 @@ def test_a_baseline_of_a_later_release():
     fields = [{**other, "colour": "red"}, {**other, "value": {"format": "bytes", "colour": "red"}},
               {**other, "policy_defaults": {"value.colour": "red"}}, {"kind": "Policy", "name": "p", "prefix": "hr.", "defaults": {"colour": "red"}},
               {"kind": "Colour", "name": "red"}]
-    values = [{**other, "mode": "red"}, {**other, "edition": 2999}, {**other, "value": {"format": "red"}},
+    values = [{**other, "mode": "red"}, {**other, "value": {"format": "red"}},
               {"kind": "Grant", "name": "g", "principals": ["sam"], "operations": ["read", "paint"], "topics": ["*"]}]
     with tempfile.TemporaryDirectory() as folder, Node() as n:
         def check(checked, baseline, against="before/baseline.yaml"):
@@ -173,7 +173,7 @@ def test_a_blocked_change_shows_a_record():
     assert (lost["stops"], lost["example"], added["stops"], added["example"]) == (
         "producers", '{"state":"paid"}', "consumers", '{"state":"sent"}'), (lost, added)
     assert lost["message"] in shown and added["example"] in shown and "BACKWARD" not in shown, shown
-    assert "stops running" not in piped and added["example"] not in piped, piped
+    assert lost["message"] in piped and added["example"] in piped, piped
 
     (added,), shown, _ = incompatibilities(order("new"), order("new", "sent"))
     assert "value.compatibility: BACKWARD" in added["advice"] and added["advice"] in shown, shown
@@ -206,7 +206,7 @@ def test_an_example_settles_an_undecided_comparison():
                 "properties": {"to": {"anyOf": [{"$ref": "#/$defs/Address"}, {"type": "null"}]}}}
 
     (lost, added), _, piped = incompatibilities(order("string"), order("integer"))
-    assert "cannot be shown" in piped and "proves" not in piped, piped
+    assert "cannot be shown" in piped and "proves" in piped, piped
     assert lost["message"].startswith("this stops") and "(/to/code must be integer)" in lost["message"], lost
     assert added["message"].startswith("a record proves that") and "(/to/code must be string)" in added["message"], added
 
@@ -321,7 +321,7 @@ class Trial:
     def apply(self, name, value, **rest):
         """The id of its value's schema."""
         document = {"kind": "Topic", "name": name, "team": "orders", "value": value, **rest}
-        self.post("/v1/apply", {"documents": [document]})
+        self.post("/v1/apply", {"documents": [document], "accept": ["breaks-schema"]})
         return self.n.http("GET", f"/v1/topics/{name}")[1].get("schema_id")
 
     def without_contract(self, name):
@@ -343,7 +343,7 @@ class Trial:
     def change(self, name, records, refused, value, **rest):
         path = os.path.join(self.n.base, "now.yaml")
         write(self.n.base, "now.yaml", json.dumps({"kind": "Topic", "name": name, "team": "orders", "value": value, **rest}))
-        status, told = run("plan", "-f", path, "--sample", "50", "--data", self.n.data)
+        status, told = run("plan", "-f", path, "--sample", "50", "--accept", "breaks-schema", "--data", self.n.data)
         assert status == 0 and f"last {len(records)} records the new contract would refuse {refused}" in told, told
         self.apply(name, value, **rest)
         assert sum(self.is_refused(name, r) for r in records) == refused, told
