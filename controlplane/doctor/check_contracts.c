@@ -63,6 +63,16 @@ static bool has_other_entry(const struct kept_value *k, const struct weakness *w
     return strcmp(k->path, "replicas") == 0;
 }
 
+/* A value that a Policy still gives to new topics was chosen, and is not left over. */
+static bool is_chosen_by_policy(const struct view *v, struct slice topic,
+                                const struct kept_value *k)
+{
+    struct slice json = defaults_find(v->policy, v->policies_n, topic, k->path);
+    if (slice_take(&json, "\""))
+        json.n--;
+    return slice_eq_str(json, k->value);
+}
+
 /* Kept values are listed even while the contract is not enforced, because some apply regardless. */
 static void add_entries(struct examination *e, const struct view_topic *t,
                         const struct known_weaknesses *known)
@@ -74,7 +84,7 @@ static void add_entries(struct examination *e, const struct view_topic *t,
                                          w->is_key ? " of the key" : "")),
                   "%s; %s", w->detail, w->remedy);
     for (const struct kept_value *k = known->kept; k < known->kept + known->kept_n; k++)
-        if (!has_other_entry(k, known->item, n))
+        if (!has_other_entry(k, known->item, n) && !is_chosen_by_policy(e->view, t->name, k))
             entry_add(e, t->name, slice_str(k->path),
                       "keeps the earlier default %s: %s, so %s; add \"%s\" to the contract",
                       k->path, k->value, k->risk, k->line);

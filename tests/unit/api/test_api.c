@@ -276,6 +276,10 @@ static void test_resources(void **state)
     call(w, a, "GET", "/v1/topics/shop.orders", "");
     expect(a, 404, NULL);
     call(w, a, "DELETE", "/v1/teams/orders", "");
+    expect(a, 422, "grace period");
+    call(w, a, "DELETE", "/v1/topics/shop.orders?accept=loses-records,no-grace", "");
+    expect(a, 204, NULL);
+    call(w, a, "DELETE", "/v1/teams/orders", "");
     expect(a, 204, NULL);
     json_free(&a->doc);
     mem_free(a);

@@ -712,7 +712,7 @@ static void test_health_of_the_cluster(void **state)
 static void test_alarms_of_other_releases_have_names(void **state)
 {
     struct world *w = *state;
-    w->told[1] = "{\"node\":1,\"ready\":true,\"alarms\":[\"voters\"],\"named_alarms\":[{\"name\":"
+    w->told[1] = "{\"node\":1,\"ready\":true,\"controller\":2,\"named_alarms\":[{\"name\":"
                  "\"QueueDeadLettersFail\",\"cause\":\"QUEUE_LETTERS_FAIL\",\"subject\":{\"group\":"
                  "\"voters\"},\"message\":\"voters\"}]}";
     w->told[2] = "{\"node\":2,\"ready\":true,\"alarms\":[\"partitions with fewer "

@@ -30,21 +30,25 @@ test("a draft stays within the limits", () => {
     team: "shop",
     mode: "quarantine",
     partitions: 1,
-    replicas: 3,
-    min_insync_replicas: 2,
     retention: { time: "36h" },
     limits: { record: "64KiB" },
     signing: { required: true },
-    value: { format: "bytes", compatibility: "NONE" },
+    value: { format: "bytes", compatibility: "FULL" },
   });
 });
 
 test("the other values agree with a default", () => {
   const draft = draftFor("a.b", { prefix: "a.", defaults: { team: "t", replicas: 1, value: { format: "avro" } } });
-  assert.deepEqual([draft.team, draft.replicas, draft.min_insync_replicas], ["t", 1, 1]);
-  assert.deepEqual(draft.value, { format: "avro", compatibility: "NONE" });
+  assert.deepEqual([draft.team, draft.replicas, draft.min_insync_replicas], ["t", undefined, undefined]);
+  assert.deepEqual(draft.value, { format: "avro", compatibility: "FULL" });
   const { value } = draftFor("a", { defaults: { value: { schema: { type: "string" } } } });
   assert.equal((value as JsonObject).schema, '{"type":"string"}');
+});
+
+test("a draft states what a Policy requires beyond the defaults", () => {
+  const draft = draftFor("a", { replicas: { min: 4 }, compatibility: "BACKWARD_TRANSITIVE" });
+  assert.deepEqual([draft.replicas, draft.min_insync_replicas], [4, undefined]);
+  assert.equal((draft.value as JsonObject).compatibility, "FULL_TRANSITIVE");
 });
 
 test("a new name or format changes only what the user has not", () => {

@@ -160,8 +160,11 @@ static void acceptances_end_with_their_objects(void **state)
     struct fixture *c = *state;
     assert_int_equal(accept_finding(c, "contract.weak Topic/a", NULL), ERR_NOT_FOUND);
     for (int round = 0; round < 2; round++) {
-        if (round == 1) /* the topic is then kept under another name */
-            world_must(&c->world, POLICY("\"deletion\":{\"grace\":\"1h\"}"), true);
+        /* With a grace period, the topic is kept under another name. */
+        world_must(&c->world,
+                   round == 0 ? POLICY("\"deletion\":{\"grace\":\"0s\"}")
+                              : POLICY("\"deletion\":{\"grace\":\"1h\"}"),
+                   true);
         world_must(&c->world, documents, true);
         assert_non_null(strstr(examine_for(c, "contract.weak", true), "accepts any value"));
         assert_entries(c, "producer.anonymous", "p ");
@@ -206,10 +209,14 @@ static void acceptances_are_limited(void **state)
 static void a_corrected_contract_is_examined_again(void **state)
 {
     struct fixture *c = *state;
+    world_must(&c->world, POLICY("\"defaults\":{\"value\":{\"compatibility\":\"NONE\"}}"), true);
     world_must(&c->world, "[" JSON_TOPIC("a", "{}", "") "]", true);
     assert_string_not_equal(examine_for(c, "contract.weak", false), "");
     world_must(&c->world, "[" JSON_TOPIC("a", "{\"type\":\"object\"}", "") "]", true);
     assert_entries(c, "contract.weak", "");
+    world_must(&c->world, POLICY("\"prefix\":\"\""), true); /* the topic keeps its level */
+    assert_entries(c, "contract.weak", "a(value.compatibility) ");
+    assert_non_null(strstr(examine_for(c, "contract.weak", true), "value: {compatibility: FULL}"));
 }
 
 static void racks_and_replicas(void **state)
@@ -225,6 +232,8 @@ static void racks_and_replicas(void **state)
     world_must(&c->world, "[" BYTES_TOPIC("three", ",\"replicas\":3") "]", true);
     assert_entries(c, "votes.few", "");
     assert_entries(c, "replicas.one", "one ");
+    assert_details(c, "replicas.one",
+                   "has one replica in a cluster of 3 nodes; set \"replicas: 3\" in the contract ");
     assert_entries(c, "replicas.one-rack", "two ");
     assert_details(c, "votes.one-rack", "2 of 3 voters are in the rack a ");
     register_in_rack(c, 2, "c");
