@@ -273,7 +273,7 @@ void api_put_missing(struct json_writer *w, const struct api_part *part, size_t 
 bool api_part_parse(const struct api_part *part, struct json_doc *doc);
 
 /* ---- resource.c ---- */
-void api_write_topic(struct json_writer *w, const struct view_topic *t);
+void api_write_topic(struct api_ctx *x, struct json_writer *w, const struct view_topic *t);
 void api_put_topic_id(struct json_writer *w, const struct topic_id *id);
 const char *api_topic_mode(const struct view_topic *t);
 /* The resource as it now stands in the view, with its ETag; 404 when it does not. */

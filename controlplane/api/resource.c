@@ -9,6 +9,7 @@
 #include "catalogue/access/view_permits.h"
 #include "catalogue/links/links.h"
 #include "catalogue/schemas/schema_history.h"
+#include "catalogue/view_defaults.h"
 #include "policy/delivery/dead_letters.h"
 
 void api_put_topic_id(struct json_writer *w, const struct topic_id *id)
@@ -67,7 +68,9 @@ static void put_link(struct json_writer *w, const struct topic_link *l)
     arena_free(&a);
 }
 
-static void put_topic_members(struct json_writer *w, const struct view_topic *t)
+/* With `export_of`, the contract is as an export of that view has it. */
+static void put_topic_members(struct json_writer *w, const struct view_topic *t,
+                              const struct view *export_of)
 {
     put_head(w, "Topic", t->name, t->version, t->updated_ms);
     json_name(w, "topic_id");
@@ -90,7 +93,10 @@ static void put_topic_members(struct json_writer *w, const struct view_topic *t)
         struct bytes text = {0};
         struct arena whole;
         arena_init(&whole, 0);
-        document_write(view_topic_document(t, &whole), &text);
+        if (export_of)
+            view_topic_export(export_of, t, &text);
+        else
+            document_write(view_topic_document(t, &whole), &text);
         json_put_raw(w, bytes_slice(&text));
         arena_free(&whole);
         bytes_free(&text);
@@ -99,10 +105,10 @@ static void put_topic_members(struct json_writer *w, const struct view_topic *t)
     }
 }
 
-void api_write_topic(struct json_writer *w, const struct view_topic *t)
+void api_write_topic(struct api_ctx *x, struct json_writer *w, const struct view_topic *t)
 {
     json_begin_object(w);
-    put_topic_members(w, t);
+    put_topic_members(w, t, slice_eq_str(api_query(x, "stated"), "true") ? x->view : NULL);
     json_end_object(w);
 }
 
@@ -135,7 +141,7 @@ bool api_write_resource(struct api_ctx *x, enum document_kind kind, struct slice
         if (!t || t->deleted)
             return false;
         json_begin_object(w);
-        put_topic_members(w, t);
+        put_topic_members(w, t, NULL);
         if (view_redrive_keeps(x->view, t))
             json_member_bool(w, "keeps_superseded", true);
         if (x->call && api_only_discovers(x, name))

@@ -13,7 +13,8 @@ static struct slice topic_name_at(const struct view *v, size_t i)
 /* A page of the topics that the query selects and that `wanted` accepts, if it is not NULL. */
 static void list_topics(struct api_ctx *x, bool (*sees)(const struct api_ctx *x, struct slice name),
                         bool (*wanted)(const struct view_topic *t),
-                        void (*write)(struct json_writer *w, const struct view_topic *t))
+                        void (*write)(struct api_ctx *x, struct json_writer *w,
+                                      const struct view_topic *t))
 {
     int32_t limit;
     struct slice cursor, prefix = api_query(x, "prefix"), team = api_query(x, "team"),
@@ -35,7 +36,7 @@ static void list_topics(struct api_ctx *x, bool (*sees)(const struct api_ctx *x,
             continue;
         more = limit-- == 0;
         if (!more) {
-            write(&w, t);
+            write(x, &w, t);
             last = t;
         }
     }
@@ -66,8 +67,9 @@ static void put_chain(struct json_writer *w, const struct view_topic *t, int32_t
     history_chain_write_json(&chain, w);
 }
 
-static void write_histories(struct json_writer *w, const struct view_topic *t)
+static void write_histories(struct api_ctx *x, struct json_writer *w, const struct view_topic *t)
 {
+    (void)x;
     json_begin_object(w);
     json_member_text(w, "topic", t->name);
     json_name(w, "id");

@@ -109,6 +109,19 @@ void view_topic_read_stated(const struct view *v, const struct view_topic *t, st
     contract_read_stated(c, leaf_of(t)->body->stated, defaults_replicas(&source, t->name, c));
 }
 
+void view_topic_export(const struct view *v, const struct view_topic *t, struct bytes *out)
+{
+    struct arena a;
+    arena_init(&a, 0);
+    struct document d = *view_topic_document(t, &a);
+    view_topic_read_stated(v, t, &d.topic);
+    /* Otherwise an older contract would get the exported Policies' defaults in another cluster. */
+    if (view_has_default(v, d.name, NULL))
+        defaults_pin(&d.topic);
+    document_write_export(&d, out);
+    arena_free(&a);
+}
+
 static struct schema *compile(const struct leaf_body *b, bool is_key, struct err *err)
 {
     struct arena a;

@@ -4,7 +4,6 @@
 #include "catalogue/links/link_scope.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/view_defaults.h"
-#include "policy/stated.h"
 
 #include <stdio.h>
 
@@ -15,13 +14,10 @@ struct exporting {
     struct link_scopes *followed; /* what these links follow is left out; NULL: nothing is */
 };
 
-static void put_exported(struct json_writer *w, const struct exporting *x, const struct document *d)
+static void put_document(struct json_writer *w, const struct document *d)
 {
     struct bytes text = {0};
-    if (x->is_as_stated)
-        document_write_export(d, &text);
-    else
-        document_write(d, &text);
+    document_write(d, &text);
     json_put_raw(w, bytes_slice(&text));
     bytes_free(&text);
 }
@@ -29,12 +25,13 @@ static void put_exported(struct json_writer *w, const struct exporting *x, const
 static void put_topic(struct json_writer *w, const struct exporting *x, const struct view_topic *t,
                       struct arena *a)
 {
-    struct document d = *view_topic_document(t, a);
-    view_topic_read_stated(x->view, t, &d.topic);
-    /* Otherwise an older contract would get the exported Policies' defaults in another cluster. */
-    if (view_has_default(x->view, d.name, NULL))
-        defaults_pin(&d.topic);
-    put_exported(w, x, &d);
+    struct bytes text = {0};
+    if (x->is_as_stated)
+        view_topic_export(x->view, t, &text);
+    else
+        document_write(view_topic_document(t, a), &text);
+    json_put_raw(w, bytes_slice(&text));
+    bytes_free(&text);
 }
 
 static void put_kind(struct json_writer *w, struct exporting *x, enum document_kind kind)
@@ -43,7 +40,7 @@ static void put_kind(struct json_writer *w, struct exporting *x, enum document_k
     for (size_t i = 0; i < v->documents_n; i++)
         if (view_document_at(v, i)->kind == kind &&
             !(x->followed && link_scopes_follower(x->followed, view_document_at(v, i)->document)))
-            put_exported(w, x, view_document_at(v, i)->document);
+            put_document(w, view_document_at(v, i)->document);
 }
 
 /* Topics without contract are no documents; they are listed so that the export leaves nothing out.

@@ -50,6 +50,9 @@ static inline struct defaults_source view_defaults(const struct view *v)
 /* Sets which fields the author of the topic's contract has stated. `c` is a copy of that. */
 void view_topic_read_stated(const struct view *v, const struct view_topic *t, struct contract *c);
 
+/* Appends the contract as its author would write it (document_write_export). */
+void view_topic_export(const struct view *v, const struct view_topic *t, struct bytes *out);
+
 /* What the Policies supply for a field of the topic's first contract; NULL: for any field. */
 static inline bool view_has_default(const struct view *v, struct slice topic, const char *path)
 {

@@ -210,8 +210,9 @@ static const struct field_choice derived_topics[] = {
 
 static const struct field_choice accesses[] = {
     {"team", CONTRACT_ACCESS_TEAM, true,
-     "the team's members, logins and tokens, and whom Producers and Grants list"},
-    {"listed", CONTRACT_ACCESS_LISTED, true, "only those whom Producers and Grants list"},
+     "the team's members and logins read and write it without a Grant or Producer"},
+    {"listed", CONTRACT_ACCESS_LISTED, true,
+     "every writer needs a Producer, and the team's logins need a Grant to read"},
     END_OF_CHOICES,
 };
 
@@ -534,8 +535,8 @@ static const struct field topic_fields[] = {
               "([derived topics](../how-to/live-topics.md#derived-topics))."},
     {"access", FIELD_CHOICE, AT(contract, access), .choices = accesses, .standard = "team",
      .later = true,
-     .about = "With access control, [who may read and "
-              "write](../how-to/permissions.md#what-a-team-may-do) the topic."},
+     .about = "With access control, the [rights of the topic's "
+              "team](../how-to/permissions.md#what-a-team-may-do)."},
     {"stale", FIELD_CHOICE, AT(contract, stale), .choices = field_stale_rules, .standard = "null",
      .later = true,
      .about = "Whether records can be read while masks and permissions [may be "

@@ -249,7 +249,8 @@ static bool has_earlier_default(const struct parse *p, const struct contract *c,
     const struct field *f = contract_field(row->path);
     struct slice entry = contract_default_entry(c, row->path);
     bool is_withdrawn = slice_eq_str(entry, "null");
-    if (p->has_marker ? !is_withdrawn || row->is_not_of_policies : entry.n > 0 && !is_withdrawn)
+    bool policy_had_other = entry.n > 0 && !is_withdrawn && !is_value_of(row, entry);
+    if (p->has_marker ? !is_withdrawn || row->is_not_of_policies : policy_had_other)
         return false;
     if (f->applies != NULL && !f->applies(c))
         return false;

@@ -81,6 +81,8 @@ void removed_field_read(struct parse *p, const struct field_table *t, struct sli
                         const char *pointer, uint32_t node);
 void timestamp_tag_read(struct parse *p, struct contract *c);
 /* write.c */
+/* A later field is left out while it is unset, unless a file would then get its default. */
+bool field_is_written(const struct field *f, const void *base);
 void field_write_value(const struct field *f, const void *base, struct bytes *out);
 void write_contract_fields(const struct document *d, struct field_set fields, struct bytes *out);
 /* A contract that was read as PARSE_VERBATIM, as the release that stored it would show it. */

@@ -88,7 +88,9 @@ void contract_write_stated(const struct contract *now, const struct contract *ol
         if (!contract_states(now, f) ||
             !(field_is_count(slice_str(f->path)) || has_default(f, now, 0)))
             continue;
-        if (old == NULL || contract_states(old, f) || !agree(f, now, old))
+        /* The default of the replicas may have grown with the cluster. */
+        bool is_as_omitted = f == contract_field("replicas") || has_default(f, now, 0);
+        if (old == NULL || contract_states(old, f) || !agree(f, now, old) || !is_as_omitted)
             bytes_printf(out, ",%s", f->path);
     }
     bytes_add_u8(out, ',');
@@ -139,10 +141,7 @@ static struct defaults without_counts(struct defaults all, struct arena *a)
 
 void document_write_export(const struct document *d, struct bytes *out)
 {
-    if (d->kind != DOCUMENT_TOPIC) {
-        document_write(d, out);
-        return;
-    }
+    ASSERT(d->kind == DOCUMENT_TOPIC);
     const struct field_table *t = topic_fields();
     const struct contract *c = &d->topic;
     struct document exported = *d; /* a shallow copy, which is never freed */
@@ -151,8 +150,8 @@ void document_write_export(const struct document *d, struct bytes *out)
     arena_init(&arena, 0);
     for (size_t i = 0; i < t->n; i++) {
         const struct field *f = &t->field[i];
-        if (f->type != FIELD_NOT_BUILT && !field_is_count(slice_str(f->path)) &&
-            !has_default(f, c, 0))
+        if (f->type != FIELD_NOT_BUILT && field_is_written(f, c) &&
+            !field_is_count(slice_str(f->path)) && !has_default(f, c, 0))
             field_set_add(&written, i);
     }
     if (c->defaults.paths.item != NULL) {

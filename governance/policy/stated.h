@@ -28,8 +28,8 @@ bool contract_restates(const struct contract *now, const struct contract *old);
 /* Is this number of replicas left to the cluster? The path is "replicas" or "min_insync_replicas".
  */
 bool contract_leaves_count(const struct contract *c, const char *path);
-/* The document as its author would write it. Applied to the same cluster, it changes nothing.
- * Documents of other kinds are written as by document_write. */
+/* A Topic as its author would write it. Applied to the same cluster, it means what their file does.
+ */
 void document_write_export(const struct document *d, struct bytes *out);
 
 #endif

@@ -273,8 +273,7 @@ static bool is_unset(const struct field *f, const void *base)
     }
 }
 
-/* A later field is left out while it is unset, unless a file would then get its default. */
-static bool is_written(const struct field *f, const void *base)
+bool field_is_written(const struct field *f, const void *base)
 {
     bool has_default = f->otherwise != NULL && (f->applies == NULL || f->applies(base));
     return has_default || !is_unset(f, base);
@@ -323,7 +322,7 @@ static void write_selected(struct json_writer *w, const struct field_table *t, c
 
 static void write_fields(struct json_writer *w, const struct field_table *t, const void *base)
 {
-    write_selected(w, t, base, select_fields(t, base, is_written));
+    write_selected(w, t, base, select_fields(t, base, field_is_written));
 }
 
 static void begin_document(struct json_writer *w, const struct document *d, struct bytes *out)
@@ -343,7 +342,7 @@ static void write_document(const struct document *d, struct field_set fields, st
 
 void document_write(const struct document *d, struct bytes *out)
 {
-    write_document(d, select_fields(field_table_of(d->kind), &d->topic, is_written), out);
+    write_document(d, select_fields(field_table_of(d->kind), &d->topic, field_is_written), out);
 }
 
 void write_verbatim(const struct document *d, struct bytes *out)
@@ -370,7 +369,7 @@ void document_write_stored(const struct document *d, struct bytes *out)
         return;
     }
     const struct field_table *t = field_table_of(DOCUMENT_TOPIC);
-    struct field_set head = {0}, rest = select_fields(t, &d->topic, is_written);
+    struct field_set head = {0}, rest = select_fields(t, &d->topic, field_is_written);
     struct json_writer w;
     for (size_t i = 0; i <= contract_field_index(contract_field("description")); i++) {
         field_set_add(&head, i);

@@ -88,7 +88,7 @@ PURPOSES = {
     "json": "JSON Schema",
     "jwt": "The validation of JSON Web Tokens",
     "msgpack": "MessagePack values with a JSON Schema",
-    "policy": "Contracts and the other documents, editions, and the validation of a record",
+    "policy": "Contracts and the other documents, their defaults, and the validation of a record",
     "proof": "Signed proofs of stored records",
     "protobuf": "Protobuf schemas and values",
     "protovalidate": "The `buf.validate` options of Protobuf schemas",

@@ -37,6 +37,7 @@ int export_team_fetch(const struct cli *c, const char *team, struct bytes *json)
     answer_free(&a);
     bytes_add_str(&topics, "/v1/topics");
     query_add(&topics, "team", team);
+    query_add(&topics, "stated", "true");
     const char *const lists[] = {"/v1/teams", "/v1/policies", bytes_cstr(&topics), "/v1/producers"};
     json_writer_init(&w, json);
     json_begin_object(&w);

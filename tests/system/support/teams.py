@@ -91,7 +91,7 @@ def can(n: Any, who: str, operation: str, name: str, resource: str = "topic") ->
 WRITER = {"kind": "Producer", "name": "writer", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]}
 
 
-def add_login(n: Any, who: str, name: str) -> str:
+def add_login(n: Any, who: str | None, name: str) -> str:
     assert send(n, who, "PUT", "/v1/users/" + quote(name, safe=""), {"password": PASSWORD})[0] == 200
     return name
 

@@ -1,7 +1,9 @@
 /* The defaults of Policies: which apply, and that a contract keeps those that it began with. */
+#include "defaults_help.h"
 #include "policy/defaults.h"
 #include "policy/policy.h"
 #include "policy/record_age.h"
+#include "policy/stated.h"
 #include "policy_help.h"
 
 #include <setjmp.h>
@@ -9,84 +11,9 @@
 
 #include <cmocka.h>
 
-#define POLICY(name, prefix, defaults)                                                             \
-    "{'kind':'Policy','name':'" name "','prefix':'" prefix "','defaults':" defaults "}"
-#define TOPIC(more) "{'kind':'Topic','name':'shop.a','team':'t'" more "}"
-#define BYTES       ",'value':{'format':'bytes'}"
-#define ANY         ",'key':{'partitioner':'any'}"
-#define FOREVER     ",'timestamp':{'past':'forever'}"
-
-enum { POLICIES = 4 };
-struct cluster {
-    struct document *document[POLICIES], *stored;
-    const struct policy *policy[POLICIES];
-    size_t n;
-    enum edition edition;
-    int32_t nodes_n;
-    struct document_errors errors;
-};
-
-static const char *quoted(const char *text)
-{
-    static char out[8192];
-    assert_true(strlen(text) < sizeof out);
-    for (size_t i = 0; i <= strlen(text); i++)
-        out[i] = (char)(text[i] == '\'' ? '"' : text[i]);
-    return out;
-}
-
-static void set_policy(struct cluster *c, size_t i, const char *text)
-{
-    document_free(c->document[i]);
-    c->document[i] = help_document(quoted(text));
-    c->policy[i] = &c->document[i]->policy;
-    c->n = i + 1;
-}
-
-static const struct contract *stored(const void *arg, struct slice topic)
-{
-    const struct cluster *c = arg;
-    return c->stored && slice_eq(c->stored->name, topic) ? &c->stored->topic : NULL;
-}
-
-/* Returns NULL, and keeps the stored contract, if the text is rejected. */
-static const struct contract *apply(struct cluster *c, const char *text)
-{
-    struct json_doc doc = {0};
-    struct defaults_source source = {c->policy, c->n, stored, c, c->edition, .nodes_n = c->nodes_n};
-    assert_int_equal(json_parse(&doc, slice_str(quoted(text)), NULL, NULL), 0);
-    struct document *d = document_parse_with_defaults(&doc, 0, &source, &c->errors);
-    json_free(&doc);
-    if (!d)
-        return NULL;
-    document_free(c->stored);
-    c->stored = d;
-    return &d->topic;
-}
-
-/* Neither the file nor the stored text changes the contract. */
-static void assert_stable(struct cluster *c, const char *file)
-{
-    struct bytes before = {0}, after = {0};
-    document_write(c->stored, &before);
-    for (int i = 0; i < 2; i++) {
-        assert_non_null(apply(c, i ? bytes_cstr(&before) : file));
-        bytes_clear(&after);
-        document_write(c->stored, &after);
-        assert_string_equal(bytes_cstr(&after), bytes_cstr(&before));
-        assert_int_equal(c->stored->topic.supplied.n, 0);
-    }
-    bytes_free(&before);
-    bytes_free(&after);
-}
-
-static void release(struct cluster *c)
-{
-    for (size_t i = 0; i < POLICIES; i++)
-        document_free(c->document[i]);
-    document_free(c->stored);
-    document_errors_free(&c->errors);
-}
+#define ANY     ",'key':{'partitioner':'any'}"
+#define LISTED  ",'access':'listed'"
+#define FOREVER ",'timestamp':{'past':'forever'}"
 
 static void test_longest_prefix_wins_for_each_field_and_tag(void **state)
 {
@@ -119,14 +46,15 @@ static void test_contract_keeps_its_defaults(void **state)
 {
     struct cluster c = {0};
     (void)state;
-    set_policy(&c, 0, POLICY("root", "", "{'replicas':3,'mode':'quarantine'}"));
+    set_policy(&c, 0, POLICY("root", "", "{'replicas':5,'mode':'quarantine'}"));
     assert_non_null(apply(&c, TOPIC(BYTES ",'mode':'shadow'")));
     set_policy(&c, 0, POLICY("root", "", "{'replicas':2,'partitions':4}"));
     assert_stable(&c, TOPIC(BYTES ",'mode':'shadow'"));
     c.n = 0;
     assert_stable(&c, TOPIC(BYTES ",'mode':'shadow'"));
     assert_int_equal(apply(&c, TOPIC(BYTES))->mode, MODE_QUARANTINE);
-    assert_int_equal(apply(&c, TOPIC(BYTES ",'policy_defaults':{}"))->replicas, 1);
+    const struct contract *k = apply(&c, TOPIC(BYTES ",'policy_defaults':{}"));
+    assert_true(k->mode == MODE_ENFORCE && k->replicas == 5);
     assert_stable(&c, TOPIC(BYTES));
     release(&c);
 }
@@ -136,7 +64,7 @@ static void test_older_contract_gets_none(void **state)
     struct cluster c = {0};
     (void)state;
     assert_non_null(apply(&c, TOPIC(BYTES)));
-    set_policy(&c, 0, POLICY("root", "", "{'replicas':3}"));
+    set_policy(&c, 0, POLICY("root", "", "{'replicas':5}"));
     assert_stable(&c, TOPIC(BYTES));
     release(&c);
 }
@@ -199,7 +127,7 @@ static void test_conflict_names_the_policy(void **state)
 {
     struct cluster c = {0};
     (void)state;
-    set_policy(&c, 0, POLICY("root", "", "{'min_insync_replicas':2}"));
+    set_policy(&c, 0, POLICY("root", "", "{'min_insync_replicas':4}"));
     assert_null(apply(&c, TOPIC(BYTES)));
     assert_int_equal(c.errors.n, 1);
     assert_non_null(strstr(c.errors.item[0].detail, "comes from the Policy root"));
@@ -242,60 +170,62 @@ static void test_malformed_stored_defaults_are_rejected(void **state)
     release(&c);
 }
 
-#define JSON_VALUE(more) ",'value':{'format':'json','schema':{}" more "}"
-
-static void test_new_topic_takes_the_clusters_edition(void **state)
+static void test_defaults_of_the_table(void **state)
 {
-    struct cluster c = {.edition = EDITION_2027};
+    struct cluster c = {0};
     (void)state;
     const struct contract *k = apply(&c, TOPIC(JSON_VALUE("")));
-    assert_int_equal(k->edition, EDITION_2027);
     assert_true(k->replicas == 3 && k->min_insync_replicas == 2 && k->value.check_formats);
+    assert_true(slice_eq_str(k->value.compatibility, "FULL"));
     assert_int_equal(k->value.accept, ACCEPT_COMPATIBLE);
     assert_int_equal(k->key.partitioner, PARTITIONER_MURMUR2);
     assert_int_equal(k->signing.foreign, FOREIGN_IGNORE);
     assert_int_equal(k->value.protovalidate, RULE_IGNORE);
+    assert_int_equal(k->access, CONTRACT_ACCESS_TEAM);
     assert_int_equal(k->defaults.paths.n, 0);
-    c.edition = EDITION_NONE;
     assert_stable(&c, TOPIC(JSON_VALUE("")));
+    struct document *alone = help_document(quoted(TOPIC(JSON_VALUE(""))));
+    assert_true(contract_restates(&alone->topic, &c.stored->topic));
+    document_free(alone);
     release(&c);
 }
 
-static void test_existing_topic_changes_its_edition_only_if_that_is_stated(void **state)
+static void test_withdrawn_default_is_that_of_the_table(void **state)
 {
     struct cluster c = {0};
     (void)state;
-    assert_int_equal(apply(&c, TOPIC(BYTES))->edition, EDITION_NONE);
-    c.edition = EDITION_2027;
-    assert_stable(&c, TOPIC(BYTES));
-    assert_int_equal(apply(&c, TOPIC(BYTES ",'edition':2027" ANY FOREVER))->replicas, 3);
-    assert_stable(&c, TOPIC(BYTES ANY FOREVER));
-    assert_int_equal(apply(&c, TOPIC(BYTES ",'edition':'none'"))->replicas, 1);
-    assert_stable(&c, TOPIC(BYTES));
-    assert_null(apply(&c, TOPIC(BYTES ",'edition':2026")));
+    set_policy(&c, 0,
+               POLICY("root", "",
+                      "{'replicas':5,'value':{'formats':'assert','compatibility':'BACKWARD'}}"));
+    set_policy(&c, 1,
+               POLICY("shop", "shop.",
+                      "{'replicas':null,'min_insync_replicas':null,'key':{'partitioner':null},"
+                      "'value':{'formats':null,'compatibility':null,'accept':null}}"));
+    struct document *alone = help_document(quoted(TOPIC(JSON_VALUE(""))));
+    assert_true(contract_restates(&alone->topic, apply(&c, TOPIC(JSON_VALUE("")))));
+    document_free(alone);
     release(&c);
 }
 
-static void test_no_default_changes_the_keys_or_ages_of_an_existing_topic(void **state)
+static void test_no_default_changes_the_keys_ages_or_access_of_an_existing_topic(void **state)
 {
     struct cluster c = {0};
     (void)state;
-    assert_non_null(apply(&c, TOPIC(BYTES)));
-    for (int i = 0; i < 2; i++) { /* before and after the move */
-        assert_null(apply(&c, TOPIC(BYTES ",'edition':2027" ANY)));
-        assert_null(apply(&c, TOPIC(BYTES ",'edition':2027" FOREVER)));
-        assert_non_null(apply(&c, TOPIC(BYTES ",'edition':2027" ANY FOREVER)));
-    }
-    assert_null(apply(&c, TOPIC(BYTES)));
-    assert_non_null(
-        apply(&c, TOPIC(BYTES ",'key':{'partitioner':'murmur2'},'timestamp':{'past':'7d'}")));
+    assert_non_null(apply(&c, TOPIC(BYTES ANY FOREVER LISTED)));
+    assert_null(apply(&c, TOPIC(BYTES ANY FOREVER)));
+    assert_null(apply(&c, TOPIC(BYTES ANY LISTED)));
+    assert_null(apply(&c, TOPIC(BYTES FOREVER LISTED)));
+    assert_int_equal(c.errors.n, 3);
+    assert_non_null(apply(
+        &c,
+        TOPIC(BYTES ",'key':{'partitioner':'murmur2'},'timestamp':{'past':'7d'},'access':'team'")));
     assert_non_null(apply(&c, TOPIC(BYTES)));
     release(&c);
 }
 
-static void test_field_wins_over_policy_and_policy_over_edition(void **state)
+static void test_field_wins_over_policy_and_policy_over_table(void **state)
 {
-    struct cluster c = {.edition = EDITION_2027};
+    struct cluster c = {0};
     (void)state;
     set_policy(
         &c, 0,
@@ -308,11 +238,11 @@ static void test_field_wins_over_policy_and_policy_over_edition(void **state)
     release(&c);
 }
 
-/* An export omits most later fields that have the value which they had before editions. */
-static void test_each_default_of_the_edition_can_be_declined(void **state)
+/* Most later fields are not written while they are zero, which is not their default. */
+static void test_each_default_can_be_declined(void **state)
 {
     static const char file[] = TOPIC(
-        ",'edition':2027,'replicas':1,'key':{'partitioner':'any'},'signing':{'foreign':'reject'},"
+        ",'replicas':1,'key':{'partitioner':'any'},'signing':{'foreign':'reject'},"
         "'queue':{'dead_letters':'drop'},'derived_topics':'listed','timestamp':{'past':'forever'},"
         "'value':{'format':'protobuf','schema':'message "
         "A{}','formats':'annotate','accept':'latest',"
@@ -326,9 +256,9 @@ static void test_each_default_of_the_edition_can_be_declined(void **state)
     release(&c);
 }
 
-static void test_relative_values_of_the_edition(void **state)
+static void test_defaults_that_depend_on_the_cluster_or_on_other_fields(void **state)
 {
-    struct cluster c = {.edition = EDITION_2027, .nodes_n = 1};
+    struct cluster c = {.nodes_n = 1};
     (void)state;
     const struct contract *k = apply(&c, TOPIC(BYTES ",'retention':{'time':'2s'}"));
     assert_true(k->replicas == 1 && k->min_insync_replicas == 1 && contract_past_ms(k) == 2000);
@@ -344,7 +274,7 @@ static void test_relative_values_of_the_edition(void **state)
 
 static void test_bounds_for_unfinished_records(void **state)
 {
-    struct contract k = {.edition = EDITION_2027, .retention.time_ms = 150};
+    struct contract k = {.retention.time_ms = 150};
     (void)state;
     assert_int_equal(contract_unfinished_ms(&k, 100, -1), 200);
     assert_int_equal(contract_unfinished_ms(&k, 100, 120), 120);
@@ -354,25 +284,19 @@ static void test_bounds_for_unfinished_records(void **state)
     k.personal.mode = PERSONAL_LABEL;
     assert_int_equal(contract_unfinished_ms(&k, 100, -1), 150);
     assert_int_equal(contract_unfinished_ms(&k, 150, -1), 150);
-    k = (struct contract){.retention.time_ms = 150};
-    assert_int_equal(contract_unfinished_ms(&k, 100, -1), 100);
+    assert_int_equal(contract_unfinished_ms(NULL, 100, -1), 100);
 }
 
-static void test_edition_lies_below_all_policies(void **state)
+static void test_grace_period_lies_below_all_policies(void **state)
 {
     struct cluster c = {0};
-    struct bytes text = {0};
     (void)state;
-    set_policy(&c, 0, "{'kind':'Policy','name':'root','safeguards':{'changes':false}}");
-    struct policy p = policy_resolve_under(EDITION_2027, c.policy, 1, SLICE_LIT("a"));
-    assert_true(p.safeguards.changes == 0 && p.safeguards.schemas == 1);
-    assert_int_equal(
-        policy_resolve_under(EDITION_NONE, c.policy, 1, SLICE_LIT("a")).deletion_grace_ms, -1);
-    edition_write_production_policy(&text);
-    set_policy(&c, 0, bytes_cstr(&text));
-    assert_int_equal(c.policy[0]->deletion_grace_ms, p.deletion_grace_ms);
-    assert_int_equal(c.policy[0]->defaults.paths.n, 6);
-    bytes_free(&text);
+    set_policy(&c, 0, "{'kind':'Policy','name':'p','prefix':'now.','deletion':{'grace':'0s'}}");
+    struct policy none = policy_resolve(c.policy, 1, SLICE_LIT("a"));
+    struct policy set = policy_resolve(c.policy, 1, SLICE_LIT("now.a"));
+    assert_int_equal(policy_deletion_grace_ms(&none, true), 7 * 86400000);
+    assert_int_equal(policy_deletion_grace_ms(&none, false), 0);
+    assert_int_equal(policy_deletion_grace_ms(&set, true), 0);
     release(&c);
 }
 
@@ -388,14 +312,14 @@ int main(void)
         cmocka_unit_test(test_conflict_names_the_policy),
         cmocka_unit_test(test_policy_is_validated),
         cmocka_unit_test(test_malformed_stored_defaults_are_rejected),
-        cmocka_unit_test(test_new_topic_takes_the_clusters_edition),
-        cmocka_unit_test(test_existing_topic_changes_its_edition_only_if_that_is_stated),
-        cmocka_unit_test(test_no_default_changes_the_keys_or_ages_of_an_existing_topic),
-        cmocka_unit_test(test_field_wins_over_policy_and_policy_over_edition),
-        cmocka_unit_test(test_each_default_of_the_edition_can_be_declined),
-        cmocka_unit_test(test_relative_values_of_the_edition),
+        cmocka_unit_test(test_defaults_of_the_table),
+        cmocka_unit_test(test_withdrawn_default_is_that_of_the_table),
+        cmocka_unit_test(test_no_default_changes_the_keys_ages_or_access_of_an_existing_topic),
+        cmocka_unit_test(test_field_wins_over_policy_and_policy_over_table),
+        cmocka_unit_test(test_each_default_can_be_declined),
+        cmocka_unit_test(test_defaults_that_depend_on_the_cluster_or_on_other_fields),
         cmocka_unit_test(test_bounds_for_unfinished_records),
-        cmocka_unit_test(test_edition_lies_below_all_policies),
+        cmocka_unit_test(test_grace_period_lies_below_all_policies),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -320,7 +320,9 @@ static void test_times(void **state)
     b.rec.headers_n = 1;
     b.rec.timestamp_ms = 1;
     b.ctx.principal_granted = true;
-    expect(&b, VERDICT_ACCEPTED); /* unset: whatever the record says */
+    expect(&b, VERDICT_TIMESTAMP_PAST); /* unset: the retention is the limit */
+    b.topic->topic.timestamp.past_ms = CONTRACT_PAST_FOREVER;
+    expect(&b, VERDICT_ACCEPTED);
     b.topic->topic.timestamp.past_ms = 3600000;
     expect(&b, VERDICT_TIMESTAMP_PAST);
     assert_string_equal(b.verdict.detail,
@@ -346,6 +348,7 @@ static void test_times(void **state)
     /* A signature is then compared with the broker's time alone. */
     start(&b);
     sign(&b);
+    b.topic->topic.timestamp.past_ms = CONTRACT_PAST_FOREVER;
     b.rec.timestamp_ms = 1;
     expect(&b, VERDICT_SIGNATURE_FUTURE);
     b.topic->topic.timestamp.source = TIMESTAMP_APPEND;
@@ -604,6 +607,8 @@ static void test_unframed(void **state)
     b.rec.value = SLICE_LIT("\"text\"");
     expect(&b, VERDICT_PAYLOAD_INVALID);
     b.topic->topic.value.accept = ACCEPT_COMPATIBLE;
+    expect(&b, VERDICT_PAYLOAD_INVALID);
+    b.topic->topic.value.fallback = FALLBACK_OLDER;
     expect(&b, VERDICT_ACCEPTED);
     end_framed(&b, &r);
 }

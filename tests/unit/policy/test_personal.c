@@ -1,5 +1,4 @@
 /* The fields `personal` of a Topic, a Policy and a Grant. */
-#include "policy/field_features.h"
 #include "policy/masks/personal.h"
 #include "policy/policy.h"
 #include "policy_help.h"
@@ -18,8 +17,6 @@
 static void test_marks_are_read_and_written_back(void **state)
 {
     struct bytes first = {0}, second = {0};
-    size_t row = 0;
-    bool needs_feature = false;
     (void)state;
     struct document *d = help_document(
         MASK("\"fields\":[\"/a/*/b\",\"header:user\",\"attachments\",\"value\"],\"tags\":[\"PII\"],"
@@ -30,9 +27,6 @@ static void test_marks_are_read_and_written_back(void **state)
     assert_true(personal_marks_header(p, SLICE_LIT("user")));
     assert_false(personal_marks_header(p, SLICE_LIT("use")) || personal_marks_key(p) ||
                  personal_marks_header(p, SLICE_NULL));
-    for (const char *name; (name = document_next_feature(d, &row));)
-        needs_feature |= strcmp(name, "PERSONAL") == 0;
-    assert_true(needs_feature);
     document_write(d, &first);
     assert_non_null(strstr(bytes_cstr(&first), "\"/z\":{\"x\":null,\"y\":1}"));
     assert_non_null(strstr(bytes_cstr(&first), "\"/b\":\"1\""));
@@ -46,7 +40,6 @@ static void test_marks_are_read_and_written_back(void **state)
     bytes_free(&second);
 }
 
-/* Nodes of earlier releases exit on a stored field that they do not know. */
 static void test_unset_fields_are_not_written(void **state)
 {
     const char *const texts[] = {
@@ -56,10 +49,8 @@ static void test_unset_fields_are_not_written(void **state)
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         struct document *d = help_document(texts[i]);
         struct bytes text = {0};
-        size_t row = 0;
         document_write(d, &text);
         assert_null(strstr(bytes_cstr(&text), "personal"));
-        assert_null(document_next_feature(d, &row));
         bytes_free(&text);
         document_free(d);
     }

@@ -156,9 +156,10 @@ static void test_violations(void **state)
               TOPIC(",\"retention\":{\"time\":\"forever\"}"), "policy.retention-max",
               "/retention/time");
     violation(POLICY("p", ",\"retention\":{\"min\":\"7d\",\"max\":\"7d\"}"), TOPIC(""), NULL, NULL);
-    violation(POLICY("p", ",\"replicas\":{\"min\":2}"), TOPIC(""), "policy.replicas", "/replicas");
-    violation(POLICY("p", ",\"min_insync_replicas\":{\"min\":2}"), TOPIC(",\"replicas\":3"),
-              "policy.min-insync", "/min_insync_replicas");
+    violation(POLICY("p", ",\"replicas\":{\"min\":2}"), TOPIC(",\"replicas\":1"), "policy.replicas",
+              "/replicas");
+    violation(POLICY("p", ",\"min_insync_replicas\":{\"min\":2}"),
+              TOPIC(",\"min_insync_replicas\":1"), "policy.min-insync", "/min_insync_replicas");
     violation(POLICY("p", ",\"signing\":{\"required\":true}"), TOPIC(""), "policy.signing",
               "/signing/required");
     violation(POLICY("p", ",\"signing\":{\"required\":true}"),

@@ -1,4 +1,4 @@
-"""What an edition means for records and clients: keys, timestamps, queues, adopted contracts and schema changes."""
+"""What the defaults mean for records and clients: keys, timestamps, queues, adopted contracts and schema changes."""
 import base64
 import contextlib
 import json
@@ -43,7 +43,7 @@ PROTO = 'syntax = "proto3"; message Row { int32 id = 1; %s }'
 
 @contextlib.contextmanager
 def shared() -> Iterator[EventsNode]:
-    with EventsNode("--edition", "2027", "--governance", "on", "--tier", "--set", "groups-partitions=1") as n:
+    with EventsNode("--governance", "on", "--tier", "--set", "groups-partitions=1") as n:
         apply(n)
         yield n
 
@@ -86,12 +86,12 @@ def plan(n: node.Node, contract: dict[str, Any], *words: str) -> str:
 
 
 def test_only_a_compacted_topic_rejects_a_misplaced_key(n: EventsNode) -> None:
-    apply(n, topic("table", **COMPACT), topic("log", partitions=2), topic("older", **COMPACT, edition="none", key={"partitioner": "murmur2"}),
+    apply(n, topic("table", **COMPACT), topic("log", partitions=2),
           topic("free", **COMPACT, key={"partitioner": "any"}), topic("shadowed", **COMPACT, mode="shadow"))
     assert (produce(n, "table", HOME), produce(n, "table", AWAY)) == (0, INVALID_RECORD)
     reply = n.events("POST", f"/v1/topics/table/records?key=k&partition={AWAY}", "1")
     assert b"partitioner=murmur2_random" in reply.body and b"key.partitioner: any" in reply.body, reply
-    assert [produce(n, name, AWAY) for name in ("log", "older", "free", "shadowed")] == [0] * 4
+    assert [produce(n, name, AWAY) for name in ("log", "free", "shadowed")] == [0] * 3
     assert produce(n, "table", AWAY, client="writ-link") == 0
     apply(n, topic("table", **{**COMPACT, "partitions": 3}), topic("free", **COMPACT, key={"partitioner": "murmur2"}))
     assert [produce(n, name, partition) for name in ("table", "free") for partition in (0, 1)] == [0] * 4
@@ -196,7 +196,7 @@ def test_adopted_topics_take_what_frameworks_write(n: EventsNode) -> None:
         value = register(n, name + "-value", record(ID)) + b"\2"
         assert [produce(n, name, partition, age_ms=30 * DAY_MS, value=value) for partition in (0, 1)] == [0, 0]
     adopted = document(n, "app-windows-changelog")
-    assert (adopted["edition"], adopted["key"]["partitioner"], adopted["timestamp"]["past"]) == (2027, "any", "forever")
+    assert (adopted["key"]["partitioner"], adopted["timestamp"]["past"]) == ("any", "forever")
     for schema, payload in (record(ID, NOTE), b"\2\0"), (record(NOTE), b"\0"):  # a column is added, and a required one dropped
         assert produce(n, "app-windows-changelog", value=register(n, "app-windows-changelog-value", schema) + payload) == 0
 
@@ -210,7 +210,7 @@ def test_streams_starts_after_its_reset_tool(n: EventsNode) -> None:
         assert create(n, name)[0] == 0
         register(n, name + "-value", record(ID))
     apply(n, topic("own-changelog"), {"kind": "Grant", "name": "streams", "principals": ["app"], "role": "owner", "topics": ["taken-s-changelog"]})
-    assert document(n, "taken-s-changelog")["edition"] == 2027
+    assert document(n, "taken-s-changelog")["team"] == "data"
     for name in *internal, "exempt-output", "taken-output", "own-changelog":
         with raw_client.Client(n) as c:
             request = struct.pack(">hhi", DELETE_TOPICS, 1, 1) + raw_client.text("reset") + struct.pack(">i", 1) + raw_client.text(name) + struct.pack(">i", 60000)
@@ -273,21 +273,21 @@ def test_a_new_contract_plans_without_a_warning(n: EventsNode) -> None:
             assert "warning" not in told and told.count("impact") == ("local" in str(fields)), told
 
 
-def test_the_plan_of_an_edition_names_the_clients(n: EventsNode) -> None:
-    before = topic("moving", edition="none", value={**JSON, "accept": "compatible"}, mode="quarantine", partitions=2,
-                   retention={"cleanup": "compact,delete"})
+def test_the_plan_of_stricter_values_names_the_clients(n: EventsNode) -> None:
+    before = topic("moving", value={**JSON, "formats": "annotate", "fallback": "older"}, mode="quarantine", partitions=2, derived_topics="listed",
+                   retention={"cleanup": "compact,delete"}, key={"partitioner": "any"}, timestamp={"past": "forever"})
     apply(n, before)
     assert [produce(n, "moving", AWAY, value=value, client="till") for value in (b"{}", b"1")] == [0, 0]
     with raw_client.Client(n) as c:
         c.commit("sink", "moving.quarantine", AWAY, 0)
     produce(n, "moving", client="broken")
-    moved = {**before, "edition": 2027, "key": {"partitioner": "murmur2"}, "timestamp": {"past": "7d"}}
+    moved = {**before, "value": JSON, "derived_topics": "unlisted", "key": {"partitioner": "murmur2"}, "timestamp": {"past": "7d"}}
     told = plan(n, moved, "--sample", "10", "--accept", "breaks-schema")
     assert {line.split("client ID ")[1]: " wrote," in line for line in told.splitlines() if "client ID" in line} == {"till": True, "broken": False}, told
     for words in ("value.formats: ", "value.fallback: ", "timestamp.past: ", "key.partitioner: records in another", "with the client ID till",
                   "the key belongs in partition", "the group sink reads moving.quarantine"):
         assert words in told, (words, told)
-    assert "edition:" not in plan(n, {**before, "description": "changed"})
+    assert "client ID" not in plan(n, {**before, "description": "changed"})
 
 
 if __name__ == "__main__":

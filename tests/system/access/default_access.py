@@ -1,4 +1,4 @@
-"""Permissions and secrets in a cluster that has the edition, and no Policy for all topics."""
+"""Permissions and secrets in a cluster that has no Policy for all topics."""
 import contextlib
 import hashlib
 import json
@@ -7,14 +7,19 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from access.self_service import can, grant, policy, producer, refusal
 from support.events_node import EventsNode
 from support.events_reader import path_of
 from support.teams import (
     accept,
+    add_login,
     admins,
     apply,
+    can,
+    grant,
     pending,
+    policy,
+    producer,
+    refusal,
     send,
     set_up,
     team,
@@ -32,7 +37,7 @@ PERSON = {"value": {"format": "json", "schema": {"type": "object", "properties":
 
 @contextlib.contextmanager
 def shared() -> Iterator[EventsNode]:
-    with EventsNode("--edition", "2027") as n:
+    with EventsNode() as n:
         set_up(n, "ada sam amy hana agency otto", admins("ada"), team("shop", "sam", "amy"), team("staff", "hana"), policy("shop.", owner="shop"),
                producer("root", "shop", "admin", "shop.*"), grant("operators", "otto", role="operator"))
         yield n
@@ -97,28 +102,38 @@ def test_a_new_topic_keeps_the_mask(n: EventsNode) -> None:
     apply(n, None, topic("shop.masked", "shop", **PERSON))
 
 
-def test_a_policy_turns_the_values_off(n: EventsNode) -> None:
+def test_a_policy_turns_off_only_the_grace_period(n: EventsNode) -> None:
     def avro(name: str, *fields: str, **more: str) -> dict[str, Any]:
         schema = {"type": "record", "name": "P", "fields": [{"name": field, "type": "string", "default": ""} for field in fields]}
         return topic(name, "shop", value={"format": "avro", "schema": schema, "framing": "confluent"}, **more)
 
-    apply(n, None, policy("loose.", deletion={"grace": "0s"}, safeguards={"permissions": False, "schemas": False}),
+    apply(n, None, policy("loose.", deletion={"grace": "0s"}),
           grant("loose", "agency", operations=["read"], topics=["loose.a"]))
     for fields in (["id"], ["id", "note"]):
         apply(n, None, avro("loose.a", *fields), avro("shop.avro", *fields))
-    assert all("reverts-schema" in refusal(n, None, avro("shop.avro", "id", **more)) for more in ({}, {"edition": "none"}))
-    apply(n, None, avro("loose.a", "id"))
+    assert all("reverts-schema" in refusal(n, None, avro(name, "id")) for name in ("shop.avro", "loose.a"))
+    assert "no longer exists" in refusal(n, None, policy("loose.", safeguards={"permissions": False}))
     delete(n, None, "loose.a", now=False)
     apply(n, None, topic("loose.a", "staff"))
-    assert can(n, "agency", "read", "loose.a")
+    assert not can(n, "agency", "read", "loose.a")
 
 
-def test_the_other_safeguards_need_no_policy(n: EventsNode) -> None:
+def test_pending_changes_and_permissions_end_with_their_reason(n: EventsNode) -> None:
     apply(n, None, topic("shop.asked", "shop"), team("gone"), grant("gone", "team:gone", operations=["read"], topics=["shop.asked"]))
     first, second = (pending(send(n, "hana", "POST", "/v1/apply", {"documents": [producer("asks", "staff", who, "shop.asked")]})) for who in "ab")
     assert [accept(n, "sam", change) for change in (first, second)] == ["change.unknown", "done"]
     writ(n, "delete", "team", "gone")
     assert stored(n, "grants/gone") is None
+
+
+def test_a_ledger_admits_only_those_who_are_listed(n: EventsNode) -> None:
+    apply(n, None, topic("shop.ledger", "shop", access="listed"), topic("shop.open", "shop"), policy("shop.", owner="shop", team_logins=True))
+    web = add_login(n, "sam", "team/shop/web")
+    allowed = [can(n, web, operation, name) for name in ("shop.ledger", "shop.open") for operation in ("read", "write")]
+    assert allowed == [False, False, True, True], allowed
+    assert "access: listed" in refusal(n, None, topic("shop.ledger", "shop"))
+    apply(n, None, topic("shop.ledger", "shop", access="team"))
+    assert can(n, web, "read", "shop.ledger")
 
 
 def test_a_prefix_needs_an_owner(n: EventsNode) -> None:
@@ -208,8 +223,6 @@ def test_a_redrive_discards_nothing_without_approval(n: EventsNode) -> None:
     assert [redrive("shop.one") for _ in range(2)] == [(1, 1, 0), (0, 0, 0)]
     assert [redrive("shop.two") for _ in range(2)] == [(1, 1, 1), (0, 1, 1)]
     assert "writ topic cut shop.two.quarantine" in writ(n, "redrive", "shop.two").stdout
-    older = n.http("POST", "/v1/topics/shop.two/redrive", headers={"User-Agent": "writ/0.5.0"})
-    assert older[0] >= 400 and "discard superseded records" in older[1]["detail"], older
     wait(lambda: "change accept" in writ_as(n, user("sam"), "topic", "cut", "shop.two.quarantine", "--before", "end", "--accept", "loses-records").stderr)
     assert accept(n, "ada", n.http("GET", "/v1/changes")[1]["items"][-1]["id"]) == "done"
     wait(lambda: redrive("shop.two", "--dry-run") == (0, 0, 0))
