@@ -1,4 +1,5 @@
 /* The catalogue of the world: the real one, with Raft replaced by nothing but delay. */
+#include "catalogue/view_defaults.h"
 #include "decide/decide.h"
 #include "harness/inside.h"
 
@@ -171,12 +172,15 @@ void world_apply(struct world *w, const char *documents)
     r->apply.documents_n = doc.node[0].count;
     r->apply.documents = mem_zalloc(r->apply.documents_n, sizeof *r->apply.documents);
     size_t n = 0;
+    const struct view *v = world_view(w);
+    struct defaults_source defaults = view_defaults(v);
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
         struct request_document *d = &r->apply.documents[n++];
-        d->document = document_parse(&doc, i, &errors);
+        d->document = document_parse_with_defaults(&doc, i, &defaults, &errors);
         if (!d->document || document_compile(d->document, &d->schema, &errors))
             play_fail(&errors);
     }
+    view_unref(v);
     struct result *out = world_request(w, r);
     if (out->code != ERR_OK) {
         print_error("%s: %s\n", out->reason, out->message);

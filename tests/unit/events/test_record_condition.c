@@ -131,7 +131,7 @@ static void test_the_offset_tells_the_version_of_a_bare_value(void **state)
     EXPECT(NO, POSITIVE, "\0\2");
     struct report_partition end = {.topic = SLICE_LIT("a"), .log_end_offset = 10, .leads = true};
     catalogue_set_report(w.a, &(struct report){.partition = &end, .partitions_n = 1});
-    world_must(&w, TOPIC("avro", RECORD(FEE "," TOTAL), "", ""), true);
+    world_must_accepting(&w, TOPIC("avro", RECORD(FEE "," TOTAL), "", ""), "breaks-schema");
     w.now_ms += 86400000;
     assert_int_equal(test_at(&w, POSITIVE, r, 3), NO);
     assert_int_equal(test_at(&w, POSITIVE, r, 1000), YES);

@@ -156,6 +156,7 @@ static void test_request_bounds(void **state)
         p[i] = (struct wire_join_group_request_protocol){slice_str(names[i]), SLICE_LIT("m")};
     }
     start(&f);
+    f.config.memory_max_bytes = (uint64_t)GROUP_MEMORY_SHARE * GROUP_RECORD_MAX_BYTES;
     begin(&f);
     struct wire_join_group_request req = a_join(p, GROUP_PROTOCOLS_MAX + 1);
     assert_int_equal(join_error(&f, &req), WIRE_E_INCONSISTENT_GROUP_PROTOCOL);
@@ -182,6 +183,7 @@ static void test_record_bound(void **state)
     struct wire_join_group_request_protocol p = {SLICE_LIT("range"), slice_of(large, 300000)};
     struct wire_join_group_request req = a_join(&p, 1);
     start(&f);
+    f.config.memory_max_bytes = (uint64_t)GROUP_MEMORY_SHARE * GROUP_RECORD_MAX_BYTES;
     begin(&f);
     for (int i = 0; i < 3; i++)
         assert_int_equal(join_error(&f, &req), 0);
