@@ -74,7 +74,7 @@ static bool is_unsupported(const char *version)
 int answer_check_release(struct client_target *t, struct err *err)
 {
     struct answer health = {0};
-    if (t->is_release_checked)
+    if (t->release == CLIENT_RELEASE_SUPPORTED)
         return 0;
     /* The route is public, and wrong credentials must not count as two failed logins. */
     struct client_target probe = *t;
@@ -88,8 +88,8 @@ int answer_check_release(struct client_target *t, struct err *err)
         *t = probe; /* the server that has responded now comes first */
         answer_parse(&health);
         const char *version = answer_text(health.json, "version");
-        t->is_release_checked = !is_unsupported(version);
-        rc = t->is_release_checked
+        t->release = is_unsupported(version) ? CLIENT_RELEASE_TOO_OLD : CLIENT_RELEASE_SUPPORTED;
+        rc = t->release == CLIENT_RELEASE_SUPPORTED
                  ? 0
                  : err_set(err, ERR_UNSUPPORTED,
                            "the node runs release %s, and this command needs 0.7.0 or later. Use "

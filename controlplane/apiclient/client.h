@@ -9,6 +9,8 @@
 
 enum { CLIENT_PINS_MAX = 100 }; /* the most nodes of a cluster */
 
+enum client_release { CLIENT_RELEASE_UNKNOWN, CLIENT_RELEASE_SUPPORTED, CLIENT_RELEASE_TOO_OLD };
+
 struct client_target {
     bool tls;       /* https:// */
     char host[256]; /* name or address */
@@ -27,9 +29,9 @@ struct client_target {
     char reason[401];  /* for the audit log, or "" */
     int64_t answer_timeout_ms; /* 0: 2 minutes, as an apply waits for leases */
     bool connected; /* the last client_call reached a server, so it may have taken effect */
-    bool is_release_checked;  /* the node has passed answer_check_release */
-    bool *lacks_tls;          /* as in stream_to */
-    uint64_t standby_version; /* the last change that a standby should copy; 0: none */
+    enum client_release release; /* of the node, as answer_check_release has found */
+    bool *lacks_tls;             /* as in stream_to */
+    uint64_t standby_version;    /* the last change that a standby should copy; 0: none */
     /* Asked while a call waits; true ends it with ERR_UNAVAILABLE. NULL: nobody can. */
     bool (*stopped)(void *arg);
     void *arg;

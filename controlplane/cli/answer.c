@@ -32,6 +32,8 @@ int answer_any(const struct cli *c, const char *method, const char *path, const 
     int rc = context_target(c);
     if (rc != 0)
         return rc;
+    if (c->target->release == CLIENT_RELEASE_TOO_OLD) /* which has been reported */
+        return CLI_REFUSED;
     rc = serves_any_release(c->command) ? 0 : answer_check_release(c->target, &err);
     if (rc == ERR_UNSUPPORTED)
         return cli_fail(CLI_REFUSED, "%s", err.msg);

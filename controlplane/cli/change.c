@@ -325,6 +325,13 @@ int cli_post_change(struct cli *c, const char *path, const struct bytes *body,
     return rc;
 }
 
+/* Only schemas and rules are described line by line. */
+static bool may_have_differences(struct bytes *request)
+{
+    const char *text = bytes_cstr(request);
+    return strstr(text, "\"schema\"") != NULL || strstr(text, "\"rules\"") != NULL;
+}
+
 /* lacking: filled with what only the cluster has; NULL: not asked. */
 static int change(struct cli *c, const char *path, bool applied, struct answer *a,
                   struct bytes *lacking)
@@ -336,7 +343,8 @@ static int change(struct cli *c, const char *path, bool applied, struct answer *
         progress_silence();
     int rc = make_request(c, &d, &body);
     if (rc == 0)
-        rc = cli_post_change(c, path, &body, "/v1/plan", applied ? &body : NULL, a);
+        rc = cli_post_change(c, path, &body, "/v1/plan",
+                             applied && may_have_differences(&body) ? &body : NULL, a);
     if (rc == 0 && (a->status < 200 || a->status > 299))
         rc = tell_problem(&d, a);
     else if (rc == 0 && (lacking == NULL || (rc = diff_lacking(c, &d, lacking)) == 0))

@@ -198,9 +198,17 @@ def test_avro_values_are_shown_and_given_as_json():
         assert "/total must be a whole number" in f.writ("explain", "shop.orders", "order.json", "--json", code=1)
         f.write("contracts/order.avsc", '{"type": "record", "name": "Order", "fields": '
                 '[{"name": "total", "type": "double"}]}')
-        plan = f.writ("plan", "-f", "contracts")
+        assert "breaks-schema" in f.writ("plan", "-f", "contracts", code=1)
+        plan = f.writ("plan", "-f", "contracts", "--accept", "breaks-schema")
         assert "cannot read new records: at /fields/0/type: is long, but is written as double" in plan
         assert "misread: at /fields/0/type: is double, but was long" in plan
+
+
+def test_removed_options_are_unknown():
+    for words in ("plan --strict", "plan --edition 2027", "apply --enforce-all", "check --edition 2027", "new topic t --edition 2027",
+                  "export --behaviour", "upgrade --edition 2027"):
+        done = subprocess.run([BINARY, *words.split()], capture_output=True, text=True, timeout=60, check=False)
+        assert done.returncode == 2 and "unknown option" in done.stderr, done
 
 
 def test_records():

@@ -13,8 +13,6 @@ bool export_history_write(const struct json_doc *catalogue, struct bytes *yaml);
  * comments. */
 bool export_history_read(struct slice yaml, struct bytes *json);
 
-/* Begins a line before the documents if the cluster has an edition. The year follows. */
-#define EXPORT_EDITION_MARK "# writ-edition: "
 /* Begins the export for a team, which lacks other teams' topics. JSON has the member "team". */
 #define EXPORT_TEAM_MARK "# A baseline for writ check --against."
 

@@ -95,10 +95,11 @@ def test_repair() -> None:
 
 def test_a_restore_keeps_the_mask() -> None:
     with LinkNode("--governance", "optional") as n:
-        def declare(*fields: str) -> None:
-            apply(n, {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "retry": ["1h"],
-                      "value": {"format": "json", "schema": {"type": "object", "properties": {"email": {}, "phone": {}}}},
-                      "personal": {"mode": "mask", "fields": list(fields)} if fields else {"mode": "none"}})
+        def declare(*fields: str, accept: tuple[str, ...] = ()) -> None:
+            contract = {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "retry": ["1h"],
+                        "value": {"format": "json", "schema": {"type": "object", "properties": {"email": {}, "phone": {}}}},
+                        "personal": {"mode": "mask", "fields": list(fields)} if fields else {"mode": "none"}}
+            n.change("POST", "/v1/apply", {"documents": [contract], "accept": accept})
 
         def delete() -> None:
             n.command("delete", "topic", "shop.t", "--now", "--accept", "loses-records")
@@ -120,7 +121,7 @@ def test_a_restore_keeps_the_mask() -> None:
         delete()
         restore("none", rejected="was masked when shop.t was deleted")
         restore("some", rejected="/phone was masked when shop.t was deleted")
-        declare()
+        declare(accept=("reveals-data",))
         restore("all", rejected="is masked in the backup")
         restore("all", dead, rejected="is masked in the backup")
         declare("/email", "/phone")
@@ -128,7 +129,7 @@ def test_a_restore_keeps_the_mask() -> None:
         declare("value", "header:user")
         delete()
         restore("all", rejected="value was masked when shop.t was deleted")
-        declare("/email", "/phone", "header:user")
+        declare("/email", "/phone", "header:user", accept=("reveals-data",))
         restore("all")
         assert "secret" not in n.kcat("-C", "-t", "shop.t", "-e", "-q").stdout
         delete()

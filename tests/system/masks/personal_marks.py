@@ -548,9 +548,9 @@ def test_masks_need_access_control() -> None:
         assert "personal data is not masked" in writ(n, "status", check=False).stdout
         assert "everyone, because access control is off" in writ(n, "personal", "list").stdout
         apply(n, None, topic("shop.a", description="It can still be edited."))
-        writ(n, "delete", "topic", "shop.a", "--accept", "loses-records")
-        apply(n, None, grant("cleared", "team:shop", "shop.*", personal=True))
+        writ(n, "delete", "topic", "shop.a", "--now", "--accept", "loses-records")
         writ(n, "delete", "team", "shop")
+        apply(n, None, grant("cleared", "team:shop", "shop.*", personal=True))
         done = writ(n, "restore", backup, "--beside")
         assert "not masked until access control is on" in done.stdout + done.stderr, done
         assert "Team shop: its saved members get clearance for personal data" in done.stderr, done

@@ -40,12 +40,16 @@ def avro_of(*names: str) -> dict[str, Any]:
 def test_unframed_avro_is_withheld_only_where_versions_disagree() -> None:
     with EventsNode() as n:
         set_up(n)
-        declare(n, "shop.avro", avro_of("id", "email"), {"fields": ["/email"]})
-        send(n, "shop.avro", avro_strings("1", MARKER))
-        declare(n, "shop.avro", avro_of("email", "id"), {"fields": ["/email"]}, "--accept", "breaks-readers")
-        send(n, "shop.avro", avro_strings(MARKER, "2"))
-        items = all_pages(n, "shop.avro")
-        assert [(item["offset"], item["value"]) for item in items] == [(1, {"email": "", "id": "2"})], items
+        # While the former version is accepted, it can also have written the later record.
+        for accept, expected in ("latest", [(1, {"email": "", "id": "2"})]), ("compatible", []):
+            name = f"shop.{accept}"
+            declare(n, name, avro_of("id", "email") | {"accept": accept}, {"fields": ["/email"]})
+            send(n, name, avro_strings("1", MARKER))
+            declare(n, name, avro_of("email", "id") | {"accept": accept}, {"fields": ["/email"]},
+                    "--accept", "breaks-readers", "--accept", "breaks-schema")
+            send(n, name, avro_strings(MARKER, "2"))
+            items = all_pages(n, name)
+            assert [(item["offset"], item["value"]) for item in items] == expected, items
 
 
 def test_a_later_tag_hides_a_renamed_field_in_older_records() -> None:

@@ -127,12 +127,12 @@ def test_a_standby_serves_only_under_a_lease() -> None:
             a.kill()
             node.wait(lambda: fetch(b, GUARDED) == NOT_LEADER)
             b.fail_over()
+            b.command("restore", "--open")
             node.wait(lambda: is_masked(b))
 
 
 def test_a_failover_holds_refusing_topics() -> None:
     with pair(SiteNode, SiteNode, "--governance", "on") as (a, b):
-        a.command("upgrade", "--edition", "2027")
         fill(a, "refuse")
         node.wait(lambda: shows(b, GUARDED, b"ann@") and shows(b, PLAIN, b"ann@"))
         a.kill()
@@ -185,8 +185,8 @@ def test_a_restore_holds_refusing_topics() -> None:
         fill(old, "refuse")
         token = viewer(old)
         old.command("backup", f"{old.base}/b")
-        assert "stale: refuse" in n.command("restore", f"{old.base}/b").stderr
-        node.wait(lambda: shows(n, PLAIN, b"ann@"))
+        assert "writ restore --open" in n.command("restore", f"{old.base}/b").stderr
+        assert fetch(n, PLAIN) is None  # an empty cluster is held whole
         assert_unconfirmed(n, GUARDED, token)
         n.command("restore", "--open")
         node.wait(lambda: shows(n, GUARDED, b"ann@"))
@@ -201,7 +201,7 @@ def test_a_restore_holds_refusing_topics() -> None:
 
 
 def test_only_its_own_later_backups_count_for_a_restored_cluster() -> None:
-    with LinkNode("--governance", "on") as old, LinkNode("--governance", "on", "--edition", "2027") as n:
+    with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as n:
         def is_covered(erasure: str) -> bool:
             return "finished afterwards" in n.command("erase", "status", erasure, "--wait").stdout
 
@@ -245,14 +245,13 @@ def test_long_a_cut_off_node_and_its_recovery() -> None:
         node.wait(lambda: serves(GUARDED))
 
 
-def test_long_a_cut_off_node_of_a_site_serves_nothing_under_the_edition() -> None:
+def test_long_a_cut_off_node_of_a_site_serves_nothing() -> None:
     with LinkCluster("--governance", "on") as c:
         fill(c, "serve", replicas=3, partitions=3)
 
         def serves() -> bool:
             return any(isinstance(fetch(c, PLAIN, partition), bytes) for partition in range(3))
 
-        c.command("upgrade", "--edition", "2027")
         c.command("token", "add", "site", "--role", "standby")
         node.wait(serves)
         c.call("kill", "2", "3")

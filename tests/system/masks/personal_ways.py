@@ -77,7 +77,7 @@ OTHER_ROUTES = names("""
     getOperation getQuota getUser getProposal getChange getJob getLink getLinkStatus getLinkHistories listLinkAcls getSchemaByGuid
     getLinkApplications
     listIdsByGuid getLatestWithMetadata getSubjectConfig getSubjectMode listAssociations listSubjectAssociations
-    putEdition acceptFinding revokeFinding dismissOverdue requestAccess changeOwnPassword
+    acceptFinding revokeFinding dismissOverdue requestAccess changeOwnPassword
     beginSession endSession createSignInLink beginIssuerSignIn startRedrive startSample startReset cancelOperation putTopic deleteTopic
     electLeader explainRecord beginRedrive compactTopic cutTopic planCut planDeletion undeleteTopic deleteGroup putTeam deleteTeam
     putProducer deleteProducer addKey revokeKey putPolicy deletePolicy putGrant deleteGrant putQuota deleteQuota putWebhook
@@ -229,7 +229,7 @@ def websocket_messages(s: Shop, who: str) -> Iterator[bytes]:
 @carries("mintTicket", STORED)
 def reads_by_ticket(s: Shop, who: str) -> Iterator[bytes]:
     for topic in TOPICS:
-        ticket = s.ok(who, "POST", f"/v1/topics/{topic}/tickets").json["ticket"]
+        ticket = s.ok(who, "POST", f"/v1/topics/{topic}/tickets", {"include": ["keys", "headers", "personal"]}).json["ticket"]
         yield whole(s.events("GET", f"/v1/topics/{topic}/records?from=earliest&ticket={ticket}"))
 
 

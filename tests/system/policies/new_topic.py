@@ -104,7 +104,8 @@ def test_a_member_of_a_team_needs_no_options():
     owned = {"kind": "Policy", "name": "bank", "prefix": "bank.", "owner": "bank", "defaults": {"partitions": 2}}
     options = schema("this != ''")
     with node.Node(*GOVERNED) as n:
-        put(n, {**TEAM, "members": ["sam"]}, {"kind": "Team", "name": "bank"}, owned)
+        put(n, {**TEAM, "members": ["sam"]}, {"kind": "Team", "name": "bank"}, owned,
+            {"kind": "Policy", "name": "data", "prefix": "data.", "owner": "data"})
         for name in "sam", "eve":
             n.change("PUT", f"/v1/users/{name}", {"password": PASSWORD})
         writ(n, "access", "on", "--accept", "no-administrator")
@@ -115,12 +116,11 @@ def test_a_member_of_a_team_needs_no_options():
                                   text=True, timeout=120, check=True)
 
         own = as_user("sam", "data.a").stdout
-        assert "team: data" in own and "It meets the cluster's Policies" in own and '["sam"]' in own, own
+        assert "team: data" in own and "It meets the cluster's Policies" in own and "Producer" not in own, own
         create(n, own)
         assert document(n, "data.a")["value"]["protovalidate"] == "enforce"
-        with_edition = as_user("sam", "data.b", "--edition", "2027")  # which lets the team's members write
-        assert "Producer" not in with_edition.stdout + with_edition.stderr, with_edition
-        assert "needs a Producer" in as_user("sam", "bank.b", "--edition", "2027").stderr
+        foreign = as_user("sam", "bank.b")  # only a team's own members write without a Producer
+        assert "needs a Producer" in foreign.stderr and '["sam"]' in foreign.stdout, foreign
         assert "team: bank" in new(n, "bank.a", LINES).stdout
         assert "reserves this name for the team bank" in as_user("sam", "bank.a", "--team", "data").stderr
         assert "TODO" in as_user("sam", "bank.a").stderr

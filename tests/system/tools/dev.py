@@ -39,7 +39,6 @@ name: all
 replicas: {min: 3}
 min_insync_replicas: {min: 2}
 deletion: {approval: independent, grace: 7d}
-safeguards: {permissions: true, schemas: true, changes: true}
 ---
 {kind: Grant, name: administrators, principals: [ada], role: administrator}
 ---

@@ -38,7 +38,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "WebhookHeaders": {"headers": ["Authorization: Bearer x"]},
     "WebhookDocument": {"team": "orders", "topic": "shop.orders", "url": "https://hooks.example.com/"},
     "LinkSecret": {"secret": "x"}, "LinkCommand": {"topics": ["none"]}, "LinkResync": {"topics": ["none"]},
-    "EditionRequest": {"edition": 2027, "dry_run": True}, "SiteCommand": {}, "ErasureExport": {"format": 1, "erasures": []},
+    "SiteCommand": {}, "ErasureExport": {"format": 1, "erasures": []},
     "AccessRequest": {"access": "off"}, "TokenRequest": {"name": "ci", "role": "viewer"},
     "TokenExport": {"name": "restored", "role": "viewer", "sha256": "0" * 64, "expires_ms": 0},
     "TopicAccessRequest": {"reason": "for invoices"}, "PasswordChange": {"old_password": "correct horse", "password": "battery staple"},

@@ -96,8 +96,8 @@ def test_schema_changes() -> None:
         assert len(plan) == 2 and lines(on_terminal(200, "apply", *files)) == plan, plan
         plan = planned(3)
         assert lines(piped("apply", *files, "--readable")) == plan
-        planned(4)
-        assert " -> " in piped("apply", *files)
+        plan = planned(4)
+        assert lines(piped("apply", *files)) == plan
         planned(5)
         assert "difference" not in on_terminal(200, "apply", *files, "-o", "json")
         plan = planned(6)

@@ -89,7 +89,7 @@ def test_every_kind_of_value() -> None:
         assert "signed by web/k1" in r.run("read", "shop.orders")
         for name, refused in ("id", "0\n"), ("other", "1: 1 of web;"):  # the sample takes a stored signature as good
             stricter = f"{{kind: Topic, name: shop.orders, team: shop, partitions: 3, value: {{format: json, schema: {{required: [{name}]}}}}}}"
-            assert f"would refuse {refused}" in r.run("plan", "-f", "-", "--sample", "5", stdin=stricter)
+            assert f"would refuse {refused}" in r.run("plan", "-f", "-", "--sample", "5", "--accept", "breaks-schema", stdin=stricter)
         n.produce("shop.paid", ["\x06p-1\x48"])  # its length, its bytes; 36
         assert r.read("shop.paid")[0]["value"] == {"id": "p-1", "cents": 36}
         latest = n.http("GET", "/subjects/shop.paid-value/versions/latest", token=False)[1]

@@ -142,7 +142,7 @@ static void test_lists(void **state)
     /* For programs the node's own text: no number is rounded. */
     start(3, reply("200 OK", "{\"items\":[" TEAM "],\"next\":\"orders\"}"),
           reply("200 OK", "{\"items\":[],\"next\":null}"),
-          reply("404 Not Found", "{}")); /* a release without /v1/usage */
+          reply("403 Forbidden", "{}")); /* to /v1/usage */
     help_expect("get teams -o json", 0, "[" TEAM "]\n", "");
     stop();
     one(reply("200 OK", "{\"items\":[],\"next\":null}"), "get topics", 0, "", "No topics.");

@@ -107,12 +107,8 @@ static void test_short_timeouts(void **state)
     s.client.certificate_file = s.client.key_file = "x";
     s.client.partitioner = PARTITIONER_MURMUR2;
     s.registry[0].certificates = CONNECT_CERTIFICATES_REQUIRED;
-    for (enum connect_format format = CONNECT_JAVA; format <= CONNECT_JSON; format++) {
-        s.client.has_short_timeouts = false;
-        assert_false(has(&s, format, "timeout"));
-        s.client.has_short_timeouts = true;
+    for (enum connect_format format = CONNECT_JAVA; format <= CONNECT_JSON; format++)
         assert_true(has(&s, format, lines[format]));
-    }
 }
 
 int main(void)

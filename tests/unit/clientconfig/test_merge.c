@@ -164,10 +164,39 @@ static void test_other_responses(void **state)
     arena_free(&a);
 }
 
+static void test_murmur2_is_the_default_only_where_it_always_was(void **state)
+{
+    static const struct {
+        const char *members;
+        bool is_default;
+    } of_0_7_0[] = {{"", false},
+                    {",\"edition\":2027", true},
+                    {",\"edition\":2027,\"edition_moved\":true", false}};
+    static const int64_t upgraded_ms[] = {0, 1, INT64_MAX};
+    struct connect_description d;
+    struct arena a = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof upgraded_ms / sizeof *upgraded_ms; i++) {
+        struct bytes json = {0};
+        d = connect_merge(&(struct view){.upgraded_ms = upgraded_ms[i]}, NULL, 0, &a);
+        connect_write(&d, &json);
+        assert_true(connect_read(bytes_slice(&json), &a, &d));
+        assert_int_equal(d.defaults_to_murmur2, upgraded_ms[i] == 0);
+        bytes_free(&json);
+    }
+    for (size_t i = 0; i < sizeof of_0_7_0 / sizeof *of_0_7_0; i++) {
+        const char *json = arena_printf(&a, "{\"listeners\":[]%s}", of_0_7_0[i].members);
+        assert_true(connect_read(slice_str(json), &a, &d));
+        assert_int_equal(d.defaults_to_murmur2, of_0_7_0[i].is_default);
+    }
+    arena_free(&a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_silent_node_is_listed_last),
+        cmocka_unit_test(test_murmur2_is_the_default_only_where_it_always_was),
         cmocka_unit_test(test_nothing_is_guessed_to_be_open),
         cmocka_unit_test(test_nodes_that_differ),
         cmocka_unit_test(test_choice),

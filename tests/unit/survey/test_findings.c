@@ -528,7 +528,9 @@ static void test_drafts_keep_the_hash(void **state)
                 key_partition((struct key_layout){p, KEY_WINDOW_NONE, 2}, w.record[i].key);
         }
         EXPECT("text");
-        EXPECT_IN(draft, arena_printf(&w.arena, "partitioner: %s", partitioner_name(p)));
+        EXPECT_IN(draft, p == PARTITIONER_MURMUR2
+                             ? "past: forever\nvalue:" /* the default is not stated */
+                             : arena_printf(&w.arena, "partitioner: %s", partitioner_name(p)));
         w.topic.records_n = 5; /* they could fit by accident */
         EXPECT("text");
         EXPECT_IN(draft, "partitioner: any");
