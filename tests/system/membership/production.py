@@ -21,7 +21,7 @@ from support.machines import PAGE, Machines
 from support.shell import typed
 
 from membership.formation import Named
-from node import BINARY, ROOT, main, wait
+from node import BINARY, ROOT, Node, main, wait
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "harness"))
 import certificates
@@ -231,6 +231,12 @@ def test_the_timer_saves_the_secrets():
         installed = first / "etc/writ/backup.passphrase"
         assert (installed.read_text(), installed.stat().st_mode & 0o777) == (passphrase, 0o640)
         assert " --secrets --passphrase-file /etc/writ/backup.passphrase\n" in (first / "etc/systemd/system/writ-backup.service").read_text()
+
+        kept.unlink()  # release 0.7.0 wrote none without its edition
+        with Node() as n:
+            token = n.change("POST", "/v1/join-tokens", '{"node": 4}', (200, 201))["token"]
+        done = init(directory, "--hosts", "d", "--backup", "/backup", "--join", "https://a:9192", "--join-token-file", "-", stdin=token)
+        assert done.returncode == 0 and kept.read_text() in (directory / "prod/d.sh").read_text(), done
 
 
 def test_the_authority_of_a_company():

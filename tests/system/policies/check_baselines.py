@@ -70,5 +70,10 @@ def test_the_commit_that_removes_old_fields_passes():
         assert "edition" in run("check", "-f", directory, "--against", directory, code=1)
 
 
+def test_warnings_need_no_baseline():
+    grant = {"kind": "Grant", "name": "g", "principals": ["sam"], "operations": ["read"], "topics": ["*"], "hosts": ["example.com"]}
+    assert "can match no client" in run("check", "-f", "-", stdin=stream(grant))
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
