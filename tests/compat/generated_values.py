@@ -36,7 +36,8 @@ def modules_of(directory, name, values, for_asyncio=False):
     """The package, and a module for each of the contracts' `value` parts."""
     path = os.path.join(directory, name + ".json")
     with open(path, "w", encoding="utf-8") as f:
-        json.dump([{"kind": "Topic", "name": f"t{i}", "team": "t", "value": value} for i, value in enumerate(values)], f)
+        json.dump([{"kind": "Topic", "name": f"t{i}", "team": "t", "value": {"formats": "annotate"} | value}
+                   for i, value in enumerate(values)], f)
     if for_asyncio:  # tests/clients/python-async checks its types and style
         subprocess.run([node.BINARY, "generate", "python", name, "--asyncio", "-f", path], cwd=directory, check=True, timeout=60)
     else:

@@ -139,27 +139,35 @@ static void test_traits(void **state)
 static void test_references_in_other_formats(void **state)
 {
     (void)state;
+#define NO_ID                                                                                      \
+    "these Avro values carry no schema ID, so no field can be added later. For a new topic, add "  \
+    "schemaIdLocation: payload to each message's Kafka binding; otherwise state value.framing: "   \
+    "none in x-writ;"
 #define X "{'$ref':'#/channels/c/x-s'}"
     expect("{'x-s':{'schemaFormat':'avro','schema':'int'},'messages':{'m':{" AVRO(
                "{'$ref':'#/channels/c/x-s/schema'}") "}}}",
-           TOPIC(INT, ""), "");
+           TOPIC(INT, ""), NO_ID);
     expect("{'x-s':{'schemaFormat':'avro','schema':'int'},'messages':{'m':{" AVRO(X) "}}}",
-           TOPIC(INT, ""), "");
+           TOPIC(INT, ""), NO_ID);
     /* A named type is defined once, though it refers to itself. */
     expect("{'x-s':{'type':'record','name':'R','namespace':'n','fields':[{'type':['null'," X
            "]}]},'messages':{'m':{" AVRO(X) "}}}",
            TOPIC("'format':'avro','schema':'{\\'type\\':\\'record\\',\\'name\\':\\'R\\',\\'"
-                 "namespace\\':\\'n\\',\\'fields\\':[{\\'type\\':[\\'null\\',\\'n.R\\']}]}'",
+                 "namespace\\':\\'n\\',\\'fields\\':[{\\'type\\':[\\'null\\',\\'n.R\\']}],"
+                 "\\'x-writ-messages\\':[{\\'name\\':\\'m\\',\\'schema\\':\\'n.R\\'}]}'",
                  ""),
-           "");
+           NO_ID);
 #define TIMES_64(s) TIMES_4(TIMES_4(TIMES_4(s)))
 #define TIMES_4(s)  s s s s
     expect("{'x-s':[" X "],'messages':{'m':{" AVRO(X) "}}}",
            TOPIC("'format':'avro','schema':'" TIMES_64("[") "[null]" TIMES_64("]") "'", ""),
-           "this Avro schema expands without end or is too large with its references!");
+           "this Avro schema expands without end or is too large with its references!" NO_ID);
     expect("{'x-s':'message M {}','messages':{'m':{'payload':{'schemaFormat':'protobuf','schema':" X
            "}}}}",
-           TOPIC("'format':'protobuf','schema':'message M {}'", ""), "");
+           TOPIC("'format':'protobuf','schema':'// x-writ-messages: "
+                 "[{\\'name\\':\\'m\\',\\'schema\\':\\'M\\'}]\\nmessage M {}'",
+                 ""),
+           "");
 }
 
 int main(void)
