@@ -364,7 +364,10 @@ static int answer(void *of, const char *method, const char *path, const struct b
     struct api_response r = {0};
     struct bytes now = {0};
     int rc = 0;
-    ASSERT(strcmp(method, "POST") == 0);
+    if (strcmp(method, "GET") == 0) { /* an AsyncAPI import looks for a stored Producer */
+        a->status = 404;
+        return 0;
+    }
     bytes_add_slice(&now, bytes_slice(body));
     if (j->against != NULL)
         baseline_drop_unknown(&j->before, bytes_slice(&now), j->is_export);

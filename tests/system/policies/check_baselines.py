@@ -75,5 +75,14 @@ def test_warnings_need_no_baseline():
     assert "can match no client" in run("check", "-f", "-", stdin=stream(grant))
 
 
+def test_an_import_finds_no_stored_producer():
+    message = {"payload": topic("string")["value"]["schema"], "correlationId": {"location": "$message.payload#/id"}}
+    api = {"asyncapi": "3.0.0", "info": {"title": "billing", "version": "1"},
+           "channels": {name: {"address": f"shop.{name}", "messages": {name: message}} for name in ("orders", "paid")},
+           "operations": {"pay": {"action": "receive", "channel": {"$ref": "#/channels/orders"}, "x-writ-within": "1m",
+                                  "x-writ-service": "billing", "reply": {"channel": {"$ref": "#/channels/paid"}}}}}
+    assert "3 to create" in run("check", "-f", "-", "--team", "shop", stdin=json.dumps(api))
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
