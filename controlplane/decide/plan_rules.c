@@ -133,12 +133,6 @@ static void rules_tell_options(struct plan *p, const struct contract *k, const s
 {
     enum rule_mode before = old && old->contract ? old->contract->value.protovalidate : RULE_IGNORE;
     struct schema *was = NULL;
-    if (!is_unused_default(k, now) && protovalidate_compare(now, NULL, SLICE_NULL) == 0) {
-        plan_impact(
-            p, WARNING_RULE_OPTIONS, DOCUMENT_TOPIC, k->name, -1,
-            "value.protovalidate has no effect, because the schema has no buf.validate options");
-        return;
-    }
     if (before == RULE_IGNORE || !view_topic_schema(old, &was) || !was)
         return;
     unsigned changes = protovalidate_compare(now, was, SLICE_NULL);

@@ -76,13 +76,6 @@ const char *site_page_read(const struct view *standby, struct slice in, struct s
         (void)err_set(err, ERR_INVALID, "a page of the primary's catalogue is damaged");
         return "link.protocol";
     }
-    if (out->level < VIEW_LEVEL_LIVE) {
-        (void)err_set(err, ERR_CONFLICT,
-                      "the primary has the cluster level of release %s: copying continues when it "
-                      "has been upgraded to %s or later",
-                      level_release((enum view_level)out->level), level_release(VIEW_LEVEL_LIVE));
-        return "link.level";
-    }
     if (s->copied_version > 0 && hash_bytes(out->cluster_id, 0) != s->copied_from) {
         (void)err_set(err, ERR_CONFLICT,
                       "this site is a copy of another cluster than %.*s: correct the Link, or "
@@ -101,6 +94,13 @@ const char *site_page_read(const struct view *standby, struct slice in, struct s
                       "the primary has lost catalogue changes that this site has: keep them with "
                       "writ link failover, or follow it again with writ link resync");
         return "link.went-back";
+    }
+    if (out->level < VIEW_LEVEL_LIVE) {
+        (void)err_set(err, ERR_CONFLICT,
+                      "the primary has the cluster level of release %s: copying continues when it "
+                      "has been upgraded to %s or later",
+                      level_release((enum view_level)out->level), level_release(VIEW_LEVEL_LIVE));
+        return "link.level";
     }
     return NULL;
 }

@@ -26,6 +26,8 @@ from node import Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 
+# It lets the team create topics, without reserving their names.
+CREATES = {"kind": "Policy", "name": "creates", "adopt": {"team": "shop"}}
 OPENER = {"kind": "Producer", "name": "app", "team": "shop", "topics": ["hr.news"], "principals": ["app"]}
 
 
@@ -125,14 +127,14 @@ def test_a_name_belongs_to_the_longest_team() -> None:
         request(n, "sam", grant("later", effect="deny", topics=["shop*"]))
         request(n, "pia", grant("up", groups=["shop-web-1"]))
         impacts = n.http("POST", "/v1/plan", {"documents": [team("shop-web")]})[1]["impact"]
-        assert [i["code"] for i in impacts] == ["team.covered"] and "Grant own" in impacts[0]["detail"], impacts
+        assert {i["code"] for i in impacts} == {"team.covered", "access.lost"} and "Grant own" in impacts[0]["detail"], impacts
 
 
 def test_a_topic_does_not_take_over_a_subject() -> None:
     subjects = {"money": "money-value", "keys": "keys-key", "com.acme.Order": "com.acme.Order", "dev": ":.test:dev-value",
                 "shop.given": "shop.given-value"}
     with Node() as n:
-        set_up(n, "ada sam", admins("ada"), team("shop", "sam"),
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), CREATES,
                {"kind": "Grant", "name": "g", "principals": ["team:shop"], "role": "owner", "topics": ["shop.*"]})
         for subject in subjects.values():
             assert n.http("POST", f"/subjects/{subject}/versions", {"schema": '"string"'})[0] == 200
@@ -153,7 +155,7 @@ def test_a_quarantine_does_not_take_over_a_subject() -> None:
     with Node() as n:
         for name in ("new", "old"):
             assert n.http("POST", f"/subjects/{name}.quarantine-value/versions", {"schema": '"string"'})[0] == 200
-        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), topic("old", "shop"))
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), CREATES, topic("old", "shop"))
         apply(n, "sam", topic("free", "shop", mode="quarantine"))
         for name in ("new", "old"):
             subject = f"/subjects/{name}.quarantine-value"
@@ -185,7 +187,7 @@ def test_a_retry_topic_does_not_take_over_a_subject() -> None:
                {"kind": "Grant", "name": "reader", "principals": ["anonymous"], "role": "consumer", "topics": ["shop.r"],
                 "groups": ["shop*"]})
         assert all(register(None, subject) == 200 for subject in before)
-        apply(n, "sam", topic("shop.r", "shop", retry=["1s"]))
+        apply(n, None, topic("shop.r", "shop", retry=["1s"]))
         assert all(register(None, subject) == 200 for subject in after)
         assert send(n, None, "DELETE", "/subjects/shop.r.dead.shop3-value")[0] == 200
         for group in ("shop1", "shop2", "shop3", "shop4"):
@@ -220,7 +222,7 @@ def test_a_prefix_does_not_take_over_a_subject() -> None:
     with Node() as n:
         set_up(n, "ada sam", admins("ada"), team("shop", "sam"))
         assert send(n, None, "POST", "/subjects/shop.free-value/versions", {"schema": '"string"'})[0] == 200
-        apply(n, "sam", topic("shop.a", "shop"))
+        apply(n, None, topic("shop.a", "shop"))
         apply(n, "sam", grant("writes", "producer", "shop.*"))
         apply(n, "sam", grant("narrow", "owner", "shop.a*"))
         change = request(n, "sam", grant("wide", "owner", "shop.*"))
@@ -250,6 +252,7 @@ def test_nobody_is_their_own_second_person() -> None:
         writ(n, "backup", saved)
         with Node() as restored:
             writ(restored, "restore", saved)
+            writ(restored, "restore", "--open")
             assert accept(restored, "two", by_sam) == "change.other-person"
             apply(restored, "ada", team("shop", "sam", "ann"))
             apply(restored, "ada", team("shop", "sam", "ann", "two"))
@@ -286,6 +289,7 @@ def test_sponsors_end_with_their_user() -> None:
         for remover, name, outcome in (("ada", "one", "change.other-person"), (None, "two", "done")):
             assert send(n, remover, "DELETE", f"/v1/users/{name}")[0] < 300
             assert n.http("PUT", f"/v1/users/{name}", {"password": PASSWORD})[0] == 200
+            apply(n, remover, admins("ada", name))  # its role has ended with the user
             assert accept(n, name, delete(n, "ada", "shop.a")) == outcome
 
 

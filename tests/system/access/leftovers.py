@@ -72,7 +72,7 @@ def test_a_removal_gives_nothing_and_leaves_an_administrator() -> None:
 def test_a_large_repository_and_its_pending_changes() -> None:
     with Node() as n:
         rest = [topic(f"shop.t{i}", "shop", value={"format": "json", "schema": {"description": "x" * 60000}}) for i in range(5)]
-        set_up(n, "ada sam amy", admins("ada"), team("shop", "sam", "amy"), policy("shop", deletion={"approval": True}), WRITER, topic("shop.a", "shop"), *rest)
+        set_up(n, "ada sam amy", admins("ada"), team("shop", "sam", "amy"), policy("shop", owner="shop", deletion={"approval": True}), WRITER, topic("shop.a", "shop"), *rest)
         n.produce("shop.a", ["x"])
 
         def push(*documents: dict[str, Any], who: str = "sam", path: str = "/v1/apply") -> tuple[int, Any]:

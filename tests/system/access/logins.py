@@ -86,6 +86,7 @@ def test_backup_has_users() -> None:
     with node.Node(*listener) as new:
         assert is_refused(server, password)
         writ(new, "restore", folder)
+        writ(new, "restore", "--open")
         assert gets_in(server, password)
         assert "Access is on" in writ(new, "access", "status")
     subprocess.run(["rm", "-r", folder], check=True)

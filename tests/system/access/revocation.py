@@ -98,7 +98,7 @@ def test_denied_administrator_backs_up_redrives_and_restores() -> None:
                  stdin="{kind: Grant, name: g, principals: [anonymous], role: consumer, topics: ['*'], groups: ['*']}")
             with Client(n) as client:
                 client.commit("g", "shop.orders", 0, 1)
-            writ(n, "apply", "-f", "-", stdin=WORLD.replace("PARTITIONS", "1").replace("type: object", "type: [object, array]")
+            writ(n, "apply", "-f", "-", "--accept", "breaks-schema", stdin=WORLD.replace("PARTITIONS", "1").replace("type: object", "type: [object, array]")
                  + "---\n" + deny)
             for topic in "shop.orders", "shop.orders.quarantine":
                 assert 'the permission "read"' in writ(n, "read", topic, token=ada, code=1)

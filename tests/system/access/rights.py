@@ -350,7 +350,7 @@ def test_the_last_administrator_stays() -> None:
         said = writ_as(n, user("ada"), "user", "remove", "ada")
         assert said.returncode == 1 and "no-administrator" in said.stderr, said
         writ(n, "user", "remove", "bob")
-        writ(n, "user", "remove", "ada", "--accept", "no-administrator")
+        assert "appoint another administrator" in writ_as(n, user("ada"), "user", "remove", "ada", "--accept", "no-administrator").stderr
 
 
 def test_who_proposes_sees_the_proposal() -> None:

@@ -176,7 +176,7 @@ def test_a_team_has_logins() -> None:
         assert send(n, web, "GET", "/v1/users")[1]["items"] == []
         change = request(n, "bob", producer("p", "hr", "p", "shop.a"))
         assert accept(n, web, change) != "done" and ask_access(n, web, "hr.a")[0] == 403
-        apply(n, None, admins("ada"), team("shop", "sam"))
+        apply(n, None, admins("ada"), team("shop", "sam"), topic("shop.a", "shop", access="listed"))
         assert not can(n, web, "read", "shop.a")
         asked = ask_access(n, "sam", "hr.a")[1]
         assert accept(n, "bob", asked["change"]) == "done" and can(n, web, "read", "hr.a")

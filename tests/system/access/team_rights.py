@@ -277,7 +277,7 @@ def test_a_token_ends(n: Any) -> None:
 
 def test_only_with_team_access_and_after_a_restore() -> None:
     with EventsNode() as n, EventsNode() as restored:
-        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), topic("shop.a", "shop", access="listed"))
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), policy("shop.", owner="shop"), topic("shop.a", "shop", access="listed"))
         assert post(n, "sam", "shop.a") != 200 and not can(n, "sam", "read", "shop-g", "group")
         apply(n, "sam", topic("shop.a", "shop", **MOVED))
         assert post(n, "sam", "shop.a") == 200 and can(n, "sam", "read", "shop-g", "group")

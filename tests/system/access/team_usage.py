@@ -91,7 +91,7 @@ def test_a_team_sees_its_own_usage_and_limit():
 def test_plans():
     with EventsNode() as n:
         apply(n, None, team("ads"), team("shop"), topic("ads.a", "ads", partitions=3), topic("shop.a", "shop", partitions=2))
-        assert "quota.idle" in plan(n, quota(produce="1MiB"))
+        assert "quota.idle" not in plan(n, quota(produce="1MiB"))
         assert "there is no team adds" in plan(n, quota(storage="1MiB") | {"principal": "team:adds"})
         assert "set principal to team:NAME" in plan(n, quota(storage="1MiB") | {"principal": "ads"})
         assert "omit client_id" in plan(n, quota(partitions=1, client_id="x"))

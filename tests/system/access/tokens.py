@@ -147,12 +147,12 @@ def test_audit_finds_by_target():
 
         c.writ("user", "add", "bob", "--password-file", "-", stdin="words of bob")
         c.writ("access", "on", "--accept", "no-administrator")
-        folder = ("{kind: Topic, name: billing.new, team: billing, value: {format: bytes}}\n---\n"
+        folder = ("{kind: Producer, name: billing-new, team: billing}\n---\n"
                   "{kind: Grant, name: b-admin, principals: [bob], role: administrator}")
         for n in 1, 2, 3:  # the controller, and who pass it on
             assert writ_as(c, "bob:words of bob", "apply", "-f", "-", at=n, stdin=folder)[0] == 1
         assert found("Grant/b-admin") == found("b-admin") == {("bob", "applyChange", "owner.required")}
-        assert not found("Topic/billing.new")
+        assert not found("Producer/billing-new")
         for kind in "proposal", "change":
             assert writ_as(c, "bob:words of bob", kind, "refuse", "7")[0] == 1
             assert [action for _, action, _ in found(kind.title() + "/7")] == ["refuse" + kind.title()]
@@ -212,11 +212,12 @@ def test_backup_has_tokens():
         code, _, why = writ_as(old, runs, "restore", folder, "--beside")
         assert code == 1 and 'runs lacks the permission "alter" on secret' in why, why
         told = writ(old, "restore", folder, "--beside").stderr
-        assert "not back, since they have ended or were revoked: lost" in told, told
-        assert "gone" in writ(old, "user", "list").stdout and "Users that were removed after 20" in told, told
+        assert "Token lost: it was removed after the backup" in told, told
+        assert "gone" not in writ(old, "user", "list").stdout and "User gone: it was removed after the backup" in told, told
         assert said(old, kept) == "" and "was revoked" in said(old, lost)
         with Node() as new:
             told = writ(new, "restore", folder).stderr
+            writ(new, "restore", "--open")
             assert ": kept, lost. If one was revoked after that" in told, told
             assert said(new, kept) == said(new, lost) == "" and "not valid for this cluster" in said(new, brief)
 

@@ -94,6 +94,7 @@ def test_no_plan_names_what_is_hidden() -> None:
                 assert not re.search(r"hr.secret", json.dumps(body)), (kind, status, body)
             hidden, absent = (send(n, who, "POST", "/v1/plan", {**bodies[0], "scope": scope}) for scope in ("hr.s", "hr.x"))
             assert hidden == absent and absent[0] == 200, (kind, hidden, absent)
+        apply(n, None, {"kind": "Policy", "name": "own", "prefix": "shop.", "owner": "shop"})
         assert send(n, "sam", "POST", "/v1/apply", {"documents": [topic("shop.b", "shop")], "prune": True, "scope": "hr."})[0] == 200
         for path in ("topics/hr.secret", "grants/hr-secret-readers", "producers/hr-secret-app"):
             assert n.http("GET", "/v1/" + path)[0] == 200

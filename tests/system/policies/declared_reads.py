@@ -28,7 +28,7 @@ RENAMED = {"sum" if name == "total" else name: value for name, value in FIELDS.i
 def orders(fields: Json = FIELDS, value: Json | None = None, **more: Any) -> Json:
     schema = {"type": "object", "properties": fields}
     return {"kind": "Topic", "name": "shop.orders", "team": "shop",
-            "value": {"format": "json", "schema": schema, "formats": "assert", **(value or {})}, **more}
+            "value": {"format": "json", "schema": schema, "compatibility": "NONE", **(value or {})}, **more}
 
 
 def service(name: str, owner: str, *fields: str, topic: str = "shop.orders", **more: Any) -> Json:
@@ -109,7 +109,7 @@ def test_other_formats_and_ways() -> None:
                     "avro": {"format": "avro", "schema": record},
                     "protobuf": {"format": "protobuf", "schema": 'syntax = "proto3"; message Order { int32 total = 1; string note = 2; }'},
                     "types": {"format": "avro", "schema": [record], "framing": "confluent", "subjects": "record"}}
-    topics = [{"kind": "Topic", "name": f"shop.{name}", "team": "shop", "value": value} for name, value in values.items()]
+    topics = [{"kind": "Topic", "name": f"shop.{name}", "team": "shop", "value": {**value, "compatibility": "NONE"}} for name, value in values.items()]
     with Node() as n:
         set_up(n, "sam pam", *TEAMS, *topics, grant("payments", "team:payments", topics=["shop.*"]),
                {"kind": "Policy", "name": "auto", "prefix": "shop.", "proposals": "compatible"},
@@ -205,7 +205,7 @@ def test_access_returns() -> None:
         assert broken(n, READERS[1]) == []
         apply(n, "sam", orders({**FIELDS, "total": {"type": "string"}}))
         assert broken(n, READERS[1]) == ["billing"]
-        apply(n, "sam", orders(), READERS[1])
+        assert send(n, "sam", "POST", "/v1/apply", {"documents": [orders(), READERS[1]], "accept": ["reverts-schema"]})[0] == 200
 
         apply(n, "sam", grant("stop", "team:payments", effect="deny"))
         apply(n, "sam", orders(RENAMED))
@@ -223,7 +223,8 @@ def test_access_returns() -> None:
 def test_options_of_the_value() -> None:
     def avro(*names: str, **value: Any) -> Json:
         fields = [{"name": name, "type": "int", **({} if name == "id" else {"default": 0})} for name in names]
-        return {**orders(), "value": {"format": "avro", "schema": {"type": "record", "name": "O", "fields": fields}, **value}}
+        return {**orders(), "value": {"format": "avro", "schema": {"type": "record", "name": "O", "fields": fields},
+                                        "compatibility": "NONE", "accept": "latest", **value}}
 
     def proto(mode: str) -> Json:
         schema = ('syntax = "proto3"; import "v.proto"; '

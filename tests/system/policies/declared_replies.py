@@ -19,7 +19,7 @@ FIELDS: Json = {"order_id": {"type": "string"}, "total": {"type": "number"}, "em
 
 def topic(name: str, owner: str, fields: Json = FIELDS, **more: Any) -> Json:
     return {"kind": "Topic", "name": name, "team": owner,
-            "value": {"format": "json", "schema": {"type": "object", "properties": fields}}, **more}
+            "value": {"format": "json", "compatibility": "NONE", "schema": {"type": "object", "properties": fields}}, **more}
 
 
 def orders(fields: Json = FIELDS, **more: Any) -> Json:

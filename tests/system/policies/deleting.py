@@ -102,7 +102,7 @@ def test_waits_for_a_second_person() -> None:
             f.write("kind: Team\nname: t\n")
             f.flush()
             writ(n, "apply", "-f", f.name, "--prune", "--scope", "t.", "--accept", "loses-records", code=1)
-        assert "topic t.a,delete the topic t.b" in writ(n, "change", "list"), "one change, one line"
+        assert "topic t.a; delete the topic t.b" in writ(n, "change", "list"), "one change, one line"
 
 
 def test_nobody_gets_round_the_second_person() -> None:

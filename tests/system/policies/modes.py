@@ -43,7 +43,7 @@ def test_shadow() -> None:
 def judged(least: int, **more: Any) -> dict[str, Any]:
     """The contract of totals from `least` on."""
     schema = {"type": "object", "properties": {"total": {"type": "number", "minimum": least}}}
-    return dict(TOPIC, value={"format": "json", "schema": schema}, partitions=2, replicas=3,
+    return dict(TOPIC, value={"format": "json", "compatibility": "NONE", "schema": schema}, partitions=2, replicas=3,
                 min_insync_replicas=2, **more)
 
 

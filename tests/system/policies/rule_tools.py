@@ -85,7 +85,8 @@ def test_an_older_version_does_not_avoid_a_policy(n: Any) -> None:
         topic = f"shop.older-{i}"
         n.make_topic(topic, value={**VALUE, "format": form, "schema": old})
         prefix = b"\0" + n.http("GET", f"/v1/topics/{topic}")[1]["schema_id"].to_bytes(4, "big")
-        writ(n, "apply", "-f", "-", stdin=json.dumps({**contract(n, topic), "value": {**VALUE, "format": form, "schema": new}}))
+        writ(n, "apply", "-f", "-", "--accept", "breaks-schema",
+             stdin=json.dumps({**contract(n, topic), "value": {**VALUE, "format": form, "schema": new}}))
         for tenant, outcome in ((b"ours", b"pass"), (b"else", b"fail")):
             said = subprocess.run([BINARY, "explain", topic, "-", "--data", n.data], input=prefix + record % tenant,
                                   capture_output=True, timeout=120, check=False).stdout

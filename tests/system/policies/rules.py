@@ -180,6 +180,7 @@ def test_proofs_and_restore() -> None:
         apply(n, policy(name, "value.n > 5"))
         writ(n, "backup", f"{n.base}/backup")
         writ(second, "restore", f"{n.base}/backup")
+        writ(second, "restore", "--open")
         for cluster in n, second:
             told = prove(cluster, name, 0)
             assert_in_order([f"meets the rule policy.{name}#p (value.n < 5)", "meets the rule rules#positive"], told["proves"])

@@ -112,9 +112,7 @@ def test_a_package_has_the_topics_that_the_team_reads(n: Any, ci: str) -> None:
             return {path.stem for path in pathlib.Path(d).rglob("*.py")} & {"shop_orders", "shop_secret", "pay_paid"}, told
 
     for words in ("--team", "pay"), ("--topic", "shop.orders", "--topic", "pay.paid", "--topic", "pay.pa*"):
-        assert generate("--behaviour", "0.7", *words)[0] == {"shop_orders", "pay_paid"}
-    modules, told = generate("--team", "pay")
-    assert modules == {"pay_paid"} and "note: shop.orders" in told, told
+        assert generate(*words)[0] == {"shop_orders", "pay_paid"}
 
 
 def test_the_job_stops_before_a_producer_does(n: Any, ci: str) -> None:
@@ -136,8 +134,7 @@ def test_the_job_stops_before_a_producer_does(n: Any, ci: str) -> None:
             assert done.returncode == 0 and "running producers" not in done.stderr and sends(), done
         assert "this stops" in job({"id": {"type": "string"}}).stderr  # the example reaches the job's log
         done = job({"fax": {"type": "object"}})
-        assert done.returncode == 1 and "/properties/fax" in done.stdout and "--accept breaks-schema" in done.stderr and sends(), done
-        assert "warning: the new schema of pay.fax" in run(n, ci, "plan", "-f", d + "/contracts")
+        assert done.returncode == 1 and "/properties/fax" in done.stdout and "breaks-schema" in done.stdout + done.stderr and sends(), done
         assert job({"fax": {"type": "object"}}, "Go on\n\nAccept: breaks-schema").returncode == 0 and not sends()
         assert job({}).returncode == 1
         assert job({}, "Revert\n\nAccept: reverts-schema").returncode == 0 and sends()
@@ -151,10 +148,10 @@ def test_protobuf_types_that_lose_values(n: Any, ci: str) -> None:
             framing = "confluent" if i % 2 else "none"
             apply(n, ci, proto(f"pay.n{i}", f"{was} grams = 1;", framing=framing))
             path = directory_of(d, "now", proto(f"pay.n{i}", f"{now} grams = 1;", framing=framing))
-            told = run(n, ci, "plan", "-f", path, "--strict", code=1)
+            told = run(n, ci, "plan", "-f", path, code=1)
             assert f"wrong values from {records} records: at /S/grams" in told and "will be rejected" not in told, told
-            run(n, ci, "plan", "-f", path, "--strict", "-o", "json", code=1)
-            assert "writ: warning:" in run(n, ci, "apply", "-f", path)
+            assert "(breaks-schema)" in run(n, ci, "apply", "-f", path, code=1)
+            run(n, ci, "apply", "-f", path, "--accept", "breaks-schema")
 
 
 def test_a_plan_tells_whether_a_removed_field_is_rejected(n: Any, ci: str) -> None:

@@ -22,7 +22,8 @@ shared = tracing.shared
 def strings(*names: str, **more: Any) -> dict[str, Any]:
     """An Avro record of strings. "new=old" is a field with an alias."""
     fields = [{"name": n.split("=")[0], "aliases": n.split("=")[1:], "type": "string", "default": ""} for n in names]
-    return {"format": "avro", "schema": {"type": "record", "name": "R", "fields": fields}, **more}
+    return {"format": "avro", "schema": {"type": "record", "name": "R", "fields": fields},
+            "compatibility": "NONE", "accept": "latest", **more}
 
 
 def datum(*texts: str) -> bytes:
@@ -87,6 +88,7 @@ def test_reordered_fields_and_a_restore() -> None:
         writ(n, "backup", f"{n.base}/backup")
         with Node("--governance", "on") as restored:
             writ(restored, "restore", f"{n.base}/backup")
+            writ(restored, "restore", "--open")
             check(restored)
 
 

@@ -17,6 +17,7 @@ FLINK = "org.apache.flink.avro.generated.record"
 
 def record(*fields: dict[str, Any], name: str = "shop.Order") -> dict[str, Any]:
     return {"type": "record", "name": name, "fields": list(fields)}
+BREAKS = ("breaks-schema",)
 
 
 def contract(schema: Any, name: str = "o", **value: Any) -> dict[str, Any]:
@@ -31,9 +32,9 @@ class Cluster(node.Node):
         self.apply(*BASE)
         return self
 
-    def apply(self, *documents: dict[str, Any], path: str = "/v1/apply") -> str:
+    def apply(self, *documents: dict[str, Any], path: str = "/v1/apply", accept: tuple[str, ...] = ()) -> str:
         """The impacts, one a line."""
-        status, told, _ = self.http("POST", path, {"documents": list(documents)})
+        status, told, _ = self.http("POST", path, {"documents": list(documents), "accept": list(accept)})
         assert status == 200, told
         return "\n".join(f"{i['code']}: {i['detail']}" for i in told["impact"])
 
@@ -118,7 +119,7 @@ def test_writers_that_resolve() -> None:
         assert n.register("o-value", record(ID, count, {"name": "more", "type": "int"}, name=FLINK))["error_code"] == 42205
         assert n.register("o-value%2Fwriters", record(ID))["error_code"] == 42205
         assert "producers.rejected: value.accept" in n.plan(contract(record(ID, count, NOTE), accept="compatible"))
-        assert f"the schema {writer} " in n.apply(contract(record(ID, NOTE), accept="resolvable"))
+        assert f"the schema {writer} " in n.apply(contract(record(ID, NOTE), accept="resolvable"), accept=BREAKS)
         assert not n.sends(writer, b"\x02\x02a")
         assert n.http("DELETE", "/subjects/o-value%2Fwriters")[1] == [1]
 
@@ -141,7 +142,7 @@ def test_options_reach_the_registry() -> None:
             again = n.http("POST", "/subjects/plain/versions", {"schemaType": "PROTOBUF", "schema": packed})[1]
             assert again["version"] == version["version"]
         assert "OTHER" in n.post("/subjects/plain/versions?normalize=true", TAGGED % "OTHER")["schema"]
-        assert "schema.producers" in n.apply(contract(USER % "string email = 1; int32 n = 2;"))
+        assert "schema.producers" in n.apply(contract(USER % "string email = 1; int32 n = 2;", accept="latest"), accept=BREAKS)
         assert not n.sends(seen[0]["id"], b"\x00\x0a\x01a")
 
 
@@ -152,12 +153,14 @@ def test_versions_far_back_are_retired() -> None:
             assert "schema.producers" not in n.apply(contract(record(*fields), accept="compatible"))
             ids.append(n.latest()["id"])
         assert n.sends(ids[0], b"\x02a")
-        told = n.apply(contract(record(ID, {"name": "note", "type": "string"}), accept="compatible"))
+        required = contract(record(ID, {"name": "note", "type": "string"}), accept="compatible")
+        assert n.http("POST", "/v1/apply", {"documents": [required]})[1]["errors"][0]["code"] == "breaks-schema"
+        told = n.apply(required, accept=BREAKS)
         assert "still send version 1 of the subject o-value will be rejected" in told, told
         assert not n.sends(ids[0], b"\x02a") and n.sends(ids[1], b"\x02a\x02b")
         for schema in record(ID), record(ID, NOTE):
             n.register("late-value", schema)
-        assert "version 1 of the subject late-value" in n.plan(contract(record(ID, NOTE), "late"))
+        assert "version 1 of the subject late-value" in n.plan(contract(record(ID, NOTE), "late", accept="latest"))
         assert "schema.producers" not in n.plan(contract(record(ID, NOTE), "late", accept="compatible"))
 
 
@@ -193,7 +196,7 @@ def test_changes_that_stop_producers_are_impacts() -> None:
     key = {"format": "avro", "schema": record(ID), "framing": "confluent"}
     changes = {
         "value.framing": contract(record(ID), accept="compatible", framing="none"),
-        "value.accept": contract(record(ID)),
+        "value.accept": contract(record(ID), accept="latest"),
         "key.required": {**base, "key": {"required": True}},
         "key.format": {**base, "key": {"format": "string"}},
         "key.schema": {**base, "key": key},

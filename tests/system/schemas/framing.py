@@ -25,8 +25,8 @@ def topic(name: str, schema: object, **value: object) -> dict[str, object]:
             "value": {"format": "avro", "schema": schema, "framing": "confluent", **value}}
 
 
-def apply(n: node.Node, *documents: object) -> None:
-    status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, *documents]})
+def apply(n: node.Node, *documents: object, accept: tuple[str, ...] = ()) -> None:
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, *documents], "accept": list(accept)})
     assert status == 200, (status, body)
 
 
@@ -69,7 +69,7 @@ def test_older_versions() -> None:
     with node.Node() as n:
         apply(n, topic("counts", COUNT))
         old = schema_id(n, "counts")
-        apply(n, topic("counts", WIDER))
+        apply(n, topic("counts", WIDER, accept="latest"), accept=("breaks-schema",))
         new = schema_id(n, "counts")
         assert old != new
         assert send(n, "counts", framed(new, b"T\0")) == ""
@@ -98,7 +98,7 @@ def test_topic_in_use() -> None:
         assert send(n, "counts", framed(ids[2], b"T\0")) == ""
         assert send(n, "counts", framed(ids[1], b"T")) == ""
         assert "schema.retired" in send(n, "counts", framed(ids[0], b"\2a"))
-        apply(n, topic("counts", COUNT, accept="compatible"))
+        apply(n, topic("counts", COUNT, accept="compatible"), accept=("reverts-schema",))
         assert send(n, "counts", framed(ids[1], b"T")) == ""
 
 
@@ -131,7 +131,7 @@ def test_first_contract_beside_what_is_registered() -> None:
         register(n, "counts-value", COUNT)
         told = planned(n, topic("counts", other, compatibility="BACKWARD"))
         assert "breaks-schema" in told, told
-        told = planned(n, topic("counts", other))
+        told = planned(n, topic("counts", other, compatibility="NONE"))
         assert "breaks-schema" not in told and "still send the schema of the registry's version 1" in told, told
         told = planned(n, topic("counts", COUNT, compatibility="FULL"))
         assert "schema" not in told, told
@@ -161,7 +161,7 @@ def test_keys_change_like_values() -> None:
         told = planned(n, keyed({"type": "long"}, compatibility="BACKWARD"))
         assert "/key/schema" in told and "breaks-schema" in told, told
         assert "still send the key schema" in planned(n, keyed({"type": "long"}))
-        apply(n, keyed({"type": "long"}))
+        apply(n, keyed({"type": "long"}), accept=("breaks-schema",))
         assert not takes(framed(second, b"T\0"))
 
 
@@ -294,7 +294,6 @@ def test_contract_without_frames() -> None:
         apply(n, topic("counts", COUNT, framing="none"))
         why = send(n, "counts", framed(1, b"T"))
         assert "value.framing: confluent" in why, why
-        assert json.dumps(n.http("GET", "/v1/topics/counts")[1]).count("accept") == 0
 
 
 if __name__ == "__main__":

@@ -73,7 +73,7 @@ def test_modes(n: Any) -> None:
 
 def test_plans(n: Any) -> None:
     name, plain = "shop.plans", 'syntax = "proto3"; message M { string s = 1; }'
-    assert "has no buf.validate options" in plan(n, topic(name, "enforce", plain))
+    assert "rule." not in plan(n, topic(name, "enforce", plain))
     assert "rule." not in plan(n, topic(name, "ignore", schema("this.isNovel()")))
     assert_in_order(["rule.unsupported", "M.s", "isNovel"], plan(n, topic(name, "shadow", schema("this.isNovel()"))))
     assert "rule.invalid" in plan(n, topic(name, "enforce", schema("this > 1")))

@@ -67,7 +67,7 @@ def test_a_first_contract_without_a_schema() -> None:
 def test_proposal() -> None:
     """An application wants a schema that the contract does not have; its team accepts it."""
     with node.Node("--nodes", "1", "--governance", "on") as n:
-        contract = {"kind": "Topic", "name": "o", "team": "t", "value": {"format": "avro", "schema": json.loads(
+        contract = {"kind": "Topic", "name": "o", "team": "t", "value": {"format": "avro", "framing": "confluent", "schema": json.loads(
             order(ID)["schema"])}}
         assert n.http("POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "t"}, contract]})[0] == 200
         url = n.me["admin"]

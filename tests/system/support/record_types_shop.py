@@ -48,9 +48,9 @@ def writ(n: Node, *words: str, stdin: str = "", token: str | None = None, code: 
     return done.stdout + (done.stderr if code else "")
 
 
-def apply(n: Node, *documents: dict[str, Any]) -> str:
+def apply(n: Node, *documents: dict[str, Any], accept: tuple[str, ...] = ()) -> str:
     """Returns the plan's text."""
-    return json.dumps(n.change("POST", "/v1/apply", {"documents": list(documents)}))
+    return json.dumps(n.change("POST", "/v1/apply", {"documents": list(documents), "accept": list(accept)}))
 
 
 def set_up(n: Node, access: bool) -> None:

@@ -87,6 +87,8 @@ def test_changes_that_todays_guards_would_stop_stay_approvable() -> None:
         set_up(c, "ada sam eve", admins("ada"), team("shop", "sam"), team("hr", "eve"), topic("hr.a", "hr"), cents("int32"),
                topic("shop.moved", "shop"), topic("shop.gone", "shop"), {**grant("of-gone", "app"), "topics": ["shop.gone"]},
                {"kind": "Policy", "name": "shop", "prefix": "shop.", "owner": "shop", "deletion": {"approval": True}})
+        apply(c, None, {"kind": "Producer", "name": "any", "team": "shop", "topics": ["shop.gone"], "principals": ["anonymous", "admin"]})
+        writ(c, "send", "shop.gone", "x")
         changes = [ask("a", cents("int64")), ask("b", topic("shop.new", "shop")), ask("c", topic("shop.marked", "shop", edition=2027)),
                    pending(send(c, "sam", "DELETE", "/v1/topics/shop.gone?accept=loses-records"))]
         outdated = ask("d", topic("shop.moved", "shop", description="first"))

@@ -264,7 +264,10 @@ static void recode_site_page(struct codec_run *run, struct slice in)
     digest_of(in, digest);
     bytes_add(&page, digest, sizeof digest);
     bytes_add_slice(&page, in);
-    if (!in.p || !site_page_read(&(struct view){.level = LEVEL}, bytes_slice(&page), &v, NULL)) {
+    const char *code =
+        in.p ? site_page_read(&(struct view){.level = LEVEL}, bytes_slice(&page), &v, NULL) : NULL;
+    /* The age of the primary is the last thing that is checked, and no matter of the format. */
+    if (!code || (strcmp(code, "link.level") == 0 && v.level <= LEVEL)) {
         site_page_write(&v, &again);
         bytes_add_slice(&run->out, slice_from(bytes_slice(&again), sizeof digest));
     }

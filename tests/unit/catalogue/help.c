@@ -1,4 +1,5 @@
 #include "help.h"
+#include "catalogue/view_defaults.h"
 #include "decide/decide.h"
 
 #include "base/codec.h"
@@ -171,16 +172,19 @@ struct request *world_documents(struct world *w, const char *documents)
         fail_msg("the test's own JSON: %s in %s", err.msg, documents);
     r->apply.documents_n = doc.node[0].count;
     r->apply.documents = mem_zalloc(r->apply.documents_n + 1, sizeof *r->apply.documents);
+    const struct view *v = catalogue_view(w->a);
+    const struct defaults_source defaults = view_defaults(v);
     size_t n = 0;
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
         struct document_errors errors = {0};
-        struct document *d = document_parse(&doc, i, &errors);
+        struct document *d = document_parse_with_defaults(&doc, i, &defaults, &errors);
         if (!d)
             fail_msg("%s at %s: %s", errors.item[0].code, errors.item[0].pointer,
                      errors.item[0].detail);
         document_errors_free(&errors);
         r->apply.documents[n++].document = d;
     }
+    view_unref(v);
     json_free(&doc);
     return r;
 }
@@ -194,8 +198,28 @@ void world_must(struct world *w, const char *documents, bool changed)
 {
     struct result r = world_apply(w, documents);
     if (r.code != ERR_OK)
-        fail_msg("%s: %s", r.reason, r.message);
+        fail_msg("%s: %s %s", r.reason, r.message,
+                 r.violations.n ? r.violations.item[0].detail : "");
     assert_int_equal(r.changed, changed);
+    result_free(&r);
+}
+
+struct request *request_accepting(struct request *r, const char *guard)
+{
+    struct slice *list = arena_zalloc(&r->arena, r->accept.n + 1, sizeof *list);
+    for (size_t i = 0; i < r->accept.n; i++)
+        list[i] = r->accept.item[i];
+    list[r->accept.n++] = request_text(r, guard);
+    r->accept.item = list;
+    return r;
+}
+
+void world_must_accepting(struct world *w, const char *documents, const char *guard)
+{
+    struct result r = world_do(w, request_accepting(world_documents(w, documents), guard));
+    if (r.code != ERR_OK)
+        fail_msg("%s: %s", r.reason, r.violations.n ? r.violations.item[0].detail : r.message);
+    assert_true(r.changed);
     result_free(&r);
 }
 
@@ -233,11 +257,15 @@ struct result world_delete(struct world *w, enum document_kind kind, const char 
     struct request *r = world_request(w, REQUEST_DELETE);
     r->deletion.kind = kind;
     r->name = request_text(r, name);
-    if (accept) {
-        r->accept.item = arena_zalloc(&r->arena, 1, sizeof *r->accept.item);
-        r->accept.item[r->accept.n++] = request_text(r, accept);
-    }
-    return world_do(w, r);
+    return world_do(w, accept ? request_accepting(r, accept) : r);
+}
+
+struct result world_purge(struct world *w, const char *topic)
+{
+    struct request *r = world_request(w, REQUEST_DELETE);
+    r->deletion.kind = DOCUMENT_TOPIC;
+    r->name = request_text(r, topic);
+    return world_do(w, request_accepting(request_accepting(r, "loses-records"), "no-grace"));
 }
 
 void world_open_empty(struct world *w)

@@ -32,6 +32,10 @@ struct request *world_request(struct world *w, enum request_kind kind);
 /* documents: a JSON array. */
 struct request *world_documents(struct world *w, const char *documents);
 struct result world_apply(struct world *w, const char *documents);
+/* Makes the request accept this guard too, and returns it. */
+struct request *request_accepting(struct request *r, const char *guard);
+/* Applies with this guard accepted, and expects a change. */
+void world_must_accepting(struct world *w, const char *documents, const char *guard);
 /* Applies, expects success and whether anything changed. */
 void world_must(struct world *w, const char *documents, bool changed);
 /* Expects one violation of this code at this pointer. */
@@ -39,6 +43,8 @@ void world_refused(struct world *w, const char *documents, const char *code, con
 void world_node(struct world *w, int32_t id);
 struct result world_delete(struct world *w, enum document_kind kind, const char *name,
                            const char *accept);
+/* Deletes a topic and its records without a grace period. */
+struct result world_purge(struct world *w, const char *topic);
 /* base64url of the n-th test key. */
 const char *world_key(unsigned n, char out[64]);
 void world_key_bytes(unsigned n, uint8_t out[32]);
@@ -51,8 +57,10 @@ struct slice request_text(struct request *r, const char *s);
 #define BYTES_TOPIC(name, more)                                                                    \
     "{\"kind\":\"Topic\",\"name\":\"" name                                                         \
     "\",\"team\":\"t\",\"value\":{\"format\":\"bytes\"}" more "}"
+/* Its schema may change freely. */
 #define JSON_TOPIC(name, schema, more)                                                             \
-    "{\"kind\":\"Topic\",\"name\":\"" name                                                         \
-    "\",\"team\":\"t\",\"value\":{\"format\":\"json\",\"schema\":" schema "}" more "}"
+    "{\"kind\":\"Topic\",\"name\":\"" name "\",\"team\":\"t\",\"value\":{\"format\":\"json\","     \
+                                           "\"compatibility\":\"NONE\",\"schema\":" schema         \
+    "}" more "}"
 
 #endif

@@ -1,6 +1,9 @@
 /* Changes that wait: for a second person, and for the team whose topics are opened. */
 #include "help.h"
 
+#include "catalogue/access/authors.h"
+#include "catalogue/facts.h"
+
 #include "catalogue/access/joins.h"
 
 #include <setjmp.h>
@@ -173,13 +176,12 @@ static void test_kafka_cuts_no_compacted_topic(void **state)
 
 static void expect_loss(struct world *w, const char *documents, const char *pointer)
 {
-    size_t before = waiting(w);
     world_refused(w, documents, "loses-records", pointer);
     struct request *r = world_documents(w, documents);
     r->accept.item = arena_zalloc(&r->arena, 1, sizeof *r->accept.item);
     r->accept.item[r->accept.n++] = request_text(r, "loses-records");
     expect(ask(w, r, "ann", NULL, 0), ERR_OK, "");
-    assert_int_equal(waiting(w), before + 1);
+    assert_int_equal(waiting(w), 1); /* it replaces an earlier one */
 }
 
 static void test_a_contract_cuts_a_compacted_topic(void **state)
@@ -445,11 +447,11 @@ static void test_grants_beyond_teams(void **state)
     for (size_t i = 0; i < sizeof theirs / sizeof *theirs; i++) {
         world_must(&w, theirs[i], true);
         expect(ask(&w, by_owner(&w, GRANT(READS("\"free\""))), "ann", NULL, 0), ERR_OK, "");
-        assert_int_equal(waiting(&w), i + 1);
+        assert_int_equal(waiting(&w), 1); /* it replaces the one before */
     }
     world_must(&w, GRANT("\"groups\":[\"*\"]," READS("\"fr*\"")), true);
     expect(ask(&w, by_owner(&w, GRANT(READS("\"free\""))), "ann", NULL, 0), ERR_OK, "");
-    assert_int_equal(waiting(&w), sizeof theirs / sizeof *theirs);
+    assert_int_equal(waiting(&w), 0);
     world_close(&w);
 }
 
@@ -481,6 +483,18 @@ static struct result acl_that_denies(struct world *w, bool gone)
     return world_do(w, r);
 }
 
+/* Releases before 0.7.0 recorded none. */
+static void forget_author(struct world *w)
+{
+    struct facts facts = {0};
+    struct arena a = {0};
+    struct row row = team_author_row(DOCUMENT_GRANT, SLICE_LIT("acl.d"), &a);
+    facts_delete_any(&facts, &row);
+    world_commit(w, &facts);
+    facts_free(&facts);
+    arena_free(&a);
+}
+
 static void test_a_deny_of_an_unknown_author_is_an_administrators(void **state)
 {
     (void)state;
@@ -488,6 +502,7 @@ static void test_a_deny_of_an_unknown_author_is_an_administrators(void **state)
     open(&w);
     enforce_access(&w);
     expect(acl_that_denies(&w, false), ERR_OK, "");
+    forget_author(&w);
     expect(acl_that_denies(&w, true), ERR_DENIED, "change.needs-consent");
     expect(world_delete(&w, DOCUMENT_GRANT, "acl.d", NULL), ERR_OK, "");
     expect(acl_that_denies(&w, false), ERR_OK, "");
@@ -502,6 +517,9 @@ static void test_a_large_request_brings_its_own_topics(void **state)
     struct bytes documents = {0};
     open(&w);
     enforce_access(&w);
+    world_must(&w,
+               "[{\"kind\":\"Policy\",\"name\":\"n\",\"prefix\":\"n\",\"adopt\":{\"team\":\"t\"}}]",
+               true);
     for (int i = 0; i < 1100; i++)
         bytes_printf(
             &documents,

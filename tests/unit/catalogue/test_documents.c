@@ -419,7 +419,7 @@ static void test_guards(void **state)
     world_must(&w, "[" BYTES_TOPIC("a", ",\"retention\":{\"bytes\":\"1MiB\"}") "]", true);
     world_refused(&w, "[" BYTES_TOPIC("a", ",\"retention\":{\"bytes\":\"100\"}") "]",
                   "loses-records", "/documents/0/retention/bytes");
-    r = world_delete(&w, DOCUMENT_TOPIC, "a", "loses-records");
+    r = world_purge(&w, "a");
     assert_int_equal(r.code, ERR_OK);
     assert_true(body_has(&r, "\"records\":5"));
     result_free(&r);

@@ -186,7 +186,7 @@ static void test_a_mixed_deletion_retires_the_epochs(void **state)
     (void)state;
     struct world w;
     struct row row;
-    open(&w, GRACE("a.b", "2h"));
+    open(&w, GRACE("a.c", "0s"));
     world_must(&w, "[" BYTES_TOPIC("a.c", "") "]", true);
     struct request *r = world_documents(&w, "[" TEAM("t") "]");
     struct slice accept = SLICE_LIT("loses-records");

@@ -18,15 +18,6 @@
 #define LEVEL(name) ",\"compatibility\":\"" name "\""
 #define REPLICAS(n) TOPIC("\"format\":\"bytes\"", ",\"replicas\":" #n)
 
-static void apply_accepting(struct world *w, const char *documents, const char *guard)
-{
-    struct request *r = world_documents(w, documents);
-    struct slice accepted = slice_str(guard);
-    r->accept.item = &accepted;
-    r->accept.n = 1;
-    cluster_do(w, r, true);
-}
-
 static void test_a_level_blocks_lost_values_in_its_direction(void **state)
 {
     static const struct {
@@ -47,7 +38,7 @@ static void test_a_level_blocks_lost_values_in_its_direction(void **state)
         world_must(&w, changes[i].before, true);
         if (changes[i].is_blocked) {
             world_refused(&w, changes[i].after, "breaks-schema", "/documents/1/value/schema");
-            apply_accepting(&w, changes[i].after, "breaks-schema");
+            world_must_accepting(&w, changes[i].after, "breaks-schema");
         } else {
             world_must(&w, changes[i].after, true);
         }
@@ -55,16 +46,26 @@ static void test_a_level_blocks_lost_values_in_its_direction(void **state)
     }
 }
 
+/* As the API sends it. Older versions stay accepted only if the schema comes compiled. */
+static void apply_compiled(struct world *w, const char *documents)
+{
+    struct request *r = world_documents(w, documents);
+    struct request_document *d = &r->apply.documents[1];
+    struct document_errors errors = {0};
+    assert_int_equal(document_compile(d->document, &d->schema, &errors), 0);
+    cluster_do(w, r, true);
+}
+
 static void test_a_field_that_returns_with_another_type_is_blocked(void **state)
 {
     struct world w;
     (void)state;
     world_open(&w);
-    world_must(&w, FIELDS("\"id\":{},\"note\":{\"type\":\"string\"}"), true);
-    world_must(&w, FIELDS("\"id\":{}"), true);
+    apply_compiled(&w, FIELDS("\"id\":{},\"note\":{\"type\":\"string\"}"));
+    apply_compiled(&w, FIELDS("\"id\":{}"));
     world_refused(&w, FIELDS("\"id\":{},\"note\":{\"type\":\"integer\"}"), "breaks-schema",
                   "/documents/1/value/schema");
-    world_must(&w, FIELDS("\"id\":{},\"note\":{\"type\":\"string\"},\"more\":{}"), true);
+    apply_compiled(&w, FIELDS("\"id\":{},\"note\":{\"type\":\"string\"},\"more\":{}"));
     world_close(&w);
 }
 
@@ -76,7 +77,7 @@ static void test_fewer_replicas_need_the_guard(void **state)
     world_must(&w, REPLICAS(2), true);
     world_must(&w, REPLICAS(3), true);
     world_refused(&w, REPLICAS(2), "lowers-replicas", "/documents/1/replicas");
-    apply_accepting(&w, REPLICAS(2), "lowers-replicas");
+    world_must_accepting(&w, REPLICAS(2), "lowers-replicas");
     world_must(&w, REPLICAS(2), false);
     world_close(&w);
 }

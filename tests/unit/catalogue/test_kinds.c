@@ -45,7 +45,8 @@ static void test_an_undeclared_or_early_row_is_noticed(void **state)
     assert_false(violates_invariants(&w, meta));
     meta.cell[META_NAME].b = SLICE_LIT("new");
     assert_true(violates_invariants(&w, meta));
-    assert_true(cat_view(w.a)->level < state_of_meta(META_KEY_EARLIER)->level);
+    assert_false(violates_invariants(&w, meta_row(META_KEY_EARLIER, 0, value)));
+    w.a->view->v.level = state_of_meta(META_KEY_EARLIER)->level - 1;
     assert_true(violates_invariants(&w, meta_row(META_KEY_EARLIER, 0, value)));
     world_close(&w);
 }
@@ -69,7 +70,7 @@ static void test_rows_of_a_topic_are_saved_and_deleted_as_declared(void **state)
         else
             rows_delete(&w.a->rows, &r);
     }
-    struct result result = world_delete(&w, DOCUMENT_TOPIC, "a", "loses-records");
+    struct result result = world_purge(&w, "a");
     assert_int_equal(result.code, ERR_OK);
     sqlite3_stmt *st = rows_query(&w.a->rows, "SELECT * FROM config");
     assert_false(rows_step(st));

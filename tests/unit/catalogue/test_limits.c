@@ -77,7 +77,7 @@ static void test_entry_and_state(void **state)
 
     log_set_sink(count_warnings, &warnings, LOG_WARN);
     unsigned i;
-    for (i = 0; i < 16; i++) {
+    for (i = 0; i < 64; i++) {
         char name[16];
         snprintf(name, sizeof name, "f%u", i);
         char *doc = fat_topic(&w, name, 16);
@@ -87,7 +87,7 @@ static void test_entry_and_state(void **state)
             break;
         result_free(&r);
     }
-    assert_true(i >= 8 && i <= 12);
+    assert_true(i >= 40 && i <= 60);
     assert_true(warnings >= 2);
     assert_int_equal(r.code, ERR_LIMIT);
     assert_string_equal(r.reason, "catalogue.full");

@@ -1,6 +1,8 @@
 /* Nodes register, are fenced and serve again, stop, drain, go, and join with a token. */
 #include "cluster.h"
 
+#include "catalogue/outage.h"
+
 #include "base/codec.h"
 #include "catalogue/access/tokens.h"
 
@@ -132,7 +134,9 @@ static void test_fence(void **state)
     cluster_is(&w, "t", "leader -1 isr 2 replicas 1,2,3");
     cluster_unfence(&w, 2);
     cluster_is(&w, "t", "leader 2 isr 2 replicas 1,2,3");
-    assert_int_equal(cluster_partition(&w, "t", 0)->leader_epoch, after.leader_epoch + 2);
+    /* The end of an outage skips epochs. */
+    assert_true(cluster_partition(&w, "t", 0)->leader_epoch >=
+                after.leader_epoch + 1 + OUTAGE_SKIP_LEAST_EPOCHS);
     world_close(&w);
 }
 

@@ -2,6 +2,8 @@
  * lie. */
 #include "cluster.h"
 
+#include "catalogue/outage.h"
+
 #include "catalogue/limits.h"
 
 #include <setjmp.h>
@@ -229,7 +231,7 @@ static void test_unclean(void **state)
     one(r)->unclean = true;
     cluster_outcome(&w, r, ERR_OK, "");
     cluster_is(&w, "t", "leader 3 isr 3 replicas 1,2,3");
-    assert_int_equal(cluster_partition(&w, "t", 0)->leader_epoch, epoch + 1);
+    assert_true(cluster_partition(&w, "t", 0)->leader_epoch >= epoch + OUTAGE_SKIP_LEAST_EPOCHS);
     assert_non_null(strstr(w.audit_line, "partition.elect-unclean"));
     /* Where everybody lost everything: the last leader first. */
     for (int32_t id = 1; id <= 3; id++)
@@ -516,10 +518,11 @@ static void test_replicas_of_contract(void **state)
                true);
     assert_int_equal(cluster_partition(&w, "c", 0)->partition_epoch, epoch);
     cluster_place(&w, "c", "2,1,3");
-    world_must(&w,
-               "[" BYTES_TOPIC(
-                   "c", ",\"replicas\":2,\"partitions\":2,\"retention\":{\"time\":\"9d\"}") "]",
-               true);
+    world_must_accepting(
+        &w,
+        "[" BYTES_TOPIC("c",
+                        ",\"replicas\":2,\"partitions\":2,\"retention\":{\"time\":\"9d\"}") "]",
+        "lowers-replicas");
     cluster_is(&w, "c", "leader 2 isr 2,1 replicas 2,1");
     world_refused(&w,
                   "[" BYTES_TOPIC(

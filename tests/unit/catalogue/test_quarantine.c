@@ -24,7 +24,7 @@ static int32_t partitions(struct world *w, const char *name, bool *is_quarantine
 
 static void expect_delete(struct world *w, const char *name, enum err_code code, const char *reason)
 {
-    struct result out = world_delete(w, DOCUMENT_TOPIC, name, "loses-records");
+    struct result out = world_purge(w, name);
     assert_int_equal(out.code, code);
     assert_string_equal(out.reason, reason);
     result_free(&out);

@@ -59,7 +59,8 @@ static void test_dead_letters(void **state)
     open_world(&w);
     assert_false(plan_says(&w, TOPIC(RETRY LETTERS("drop")), "queue.drops"));
     world_must(&w, TOPIC(RETRY), true);
-    assert_true(plan_says(&w, TOPIC(""), "queue.drops"));
+    assert_false(plan_says(&w, TOPIC(""), "queue.drops"));
+    assert_true(plan_says(&w, TOPIC(LETTERS("drop")), "queue.drops"));
     assert_true(plan_says(&w, TOPIC(RETRY LETTERS("drop")), "queue.drops"));
     assert_false(plan_says(&w, TOPIC(LETTERS("keep")), "queue.drops"));
     world_close(&w);

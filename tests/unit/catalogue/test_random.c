@@ -66,7 +66,14 @@ static void check_history(struct world *w)
             document_write(view_topic_document(view_topic_at(v, i), &a), &text);
             arena_free(&a);
             uint32_t newest = json_get(&doc, json_first(&doc, 0), "contract");
-            assert_true(slice_eq(json_raw(&doc, newest), bytes_slice(&text)));
+            struct document_errors errors = {0};
+            struct document *read = document_parse_stored(&doc, newest, &errors);
+            struct bytes again = {0};
+            assert_non_null(read);
+            document_write(read, &again);
+            assert_string_equal(bytes_cstr(&again), bytes_cstr(&text));
+            document_free(read);
+            bytes_free(&again);
             bytes_free(&text);
         }
         json_free(&doc);

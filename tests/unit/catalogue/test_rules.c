@@ -118,7 +118,8 @@ static struct result apply_schema(struct world *w, const char *format, const cha
 {
     struct bytes text = {0};
     bytes_printf(&text,
-                 "[{`kind`:`Topic`,`name`:`b`,`team`:`t`,`value`:{`format`:`%s`,`schema`:%s}}]",
+                 "[{`kind`:`Topic`,`name`:`b`,`team`:`t`,`value`:{`format`:`%s`,"
+                 "`compatibility`:`NONE`,`schema`:%s}}]",
                  format, schema);
     for (size_t i = 0; i < text.n; i++)
         text.p[i] = text.p[i] == '`' ? '"' : text.p[i];

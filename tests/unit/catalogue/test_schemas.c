@@ -61,7 +61,7 @@ static void test_same_meaning(void **state)
     world_open(&w);
 #define TEXTS(schema, example, more)                                                               \
     "[{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":\"json\","           \
-    "\"schema\":" schema ",\"examples\":[" example "]}" more "}]"
+    "\"compatibility\":\"NONE\",\"schema\":" schema ",\"examples\":[" example "]}" more "}]"
     world_must(&w, "[" TEAM("t") "]", true);
     world_must(&w,
                TEXTS("\"{\\\"type\\\": \\\"object\\\",\\n \\\"minProperties\\\": 1}\\n\"",
@@ -99,8 +99,7 @@ static void test_same_meaning(void **state)
     world_close(&w);
 }
 
-/* Nodes of the first release end at a field that they do not know: no row may have one. */
-static void test_fields_that_came_later(void **state)
+static void test_timestamps_are_stored(void **state)
 {
     (void)state;
     struct world w;
@@ -112,13 +111,6 @@ static void test_fields_that_came_later(void **state)
                                                                   "\"1d\"}") "," BYTES_TOPIC("c",
                                                                                              "") "]";
     world_must(&w, set, true);
-    sqlite3_stmt *st = rows_query(&w.b->rows, "SELECT document FROM topic UNION ALL"
-                                              " SELECT document FROM topic_history");
-    while (rows_step(st)) {
-        struct slice text = rows_column_slice(st, 0);
-        assert_null(memmem(text.p, text.n, "\"timestamp\":", 12));
-    }
-    sqlite3_finalize(st);
     world_must(&w, set, false);
     const struct view *v = catalogue_view(w.b);
     assert_true(topic(v, "a")->log_append_time);
@@ -135,7 +127,7 @@ static void test_fields_that_came_later(void **state)
     world_close(&w);
 }
 
-/* Who plans a contract that says nothing of times is told once what becomes of old ones. */
+/* A plan says once that records beyond the retention would be accepted. */
 static void test_a_word_on_old_times(void **state)
 {
     (void)state;
@@ -146,7 +138,10 @@ static void test_a_word_on_old_times(void **state)
         const char *documents;
         int words;
     } tries[] = {
-        {"[" BYTES_TOPIC("a", "") "," BYTES_TOPIC("b", "") "]", 1},
+        {"[" BYTES_TOPIC("a", "") "]", 0},
+        {"[" BYTES_TOPIC("a", ",\"timestamp\":{\"past\":\"8d\"}") "," BYTES_TOPIC(
+             "b", ",\"timestamp\":{\"past\":\"9d\"}") "]",
+         1},
         {"[" BYTES_TOPIC("a", ",\"retention\":{\"time\":\"forever\"}") "]", 0},
         {"[" BYTES_TOPIC("a", ",\"timestamp\":{\"source\":\"create\"}") "]", 0},
         {"[" BYTES_TOPIC("a", ",\"timestamp\":{\"past\":\"7d\"}") "]", 0},
@@ -337,8 +332,8 @@ static void test_warnings(void **state)
 
 #define AVRO_TOPIC(fields)                                                                         \
     "{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":\"avro\",\"schema\":" \
-    "{"                                                                                            \
-    "\"type\":\"record\",\"name\":\"R\",\"fields\":[" fields "]}}}"
+    "{\"type\":\"record\",\"name\":\"R\",\"fields\":[" fields                                      \
+    "]},\"compatibility\":\"NONE\",\"accept\":\"latest\"}}"
 
 /* Whom a change of the schema leaves behind is said, and refuses nothing. */
 static void test_readers(void **state)
@@ -362,7 +357,8 @@ static void test_readers(void **state)
     world_open(&w);
     world_must(&w, "[" TEAM("t") "]", true);
     for (size_t i = 0; i < sizeof tries / sizeof *tries; i++) {
-        struct request *r = world_documents(&w, tries[i].documents);
+        struct request *r =
+            request_accepting(world_documents(&w, tries[i].documents), "reverts-schema");
         struct document_errors errors = {0};
         assert_int_equal(document_compile(r->apply.documents[0].document,
                                           &r->apply.documents[0].schema, &errors),
@@ -390,9 +386,10 @@ static void test_history(void **state)
         snprintf(
             doc, sizeof doc,
             "[{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":\"json\","
-            "\"schema\":{\"minProperties\":%d},\"examples\":[{\"a\":%d,\"b\":1}]}}]",
+            "\"compatibility\":\"NONE\",\"schema\":{\"minProperties\":%d},\"examples\":[{\"a\":%d,"
+            "\"b\":1}]}}]",
             i % 3, i);
-        world_must(&w, doc, true);
+        world_must_accepting(&w, doc, "reverts-schema");
     }
     catalogue_check_invariants(w.a); /* no text is left that no contract names */
     struct bytes list = {0}, whole = {0};
@@ -460,6 +457,7 @@ static void test_descriptors(void **state)
     rows_close(&rows);
 }
 
+#define NO_LEVEL "\"compatibility\":\"NONE\","
 #define LEVEL_TOPIC(level, schema)                                                                 \
     "{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":\"json\"," level      \
     "\"schema\":" schema "}}"
@@ -486,11 +484,14 @@ static void test_senders(void **state)
 #define FRAMED(more, schema) "[" LEVEL_TOPIC("\"framing\":\"confluent\"," more, schema) "]"
     static const char sent[] = "producers that still send the schema of version 1 will be rejected";
     world_must(&w, "[" TEAM("t") "]", true);
-    world_must(&w, FRAMED("", REQUIRED), true);
-    assert_true(plan_says(&w, FRAMED("", OPTIONAL), sent));
-    assert_false(plan_says(&w, FRAMED("\"accept\":\"compatible\",", OPTIONAL), sent));
-    assert_false(plan_says(&w, FRAMED("\"compatibility\":\"FULL\",", REQUIRED), sent));
-    assert_false(plan_says(&w, FRAMED("", OPTIONAL), "misread"));
+#define LATEST NO_LEVEL "\"accept\":\"latest\","
+    world_must(&w, FRAMED(LATEST, REQUIRED), true);
+    assert_true(plan_says(&w, FRAMED(LATEST, OPTIONAL), sent));
+    assert_false(plan_says(&w, FRAMED(NO_LEVEL, OPTIONAL), sent));
+    assert_false(plan_says(&w, FRAMED("\"accept\":\"latest\",", REQUIRED), sent));
+    assert_false(plan_says(&w, FRAMED(LATEST, OPTIONAL), "misread"));
+    world_refused(&w, FRAMED("\"compatibility\":\"BACKWARD\",\"accept\":\"latest\",", OPTIONAL),
+                  "breaks-schema", "/documents/0/value/schema");
     world_close(&w);
 }
 
@@ -498,16 +499,18 @@ static void test_senders(void **state)
  * say; and taken when that is meant. */
 static void test_levels(void **state)
 {
+/* REQUIRED as a new version, which does not return to an earlier one. */
+#define AGAIN "{\"properties\":{\"x\":{\"type\":\"string\"}},\"required\":[\"x\"],\"title\":\"A\"}"
     (void)state;
     struct world w;
     world_open(&w);
-    world_must(&w, "[" TEAM("t") "," LEVEL_TOPIC("", OPTIONAL) "]", true);
-    world_must(&w, "[" LEVEL_TOPIC("", REQUIRED) "]", true); /* unset: told, and taken */
-    world_must(&w, "[" LEVEL_TOPIC("", OPTIONAL) "]", true);
-    world_refused(&w, "[" LEVEL_TOPIC("\"compatibility\":\"BACKWARD\",", REQUIRED) "]",
+    world_must(&w, "[" TEAM("t") "," LEVEL_TOPIC(NO_LEVEL, OPTIONAL) "]", true);
+    world_must(&w, "[" LEVEL_TOPIC(NO_LEVEL, REQUIRED) "]", true); /* NONE: told, and taken */
+    world_must_accepting(&w, "[" LEVEL_TOPIC(NO_LEVEL, OPTIONAL) "]", "reverts-schema");
+    world_refused(&w, "[" LEVEL_TOPIC("\"compatibility\":\"BACKWARD\",", AGAIN) "]",
                   "breaks-schema", "/documents/0/value/schema");
     struct result r =
-        world_apply(&w, "[" LEVEL_TOPIC("\"compatibility\":\"BACKWARD\",", REQUIRED) "]");
+        world_apply(&w, "[" LEVEL_TOPIC("\"compatibility\":\"BACKWARD\",", AGAIN) "]");
     assert_string_equal(r.violations.item[0].detail,
                         "BACKWARD: at /required: requires x, which the writer may "
                         "omit; now [\"x\"]; leave it out of required; if this is intended, accept "
@@ -519,13 +522,13 @@ static void test_levels(void **state)
     "[{\"kind\":\"Policy\",\"name\":\"root\",\"compatibility\":\"" level "\"}]"
 #define TITLED "{\"properties\":{\"x\":{\"type\":\"string\"}},\"title\":\"T\"}"
     world_must(&w, POLICY_LEVEL("FULL_TRANSITIVE"), true);
-    world_refused(&w, "[" LEVEL_TOPIC("", TITLED) "]", "breaks-schema",
+    world_refused(&w, "[" LEVEL_TOPIC(NO_LEVEL, TITLED) "]", "breaks-schema",
                   "/documents/0/value/schema");
     world_must(&w, POLICY_LEVEL("FULL"), true);
-    world_must(&w, "[" LEVEL_TOPIC("", TITLED) "]", true);
-    world_refused(&w, "[" LEVEL_TOPIC("", REQUIRED) "]", "breaks-schema",
+    world_must(&w, "[" LEVEL_TOPIC(NO_LEVEL, TITLED) "]", true);
+    world_refused(&w, "[" LEVEL_TOPIC(NO_LEVEL, AGAIN) "]", "breaks-schema",
                   "/documents/0/value/schema");
-    struct request *q = world_documents(&w, "[" LEVEL_TOPIC("", REQUIRED) "]");
+    struct request *q = world_documents(&w, "[" LEVEL_TOPIC(NO_LEVEL, AGAIN) "]");
     q->accept.item = arena_zalloc(&q->arena, 1, sizeof *q->accept.item);
     q->accept.item[q->accept.n++] = request_text(q, "breaks-schema");
     r = world_do(&w, q);
@@ -534,8 +537,9 @@ static void test_levels(void **state)
     result_free(&r);
     /* Forward: the version before the last one knew x as a text. */
     world_refused(&w,
-                  "[" LEVEL_TOPIC("", "{\"properties\":{\"x\":{\"type\":[\"string\",\"null\"]}},"
-                                      "\"required\":[\"x\"]}") "]",
+                  "[" LEVEL_TOPIC(NO_LEVEL,
+                                  "{\"properties\":{\"x\":{\"type\":[\"string\",\"null\"]}},"
+                                  "\"required\":[\"x\"]}") "]",
                   "breaks-schema", "/documents/0/value/schema");
     world_close(&w);
 }
@@ -547,7 +551,7 @@ static void test_long_conflict_keeps_its_remedy(void **state)
                   "\"avro\",\"compatibility\":\"BACKWARD\",\"schema\":{\"type\":\"record\","       \
                   "\"name\":\"R\","                                                                \
                   "\"fields\":[{\"name\":\"t\",\"type\":{\"type\":\"long\",\"logicalType\":"       \
-                  "\"timestamp-" unit "\"}}]}}}]"
+                  "\"timestamp-" unit "\"}}]},\"framing\":\"confluent\"}}]"
     (void)state;
     struct world w;
     world_open(&w);
@@ -562,7 +566,7 @@ static void test_long_conflict_keeps_its_remedy(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_fields_that_came_later),
+        cmocka_unit_test(test_timestamps_are_stored),
         cmocka_unit_test(test_a_word_on_old_times),
         cmocka_unit_test(test_long_conflict_keeps_its_remedy),
         cmocka_unit_test(test_levels),

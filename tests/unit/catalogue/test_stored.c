@@ -34,12 +34,10 @@ static void test_time_after_the_year_9999_becomes_its_end(void **state)
     world_must(*state, TOPIC(SUNSET("9999-12-31T23:59:59.999Z")), false);
 }
 
-/* Only without an edition is the value stored as a tag, which has no minimum. */
 static void test_tag_does_not_store_an_invalid_field(void **state)
 {
-    world_refused(*state, TOPIC(",\"edition\":2027,\"tags\":{\"writ.timestamp\":\"past=5ms\"}"),
-                  "value.invalid", "/documents/1/timestamp/past");
-    world_must(*state, TOPIC(",\"tags\":{\"writ.timestamp\":\"past=5ms\"}"), true);
+    world_refused(*state, TOPIC(",\"tags\":{\"writ.timestamp\":\"past=5ms\"}"), "value.invalid",
+                  "/documents/1/timestamp/past");
 }
 
 /* A plan then also builds a view with the request's documents. */

@@ -100,12 +100,13 @@ static void test_readers(void **state)
         snprintf(
             doc, sizeof doc,
             "[{\"kind\":\"Topic\",\"name\":\"n%u\",\"team\":\"t\",\"value\":{\"format\":\"json\","
-            "\"schema\":{\"minProperties\":%u}},\"description\":\"%u\"}]",
+            "\"compatibility\":\"NONE\",\"schema\":{\"minProperties\":%u}},\"description\":\"%u\"}"
+            "]",
             n, i % 3, i);
-        world_must(&w, doc, true);
+        world_must_accepting(&w, doc, "reverts-schema");
         if (i % 5 == 4) {
             snprintf(doc, sizeof doc, "n%u", n);
-            struct result r = world_delete(&w, DOCUMENT_TOPIC, doc, "loses-records");
+            struct result r = world_purge(&w, doc);
             assert_int_equal(r.code, ERR_OK);
             result_free(&r);
         }

@@ -208,7 +208,8 @@ static void test_contract(void **state)
     static const char contract[] =
         "{\"documents\":[{\"kind\":\"Team\",\"name\":\"shop\"},{\"kind\":\"Topic\",\"name\":\"o\","
         "\"team\":"
-        "\"shop\",\"value\":{\"format\":\"avro\",\"schema\":\"" RECORD(FIELD("a")) "\"}}]}";
+        "\"shop\",\"value\":{\"format\":\"avro\",\"framing\":\"confluent\","
+        "\"schema\":\"" RECORD(FIELD("a")) "\"}}]}";
     static const char policy[] = "{\"documents\":[{\"kind\":\"Policy\",\"name\":\"root\","
                                  "\"proposals\":\"compatible\"}]}";
     static const struct step steps[] = {
@@ -260,7 +261,8 @@ static void test_contract_refers(void **state)
 #define MONEY "{\\\"type\\\":\\\"record\\\",\\\"name\\\":\\\"Money\\\",\\\"fields\\\":[]}"
     static const char contract[] =
         "{\"documents\":[{\"kind\":\"Team\",\"name\":\"t\"},{\"kind\":\"Topic\",\"name\":\"o\","
-        "\"team\":\"t\",\"value\":{\"format\":\"avro\",\"schema\":\"" RECORD(FIELD("a")) "\"}}]}";
+        "\"team\":\"t\",\"value\":{\"format\":\"avro\",\"compatibility\":\"NONE\","
+        "\"schema\":\"" RECORD(FIELD("a")) "\"}}]}";
     static const char refers[] = "{\"schema\":\"" RECORD(FIELD(
         "a") ",{\\\"name\\\":\\\"m\\\",\\\"type\\\":\\\"Money\\\"}") "\","
                                                                      "\"references\":[{\"name\":"

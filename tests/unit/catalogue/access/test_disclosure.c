@@ -147,12 +147,10 @@ static void take_step(struct world *w, struct request_restore step, const char *
     result_free(&result);
 }
 
-static void restore_documents(struct world *w, bool holds, const char *documents)
+static void restore_documents(struct world *w, const char *documents)
 {
     struct request_restore begin = {.step = RESTORE_STEP_BEGIN, .exclusive = true};
     world_open(w);
-    take_step(w, begin, "");
-    begin.holds = holds; /* a second run can add the hold */
     take_step(w, begin, "");
     world_must(w, documents, true);
     take_step(w, (struct request_restore){.step = RESTORE_STEP_OPEN}, "restore.unfinished");
@@ -165,18 +163,13 @@ static void test_a_restore_holds_until_it_is_opened(void **state)
     static const char both[] =
         "[" TEAM("t") "," BYTES_TOPIC("plain", "") "," BYTES_TOPIC("r", REFUSES) "]";
     struct world w;
-    for (int holds = 0; holds < 2; holds++) {
-        restore_documents(&w, holds, both);
-        expect_disclosed(&w, &to_anonymous, "plain", VIEW_LEASE_VALID,
-                         holds ? "UUUUUUR" : "RRRRRRR");
-        expect_disclosed(&w, &to_anonymous, "r", VIEW_LEASE_VALID, "UUUUUUR");
-        expect_disclosed(&w, &to_root, "r", VIEW_LEASE_VALID, "RRRRRRR");
-        take_step(&w, (struct request_restore){.step = RESTORE_STEP_OPEN}, "");
-        assert_non_null(strstr(w.audit_line, "\"action\":\"restore.open\""));
-        expect_disclosed(&w, &to_anonymous, "r", VIEW_LEASE_VALID, "RRRRRRR");
-        world_close(&w);
-    }
-    restore_documents(&w, false, "[" TEAM("t") "," BYTES_TOPIC("plain", "") "]");
+    restore_documents(&w, both);
+    expect_disclosed(&w, &to_anonymous, "plain", VIEW_LEASE_VALID, "UUUUUUR");
+    expect_disclosed(&w, &to_anonymous, "r", VIEW_LEASE_VALID, "UUUUUUR");
+    expect_disclosed(&w, &to_root, "r", VIEW_LEASE_VALID, "RRRRRRR");
+    take_step(&w, (struct request_restore){.step = RESTORE_STEP_OPEN}, "");
+    assert_non_null(strstr(w.audit_line, "\"action\":\"restore.open\""));
+    expect_disclosed(&w, &to_anonymous, "r", VIEW_LEASE_VALID, "RRRRRRR");
     const struct view *v = catalogue_view(w.a);
     assert_false(hold_exists(&v->hold));
     view_unref(v);

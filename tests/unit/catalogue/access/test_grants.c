@@ -197,6 +197,7 @@ static void test_quarantine(void **state)
     world_open(&w);
     world_must(&w, "[" ADMIN "," TEAM_OF("t", "olga") "," TEAM_OF("u", "bob") "]", true);
     world_must(&w, "[" BYTES_TOPIC("t.a", "") "," BYTES_TOPIC("t.b", "") "]", true);
+    world_must(&w, "[{\"kind\":\"Policy\",\"name\":\"rest\",\"adopt\":{\"team\":\"u\"}}]", true);
     must(switch_access(&w, true, NULL), true);
     refused(apply_as(&w, "bob", TOPIC_OF_U("t.a.quarantine")), "owner.required");
     refused(apply_as(&w, "bob", TOPIC_OF_U("t_a_quarantine")), "owner.required");

@@ -101,7 +101,8 @@ static void write_large_json(size_t step, struct bytes *out)
 {
     bytes_add_str(out, "[" TEAM("t") ",{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",");
     bytes_printf(out,
-                 "\"value\":{\"format\":\"json\",\"schema\":{\"title\":\"%0*d\",\"maximum\":%d}}}]",
+                 "\"value\":{\"format\":\"json\",\"compatibility\":\"NONE\","
+                 "\"schema\":{\"title\":\"%0*d\",\"maximum\":%d}}}]",
                  PARSED_LARGE_BYTES, 0, (int[]){5, 6, 4, 7}[step]);
 }
 

@@ -22,7 +22,7 @@ static void contracts(struct world *w, const char *fmt, int a, int b)
 {
     char text[600];
     snprintf(text, sizeof text, fmt, a, b);
-    must(w, world_documents(w, text), NULL);
+    must(w, request_accepting(world_documents(w, text), "reverts-schema"), NULL);
 }
 
 static struct request *refer(struct world *w, const char *subject, int version)

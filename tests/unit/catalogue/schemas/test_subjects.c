@@ -304,6 +304,7 @@ static void test_images_with_and_without_subjects(void **state)
 static void contract(struct world *w, const char *documents)
 {
     struct request *r = world_documents(w, documents);
+    (void)request_accepting(request_accepting(r, "breaks-schema"), "reverts-schema");
     for (size_t i = 0; i < r->apply.documents_n; i++) {
         struct document_errors errors = {0};
         if (r->apply.documents[i].document->kind == DOCUMENT_TOPIC)
@@ -362,7 +363,7 @@ static void test_contracts(void **state)
     must(&w, schema(&w, "a-value", "{\"type\":\"null\"}"), "subject.contract", NULL);
     must_register(&w, "a-value", "false", 1, 4);
     must(&w, gone(&w, "a-value", 0, false), "subject.contract", NULL);
-    struct result r = world_delete(&w, DOCUMENT_TOPIC, "a", "loses-records");
+    struct result r = world_purge(&w, "a");
     assert_int_equal(r.code, ERR_OK);
     result_free(&r);
     expect(&w, "a-value", "1=2x 2=3x 3=2x 4=1x");
@@ -463,6 +464,7 @@ static void test_adoption(void **state)
     char doc[300];
     world_open(&w);
     catalogue_set_without_history(w.a, true);
+    catalogue_set_without_history(w.b, true);
     contract(&w, "[" TEAM("t") "]");
     w.check = false;
     for (int i = 0; i < 60; i++)
@@ -474,6 +476,7 @@ static void test_adoption(void **state)
     w.check = true;
     assert_false(catalogue_has_subjects(w.a));
     catalogue_set_without_history(w.a, false);
+    catalogue_set_without_history(w.b, false);
     assert_true(decide_subjects_due(w.a));
     must(&w, schema(&w, "x", "true"), "registry.starting", NULL);
     must(&w, ask(&w, SUBJECT_ADOPT, ""), NULL, "\"complete\":false");

@@ -97,7 +97,7 @@ static void send(struct world *w, struct request *r, bool takes_effect)
 
 static void delete_topic(struct world *w)
 {
-    struct result out = world_delete(w, DOCUMENT_TOPIC, "t", "loses-records");
+    struct result out = world_purge(w, "t");
     assert_int_equal(out.code, ERR_OK);
     result_free(&out);
 }
@@ -314,7 +314,7 @@ static void test_a_first_row_arrives_during_a_large_decision(void **state)
     r->deletion.kind = DOCUMENT_TOPIC;
     r->name = request_text(r, "t");
     world_report(&w, "t", 0);
-    entry = decided(&w, r);
+    entry = decided(&w, request_accepting(r, "no-grace"));
     send(&w, next_row(&w, 0, 10), true);
     assert_int_equal(finish_with(&w, entry, ERR_OK), 1);
 }

@@ -50,9 +50,6 @@ static int change(struct world *w, struct request_webhook payload)
 static void open_with_webhooks(struct world *w)
 {
     world_open(w);
-    struct result early = world_apply(w, "[" POLICY("10.0.0.0/8") "]");
-    assert_int_not_equal(early.code, 0); /* a node of release 0.2.0 could not read it */
-    result_free(&early);
     world_must(
         w, "[" BASE "," POLICY("10.0.0.0/8") "," HOOK("a", "t.a", "") "," HOOK("b", "t.a", "") "]",
         true);
