@@ -208,8 +208,7 @@ static bool put_contract(struct returning *t)
     c[TOPIC_EXAMPLES].b = digest_cell(&pre->examples);
     put_version(t, &now, pre);
     put_saved_state(t, TOPIC_STATE_SCHEMA_STARTS, SCHEMA_STARTS_MAX_BYTES);
-    /* Without that row, an export has the values that the restore has changed, too. */
-    if (!t->is_changed && view_allows(p->v, FEATURE_STATED_FIELDS))
+    if (view_allows(p->v, FEATURE_STATED_FIELDS))
         put_saved_state(t, TOPIC_STATE_STATED, STATED_TEXT_MAX_BYTES);
     if (!t->registered)
         contract_version_restore(p, &d, &pre->schema, id);

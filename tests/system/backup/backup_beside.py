@@ -113,7 +113,7 @@ def test_permissions_return_only_when_asked_for() -> None:
         run(n, "delete", "grant", "former")
         run(n, "user", "remove", "eve")
         version = n.http("GET", "/v1/catalogue")[1]["version"]
-        told = restore(n, place / "b", "--beside", "--dry-run").stdout
+        told = restore(n, place / "b", "--beside", "--with-removed", "--dry-run").stdout
         assert "Would add Grant former" in told and "Would add User eve" in told and "1 records to b" in told, told
         assert n.http("GET", "/v1/catalogue")[1]["version"] == version
         assert "no topic" in restore(n, place / "b", "--beside", "--topic", "c", check=False).stderr
@@ -121,7 +121,7 @@ def test_permissions_return_only_when_asked_for() -> None:
         assert returned() == [True, False, False, False]
         restore(n, place / "b", "--beside", "--no-permissions")
         assert returned() == [True, True, False, False]
-        told = restore(n, place / "b", "--beside").stderr
+        told = restore(n, place / "b", "--beside", "--with-removed").stderr
         assert returned() == [True] * 4 and ": former." in told and ": eve." in told, told
 
         apply(n, {"kind": "Team", "name": "shop"})

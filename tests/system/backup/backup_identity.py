@@ -65,7 +65,7 @@ def test_ids_survive_restores() -> None:
             assert b"recreated" in n.events("GET", f"/v1/topics/{TOPIC}/records?cursor={cursor}", token=n.status["token"]).body
             backup(n, place / "2")
             for applied_again in False, True:
-                writ(n, "delete", "topic", TOPIC, "--accept", "loses-records")
+                writ(n, "delete", "topic", TOPIC, "--now", "--accept", "loses-records")
                 if applied_again:
                     n.make_topic(TOPIC)
                 restore(n, place / "2", "--beside", "--topic", TOPIC)

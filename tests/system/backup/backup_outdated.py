@@ -345,7 +345,7 @@ def test_an_older_catalogue_does_not_replace_the_saved_one() -> None:
             backup(n, place / "b")
             roll_back(n, place / "disk")
             assert backup(n, place / "b", check=False).returncode == 1
-        assert sorted(restored(place / "b", ["t"])[0]) == ["first", "second"]
+        assert sorted(restored(place / "b/successor-0", ["t"])[0]) == ["first", "second"]
 
 
 def test_a_cut_that_the_audit_log_lacks_is_kept() -> None:

@@ -70,7 +70,7 @@ def test_a_lost_partition_is_refilled_before_producers_write() -> None:
 
         backup(c, where)
         writ("delete", "webhook", "all", "--data", c.data)
-        writ("delete", "topic", TOPIC, "--accept", "loses-records", "--data", c.data)
+        writ("delete", "topic", TOPIC, "--now", "--accept", "loses-records", "--data", c.data)
         restore(c, *words[:-2])
         assert c.consume(TOPIC, lost) == expected
 
@@ -110,7 +110,7 @@ def test_a_survivor_that_failed_first_is_held_too() -> None:
         c.produce(TOPIC, lines(range(5)))
         c.call("kill", "1")
         c.produce(TOPIC, lines(range(5, 10)), "-b", c.node(2)["kafka"], "-X", "enable.idempotence=true")
-        writ("delete", "topic", "shop.gone", "--accept", "loses-records", "--data", c.node(2)["data"])
+        writ("delete", "topic", "shop.gone", "--now", "--accept", "loses-records", "--data", c.node(2)["data"])
         writ("backup", where, "--data", c.node(2)["data"])
         c.call("kill", "2", "3")
         writ("recover", "--data", data, "--await-restore", "--accept", "loses-records")

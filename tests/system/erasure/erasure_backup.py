@@ -61,7 +61,7 @@ def test_a_run_reaches_what_only_the_backup_has():
         backup(n, place / "b")
         n.command("topic", "cut", "shop.cut", "--partition", "0", "--before", "3", *ACCEPT)
         n.command("topic", "cut", "shop.part", "--partition", "0", "--before", "2", *ACCEPT)  # its file is then listed twice
-        n.command("delete", "topic", "shop.deleted", *ACCEPT)
+        n.command("delete", "topic", "shop.deleted", "--now", *ACCEPT)
         backup(n, place / "b")
         stray = next(name for name in chunks(place / "b") if "shop.live" in name)
         shutil.copy(stray, stray + ".part")
@@ -95,7 +95,7 @@ def test_an_older_backup_brings_nothing_back():
         make(n, "shop.deleted", **SUBJECT)
         send(n, "shop.deleted", "ada", "bob")
         backup(n, place / "marked")
-        n.command("delete", "topic", "shop.deleted", *ACCEPT)  # so the erasure does not name it
+        n.command("delete", "topic", "shop.deleted", "--now", *ACCEPT)  # so the erasure does not name it
         n.command("topic", "cut", "shop.people", "--partition", "0", "--before", "2", *ACCEPT)  # no search finds offset 0
         erase_ada(n)
         n.command("erase", "shop.secrets", "--partition", "0", "--offsets", "1", *ACCEPT)
@@ -112,7 +112,7 @@ def test_an_older_backup_brings_nothing_back():
             for number, name in enumerate(("old", "new"), 1):
                 shutil.copytree(place / name, place / f"job/successor-{number}")
             shutil.copytree(place / "old", place / "job", dirs_exist_ok=True)
-            for name in "job", "job/successor-1":
+            for name in "job/successor-0", "job/successor-1":
                 assert "the records of 2 erasures" in restore(new, place / name, "--dry-run").stdout
             assert "Left out: 3 erased records" in restore(new, place / "old", "--erasures", listed).stderr
             check(new)
@@ -120,7 +120,7 @@ def test_an_older_backup_brings_nothing_back():
             # The last batch is empty here, which is no sign of other records.
             assert "Left as it is" not in restore(new, place / "old", "--beside").stderr
             for name in "shop.people", "shop.secrets":  # the restored cluster has kept the list
-                new.command("delete", "topic", name, *ACCEPT)
+                new.command("delete", "topic", name, "--now", *ACCEPT)
             restore(new, place / "old", "--beside")
             check(new)
         with LinkNode(*ON) as new:
@@ -166,17 +166,17 @@ def test_long_a_restored_topic_takes_over_no_erased_records():
             send(n, name, "bob", "ada", "cy")
         backup(n, place / "b")
         n.command("topic", "cut", "shop.cut", "--partition", "0", "--before", "2", *ACCEPT)
-        n.command("delete", "topic", "shop.deleted", *ACCEPT)
+        n.command("delete", "topic", "shop.deleted", "--now", *ACCEPT)
         erase_ada(n)
         n.command("erase", "shop.offsets", "--partition", "0", "--offsets", "1", *ACCEPT)
         for name in "shop.searched", "shop.cut", "shop.offsets":
-            n.command("delete", "topic", name, *ACCEPT)
+            n.command("delete", "topic", name, "--now", *ACCEPT)
         restore(n, place / "b", "--beside")
         n.produce("shop.deleted", [json.dumps({"id": "ada", "mail": "she returns"})])
         assert "Removed from the backup: 4 erased records" in backup(n, place / "b").stderr
         assert files_with(MARKER, place / "b") == []
         for name in names:
-            n.command("delete", "topic", name, *ACCEPT)
+            n.command("delete", "topic", name, "--now", *ACCEPT)
         restore(n, place / "b", "--beside")
         for name in names:
             assert people(n, name) == [(0, "bob"), (2, "cy")] + [(3, "ada")] * (name == "shop.deleted"), name
@@ -191,7 +191,7 @@ def test_long_an_offset_and_timestamp_that_were_used_again():
         producer.close()
 
     def go_back(where):
-        n.command("delete", "topic", "shop.people", *ACCEPT)
+        n.command("delete", "topic", "shop.people", "--now", *ACCEPT)
         restore(n, place / where, "--beside")
 
     time_ms = int(time.time() * 1000)
@@ -219,12 +219,12 @@ def test_long_an_earlier_topic_of_the_name():
             send(n, name, "ada", "bob")
         backup(n, place / "b")
         shutil.copytree(place / "b", place / "old")
-        n.command("delete", "topic", "shop.people", *ACCEPT)
+        n.command("delete", "topic", "shop.people", "--now", *ACCEPT)
         make(n, "shop.people", **SUBJECT)
         n.command("erase", "--subject", "ada", "--topic", "shop.people", "--reference", "DSR-1", *ACCEPT)
         backup(n, place / "b")  # it keeps the old topic
         assert ["shop.other" in str(path) for path in files_with(MARKER, place / "b")] == [True]
-        n.command("delete", "topic", "shop.people", *ACCEPT)
+        n.command("delete", "topic", "shop.people", "--now", *ACCEPT)
         restore(n, place / "old", "--beside")
         assert people(n, "shop.people") == [(1, "bob")]
         assert people(n, "shop.other") == [(0, "ada"), (1, "bob")]
@@ -239,7 +239,7 @@ def test_a_repair_spares_later_records():
         make(n, "shop.later", **SUBJECT)
         send(n, "shop.later", "ada")
         backup(n, place / "b")
-        n.command("delete", "topic", "shop.later", *ACCEPT)
+        n.command("delete", "topic", "shop.later", "--now", *ACCEPT)
         backup(n, place / "b", "--repair")
         writ("backup", place / "b", "--erasures", place / "b/erasures.json")
         assert files_with(MARKER, place / "b")

@@ -40,7 +40,7 @@ def records(n):
 
 
 def go_back(n, where):
-    n.command("delete", "topic", TOPIC, *ACCEPT)
+    n.command("delete", "topic", TOPIC, "--now", *ACCEPT)
     restore(n, where, "--beside")
 
 

@@ -104,7 +104,7 @@ def test_contracts_with_kinds_are_checked(n: LinkNode) -> None:
 def test_a_place_may_be_that_of_an_earlier_version(n: LinkNode) -> None:
     def topic(field: str, *places: str) -> Any:
         schema = {"type": "record", "name": "P", "fields": [{"name": field, "type": "int", "default": 0}]}
-        return {"value": {"format": "avro", "schema": schema}, "personal": {"mode": "label", "subjects": dict.fromkeys(places, "customer")}}
+        return {"value": {"format": "avro", "schema": schema, "compatibility": "NONE"}, "personal": label(*places)}
 
     n.make_topic("shop.renamed", value=topic("id")["value"])
     n.make_topic("shop.renamed", value=topic("cid")["value"])
@@ -155,9 +155,9 @@ def test_a_renamed_place_is_followed_or_reported(n: LinkNode) -> None:
                        {"u": {"uid": "c-42", "by": ""}}, [{"user": {"id": "c-42", "by": ""}}, {"user": {"id": "c-7", "by": "c-42"}}, {"user": None}], both)}
     for case, (old, new, place, first, later, expected) in cases.items():
         name = f"shop.moved-{case}"
-        n.make_topic(name, value=old)
+        n.make_topic(name, value={**old, "compatibility": "NONE"})
         n.command("send", name, stdin=json.dumps(first))
-        n.make_topic(name, value=new, personal=label(place))
+        n.make_topic(name, value={**new, "compatibility": "NONE"}, personal=label(place))
         n.command("send", name, stdin="\n".join(map(json.dumps, later)))
         check_search(n, name, expected)
 

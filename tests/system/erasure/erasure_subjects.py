@@ -164,10 +164,10 @@ def test_keys_headers_and_older_schemas(n: TierNode) -> None:
     write(n, "shop.header", (None, b"a", {"x-request-id": "43"}), (None, b"b", {"Correlation-Id": "43"}))
     first = [{"name": "id", "type": "long"}, {"name": "mail", "type": "string"}]
     marked = {**PERSONAL, "index": ["/id"]}
-    n.make_topic("shop.avro", value=avro(*first), **marked)
+    n.make_topic("shop.avro", value=avro(*first) | {"compatibility": "NONE"}, **marked)
     write(n, "shop.avro", b"\x56\x02a", b"\x58\x02b")
     node.wait(lambda: "shop.avro-value" in n.http("GET", "/subjects")[1])  # a new cluster starts its registry a moment later
-    n.make_topic("shop.avro", value=avro({"name": "town", "type": "string", "default": ""}, *first), **marked)
+    n.make_topic("shop.avro", value=avro({"name": "town", "type": "string", "default": ""}, *first) | {"compatibility": "NONE"}, **marked)
     write(n, "shop.avro", b"\x04xy\x56\x02c", b"\x04xy\x58\x02d")
     topics = ("--topic", "shop.key", "--topic", "shop.header", "--topic", "shop.avro")
     wanted = {"shop.key/0": "0-1,3", "shop.header/0": "1", "shop.avro/0": "0,2"}
@@ -239,7 +239,7 @@ def test_earlier_records_of_a_compacted_key(n: TierNode) -> None:
 
 def test_an_open_transaction_in_a_compacted_topic(n: TierNode) -> None:
     """The key's earlier value goes only if the transaction commits."""
-    n.make_topic("shop.open", 2, value=OBJECT, retention={"cleanup": "compact"}, **PERSONAL)
+    n.make_topic("shop.open", 2, value=OBJECT, key={"partitioner": "any"}, retention={"cleanup": "compact"}, **PERSONAL)
     with Client(n) as client:
         transactions = [Transactions(client, f"open-{partition}") for partition in (0, 1)]
         for partition, transaction in enumerate(transactions):

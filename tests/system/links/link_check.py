@@ -43,7 +43,7 @@ def grant(name: str, user: str, *operations: str, **on: Any) -> Any:
 class Move:
     def __init__(self, old: node.Node, new: node.Node, files: pathlib.Path, closed: str) -> None:
         self.old, self.new, self.files = old, new, files
-        self.at = {one["name"]: one["address"] for one in json.loads(writ(old, "status"))["listeners"]}
+        self.at = {one["name"]: one["address"] for one in old.http("GET", "/v1/status")[1]["listeners"]}
         self.at |= {"closed": closed, "open": old.kafka, "self": new.kafka, "http": old.me["admin"].removeprefix("http://")}
         self.password = writ(old, "user", "add", "mover").split()[0]
         self.tls = {"ca": self.pem("ca.crt")}

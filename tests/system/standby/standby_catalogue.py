@@ -112,7 +112,7 @@ def test_records_outlive_the_primarys_disk_and_topic():
             a.make_topic(name, retention={"time": "7y", "local": "1s"})
             a.produce(name, ["{}"])
             b.await_records(a, name)
-        a.command("delete", "topic", "shop.gone", "--accept", "loses-records")
+        a.command("delete", "topic", "shop.gone", "--now", "--accept", "loses-records")
         a.switch_over(b)
         retained = next(word for word in b.command("topic", "list", "--deleted").stdout.split() if word.startswith("deleted."))
         b.command("topic", "undelete", retained)
@@ -135,7 +135,7 @@ def test_personal_data_is_not_retained():
         for name in ("shop.gone", "shop.gone.quarantine"):
             b.await_records(a, name)
         assert copies()
-        a.command("delete", "topic", "shop.gone", "--accept", "loses-records")
+        a.command("delete", "topic", "shop.gone", "--now", "--accept", "loses-records")
         a.command("erase", "--subject", "ann@example.com", "--reference", "r", "--accept", "loses-records")
         assert not copies() and "deleted." not in b.command("topic", "list", "--deleted").stdout, copies()
 

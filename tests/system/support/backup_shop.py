@@ -21,7 +21,7 @@ def run(n: node.Node, *words: str) -> str:
 
 def delete(n: node.Node, *topics: str) -> None:
     for topic in topics:
-        run(n, "delete", "topic", topic, "--accept", "loses-records")
+        run(n, "delete", "topic", topic, "--now", "--accept", "loses-records")
 
 
 def metric(n: node.Node, name: str) -> float:

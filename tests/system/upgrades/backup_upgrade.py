@@ -1,13 +1,16 @@
 """Backups that earlier releases wrote are continued and restored."""
+import json
+import pathlib
 import subprocess
 import sys
 
 from backup.backup_kept import lines, restored, roll_back, snapshot
-from suites import needs
-from support.backup_shop import ORDERS, TEAM, WEB, apply, delete
+from suites import PREVIOUS, needs
+from support.backup_shop import ORDERS, TEAM, WEB, apply
 from support.backups import Place, backup, restore, writ
 from support.raw_client import Client, Transactions
-from support.releases import Upgraded, files_of
+from support.release_commands import ACCEPT, node_of, run
+from support.releases import MAIN, Upgraded, files_of
 
 import node
 
@@ -25,7 +28,7 @@ def test_a_backup_of_0_2_0_is_restored() -> None:
             old.produce("plain", ["one"])
             apply(old, {**ORDERS, "mode": "enforce"})
             subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
-            delete(old, "shop.gone")
+            run("0.2.0", old, "delete", "topic", "shop.gone", *ACCEPT)
             subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
         assert "not its contract" in writ("backup", place / "b", "--verify").stderr
         with node.Node("--governance", "on") as new:
@@ -48,7 +51,7 @@ def test_deleted_topics_of_0_2_0_leave_governance_on() -> None:
             apply(old, TEAM, WEB, ORDERS, {**ORDERS, "name": "shop.gone"})
             old.produce("shop.gone", ["{}", "bad"])
             subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
-            delete(old, "shop.gone")
+            run("0.2.0", old, "delete", "topic", "shop.gone", *ACCEPT)
             subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
         with node.Node("--governance", "on") as new:
             assert "Assumed: governance: on" in restore(new, place / "b").stderr
@@ -94,6 +97,38 @@ def test_a_backup_of_0_2_0_is_continued() -> None:
 @needs("0.3.0")
 def test_a_backup_of_0_3_0_is_continued() -> None:
     continue_backup_of("0.3.0")
+
+
+def restores_with_its_values(release: str) -> None:
+    """Also from a backup of the restored cluster, and if the restore has changed the contract."""
+    dated = {"type": "object", "properties": {"at": {"type": "string", "format": "date"}}}
+    contract = {"kind": "Topic", "name": "shop.dated", "team": "shop", "value": {"format": "json", "schema": dated}, "retention": {"time": "30m"}}
+    with Place() as place:
+        pathlib.Path(place / "dated.json").write_text(json.dumps(contract), encoding="utf-8")
+        with node_of(release) as old:
+            apply(old, TEAM, WEB, contract)
+            old.produce("shop.dated", ['{"at": "today"}'])
+            run(release, old, "backup", place / "first")
+        for source, words in ("first", []), ("again", []), ("first", ["--hold-retention"]):
+            with node_of(MAIN) as n:
+                assert "come back with this restore" in restore(n, place / source, *words).stderr
+                assert ("Nothing to change" in run(MAIN, n, "apply", "-f", place / "dated.json", "--accept", "loses-records").stdout) == (not words)
+                assert n.http("GET", "/v1/topics/shop.dated")[1]["document"]["access"] == "listed"
+                n.produce("shop.dated", ['{"at": "tomorrow"}'])
+                assert n.consume("shop.dated")[0] == '{"at": "today"}'
+                if (source, words) == ("first", []):
+                    backup(n, place / "again")
+
+
+@needs("previous release")
+def test_a_topic_of_the_previous_release_is_restored_with_its_values() -> None:
+    restores_with_its_values(PREVIOUS)
+
+
+@needs("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0")
+def test_topics_of_earlier_releases_are_restored_with_their_values() -> None:
+    for release in "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0":
+        restores_with_its_values(release)
 
 
 if __name__ == "__main__":

@@ -14,7 +14,7 @@ from support.releases import MAIN, Upgraded
 
 import node
 
-NEWER = {"access": "team"}  # a field of a contract that the previous release cannot read
+NEWER = {"description": "Changed", "access": "listed"}  # the previous release cannot read `access`
 
 
 def has(where: str, record: str) -> bool:

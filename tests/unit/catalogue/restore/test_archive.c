@@ -352,6 +352,75 @@ static void test_pieces_are_bounded(void **state)
     world_close(&w);
 }
 
+/* ---- catalogues of earlier releases ---- */
+
+/* As a cell of a unit. It has no marker, so it had the earlier defaults. */
+#define OLD_CONTRACT                                                                               \
+    "\"{\\\"kind\\\":\\\"Topic\\\",\\\"name\\\":\\\"old\\\",\\\"team\\\":\\\"t\\\",\\\"value\\\":" \
+    "{\\\"format\\\":\\\"bytes\\\"},"                                                              \
+    "\\\"partitions\\\":1,\\\"replicas\\\":1,\\\"behaviour\\\":{\\\"decoding\\\":\\\"newest\\\"}}" \
+    "\""
+#define OLD_DIGEST "\"AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE\""
+
+/* `meta` is a unit with a comma after it, or empty. */
+static void restore_old(struct world *w, const char *meta)
+{
+    struct bytes text = {0};
+    struct archive *a = NULL;
+    bytes_printf(
+        &text,
+        "{\"earlier_groups\":true,\"state\":[%s"
+        "{\"table\":\"team\",\"row\":[\"t\",1,\"{\\\"kind\\\":\\\"Team\\\",\\\"name\\\":\\\"t\\\"}"
+        "\"]},"
+        "{\"table\":\"policy\",\"row\":[\"p\",1,\"{\\\"kind\\\":\\\"Policy\\\",\\\"name\\\":"
+        "\\\"p\\\","
+        "\\\"prefix\\\":\\\"\\\",\\\"safeguards\\\":{\\\"schemas\\\":false}}\"]},"
+        "{\"table\":\"topic\",\"row\":[\"old\",\"\",1,\"t\"," OLD_CONTRACT "," OLD_DIGEST
+        ",\"\",\"\",0,1,1],\"config\":[],\"topic_history\":[],\"partitions\":1,\"replicas\":1,"
+        "\"earlier\":true}]}",
+        meta);
+    open_world(w, GOVERNANCE_ON, 1);
+    assert_int_equal(archive_open(bytes_slice(&text), w->now_ms, &a, NULL), 0);
+    struct bytes told = restore(w, a, &everything, false);
+    assert_null(strstr(bytes_cstr(&told), ARCHIVE_FAILED));
+    bytes_free(&told);
+    bytes_free(&text);
+    archive_free(a);
+}
+
+static void test_an_old_contract_keeps_its_text_and_values(void **state)
+{
+    struct world w;
+    struct bytes saved = {0};
+    (void)state;
+    restore_old(&w, "");
+    const struct view *v = catalogue_view(w.a);
+    assert_int_equal(view_topic_by_name(v, SLICE_LIT("old"))->contract->access,
+                     CONTRACT_ACCESS_LISTED);
+    assert_int_equal(v->hold.cluster, HOLD_ALL);
+    view_unref(v);
+    assert_int_equal(catalogue_save(w.a, &saved, NULL), 0);
+    assert_non_null(strstr(bytes_cstr(&saved), OLD_CONTRACT "," OLD_DIGEST));
+    assert_non_null(strstr(bytes_cstr(&saved), "\"needed\":\"0.7.0\""));
+    bytes_free(&saved);
+    world_close(&w);
+}
+
+static void test_the_time_of_the_upgrade_is_the_saved_one_or_now(void **state)
+{
+    struct world without, with;
+    (void)state;
+    restore_old(&without, "");
+    restore_old(&with, "{\"table\":\"meta\",\"row\":[\"edition\",2027,\"5\"]},");
+    const struct view *now = catalogue_view(without.a), *saved = catalogue_view(with.a);
+    assert_in_range(now->upgraded_ms, without.now_ms - 60000, without.now_ms);
+    assert_int_equal(saved->upgraded_ms, 5);
+    view_unref(now);
+    view_unref(saved);
+    world_close(&without);
+    world_close(&with);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -360,6 +429,8 @@ int main(void)
         cmocka_unit_test(test_damaged_units_do_no_harm),
         cmocka_unit_test(test_producer_ids_are_never_reused),
         cmocka_unit_test(test_pieces_are_bounded),
+        cmocka_unit_test(test_an_old_contract_keeps_its_text_and_values),
+        cmocka_unit_test(test_the_time_of_the_upgrade_is_the_saved_one_or_now),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -220,6 +220,16 @@ static void only_its_own_primary_is_followed(void **state)
     expect_rejected(a, b, "link.level");
 }
 
+static void delete_permanently(struct world *w, const char *name)
+{
+    struct request *r = named(w, REQUEST_DELETE, name, NULL, NULL);
+    r->accept.item = arena_zalloc(&r->arena, 2, sizeof *r->accept.item);
+    r->accept.item[0] = SLICE_LIT("loses-records");
+    r->accept.item[1] = SLICE_LIT("no-grace");
+    r->accept.n = 2;
+    cluster_do(w, r, true);
+}
+
 static void a_removed_topic_is_retained_for_a_day(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -228,7 +238,7 @@ static void a_removed_topic_is_retained_for_a_day(void **state)
         world_must(a, "[" TEAM("t") "," BYTES_TOPIC("x", "") "]", true);
         id[i] = topic(a, "x")->id;
         (void)sites_copy(a, b);
-        cluster_do(a, named(a, REQUEST_DELETE, "x", NULL, NULL), true);
+        delete_permanently(a, "x");
     }
     (void)sites_copy(a, b);
     b->now_ms += INT64_C(23) * 3600000;
@@ -262,7 +272,7 @@ static void a_topic_that_a_resync_returns_is_not_purged(void **state)
         true);
     const struct topic_id id = topic(a, "x")->id;
     (void)sites_copy(a, b);
-    cluster_do(a, named(a, REQUEST_DELETE, "x", NULL, NULL), true);
+    delete_permanently(a, "x");
     assert_int_equal(cat_view(a->a)->tier_purges_n, 1);
     sites_fail_over(b);
     sites_resync(a, b);
@@ -287,7 +297,7 @@ static void a_retained_topic_does_not_escape_a_deny(void **state)
                "[" TEAM("t") "," BYTES_TOPIC("x", ",\"mode\":\"quarantine\"") "," DENY("\"x\"") "]",
                true);
     (void)sites_copy(a, b);
-    cluster_do(a, named(a, REQUEST_DELETE, "x", NULL, NULL), true);
+    delete_permanently(a, "x");
     sites_switch(a, b);
     char name[2][64];
     assert_int_equal(cat_view(b->a)->topics_all_n, 2);
@@ -314,7 +324,7 @@ static void a_mask_that_was_never_copied_prevents_retention(void **state)
     world_must(a,
                "[" BYTES_TOPIC("x", ",\"personal\":{\"mode\":\"mask\",\"fields\":[\"value\"]}") "]",
                true);
-    cluster_do(a, named(a, REQUEST_DELETE, "x", NULL, NULL), true);
+    delete_permanently(a, "x");
     (void)sites_copy(a, b);
     assert_int_equal(cat_view(b->a)->topics_all_n, 0);
 }
@@ -359,7 +369,7 @@ static void undeleting_returns_the_same_versions(void **state)
 {
     struct world *a = *state, *b = a + 1;
     world_must(a, "[" TEAM("t") "," JSON_TOPIC("x", "{\"type\":\"array\"}", "") "]", true);
-    cluster_do(a, named(a, REQUEST_DELETE, "x", NULL, NULL), true);
+    delete_permanently(a, "x");
     world_must(a,
                "[{\"kind\":\"Policy\",\"name\":\"x\",\"prefix\":\"x\",\"deletion\":{\"grace\":"
                "\"1h\"}}," JSON_TOPIC("x", "{\"type\":\"object\"}", "") "]",

@@ -385,57 +385,28 @@ static void a_failover_that_cannot_know_the_offsets_keeps_all_commits(void **sta
     }
 }
 
-static void apply_mask(struct world *w, const char *fields)
+static void only_a_failback_that_has_not_caught_up_is_held(void **state)
 {
-    char text[512];
-    (void)snprintf(text, sizeof text,
-                   "[{\"kind\":\"Topic\",\"name\":\"m\",\"team\":\"ops\",\"replicas\":1,"
-                   "\"value\":{\"format\":\"json\",\"schema\":{\"type\":\"object\",\"properties\":"
-                   "{\"x\":{\"type\":\"string\"},\"y\":{\"type\":\"string\"}}}},"
-                   "\"personal\":{\"mode\":\"mask\",\"fields\":[%s]}}]",
-                   fields);
-    w->now_ms += 1000;
-    cluster_do(w, accepting(world_documents(w, text)), true);
-}
-
-static void only_a_failback_with_a_weaker_mask_is_held(void **state)
-{
-    enum { SAME, STRONGER, CAUGHT_UP, OPENED, WEAKER, RESYNCED_TWICE, NOT_OPENED, CASES };
+    enum { CAUGHT_UP, OPENED, BEHIND, RESYNCED_TWICE, CASES };
     for (int i = 0; i < CASES; i++) {
         (void)sites_open_pair(state);
         struct world *a = *state, *b = a + 1;
-        world_must(a,
-                   "[{\"kind\":\"Team\",\"name\":\"ops\"},{\"kind\":\"Grant\",\"name\":\"all\","
-                   "\"principals\":[\"ada\"],\"role\":\"administrator\"}]",
-                   true);
-        struct request *r = accepting(world_request(a, REQUEST_ACCESS));
-        r->access.enforce = true;
-        cluster_do(a, r, true);
-        apply_mask(a, "\"/x\"");
         (void)sites_copy(a, b);
         sites_fail_over(b);
-        if (i != SAME)
-            apply_mask(i == STRONGER ? b : a, "\"/x\",\"/y\"");
+        assert_int_equal(cat_view(b->a)->hold.cluster, HOLD_NOTHING);
         sites_resync(a, b);
         (void)sites_copy(b, a);
-        if (i == CAUGHT_UP)
-            change_checkpoint(a, (struct checkpoint_change){.step = CHECKPOINT_ADVANCE});
         if (i == CAUGHT_UP || i == RESYNCED_TWICE)
+            change_checkpoint(a, (struct checkpoint_change){.step = CHECKPOINT_ADVANCE});
+        if (i == RESYNCED_TWICE)
             cluster_do(a, sites_request(a, SITE_RESYNC), true);
         sites_fail_over(a);
         if (i == OPENED) {
-            r = world_request(a, REQUEST_RESTORE);
+            struct request *r = world_request(a, REQUEST_RESTORE);
             r->restore.step = RESTORE_STEP_OPEN;
             cluster_do(a, r, true);
         }
-        if (i == OPENED || i == NOT_OPENED) {
-            sites_resync(b, a);
-            sites_fail_over(b);
-            sites_resync(a, b);
-            (void)sites_copy(b, a);
-            sites_fail_over(a);
-        }
-        assert_int_equal(cat_view(a->a)->hold.cluster, i >= WEAKER ? HOLD_ALL : HOLD_NOTHING);
+        assert_int_equal(cat_view(a->a)->hold.cluster, i >= BEHIND ? HOLD_ALL : HOLD_NOTHING);
         (void)sites_close_pair(state);
     }
 }
@@ -458,7 +429,7 @@ int main(void)
         PAIR(a_salvaged_partition_begins_after_the_failover),
         PAIR(a_failover_knows_where_an_untruncated_log_branched),
         cmocka_unit_test(a_failover_that_cannot_know_the_offsets_keeps_all_commits),
-        cmocka_unit_test(only_a_failback_with_a_weaker_mask_is_held),
+        cmocka_unit_test(only_a_failback_that_has_not_caught_up_is_held),
         PAIR(a_standby_manages_its_own_nodes),
         PAIR(a_large_takeover_is_staged),
     };
