@@ -325,7 +325,7 @@ static bool is_bytes_by_content(struct encoder *e, const struct avro_type *t, ui
 
 static void note_unclear(struct encoder *e, uint32_t node, const char *why)
 {
-    if (e->readable && !e->unclear.why) {
+    if (!e->unclear.why) {
         e->unclear.node = node;
         e->unclear.why = why;
     }
@@ -393,7 +393,8 @@ bool readable_encode(struct encoder *e, const struct avro_type *t, uint32_t node
         return false;
     struct slice logical = slice_str(logical_name(t));
     /* "P0M0DT0.000S" would pass for the 12 bytes of Avro's own JSON. */
-    if (t->kind == AVRO_FIXED && type == JSON_STRING && slice_eq_str(logical, "duration"))
+    if (t->kind == AVRO_FIXED && type == JSON_STRING && slice_eq_str(logical, "duration") &&
+        (e->readable || e->dialect != DIALECT_CONFLUENT))
         return take_fixed(e, t, node, why);
     if (!e->readable)
         return false;
