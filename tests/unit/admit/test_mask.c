@@ -32,7 +32,8 @@ static void apply_people(struct masked_shop *s, const char *value, const char *p
 {
     struct bytes doc = {0};
     bytes_printf(&doc,
-                 ",{'kind':'Topic','name':'" PEOPLE "','team':'orders','value':{%s},"
+                 ",{'kind':'Topic','name':'" PEOPLE
+                 "','team':'orders','value':{%s,'compatibility':'NONE'},"
                  "'personal':{'mode':'label',%s}%s}",
                  value, personal, more);
     for (size_t i = 0; i < doc.n; i++)

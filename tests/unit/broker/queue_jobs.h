@@ -6,7 +6,8 @@
 
 #include "broker/broker.h"
 
-#define DEAD JOBS ".dead.mail"
+#define DEAD  JOBS ".dead.mail"
+#define DROPS ",\"queue\":{\"dead_letters\":\"drop\"}"
 
 static inline void apply_jobs(struct shop *s, const char *fields)
 {

@@ -168,7 +168,7 @@ static void test_every_offset_brings_the_next_record(void **state)
         struct scene *s = scene_open(seed, seed % 2 ? 512 : 0);
         if (run >= 10)
             fill_page_cache(s);
-        append(s, "x");
+        append(s, "xx"); /* a repeat of the last record would take no offset */
         for (int i = 0; i < 30; i++)
             append(s, pieces[world_random(s->shop.w, sizeof pieces / sizeof *pieces)]);
         for (int round = 0; round < 6; round++) {

@@ -15,7 +15,7 @@
 
 #define CONTRACT(most, more)                                                                       \
     "{\"kind\":\"Topic\",\"name\":\"" T "\",\"team\":\"orders\",\"value\":{\"format\":\"json\","   \
-    "\"schema\":{\"properties\":{\"total\":{\"maximum\":" #most "}}}},"                            \
+    "\"schema\":{\"properties\":{\"total\":{\"maximum\":" #most "}}},\"compatibility\":\"NONE\"}," \
     "\"signing\":{\"required\":true,\"window\":\"2s\"}" more "}"
 #define TWO ",\"retry\":[\"10s\",\"1s\"]"
 

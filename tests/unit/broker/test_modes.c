@@ -22,7 +22,8 @@ static void apply_mode(struct shop *s, const char *mode)
     bytes_printf(&doc,
                  ",{\"kind\":\"Topic\",\"name\":\"shop.tried\",\"team\":\"orders\",\"value\":{"
                  "\"format\":\"json\",\"schema\":{\"type\":\"object\",\"properties\":{\"total\":{"
-                 "\"type\":\"number\",\"minimum\":0}}}},\"mode\":\"%s\"}",
+                 "\"type\":\"number\",\"minimum\":0}}},\"compatibility\":\"NONE\"},\"timestamp\":{"
+                 "\"past\":\"forever\"},\"mode\":\"%s\"}",
                  mode);
     shop_apply(s, bytes_cstr(&doc));
     bytes_free(&doc);
@@ -537,7 +538,8 @@ static void test_quarantine_under_a_new_contract(void **state)
     client_send_batch(s.w, s.conn, "shop.tried", 0, bytes_slice(&batch), -1, 9);
     world_run_ms(s.w, 20);
     shop_apply(&s, ",{\"kind\":\"Topic\",\"name\":\"shop.tried\",\"team\":\"orders\",\"value\":{"
-                   "\"format\":\"json\",\"schema\":{\"properties\":{\"total\":{\"maximum\":0}}}},"
+                   "\"format\":\"json\",\"schema\":{\"properties\":{\"total\":{\"maximum\":0}}},"
+                   "\"compatibility\":\"NONE\"},\"timestamp\":{\"past\":\"forever\"},"
                    "\"mode\":\"quarantine\"}");
     assert_int_equal(client_outcome(world_receive(s.w, s.conn)).error, 0);
     assert_int_equal(client_read_gaps(s.w, s.conn, "shop.tried", 0, 0, got, 8), 1);

@@ -272,7 +272,7 @@ static void test_a_queue_without_workers_is_reported_after_a_restart(void **stat
     world_run_ms(s.w, 11000);
     assert_true(metrics_have(&s, "waiting_records{topic=\"" JOBS "\",group=\"mail\"} 1\n"));
     assert_true(metrics_have(&s, "served_partitions{topic=\"" JOBS "\",group=\"mail\"} 0\n"));
-    assert_true(metrics_have(&s, "writ_queues 1\n"));
+    assert_true(metrics_have(&s, "writ_queues 2\n")); /* retention waits for both */
     assert_true(first_alarm(queues_alarm, world_broker(s.w), text, sizeof text));
     assert_non_null(strstr(text, "retention will soon remove"));
     world_free(s.w);

@@ -84,7 +84,8 @@ static void test_losing_its_retry_drops_no_record(void **state)
     }
     apply_hook(&s, JOBS, "");
     assert_int_equal(answer(&k, 0, 0, QUEUE_RELEASE), 0);
-    assert_string_equal(take(&k, 1), "0-0x6");
+    assert_string_equal(take(&k, 1), "");
+    assert_int_equal(client_list_offset(s.w, s.conn, JOBS ".dead.webhook.h", 0, -1), 1);
     world_free(s.w);
 }
 

@@ -18,7 +18,7 @@ static void crash(struct shop *s)
 static void test_each_record_goes_to_one_holder_until_it_is_accepted(void **state)
 {
     (void)state;
-    struct shop s = open_jobs(1, "");
+    struct shop s = open_jobs(1, DROPS);
     struct worker a = worker_of(s.w, "a"), b = worker_of(s.w, "b"), other = worker_of(s.w, "c");
     put_jobs(&s, 0, "abcd");
     put_jobs(&s, 0, "ef");
@@ -90,7 +90,7 @@ static void test_waiting_takes_divide_what_arrives(void **state)
 static void test_a_lock_expires_unless_it_is_renewed(void **state)
 {
     (void)state;
-    struct shop s = open_jobs(1, "");
+    struct shop s = open_jobs(1, DROPS);
     struct worker a = worker_of(s.w, "a"), b = worker_of(s.w, "b");
     a.settings = b.settings = (struct queue_settings){QUEUE_START_EARLIEST, 0, 1000, .attempts = 3};
     b.wait_ms = 5000;

@@ -16,7 +16,8 @@ static void set_contract(struct shop *s, const char *mode)
     char document[400];
     (void)snprintf(document, sizeof document,
                    ",{\"kind\":\"Topic\",\"name\":\"" STRICT "\",\"team\":\"orders\",\"mode\":"
-                   "\"%s\",\"value\":{\"format\":\"json\",\"schema\":{\"type\":\"number\"}}}",
+                   "\"%s\",\"value\":{\"format\":\"json\",\"schema\":{\"type\":\"number\"}},"
+                   "\"timestamp\":{\"past\":\"forever\"}}",
                    mode);
     shop_apply(s, document);
 }

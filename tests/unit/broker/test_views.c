@@ -16,9 +16,10 @@ static void remove_topic(struct shop *s, const char *topic)
     struct request *q = request_new(REQUEST_DELETE);
     q->deletion.kind = DOCUMENT_TOPIC;
     q->name = slice_str(topic);
-    q->accept.item = arena_alloc(&q->arena, sizeof *q->accept.item);
+    q->accept.item = arena_alloc(&q->arena, 2 * sizeof *q->accept.item);
     q->accept.item[0] = SLICE_LIT("loses-records");
-    q->accept.n = 1;
+    q->accept.item[1] = SLICE_LIT("no-grace");
+    q->accept.n = 2;
     struct result *out = world_request(s->w, q);
     assert_int_equal(out->code, ERR_OK);
     result_free(out);
@@ -107,7 +108,8 @@ static void test_window_grows(void **state)
     assert_int_equal(client_produce(s.w, s.conn, ORDERS, 0, &none, &r, 1).error, 0);
     world_sleep_ms(s.w, 200000); /* past the two minutes */
     apply(&s, "[{\"kind\":\"Topic\",\"name\":\"" ORDERS "\",\"team\":\"orders\",\"value\":{"
-              "\"format\":\"json\",\"schema\":{\"type\":\"object\"}},\"signing\":{"
+              "\"format\":\"json\",\"schema\":{\"type\":\"object\"},\"compatibility\":\"NONE\"},"
+              "\"signing\":{"
               "\"required\":true,\"window\":\"10m\"},"
               "\"partitions\":2}]");
     header[1].key = SLICE_LIT("extra");
@@ -125,7 +127,8 @@ static void test_contract_changes(void **state)
     struct shop s = shop_open_seed(3);
     assert_int_equal(shop_send(&s, 0, "{\"id\":\"a\",\"total\":-1}").error, WIRE_E_INVALID_RECORD);
     apply(&s, "[{\"kind\":\"Topic\",\"name\":\"" ORDERS "\",\"team\":\"orders\",\"value\":{"
-              "\"format\":\"json\",\"schema\":{\"type\":\"object\"}},\"signing\":{\"required\":"
+              "\"format\":\"json\",\"schema\":{\"type\":\"object\"},\"compatibility\":\"NONE\"},"
+              "\"signing\":{\"required\":"
               "true},\"partitions\":5}]");
     assert_int_equal(shop_send(&s, 0, "{\"id\":\"a\",\"total\":-1}").error, 0);
     assert_int_equal(shop_send(&s, 4, "{}").error, 0); /* partitions grew with the contract */

@@ -171,7 +171,7 @@ static void test_lists_have_visible_names_only(void **state)
         {client_named(w, "monitor"), 4, 4}, /* an ACL on the cluster, as in Kafka */
         {client_named(w, "vic"), 4, 0},
         {client_named(w, "owen"), 3, 0}, /* may not describe the cluster's settings */
-        {client_named(w, "sam"), 2, 0},  /* nor any group */
+        {client_named(w, "sam"), 3, 0},  /* likewise */
         {command_of(w, add_token(w, "job", "viewer", "shop.*", 1), false), 4, 0},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

@@ -493,10 +493,10 @@ static void test_a_fetch_does_not_begin_between_two_views(void **state)
         world_run_ms(w, 10);
         assert_int_equal(broker_conn_pending(world_broker(w), k->c), 2);
 
-        struct slice accepted = SLICE_LIT("loses-records");
+        struct slice accepted[] = {SLICE_LIT("loses-records"), SLICE_LIT("no-grace")};
         struct request *r = request_new(REQUEST_APPLY);
         r->apply = (struct request_apply){.prune = true, .prune_scope = SLICE_LIT("t")};
-        r->accept = (struct name_list){&accepted, 1};
+        r->accept = (struct name_list){accepted, 2};
         succeed(w, r);
         assert_int_not_equal(client_outcome(world_receive(w, k->c)).error, 0);
         assert_int_equal(receive(k)->error_code, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
@@ -517,6 +517,7 @@ static void test_erased_records_go_before_the_rewrite(void **state)
     erase(w, 0, 0);
     erase(w, 2, 2);
     erase(w, 4, 4);
+    world_run_ms(w, 100);
     struct seen seen = fetch_from(k, 0);
     assert_string_equal(seen.offsets, "1 3 5");
     assert_true(seen.real == 3 && withheld(w) == 0);
@@ -644,7 +645,8 @@ static void test_a_queue_gives_up_withheld_records(void **state)
 static void test_without_dead_letters_they_stay_in_the_queue(void **state)
 {
     (void)state;
-    struct world *w = with_coordinator(open_seed(1, EMAIL));
+    struct world *w =
+        with_coordinator(open_seed(1, EMAIL ",\"queue\":{\"dead_letters\":\"drop\"}"));
     append(w, 0, 0, ".x");
     take(w, 10, "1-1x1");
     acknowledge(w, 1, 1, ACCEPT);

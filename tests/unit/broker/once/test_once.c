@@ -11,6 +11,8 @@
 #define BY_KEY "\"once\":{\"header\":\"key\",\"window\":\"1h\"}"
 #define WIDE   "\"once\":{\"header\":\"key\",\"window\":\"1h\",\"replay\":\"topic\"}"
 
+#define ANY_AGE "\"timestamp\":{\"past\":\"forever\"}"
+
 enum { MOST = 64, HOUR_MS = 3600000 };
 
 static void paid_apply(struct shop *s, const char *fields)
@@ -152,7 +154,7 @@ static void test_sequences(void **state)
 static void test_window(void **state)
 {
     (void)state;
-    struct shop s = paid_open(11, BY_KEY);
+    struct shop s = paid_open(11, BY_KEY "," ANY_AGE);
     struct client_producer none = CLIENT_PRODUCER_NONE;
     assert_int_equal(send_to(&s, 0, "a"), 0);
     world_sleep_ms(s.w, HOUR_MS / 2);
@@ -170,7 +172,7 @@ static void test_window(void **state)
     assert_true(metric_is(&s, "writ_once_ids 3\n"));
     world_sleep_ms(s.w, 2 * HOUR_MS);
     assert_true(metric_is(&s, "writ_once_memory_bytes 0\n"));
-    paid_apply(&s, "\"once\":{\"header\":\"key\",\"window\":\"3d\"}");
+    paid_apply(&s, "\"once\":{\"header\":\"key\",\"window\":\"3d\"}," ANY_AGE);
     assert_int_equal(send_to(&s, 0, "c"), 2);
     world_free(s.w);
 }
@@ -179,12 +181,12 @@ static void test_window(void **state)
 static void test_records_from_before(void **state)
 {
     (void)state;
-    struct shop s = paid_open(13, "\"description\":\"without once\"");
+    struct shop s = paid_open(13, ANY_AGE);
     struct client_producer none = CLIENT_PRODUCER_NONE;
     assert_int_equal(send_as(&s, &none, 0, "z", 1000), 0);
     assert_int_equal(send_to(&s, 0, "a"), 1);
     assert_int_equal(send_as(&s, &none, 0, "bcd", 1000), 2);
-    paid_apply(&s, BY_KEY);
+    paid_apply(&s, BY_KEY "," ANY_AGE);
     assert_int_equal(send_to(&s, 0, "a"), 1);
     restart(&s);
     assert_int_equal(send_to(&s, 0, "a"), 1);
