@@ -57,6 +57,15 @@ static const char *owner_denial(struct check c)
 }
 
 /* The name is not known yet, so only the token's role and the membership of a team count. */
+/* Does a Policy give the team any names? Otherwise only administrators create its topics. */
+static bool team_has_prefix(const struct view *v, struct slice team)
+{
+    for (size_t i = 0; i < v->policies_n; i++)
+        if (slice_eq(v->policy[i]->owner, team) || slice_eq(v->policy[i]->adopt.team, team))
+            return true;
+    return false;
+}
+
 static const char *creation_denial(struct check c)
 {
     const struct access_bounds *b = api_bounds(c.x);
@@ -65,9 +74,20 @@ static const char *creation_denial(struct check c)
     if (!api_checks_owner(c.x))
         return NULL;
     size_t from = 0, n = view_documents_of(c.x->view, DOCUMENT_TEAM, &from);
-    for (size_t i = from; i < from + n; i++)
-        if (team_has_member(&view_document_at(c.x->view, i)->document->team, c.x->principal))
+    bool is_member = false;
+    for (size_t i = from; i < from + n; i++) {
+        const struct view_document *d = view_document_at(c.x->view, i);
+        if (!team_has_member(&d->document->team, c.x->principal))
+            continue;
+        if (!c.x->view->access || team_has_prefix(c.x->view, d->name))
             return NULL;
+        is_member = true;
+    }
+    if (is_member)
+        return arena_printf(c.x->arena,
+                            "no team of %.*s owns a prefix, which a new topic needs: ask an "
+                            "administrator for a Policy with \"owner\"",
+                            SLICE_FMT(c.x->principal));
     return arena_printf(c.x->arena, "%.*s is not a member of a team, which a new topic needs",
                         SLICE_FMT(c.x->principal));
 }

@@ -75,7 +75,7 @@ def test_records_and_retry_groups() -> None:
             {"kind": "Team", "name": "shop"},
             {"kind": "Producer", "name": "shop", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]},
             {"kind": "Topic", "name": "shop.orders", "team": "shop", "partitions": 1, "value": {"format": "bytes"},
-             "limits": {"record": "4MiB"}, "retry": ["1m"]}]})
+             "limits": {"record": "4MiB"}, "retry": ["1m"], "derived_topics": "listed"}]})
         assert status == 200, body
         c.produce("shop.orders", 0, [(None, b"first")])
         [warning] = events(n, "limits.record is larger than any batch that this node accepts")

@@ -34,7 +34,7 @@ def test_one_family():
         secret.touch(0o600)
         secret.write_text(os.urandom(24).hex(), "ascii")
         command = [node.BINARY, "serve", "--data", directory + "/data", "--node", "1", "--cluster-nodes", "192.0.2.1",
-                   "--cluster-secret-file", secret]
+                   "--cluster-secret-file", secret, "--open=on"]
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         with subprocess.Popen(command, env={}) as serving:
             try:

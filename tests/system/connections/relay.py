@@ -84,6 +84,7 @@ def test_backup_and_restore(c: Any) -> None:
     writ(c, "backup", f"{c.base}/saved", "--verify")
     with unreachable() as other:
         writ(other, "restore", f"{c.base}/saved")
+        writ(other, "restore", "--open")
         assert sorted(other.consume("large")) == sorted(lines * 3)
 
 

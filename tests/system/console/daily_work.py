@@ -68,10 +68,12 @@ def test_permitted_actions_agree_with_the_routes() -> None:
     with EventsNode() as n:
         n.make_topic("shop.a")
         n.http("PUT", "/v1/teams/shop", {"members": ["member"]})
+        n.http("PUT", "/v1/teams/nameless", {"members": ["stray"]})
+        assert n.http("PUT", "/v1/policies/shop", {"prefix": "shop.", "owner": "shop"})[0] == 201
         n.http("PUT", "/v1/grants/root", {"principals": ["boss"], "role": "administrator"})
         assert n.http("PUT", "/v1/grants/guest", {"principals": ["guest"], "role": "owner", "topics": ["shop.*"]})[0] == 201
         logins = {role: "Bearer " + writ(n, "token", "add", role, "--role", role).strip() for role in ("viewer", "operator")}
-        for user in "member", "guest", "boss", "newcomer":
+        for user in "member", "guest", "boss", "newcomer", "stray":
             n.http("PUT", "/v1/users/" + user, {"password": "a long password"})
             logins[user] = "Basic " + base64.b64encode(f"{user}:a long password".encode()).decode()
         writ(n, "access", "on")

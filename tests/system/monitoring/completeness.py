@@ -68,7 +68,8 @@ class History:
     def contract(self) -> dict[str, Any]:
         schema = {"type": "record", "name": "Order", "fields": [{"name": f, "type": "string", "default": ""} for f in self.fields]}
         return {"kind": "Topic", "name": ORDERS, "team": "shop", "partitions": PARTITIONS, "replicas": 3, "min_insync_replicas": 2,
-                "index": ["/order"], "once": {"header": "id"}, "value": {"format": "avro", "schema": schema}}
+                "index": ["/order"], "once": {"header": "id"},
+                "value": {"format": "avro", "schema": schema, "compatibility": "NONE", "accept": "latest"}}
 
     def produce(self, topic: str, partition: int, records: list[Any], error: int = 0) -> None:
         builder = DefaultRecordBatchBuilder(2, self.random.randrange(2), False, -1, -1, -1, 1 << 24)
@@ -153,6 +154,7 @@ class History:
         self.c.call("kill", "all")
         self.c = self.new_cluster()
         writ(self.c, "restore", backup)
+        writ(self.c, "restore", "--open")
         self.whole_since = time.time()
 
     # The property

@@ -77,25 +77,28 @@ def test_check_with_a_nearly_full_disk() -> None:
 
 
 def test_the_restart_finds_the_data_directory() -> None:
-    """The package's script with another configuration file, and a systemctl that only prints its arguments."""
-    with node.Node() as n:
+    """The package's script with another configuration file, for a node that a wrapper has started."""
+    with node.Node() as n, subprocess.Popen(["/bin/cat"], stdin=subprocess.PIPE, env={}) as wrapper:
         base = Path(n.base)
         data, conf, programs = base / "my data #1", base / "writ.conf", base / "bin"
         data.symlink_to(n.data)
         programs.mkdir()
         (programs / "writ").symlink_to(node.BINARY)
-        (programs / "systemctl").symlink_to("/bin/echo")
+        (programs / "systemctl").write_text(f'#!/bin/sh\nif [ "$1" = show ]; then echo {wrapper.pid}; else echo "$@"; fi\n')
+        (programs / "systemctl").chmod(0o755)
         script = Path(node.ROOT, "deploy/debian/restart-in-turn").read_text("utf-8").replace("/etc/writ/writ.conf", str(conf))
         subprocess.run([node.BINARY, "init", "--hosts", "127.0.0.1", "--data", data, "--out", base / "made"],
                        check=True, capture_output=True)
 
         def restarts(text: str) -> bool:
             conf.write_text(text, "utf-8")
-            done = subprocess.run(["sh", "-c", script], capture_output=True, text=True, timeout=120, check=False,
+            done = subprocess.run(["bash", "-c", script], capture_output=True, text=True, timeout=120, check=False,
                                   env={"PATH": f"{programs}:/usr/bin:/bin"})
             return done.returncode == 0 and "try-restart writ.service" in done.stdout
 
-        assert restarts((base / "made/node-1.conf").read_text("utf-8"))
+        made = (base / "made/node-1.conf").read_text("utf-8")
+        assert not restarts(made)  # it names another cluster
+        assert restarts("".join(line for line in made.splitlines(True) if not line.startswith("cluster-id:")))
         for text in f"data: '{data}'\r\n", f"data: {n.data}  # a comment\n", f'"data":\n  {n.data}\n':
             assert restarts(text), text
         assert not restarts(f"data: {n.data}\nno-such-key: 1\n")  # the node would not start again

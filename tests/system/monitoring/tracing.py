@@ -312,7 +312,7 @@ def test_a_new_topic_does_not_inherit_rejections(n: Any) -> None:
         wait(lambda: codes(order, narrow) >= {"payload.invalid", "batch.rejected"}, seen=lambda: trace(n, order))
 
     reject("old-1")
-    writ(n, "delete", "topic", "t.again", "--accept", "loses-records")
+    writ(n, "delete", "topic", "t.again", "--now", "--accept", "loses-records")
     reject("new-1")
     for by, topics in (narrow, 1), (wide, 2), ("", 2):
         assert codes("old-1", by) == ({"payload.invalid", "batch.rejected"} if topics == 2 else set())

@@ -117,7 +117,7 @@ def test_records_that_a_queue_drops(n: Any) -> None:
         return str(taken[0]["receipt"])
 
     queue = "/v1/topics/shop.drops/queues/sweeper"
-    n.make_topic("shop.drops", index=["key"])
+    n.make_topic("shop.drops", index=["key"], queue={"dead_letters": "drop"})
     send(n, "shop.drops", (b"crashes", b"{}", {}), (b"unwanted", b"{}", {}))
     for _ in range(4):
         assert n.events("POST", f"{queue}/release?receipt={take('1h')}").status == 200
@@ -170,6 +170,7 @@ def test_gaps_expire() -> None:
         saved.make_topic("shop.lost")
         writ(saved, "backup", f"{saved.base}/backup")
         writ(n, "restore", f"{saved.base}/backup")
+        writ(n, "restore", "--open")
         delete_and_write(n, "shop.lost")
         expect_gaps(n, "unread", "history", "records-lost")
         expect_gaps(n)

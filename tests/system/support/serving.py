@@ -57,7 +57,7 @@ class Served:
         return (self.base / "log").read_text()
 
     def status(self) -> dict[str, Any]:
-        return json.loads(run("status", "--data", self.data))
+        return json.JSONDecoder().raw_decode(run("status", "--data", self.data))[0]  # notes follow it
 
     def listener(self) -> str:
         return self.status()["listeners"][0]["address"]
