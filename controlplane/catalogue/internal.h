@@ -366,6 +366,9 @@ struct request_prepared {
     struct text_part schema, examples;
 };
 struct request_prepared *prepared_new(const struct document *d);
+/* The same for the whole text of a valid stored contract. Its bytes stay, because they determine
+ * the values that it keeps, and the audit log has their digest. */
+struct request_prepared *prepared_of_stored(struct slice text);
 void prepared_compress(struct request_prepared *p);
 void prepared_free(struct request_prepared *p);
 /* Puts them back; digests of 0 bytes: none. Asserts that the texts exist. */

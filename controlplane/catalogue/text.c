@@ -90,12 +90,10 @@ static struct slice splice(struct slice text, const struct slice *cut, const str
     return slice_of(out, size);
 }
 
-struct request_prepared *prepared_new(const struct document *d)
+/* Splits p->text into the parts that rows hold. */
+static struct request_prepared *prepared_split(struct request_prepared *p)
 {
-    struct request_prepared *p = MEM_NEW(struct request_prepared);
     arena_init(&p->arena, 0);
-    document_write_stored(d, &p->text);
-    digest_of(bytes_slice(&p->text), p->content);
     int rc = json_parse(&p->json, bytes_slice(&p->text), NULL, NULL);
     ASSERT(rc == 0);
     struct slice cut[2], with[2];
@@ -108,6 +106,25 @@ struct request_prepared *prepared_new(const struct document *d)
     }
     p->skeleton = splice(bytes_slice(&p->text), cut, with, n, &p->arena);
     return p;
+}
+
+struct request_prepared *prepared_new(const struct document *d)
+{
+    struct request_prepared *p = MEM_NEW(struct request_prepared);
+    document_write_stored(d, &p->text);
+    digest_of(bytes_slice(&p->text), p->content);
+    return prepared_split(p);
+}
+
+struct request_prepared *prepared_of_stored(struct slice text)
+{
+    struct request_prepared *p = MEM_NEW(struct request_prepared);
+    struct bytes audited = {0};
+    bytes_add_slice(&p->text, text);
+    document_write_audited(text, &audited);
+    digest_of(bytes_slice(&audited), p->content);
+    bytes_free(&audited);
+    return prepared_split(p);
 }
 
 void text_compress(struct text_part *part, struct arena *a)

@@ -547,27 +547,6 @@ struct document *document_parse_response(const struct json_doc *doc, uint32_t no
                           node);
 }
 
-struct document *document_parse_stored(const struct json_doc *doc, uint32_t node,
-                                       struct document_errors *errors)
-{
-    return parse_document(&(struct parse){.doc = doc, .errors = errors, .form = PARSE_STORED},
-                          node);
-}
-
-struct document *document_parse_cut(const struct json_doc *doc, uint32_t node, struct slice schema,
-                                    struct document_errors *errors)
-{
-    const struct parse how = {
-        .doc = doc, .errors = errors, .form = PARSE_STORED, .cut = true, .schema = schema};
-    return parse_document(&how, node);
-}
-
-bool document_needs_schema(const struct json_doc *doc, uint32_t node)
-{
-    uint32_t formats = json_get(doc, json_get(doc, node, "value"), "formats");
-    return json_string_is(doc, formats, SLICE_LIT("annotate"));
-}
-
 /* What stands in a text that document_write made. */
 static struct slice source_of(struct slice text, struct arena *a)
 {

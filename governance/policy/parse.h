@@ -23,6 +23,15 @@ enum parse_form {
 #define STORED_MARKER_NAME  "edition"
 #define STORED_MARKER_VALUE "2027"
 
+/* "source=append", "past=7d", or both, separated by a space. Releases before 0.8.0 could store the
+ * group `timestamp` as this tag. */
+#define TIMESTAMP_TAG "writ.timestamp"
+
+static inline bool contract_has_timestamp(const struct contract *c)
+{
+    return c->timestamp.source != TIMESTAMP_UNSET || c->timestamp.past_ms >= 0;
+}
+
 struct parse {
     const struct json_doc *doc;
     struct arena *arena; /* the document's; owns every text that is kept */
@@ -75,7 +84,7 @@ void kept_values_read(struct parse *p, struct contract *c);
 /* Is this entry of `policy_defaults` an earlier default? Does the contract have another value? */
 bool kept_value_is_entry(struct slice path, struct slice json);
 bool kept_value_has_ended(const struct contract *c, struct slice path, struct slice json);
-/* stored.c */
+/* removed_fields.c */
 bool removed_field_is(const struct field_table *t, struct slice name);
 void removed_field_read(struct parse *p, const struct field_table *t, struct slice name,
                         const char *pointer, uint32_t node);

@@ -34,10 +34,12 @@ bool restoring_has_team(struct restoring *x, struct slice team);
  * this kind and name. */
 struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
                                  struct slice name, const char **why);
-/* The same for a contract whose row stores its schema and examples separately. */
+/* The same for a contract whose row stores its schema and examples separately. Sets *text to its
+ * whole text. */
 struct document *restoring_read_contract(struct restoring *x, struct slice name,
                                          struct slice skeleton, struct slice schema_digest,
-                                         struct slice examples_digest, const char **why);
+                                         struct slice examples_digest, struct slice *text,
+                                         const char **why);
 
 /* The functions that state.def names. False: the unit is malformed, and the request is rejected. */
 typedef bool restorer(struct restoring *x, struct row *r);

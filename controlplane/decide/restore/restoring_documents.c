@@ -22,7 +22,8 @@ struct document *restoring_parse(struct restoring *x, struct slice text, enum do
 
 struct document *restoring_read_contract(struct restoring *x, struct slice name,
                                          struct slice skeleton, struct slice schema_digest,
-                                         struct slice examples_digest, const char **why)
+                                         struct slice examples_digest, struct slice *text,
+                                         const char **why)
 {
     static const struct slice none;
     const struct slice *schema = schema_digest.n ? map_get(&x->texts, schema_digest) : &none;
@@ -30,6 +31,6 @@ struct document *restoring_read_contract(struct restoring *x, struct slice name,
     *why = "the backup lacks its schema";
     if (!schema || !examples)
         return NULL;
-    return restoring_parse(x, text_splice(skeleton, *schema, *examples, &x->p->arena),
-                           DOCUMENT_TOPIC, name, why);
+    *text = text_splice(skeleton, *schema, *examples, &x->p->arena);
+    return restoring_parse(x, *text, DOCUMENT_TOPIC, name, why);
 }

@@ -81,8 +81,9 @@ static bool add_saved_contract(struct restoring *x, struct saved_schemas *s, str
                                struct slice skeleton, struct slice schema, struct slice examples)
 {
     const char *why;
+    struct slice text;
     struct document_errors errors = {0};
-    struct document *d = restoring_read_contract(x, name, skeleton, schema, examples, &why);
+    struct document *d = restoring_read_contract(x, name, skeleton, schema, examples, &text, &why);
     bool is_repeated = s->n > 0 && slice_eq(schema, s->digest);
     bool is_usable = d && (is_repeated || document_compile(d, &s->version[s->n], &errors) == 0);
     document_errors_free(&errors);

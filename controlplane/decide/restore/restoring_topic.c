@@ -29,6 +29,7 @@ struct returning {
     struct row *row;
     struct slice name;
     struct document *document; /* owned; NULL: it has no contract */
+    struct slice text;         /* of the saved contract */
     int64_t partitions, replicas;
     int64_t replicas_wanted; /* 0 unless it gets fewer for now */
     bool hold;               /* keep its records regardless of their age */
@@ -66,30 +67,13 @@ static struct slice digest_cell(const struct text_part *part)
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
 }
 
-/* The audit log and proofs refer to a contract by the digest of its text, so the saved text stays
- * if it fits the texts that `pre` has cut out. Release 0.2.0 saved contracts in one piece. */
-static bool keep_saved_text(struct returning *t, struct request_prepared *pre,
-                            struct slice skeleton, struct slice schema_digest,
-                            struct slice examples_digest)
+static struct request_prepared *prepare_current(struct returning *t)
 {
-    struct document_errors errors = {0};
-    struct document *cut = slice_eq(schema_digest, digest_cell(&pre->schema)) &&
-                                   slice_eq(examples_digest, digest_cell(&pre->examples))
-                               ? document_try_stored(&t->x->p->c->json, skeleton, true, &errors)
-                               : NULL;
-    bool fits = cut != NULL;
-    if (fits)
-        pre->skeleton = skeleton;
-    document_free(cut);
-    document_errors_free(&errors);
-    return fits;
-}
-
-/* A contract that is written anew lists the values that it keeps, which can include `access`. */
-static void require_level(struct returning *t, const struct document *d)
-{
-    if (!document_fits_release_0_7(d))
+    if (!t->is_changed)
+        return prepared_of_stored(t->text);
+    if (!document_fits_release_0_7(t->document))
         (void)plan_needs(t->x->p, FEATURE_TOPIC_ACCESS); /* or the whole plan fails */
+    return prepared_new(t->document);
 }
 
 /* Writes a history row with its texts. */
@@ -108,17 +92,15 @@ static void put_version(struct returning *t, struct row *r, struct request_prepa
 static void put_earlier(struct returning *t, struct row *r)
 {
     const char *why;
-    struct document *d =
-        restoring_read_contract(t->x, t->name, r->cell[HISTORY_DOCUMENT].b,
-                                r->cell[HISTORY_SCHEMA].b, r->cell[HISTORY_EXAMPLES].b, &why);
+    struct slice text;
+    struct document *d = restoring_read_contract(t->x, t->name, r->cell[HISTORY_DOCUMENT].b,
+                                                 r->cell[HISTORY_SCHEMA].b,
+                                                 r->cell[HISTORY_EXAMPLES].b, &text, &why);
     if (!d) {
         t->note = "an earlier version of its contract cannot be read, and was omitted";
         return;
     }
-    struct request_prepared *pre = prepared_new(d);
-    if (!keep_saved_text(t, pre, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
-                         r->cell[HISTORY_EXAMPLES].b))
-        require_level(t, d);
+    struct request_prepared *pre = prepared_of_stored(text);
     put_version(t, r, pre);
     prepared_free(pre);
     document_free(d);
@@ -193,12 +175,7 @@ static bool put_contract(struct returning *t)
     now.cell[HISTORY_TIME].i = c[TOPIC_UPDATED].i;
     if (!put_history(t, &now))
         return false;
-    struct request_prepared *pre = prepared_new(t->document);
-    if (!t->is_changed && c[TOPIC_CONTENT].b.n == DIGEST_BYTES &&
-        keep_saved_text(t, pre, c[TOPIC_DOCUMENT].b, c[TOPIC_SCHEMA].b, c[TOPIC_EXAMPLES].b))
-        memcpy(pre->content, c[TOPIC_CONTENT].b.p, DIGEST_BYTES);
-    else
-        require_level(t, t->document);
+    struct request_prepared *pre = prepare_current(t);
     int32_t id = schema_number(t, &d);
     c[TOPIC_SCHEMA_ID].i = now.cell[HISTORY_SCHEMA_ID].i = id;
     c[TOPIC_TEAM].b = t->document->topic.team;
@@ -489,7 +466,7 @@ bool restore_topic(struct restoring *x, struct row *r)
     if (r->cell[TOPIC_DOCUMENT].b.n)
         t.document =
             restoring_read_contract(x, t.name, r->cell[TOPIC_DOCUMENT].b, r->cell[TOPIC_SCHEMA].b,
-                                    r->cell[TOPIC_EXAMPLES].b, &why);
+                                    r->cell[TOPIC_EXAMPLES].b, &t.text, &why);
     if (t.document || !why) {
         const char *reveals = restoring_mask_new(x, r, t.document);
         adjust(&t, read_count(x, "at_least", CATALOGUE_TOPIC_PARTITIONS_MAX, &least) ? least : 0);
