@@ -19,6 +19,8 @@ import node
 
 CASE_DEFAULTS = suite("gate")
 
+ANY_CHANGE = {"compatibility": "NONE", "accept": "latest"}
+
 
 def mask(n: Any) -> None:
     topic = {name: value for name, value in contract("json", "enforce").items() if name not in ("retry", "attachments")}
@@ -96,10 +98,10 @@ def test_repair() -> None:
 def test_a_restore_keeps_the_mask() -> None:
     with LinkNode("--governance", "optional") as n:
         def declare(*fields: str, accept: tuple[str, ...] = ()) -> None:
-            contract = {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "retry": ["1h"],
+            document = {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "retry": ["1h"],
                         "value": {"format": "json", "schema": {"type": "object", "properties": {"email": {}, "phone": {}}}},
                         "personal": {"mode": "mask", "fields": list(fields)} if fields else {"mode": "none"}}
-            n.change("POST", "/v1/apply", {"documents": [contract], "accept": accept})
+            n.change("POST", "/v1/apply", {"documents": [document], "accept": accept})
 
         def delete() -> None:
             n.command("delete", "topic", "shop.t", "--now", "--accept", "loses-records")
@@ -145,8 +147,8 @@ def test_long_a_full_restore_warns_of_missing_masks() -> None:
                 return str(new.command("restore", f"{n.base}/b").stderr)
 
         mask_and_fill(n)
-        assert "mask" not in restore().replace(str(n.base), "")
-        n.command("delete", "topic", "shop.json", "--accept", "loses-records")
+        assert "mask" not in restore().replace(str(n.base), "").replace("what will expire or has no mask", "")
+        n.command("delete", "topic", "shop.json", "--now", "--accept", "loses-records")
         assert "their contracts as last saved: shop.json. If one got a mask" in restore()
         n.command("access", "off")
         assert "not masked until it is on: shop.json." in restore()
@@ -180,7 +182,7 @@ def test_long_a_new_primary_keeps_the_masks_of_deleted_topics() -> None:
             east.command("backup", f"{east.base}/{place}")
         east.command("delete", "topic", "shop.t-json", "--now", "--accept", "loses-records")
         east.command("delete", "topic", "shop.t-avro", "--now", "--accept", "loses-records")
-        east.command("delete", "topic", "shop.t-protobuf", "--accept", "loses-records")
+        east.command("delete", "topic", "shop.t-protobuf", "--now", "--accept", "loses-records")
         east.switch_over(west)
         for form in forms:
             restore("none", form, revealed="/email")
@@ -209,10 +211,10 @@ def test_long_a_deleted_mask_follows_changes_of_the_schema() -> None:
         for name, (form, record, first, second) in cases.items():
             topic = {"kind": "Topic", "name": f"shop.{name}", "team": "shop", "partitions": 1}
             is_same_field = name.startswith("renamed")
-            apply(n, topic | {"value": {"format": form, "schema": first}, "personal": {"mode": "mask", "fields": ["/note"]}})
+            apply(n, topic | {"value": {"format": form, "schema": first, **ANY_CHANGE}, "personal": {"mode": "mask", "fields": ["/note"]}})
             n.produce(f"shop.{name}", [record])
             n.command("backup", f"{n.base}/{name}")
-            apply(n, topic | {"value": {"format": form, "schema": second}, "personal": {"mode": "mask", "fields": ["/note", "/email"]}})
+            apply(n, topic | {"value": {"format": form, "schema": second, **ANY_CHANGE}, "personal": {"mode": "mask", "fields": ["/note", "/email"]}})
             assert ("secret" in n.kcat("-C", "-t", f"shop.{name}", "-e", "-q").stdout) != is_same_field, name
             n.command("delete", "topic", f"shop.{name}", "--now", "--accept", "loses-records")
             done = n.command("restore", f"{n.base}/{name}", "--beside", "--topic", f"shop.{name}", code=None)
@@ -245,8 +247,9 @@ def test_long_a_restore_compares_the_schemas() -> None:
         "extended": ("protobuf", "\x12\x06secret", by_name, [protobuf("string e = 2;")], protobuf("string n = 1; string e = 2;"), {}, None)}
     with LinkNode("--governance", "optional") as n:
         def declare(topic: str, form: str, schema: Any, marks: Any) -> None:
-            apply(n, {"kind": "Topic", "name": topic, "team": "shop", "partitions": 1, "retry": ["1h"],
-                      "value": {"format": form, "schema": schema}, "personal": {"mode": "mask"} | marks})
+            document = {"kind": "Topic", "name": topic, "team": "shop", "partitions": 1, "retry": ["1h"],
+                        "value": {"format": form, "schema": schema, **ANY_CHANGE}, "personal": {"mode": "mask"} | marks}
+            n.change("POST", "/v1/apply", {"documents": [document], "accept": ["reveals-data"]})
 
         mask(n)
         for name, (form, record, marks, saved, new, further, shown) in cases.items():

@@ -303,6 +303,7 @@ def test_long_a_restore_keeps_the_pseudonyms() -> None:
         assert old.events("POST", "/v1/personal/secret/export", {"key": "0" * 64}, token=token, admin=True).status == 403
 
         assert "add --secrets" in new.command("restore", place).stderr
+        new.command("restore", "--open")
         assert read(new, "shop.t")[0]["key"] not in (pseudonym, MAIL)
         assert "will differ" in new.command("restore", place, "--beside").stderr
         assert "--replace-secret" in new.command("restore", place, "--beside", *secrets, code=1).stderr
