@@ -73,7 +73,8 @@ static const struct requirement {
     {"applyChange", VIEW_LEVEL_EIGHTH, 409, "check a topic's first contract", gives_first_contract},
 };
 
-enum view_level api_command_level(const struct api_ctx *x)
+/* VIEW_LEVEL_LAST for any other client than a writ command. */
+static enum view_level command_level(const struct api_ctx *x)
 {
     struct slice agent = api_header(x->call, "user-agent");
     enum view_level level = VIEW_LEVEL_LAST;
@@ -84,7 +85,7 @@ enum view_level api_command_level(const struct api_ctx *x)
 
 bool api_command_is_recent(struct api_ctx *x)
 {
-    enum view_level level = api_command_level(x);
+    enum view_level level = command_level(x);
     if (x->consent.change) /* the stored request of a pending change, not a running command */
         return true;
     for (size_t i = 0; i < sizeof requirements / sizeof *requirements; i++) {

@@ -34,8 +34,6 @@ void api_connection_write(struct api_ctx *x, const struct api_part *part, size_t
 
 /* ---- command_version.c: Rejects the requests of a writ command that would give a wrong result.
  * The release comes from User-Agent, so this prevents mistakes and is not access control. */
-/* The level of the command's release. VIEW_LEVEL_LAST for any other client. */
-enum view_level api_command_level(const struct api_ctx *x);
 /* Responds with command.older and returns false if the route is closed to this command. */
 bool api_command_is_recent(struct api_ctx *x);
 
