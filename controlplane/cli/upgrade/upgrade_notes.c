@@ -3,6 +3,7 @@
 #include "policy/access/quota.h"
 #include "policy/frameworks.h"
 #include "policy/kept_values.h"
+#include "policy/webhooks/webhook_group.h"
 
 #include <stdarg.h>
 
@@ -12,6 +13,9 @@ struct notes {
     const char *heading; /* printed before the next note; NULL: it has been */
     int32_t nodes_n;
     bool has_backups;
+    /* A node of release 0.7.0 shows a contract as it is stored, without the values that it keeps.
+     */
+    struct document *(*parse)(const struct json_doc *, uint32_t, struct document_errors *);
 };
 
 /* A response, or all items of a list as one array. */
@@ -100,9 +104,8 @@ static void visit_documents(struct notes *x, const char *path,
     {
         struct document_errors errors = {0};
         uint32_t node = at(&f, item, "/document");
-        struct document *d = json_type(&f.doc, node) == JSON_OBJECT
-                                 ? document_parse_stored(&f.doc, node, &errors)
-                                 : NULL;
+        struct document *d =
+            json_type(&f.doc, node) == JSON_OBJECT ? x->parse(&f.doc, node, &errors) : NULL;
         if (d) {
             visit(x, d);
             document_free(d);
@@ -190,39 +193,51 @@ static void note_runbooks(struct notes *x, const struct fetched *status)
                 "--open` to your runbook.");
 }
 
+static bool runs_0_7(const struct fetched *status, uint32_t node)
+{
+    uint32_t version = at(status, node, "/version");
+    return json_type(&status->doc, version) == JSON_STRING &&
+           slice_starts(json_raw(&status->doc, version), SLICE_LIT("0.7."));
+}
+
 /* A node of release 0.7.0 reports the edition if its cluster has these rules already. */
 static bool lacks_rules(const struct fetched *status)
 {
     uint32_t nodes = at(status, status->root, "/nodes");
     FOR_EACH_ITEM(status, nodes, node)
     {
-        uint32_t version = at(status, node, "/version");
-        if (json_type(&status->doc, version) == JSON_STRING &&
-            slice_starts(json_raw(&status->doc, version), SLICE_LIT("0.7.")))
+        if (runs_0_7(status, node))
             return at(status, node, "/edition") == JSON_NONE;
     }
     return false;
 }
 
-static void note_rules(struct notes *x)
+static void note_rules(struct notes *x, const struct fetched *status)
 {
-    struct fetched status = fetch_one(x, "/v1/status");
     x->heading = "Rules that apply from the first upgraded node on:";
-    if (lacks_rules(&status)) {
-        visit_documents(x, "/v1/quotas", note_quota);
-        note_access(x);
-        note_streams_topics(x);
-        note_runbooks(x, &status);
-        /* A cluster knows neither the tickets that it has issued nor its containers. */
-        note(x, "If you issue tickets, name keys and headers in their `include`, or they will be "
-                "left out.");
-        note(x, "If a node runs in a container with a memory limit, `memory-limit` will default "
-                "to three quarters of it: check the limit.");
-    }
-    fetched_free(&status);
+    visit_documents(x, "/v1/quotas", note_quota);
+    note_access(x);
+    note_streams_topics(x);
+    note_runbooks(x, status);
+    /* A cluster knows neither the tickets that it has issued nor its containers. */
+    note(x, "If you issue tickets, name keys and headers in their `include`, or they will be "
+            "left out.");
+    note(x, "If a node runs in a container with a memory limit, `memory-limit` will default "
+            "to three quarters of it: check the limit.");
 }
 
 /* ---- Objects that have the results of release 0.3.0 ---- */
+
+static bool schema_mentions(const struct fetched *f, uint32_t topic, const char *word)
+{
+    const uint32_t schemas[] = {at(f, topic, "/value/schema"), at(f, topic, "/key/schema")};
+    for (size_t i = 0; i < 2; i++) {
+        struct slice text = schemas[i] == JSON_NONE ? SLICE_LIT("") : json_raw(&f->doc, schemas[i]);
+        if (memmem(text.p, text.n, word, strlen(word)) != NULL)
+            return true;
+    }
+    return false;
+}
 
 static bool note_earlier_topics(struct notes *x)
 {
@@ -243,7 +258,8 @@ static bool note_earlier_topics(struct notes *x)
         bool is_protobuf = is_text(&f, d, "/value/format", "protobuf") ||
                            is_text(&f, d, "/key/format", "protobuf");
         const bool matters[] = {at(&f, d, "/once") != JSON_NONE, is_avro || is_protobuf,
-                                is_protobuf, is_avro};
+                                is_protobuf && schema_mentions(&f, d, "Any"),
+                                is_avro && schema_mentions(&f, d, "decimal")};
         for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
             bool is_earlier = is_text(&f, d, options[i][0], options[i][1]);
             has_any |= is_earlier;
@@ -280,7 +296,7 @@ static void note_earlier_webhooks(struct notes *x)
 static void note_earlier_group(struct notes *x, const char *name)
 {
     struct bytes path = {0};
-    bytes_add_str(&path, "/v1/groups/");
+    bytes_add_str(&path, "/v1/groups");
     path_add(&path, name);
     struct fetched f = fetch_one(x, bytes_cstr(&path));
     if (is_text(&f, f.root, "/behaviour/origin", "earlier") &&
@@ -301,8 +317,10 @@ static void note_earlier_objects(struct notes *x)
     struct fetched f = fetch_list(x, "/v1/groups");
     FOR_EACH_ITEM(&f, f.root, item)
     {
-        if (is_text(&f, item, "/group_protocol", "share"))
-            note_earlier_group(x, name_of(x, &f, item));
+        const char *name = name_of(x, &f, item);
+        if (is_text(&f, item, "/group_protocol", "share") &&
+            !slice_starts(slice_str(name), SLICE_LIT(WEBHOOK_GROUP_PREFIX)))
+            note_earlier_group(x, name);
     }
     fetched_free(&f);
     if (has_topics && x->has_backups)
@@ -332,21 +350,22 @@ static void note_kept_values(struct notes *x, const struct document *d)
 void upgrade_notes_print(const struct cli *c, const struct waiting_node *nodes, size_t n)
 {
     struct notes x = {.cli = c};
-    size_t earlier = 0, later = 0;
+    struct fetched status = fetch_one(&x, "/v1/status");
+    bool has_begun = false;
+    arena_init(&x.arena, 0);
     for (size_t i = 0; i < n; i++) {
         x.nodes_n += !nodes[i].gone;
-        earlier += nodes[i].answers && release_is_before(&nodes[i].runs, RELEASE_AFTER_LIVE);
-        later += nodes[i].answers && !release_is_before(&nodes[i].runs, RELEASE_AFTER_LIVE);
+        has_begun |= nodes[i].answers && !release_is_before(&nodes[i].runs, RELEASE_AFTER_LIVE);
     }
-    arena_init(&x.arena, 0);
-    if (earlier > 0) {
-        x.has_backups = has_backups(&x);
-        note_rules(&x);
-    }
-    if (later == 0) /* an upgraded node no longer knows which objects these are */
+    x.parse = runs_0_7(&status, status.root) ? document_parse_stored : document_parse_response;
+    x.has_backups = (lacks_rules(&status) || !has_begun) && has_backups(&x);
+    if (lacks_rules(&status))
+        note_rules(&x, &status);
+    if (!has_begun) /* an upgraded node no longer knows which objects these are */
         note_earlier_objects(&x);
     x.heading = "Topics that keep a risky value until their contract states another:";
     visit_documents(&x, "/v1/topics", note_kept_values);
     (void)fflush(stdout);
+    fetched_free(&status);
     arena_free(&x.arena);
 }

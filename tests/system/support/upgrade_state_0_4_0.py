@@ -48,14 +48,14 @@ class StateOf040:
             self.topic("ruled", rules=[{"name": "small", "expression": "value.n < 10"}], key={"canonical": True}),
             self.topic("people", index=["/user"], personal={"mode": "label", "fields": ["/user"], "subject": "/user"}),
             self.topic("tiered", retention=MOVES),
-            self.topic("pairs", value=pair("n", "m")),
+            self.topic("pairs", value={**pair("n", "m"), "compatibility": "NONE"}),
             self.receiver.hook("paused", "shop.ruled", start="earliest", rate=100, retry=["1s"])])
         self.ok("PUT", "/v1/webhooks/paused/headers", {"headers": ["X-Shop: one"]})
         self.ok("POST", "/v1/webhooks/paused/pause")
         assert {self.send("ruled", 0), self.send("pairs", 0, m=9),
                 self.send("people", 0, user="ann"), self.send("people", 1, user="bob")} == {200}
         self.c.produce("shop.tiered", ['{"n": 0}'])  # with an Idempotency-Key, it would stay on the disk
-        self.c.apply_at_new_level([self.topic("pairs", value=pair("m", "n"))])
+        self.c.apply_at_new_level([self.topic("pairs", value={**pair("m", "n"), "compatibility": "NONE"})])
         assert self.send("pairs", 1, m=9) == 200
         assert numbers_of(self.ok("POST", f"{QUEUE}/take?from=earliest&wait=60s&lock=5m")["items"]) == [0]
         self.c.writ("erase", "--subject", "ann", "--reference", "DSR-1", "--accept", "loses-records")

@@ -137,7 +137,7 @@ class StateOf050:
     def fill_hold(self) -> None:
         self.send("held", {"n": 0})
         self.run("backup", str(self.directory / "held"), "--topic", "shop.held")
-        self.run("delete", "topic", "shop.held", *LOSES)
+        self.run("delete", "topic", "shop.held", "--now", *LOSES)
         self.run("restore", str(self.directory / "held"), "--beside", "--topic", "shop.held", "--hold")
 
     def erase(self, kind: str, *ids: str) -> None:

@@ -83,7 +83,7 @@ class StateOf060:
         self.apply_as(None, self.topic("drafts"))
         self.earlier.send("drafts", {"n": 0})
         self.run("backup", self.location, "--topic", "shop.drafts")
-        self.run("delete", "topic", "shop.drafts", *LOSES)
+        self.run("delete", "topic", "shop.drafts", "--now", *LOSES)
         self.apply_as(None, self.topic("drafts"))
         self.earlier.send("drafts", {"n": 1})
         self.run("group", "reset", "editors", "--topic", "shop.drafts", "--to", "latest", "--execute")

@@ -1,15 +1,13 @@
 """The state that release 0.7.0 added to a data directory and to a backup, for the tests in upgrade.py."""
 from typing import Any
 
-from kafka import KafkaAdminClient
-from kafka.admin import NewTopic
-
 import node
 from support.browser_sessions import PASSWORD, basic
+from support.kafka_messages import Connection
 from support.upgrade_state_0_6_0 import LEO, StateOf060
 
 OVERDUE = "/v1/overdue?service=clerk"
-STATE_TOPIC = "shop.clerk-state"
+APPLICATION, STATE_TOPIC = "team/market/web", "market.app-state"
 
 
 def deny(name: str) -> dict[str, Any]:
@@ -32,19 +30,19 @@ class StateOf070:
         self.c.apply_at_new_level([
             self.topic("questions"), self.topic("answers"), deny("by-administrator"),
             {"kind": "Producer", "name": "clerk", "team": "shop", "principals": ["admin", "anonymous"], "topics": names, "groups": ["clerk"],
-             "internal": ["shop.clerk-*"], "replies": [{"to": names[0], "with": names[1:], "id": "/n", "within": "1s"}]}])
+             "replies": [{"to": names[0], "with": names[1:], "id": "/n", "within": "1s"}]},
+            {"kind": "Producer", "name": "market.app", "team": "market", "principals": [APPLICATION], "groups": ["market.app"], "internal": ["market.app-*"]}])
         self.apply_as(LEO, deny("by-team"))
-        admin = KafkaAdminClient(bootstrap_servers=self.c.kafka.split(","))
-        admin.create_topics([NewTopic(STATE_TOPIC, 1, len(self.c.status["nodes"]))])
-        admin.close()
-        self.c.produce(STATE_TOPIC, ["state"])
+        with Connection(self.c, self.c.status["token"]) as k:
+            created = k.call("CreateTopics", {"topics": [{"name": STATE_TOPIC, "num_partitions": 1, "replication_factor": -1}], "timeout_ms": 60000})
+        assert created["topics"][0]["error_code"] == 0, created
         self.await_overdue()
         self.c.produce("shop.questions", ['{"n": 0}', '{"n": 1}', '{"n": 2}'])
         self.c.produce("shop.answers", ['{"n": 0}'])
         self.await_overdue("1", "2")
         self.run("overdue", "clerk", "--dismiss", "shop.questions/0@1", "--reason", "answered by hand")
         self.await_overdue("2")
-        self.c.topics += [*names, STATE_TOPIC]
+        self.c.topics += names
 
     def await_overdue(self, *ids: str) -> None:
         def is_listed() -> bool:
@@ -53,12 +51,13 @@ class StateOf070:
         node.wait(is_listed, 120, lambda: self.c.http("GET", OVERDUE)[1])
 
     def go_on_after_restore(self) -> None:
-        """What a backup contains: a team may end only its own deny, and an internal topic takes its application's records."""
+        """What a backup contains: a team may end only its own deny, and an internal topic is private to its application."""
         leo = {"token": False, "headers": basic("leo", PASSWORD)}
         assert "change.waits" in str(self.c.http("DELETE", "/v1/grants/by-administrator", **leo)[1])
         assert self.c.http("DELETE", "/v1/grants/by-team", **leo)[0] == 204
-        self.c.produce(STATE_TOPIC, ["more"])
-        assert self.c.consume(STATE_TOPIC) == ["state", "more"]
+        allowed = [self.ok("GET", f"/v1/access/can?principal={who}&operation=read&resource=topic&name={STATE_TOPIC}")["allowed"]
+                   for who in (APPLICATION, "anonymous")]
+        assert allowed == [True, False] and self.ok("GET", f"/v1/topics/{STATE_TOPIC}"), allowed
 
     def go_on(self) -> None:
         self.go_on_after_restore()

@@ -73,7 +73,9 @@ def fill_with_0_2_0(c: Upgraded) -> Callable[[Upgraded], None]:
         assert "of the last 1 records the new contract would refuse 0" in sampled, sampled
         assert apply_order(c, LEVELS[1], MILLIS, NOTE, name="broken") != 200
         # A conflict of its own still retires a version.
-        assert apply_order(c, "BACKWARD", MILLIS, {"name": "note", "type": "string"}, name="defaults") == 200
+        required = "BACKWARD", MILLIS, {"name": "note", "type": "string"}
+        assert apply_order(c, *required, name="defaults") == 422
+        assert apply_order(c, *required, accept=("breaks-schema",), name="defaults") == 200
         assert not takes_version_1(c, "defaults")
     return check
 

@@ -16,7 +16,7 @@ def test_users_that_were_stored_percent_encoded_can_be_removed() -> None:
             return [user["name"] for user in json.loads(run("user", "list", "-o", "json", "--data", c.data))]
 
         for name in ("CORP\\billing", "team/app"):
-            run("user", "add", name, "--data", c.data)
+            c.writ("user", "add", name)
         c.restart(1)
         assert users() == ["CORP%5Cbilling", "team%2Fapp"]
         for name in ("CORP\\billing", "team%2Fapp"):

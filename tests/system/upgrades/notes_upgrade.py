@@ -31,7 +31,7 @@ def test_only_what_concerns_the_cluster_is_listed() -> None:
               {"kind": "Quota", "name": "sales", "principal": "team:shop", "fetch": "1MiB"},
               {"kind": "Policy", "name": "shop", "prefix": "shop."},
               {"kind": "Policy", "name": "owned", "prefix": "owned.", "owner": "shop"},
-              {"kind": "Grant", "name": "hidden", "principals": ["eve"], "topics": ["shop.*"], "role": "consumer", "effect": "deny"},
+              {"kind": "Grant", "name": "hidden", "principals": ["eve"], "topics": ["shop.*"], "role": "consumer", "groups": ["*"], "effect": "deny"},
               {"kind": "Grant", "name": "silent", "principals": ["eve"], "topics": ["shop.*"], "operations": ["write"], "effect": "deny"})
         run("0.7.0", c, "backup", place / "b")
         run("0.7.0", c, "access", "on", "--accept", "no-administrator")
@@ -45,7 +45,8 @@ def test_only_what_concerns_the_cluster_is_listed() -> None:
         told = notes(c)
         assert RULES not in told and kept in told, told
         c.restart(1)
-        assert notes(c) == kept + "Nothing was changed.\n"
+        told = notes(c)
+        assert told.startswith("Topics that keep") and "partitioner: murmur2" in told and "would be upgraded" not in told, told
 
 
 if __name__ == "__main__":

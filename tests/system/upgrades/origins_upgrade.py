@@ -120,7 +120,7 @@ def test_objects_of_0_3_0_are_listed_and_get_the_present_results() -> None:
         for text in ("Topic shop.old.outbox: a `once` ID", "Topic shop.old.pairs: records are decoded", "Topic shop.old.boxes: an empty",
                      "Topic shop.old.prices: the REST Proxy", "Webhook old will deliver", "Webhook old will adapt", "Share group old will"):
             assert text in listed, (text, listed)
-        assert "new" not in listed and "Webhook kept will deliver" not in listed, listed
+        assert "new" not in listed and not any(text in listed for text in ("Webhook kept will deliver", "group webhook.", "pairs: the REST")), listed
         c.restart_all()
         old.expect(c, CURRENT)
         kept.expect(c, {**CURRENT, "cloudevent_data": "decoded", "share.assignment": "all"})

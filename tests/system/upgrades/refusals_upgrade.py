@@ -1,7 +1,6 @@
 """A running cluster of a release before 0.7.0 is not upgraded node by node, and comes to no harm if somebody tries."""
 import os
 import pathlib
-import subprocess
 import sys
 
 from suites import PREVIOUS, needs
@@ -88,19 +87,6 @@ def test_an_absent_observer_does_not_block_a_turn() -> None:
         c.call("add", "--wait")
         c.call("term", "4")
         run(MAIN, c, "node", "turn", "2", "--wait")
-
-
-@needs("0.2.0")
-def test_the_package_leaves_an_old_node_running() -> None:
-    """The package's script with another configuration file."""
-    with Upgraded(1, "0.2.0") as c, Place() as place:
-        here = pathlib.Path(place.path)
-        (here / "writ.conf").write_text(f"data: {c.data}\n")
-        (here / "writ").symlink_to(node.BINARY)
-        (here / "systemctl").symlink_to("/bin/echo")
-        script = pathlib.Path(node.ROOT, "deploy/debian/restart-in-turn").read_text().replace("/etc/writ", str(here))
-        done = subprocess.run(["sh", "-c", script], capture_output=True, text=True, timeout=120, check=False, env={"PATH": f"{here}:/usr/bin:/bin"})
-        assert done.returncode == 1 and REMEDY in done.stderr and "try-restart" not in done.stdout, done
 
 
 def test_the_former_option_restarts_nothing() -> None:

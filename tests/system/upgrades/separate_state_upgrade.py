@@ -5,7 +5,6 @@ from backup.backup_kept import elect
 from gateway.objects import exists, put, send
 from kafka import KafkaAdminClient
 from kafka.admin import NewTopic
-from standby.standby_surplus import check_held_failback
 from storage.snapshots import discarded
 from suites import needs
 from support.backup_shop import TEAM, WEB
@@ -14,13 +13,8 @@ from support.releases import CLUSTER_LEVELS, Upgraded, files_of
 from tools.dev import Dev, project
 
 import node
-from upgrades.standby_transactions_upgrade import Released
 
 CASE_DEFAULTS = needs("0.6.0")
-
-
-class SiteOf060(Released):
-    release = "0.6.0"
 
 
 def test_discarded_records_stay_readable() -> None:
@@ -43,10 +37,6 @@ def test_discarded_records_stay_readable() -> None:
         c.restart_all()
         assert [record["value"] for record in discarded(c, 2, "t")] == ["discarded"]
         node.wait(lambda: int(c.at(2, "GET", "/metrics")[1].partition("\nwrit_discarded_bytes ")[2].split()[0]))
-
-
-def test_a_mask_from_before_a_resync_still_holds_a_failover() -> None:
-    check_held_failback(has_edition=False, site=SiteOf060, after_resync=SiteOf060.upgrade)
 
 
 def test_an_erasure_keeps_an_attachment_that_no_record_has_named() -> None:

@@ -357,6 +357,8 @@ static void commit_earlier_level(void)
     assert_int_equal(facts_encode(&head, &facts, &body, NULL), 0);
     append(bytes_slice(&body));
     deliver(member, last_index);
+    while (member_is_applying(member))
+        step(&(struct member_event){.kind = MEMBER_ON_TURN});
     carry();
     facts_free(&facts);
     bytes_free(&body);
@@ -441,7 +443,8 @@ static void hears_of_other(void)
                           .sent_boot_ms = now.boot_ms,
                           .applied_version = member_view(member)->version,
                           .enforced_version = member_view(member)->version,
-                          .ready = true};
+                          .ready = true,
+                          .level = VIEW_LEVEL_LAST};
     struct bytes body = {0};
     heartbeat_encode(&h, &body);
     happens(&(struct member_event){.kind = MEMBER_ON_MESSAGE,

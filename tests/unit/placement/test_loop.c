@@ -280,6 +280,7 @@ static void test_an_operators_role_is_recorded(void **state)
     struct stage s;
     (void)state;
     open_stage(&s, 3, REBALANCE);
+    assert_true(choose_role(&s, "observer", "olga"));
     assert_true(choose_role(&s, "voter", "olga"));
     assert_false(choose_role(&s, "observer", "controller"));
     assert_false(choose_role(&s, "voter", "controller"));

@@ -107,7 +107,8 @@ static void beat(struct sim *s, int32_t id)
                           .applied_version = p->version,
                           .enforced_version = p->version,
                           .data_age_ms = p->slow ? 5000 : 0,
-                          .ready = true};
+                          .ready = true,
+                          .level = VIEW_LEVEL_LAST};
     struct heartbeat_answer a;
     controller_heard(s->c, &h, s->now_ms, &a);
     s->heard_ms[id] = s->now_ms;

@@ -1,5 +1,7 @@
 /* Replicas onto nodes with few of them, with the real catalogue: nodes join, are drained, fenced
  * and taken back; followers catch up at once or are held. */
+#include "catalogue/facts.h"
+#include "catalogue/internal.h"
 #include "stage.h"
 
 static void test_a_new_node_is_filled(void **state)
