@@ -13,11 +13,8 @@ enum {
     FETCH_VERSION = 13,
     POLL_WAIT_MS = 5000,
     DOWNLOAD_WAIT_MS = 500, /* of a long poll that waits for the tier */
-    /* Not 0, because a new leader of release 0.3.0 waits for its high watermark only in a request
-       that may wait. */
-    PROMPT_WAIT_MS = 1,
-    SLACK_MS = 4000,      /* until a response is overdue */
-    FETCHES_PER_NODE = 4, /* of each kind */
+    SLACK_MS = 4000,        /* until a response is overdue */
+    FETCHES_PER_NODE = 4,   /* of each kind */
     PROMPT_DEMANDS_MAX = 2000,
     RESPONSE_BYTES = 4 << 20,
     PARTITION_MIN_BYTES = 8 << 10,
@@ -223,7 +220,7 @@ static void fetch_send(struct read_fetch *fetch)
     struct wire_fetch_request_topic *t = NULL;
     request.topics = mem_alloc(fetch->n * sizeof *request.topics);
     request.topics_n = 0;
-    request.max_wait_ms = fetch->waits ? POLL_WAIT_MS : PROMPT_WAIT_MS;
+    request.max_wait_ms = fetch->waits ? POLL_WAIT_MS : 0;
     for (size_t i = 0; i < fetch->n; i++) {
         struct feed_demand *d = fetch->demand[i];
         if (t == NULL || topic_of(d) != topic_of(fetch->demand[i - 1])) {
