@@ -9,6 +9,7 @@ from typing import Any
 
 from comparison.results import parse_output
 from comparison.shop import (
+    BREAKS,
     JSON,
     KEY,
     LOSES,
@@ -37,6 +38,7 @@ EVERY_SETTING = topic(
 
 def documents(s: Side) -> None:
     open_shop(s)
+    s.apply({"kind": "Policy", "name": "no-grace", "prefix": "extra", "deletion": {"grace": "0s"}})
     s.apply(topic("rows", ROWS), topic("parcels", PROTOBUF), EVERY_SETTING)
     for kind, plural, body in (
             ("team", "teams", {"description": "People.", "members": ["hanna"]}),
@@ -63,8 +65,6 @@ def documents(s: Side) -> None:
     s.show("topic list", "get topics --team shop --mode shadow", "describe topic shop.full", "describe topic shop.parcels")
     s.get(*(f"/v1/topics/shop.{name}/fields" for name in ("full", "rows", "parcels")))
     s.query("get team shop -o yaml")
-    s.on_terminal("get topics")
-    s.on_terminal("describe topic shop.rows")
     s.get("/v1/nothing", "/v1/topics?limit=many", fails=True)
     s.http("PATCH /v1/topics", fails=True)
     s.http("POST /v1/apply", "{", fails=True)
@@ -79,15 +79,14 @@ def plans(s: Side) -> None:
     s.run("apply -f before.yaml")
     stricter = topic("orders", JSON | {"schema": ORDER | {"required": ["id", "email"]}}, partitions=2, signing={"required": True})
     for name, flags, changed in (
-            ("stricter", "", [stricter]), ("evolved", "", [topic("rows", ROWS | {"schema": row("note")})]),
+            ("stricter", BREAKS, [stricter]), ("evolved", "", [topic("rows", ROWS | {"schema": row("note")})]),
             ("shorter", LOSES, [topic("orders", retention={"time": "1h"}, mode="quarantine", retry=["1m"])]),
             ("closed", "", [PRODUCER | {"topics": ["shop.rows"]}, TEAM | {"members": []}])):
         s.write(name, changed)
         s.show(f"plan -f {name} {flags}", f"check -f {name} --against before.yaml {flags}")
-        s.on_terminal(f"plan -f {name} {flags}")
         s.show(f"diff -f {name} {flags}", fails=True)
         s.http("POST /v1/plan", {"documents": changed, "accept": flags.split()[1:]}, is_query=True)
-    s.show("plan -f stricter --sample 10", f"plan -f evolved --prune --scope shop. {LOSES}")
+    s.show(f"plan -f stricter --sample 10 {BREAKS}", f"plan -f evolved --prune --scope shop. {LOSES}")
     s.http(f"POST {operate(s, '/v1/topics/shop.orders/samples', {'document': stricter, 'records': 10})}/cancel")
     for name, wrong in (("incompatible", topic("rows", ROWS | {"schema": row() | {"fields": [{"name": "id", "type": "string"}]}})),
                         ("misspelt", topic("new", retenton={})), ("ownerless", topic("new", team="nobody")),
@@ -224,6 +223,12 @@ def development(s: Side) -> None:
             response = connection.getresponse()
             return {"status": response.status, "code": json.load(response).get("code")}
 
+    def reset(dev: dict[str, str]) -> tuple[dict[str, Any], bool]:
+        with contextlib.closing(http.client.HTTPConnection(urllib.parse.urlsplit(dev["admin"]).netloc, timeout=120)) as connection:
+            connection.request("POST", "/v1/development/reset", headers={"Authorization": f"Bearer {dev['token']}"})
+            response = connection.getresponse()
+            return {"status": response.status, **parse_output(response.read())}, response.status >= 400
+
     s.write("tried.json", topic("tried"))
     line = "dev -f tried.json --data tried --port 0 -o json"
     with subprocess.Popen([s.program, *line.split()], env=s.environment(), cwd=s.directory, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as dev:
@@ -235,18 +240,10 @@ def development(s: Side) -> None:
                 s.alias(printed["json"][name], f"{name} of writ dev")
             s.step(f"writ {line}", lambda: (printed, None))
             s.note("records sent to writ dev", [send(printed["json"]["events"], order(total)) for total in (1, -1)])
+            s.step("POST /v1/development/reset", lambda: reset(printed["json"]))
         finally:
             dev.terminate()
         s.note("the end of writ dev", {"output": dev.stdout.read().decode(), "exit": dev.wait()})
 
 
-def edition(s: Side) -> None:
-    s.query("upgrade --edition 2027 --dry-run")
-    for is_dry_run in True, False:
-        s.http("PUT /v1/cluster/edition", {"edition": 2027, "dry_run": is_dry_run})
-    s.run("upgrade --edition 2027")
-    s.apply(topic("later"))
-    s.show("get topic shop.later")
-
-
-PARTS = (documents, plans, exports, drafts, proposals, registry, adoption, deletion, program, development, edition)
+PARTS = (documents, plans, exports, drafts, proposals, registry, adoption, deletion, program, development)

@@ -41,7 +41,6 @@ def one_node(s: Side) -> None:
     commit(s, "billing", "shop.orders", 1)
     compare_health(s, True)
     s.query(f"status --data {s.n.data}")
-    s.on_terminal("status")
     s.get("/healthz", "/readyz", "/syncz", "/v1/histories")
     s.get("/metrics", shape=metrics_of)
     s.get("/v1/usage", "/v1/usage?team=shop")
@@ -132,6 +131,20 @@ def unused(s: Side) -> None:
     s.run("delete unused anonymous --for 1s --accept loses-offsets")
 
 
+def replies(s: Side) -> None:
+    path = "/v1/overdue?service=clerk"
+    s.apply(topic("questions"), topic("answers"), {"kind": "Producer", "name": "clerk", "team": "shop", "groups": ["clerk"],
+                                                   "replies": [{"to": "shop.questions", "with": ["shop.answers"], "id": "/id", "within": "1s"}]})
+    s.get(path, until=lambda page: page["complete"])
+    s.run("send shop.questions", f"{order(1)}\n{order(2)}\n")
+    s.get(path, until=lambda page: len(page["items"]) == 2)
+    s.show("overdue clerk")
+    s.run("overdue clerk --dismiss shop.questions/0@0 --reason answered")
+    s.http("POST /v1/overdue/dismiss", {"service": "clerk", "reason": "answered", "topic": "shop.questions", "partition": 0, "offset": 1})
+    s.get("/v1/activity/dead-letters")
+    s.run(f"survey {s.n.kafka} --topic shop.questions -o json")
+
+
 def two_nodes(s: Side) -> None:
     """Only node 1 votes, so that it is the controller on every side."""
     s.start("pair", "--nodes", "2", "--governance", "optional")
@@ -168,7 +181,7 @@ def outage(s: Side) -> None:
     s.http("POST /v1/nodes/2/replace", {}, new="token")
     s.n.call("start", "2", "--wait")
     for name in "orders", "single":
-        s.run(f"delete topic shop.{name} {LOSES}")
+        s.run(f"delete topic shop.{name} --now {LOSES}")
 
 
 def await_role(s: Side, number: int, role: str) -> None:
@@ -214,5 +227,5 @@ def recovery(s: Side) -> None:
     s.get("/v1/histories")
 
 
-STORAGE = (one_node, findings, backups, damage, unused)
+STORAGE = (one_node, findings, backups, damage, unused, replies)
 CLUSTER = (two_nodes, join_tokens, outage, membership, recovery)

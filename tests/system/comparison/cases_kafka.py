@@ -4,7 +4,7 @@ from support.kafka_messages import Connection, Message
 from support.ports import port_stem
 
 from comparison import wire
-from comparison.shop import open_shop, order, produce, topic
+from comparison.shop import BREAKS, open_shop, order, produce, topic
 from comparison.side import Side
 
 ORDERS = "shop.orders"
@@ -216,7 +216,7 @@ def own_requests(s: Side) -> None:
     s.kafka("QueueRedrive", queue | {"dry_run": True, "records": records})
     quarantine = {"topic": "shop.jobs.quarantine", "partitions": [{"partition_max_bytes": 1 << 20}]}
     records = s.connection.call("Fetch", {"topics": [quarantine], "min_bytes": 1, "max_wait_ms": 60000}, 12)["responses"][0]["partitions"][0]["records"]
-    s.apply(topic("jobs", {"format": "json", "schema": {}}, mode="quarantine", queue={"dead_letters": "keep"}))
+    s.apply(topic("jobs", {"format": "json", "schema": {}}, mode="quarantine", queue={"dead_letters": "keep"}), flags=BREAKS)
     s.kafka("Append", {"purpose": 2, "topic": "shop.jobs", "timeout_ms": 60000, "records": wire.with_producer(records, 1)})
     s.kafka("QueueRestore", {"dry_run": True}, fails=True)
     s.kafka("QueueManage", queue | {"offset": -1})

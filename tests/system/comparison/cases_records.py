@@ -14,6 +14,7 @@ from comparison import wire
 from comparison.cases_cluster import compare_health
 from comparison.results import parse_headers, parse_output
 from comparison.shop import (
+    BREAKS,
     JSON,
     KEY,
     LOSES,
@@ -89,7 +90,6 @@ def reading(s: Side) -> None:
     ticket = s.http(f"POST {ORDERS}/tickets", {"ttl": "1h", "key": "o-1"}, new="ticket")["ticket"]
     s.get(*(f"{ORDERS}/records?limit=1&{query}" for query in (f"cursor={cursor}", "group=pages", f"from=earliest&ticket={ticket}")), events=True)
     s.note("messages of a WebSocket", asyncio.run(receive(f"{s.n.url().replace('http', 'ws', 1)}{ORDERS}/records?from=earliest&limit=2")))
-    s.on_terminal("read shop.orders --limit 2")
     s.get("/v1/trace/o-1", f"/v1/trace/{TRACE_ID}", until=lambda trace: trace["items"])
     s.show("trace o-1")
     s.get("/v1/rejections", f"{ORDERS}/rejections", until=lambda page: len(page["items"]) >= 4)
@@ -133,7 +133,7 @@ def formats(s: Side) -> None:
 def older_schemas(s: Side) -> None:
     """Values of an earlier schema version, and one that no version can decode."""
     for schema, values in (row(), [b"\2"]), (row("note"), [b"\4\2a", b"\xff"]):
-        s.apply(topic("rows", {"format": "avro", "schema": schema}, mode="shadow"))
+        s.apply(topic("rows", {"format": "avro", "schema": schema, "compatibility": "NONE"}, mode="shadow"))
         s.kafka("Produce", wire.produce_request("shop.rows", wire.batch(s.record_time_ms, *values)), 9)
     s.show("read shop.rows", "read shop.rows --raw")
     s.get("/v1/topics/shop.rows/records?from=earliest", events=True)
@@ -167,7 +167,7 @@ def quarantine(s: Side) -> None:
     s.apply(topic("checked", mode="quarantine"))
     produce(s, "shop.checked", 1, -1)
     s.show("read shop.checked.quarantine")
-    s.apply(topic("checked", ANYTHING, mode="quarantine"))
+    s.apply(topic("checked", ANYTHING, mode="quarantine"), flags=BREAKS)
     s.show("redrive shop.checked --dry-run")
     operate(s, "/v1/topics/shop.checked/redrives", {"dry_run": True})
     s.run("redrive shop.checked")
@@ -306,7 +306,7 @@ def search(s: Side, path: str, request: dict[str, Any]) -> None:
 
 
 def warnings(s: Side) -> None:
-    s.apply(topic("checked", mode="quarantine"))
+    s.apply(topic("checked", mode="quarantine"), flags=BREAKS)
     produce(s, "shop.checked", -2)
     s.receiver.respond["/gone"] = lambda _: 410
     s.apply(s.receiver.hook("gone", "shop.signed", start="earliest"))

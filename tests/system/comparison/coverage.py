@@ -44,11 +44,12 @@ def reached(interface: set[str], requests: set[str]) -> set[str]:
 
 
 def gaps(old: set[str], new: set[str], report: Report) -> list[str]:
-    succeeded, added = reached(old, report.succeeded), report.changes.added
+    succeeded, added, removed = reached(old, report.succeeded), report.changes.added, report.changes.removed
     excused = (reached(old, report.rejected) - succeeded) & set(ONLY_REJECTED)
     return [f"{entry} {problem}" for entries, problem in (
-        (old - new, "has been removed"),
-        (old - succeeded - excused, "has no case that succeeds"),
+        (old - new - removed, "has been removed"),
+        (removed - (old - new), f"has not been removed: remove it from {CHANGES.name}"),
+        (old - removed - succeeded - excused, "has no case that succeeds"),
         (new - old - added, f"is new: list it under `added` in {CHANGES.name}"),
         (added - (new - old), f"is not new: remove it from {CHANGES.name}"),
         (set(ONLY_REJECTED) - excused, "does not belong in ONLY_REJECTED")) for entry in sorted(entries)]

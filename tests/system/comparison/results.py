@@ -70,6 +70,7 @@ class Changes:
     def __init__(self, text: str = "") -> None:
         content = tomllib.loads(text)
         self.added = set(content.get("added", []))
+        self.removed = set(content.get("removed", []))
         self.corrected = content.get("corrected", [])
         self.used: set[int] = set()
         for entry in self.corrected:

@@ -6,6 +6,7 @@ from comparison import wire
 from comparison.side import Side
 
 LOSES = "--accept loses-records"
+BREAKS = "--accept breaks-schema"
 TEAM = {"kind": "Team", "name": "shop", "contact": "shop@example.com", "members": ["sam"]}
 PRODUCER = {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["admin", "anonymous"]}
 ORDER = {"type": "object", "required": ["id"], "additionalProperties": False,

@@ -3,7 +3,7 @@ import contextlib
 import json
 import os
 import pathlib
-import pty
+import re
 import shlex
 import subprocess
 import tempfile
@@ -13,6 +13,7 @@ from typing import Any
 
 from support.events_node import EventsNode, Reply, bearer
 from support.kafka_messages import Connection, Message
+from support.releases import files_of
 from support.webhook_receiver import Receiver
 
 import node
@@ -25,6 +26,10 @@ from comparison.varying import Normaliser
 SETTINGS = ("group-initial-rebalance-delay=0ms", "groups-partitions=1", "memory=1GiB", "scrub-rate=0", "free-space-min=1MiB",
             "group-lag-interval=1s", "rebalance-after=0s", "catalogue-lease=16s", "liveness-timeout=8s", "replica-lag-time=30s",
             "election-timeout=2s")
+# Output that is not JSON is prose, and not compared, unless it is a document for programs.
+PRINTS_DOCUMENT = re.compile(r"-o yaml|--schema$|^(export|client-config|completion|new topic)\b")
+# The nodes reject these commands of release 0.7.0 (api/command_version.c), and `check` needs no node. The last is a first contract.
+NEEDS_OWN_RELEASE = re.compile(r"^(restore|export|client-config|whoami|user import|new topic|check|(plan|apply) -f shop.single)\b")
 Result = dict[str, Any]
 Until = Callable[[Any], Any] | None
 
@@ -76,6 +81,8 @@ class Side(contextlib.ExitStack):
         return False
 
     def start(self, name: str, *flags: str) -> EventsNode:
+        if self.server[1] == files_of("0.7.0")[1]:  # its edition has the behaviour of later releases
+            flags += ("--edition", "2027")
         cluster = EventsNode(*(word for setting in SETTINGS for word in ("--set", setting)), *flags, env={"WRIT_BINARY": self.server[0]})
         cluster.tool = self.server[1]
         self.n = self.enter_context(cluster)
@@ -86,10 +93,10 @@ class Side(contextlib.ExitStack):
         (self.directory / name).write_text(value if isinstance(value, str) else json.dumps(value))
 
     def step(self, request: str, perform: Callable[[], tuple[Result, Any]], *, is_query: bool = False, fails: bool = False,
-             until: Until = None, new: str = "", label: str = "", shape: Callable[[Any], Any] | None = None) -> Any:
+             until: Until = None, new: str = "", label: str = "", shape: Callable[[Any], Any] | None = None, is_prose: bool = False) -> Any:
         """perform() returns the result, and an error if it is a failure. `until` waits for a certain content. `new` names
         the random value that the content is or has as a member. `shape` converts the content for the comparison. `label`
-        names the step if the request differs between the sides."""
+        names the step if the request differs between the sides. With `is_prose`, content that is not JSON is left out."""
         name = f"{self.part}: {self.normaliser.text(label or request)}"
         result: Result = {}
         error = None
@@ -107,7 +114,8 @@ class Side(contextlib.ExitStack):
             value = content(result)
             if new and bool(error) == fails:
                 self.alias(value.strip() if isinstance(value, str) else value[new], new)
-            shaped = {key: shape(item) if shape and not error and item is value else item for key, item in result.items()}
+            shaped = {key: shape(item) if shape and not error and item is value else item for key, item in result.items()
+                      if key != "text" or not is_prose}
             return self.normaliser.result(name, shaped)
 
         self.lockstep.step(self.label, name, observe, is_query)
@@ -126,17 +134,18 @@ class Side(contextlib.ExitStack):
         inherited = {name: value for name, value in os.environ.items() if name == "PATH" or name.endswith("SAN_OPTIONS")}
         return inherited | {"HOME": str(self.directory), "TZ": "UTC", "COLUMNS": "200"}
 
-    def execute(self, line: str, stdin: str = "", token: str = "", stdout: int = subprocess.PIPE) -> subprocess.CompletedProcess[bytes]:
+    def execute(self, line: str, stdin: str = "", token: str = "") -> subprocess.CompletedProcess[bytes]:
         """Runs a command without comparing it."""
         env = self.environment() | {"WRIT_SERVER": self.n.me["admin"], "WRIT_TOKEN": token or self.n.status["token"]}
-        return subprocess.run([self.program, *shlex.split(line)], input=stdin.encode(), env=env, cwd=self.directory, stdout=stdout,
-                              stderr=subprocess.PIPE, timeout=200, check=False)
+        program = self.server[0] if NEEDS_OWN_RELEASE.search(line) else self.program
+        return subprocess.run([program, *shlex.split(line)], input=stdin.encode(), env=env, cwd=self.directory, capture_output=True,
+                              timeout=200, check=False)
 
     def run(self, line: str, stdin: str = "", token: str = "", **options: Any) -> Any:
         def perform() -> tuple[Result, Any]:
             done = self.execute(line, stdin, token)
             return {"exit": done.returncode, **parse_output(done.stdout)}, done.returncode and f"{done.returncode}: {done.stderr!r}"
-        return self.step(f"writ {line}", perform, **options)
+        return self.step(f"writ {line}", perform, is_prose=not PRINTS_DOCUMENT.search(line), **options)
 
     def query(self, *lines: str, **options: Any) -> Any:
         """Commands that change nothing."""
@@ -145,19 +154,6 @@ class Side(contextlib.ExitStack):
     def show(self, *lines: str, **options: Any) -> Any:
         """Commands that change nothing, as a table and as JSON."""
         return self.query(*(line + form for line in lines for form in ("", " -o json")), **options)
-
-    def on_terminal(self, line: str) -> None:
-        """A command that changes nothing, and whose output fits the buffer of a terminal."""
-        def perform() -> tuple[Result, Any]:
-            screen, device = pty.openpty()
-            with open(screen, "rb", buffering=0) as reader:
-                with open(device, "wb"):
-                    code, output = self.execute(line, stdout=device).returncode, b""
-                with contextlib.suppress(OSError):  # a closed terminal reports EIO
-                    while data := reader.read(4096):
-                        output += data
-            return {"exit": code, "text": output.decode().replace("\r\n", "\n")}, code
-        self.step(f"writ {line} (terminal)", perform, is_query=True)
 
     def apply(self, *documents: dict[str, Any], flags: str = "", **options: Any) -> None:
         """Plans and applies the documents, and waits for the leaders of their topics."""

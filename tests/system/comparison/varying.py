@@ -1,4 +1,4 @@
-"""What differs between two runs of the same program. Everything else is compared exactly.
+"""What differs between two runs of the same program. Everything else is compared exactly, except prose.
 
 Add a row only for a value that varies when a release is compared with itself. An intended change belongs in changes.toml."""
 import base64
@@ -42,7 +42,7 @@ RANDOM = [
 # Measurements, counters of background work and opaque values. Their type is compared. The catalogue's version is among
 # them, because the cluster's own changes also raise it, and so is the cluster level, which each release raises.
 MEASURED = [
-    ("", "/headers/(content-length|(catalogue|standby)-version)|/(catalogue|applied|enforced)_version|_per_second|/lag_seconds"),
+    ("", "/headers/(content-length|(catalogue|standby)-version)|/(catalogue|applied|enforced|copied)_version|_per_second|/lag_seconds"),
     (CATALOGUE_VERSION, "^/json(/items|(/status)?/topics)?/version|^/headers/etag"),
     (AUDIT, "/(seq|head_seq|records)"),
     ("Kafka Site", "/level"),
@@ -60,28 +60,14 @@ MEASURED = [
     ("DescribeLogDirs", "/usable_bytes"),
     ("/v1/usage|team", "/(connections|validation_ms|in_bytes|out_bytes)"),
 ]
+# Sentences for people, which any release may reword. Their type is compared.
+PROSE = "/(detail|title|message|error_message|summary|advice|meaning|remedy|note|why|reasons|alarms|cluster_alarms|proves|cannot_prove)$"
 # Parts of text. The groups of the pattern vary, and RELEASE stands for the version of either program.
 TEXTS = [
     (f"{STATUS}|writ version|writ upgrade|node wait|deliveries to|/healthz|/v1/cluster|/metadata/version|/restore/catalogue", "(RELEASE)"),
-    ("", r"(?:[Cc]atalogue:? version|catalogue's version is|already matches \(version) (\d+)"),
     (CATALOGUE_VERSION, r"^version: (\d+)$"),
-    ("writ read", r"writ-idempotency: ([\w-]{22})$"),
-    ("describe node", r"^(?:raft_id|incarnation|heard_ago_ms|lease_left_ms|broker_epoch|applied_version|enforced_version): (\S+)$"),
-    ("describe group", r"^Waiting for +([\d.]+) s"),
-    ("node tokens", r"(?:^|join token )([\w-]{22}) "),
-    ("key new", r'public_key: ("?[\w-]{43}"?)$'),
-    ("verify-proof|audit verify", r"head: ([0-9a-f]{64})|(?:entry|^records:) (\d+)"),
-    ("webhook|deliveries to", r"msg_([0-9a-f]{32})|v1,(\S{44}) v1a,(\S{88})|after (\d+) ms"),
-    ("writ link", r"(\d+\.\d) s\b|copied (.+) ago"),
-    ("logs", r"took_us=(\d+)"),
-    ("writ export", r"^# writ-subject: (\S+)$"),
+    ("webhook|deliveries to", r"msg_([0-9a-f]{32})|v1,(\S{44}) v1a,(\S{88})"),
     ("writ console|/v1/session", r"(?:#link|state|nonce|code_challenge)=([\w-]+)|127.0.0.1%3A(\d+)|^writ_\w+?_([\w-]{8})=([\w-]+)?"),
-]
-# Columns of tables, by their title.
-COLUMNS = [
-    (AUDIT, "SEQ|VERSION"),
-    ("writ", "LAG_SECONDS|RECORDS/S|LEASE_MS|DURATION_MS|OPEN_MS"),
-    (f"{STATUS}|{NODES}", "VERSION|ENFORCED|APPLIED|UPTIME(_S)?|FREE(_BYTES)?"),
 ]
 TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?")
 TIME_STEP_S = 900  # longer than a scenario
@@ -100,19 +86,6 @@ def mask_groups(match: re.Match[str]) -> str:
         if match[group] is not None:
             text = text[:match.start(group) - match.start()] + "<varies>" + text[match.end(group) - match.start():]
     return text
-
-
-def mask_columns(text: str, titles: str) -> str:
-    lines, starts = [], []
-    for line in text.split("\n"):
-        if re.fullmatch(r"[A-Z_/() -]*", line):
-            starts = [title.start() for title in re.finditer(r"\S+", line) if re.fullmatch(titles, title[0])]
-        else:
-            for start in reversed(starts):
-                if line[:start].endswith("  ") or start == 0:
-                    line = line[:start] + re.sub(r"^\S+( \S+)*", "<varies>", line[start:])
-        lines.append(line)
-    return "\n".join(lines)
 
 
 class Normaliser:
@@ -163,21 +136,21 @@ class Normaliser:
         return TIME.sub(self.time_text, text)
 
     def result(self, step: str, result: Any) -> Any:
-        *members, texts, columns = ([pattern for steps, pattern in table if occurs(steps, step)]
-                                    for table in (RANDOM, MEASURED, TEXTS, COLUMNS))
+        *members, texts = ([pattern for steps, pattern in table if occurs(steps, step)] for table in (RANDOM, MEASURED, TEXTS))
         random, measured = (f"({'|'.join(patterns)})$" for patterns in members)
 
         @functools.cache
         def visit_text(text: str) -> str:
-            text = self.text(mask_columns(text, "|".join(columns)) if columns else text)
+            text = self.text(re.sub(r"(?m)^ *#.*\n", "", text))  # without the comments of a document
             for pattern in texts:
                 text = re.sub(pattern.replace("RELEASE", "|".join(self.releases)), mask_groups, text, flags=re.MULTILINE)
-            # The widths of columns depend on the values that were replaced.
-            return re.sub(r"(?<=\S)  +", "  ", text) if "<varies>" in text or "<build>" in text else text
+            return text
 
         def visit(value: Any, at: str) -> Any:
             if isinstance(value, str) and occurs(random, at):
                 return f"<{len(value)} characters>"
+            if isinstance(value, str) and occurs(PROSE, at):
+                return "<prose>"
             if occurs(measured, at):
                 return "<number>" if type(value) in (int, Decimal) else f"<{type(value).__name__}>"
             if isinstance(value, dict):

@@ -75,20 +75,22 @@ def small_scenario(s: Side) -> None:
     s.get("/v1/topics/shop.orders/partitions")
     s.get("/v1/deleted-topics")
     s.kafka("UpdateFeatures", {"feature_updates": [{"feature": "group.version"}]}, fails=True)
+    s.kafka("ApiVersions", {"client_software_name": "test", "client_software_version": "1"})
     cases_records.deliveries(s)
 
 
 def test_planted_differences_are_found() -> None:
-    """The previous release is compared with a copy in which some string constants are replaced."""
+    """The previous release is compared with a copy in which some string constants are replaced. Prose does not count."""
     planted = (
-        (b"; the catalogue's version is", b"\n the catalogue's version is", "writ apply .* => /text gained:  the catalogue"),
+        (b"unchanged\0", b"UNCHANGED\0", "writ plan .* -o json => /json/summary/unchanged is missing"),
         (b"/v1/deleted-topics\0", b"/v1/removed-topics\0", "GET /v1/deleted-topics => /status: 200 became 404"),
         (b"leader_epoch\0", b"leader_EPOCH\0", "GET .*/partitions => /json/items/0/leader_epoch is missing"),
         (b"/v1/topics/%.*s\0", b"/v2/topics/%.*s\0", "deliveries to cloudevent => /json/0/json/source: "),
-        (b"feature levels cannot", b"Feature levels cannot", "Kafka UpdateFeatures v1 => /json/error_message: "))
+        (b"group.version\0", b"group.VERSION\0", "Kafka ApiVersions v. => /json/supported_features/.*/name: "))
+    reworded = b"; the catalogue's version is", b"feature levels cannot"
     old, report = files_of(PREVIOUS), Report(Changes(), patience_s=0)
     program = pathlib.Path(old[0]).read_bytes()
-    for before, after, _ in planted:
+    for before, after, *_ in *planted, *((text, text.upper()) for text in reworded):
         assert before in program and len(before) == len(after), before
         program = program.replace(before, after)
     with tempfile.TemporaryDirectory() as directory:
@@ -98,6 +100,7 @@ def test_planted_differences_are_found() -> None:
         compare(old, (str(copy), old[1]), [[small_scenario]], report)
     for *_, expected in planted:
         assert any(re.search(expected, failure) for failure in report.failures), (expected, report.failures)
+    assert not [failure for failure in report.failures if "CATALOGUE'S" in failure or "FEATURE LEVELS" in failure]
 
 
 def test_only_new_members_and_listed_corrections_are_allowed() -> None:
