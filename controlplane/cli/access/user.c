@@ -144,6 +144,12 @@ static int put_password(struct cli *c, bool is_new)
         write_password(c, bytes_slice(&password), NULL, is_new, &body);
         add_user_path(&path, c->argument[0]);
         rc = answer_get(c, "PUT", bytes_cstr(&path), &body, &a);
+        const char *stored = answer_text(a.json, "name");
+        if (rc == 0 && stored[0] != '\0' && strcmp(stored, c->argument[0]) != 0)
+            (void)fprintf(stderr,
+                          "warning: an earlier release stored this user as %s, which is its name "
+                          "for logins; remove it and add it again\n",
+                          stored);
         answer_free(&a);
     }
     if (rc == 0 && made) /* alone on standard output, so scripts can capture it */

@@ -87,7 +87,7 @@ def test_the_plan_and_the_pending_change_show_the_difference(n: Any) -> None:
     change = request(n, "bob", wanted)
     assert [item["text"] for item in send(n, "sam", "GET", f"/v1/changes/{change}")[1]["access"]] == [
         "team billing gains read on shop.orders"]
-    assert "gains" not in run(n, "sam", "change", "show", str(change))
+    assert "gains" in run(n, "sam", "change", "show", str(change))
     assert accept(n, "sam", change) == "done"
     assert planned(n, "sam", {**wanted, "principals": ["bob"]}) == [
         ("bob gains read on shop.orders", False), ("team billing loses read on shop.orders", False)]

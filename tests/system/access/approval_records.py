@@ -51,7 +51,7 @@ def shared() -> Iterator[tuple[MemberNode]]:
 
 
 def needs(n: Any, who: str, change: int) -> list[str]:
-    return [row.split()[2] for row in run(n, who, "change", "list").splitlines() if row.split()[0] == str(change)]
+    return [row.split()[2] for row in run(n, who, "change", "list").splitlines() if row.split()[:1] == [str(change)]]
 
 
 def audit(n: Any, *words: str) -> list[dict[str, Any]]:
@@ -186,7 +186,7 @@ def test_a_pending_update_shows_its_difference_and_is_named_to_the_next_job(n: M
     wider = topic("shop.money", "shop", value=value("EUR", "CHF"))
     change = pending(send(n, "sam", "POST", "/v1/apply", {"documents": [wider], "accept": ["breaks-schema", "breaks-reader"]}))
     [field] = send(n, "bob", "GET", f"/v1/changes/{change}")[1]["changes"][0]["fields"]
-    assert "CHF" in field["difference"][0] and "difference" not in run(n, "bob", "change", "show", str(change))
+    assert "CHF" in field["difference"][0] and "CHF" in run(n, "bob", "change", "show", str(change))
     assert f"already pending as change {change}, until the team billing" in refusal(n, "sue", wider)
     assert send(n, "sue", "POST", "/v1/plan", {"documents": [wider]})[1]["notices"][0]["code"] == "change.pending"
     assert "pending" not in refusal(n, "sue", topic("shop.money", "shop", value=value("EUR", "GBP")))

@@ -147,7 +147,7 @@ def test_a_topic_does_not_take_over_a_subject() -> None:
         assert accept(n, "ada", change) == "done"
         own = topic("own", "shop", value={"format": "avro", "schema": '"int"'})
         apply(n, "sam", own)
-        assert send(n, "sam", "DELETE", "/v1/topics/own?accept=loses-records")[0] == 204
+        assert send(n, "sam", "DELETE", "/v1/topics/own?accept=loses-records,no-grace")[0] == 204
         apply(n, "sam", own)
 
 
@@ -199,7 +199,7 @@ def test_a_retry_topic_does_not_take_over_a_subject() -> None:
         apply(n, "sam", grant("shop4"))
         change = request(n, "sam", grant("shop1"))
 
-        assert send(n, "sam", "DELETE", "/v1/topics/shop.r.dead.shop3?accept=loses-records")[0] == 204
+        assert send(n, "sam", "DELETE", "/v1/topics/shop.r.dead.shop3?accept=loses-records,no-grace")[0] == 204
         hand_back("shop3")
         apply(n, "sam", topic("shop.r", "shop", retry=["2s"]))
         n.call("term", "1")
@@ -209,6 +209,7 @@ def test_a_retry_topic_does_not_take_over_a_subject() -> None:
         writ(n, "backup", saved)
         with Node() as restored:
             writ(restored, "restore", saved)
+            writ(restored, "restore", "--open")
             assert_unowned(restored)
             assert send(restored, "sam", "DELETE", "/v1/grants/shop4")[0] == 204
             assert send(restored, "sam", "DELETE", "/subjects/shop.r.dead.shop4-value")[0] == 200

@@ -169,8 +169,8 @@ def test_owners_see_their_readers(n: Any) -> None:
     assert activity("nina") == [(0, True), (0, True)]
     for who in "sam", add_token(n, "sam", "team/news/ci"):
         assert "read by the groups billing-news.a" in planned(who)
-    old = writ_as(n, user("sam"), "plan", "-f", file_of(n, topic("news.old", "news", retention={"time": "8d"})))
-    assert old.returncode == 0 and "read by groups that are hidden" in old.stderr and "read by" not in old.stdout, old
+    old = writ_as(n, user("sam"), "plan", "-f", file_of(n, topic("news.old", "news", access="listed", retention={"time": "8d"})))
+    assert old.returncode == 0 and "read by groups that are hidden" in old.stdout and "billing" not in old.stdout + old.stderr, old
     assert send(n, "sam", "GET", "/v1/groups/billing-news.a")[0] == 403
     flows = send(n, "sam", "GET", "/v1/flows?topic=news.a")[1]["items"][0]
     assert [(a["principal"], a["used"]) for a in flows["allowed"]] == [("team:billing", True)] and not flows["differences"], flows

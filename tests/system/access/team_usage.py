@@ -103,7 +103,7 @@ def test_plans():
         for growth, total in ((topic("ads.a", "ads", partitions=4), 4), (topic("shop.a", "ads", partitions=2), 5),
                               (topic("ads.a", "ads", partitions=3, mode="quarantine"), 6)):
             assert f"would have {total} partitions" in plan(n, growth)
-        replacing = {"documents": [topic("ads.b", "ads", partitions=3)], "prune": True, "scope": "ads."}
+        replacing = {"documents": [topic("ads.b", "ads", partitions=3)], "prune": True, "scope": "ads.", "accept": ["no-grace"]}
         assert "quota.partitions" not in json.dumps(n.http("POST", "/v1/plan", replacing)[1])
         assert usage(n)["partitions"] == 3
 

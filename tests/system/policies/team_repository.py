@@ -134,7 +134,7 @@ def test_the_job_stops_before_a_producer_does(n: Any, ci: str) -> None:
             assert done.returncode == 0 and "running producers" not in done.stderr and sends(), done
         assert "this stops" in job({"id": {"type": "string"}}).stderr  # the example reaches the job's log
         done = job({"fax": {"type": "object"}})
-        assert done.returncode == 1 and "/properties/fax" in done.stdout and "breaks-schema" in done.stdout + done.stderr and sends(), done
+        assert done.returncode == 1 and "/properties/fax" in done.stderr and "breaks-schema" in done.stderr and sends(), done
         assert job({"fax": {"type": "object"}}, "Go on\n\nAccept: breaks-schema").returncode == 0 and not sends()
         assert job({}).returncode == 1
         assert job({}, "Revert\n\nAccept: reverts-schema").returncode == 0 and sends()
@@ -159,7 +159,9 @@ def test_a_plan_tells_whether_a_removed_field_is_rejected(n: Any, ci: str) -> No
         for i, (accept, rest) in enumerate((a, r) for a in ("compatible", "latest") for r in ("", "reserved 2;")):
             name = f"pay.removed{i}"
             apply(n, ci, proto(name, "string id = 1; string depot = 2;", accept=accept))
-            told = run(n, ci, "apply", "-f", directory_of(d, "now", proto(name, "string id = 1;" + rest, accept=accept)))
+            path = directory_of(d, "now", proto(name, "string id = 1;" + rest, accept=accept))
+            run(n, ci, "plan", "-f", path, code=int(accept == "latest"))
+            told = run(n, ci, "apply", "-f", path, "--accept", "breaks-schema")
             is_rejected = n.kcat_as("pat", "-P", "-t", name, stdin="\x12\x01K\n", check=False).returncode != 0
             assert is_rejected == (accept == "latest") == ("rejected" in told) == ("the field depot was removed" in told), told
 

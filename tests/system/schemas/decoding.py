@@ -59,7 +59,8 @@ def shown(n: Any, name: str, part: str = "value") -> list[tuple[Any, str]]:
 def test_reordered_fields_and_a_restore() -> None:
     """The timestamps point to the wrong versions."""
     def contract(*names: str) -> dict[str, Any]:
-        return topic("t.o", strings(*names), key=strings(*names), index=["/id", "key/id"], queue={"dead_letters": "keep"})
+        key = {"format": "avro", "schema": strings(*names)["schema"]}
+        return topic("t.o", strings(*names), key=key, index=["/id", "key/id"], queue={"dead_letters": "keep"})
 
     def check(n: Any) -> None:
         want = [({"id": "o-1", "who": "ann"}, ""), ({"id": "o-2", "who": "bob"}, "")]

@@ -102,7 +102,7 @@ def test_versions_from_before_the_contract(n: Node) -> None:
         assert "will be rejected: 3" in apply(n, contract(topic, form, schema, {"accept": "compatible"}))
         assert send(n, topic, form, old, PAID) == send(n, topic, form, listed, PAID_2) == ""
         assert "contract lacks" in send(n, topic, form, new, newest)
-        assert f"with the schema {old} will be rejected" in apply(n, contract(topic, form, schema, {"accept": "latest"}))
+        assert f"with the schema {old} will be rejected" in apply(n, contract(topic, form, schema, {"accept": "latest"}), accept=("breaks-schema",))
         assert "schema.retired" in send(n, topic, form, old, PAID)
         assert "no longer lists it" in apply(n, contract(topic, form, list_of(form, space, PLACED)), accept=("breaks-schema",))
         assert "does not list" in send(n, topic, form, listed, PAID_2) and len(http_values(n, topic)[1]) == 4
@@ -165,6 +165,8 @@ def test_long_backups_and_standbys_keep_the_schemas() -> None:
                 if words:
                     set_up(restored, access=True)
                 writ(restored, "restore", f"{a.base}/backup", *words)
+                if not words:
+                    writ(restored, "restore", "--open")
                 check(restored)
         b.await_health("healthy")
         a.switch_over(b)

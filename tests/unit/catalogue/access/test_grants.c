@@ -197,11 +197,16 @@ static void test_quarantine(void **state)
     world_open(&w);
     world_must(&w, "[" ADMIN "," TEAM_OF("t", "olga") "," TEAM_OF("u", "bob") "]", true);
     world_must(&w, "[" BYTES_TOPIC("t.a", "") "," BYTES_TOPIC("t.b", "") "]", true);
-    world_must(&w, "[{\"kind\":\"Policy\",\"name\":\"rest\",\"adopt\":{\"team\":\"u\"}}]", true);
+#define OWNED(prefix)                                                                              \
+    "{\"kind\":\"Policy\",\"name\":\"" prefix "\",\"prefix\":\"" prefix "\",\"owner\":\"u\"}"
+    world_must(&w, "[" OWNED("t.a.q") "," OWNED("t_a_q") "," OWNED("u") "]", true);
+#undef OWNED
     must(switch_access(&w, true, NULL), true);
     refused(apply_as(&w, "bob", TOPIC_OF_U("t.a.quarantine")), "owner.required");
     refused(apply_as(&w, "bob", TOPIC_OF_U("t_a_quarantine")), "owner.required");
     must(apply_as(&w, "bob", TOPIC_OF_U("u.quarantine")), true);
+    must(world_delete(&w, DOCUMENT_POLICY, "t.a.q", NULL), true);
+    must(world_delete(&w, DOCUMENT_POLICY, "t_a_q", NULL), true);
     must(apply_as(&w, "olga", "[" BYTES_TOPIC("t.a", ",\"mode\":\"quarantine\"") "]"), true);
     assert_true(may(&w, "olga", "t.a.quarantine"));
     assert_false(may(&w, "bob", "t.a.quarantine"));

@@ -102,8 +102,14 @@ static void test_room_of_files(void **state)
         &w,
         PROTO_TOPIC(IMPORT("b") IMPORT("c") IMPORT("d"), FILE_OF("b") FILE_OF("c") FILE_OF("d")), 1,
         0);
-    for (int i = 2; i <= CATALOGUE_SUBJECT_VERSIONS_MAX; i++)
-        contracts(&w, PROTO_TOPIC(IMPORT("d"), FILE_OF("d")), i, 0);
+    for (int i = 2; i <= CATALOGUE_SUBJECT_VERSIONS_MAX; i++) {
+        char text[600];
+        snprintf(text, sizeof text, PROTO_TOPIC(IMPORT("d"), FILE_OF("d")), i);
+        struct request *r = world_documents(&w, text);
+        r->apply.made_of =
+            (uint64_t)i - 1; /* which spares the comparison with all earlier versions */
+        must(&w, r, NULL);
+    }
     w.check = true;
     contracts(&w, PROTO_TOPIC(IMPORT("c") IMPORT("d"), FILE_OF("c") FILE_OF("d")), 1, 0);
     assert_int_equal(versions_of(&w, "a-value/b.proto"), 0);

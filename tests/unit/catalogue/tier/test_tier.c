@@ -371,7 +371,9 @@ static void test_a_removed_topic_is_purged(void **state)
     world_must(&w, "[" GRACE "]", true);
     send(&w, next_row(&w, 0, 10), true);
     struct request *r = next_row(&w, 0, 20);
-    delete_topic(&w);
+    struct result kept = world_delete(&w, DOCUMENT_TOPIC, "t", "loses-records");
+    assert_int_equal(kept.code, ERR_OK);
+    result_free(&kept);
     send(&w, r, true);
     assert_true(topic_of(&w)->kept_until_ms && view_of(&w)->tier_purges_n == 0);
     struct request *late = next_row(&w, 0, 30);
