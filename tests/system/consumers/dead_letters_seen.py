@@ -144,7 +144,7 @@ def test_counts_and_descriptions() -> None:
         assert listed(n) == [("billing", 5, "exact")]
         assert "5 dead letters of the group billing from shop.a" in on_terminal(n, root, "describe", "group", "billing")
         for kind, name in ("group", "billing"), ("topic", "shop.a"):
-            assert "no stock" not in writ_as(n, root, "describe", kind, name).stdout, "a pipe gets what it always got"
+            assert "no stock" in writ_as(n, root, "describe", kind, name).stdout, "a pipe gets the same facts"
             [described] = json.loads(writ_as(n, root, "describe", kind, name, "-o", "json").stdout)["dead_letters"]
             assert (described["records"], [letter["reason"] for letter in described["newest"]]) == (5, ["no stock"] * 5), described
         with Client(n) as client:

@@ -104,7 +104,8 @@ def test_the_field_is_switched_under_a_running_group(n: Node) -> None:
 
 
 def test_a_listed_topic_that_cannot_be_read_stops_no_consumer(n: Node) -> None:
-    apply(n, contract("shop.c.masked", personal=MASK), contract("shop.c.denied"), contract("shop.c.open"),
+    listed = {"derived_topics": "listed"}
+    apply(n, contract("shop.c.masked", personal=MASK, **listed), contract("shop.c.denied", **listed), contract("shop.c.open", **listed),
           grant("no-quarantine", effect="deny", operations=["read"], topics=["shop.c.denied.quarantine"]))
     for protocol in PROTOCOLS:
         with member(n, protocol, ["^shop\\.c.*"]) as consumer:
@@ -116,7 +117,7 @@ def test_commands_cover_unlisted_topics(n: Node) -> None:
     place = os.path.join(n.base, "backup")
     assert all(name in writ(n, "get", "topics") for name in derived)
     writ(n, "backup", place, "--topic", "shop.d*")
-    writ(n, "delete", "topic", "shop.d", "--accept", "loses-records")
+    writ(n, "delete", "topic", "shop.d", "--now", "--accept", "loses-records")
     writ(n, "restore", place, "--beside", "--topic", "shop.d*")
     assert "email" in writ(n, "read", "shop.d.quarantine")
     assert "shop.d.quarantine" not in n.kcat("-L").stdout

@@ -50,6 +50,7 @@ def test_a_backup_has_the_queue_and_a_redrive_returns_its_dead_letters() -> None
         writ(old, "backup", directory, "--topic", JOBS)
         assert "Would add 1 offsets to the group mail" in writ(new, "restore", directory, "--dry-run")
         writ(new, "restore", directory)
+        writ(new, "restore", "--open")
 
         with Worker(new, JOBS, "mail") as mail, Worker(new, JOBS, "print") as other:
             assert gauge(new, "waiting_records", "mail") == 1
@@ -83,7 +84,7 @@ def test_a_recreated_topic_gets_its_saved_queue_although_a_worker_has_polled_it(
         n.produce(JOBS, ["new"])
         directory = os.path.join(n.base, "backup")
         writ(n, "backup", directory)
-        writ(n, "delete", "topic", JOBS, "--accept", "loses-records")
+        writ(n, "delete", "topic", JOBS, "--now", "--accept", "loses-records")
         declare(n, retry=["1d"])
         with Worker(n, JOBS, "mail") as mail:
             node.wait(lambda: gauge(n, "waiting_records", "mail") == 0)
@@ -166,7 +167,7 @@ def test_a_restore_that_another_has_ended_says_so() -> None:
             mail.process({0: ACCEPT})
         directory = os.path.join(n.base, "backup")
         writ(n, "backup", directory)
-        writ(n, "delete", "topic", JOBS, "--accept", "loses-records")
+        writ(n, "delete", "topic", JOBS, "--now", "--accept", "loses-records")
         # A full pipe stops the first run when it reports the topic that it has added.
         reading, writing = os.pipe()
         os.write(writing, bytes(fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ)))
@@ -193,6 +194,7 @@ def test_groups_that_differ_only_in_a_dot_keep_their_own_dead_letters() -> None:
         directory = os.path.join(old.base, "backup")
         writ(old, "backup", directory)
         writ(new, "restore", directory)
+        writ(new, "restore", "--open")
         for offset, (group, name) in enumerate(names.items()):
             assert new.http("GET", f"/v1/topics/{name}")[1]["ladder"]["group"] == group
             with Worker(new, JOBS, group) as worker:

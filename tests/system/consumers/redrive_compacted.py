@@ -20,7 +20,7 @@ def contract(n: node.Node, least: int, **more: Any) -> None:
     documents = [{"kind": "Team", "name": "t"},
                  {"kind": "Producer", "name": "p", "team": "t", "topics": ["*"], "principals": ["anonymous"]},
                  {"kind": "Topic", "name": "state", "team": "t", "partitions": 1, "mode": "quarantine",
-                  "value": {"format": "json", "schema": {"minimum": least}}, **more}]
+                  "value": {"format": "json", "schema": {"minimum": least}, "compatibility": "NONE"}, **more}]
     status, told, _ = n.http("POST", "/v1/apply", {"documents": documents, "accept": ["loses-records"]})
     assert status == 200, told
 
@@ -79,7 +79,8 @@ def test_superseded_changes_stay_in_the_quarantine() -> None:
         return [{**json.loads(line), "offset": None} for line in lines]
 
     def allow(least: int, title: str = "", **more: Any) -> None:
-        contract(n, least, value={"format": "json", "schema": {"minimum": least, "title": title}, "tombstones": "allow"}, **more)
+        contract(n, least, value={"format": "json", "schema": {"minimum": least, "title": title}, "tombstones": "allow",
+                                  "compatibility": "NONE"}, **more)
 
     with node.Node() as n:
         allow(0, event="change")

@@ -155,6 +155,7 @@ def test_a_backup_has_what_waits() -> None:
         folder = os.path.join(old.base, "backup")
         writ(old, "backup", folder)
         writ(new, "restore", folder)
+        writ(new, "restore", "--open")
         assert read(new, RUNG[1]) == read(old, RUNG[1]) != []
         assert (new.consume(RUNG[1]), new.consume(DEAD)) == ([], ['{"total": 1}'])
         apply(new, ["100ms", "100ms"])

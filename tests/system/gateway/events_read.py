@@ -229,7 +229,7 @@ def test_changes(n: EventsNode) -> None:
     apply(n, "{kind: Topic, name: c, team: shop, partitions: 2, value: {format: bytes}}")
     n.produce("c", ["added"], "-p", "1")
     assert stream.value() == "added" and values(n, "c", cursor=progress.id) == ["added"]
-    writ(n, "delete", "topic", "c", "--accept", "loses-records")
+    writ(n, "delete", "topic", "c", "--now", "--accept", "loses-records")
     assert stream.ending() == 404
     n.make_topic("c")
     n.produce("c", ["again"])
@@ -250,8 +250,8 @@ def mint(n: EventsNode, token: str, **body: object) -> str:
 
 def check_ticket_scope(n: EventsNode, ticket: str) -> None:
     assert values(n, "orders", ticket=ticket) == values(n, "orders", token=ticket) == [{"id": 1}]
-    assert values(n, "orders", ticket=ticket, key="other") == [] and values(n, "orders", ticket=ticket, where="/id=2") == []
-    for query in {"fields": "/card"}, {"where": "/card=1"}, {"raw": "true"}, {"topics": "other"}, {"group": "g"}:
+    assert values(n, "orders", ticket=ticket, where="/id=2") == []
+    for query in {"key": "other"}, {"fields": "/card"}, {"where": "/card=1"}, {"raw": "true"}, {"topics": "other"}, {"group": "g"}:
         assert n.events("GET", path_of("orders", ticket=ticket, **query)).problem == (403, "ticket.scope"), query
     assert n.events("GET", path_of("other", ticket=ticket)).problem == (403, "ticket.scope")
     assert n.events("GET", path_of("orders", ticket=ticket[:-4])).problem == (401, "ticket.invalid")

@@ -228,7 +228,7 @@ def test_once_for_a_whole_request(n):
         reply = send(n, topic, "\n".join(lines), NDJSON, f"?partition={partition}", {"id": "x"})
         return [r.get("code", "duplicate" if r.get("duplicate") else "stored") for r in reply.json["records"]]
     spec = {"partitions": 2, "once": {"header": "id", "replay": "topic"}}
-    n.make_topic("shop.whole", value={"format": "avro", "schema": '"int"'}, **spec)
+    n.make_topic("shop.whole", value={"format": "avro", "schema": '"int"', "compatibility": "NONE"}, **spec)
     assert request_with("shop.whole", ["1", "true", "3"]) == ["stored", "payload.invalid", "stored"]
     assert request_with("shop.whole", ["1", "2", "3"]) == ["duplicate", "stored", "duplicate"]
     for partition in (0, 1):
@@ -238,7 +238,7 @@ def test_once_for_a_whole_request(n):
     assert send(n, "shop.earlier", [{"value": i, "headers": {"id": f"x/{i}"}} for i in (0, 1)], ENVELOPE).status == 200
     n.make_topic("shop.earlier", value={"format": "avro", "schema": '"int"'}, once={"header": "id"})
     assert request_with("shop.earlier", ["0", "5"]) == ["duplicate", "once.id-reused"]
-    n.make_topic("shop.whole", value={"format": "avro", "schema": '"double"'}, **spec)
+    n.make_topic("shop.whole", value={"format": "avro", "schema": '"double"', "compatibility": "NONE"}, **spec)
     assert request_with("shop.whole", ["1", "2", "3"]) == ["duplicate"] * 3
 
 
@@ -254,7 +254,7 @@ def test_once_without_keys(n):
 def test_senders_of_older_versions(n):
     def contract(field, **value):
         schema = f'syntax = "proto3"; message First {{}} message M {{ int32 {field} = 1; }}'
-        return {"type": "M", "value": {"format": "protobuf", "schema": schema, **value}}
+        return {"type": "M", "value": {"format": "protobuf", "schema": schema, "compatibility": "NONE", **value}}
 
     def impacts(topic, spec):
         document = {"kind": "Topic", "name": topic, "team": "shop", "partitions": 1, "replicas": 1, **spec}
@@ -264,7 +264,7 @@ def test_senders_of_older_versions(n):
         topic, terms = "shop.older-" + framing, {"framing": framing, "accept": "compatible"}
         n.make_topic(topic, **contract("total", **terms))
         assert send(n, topic, {"total": 5}).status == 200
-        assert ("schema.senders" if framing == "none" else "schema.producers") in impacts(topic, contract("amount", framing=framing))
+        assert ("schema.senders" if framing == "none" else "schema.producers") in impacts(topic, contract("amount", framing=framing, accept="latest"))
         assert "schema.senders" not in impacts(topic, contract("amount", **terms))
         n.make_topic(topic, **contract("amount", **terms))
         assert outcomes(send(n, topic, '{"total": 5}\n{"sum": 5}', NDJSON)) == [1, "payload.invalid"]
@@ -296,6 +296,19 @@ def test_an_empty_any_has_no_members(n):
     value = {"a": [{}, {"typeUrl": "x/Unknown", "value": ""}]}
     send(n, "shop.any", value)
     assert n.events("GET", "/v1/topics/shop.any/records?from=earliest").json["items"][0]["value"] == value
+
+
+def test_rest_proxy_rejects_an_ambiguous_decimal(n):
+    fields = [{"name": "price", "type": MONEY}, {"name": "day", "type": {"type": "int", "logicalType": "date"}}]
+    n.make_topic("shop.prices", value={"format": "avro", "schema": {"type": "record", "name": "Price", "fields": fields}})
+
+    def v2(price, day):
+        return n.events("POST", "/topics/shop.prices", {"records": [{"value": {"price": price, "day": day}}]},
+                        {"Content-Type": "application/vnd.kafka.avro.v2+json"})
+    assert "send the number without quotes" in json.dumps(v2("2", "2026-01-31").json)
+    assert v2(2, "2026-01-31").status == v2("2", 20484).status == 200  # the second is in Avro's JSON encoding
+    items = n.events("GET", "/v1/topics/shop.prices/records?from=earliest").json["items"]
+    assert [float(item["value"]["price"]) for item in items] == [2, 0.5]
 
 
 def test_rest_proxy_keys_and_tombstones(n):
@@ -504,7 +517,7 @@ def test_the_command_with_a_context_and_tls():
 @suite("gate")
 def test_idempotency_in_a_cluster():
     with EventsCluster("--governance", "optional") as c:
-        c.make_topic("shop.orders", partitions=3, value=ORDER)
+        c.make_topic("shop.orders", partitions=3, value=ORDER, timestamp={"past": "forever"})
         records = [{"value": {"n": i - 1}, "time": 1000, **({"key": str(i)} if i % 2 else {})} for i in range(30)]
 
         def attempt(at, body=None):

@@ -6,7 +6,6 @@ import itertools
 import json
 import os
 import pathlib
-import pty
 import subprocess
 import sys
 import threading
@@ -295,7 +294,7 @@ def test_beacons(n):
 
 def test_a_partition_is_down():
     with EventsCluster() as c:
-        c.make_topic("shop.t", partitions=3, replicas=1)
+        c.make_topic("shop.t", partitions=3, replicas=1, timestamp={"past": "forever"})
         down = c.leaders("shop.t").index(3)
         unavailable = [{"topic": "shop.t", "partition": down}]
 
@@ -333,17 +332,6 @@ def put_key(n, topic, key):
     assert command(n, "send", topic, "--envelope", json.dumps(record), json.dumps(record | {"value": None}))[0] == 0
 
 
-def warnings_on_a_terminal(n, *words):
-    screen, terminal = pty.openpty()
-    subprocess.run([node.BINARY, *words, "--data", n.data], stdout=subprocess.DEVNULL, stderr=terminal, timeout=120, check=True)
-    os.close(terminal)
-    said = b""
-    with open(screen, "rb", buffering=0) as f, contextlib.suppress(OSError):  # the end is EIO
-        while piece := f.read(4096):
-            said += piece
-    return said.count(b"writ read --raw")
-
-
 def check_copies(n, topic, exact):
     """Copies the last two records. There is one warning if and only if their key changes, and --raw changes nothing."""
     def last():
@@ -352,7 +340,8 @@ def check_copies(n, topic, exact):
     for options in ["--raw"], []:
         words = "read", topic, "-n", "2", "-o", "json", *options
         code, printed, said = command(n, *words)
-        assert (code, said, warnings_on_a_terminal(n, *words)) == (0, "", not options and not exact), (original, said)
+        warnings = int(not options and not exact)
+        assert (code, len(said.splitlines()), said.count("writ read --raw")) == (0, warnings, warnings), (original, said)
         assert command(n, "send", topic, "--envelope", *printed.splitlines())[0] == 0
         if options:
             assert last() == original
@@ -385,7 +374,7 @@ def test_copied_keys_with_a_schema_id(n):
     check_copies(n, "shop.framed", True)
     fields = [*AVRO["schema"]["fields"], {"name": "none", "type": "null", "default": None}]
     n.make_topic("shop.framed", key=key | {"schema": AVRO["schema"] | {"fields": fields}}, value=value)
-    assert warnings_on_a_terminal(n, "read", "shop.framed", "-o", "json") == 1
+    assert command(n, "read", "shop.framed", "-o", "json")[2].count("writ read --raw") == 1
 
 
 def test_export_to_a_full_disk(n):

@@ -318,6 +318,15 @@ def test_waits_for_its_endpoint(n: EventsNode, r: Receiver) -> None:
     wait(lambda: r.numbers("gone") == set(range(50)), seen=lambda: status_of(n, "gone"))
 
 
+def test_its_behaviour_is_exported_only_if_it_differs(n: EventsNode, r: Receiver) -> None:
+    n.make_topic("shop.options")
+    earlier = {"cloudevent_data": "decoded", "overload": "pause"}
+    for stated, shown in (earlier, earlier), ({"cloudevent_data": "stored", "overload": "adapt"}, None):
+        apply(n, POLICY, {**r.hook("options", "shop.options"), "behaviour": stated})
+        [hook] = [d for d in n.http("GET", "/v1/catalogue")[1]["documents"] if (d["kind"], d["name"]) == ("Webhook", "options")]
+        assert hook.get("behaviour") == shown, hook
+
+
 def test_checks_each_connection(n: EventsNode, r: Receiver) -> None:
     n.make_topic("shop.d")
     apply(n, POLICY, r.hook("literal", "shop.d"))
@@ -472,6 +481,7 @@ def test_a_restored_webhook_waits_for_its_secret() -> None:
         secret = writ(old, "webhook", "secret", "a")
         writ(old, "backup", old.base + "/backup")
         writ(new, "restore", old.base + "/backup")
+        writ(new, "restore", "--open")
         wait(lambda: new.http("GET", "/readyz")[0] == 200)
         produce(new, "shop.a", [0])
         has_state(new, "a", "blocked", "has no secret")

@@ -43,6 +43,7 @@ import node
 CASE_DEFAULTS = suite("gate")
 INVALID_TRANSACTION_TIMEOUT, INVALID_RECORD = 50, 87
 SIZE = {"name": "size", "type": "int", "default": 0}
+LATEST = {"compatibility": "NONE", "accept": "latest"}
 
 
 def contract(name: str, schema: object, **value: object) -> dict[str, Any]:
@@ -101,7 +102,7 @@ def test_status_shows_quarantines() -> None:
         node.wait(lambda: "rows.quarantine has 2 records; the oldest expires at" in status())
         assert "unused" not in (told := status()) and "WARNING" not in told, told
         expires = datetime.fromisoformat(n.http("GET", "/v1/status")[1]["quarantines"][0]["expires_at"])
-        assert timedelta(days=6.9) < expires - datetime.now(UTC) < timedelta(days=7.1)
+        assert timedelta(days=13.9) < expires - datetime.now(UTC) < timedelta(days=14.1)  # two retention periods
         token = writ(n, "token", "add", "other", "--role", "viewer", "--prefix", "other.").stdout.strip()
         assert n.http("GET", "/v1/status", token=False, headers={"Authorization": "Bearer " + token})[1]["quarantines"] == []
         apply(n, {**rows, "mode": "off"})
@@ -205,7 +206,7 @@ def test_limits_of_adoption() -> None:
         assert send(n, "app.a", value + b"\2") == "" and "payload" in send(n, "app.a", value)
         assert offer(n, "app.a-value", record(ID, NOTE))[0] == 422  # later schemas are proposals
 
-        writ(n, "delete", "topic", "app.a", "--accept", "loses-records")
+        writ(n, "delete", "topic", "app.a", "--now", "--accept", "loses-records")
         assert create(n, "app.a")[0] == 0
         assert send(n, "app.a", register(n, "app.a-value", record(NOTE)) + b"\0") == ""
 
@@ -226,7 +227,8 @@ def test_key_schema_after_adoption() -> None:
         assert send(n, "app.a", value, key + b"\2") == "" and send(n, "app.a", value) == ""
         assert "key.invalid" in send(n, "app.a", value, key)
 
-        apply(n, {**document(n, "app.a"), "key": {}}, {**document(n, "app.text"), "key": {"format": "string"}})
+        apply(n, {**document(n, "app.a"), "key": {"partitioner": "any"}},
+              {**document(n, "app.text"), "key": {"format": "string", "partitioner": "any"}})
         for name in ("app.a", "app.text"):
             register(n, name + "-value", record(ID))
             register(n, name + "-key", record(ID, name="Key"))
@@ -346,7 +348,7 @@ def test_topics_of_frameworks() -> None:
 def test_policy_keeps_running_producers() -> None:
     with node.Node(*GOVERNED) as n:
         def keyed(key: object, value: object) -> dict[str, Any]:
-            return {**contract("rows", value), "key": {"format": "avro", "schema": key, "framing": "confluent"}}
+            return {**contract("rows", value, **LATEST), "key": {"format": "avro", "schema": key, "framing": "confluent"}}
 
         apply(n, policy("", proposals="compatible"), keyed(record(ID, name="K"), record(ID)))
         old_key, retired = register(n, "rows-key", record(ID, name="K")), register(n, "rows-value", record(ID))
@@ -361,7 +363,8 @@ def test_policy_keeps_running_producers() -> None:
         assert "schema.retired" in send(n, "rows", retired + b"\2", key)
         assert "schema.retired" in send(n, "rows", in_use[0], old_key + b"\2")
 
-        apply(n, contract("forward", record(ID), compatibility="FORWARD"), contract("plain", record(ID), framing="none"))
+        apply(n, contract("forward", record(ID), compatibility="FORWARD", accept="latest"),
+              contract("plain", record(ID), framing="none", **LATEST))
         before = register(n, "forward-value", record(ID))
         register(n, "forward-value", record(ID, {"name": "must", "type": "int"}))
         assert send(n, "forward", before + b"\2") == ""
@@ -405,8 +408,8 @@ def test_policy_does_not_drop_validation() -> None:
         number, text = {"type": "integer"}, {"type": "string"}
         whole = row(id=number, at=row(id=text))
         proto = 'syntax = "proto3"; message M { %s }'
-        apply(n, policy("", proposals="compatible"), contract("json", whole, format="json"), contract("avro", record(ID)),
-              contract("proto", proto % "int32 id = 1;", format="protobuf"))
+        apply(n, policy("", proposals="compatible"), contract("json", whole, format="json", **LATEST),
+              contract("avro", record(ID), **LATEST), contract("proto", proto % "int32 id = 1;", format="protobuf", **LATEST))
         for schema in ({}, True, {"title": "x"}, {"type": "object"}, {"anyOf": [whole, {}]}, row(id=number),
                        row(id={}, at=row(id=text)), row(id=number, at={"type": "object"})):
             status, body = offer(n, "json-value", schema, schemaType="JSON")
@@ -417,9 +420,9 @@ def test_policy_does_not_drop_validation() -> None:
         register(n, "json-value", row(id={"type": "number"}, at=row(id={"anyOf": [text, {"type": "null"}]})),
                  schemaType="JSON")
         scalars = [{"type": name} for name in ("string", "null", "number", "boolean")]
-        apply(n, contract("wide", row(id=text), format="json"))
+        apply(n, contract("wide", row(id=text), format="json", **LATEST))
         register(n, "wide-value", row(id={"anyOf": scalars}), schemaType="JSON")
-        apply(n, contract("wider", row(id={"type": ["string", "null", "number", "boolean", "array"]}), format="json"))
+        apply(n, contract("wider", row(id={"type": ["string", "null", "number", "boolean", "array"]}), format="json", **LATEST))
         assert offer(n, "wider-value", row(id={}), schemaType="JSON")[0] == 422
 
 
@@ -448,7 +451,7 @@ def test_neighbours() -> None:
 def test_version_numbers_agree() -> None:
     with node.Node(*GOVERNED) as n:
         for i in range(4):
-            apply(n, {**contract("rows", record(ID)), "description": str(i)})
+            apply(n, {**contract("rows", record(ID), **LATEST), "description": str(i)})
         first = register(n, "rows-value", record(ID))
         assert offer(n, "rows-value", record(ID, NOTE))[0] == 422
         assert "still send the schema of version 1 " in " ".join(writ(n, "proposal", "show", "1").stdout.split())

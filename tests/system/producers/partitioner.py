@@ -127,14 +127,14 @@ def test_senders_agree_with_the_clients(n):
     assert "partitioner: crc32" in writ(n, "export", "--asyncapi").stdout.replace('"', "")
 
 
-def test_nothing_changes_without_the_field(n):
-    n.make_topic("shop.free", 7)
+def test_any_partitioner_is_not_checked(n):
+    n.make_topic("shop.free", 7, key={"partitioner": "any"})
     send(n, "shop.free", [{"key": key, "value": 1} for key in KEYS], ENVELOPE)
     assert places(n, "shop.free") == {(key, HASHES["murmur2"](key) % 7) for key in KEYS}
     by_librdkafka(n, "shop.free")
     assert misplaced(n, "shop.free") is None and not findings(n, "shop.free")
     done = writ(n, "client-config", "librdkafka", "--topic", "shop.free")
-    assert done.stdout == writ(n, "client-config", "librdkafka").stdout and "shop.free has no key.partitioner" in done.stderr
+    assert done.returncode == 0 and "partitioner=" not in done.stdout, done
 
 
 def test_other_partitions_are_counted(n):
@@ -178,7 +178,8 @@ def test_clients_may_not_know_new_partitions_yet():
 
 def quarantining(n, topic, least, **spec):
     n.change("PUT", f"/v1/topics/{topic}", {"team": "shop", "partitions": 6, "replicas": 1, "mode": "quarantine", "key": {"partitioner": "murmur2"},
-                                           "value": {"format": "json", "schema": {"minimum": least}}, **spec}, statuses=(200, 201))
+                                           "value": {"format": "json", "schema": {"minimum": least}, "compatibility": "NONE"}, **spec},
+             statuses=(200, 201))
     wait(lambda: all(leader is not None and leader >= 0 for leader in n.leaders(topic) + n.leaders(topic + ".quarantine")))
 
 
@@ -224,13 +225,13 @@ def test_a_plan_tells_which_keys_move(n):
                     "key": {"partitioner": partitioner}, **COMPACT}
         return writ(n, "plan", "-f", "-", stdin=json.dumps(document)).stdout
 
-    n.make_topic("shop.planned", 3, **COMPACT)
+    n.make_topic("shop.planned", 3, key={"partitioner": "any"}, **COMPACT)
     by_librdkafka(n, "shop.planned")
     wait(lambda: "written with crc32 (librdkafka's default)" in impacts("murmur2"))
     assert "partitioner=murmur2_random" in impacts("murmur2") and "tombstones do not replace" in impacts("crc32")
     n.make_topic("shop.planned", 3, key={"partitioner": "murmur2"}, **COMPACT)
     assert "written with murmur2 may" in impacts("crc32") and "stored records" not in impacts("murmur2")
-    assert "no longer counted" in impacts(None) and "stored records" not in impacts(None)
+    assert "no longer counted" in impacts("any") and "stored records" not in impacts("any")
 
 
 if __name__ == "__main__":

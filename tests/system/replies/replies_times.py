@@ -76,7 +76,7 @@ def test_a_topic_is_created_again_while_checking_is_stopped() -> None:
         apply(n, {"kind": "Grant", "name": "deny", "effect": "deny", "principals": ["team:shop", "anonymous"], "operations": ["read"],
                   "topics": [PAYMENTS]})
         wait(lambda: n.http("GET", "/v1/overdue")[1]["relations"][0]["state"] == "stopped")
-        writ(n, "delete", "topic", ORDERS, "--accept", "loses-records", "--accept", "breaks-reader")
+        writ(n, "delete", "topic", ORDERS, "--now", "--accept", "loses-records", "--accept", "breaks-reader")
         n.make_topic(ORDERS, value=VALUE, partitions=1)
         client.produce(ORDERS, 0, [(None, value("paid")), (None, value("unpaid"))])
         client.produce(PAYMENTS, 0, [(None, value("paid"))])

@@ -11,6 +11,7 @@ from support.signing import ORDERS, PRODUCER, apply, contract, new_key, post, re
 import node
 
 OUT, HEADER, VALUE = "shop.totals", "x-jws-signature", b'{"n":1}'
+REJECT = {"foreign": "reject"}
 IGNORE = {"foreign": "ignore", "window": "1h"}
 PROCESSOR = {"kind": "Producer", "name": "processor", "team": "orders", "topics": [OUT], "principals": ["admin", "anonymous"]}
 
@@ -23,7 +24,7 @@ def check_contracts(n: Any) -> None:
     for more in {"required": True}, {"replay": "topic"}:
         status, body, _ = n.http("POST", "/v1/apply", {"documents": [contract(OUT, signing={**IGNORE, **more})]})
         assert status == 422 and "/signing/foreign" in str(body), body
-    assert "records with a forwarded signature" in apply(n, contract(OUT, signing={}))
+    assert "records with a forwarded signature" in apply(n, contract(OUT, signing=REJECT))
     apply(n, {"kind": "Policy", "name": "p", "prefix": "shop.", "defaults": {"signing": {"foreign": "ignore"}}})
     apply(n, contract("shop.signed"), contract("shop.plain", signing={}))
     assert [n.http("GET", f"/v1/topics/{name}")[1]["document"]["signing"].get("foreign")
@@ -32,7 +33,7 @@ def check_contracts(n: Any) -> None:
 
 def test_a_forwarded_signature_counts_as_absent() -> None:
     with node.Node() as n:
-        apply(n, TEAM, PRODUCER, contract(OUT, signing={}))
+        apply(n, TEAM, PRODUCER, contract(OUT, signing=REJECT))
         signer = new_key(n)
         fresh, old = record(signer, ORDERS, jti=bytes(12)), record(signer, ORDERS, iat=1000)
         for forwarded, code in (fresh, "signature.context"), (old, "signature.expired"):
@@ -60,7 +61,7 @@ def test_a_forwarded_signature_counts_as_absent() -> None:
             assert {r["offset"]: r["signed_by"] for r in items if "signed_by" in r} == {3: "shop/k1"}, items
         assert [r["offset"] for r in n.http("GET", "/v1/producers/shop/keys/k1/records")[1]["items"]] == [3]
 
-        apply(n, contract(OUT, signing={}, mode="quarantine"))
+        apply(n, contract(OUT, signing=REJECT, mode="quarantine"))
         producer = KafkaProducer(bootstrap_servers=n.kafka, acks="all", retries=100)
         for headers in old[3], old[3] + own[3]:
             producer.send(OUT, key=b"k", value=VALUE, headers=headers, partition=0).get(120)

@@ -135,7 +135,7 @@ def test_after_compaction(n: Any, signer: Any) -> None:
 
 
 def unsigned(name: str, *required: str, **more: Any) -> dict[str, Any]:
-    value = {"format": "json", "schema": {"type": "object", "required": list(required)}, **more.pop("value", {})}
+    value = {"format": "json", "schema": {"type": "object", "required": list(required)}, "compatibility": "NONE", **more.pop("value", {})}
     return contract(name, partitions=1, signing={"required": False}, value=value, **more)
 
 
@@ -230,7 +230,7 @@ def test_an_earlier_schema(n: Any, _signer: Any) -> None:
     for framing in "confluent", "header", "none":
         topic = f"shop.{framing}"
         for count in 1, 2:
-            value = {"format": "avro", "framing": framing, "accept": "compatible", "compatibility": "BACKWARD",
+            value = {"format": "avro", "framing": framing, "accept": "compatible", "compatibility": "NONE" if framing == "none" else "BACKWARD",
                      "schema": {"type": "record", "name": "R", "fields": fields[:count]}}
             apply(n, OPEN, unsigned(topic, value=value, timestamp={"source": "append"}))
         first = n.http("GET", f"/subjects/{topic}-value/versions/1")[1]
@@ -294,7 +294,7 @@ def test_an_export_without_its_beginning(n: Any, _signer: Any) -> None:
 
 def test_after_changes(n: Any, signer: Any) -> None:
     next_millisecond()
-    apply(n, contract(value={"format": "json", "schema": {"type": "object"}}, timestamp={"past": "7d"}))
+    apply(n, contract(value={"format": "json", "schema": {"type": "object"}, "compatibility": "NONE"}, timestamp={"past": "7d"}))
     single = (ORDERS, b"k", b"{}", [("note", b"\x1b[2J")])
     post(n, (*single[:3], [*single[3], (writ_sign.SIGNATURE_HEADER, signer.sign(*single))]))
     next_millisecond()
@@ -323,6 +323,7 @@ def test_redrive_and_restores() -> None:
         for source, target in (n, second), (second, third):
             writ(source, "backup", f"{source.base}/backup")
             assert "revocations since then are gone" in writ(target, "restore", f"{source.base}/backup")
+            writ(target, "restore", "--open")
             saved = json.loads(pathlib.Path(n.base, "backup/manifest.json").read_text())["began_at"]
             told = prove(target, ORDERS, offset)
             assert told["contract_version"] == 3 and f"not been revoked by {saved}" in told["proves"], told

@@ -76,6 +76,7 @@ def test_life_of_a_group() -> None:
         writ(n, "backup", f"{n.base}/backup")
         with node.Node() as restored:
             writ(restored, "restore", f"{n.base}/backup")
+            writ(restored, "restore", "--open")
             assert verified(restored, ORDERS) == list(range(37))
             assert "offset" in post(restored, signed(signer, ORDERS, 2)[1])
         first, second = signed(signer, ORDERS, 2)

@@ -152,6 +152,7 @@ def test_topics_of_before_wait_for_a_word_also_after_a_restore() -> None:
         writ(n, "backup", backup, by=operator)  # it has not seen the tombstone
         writ(n, "backup", backup, "--verify")
         writ(other, "restore", backup)
+        writ(other, "restore", "--open")
         assert read(other, "c") == read(n, "c") and len(read(other, "a")) == 6
         assert "keep every value: a, b; " in str(other.http("GET", "/v1/status")[1])
 

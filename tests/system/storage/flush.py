@@ -169,7 +169,7 @@ def test_backups_and_a_recovery() -> None:
         c.restart()
         backup = os.path.join(c.base, "backup")
         c.writ("backup", backup)
-        c.writ("delete", "topic", "fast", "--accept", "loses-records")
+        c.writ("delete", "topic", "fast", "--now", "--accept", "loses-records")
         c.writ("restore", backup, "--beside", "--topic", "fast")
         assert c.consume("fast") == numbers(0, 30)
         node.wait(lambda: c.deferrals().count(True) == 2 * len(NODES))

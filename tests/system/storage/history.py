@@ -23,7 +23,7 @@ from storage import rescue
 OFFSET_FETCH, API_VERSIONS, REASSIGN = 9, 18, 45
 TIME_MS = 1_790_000_000_000  # of every record, so that it does not tell them apart
 KEPT, LOST, NEW = list(range(10)), list(range(10, 20)), list(range(100, 115))
-PAIR = {"replicas": 2, "min_insync_replicas": 1, "retention": {"time": "3650d"}}
+PAIR = {"replicas": 2, "min_insync_replicas": 1, "retention": {"time": "3650d"}, "timestamp": {"past": "forever"}}
 FILE = b"an attachment whose chunk is lost"
 
 
@@ -66,7 +66,8 @@ class Accident(EventsCluster):
 
     def state_contract(self, least: int, mode: str) -> None:
         schema = {"properties": {"n": {"minimum": least}}}
-        self.make_topic("shop.state", **{**PAIR, "retention": {"cleanup": "compact"}}, mode=mode, value={"format": "json", "schema": schema})
+        self.make_topic("shop.state", **{**PAIR, "retention": {"cleanup": "compact"}}, mode=mode,
+                        value={"format": "json", "schema": schema, "compatibility": "NONE"})
 
     def raw(self) -> Client:
         """To the coordinator of all groups."""

@@ -126,7 +126,7 @@ def test_a_restored_topic_continues_the_epochs_of_the_deleted_one(c: Readers) ->
     c.move(topic, 2)
     backup(c, where, "--topic", topic)
     epoch = c.epoch(topic)
-    writ("delete", "topic", topic, "--accept", "loses-records", "--data", c.data)
+    writ("delete", "topic", topic, "--now", "--accept", "loses-records", "--data", c.data)
     restore(c, where, "--beside", "--topic", topic)
     c.produce(topic, lines(range(100, 115)))
     assert c.epoch(topic) > epoch

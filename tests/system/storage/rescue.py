@@ -126,7 +126,7 @@ def test_space_is_freed():
         c.start()
         assert 200 <= len(c.records(1, "shop.orders")) <= 420
         assert c.records(1, "shop.single") == of_each("b")
-        c.sh(1, "writ delete topic shop.single --accept loses-records")
+        c.sh(1, "writ delete topic shop.single --now --accept loses-records")
 
 
 def save_and_read(c, place):
@@ -233,7 +233,7 @@ def test_offsets_outlive_a_catalogue_that_went_back():
         c.contracts(3, 2)
         c.sh(1, "writ apply -f orders.yaml")
         assert c.group_reads(1) == []
-        c.sh(1, "writ delete topic shop.orders --accept loses-records")
+        c.sh(1, "writ delete topic shop.orders --now --accept loses-records")
         c.sh(1, "echo '{\"kind\": \"Team\", \"name\": \"latecomers\"}' | writ apply -f -")
         wait(lambda: c.sh(1, "grep -rla latecomers /var/lib/writ/raft", None))
         c.call("term", "1")

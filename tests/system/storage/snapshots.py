@@ -263,8 +263,6 @@ def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
         for name in TOPICS:
             saved = [r["value"] for at in files for r in discarded(c, at, name)]
             assert sorted(c.consume(name) + saved) == sorted(EARLY + LATE + ["last"] + OTHER), saved
-        assert "--discarded" not in c.alarms(1)
-        c.writ("upgrade", "--edition", "2027", at=1)
         node.wait(lambda: ".review, then remove it" in c.alarms(1))
         before = [discarded(c, at, name) for at in files for name in TOPICS]
         c.writ("topic", "cut", "one", "--before", "2100-01-01", "--accept", "loses-records", at=1)  # the file's offsets reach further
@@ -272,7 +270,7 @@ def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
         node.wait(lambda: any("a file in it has not been removed" in Path(c.node(at)["log"]).read_text() for at in files))
         assert [discarded(c, at, name) for at in files for name in TOPICS] == before
         for name in TOPICS:
-            c.writ("delete", "topic", name, "--accept", "loses-records", at=1)
+            c.writ("delete", "topic", name, "--now", "--accept", "loses-records", at=1)
         node.wait(lambda: not any(discarded_files(c, at) for at in files))
         node.wait(lambda: "--discarded" not in c.alarms(1))
 

@@ -73,7 +73,7 @@ class Cluster:
     def __init__(self, machines: Machines) -> None:
         self.machines, self.up = machines, set(NODES)
         (machines.dir / "shop.yaml").write_text("\n---\n".join(map(json.dumps, DOCUMENTS)))
-        machines.type("""writ init --production --edition 2027 --out prod --backup /mnt/backup/writ --hosts broker-1,broker-2,broker-3
+        machines.type("""writ init --production --out prod --backup /mnt/backup/writ --hosts broker-1,broker-2,broker-3
             for host in broker-1 broker-2 broker-3; do ssh $host sudo sh < prod/$host.sh; done""")
         self.tls = ssl.create_default_context(cafile=machines.dir / "prod/ca.crt")
         self.passwords = {"administrator": (machines.dir / "prod/administrator.login").read_text().strip().split(":")[1]}

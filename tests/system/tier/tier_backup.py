@@ -27,6 +27,7 @@ def test_three_clusters_in_one_store() -> None:
         first.command("backup", place, "--verify")
 
         restored.command("restore", place)
+        restored.command("restore", "--open")
         restored.drain(TOPIC)
         restored.command("restore", place, "--beside")  # compares with tiered records, and adds nothing
         assert restored.numbers(TOPIC) == list(range(800))
@@ -94,6 +95,7 @@ def test_restore_without_a_store() -> None:
         first.drain(TOPIC)
         first.command("backup", place)
         plain.command("restore", place)
+        plain.command("restore", "--open")
         node.wait(lambda: "this node has no tier-store" in plain.alarms(), seen=plain.alarms)
         assert plain.numbers(TOPIC) == list(range(100)) and plain.offsets(TOPIC)["tier"]["local_start"] == 0
         plain.contracts = first.contracts

@@ -220,6 +220,7 @@ def saved_from(data: str) -> list[int]:
     with tempfile.TemporaryDirectory() as saved, chosen_store() as store, TierCluster(store, "--governance", "off") as other:
         subprocess.run([node.BINARY, "backup", saved, "--data", data], timeout=120, check=False)
         other.command("restore", saved)
+        other.command("restore", "--open")
         return other.numbers(TOPIC)
 
 

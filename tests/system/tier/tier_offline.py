@@ -145,7 +145,7 @@ def test_a_recovery_reports_records_that_the_store_has_lost() -> None:
         Path(c.base, "team.yaml").write_text('{"kind": "Team", "name": "later"}')
         c.sh(1, "writ apply -f team.yaml")  # returns when every node has it, and so the rows
         c.call("kill", 3)
-        c.sh(1, "writ topic cut cut --before end --accept loses-records && writ delete topic deleted --accept loses-records")
+        c.sh(1, "writ topic cut cut --before end --accept loses-records && writ delete topic deleted --now --accept loses-records")
         node.wait(lambda: len({name.split("/")[1] for name in store.sizes() if "/root/" in name}) == 1, 180, store.sizes)
         c.call("kill", 1, 2)
 
