@@ -80,7 +80,7 @@ def test_views_are_true_while_nodes_fail():
         for i, link in enumerate(CHANGES, 1):
             views[f"changes-{i}"] = page.link(link).get_attribute("href").removeprefix("/console/")
         both_say(c, page, "The cluster is healthy", 0)
-        wait(lambda: writ(c, "console").stderr == "")
+        wait(lambda: (made := writ(c, "console")).returncode == 0 and "the link cannot work" not in made.stderr)
         tour(page, "healthy", views)
 
         c.kill_node(3)

@@ -37,7 +37,7 @@ def download(page, form):
 
 
 def search_and_download(c, page):
-    c.make_topic("shop.plain")
+    c.make_topic("shop.plain", retention={"time": "forever"})
     send(c, "shop.plain", *[{"value": "=1+1"}] * 1100,
          {"key_base64": KEY, "headers": HEADERS, "value": {"name": 'Mü "x"', "7": [2**63 - 1]}})
     page.open("records?topic=shop.plain&open=0@1100")

@@ -115,6 +115,8 @@ def edit_a_contract(c, page):
     expect(page.button("Apply")).to_be_disabled()
     page.check("editor")
     page.field("Accept loses-records").check()
+    expect(page.button("Apply")).to_be_disabled()
+    page.field("Accept breaks-schema").check()
     page.field("Reason, for the audit log").fill("Zehn Sterne für die App")
     page.button("Apply").click()
     page.shows("The contract was changed.")
@@ -229,7 +231,7 @@ def decide_changes(c, page):
     page.check("changes")
     page.link("A new value schema for payments.captured").click()
     expect(page.locator(".diff .added").filter(has_text="fee_cents")).to_be_visible()
-    page.shows("that still send the schema of version 1 will be rejected")
+    page.shows("The plan shows no impact on running applications.")  # version 1 stays accepted
     page.check("proposal")
     page.button("Accept").click()
     page.shows("The change was applied.")
@@ -328,7 +330,7 @@ def search_further(c, page):
 
 
 def reset_to_each_kind_of_position(c, page):
-    c.make_topic("shop.hours")
+    c.make_topic("shop.hours", retention={"time": "forever"})
     records = [{"value": str(hour), "time": f"2020-01-01T{hour:02}:00:00Z"} for hour in range(10)]
     reply = c.events("POST", "/v1/topics/shop.hours/records", records, {"Content-Type": "application/vnd.writ.records+json"})
     assert reply.status == 200, reply

@@ -236,7 +236,7 @@ def test_queues_of_webhooks() -> set[str]:
 def test_queues() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p:
         declare(n, topic("old", retention={"time": "10h"}), topic("ordered", queue={"ordering": "key"}),
-                topic("brief"), topic("dropping"))
+                topic("brief"), topic("dropping", queue={"dead_letters": "drop"}))
         with Worker(n, "old", "g") as old, Worker(n, "ordered", "g") as ordered:
             p.scrape()
             send(n, "old", [[]], int(time.time() * 1000) - 9 * HOUR_MS)
