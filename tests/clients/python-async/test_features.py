@@ -96,7 +96,7 @@ async def read(shop, config, count, *topics, group="g", fails=lambda *_: False):
 def test_each_send_gets_its_own_outcome(shop, writ):
     for name, kind in (("enforced", shop.Rejected), ("quarantined", shop.Quarantined), ("masked", shop.Rejected)):
         totals = [-1 if n % 10 == 3 else n for n in range(1200)]
-        results = run(send(shop, writ, *(module(name).Order(total=total) for total in totals), key="k"))
+        results = run(send(shop, writ, *(module(name).Order(total=total) for total in totals), topic=module(name).TOPIC, key="k"))
         verdicts = [(type(r), r.path, r.rule) for r, total in zip(results, totals, strict=True) if total < 0]
         assert verdicts == [(kind, "/total", "value.schema#minimum")] * 120
         stored = run(read(shop, writ, 1080, module(name).TOPIC))
@@ -107,7 +107,7 @@ def test_each_send_gets_its_own_outcome(shop, writ):
 
 def test_a_masked_topic_with_once(shop, writ):
     order = module("masked.once").Order
-    first, again, invalid = run(send(shop, writ, order(total=1), order(total=1), order(total=-1), once_id="a"))
+    first, again, invalid = run(send(shop, writ, order(total=1), order(total=1), order(total=-1), topic=module("masked.once").TOPIC, once_id="a"))
     assert (first, again, invalid.path) == (0, 0, "/total")
 
 
@@ -121,7 +121,7 @@ def test_formats(shop, writ):
             for name, value in sent.items():
                 assert await producer.send(value, module(name).TOPIC) == 0
             with pytest.raises(shop.Rejected, match="at /price"):
-                await producer.send(module("avro.none").Order(total=1, price=Decimal("0.001")))
+                await producer.send(module("avro.none").Order(total=1, price=Decimal("0.001")), module("avro.none").TOPIC)
         assert {r.topic: e for e, r in await read(shop, writ, len(sent), *(module(name).TOPIC for name in sent))} == sent
         assert (sent["avro.none"].price, sent["avro.none"].at_time) == (1, datetime.datetime.fromtimestamp(0, datetime.UTC))
     run(main())
@@ -139,12 +139,12 @@ def test_a_request_passes_on_its_trace_and_a_masked_record_cannot_return(shop, w
     async def main():
         consumer = shop.Consumer(writ, group="m")
         async with shop.Producer(writ) as producer:
-            app = shop.TraceMiddleware(lambda *_: producer.send(topic.Order(total=1, mail_to="a@example.com")))
+            app = shop.TraceMiddleware(lambda *_: producer.send(topic.Order(total=1, mail_to="a@example.com"), topic.TOPIC))
             await app({"headers": [(b"traceparent", trace)]}, None, None)
 
             @consumer.on(topic.TOPIC)
             async def handle(order, record):
-                (verdict,) = await asyncio.gather(producer.send(order), return_exceptions=True)
+                (verdict,) = await asyncio.gather(producer.send(order, topic.TOPIC), return_exceptions=True)
                 verdicts.append((order.mail_to, record.header("traceparent"), verdict))
                 consumer.stop()
             await consumer.run()
@@ -154,7 +154,7 @@ def test_a_request_passes_on_its_trace_and_a_masked_record_cannot_return(shop, w
 
 def test_retries_dead_letters_tombstones_and_traces(shop, writ):
     retried, table, trace = module("retried"), module("table"), "00-" + "1" * 32 + "-" + "2" * 16 + "-01"
-    run(send(shop, writ, retried.Order(total=1), headers={"traceparent": trace}))
+    run(send(shop, writ, retried.Order(total=1), topic=retried.TOPIC, headers={"traceparent": trace}))
     seen = run(read(shop, writ, 3, retried.TOPIC, group="my group", fails=lambda *_: True))
     assert [r.attempts for _, r in seen] == [0, 1, 2]
 
@@ -201,7 +201,7 @@ def test_retry_topics_are_those_of_the_cluster(shop, writ, monkeypatch):
             await until(lambda: sources)
         await hand_back()
         set_delays(1)
-        command("delete topic changing.retry-2.g --accept deletes-data")
+        command("delete topic changing.retry-2.g --now --accept deletes-data")
         async with consumer:
             await until(lambda: len(sources) == 2)
         assert sources == ["changing.retry-3.g"] * 2
@@ -226,7 +226,7 @@ def test_failure_and_cancellation_acknowledge_nothing(shop, writ):
     plain = module("plain")
 
     async def main():
-        await send(shop, writ, *(plain.Order(total=n) for n in range(3)))
+        await send(shop, writ, *(plain.Order(total=n) for n in range(3)), topic=plain.TOPIC)
         consumer, seen = shop.Consumer(writ, group="c"), []
 
         @consumer.on(plain.TOPIC)
@@ -256,7 +256,7 @@ def test_a_rebalance_repeats_and_skips_nothing(shop, writ):
         for consumer in (first, second):
             consumer.on(shared.TOPIC)(handle)
         async with shop.Producer(writ) as producer:
-            await asyncio.gather(*(producer.send(shared.Order(total=n), key=str(n)) for n in range(12)))
+            await asyncio.gather(*(producer.send(shared.Order(total=n), shared.TOPIC, key=str(n)) for n in range(12)))
         async with first, second:
             while len(seen) < 12:
                 await asyncio.sleep(0.05)
@@ -285,7 +285,7 @@ def test_faststream_and_opentelemetry(shop, writ):
         async def place():
             with TracerProvider().get_tracer("t").start_as_current_span("s") as span:
                 seen.append(span.get_span_context().trace_id)
-                await producer.send(stream.Order(total=1))
+                await producer.send(stream.Order(total=1), stream.TOPIC)
         await app.run()
     run(main())
     assert seen[1:] == [("EUR", 0, seen[0]), ("EUR", 1, seen[0])]
@@ -318,7 +318,7 @@ def test_own_models(shop, writ):
         async with shop.Producer(writ) as producer:
             for topic in topics:
                 await producer.send(sent, topic, key=sent.order_id)
-            await producer.send(module("own.avro").Order(total=1, price=Decimal("0.10")))
+            await producer.send(module("own.avro").Order(total=1, price=Decimal("0.10")), module("own.avro").TOPIC)
         async with consumer, broker:
             await broker.start()
             await until(lambda: len(seen) == 4)
@@ -370,7 +370,7 @@ consumer = Consumer("client.json", group="g")
 
 
 @consumer.on(plain.TOPIC, table.TOPIC)
-async def both(event: plain.Order | table.Order | None, record: Record) -> None:
+async def both(event: plain.Order | None, record: Record) -> None:
     await Producer("client.json").send(plain.Order(total=1, mail_to="a"))
 
 

@@ -181,7 +181,8 @@ def test_compression(shop, writ, codec):
             transport = producer._connection[0]._transport
             send = transport.produce
             transport.produce = lambda partition, batch, **options: sizes.append(len(batch)) or send(partition, batch, **options)
-            return await asyncio.gather(*(producer.send(topic.Order(total=n, note="ab" * 2000)) for n in totals), return_exceptions=True)
+            return await asyncio.gather(*(producer.send(topic.Order(total=n, note="ab" * 2000), topic.TOPIC) for n in totals),
+                                        return_exceptions=True)
     first, invalid, last = run(main())
     assert (first, invalid.path, last) == (0, "/total", 1) and max(sizes) < 2000
     assert [order.total for order in run(read(shop, writ, topic.TOPIC, 2))] == [1, 2]
