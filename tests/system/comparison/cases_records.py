@@ -306,7 +306,7 @@ def search(s: Side, path: str, request: dict[str, Any]) -> None:
 
 
 def warnings(s: Side) -> None:
-    s.apply(topic("checked", mode="quarantine"), flags=BREAKS)
+    s.apply(topic("checked", mode="quarantine"), flags=f"{BREAKS} --accept reverts-schema")
     produce(s, "shop.checked", -2)
     s.receiver.respond["/gone"] = lambda _: 410
     s.apply(s.receiver.hook("gone", "shop.signed", start="earliest"))

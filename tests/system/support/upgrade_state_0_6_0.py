@@ -41,7 +41,7 @@ class StateOf060:
         self.ok("PUT", "/v1/users/leo", {"password": PASSWORD})
         self.c.apply_at_new_level([
             {"kind": "Team", "name": "sales", "members": ["leo"]},
-            {"kind": "Producer", "name": "office", "team": "shop", "principals": ["admin", "anonymous"], "topics": names},
+            {"kind": "Producer", "name": "office", "team": "shop", "principals": ["admin", "anonymous"], "topics": [f"{name}*" for name in names]},
             {"kind": "Quota", "name": "sales", "principal": "team:sales", "storage": "1GiB", "partitions": 3},
             {"kind": "Grant", "name": "leads", "principals": ["team:sales"], "role": "consumer", "topics": ["shop.leads"], "groups": ["callers"]},
             {"kind": "Policy", "name": "drafts", "prefix": "shop.drafts", "defaults": {"key": {"partitioner": "any"}, "timestamp": {"past": "forever"}}},

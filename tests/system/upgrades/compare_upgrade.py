@@ -75,18 +75,18 @@ def small_scenario(s: Side) -> None:
     s.get("/v1/topics/shop.orders/partitions")
     s.get("/v1/deleted-topics")
     s.kafka("UpdateFeatures", {"feature_updates": [{"feature": "group.version"}]}, fails=True)
-    s.kafka("ApiVersions", {"client_software_name": "test", "client_software_version": "1"})
+    s.kafka("DescribeGroups", {"groups": ["absent"]}, 5, until=bool)
     cases_records.deliveries(s)
 
 
 def test_planted_differences_are_found() -> None:
     """The previous release is compared with a copy in which some string constants are replaced. Prose does not count."""
     planted = (
-        (b"unchanged\0", b"UNCHANGED\0", "writ plan .* -o json => /json/summary/unchanged is missing"),
+        (b'"unchanged":%zu}', b'"UNCHANGED":%zu}', "writ plan .* -o json => /json/summary/unchanged is missing"),
         (b"/v1/deleted-topics\0", b"/v1/removed-topics\0", "GET /v1/deleted-topics => /status: 200 became 404"),
         (b"leader_epoch\0", b"leader_EPOCH\0", "GET .*/partitions => /json/items/0/leader_epoch is missing"),
         (b"/v1/topics/%.*s\0", b"/v2/topics/%.*s\0", "deliveries to cloudevent => /json/0/json/source: "),
-        (b"group.version\0", b"group.VERSION\0", "Kafka ApiVersions v. => /json/supported_features/.*/name: "))
+        (b"Dead\0", b"DEAD\0", "Kafka DescribeGroups v5 => /json/groups/0/group_state: "))
     reworded = b"; the catalogue's version is", b"feature levels cannot"
     old, report = files_of(PREVIOUS), Report(Changes(), patience_s=0)
     program = pathlib.Path(old[0]).read_bytes()
