@@ -9,7 +9,18 @@ from backup.backup_bucket import WHERE, Handler, Store
 from suites import PREVIOUS, needs, suite
 from support.backup_shop import TEAM, WEB, apply
 from support.backups import Place, json_of
-from support.release_commands import ACCEPT, ADA, BOB, CY, PEOPLE, PERSONAL, contents, fill, restored, run
+from support.release_commands import (
+    ACCEPT,
+    ADA,
+    BOB,
+    CY,
+    PEOPLE,
+    PERSONAL,
+    contents,
+    fill,
+    restored,
+    run,
+)
 from support.releases import MAIN, Upgraded
 
 import node

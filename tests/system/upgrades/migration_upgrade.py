@@ -3,7 +3,15 @@ import pathlib
 import sys
 
 from suites import needs
-from support.releases import CLUSTER_LEVELS, MAIN, Upgraded, compare, directory_format, format_of, go_on
+from support.releases import (
+    CLUSTER_LEVELS,
+    MAIN,
+    Upgraded,
+    compare,
+    directory_format,
+    format_of,
+    go_on,
+)
 
 import node
 

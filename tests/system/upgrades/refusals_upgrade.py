@@ -5,8 +5,16 @@ import sys
 
 from suites import PREVIOUS, needs
 from support.backups import Place
-from support.releases import CLUSTER_LEVELS, MAIN, Upgraded, compare, directory_format, format_of, go_on
 from support.release_commands import run
+from support.releases import (
+    CLUSTER_LEVELS,
+    MAIN,
+    Upgraded,
+    compare,
+    directory_format,
+    format_of,
+    go_on,
+)
 
 import node
 
