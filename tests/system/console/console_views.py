@@ -228,7 +228,7 @@ def inspect_a_topic(c, page):
     contract = c.http("GET", "/v1/topics/warehouse.shipments")[1]["document"]
     schema = json.loads(contract["value"]["schema"])
     schema["properties"]["grams"]["maximum"] = 40000
-    put(c, "/v1/topics/warehouse.shipments?accept=breaks-schema", {**contract, "value": {**contract["value"], "schema": schema}})
+    c.change("POST", "/v1/apply", {"documents": [{**contract, "value": {**contract["value"], "schema": schema}}], "accept": ["breaks-schema"]})
     page.open("topics/warehouse.shipments/history")
     expect(page.locator(".diff .removed")).to_have_text(re.compile('"maximum": 31500'))
     expect(page.locator(".diff .added")).to_have_text(re.compile('"maximum": 40000'))
