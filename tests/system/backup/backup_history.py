@@ -131,7 +131,8 @@ class History:
             self.client.delete_before("free.x", 0, int(self.end_of("free.x", 0) * share))
 
     def step_delete(self) -> None:
-        self.run("delete", "topic", self.chance.choice(CONTRACTS + PLAIN), "--now", "--accept", "loses-records")
+        name = self.chance.choice(CONTRACTS + PLAIN)
+        self.run("delete", "topic", name, *([] if name == "kept.c" else ["--now"]), "--accept", "loses-records")
 
     def step_undelete(self) -> None:
         self.run("topic", "undelete", "kept.c")

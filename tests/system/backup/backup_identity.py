@@ -33,7 +33,7 @@ def ids(n: EventsNode, count: int) -> dict[int, str]:
         n.http("DELETE", "/v1/webhooks/w")
         apply(n, POLICY, r.hook("w", TOPIC, start="earliest"))
         wait(lambda: len(r.numbers("w")) == count, seen=lambda: r.numbers("w"))
-        writ(n, "delete", "webhook", "w")
+        assert n.http("DELETE", "/v1/webhooks/w")[0] in (200, 204)
         wait(lambda: n.http("DELETE", "/v1/groups/webhook.w")[0] in (200, 204, 404))
         return {d.json["n"]: d.headers["webhook-id"] for d in r.of("w")}
 

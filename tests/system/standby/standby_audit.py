@@ -171,7 +171,7 @@ def test_surplus():
         b.command("restore", f"{a.base}/regular/successor-1", "--token-out", f"{a.base}/saved-token", *passphrase)
 
         with SiteNode() as scratch:
-            scratch.command("restore", place, "--hold-retention")
+            scratch.command("restore", f"{place}/successor-0", "--hold-retention")
             scratch.command("restore", "--open")
             assert not scratch.http("GET", "/v1/links")[1]["items"] and "site" not in scratch.http("GET", "/v1/status")[1]
             assert (scratch.consume("only-here"), scratch.consume("quiet")) == (["whole"], [])

@@ -57,7 +57,7 @@ def test_deleted_topics_of_0_2_0_leave_governance_on() -> None:
             assert "Assumed: governance: on" in restore(new, place / "b").stderr
             assert [new.consume(t) for t in ("shop.gone", "shop.gone.quarantine")] == [["{}"], ["bad"]]
             assert new.produce("shop.gone", ["{}"], check=False).returncode != 0
-            apply(new, {**ORDERS, "name": "shop.gone", "mode": "enforce", "retention": {"time": "forever"}})
+            apply(new, {**ORDERS, "name": "shop.gone", "mode": "enforce", "retention": {"time": "forever"}, "key": {"partitioner": "any"}})
             new.produce("shop.gone", ["{}"])
 
 
@@ -112,7 +112,8 @@ def restores_with_its_values(release: str) -> None:
         for source, words in ("first", []), ("again", []), ("first", ["--hold-retention"]):
             with node_of(MAIN) as n:
                 assert "come back with this restore" in restore(n, place / source, *words).stderr
-                assert ("Nothing to change" in run(MAIN, n, "apply", "-f", place / "dated.json", "--accept", "loses-records").stdout) == (not words)
+                applied = run(MAIN, n, "apply", "-f", place / "dated.json", *ACCEPT).stdout
+                assert ("Nothing to change" in applied) == (not words), (release, source, applied)
                 assert n.http("GET", "/v1/topics/shop.dated")[1]["document"]["access"] == "listed"
                 n.produce("shop.dated", ['{"at": "tomorrow"}'])
                 assert n.consume("shop.dated")[0] == '{"at": "today"}'
