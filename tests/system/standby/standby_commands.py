@@ -91,10 +91,10 @@ def test_a_dry_run_of_a_redrive_at_a_standby() -> None:
 def test_a_switchover_overtakes_a_redrive() -> None:
     values = [f"[{i}]" for i in range(2000)]
     with pair(SiteNode, SiteNode, "--governance", "optional") as (east, west):
-        east.make_topic("shop.t", value={"format": "json", "schema": {"type": "object"}}, mode="quarantine")
+        east.make_topic("shop.t", value={"format": "json", "schema": {"type": "object"}, "compatibility": "BACKWARD"}, mode="quarantine")
         subprocess.run(["kcat", "-P", "-b", east.status["bootstrap"], "-t", "shop.t", "-X", "batch.num.messages=1"],
                        input="\n".join(values), text=True, timeout=120, check=True)
-        east.make_topic("shop.t", value={"format": "json", "schema": {}}, mode="quarantine")
+        east.make_topic("shop.t", value={"format": "json", "schema": {}, "compatibility": "BACKWARD"}, mode="quarantine")
         with subprocess.Popen([BINARY, "redrive", "shop.t", "--data", east.data], stderr=subprocess.PIPE, text=True) as redrive:
             try:
                 wait(lambda: east.http("GET", "/v1/topics/shop.t.quarantine/partitions")[1]["items"][0]["start"])

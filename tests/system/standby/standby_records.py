@@ -228,6 +228,7 @@ def test_three_nodes_replace_positions_below_their_log_start():
         node.wait(lambda: all(end > start for _, _, end in a.bounds(GROUPS)), seen=a.link_status)
         b.call("kill", "all")
         a.fail_over()  # before it has the whole rewrite, and so with its old records
+        a.command("restore", "--open")
         assert [a.position(group, "t") for group in ("common", "replaced")] == [1, -1]
 
 

@@ -144,7 +144,7 @@ def test_a_redrive_overtakes_the_copy():
 @suite("soak")
 def test_a_redrive_overtakes_the_copy_and_later_records_follow():
     def accept(*types):
-        a.make_topic("shop.t", value={"format": "json", "schema": {"type": list(types)}}, mode="quarantine")
+        a.make_topic("shop.t", value={"format": "json", "schema": {"type": list(types)}, "compatibility": "NONE"}, mode="quarantine")
 
     def log(site, topic):
         return site.replicas(topic)[0]
