@@ -117,12 +117,13 @@ static void remove_unused(struct cluster *c)
 /* A partition forgets its producers only after days, or with its topic. */
 static void remove_topic(struct cluster *c)
 {
-    static struct slice guard = {(const uint8_t *)"loses-records", sizeof "loses-records" - 1};
+    static struct slice guards[] = {{(const uint8_t *)"loses-records", sizeof "loses-records" - 1},
+                                    {(const uint8_t *)"no-grace", sizeof "no-grace" - 1}};
     if (c->leader < 0 || !c->node[c->leader].serving)
         return;
     struct request *r = request_new(REQUEST_DELETE);
     r->name = slice_str(careless->jobs.log.name);
-    r->accept = (struct name_list){&guard, 1};
+    r->accept = (struct name_list){guards, 2};
     r->deletion.kind = DOCUMENT_TOPIC;
     control_make_root(r);
     control_ask(c, &c->node[c->leader], r, ASK_UNHEARD);

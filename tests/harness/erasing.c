@@ -210,7 +210,6 @@ static const char *erasing_documents(struct cluster *c)
                         erasing->min_lag_ms);
 }
 
-/* Erasures wait until the operator has removed these files. */
 static void review_discarded(const struct sim_node *n)
 {
     struct discarded_files *all = store_discarded(n->broker->store);
@@ -223,6 +222,13 @@ static void review_discarded(const struct sim_node *n)
         (void)disk->remove(disk, path);
         all->check_at_ms = 0; /* instead of a minute's wait */
     }
+}
+
+void erasing_review_discarded(const struct cluster *c)
+{
+    for (int i = 0; i < c->nodes; i++)
+        if (c->node[i].broker)
+            review_discarded(&c->node[i]);
 }
 
 static void erasing_tick(struct cluster *c)
@@ -240,9 +246,7 @@ static void erasing_tick(struct cluster *c)
         if (line_is_free(c, &place->reader.line) && !(c->ending && c->tiered))
             consume(c, &place->reader);
     }
-    for (int i = 0; i < c->nodes; i++)
-        if (c->node[i].broker)
-            review_discarded(&c->node[i]);
+    erasing_review_discarded(c);
     erasing_operator_tick(c);
 }
 

@@ -131,6 +131,9 @@ void erasing_committed(struct cluster *c);
 void erasing_stepped(struct cluster *c, struct sim_node *n);
 void erasing_check_end(struct cluster *c);
 
+/* Removes the files of discarded records for which erasures wait, as an operator must. */
+void erasing_review_discarded(const struct cluster *c);
+
 /* ---- erasing_operator.c ---- */
 
 int erasing_find_leader(struct cluster *c, int place); /* by some node's view; -1: none */

@@ -28,8 +28,7 @@ const char *jobs_documents(struct cluster *c, const struct jobs *j, const char *
 {
     const char *retention = j->has_retention ? ",\"retention\":{\"bytes\":10000}" : "";
     const char *retry = j->other_retry ? j->other_retry : jobs_retry(c, j);
-    const char *letters =
-        j->has_letters ? ",\"dead_letters\":\"keep\"" : ",\"dead_letters\":\"drop\"";
+    const char *letters = j->has_letters ? "" : ",\"dead_letters\":\"drop\"";
     if (j->is_compacted)
         retention = ",\"retention\":{\"cleanup\":\"compact\"},\"compaction\":{\"max_lag\":\"1s\"}";
     return arena_printf(
@@ -38,11 +37,10 @@ const char *jobs_documents(struct cluster *c, const struct jobs *j, const char *
         "\"principals\":[\"anonymous\"]},"
         "{\"kind\":\"Topic\",\"name\":\"%s\",\"team\":\"ops\",\"partitions\":%d,\"replicas\":3,"
         "\"min_insync_replicas\":2,\"value\":{\"format\":\"json\",\"schema\":{\"type\":\"object\"}}"
-        ",\"queue\":{\"ordering\":\"%s\"%s}%s%s}%s]",
+        ",\"key\":{\"partitioner\":\"any\"},\"queue\":{\"ordering\":\"%s\"%s}%s%s}%s]",
         j->topic, j->topic, j->topic, JOBS_PARTITIONS,
-        j->is_ordered && !j->orders_by_group ? "key" : "none",
-        j->has_letters == j->has_delays ? "" : letters, j->has_delays ? retry : "", retention,
-        more);
+        j->is_ordered && !j->orders_by_group ? "key" : "none", letters, j->has_delays ? retry : "",
+        retention, more);
 }
 
 /* ---- where things are ---- */

@@ -101,6 +101,7 @@ static void play_erasures(struct cluster *c)
         request_erasure(c);
     const struct view *v = catalogue_view(c->truth);
     finish_erasures(c, v);
+    erasing_review_discarded(c);
     if (c->leader >= 0 && c->node[c->leader].serving && node_runs(c, &c->node[c->leader]))
         erasing_confirm_for_tracers(c, v);
     view_unref(v);

@@ -360,8 +360,6 @@ static void hook_open(struct cluster *c)
     j->has_few_jobs = hook->limit.status || hook->owner.rate;
     map_init(&hook->jobs_by_id, c->options.seed);
     j->is_filtered = cluster_random(c, 4) ? NULL : hook_skips;
-    if (!j->has_delays && !j->has_letters)
-        j->attempts = INT32_MAX;
     if (j->admin.plan > JOBS_RESET) /* a webhook's group cannot be deleted */
         j->admin.plan = JOBS_RESET;
 }
