@@ -62,6 +62,7 @@ def test_local_records_are_saved_while_the_store_fails() -> None:
         assert "shop.grown/0" in told and "tier store" in told and TOPIC + "/0" not in told and "shop.idle" not in told, told
         store.server.mode = "up"
         plain.command("restore", place, "--topic", TOPIC, code=None)
+        plain.command("restore", "--open", code=None)
         assert plain.numbers(TOPIC) == list(range(20))
 
 

@@ -87,6 +87,7 @@ def test_requests_overlap_and_idle_partitions_cost_none() -> None:
         run(plain, "restore")
         # A partition that is loaded alone has its bounds looked up before its start is set.
         assert requests(plain, "ListOffsets") < len(starts) and requests(plain, "DeleteRecords") == len(starts)
+        plain.command("restore", "--open")
         starts += [0] * (PARTITIONS - len(starts))
         assert sorted((r["partition"], r["start"], r["end"]) for r in plain.replicas(TOPIC)) == [(k, s, 5) for k, s in enumerate(starts)]
         assert sorted(plain.numbers(TOPIC)) == sorted(number for start in starts for number in range(start, 5))
