@@ -104,6 +104,8 @@ WRAPPED(bool, queue_resume, struct queue *q, int64_t resumed_ms)
         return false;
     struct observation o = observation_of(q);
     struct queue_record r;
+    if (!o.jobs) /* it belongs to a recovered cluster */
+        return true;
     if (!o.jobs->resumptions || queue_stats(q).waiting > 0)
         cluster_violation(o.c, "%s: a queue resumes unasked, or keeps delays", o.jobs->topic);
     for (int64_t at = 0; queue_record_from(q, at, &r); at = r.offset + 1)
