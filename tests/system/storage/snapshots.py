@@ -245,8 +245,10 @@ def test_a_follower_saves_what_it_takes_for_unacknowledged() -> None:
             node.wait(lambda: c.in_sync(1, 2, OLD))
         assert c.consume("two") == EARLY + OTHER
         assert [(r["offset"], r["value"]) for r in discarded(c, 2, "two")] == [(len(EARLY), "only")]
-        c.writ("erase", "two", "--partition", "0", "--offsets", "0", "--accept", "loses-records")
-        assert not discarded_files(c, 2)
+        c.writ("erase", "two", "--partition", "0", "--offsets", "0", "--accept", "loses-records", "--no-wait")
+        node.wait(lambda: ", then remove it" in c.alarms(2), seen=lambda: c.alarms(2))  # it may be the last copy
+        [file] = discarded_files(c, 2)
+        file.unlink()
 
 
 def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
