@@ -369,7 +369,7 @@ def test_failover_undelete_and_restore() -> None:
         second = str(objects.upload("shop.a", data[1:]))
         assert all(send(c, "shop.a", second, "-p", str(i)) for i in range(3)) and not send(c, "shop.a", ABSENT)
         c.call("start", leader, "--wait")
-        run(c, "delete", "topic", "shop.a", "--now", "--accept", "loses-records")
+        run(c, "delete", "topic", "shop.a", "--accept", "loses-records")
         assert call(c, "GET", f"shop.a/objects/{first}")[0] == 404
         run(c, "topic", "undelete", "shop.a")
         backup(c, place / "b", "--topic", "shop.a")
