@@ -56,7 +56,6 @@ static const char *owner_denial(struct check c)
                         SLICE_FMT(c.x->principal), SLICE_FMT(c.name));
 }
 
-/* The name is not known yet, so only the token's role and the membership of a team count. */
 /* Does a Policy give the team any names? Otherwise only administrators create its topics. */
 static bool team_has_prefix(const struct view *v, struct slice team)
 {
@@ -66,6 +65,7 @@ static bool team_has_prefix(const struct view *v, struct slice team)
     return false;
 }
 
+/* The name is not known yet, so only the token's role and the membership of a team count. */
 static const char *creation_denial(struct check c)
 {
     const struct access_bounds *b = api_bounds(c.x);

@@ -1,4 +1,5 @@
 #include "decide/decisions.h"
+#include "policy/stated.h"
 
 #include "base/check.h"
 #include "base/log.h"
@@ -38,6 +39,8 @@ static void prepare(struct plan *p, struct slice text, struct request_document *
     json_free(&doc);
     if (!d)
         return;
+    if (!view_stored_contract(p->v, d->name)) /* it has no author, who could state anything */
+        contract_read_stated(&d->topic, SLICE_NULL, defaults_replicas(&defaults, d->name, NULL));
     document_compile(d, &out->schema, errors);
     document_compile_key(d, &key, errors);
     schema_unref(key);

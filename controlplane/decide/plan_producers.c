@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "policy/conversion.h"
+#include "policy/kept_values.h"
 #include "policy/partitioner.h"
 #include "policy/record_age.h"
 
@@ -51,7 +52,8 @@ static void check_values(const struct tightening *t)
         tell(t, "value.accept", "records written with an older version of the schema");
     if (now->value.accept != ACCEPT_LATEST && (loses_fallback(t, false) || loses_fallback(t, true)))
         tell(t, "value.fallback", "records that are valid only for an older version of the schema");
-    if (now->value.check_formats && !was->value.check_formats)
+    if (now->value.check_formats && !was->value.check_formats &&
+        !contract_has_provisional(was, "value.formats"))
         tell(t, "value.formats", "records with a string that does not match its format");
     if (now->value.format == SCHEMA_PROTOBUF && now->type.n && !slice_eq(was->type, now->type) &&
         now->value.framing != FRAMING_NONE)

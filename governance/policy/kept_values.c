@@ -291,6 +291,11 @@ static void write_line(const struct earlier_default *row, const struct contract 
         (void)snprintf(out, KEPT_LINE_SIZE, "timestamp: {past: %s}", retention);
 }
 
+bool contract_has_provisional(const struct contract *c, const char *path)
+{
+    return field_set_has(c->provisional, contract_field_index(contract_field(path)));
+}
+
 size_t contract_kept_values(const struct contract *c, const struct schema *value,
                             const struct schema *key, int32_t nodes_n,
                             struct kept_value out[KEPT_VALUES_MAX])
@@ -300,7 +305,7 @@ size_t contract_kept_values(const struct contract *c, const struct schema *value
     for (const struct earlier_default *row = rows; row < rows + KEPT_VALUES_MAX; row++) {
         const struct field *f = contract_field(row->path);
         bool is_kept = is_value_of(row, contract_default_entry(c, row->path)) ||
-                       field_set_has(c->provisional, contract_field_index(f));
+                       contract_has_provisional(c, row->path);
         if (!is_kept || !row->risk || (f->applies && !f->applies(c)) ||
             (row->matters && !row->matters(&x)))
             continue;

@@ -25,4 +25,8 @@ size_t contract_kept_values(const struct contract *c, const struct schema *value
                             const struct schema *key, int32_t nodes_n,
                             struct kept_value out[KEPT_VALUES_MAX]);
 
+/* Does the field have an earlier default that no client relies on, and that the next change ends?
+ */
+bool contract_has_provisional(const struct contract *c, const char *path);
+
 #endif

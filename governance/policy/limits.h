@@ -9,8 +9,7 @@ enum {
     POLICY_PRODUCER_NAME_MAX = 60,
     POLICY_KEY_ID_MAX = 32,
     POLICY_PRINCIPAL_MAX = 512,
-    POLICY_SHORT_PRINCIPAL_MAX = 120, /* a longer one needs VIEW_LEVEL_THIRD */
-    POLICY_HOST_MAX = 64,             /* an address */
+    POLICY_HOST_MAX = 64, /* an address */
     POLICY_TEXT_MAX = 4000,
     POLICY_TYPE_MAX = 200,
     POLICY_KEY_REASON_MAX = 1000, /* why a key was revoked */
@@ -21,7 +20,7 @@ enum {
     POLICY_TAGS_MAX = 64,
     POLICY_TAG_MAX = 200,
     POLICY_SCHEMA_MAX_BYTES = 4 * 1024 * 1024,
-    POLICY_SMALL_SCHEMA_MAX_BYTES = 1024 * 1024, /* a larger one needs VIEW_LEVEL_FIFTH */
+    POLICY_SMALL_SCHEMA_MAX_BYTES = 1024 * 1024,
     POLICY_EXAMPLES_MAX = 16,
     POLICY_EXAMPLE_MAX_BYTES = 256 * 1024,
     /* A key's stay in the memory of each node, unpacked. */

@@ -5,6 +5,7 @@
 #include "policy/access/ownership.h"
 #include "policy/masks/personal.h"
 #include "policy/name_list.h"
+#include "policy/parse.h"
 #include "policy/pattern.h"
 #include "policy/plan_code.h"
 
@@ -153,6 +154,16 @@ static void list_text(struct name_list list, char *out, size_t size)
                               SLICE_FMT(list.item[i]));
 }
 
+/* A Policy of an earlier release can require one, which no contract can have. */
+static bool names_removed_field(struct slice pointer)
+{
+    struct slice name = slice_from(pointer, 1);
+    const uint8_t *end = slice_find(name, '/');
+    if (end != NULL)
+        name.n = (size_t)(end - name.p);
+    return removed_field_is(field_table_of(DOCUMENT_TOPIC), name);
+}
+
 static void check_names(const struct policy *r, const struct contract *c,
                         const struct json_doc *document, struct document_errors *out)
 {
@@ -167,7 +178,7 @@ static void check_names(const struct policy *r, const struct contract *c,
     for (size_t i = 0; i < r->required_fields.n; i++) {
         struct slice pointer = r->required_fields.item[i];
         uint32_t at = json_at(document, 0, pointer);
-        if (!json_is_empty(document, at))
+        if (!json_is_empty(document, at) || names_removed_field(pointer))
             continue;
         char where[sizeof out->item->pointer];
         (void)snprintf(where, sizeof where, "%.*s", SLICE_FMT(pointer));

@@ -211,10 +211,10 @@ LONG_FILES: dict[str, int] = {}
 CYCLES: dict[str, int] = {}
 
 # How often a file of tests/system imports one that has cases. Only falls: shared code belongs in tests/system/support.
-TEST_FILE_IMPORTS = 228
+TEST_FILE_IMPORTS = 211
 
 # What controlplane/bodies replaces. The numbers only fall: whoever removes some lowers them.
-UNTYPED_BODIES = {"uses of cJSON": 1132, "hand-written schemas": 191}
+UNTYPED_BODIES = {"uses of cJSON": 1100, "hand-written schemas": 189}
 
 # Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
 # Plans and the two routes that explain permissions describe clearance, but return no part of a record.

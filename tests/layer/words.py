@@ -21,8 +21,8 @@ MEANINGS = {
 }
 # An older word, the usual one, and the number of different identifiers that have it. The numbers only fall.
 OLDER_WORDS = {
-    "answer": ("response", 175),
-    "ask": ("request", 248),
+    "answer": ("response", 174),
+    "ask": ("request", 245),
     "clockwork": ("controller", 1),
     "doom": ("force to abort", 4),
     "door": ("listener", 25),
@@ -34,7 +34,7 @@ OLDER_WORDS = {
     "look": ("check", 91),
     "rung": ("retry topic", 7),
     "sighting": ("sample", 2),
-    "tell": ("print or report", 290),
+    "tell": ("print or report", 281),
     "wing": ("layer", 0),
 }
 

@@ -198,7 +198,6 @@ static const char *why_partly_deleted(const struct view_topic *t, const struct d
 static bool may_be_last_copy(const struct view_topic *t, const struct discarded_name *name)
 {
     return name->kind != DISCARDED_TAIL &&
-
            loss_of(t, &name->id, name->epoch, name->first) != LOSS_ACCEPTED;
 }
 

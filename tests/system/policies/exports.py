@@ -9,6 +9,7 @@ from membership.formation import Named
 from suites import suite
 from support.backup_shop import TEAM, apply, run
 from support.backups import backup, restore, writ
+from support.framework_requests import ID, create, policy, record, register
 
 import node
 
@@ -59,6 +60,15 @@ def test_the_stated_fields_survive_an_edit_and_a_restore() -> None:
         released = contract("scratch", description="edited")
         assert "replicas: 1 -> " in writ("apply", "-f", "-", "--data", n.data, stdin=stream(released)).stdout
         assert exported(n)[1] == released
+
+
+def test_an_adopted_contract_states_no_replicas() -> None:
+    with node.Node() as n:
+        apply(n, TEAM, policy("shop.", adopt={"team": "shop"}))
+        assert create(n, "shop.adopted")[0] == 0
+        register(n, "shop.adopted-value", record(ID))
+        node.wait(lambda: exported(n))
+        assert counts(n, "adopted") == (1, 1) and "replicas" not in exported(n)[0], exported(n)
 
 
 def test_a_voter_that_has_not_started_lowers_no_default() -> None:

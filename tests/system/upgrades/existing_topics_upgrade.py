@@ -82,6 +82,8 @@ def assert_as_before(release: str, n: Any, paths: list[str]) -> None:
     for path in paths:
         assert "Nothing to change" in run(MAIN, n, "apply", "-f", path).stdout, (release, path)
     assert "Nothing to change" in run(MAIN, n, "apply", "-f", write(n, "new.yaml", run(MAIN, n, "export").stdout)).stdout
+    described = write(n, "described.json", json.dumps(contract("plain", {"type": "object"}, description="changed")))
+    assert "impact" not in run(MAIN, n, "plan", "-f", described).stdout
     assert_the_same_records_pass(release, n)
     keys_sent(MAIN, n)
 

@@ -156,6 +156,7 @@ static void test_violations(void **state)
               TOPIC(",\"retention\":{\"time\":\"forever\"}"), "policy.retention-max",
               "/retention/time");
     violation(POLICY("p", ",\"retention\":{\"min\":\"7d\",\"max\":\"7d\"}"), TOPIC(""), NULL, NULL);
+    violation(POLICY("p", ",\"required\":[\"/edition\"]"), TOPIC(""), NULL, NULL);
     violation(POLICY("p", ",\"replicas\":{\"min\":2}"), TOPIC(",\"replicas\":1"), "policy.replicas",
               "/replicas");
     violation(POLICY("p", ",\"min_insync_replicas\":{\"min\":2}"),
