@@ -3,7 +3,7 @@
 #define API_HANDLERS_H
 
 #include "api/internal.h"
-#include "catalogue/editions/view_defaults.h"
+#include "catalogue/view_defaults.h"
 
 /* ---- actions.c: GET /v1/access/action: may the caller perform an action? An action can need
  * several permissions and the membership of a team. The response is advice; every request is still
@@ -32,15 +32,13 @@ void api_connection_gather(struct api_ctx *x, struct api_pending *p);
 void api_connection_write(struct api_ctx *x, const struct api_part *part, size_t n,
                           struct bytes *out);
 
-/* ---- older_commands.c: Rejects the requests of a writ command that is too old for a feature in
- * use. The release comes from User-Agent, so this prevents mistakes and is not access control. */
-/* The level of the command's release. VIEW_LEVEL_LAST for any other client. */
-enum view_level api_command_level(const struct api_ctx *x);
+/* ---- command_version.c: Rejects the requests of a writ command that would give a wrong result.
+ * The release comes from User-Agent, so this prevents mistakes and is not access control. */
 /* Responds with command.older and returns false if the route is closed to this command. */
 bool api_command_is_recent(struct api_ctx *x);
 
 /* ---- policy_defaults.c: The defaults that complete the contracts of a request
- * (policy/editions/defaults.h). */
+ * (policy/defaults.h). */
 /* The defaults of the Policies as they will be after the request. Parses the valid Policies among
  * `documents` into their places in `apply`. */
 struct defaults_source api_defaults_after(struct api_ctx *x, const struct json_doc *doc,

@@ -7,10 +7,9 @@
 #include "base/json_write.h"
 #include "catalogue/access/team_policies.h"
 #include "catalogue/access/view_permits.h"
-#include "catalogue/editions/origin_json.h"
-#include "catalogue/editions/view_defaults.h"
 #include "catalogue/links/links.h"
 #include "catalogue/schemas/schema_history.h"
+#include "catalogue/view_defaults.h"
 #include "policy/delivery/dead_letters.h"
 
 void api_put_topic_id(struct json_writer *w, const struct topic_id *id)
@@ -69,7 +68,9 @@ static void put_link(struct json_writer *w, const struct topic_link *l)
     arena_free(&a);
 }
 
-static void put_topic_members(struct json_writer *w, const struct view_topic *t)
+/* With `export_of`, the contract is as an export of that view has it. */
+static void put_topic_members(struct json_writer *w, const struct view_topic *t,
+                              const struct view *export_of)
 {
     put_head(w, "Topic", t->name, t->version, t->updated_ms);
     json_name(w, "topic_id");
@@ -92,7 +93,10 @@ static void put_topic_members(struct json_writer *w, const struct view_topic *t)
         struct bytes text = {0};
         struct arena whole;
         arena_init(&whole, 0);
-        document_write(view_topic_document(t, &whole), &text);
+        if (export_of)
+            view_topic_export(export_of, t, &text);
+        else
+            document_write(view_topic_document(t, &whole), &text);
         json_put_raw(w, bytes_slice(&text));
         arena_free(&whole);
         bytes_free(&text);
@@ -101,10 +105,10 @@ static void put_topic_members(struct json_writer *w, const struct view_topic *t)
     }
 }
 
-void api_write_topic(struct json_writer *w, const struct view_topic *t)
+void api_write_topic(struct api_ctx *x, struct json_writer *w, const struct view_topic *t)
 {
     json_begin_object(w);
-    put_topic_members(w, t);
+    put_topic_members(w, t, slice_eq_str(api_query(x, "stated"), "true") ? x->view : NULL);
     json_end_object(w);
 }
 
@@ -123,8 +127,6 @@ void api_write_visible(struct json_writer *w, struct viewer *s, const struct vie
                             : SLICE_NULL;
     if (team.n)
         json_member_string(w, "author_team", team);
-    if (d->kind == DOCUMENT_WEBHOOK)
-        origin_put_webhook(w, s->caller.view, &d->document->webhook);
     json_name(w, "document");
     json_put_raw(w, bytes_slice(&text));
     json_end_object(w);
@@ -139,16 +141,12 @@ bool api_write_resource(struct api_ctx *x, enum document_kind kind, struct slice
         if (!t || t->deleted)
             return false;
         json_begin_object(w);
-        put_topic_members(w, t);
+        put_topic_members(w, t, NULL);
         if (view_redrive_keeps(x->view, t))
             json_member_bool(w, "keeps_superseded", true);
         if (x->call && api_only_discovers(x, name))
             json_member_bool(w, "discovered", true);
-        enum edition first = t->contract ? EDITION_NONE : view_default_edition(x->view, name);
-        if (first != EDITION_NONE)
-            json_member_int(w, "default_edition", first);
         schema_history_write(w, x->view, t);
-        origin_put_topic(w, x->view, t);
         json_end_object(w);
         return true;
     }

@@ -386,15 +386,13 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     full->v.development = c->development;
     if (c->development)
         full->v.governance = c->development->governance;
-    if (meta_get(c, meta_name(META_KEY_EDITION), &r)) {
-        full->v.edition = (enum edition)r.cell[META_NUMBER].i;
-        full->v.edition_since_ms = slice_to_int(r.cell[META_CONTENT].b, INT64_MAX);
-    }
+    full->v.upgraded_ms = meta_get(c, meta_name(META_KEY_EDITION), &r)
+                              ? slice_to_int(r.cell[META_CONTENT].b, INT64_MAX)
+                              : INT64_MAX;
     build_restore(c, &full->v);
     full->v.site = site_read(c);
     full->v.tier_store_id = (uint64_t)meta_number(c, meta_name(META_KEY_TIER_STORE), 0);
     full->lost_history = lost_history_read(c);
-    full->joins_reserved = meta_number(c, meta_name(META_KEY_JOINS_RESERVED), 0) != 0;
     if (meta_get(c, "cluster_id", &r)) {
         size_t n = r.cell[META_CONTENT].b.n;
         ASSERT(n < sizeof full->cluster_id);
@@ -470,7 +468,7 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
         t->definitions || t->everything ? c->version : old->definitions_version;
     load_meta(c, full);
     v->level = (enum view_level)meta_number(c, "level", VIEW_LEVEL_FIRST);
-    legacy_build(c, full, old);
+    full->legacy = legacy_of_rows(c);
     build_registry(c, full, old, t);
     p->documents = touched_kind(t, false) ? build_documents(c, old->parts.documents, t)
                                           : SHARE(old->parts.documents);

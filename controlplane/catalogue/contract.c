@@ -2,14 +2,14 @@
  * cluster but uses few of them. These texts therefore stay compressed, as they are stored, until
  * they are needed, and a schema is compiled when the first record must be validated against it. */
 #include "catalogue/leaf.h"
+#include "catalogue/view_defaults.h"
+#include "policy/stated.h"
 
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/schemas/newer_schemas.h"
 #include "policy/limits.h"
 #include "schema/comparisons.h"
-#include "schema/newer.h"
 
 #include <stdatomic.h>
 
@@ -103,6 +103,25 @@ const struct document *view_topic_document(const struct view_topic *t, struct ar
                          a);
 }
 
+void view_topic_read_stated(const struct view *v, const struct view_topic *t, struct contract *c)
+{
+    const struct defaults_source source = view_defaults(v);
+    contract_read_stated(c, leaf_of(t)->body->stated, defaults_replicas(&source, t->name, c));
+}
+
+void view_topic_export(const struct view *v, const struct view_topic *t, struct bytes *out)
+{
+    struct arena a;
+    arena_init(&a, 0);
+    struct document d = *view_topic_document(t, &a);
+    view_topic_read_stated(v, t, &d.topic);
+    /* Otherwise an older contract would get the exported Policies' defaults in another cluster. */
+    if (view_has_default(v, d.name, NULL))
+        defaults_pin(&d.topic);
+    document_write_export(&d, out);
+    arena_free(&a);
+}
+
 static struct schema *compile(const struct leaf_body *b, bool is_key, struct err *err)
 {
     struct arena a;
@@ -189,29 +208,4 @@ bool view_topic_check(const struct view_topic *t)
 bool view_topic_is_broken(const struct view_topic *t)
 {
     return atomic_load_explicit(&leaf_of(t)->body->broken, memory_order_relaxed);
-}
-
-static bool has_newer_schema(struct leaf_body *b)
-{
-    const struct contract *k = &b->document->topic;
-    const struct schema *compiled = atomic_load_explicit(&b->schema, memory_order_acquire);
-    struct arena a;
-    arena_init(&a, 0);
-    struct slice text = contract_schema_text(b, &a);
-    bool is_newer = text.n > POLICY_SMALL_SCHEMA_MAX_BYTES ||
-                    (compiled ? schema_is_newer(compiled)
-                              : schema_text_is_newer(k->value.format, text, NULL, 0)) ||
-                    schema_text_is_newer(contract_key_schema(k), k->key.schema_text, NULL, 0);
-    arena_free(&a);
-    return is_newer;
-}
-
-bool view_topic_has_newer_schema(const struct view *v, const struct view_topic *t)
-{
-    struct leaf_body *b = leaf_of(t)->body;
-    if (b->document && atomic_load(&b->schema_age) == SCHEMA_AGE_UNKNOWN) {
-        bool is_newer = view_allows(v, FEATURE_PUBLISHED_SCHEMAS) && has_newer_schema(b);
-        atomic_store(&b->schema_age, is_newer ? SCHEMA_AGE_NEWER : SCHEMA_AGE_OLDER);
-    }
-    return atomic_load(&b->schema_age) == SCHEMA_AGE_NEWER;
 }

@@ -3,6 +3,8 @@
 #ifndef CATALOGUE_FEATURES_H
 #define CATALOGUE_FEATURES_H
 
+#include "base/slice.h"
+
 #include <stdbool.h>
 
 /* The controller raises the cluster level when all nodes have reported that they support it. */
@@ -14,11 +16,20 @@ enum view_level {
     VIEW_LEVEL_FIFTH,   /* release 0.5.0 */
     VIEW_LEVEL_SIXTH,   /* release 0.6.0 */
     VIEW_LEVEL_SEVENTH, /* release 0.7.0 */
-    VIEW_LEVEL_LAST = VIEW_LEVEL_SEVENTH,
+    VIEW_LEVEL_EIGHTH,  /* release 0.8.0 */
+    /* The lowest level of a running cluster. Lower ones occur only in stored data. */
+    VIEW_LEVEL_LIVE = VIEW_LEVEL_SEVENTH,
+    VIEW_LEVEL_LAST = VIEW_LEVEL_EIGHTH,
 };
 
+/* The release that introduced the level, such as "0.3.0". */
+const char *level_release(enum view_level level);
+/* The level of a release "MAJOR.MINOR.PATCH". A later release has VIEW_LEVEL_LAST. Returns false,
+ * and leaves *out unchanged, for any other text. */
+bool level_of_release(struct slice release, enum view_level *out);
+
 enum feature {
-#define FEATURE(name, level, word, description) FEATURE_##name,
+#define FEATURE(name, level, description) FEATURE_##name,
 #include "catalogue/features.def"
 #undef FEATURE
     FEATURES
@@ -26,13 +37,10 @@ enum feature {
 
 struct feature_row {
     enum view_level level;
-    const char *word; /* may be NULL */
     const char *description;
 };
 
 const struct feature_row *feature_row(enum feature feature);
-/* FEATURES if no feature has this word. */
-enum feature feature_of_word(const char *word);
 
 struct view;
 

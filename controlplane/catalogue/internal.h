@@ -3,7 +3,6 @@
 #define CATALOGUE_INTERNAL_H
 
 #include "catalogue/catalogue.h"
-#include "catalogue/editions/legacy.h"
 #include "catalogue/facts.h"
 #include "catalogue/fitness.h"
 #include "catalogue/history/lost_history.h"
@@ -11,6 +10,7 @@
 #include "catalogue/limits.h"
 #include "catalogue/meta_parts.h"
 #include "catalogue/rows.h"
+#include "catalogue/schemas/legacy.h"
 #include "catalogue/sorted.h"
 #include "policy/masks/pseudonym.h"
 
@@ -46,7 +46,6 @@ struct packed_text {
 struct leaf_body {
     _Atomic uint32_t refs;
     atomic_bool broken;                  /* the schema does not compile */
-    _Atomic uint8_t schema_age;          /* enum schema_age (newer_schemas.h) */
     _Atomic(struct schema *) schema;     /* a reference; NULL: nobody has needed it yet */
     _Atomic(struct schema *) key_schema; /* the same */
     struct view_mask *mask;              /* a reference, or NULL (view_mask.c) */
@@ -60,6 +59,7 @@ struct leaf_body {
     int32_t history_n, abandoned_n;
     bool was_tiered;                /* tier_rows.h */
     struct slice schema_starts;     /* owned (schema_history.h) */
+    struct slice stated;            /* owned (policy/stated.h) */
     struct slice skips;             /* owned (skips.h) */
     struct slice retry_team;        /* owned (team_quotas.h) */
     struct slice internal_team;     /* owned */
@@ -167,7 +167,6 @@ struct view_full {
     int32_t regular_n;      /* partitions for which view_is_regular holds */
     uint64_t definitions_version;
     char cluster_id[24];
-    bool joins_reserved; /* joins.h */
     struct lost_history lost_history;
     struct legacy legacy;
     bool has_ticket_key, has_pseudonym_secret, backup_lacks_secrets;
@@ -285,9 +284,6 @@ static inline const struct view *cat_view(const struct catalogue *c)
     return &c->view->v;
 }
 
-/* legacy.c: needs full->v.level. */
-void legacy_build(struct catalogue *c, struct view_full *full, const struct view_full *old);
-
 /* What an entry touched; names may repeat. */
 struct touched_name {
     enum document_kind kind; /* DOCUMENT_TOPIC: also ungoverned ones */
@@ -370,6 +366,9 @@ struct request_prepared {
     struct text_part schema, examples;
 };
 struct request_prepared *prepared_new(const struct document *d);
+/* The same for the whole text of a valid stored contract. Its bytes stay, because they determine
+ * the values that it keeps, and the audit log has their digest. */
+struct request_prepared *prepared_of_stored(struct slice text);
 void prepared_compress(struct request_prepared *p);
 void prepared_free(struct request_prepared *p);
 /* Puts them back; digests of 0 bytes: none. Asserts that the texts exist. */
@@ -391,7 +390,8 @@ void digest_of(struct slice s, uint8_t out[DIGEST_BYTES]);
 /* Parses the canonical text of a document; it was valid when it was stored (asserted). */
 struct document *document_of(struct slice text);
 /* Without schema and examples. doc: memory that is used again, the caller's to free. */
-struct document *document_of_cut(struct json_doc *doc, struct slice skeleton);
+struct document *document_of_cut(struct json_doc *doc, struct slice skeleton,
+                                 const struct packed_text *schema);
 /* What those two do, but returns NULL and the errors where they would assert. */
 struct document *document_try_stored(struct json_doc *doc, struct slice text, bool cut,
                                      struct document_errors *errors);

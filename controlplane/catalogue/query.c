@@ -1,43 +1,37 @@
 /* What the view does not answer: the export and the history. */
 #include "base/check.h"
 #include "base/codec.h"
-#include "catalogue/editions/origin_json.h"
-#include "catalogue/editions/view_defaults.h"
-#include "catalogue/features_used.h"
 #include "catalogue/links/link_scope.h"
 #include "catalogue/schemas/subject.h"
+#include "catalogue/view_defaults.h"
 
 #include <stdio.h>
 
-static void put_document(struct json_writer *w, const struct document *d, enum view_level level)
+struct exporting {
+    const struct view *view;
+    /* Is it for users, and has only what authors have stated? A saved catalogue is complete. */
+    bool is_as_stated;
+    struct link_scopes *followed; /* what these links follow is left out; NULL: nothing is */
+};
+
+static void put_document(struct json_writer *w, const struct document *d)
 {
     struct bytes text = {0};
-    document_write_at(d, level, &text);
+    document_write(d, &text);
     json_put_raw(w, bytes_slice(&text));
     bytes_free(&text);
 }
 
-struct exporting {
-    const struct view *view;
-    enum view_level level;
-    bool pins;
-    struct link_scopes *followed; /* what these links follow is left out; NULL: nothing is */
-    int64_t unpinned;             /* documents that would give other results in another cluster */
-};
-
-static void put_exported(struct json_writer *w, struct exporting *x, const struct document *d)
+static void put_topic(struct json_writer *w, const struct exporting *x, const struct view_topic *t,
+                      struct arena *a)
 {
-    struct document pinned = *d;
-    x->unpinned += origin_pin(x->view, &pinned) && !x->pins;
-    /* Otherwise an older contract would get the exported Policies' defaults in another cluster. */
-    struct document exported = x->pins ? pinned : *d;
-    if (d->kind == DOCUMENT_TOPIC && view_has_default(x->view, d->name, NULL))
-        defaults_pin(&exported.topic);
-    if (d->kind == DOCUMENT_TOPIC)
-        exported.topic.pins_edition = x->view->edition != EDITION_NONE;
-    bool is_earlier =
-        d->kind == DOCUMENT_WEBHOOK && view_comes_from_earlier(x->view, ORIGIN_WEBHOOK, d->name);
-    put_document(w, &exported, is_earlier ? VIEW_LEVEL_THIRD : x->level);
+    struct bytes text = {0};
+    if (x->is_as_stated)
+        view_topic_export(x->view, t, &text);
+    else
+        document_write(view_topic_document(t, a), &text);
+    json_put_raw(w, bytes_slice(&text));
+    bytes_free(&text);
 }
 
 static void put_kind(struct json_writer *w, struct exporting *x, enum document_kind kind)
@@ -46,7 +40,7 @@ static void put_kind(struct json_writer *w, struct exporting *x, enum document_k
     for (size_t i = 0; i < v->documents_n; i++)
         if (view_document_at(v, i)->kind == kind &&
             !(x->followed && link_scopes_follower(x->followed, view_document_at(v, i)->document)))
-            put_exported(w, x, view_document_at(v, i)->document);
+            put_document(w, view_document_at(v, i)->document);
 }
 
 /* Topics without contract are no documents; they are listed so that the export leaves nothing out.
@@ -85,8 +79,6 @@ static void write_export(struct catalogue *c, struct exporting x, struct bytes *
     json_put_string(&w, bytes_slice(&hex));
     json_name(&w, "cluster_id");
     json_put_string(&w, v->cluster_id);
-    if (v->edition != EDITION_NONE)
-        json_member_int(&w, "edition", v->edition);
     json_name(&w, "documents");
     json_begin_array(&w);
     put_kind(&w, &x, DOCUMENT_TEAM);
@@ -97,15 +89,13 @@ static void write_export(struct catalogue *c, struct exporting x, struct bytes *
     arena_init(&whole, 0);
     for (size_t i = 0; i < v->topics_n; i++) {
         if (view_topic_at(v, i)->contract)
-            put_exported(&w, &x, view_topic_document(view_topic_at(v, i), &whole));
+            put_topic(&w, &x, view_topic_at(v, i), &whole);
         arena_reset(&whole);
     }
     arena_free(&whole);
     put_kind(&w, &x, DOCUMENT_WEBHOOK);
     put_kind(&w, &x, DOCUMENT_LINK);
     json_end_array(&w);
-    if (x.unpinned > 0)
-        json_member_int(&w, "behaviour_omitted", x.unpinned);
     json_name(&w, "ungoverned_topics");
     json_begin_array(&w);
     for (size_t i = 0; i < v->topics_n; i++)
@@ -120,32 +110,28 @@ static void write_export(struct catalogue *c, struct exporting x, struct bytes *
 int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
 {
     (void)err;
-    write_export(c, (struct exporting){.view = cat_view(c), .level = VIEW_LEVEL_LAST}, out);
+    write_export(c, (struct exporting){.view = cat_view(c)}, out);
     return 0;
 }
 
 /* Applied later, a followed Grant could bring back a permission that the source has revoked. */
-void catalogue_export_as(struct catalogue *c, enum view_level level, bool pins, struct bytes *out)
+void catalogue_export_own(struct catalogue *c, struct bytes *out)
 {
     struct arena a;
     arena_init(&a, 0);
     struct link_scopes followed = {.view = cat_view(c), .arena = &a};
-    write_export(c,
-                 (struct exporting){
-                     .view = followed.view, .level = level, .pins = pins, .followed = &followed},
-                 out);
+    write_export(
+        c, (struct exporting){.view = followed.view, .is_as_stated = true, .followed = &followed},
+        out);
     arena_free(&a);
 }
 
-static void put_contract(struct json_writer *w, struct slice skeleton, struct slice text)
+static void put_contract(struct json_writer *w, struct slice stored)
 {
-    if (!document_is_stored_form(skeleton)) {
-        json_put_raw(w, text);
-        return;
-    }
-    struct document *d = document_of(text);
-    put_document(w, d, VIEW_LEVEL_LAST);
-    document_free(d);
+    struct bytes text = {0};
+    document_write_audited(stored, &text);
+    json_put_raw(w, bytes_slice(&text));
+    bytes_free(&text);
 }
 
 static void put_version(struct catalogue *c, struct json_writer *w, const struct view_topic *t,
@@ -169,9 +155,8 @@ static void put_version(struct catalogue *c, struct json_writer *w, const struct
                      r->cell[HISTORY_TIME].i < view_legacy(cat_view(c)).end_ms ||
                          view_topic_has_legacy_schema(cat_view(c), t));
     json_name(w, "contract");
-    put_contract(w, r->cell[HISTORY_DOCUMENT].b,
-                 text_join(c, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
-                           r->cell[HISTORY_EXAMPLES].b, &c->scratch));
+    put_contract(w, text_join(c, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
+                              r->cell[HISTORY_EXAMPLES].b, &c->scratch));
     json_end_object(w);
 }
 

@@ -71,7 +71,7 @@ struct request_partition {
 /* In place of `partitions`, for a group's dead-letter topic: create it without retry topics. */
 enum { REQUEST_DEAD_LETTERS_ONLY = -1000 };
 /* In place of `partitions`, for a name that is offered (view_resolved): create the group's topic,
- * not an ordinary one. It needs FEATURE_GROUP_TOPICS. */
+ * not an ordinary one. */
 enum { REQUEST_GROUP_TOPIC = -1001 };
 
 struct request_topic {
@@ -214,16 +214,11 @@ struct request_bootstrap {
     /* For decide/decide_production.h. Not forwarded. */
     bool is_production;
     struct slice administrator, verifiers;
-    enum edition edition; /* not forwarded */
     struct slice ca_cert_pem, ca_key_pem;
     /* The first voters (id, raft_id, peer_address and link_key). Each gets a row at once, so that
      * one that has not started yet is counted, and can be removed or replaced. */
     const struct view_node *voter;
     size_t voters_n;
-};
-
-struct request_edition {
-    int32_t year; /* an enum edition, or that of a later release */
 };
 
 struct request_registration {
@@ -252,7 +247,6 @@ struct request_join_token {
     int32_t node_id;     /* unused, or of a node whose data directory was emptied; 0: the next */
     struct slice token;  /* "<id>.<32 secret bytes in base64url>" */
     int64_t lifetime_ms; /* 0: an hour */
-    enum join_role role;
     struct slice revoke; /* if set, the token with this ID is revoked instead */
 };
 

@@ -67,7 +67,6 @@ LAYOUT(bootstrap,
        FIELD(bootstrap.ca_key_pem, ca_key_pem),
        FIELD(bootstrap.voter, voter),
        FIELD(bootstrap.voters_n, voters_n));
-LAYOUT(edition, FIELD(edition.year, count));
 LAYOUT(registration,
        FIELD(registration.node, node),
        FIELD(registration.node.listeners, name),
@@ -83,7 +82,6 @@ LAYOUT(join_token,
        FIELD(join_token.node_id, node.id),
        FIELD(join_token.token, token),
        FIELD(join_token.lifetime_ms, lifetime_ms),
-       FIELD(join_token.role, count),
        FIELD(join_token.revoke, name));
 LAYOUT(join,
        FIELD(join.node, node),

@@ -1,10 +1,11 @@
 #include "decide/decisions.h"
+#include "policy/stated.h"
 
 #include "base/check.h"
 #include "base/log.h"
-#include "catalogue/editions/view_defaults.h"
 #include "catalogue/schemas/adoption.h"
 #include "catalogue/schemas/conditions.h"
+#include "catalogue/view_defaults.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
 
@@ -38,6 +39,8 @@ static void prepare(struct plan *p, struct slice text, struct request_document *
     json_free(&doc);
     if (!d)
         return;
+    if (!view_stored_contract(p->v, d->name)) /* it has no author, who could state anything */
+        contract_read_stated(&d->topic, SLICE_NULL, defaults_replicas(&defaults, d->name, NULL));
     document_compile(d, &out->schema, errors);
     document_compile_key(d, &key, errors);
     schema_unref(key);
@@ -232,8 +235,6 @@ void adoption_at_registration(struct plan *p)
 
 void adoption_check_policy(struct plan *p, int index, const struct policy *policy)
 {
-    if (!plan_needs(p, FEATURE_ADOPTION))
-        return;
     if (!plan_has(p, DOCUMENT_TEAM, policy->adopt.team))
         plan_violation(p, index, VIOLATION_REFERENCE_TEAM_UNKNOWN, "/adopt/team",
                        "there is no team %.*s, neither in the catalogue nor in this set",

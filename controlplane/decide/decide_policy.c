@@ -1,7 +1,6 @@
 /* Teams, policies, grants and quotas. */
 #include "access/rules.h"
 #include "catalogue/document_row.h"
-#include "catalogue/features_used.h"
 #include "catalogue/findings/risks.h"
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
@@ -24,9 +23,9 @@ static bool same_text(const struct document *a, const struct document *b, struct
                       struct slice *text)
 {
     struct bytes x = {0}, y = {0};
-    document_write_at(a, p->v->level, &x);
+    document_write(a, &x);
     if (b)
-        document_write_at(b, p->v->level, &y);
+        document_write(b, &y);
     bool same = b && slice_eq(bytes_slice(&x), bytes_slice(&y));
     *text = arena_copy(&p->arena, bytes_slice(&x));
     bytes_free(&x);
@@ -43,6 +42,8 @@ bool plan_put_document(struct plan *p, const struct document *d)
         plan_change(p, "unchanged", d->kind, d->name, NULL, NULL);
         return false;
     }
+    if (!document_fits_release_0_7(d) && !plan_needs(p, FEATURE_TOPIC_ACCESS))
+        return false;
     struct row row = document_row(d->kind, d->name);
     document_row_updated(&row)->i = p->r->now_ms;
     document_row_text(&row)->b = text;
@@ -185,10 +186,6 @@ static void tell_unmatched_host(struct plan *p, const struct document *d, struct
     if (why)
         plan_impact(p, WARNING_HOST_UNMATCHED, d->kind, d->name, -1,
                     "the host %.*s can match no client: %s", SLICE_FMT(host), why);
-    else if (is_range && !view_allows(p->v, FEATURE_HOST_RANGES))
-        plan_impact(p, WARNING_HOST_UNMATCHED, d->kind, d->name, -1,
-                    "the range %.*s matches no client on nodes that run a release before 0.3.0",
-                    SLICE_FMT(host));
 }
 
 /* Could this change remove an administrator? Only then must all Grants be searched for one. */

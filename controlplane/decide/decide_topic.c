@@ -8,6 +8,7 @@
 #include "catalogue/leaf.h"
 #include "catalogue/schemas/conditions.h"
 #include "catalogue/schemas/parsed_schemas.h"
+#include "catalogue/view_defaults.h"
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
 #include "decide/access/plan_internal.h"
@@ -23,7 +24,7 @@
 #include "decide/readers/plan_readers.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/tier.h"
-#include "policy/editions/edition.h"
+#include "policy/stated.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -88,6 +89,24 @@ static void check_placement(struct plan *p, int index, const struct contract *k,
         plan_violation(p, index, VIOLATION_VALUE_FORMAT_CHANGED, "/value/format",
                        "a topic's format cannot change (it is %s); create a new topic",
                        schema_format_name(old->contract->value.format));
+}
+
+/* A contract that changes `replicas` gives that number to all partitions. */
+static void guard_replicas(struct plan *p, int index, const struct contract *k,
+                           const struct view_topic *old)
+{
+    int32_t before = old->contract ? old->contract->replicas : 0;
+    if (p->r->kind != REQUEST_APPLY || k->replicas == before)
+        return;
+    for (int32_t i = 0; i < old->partitions_n; i++)
+        if (partition_replicas_wanted(&old->partition[i]) > before)
+            before = partition_replicas_wanted(&old->partition[i]);
+    if (k->replicas < before)
+        (void)plan_guard(
+            p, index, GUARD_LOWERS_REPLICAS, "/replicas",
+            "the topic would go from %d replicas to %d, so copies of its records are "
+            "deleted, and it survives fewer failures; to keep them, state replicas: %d",
+            before, k->replicas, before);
 }
 
 static void check_policy(struct plan *p, int index, const struct document *d,
@@ -273,21 +292,21 @@ static int32_t put_topic(struct plan *p, const struct request_document *rd,
     return id;
 }
 
-/* A word for who plans: retention goes by the records' own times, so old ones go right after they
- * were acknowledged, unless the contract says something about times. */
-static void tell_times(struct plan *p, const struct contract *k, bool is_new)
+/* Retention goes by the records' own timestamps. */
+static void tell_times(struct plan *p, const struct contract *k, const struct document *was)
 {
-    bool none = k->timestamp.source == TIMESTAMP_UNSET && k->timestamp.past_ms < 0 &&
-                !edition_has(k->edition, EDITION_REJECTS_EXPIRED);
-    bool wide = k->timestamp.past_ms > k->retention.time_ms;
-    enum plan_code code = wide ? IMPACT_TIMESTAMP_PAST : IMPACT_TIMESTAMP_UNSET;
-    if (!p->r->dry_run || k->retention.time_ms < 0 || k->retention.cleanup == CLEANUP_COMPACT ||
-        !((none && is_new) || wide) || !plan_lists(p, code, SLICE_NULL, &p->times_told, 1))
+    if (was && was->topic.timestamp.past_ms == k->timestamp.past_ms &&
+        was->topic.retention.time_ms == k->retention.time_ms &&
+        was->topic.retention.cleanup == k->retention.cleanup)
         return;
-    plan_impact(p, code, DOCUMENT_TOPIC, k->name, -1,
+    if (!p->r->dry_run || k->retention.time_ms < 0 || k->retention.cleanup == CLEANUP_COMPACT ||
+        k->timestamp.past_ms <= k->retention.time_ms ||
+        !plan_lists(p, IMPACT_TIMESTAMP_PAST, SLICE_NULL, &p->times_told, 1))
+        return;
+    plan_impact(p, IMPACT_TIMESTAMP_PAST, DOCUMENT_TOPIC, k->name, -1,
                 "records with a timestamp older than retention.time are accepted and deleted "
-                "minutes later; %s, or timestamp.source: append gives them the cluster's time",
-                wide ? "a shorter timestamp.past rejects them" : "timestamp.past rejects them");
+                "minutes later; a shorter timestamp.past rejects them, or timestamp.source: append "
+                "gives them the cluster's time");
 }
 
 static void adopted(struct plan *p, const struct contract *k, const struct view_topic *old)
@@ -387,8 +406,7 @@ void topic_tell_nobody(struct plan *p, const struct contract *k)
             k->mode == MODE_SHADOW       ? "will count as a contract violation"
             : k->mode == MODE_QUARANTINE ? "will go to the quarantine"
                                          : "will be rejected",
-            p->v->access && p->v->edition != EDITION_NONE ? "their logins as its principals"
-                                                          : "principals: [anonymous]");
+            p->v->access ? "their logins as its principals" : "principals: [anonymous]");
 }
 
 /* One replica is a choice for one node; among several it is mostly a field that was left out. */
@@ -403,10 +421,35 @@ static void tell_replicas(struct plan *p, const struct contract *k, const struct
                     nodes);
 }
 
+static void put_stated(struct plan *p, const struct contract *now, const struct document *was)
+{
+    struct bytes text = {0};
+    if (!view_allows(p->v, FEATURE_STATED_FIELDS))
+        return;
+    contract_write_stated(now, was ? &was->topic : NULL, &text);
+    struct row r =
+        topic_state_row(topic_id_slice(&p->topic_id), TOPIC_STATE_STATED, bytes_slice(&text));
+    facts_put_any(&p->facts, &r);
+    bytes_free(&text);
+}
+
+/* The topic's whole contract, with the fields that its author has stated. NULL: it has none. */
+static const struct document *stored_document(struct plan *p, const struct view_topic *t)
+{
+    if (!t || !t->contract)
+        return NULL;
+    struct document *d = arena_alloc(&p->arena, sizeof *d);
+    *d = *parsed_document(p->apply->parsed, t, &p->arena);
+    view_topic_read_stated(p->v, t, &d->topic);
+    return d;
+}
+
 static void plan_changed(struct plan *p, int index, const struct request_document *rd,
                          const struct view_topic *old, struct request_prepared *pre)
 {
-    const struct document *d = rd->document;
+    const struct document *d = rd->document, *was = stored_document(p, old);
+    if (!document_fits_release_0_7(d) && !plan_needs(p, FEATURE_TOPIC_ACCESS))
+        return;
     if (!old)
         check_name(p, index, d->name);
     plan_check_stored(p, index, pre->skeleton, true);
@@ -414,8 +457,10 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     check_placement(p, index, &d->topic, old);
     check_policy(p, index, d, pre);
     const struct schema *schema = check_schema(p, index, rd);
-    if (old)
+    if (old) {
+        guard_replicas(p, index, &d->topic, old);
         check_retention(p, index, &d->topic, old);
+    }
     compaction_check_contract(p, index, &d->topic, old);
     tiering_check_contract(p, index, &d->topic, old);
     link_check_contract(p, index, &d->topic, old);
@@ -429,8 +474,8 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     logins_report_opened(p, &d->topic, old);
     approval_note(p, NULL, d);
     int32_t schema_id = put_topic(p, rd, old, pre);
-    plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
-                old ? parsed_document(p->apply->parsed, old, &p->arena) : NULL, d);
+    put_stated(p, &d->topic, was);
+    plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name, was, d);
     if (old && !old->contract)
         adopted(p, &d->topic, old);
     plan_schemas(p, index, d, schema, schema_id, old);
@@ -449,15 +494,23 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     plan_once(p, &d->topic, old);
     deferral_plan(p, &d->topic, old);
     plan_tell_queues(p, &d->topic, old);
-    if (d->topic.value.format == SCHEMA_PROTOBUF)
-        (void)plan_takes_protobuf(p, d->topic.value.schema_text);
-    if (d->topic.key.schema_text.n && contract_key_schema(&d->topic) == SCHEMA_PROTOBUF)
-        (void)plan_takes_protobuf(p, d->topic.key.schema_text);
-    tell_times(p, &d->topic, !old || !old->contract);
+    tell_times(p, &d->topic, was);
     plan_future_limit(p, old, &d->topic);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_TOPICS, "", "more than %d topics",
                        CATALOGUE_TOPICS_MAX);
+}
+
+/* Equal texts are the usual case. A text of an earlier release differs although it means the same.
+ */
+static bool is_unchanged(struct plan *p, const struct contract *now,
+                         const struct request_prepared *pre, const struct view_topic *old)
+{
+    if (memcmp(leaf_of(old)->content, pre->content, DIGEST_BYTES) != 0)
+        return contract_restates(now, &stored_document(p, old)->topic);
+    struct contract was = *old->contract;
+    view_topic_read_stated(p->v, old, &was);
+    return !contract_releases_replicas(now, &was);
 }
 
 void plan_topic(struct plan *p, int index, const struct request_document *rd)
@@ -472,7 +525,7 @@ void plan_topic(struct plan *p, int index, const struct request_document *rd)
     struct request_prepared *made = rd->prepared ? NULL : prepared_new(rd->document);
     struct request_prepared *pre = rd->prepared ? rd->prepared : made;
     bool governed = old && old->contract;
-    bool same = governed && memcmp(leaf_of(old)->content, pre->content, DIGEST_BYTES) == 0;
+    bool same = governed && is_unchanged(p, &rd->document->topic, pre, old);
     struct document kept = *rd->document; /* the request's own stays as its sender made it */
     struct request_document now = *rd;
     if (governed && !same &&
@@ -480,7 +533,7 @@ void plan_topic(struct plan *p, int index, const struct request_document *rd)
         prepared_free(made);
         pre = made = prepared_new(&kept);
         now.document = &kept;
-        same = memcmp(leaf_of(old)->content, pre->content, DIGEST_BYTES) == 0;
+        same = is_unchanged(p, &kept.topic, pre, old);
     }
     if (same)
         plan_change(p, "unchanged", DOCUMENT_TOPIC, rd->document->name, NULL, NULL);

@@ -41,8 +41,7 @@ static bool is_bookkeeping(const struct row *r)
 {
     enum table_id id = r->table->id;
     enum meta_key key = id == TABLE_META ? meta_key_of(r->cell[META_NAME].b) : META_KEY_END;
-    return id == TABLE_IDEMPOTENCY || key == META_KEY_DOCUMENTS || key == META_KEY_POLICIES ||
-           key == META_KEY_PARTS;
+    return id == TABLE_IDEMPOTENCY || key == META_KEY_DOCUMENTS || key == META_KEY_POLICIES;
 }
 
 static bool is_about_access(const struct row *r)
@@ -102,7 +101,7 @@ static size_t class_limit(const struct plan *p, enum room_class room)
     case ROOM_REGISTRY:
         return registry < CATALOGUE_STATE_MAX_BYTES ? registry : CATALOGUE_STATE_MAX_BYTES;
     case ROOM_ORDINARY:
-        return p->facts.part_bytes ? CATALOGUE_STATE_MAX_BYTES : CATALOGUE_STATE_OLDER_MAX_BYTES;
+        return CATALOGUE_STATE_MAX_BYTES;
     case ROOM_UPKEEP:
         return upkeep;
     case ROOM_ENDING:

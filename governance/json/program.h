@@ -51,8 +51,6 @@ void json_program_free(struct json_program *program);
 /* The first few, owned by the program. */
 size_t json_program_warnings(const struct json_program *program, const struct json_warning **list);
 size_t json_program_warnings_omitted(const struct json_program *program, bool *is_exact);
-/* Does the schema refer to a draft's own metaschema? The first release refuses that. */
-bool json_program_has_metaschema(const struct json_program *program);
 /* Do releases before 0.5.0 reject the schema? */
 bool json_program_is_newer(const struct json_program *program);
 size_t json_program_size(const struct json_program *program); /* bytes of memory */
@@ -75,12 +73,8 @@ enum schema_verdict json_program_run_tape(const struct json_program *program,
                                           size_t *found);
 
 /* Is every value that is valid under `writer`, and has only members that it declares, valid under
- * `reader`? If not, or if that cannot be shown, *found, which may be NULL, gets the reasons. */
-bool json_program_takes_declared(const struct json_program *reader,
-                                 const struct json_program *writer, struct schema_conflicts *found);
-/* With `strict`, the same for values with any members. Otherwise it also passes what release 0.6.0
- * did, which could overlook the members that only a branch or a condition of the writer declares.
- */
+ * `reader`? If not, or if that cannot be shown, *found, which may be NULL, gets the reasons.
+ * With `strict`, the values may have any members. */
 bool json_program_takes(const struct json_program *reader, const struct json_program *writer,
                         bool strict, struct schema_conflicts *found);
 /* Does `newer` allow any value in a place where `older` says what a value is? Allowing further

@@ -38,12 +38,6 @@ static size_t warnings_omitted(const void *compiled, bool *is_exact)
     return json_record_format.warnings_omitted(compiled, is_exact);
 }
 
-static const char *needs(const void *compiled)
-{
-    (void)compiled;
-    return "format.msgpack";
-}
-
 static bool same_text(struct slice a, struct slice b)
 {
     return json_record_format.same_text(a, b);
@@ -58,11 +52,6 @@ static void normal(struct slice text, const struct schema_reference *refs, size_
 static bool reads(const void *reader, const void *writer, struct schema_conflicts *found)
 {
     return json_record_format.reads(reader, writer, found);
-}
-
-static bool takes(const void *newer, const void *older, struct schema_conflicts *found)
-{
-    return json_record_format.takes(newer, older, found);
 }
 
 static bool same_values(const void *a, const void *b)
@@ -181,11 +170,10 @@ const struct record_format msgpack_record_format = {
     .size_bytes = size_bytes,
     .warning = warning,
     .warnings_omitted = warnings_omitted,
-    .needs = needs,
     .same_text = same_text,
     .normal = normal,
     .reads = reads,
-    .takes = takes,
+    .takes = reads,
     .same_values = same_values,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,

@@ -17,7 +17,6 @@
 #include "base/mem.h"
 #include "broker/limits.h"
 #include "catalogue/limits.h"
-#include "catalogue/schemas/newer_schemas.h"
 #include "commands/recover/install.h"
 #include "disk/descriptors.h"
 #include "identity/identity.h"
@@ -34,7 +33,6 @@
 #include "main/start_steps.h"
 #include "os/resources.h"
 #include "otlp/otlp.h"
-#include "policy/editions/edition.h"
 #include "policy/limits.h"
 #include "threads/cores.h"
 #include "threads/logger.h"
@@ -116,9 +114,6 @@ static void on_view(void *arg, const struct view *v)
     struct node *n = arg;
     admin_set_view(n->admin, view_ref(v)); /* first: who is told of the change sees it */
     gateway_set_view(n->events_http.gateway, view_ref(v));
-    bool limits_memory = edition_has(v->edition, EDITION_LIMITS_MEMORY);
-    if (atomic_exchange(&n->memory.has_default, limits_memory) != limits_memory)
-        tell_main(n, NODE_EDITION);
     tracer_note_view(n->tracer, v, (int32_t)n->config.node);
     if (v->version >= n->audit_indexed_version + AUDIT_INDEX_EVERY) {
         n->audit_indexed_version = v->version;
@@ -505,7 +500,6 @@ static void task_check_contracts(void *arg, struct ledger *l)
     (void)l;
     for (size_t i = 0; i < check->view->topics_n && !atomic_load(&check->node->stopping); i++)
         view_topic_check(view_topic_at(check->view, i));
-    view_learn_schema_ages(check->view, &check->node->stopping);
     view_unref(check->view);
     mem_free(check);
 }
@@ -601,7 +595,6 @@ static int start_admin(struct node *n, struct err *err)
         .ledger = n->ledger,
         .logs = n->logs,
         .tracer = n->tracer,
-        .join_role = n->config.join_role,
         .cluster_name = n->config.cluster_name,
         .access_contact = n->config.access_contact,
         .metrics_login = n->config.metrics_login,

@@ -130,7 +130,7 @@ def module_of(path: str) -> str:
 
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).
-MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/outage.h", "catalogue/development.h", "catalogue/fitness.h", "catalogue/editions/view_defaults.h", "catalogue/groups/view_groups.h", "catalogue/history/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/editions/origin.h", "catalogue/replies/relations.h", "catalogue/restore/view_hold.h", "catalogue/history/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/principal_teams.h", "catalogue/access/team_quotas.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
+MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/outage.h", "catalogue/development.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/groups/view_groups.h", "catalogue/history/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/replies/relations.h", "catalogue/restore/view_hold.h", "catalogue/history/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/principal_teams.h", "catalogue/access/team_quotas.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
 MEETING_ROOMS = {"admit", "broker", "kafka"}
 
 # The parts of node/broker, each a subdirectory with a field of its name in struct broker, and the headers of other
@@ -211,10 +211,10 @@ LONG_FILES: dict[str, int] = {}
 CYCLES: dict[str, int] = {}
 
 # How often a file of tests/system imports one that has cases. Only falls: shared code belongs in tests/system/support.
-TEST_FILE_IMPORTS = 228
+TEST_FILE_IMPORTS = 211
 
 # What controlplane/bodies replaces. The numbers only fall: whoever removes some lowers them.
-UNTYPED_BODIES = {"uses of cJSON": 1132, "hand-written schemas": 191}
+UNTYPED_BODIES = {"uses of cJSON": 1100, "hand-written schemas": 189}
 
 # Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
 # Plans and the two routes that explain permissions describe clearance, but return no part of a record.

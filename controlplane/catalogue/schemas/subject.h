@@ -15,7 +15,7 @@ static inline bool is_registry(unsigned kind)
 
 enum { SUBJECT_KEY_MAX = 2 * CATALOGUE_SUBJECT_NAME_MAX_BYTES + 8 };
 
-/* view_version.shares_references in the cell VERSION_SINCE, with FEATURE_SHARED_REFERENCES. */
+/* view_version.shares_references in the cell VERSION_SINCE. */
 #define VERSION_SHARES_REFERENCES (INT64_C(1) << 32)
 
 /* A version that a schema refers to. */
@@ -28,7 +28,6 @@ struct leaf_schema {
     struct view_schema v; /* must be first */
     _Atomic uint32_t refs;
     atomic_bool broken;
-    _Atomic uint8_t age;                  /* enum schema_age (newer_schemas.h) */
     _Atomic(struct schema *) compiled[2]; /* references; by contract_variant */
     atomic_bool options_known;
     _Atomic uint64_t options;  /* view_schema_options */

@@ -95,5 +95,12 @@ const char *site_page_read(const struct view *standby, struct slice in, struct s
                       "writ link failover, or follow it again with writ link resync");
         return "link.went-back";
     }
+    if (out->level < VIEW_LEVEL_LIVE) {
+        (void)err_set(err, ERR_CONFLICT,
+                      "the primary has the cluster level of release %s: copying continues when it "
+                      "has been upgraded to %s or later",
+                      level_release((enum view_level)out->level), level_release(VIEW_LEVEL_LIVE));
+        return "link.level";
+    }
     return NULL;
 }

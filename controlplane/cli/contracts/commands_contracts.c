@@ -7,14 +7,12 @@
 #define TEAM_OPTION {"team", 0, "TEAM", "owner of the topics in an AsyncAPI document that names no team"}
 #define PARAMETER_OPTION {"parameter", 0, "NAME=VALUE", "value of a parameter in the addresses of AsyncAPI channels; can be repeated"}
 #define REASON_OPTION {"reason", 0, "TEXT", "reason to record in the audit log"}
-#define READABLE_OPTION {"readable", 0, NULL, "show the changes to a schema line by line, as plan does (default on a terminal)"}
-#define NEW_EDITION_OPTION {"edition", 0, "YEAR", "edition of new topics that state none (default: that of the cluster)"}
+#define READABLE_OPTION {"readable", 0, NULL, "show the changes to a schema line by line, as plan does (the default)"}
 #define CHANGE_OPTIONS \
-    FILE_OPTION, NEW_EDITION_OPTION, \
+    FILE_OPTION, \
     {"if-version", 0, "N", "fail if any document has changed since catalogue version N"}, \
     {"prune", 0, NULL, "delete documents that are not in the input (requires --scope)"}, \
     {"scope", 0, "PREFIX", "limit --prune to names with this prefix"}, \
-    {"enforce-all", 0, NULL, "also enforce the parts of an AsyncAPI document that release 0.2.0 left out of a contract"}, \
     ACCEPT_OPTION, TEAM_OPTION, PARAMETER_OPTION
 /* clang-format on */
 
@@ -25,8 +23,6 @@ static const struct cli_option refuse_options[] = {
 static const struct cli_option diff_options[] = {CHANGE_OPTIONS, END_OF_OPTIONS};
 static const struct cli_option plan_options[] = {
     CHANGE_OPTIONS,
-    {"strict", 0, NULL,
-     "fail if a schema can break running clients, unless --accept breaks-schema is given"},
     {"sample", 0, "N",
      "validate the last N records of each topic against its new contract, and count the rejections "
      "by producer and by rule"},
@@ -39,8 +35,6 @@ static const struct cli_option check_options[] = {
     FILE_OPTION,
     {"against", 0, "PATH",
      "the catalogue before the change: a directory, or the output of writ export"},
-    {"edition", 0, "YEAR",
-     "the cluster's edition, or none (default: that of the export in --against)"},
     {"strict", 0, NULL, "fail if --against lacks the older versions that a transitive level needs"},
     ACCEPT_OPTION,
     TEAM_OPTION,
@@ -72,22 +66,15 @@ static const struct cli_option export_options[] = {
     {"no-observed", 0, NULL,
      "with --asyncapi: leave out the writers and readers that the nodes have seen"},
     {"services", 0, NULL, "with --asyncapi: name the services of those writers and readers"},
-    {"behaviour", 0, NULL,
-     "include the options that objects have because they come from release 0.3.0 or earlier"},
     END_OF_OPTIONS,
 };
 static const struct cli_option generate_options[] = {
     {"file", 'f', "PATH",
      "read contracts or an AsyncAPI document from PATH instead of the cluster; can be repeated"},
-    {"team", 0, "TEAM",
-     "only topics of this team and, with behaviour 0.7, those that its Producers name"},
-    {"topic", 't', "TOPIC",
-     "only this topic, or a pattern such as 'shop.*'; with behaviour 0.7, it can be repeated"},
+    {"team", 0, "TEAM", "only topics of this team and those that its Producers name"},
+    {"topic", 't', "TOPIC", "only this topic, or a pattern such as 'shop.*'; can be repeated"},
     {"package", 0, "NAME", "name of the Python package (default: the directory name)"},
     {"asyncio", 0, NULL, "generate pydantic models, and a producer and a consumer for asyncio"},
-    {"behaviour", 0, "RELEASE",
-     "0.7, which declares equal types once, or one of 0.4.0, 0.4, 0.5.0, 0.5 and 0.6 (default: "
-     "that of the package in DIR)"},
     PARAMETER_OPTION,
     END_OF_OPTIONS,
 };
@@ -144,7 +131,6 @@ static const struct cli_option new_topic_options[] = {
     {"type", 0, "NAME", "message type of the topic; selects a message of a Protobuf schema"},
     {"separator", 0, "CHAR",
      "what separates the columns of CSV, or tab (default: as in its first row)"},
-    NEW_EDITION_OPTION,
     {"offline", 0, NULL, "do not ask a cluster for its Policies"},
     END_OF_OPTIONS,
 };
@@ -258,9 +244,8 @@ static const struct cli_command commands[] = {
      "The kind unused deletes the groups without members and the transactional IDs without a "
      "transaction of a principal, or of team:NAME. Without --accept loses-offsets it only counts "
      "them. It needs the alter permission on the cluster.\n\n"
-     "If a policy (deletion.grace) or the topic's edition sets a grace period, a deleted topic is "
-     "kept for that long and "
-     "writ topic undelete restores it.\n\n"
+     "A deleted topic that has a contract is kept for 7 days, or for a policy's deletion.grace, "
+     "and writ topic undelete restores it.\n\n"
      "  writ delete topic shop.old --accept loses-records\n"
      "  writ delete group billing\n"
      "  writ delete unused ads-report --for 2d\n"},
@@ -277,10 +262,6 @@ static const struct cli_command commands[] = {
      "Writes a producer, a consumer, and one module for each topic with a class for its values. "
      "Values that the cluster would reject are rejected before they are sent. Run the command "
      "again after contracts change.\n\n"
-     "A package keeps its behaviour when it is generated again, and the default for an empty "
-     "directory never changes. Behaviours 0.4.0 and 0.5.0 give the results of those releases, and "
-     "0.4, 0.5 and 0.6 give those of release 0.6.0 with the same option. The default is 0.6, "
-     "except that handlers can get unknown messages, as with 0.7.\n\n"
      "With --asyncio, the cluster validates each record, and each send returns the record's offset "
      "or reports why it was rejected. Protobuf schemas then need protoc, or a python3 that has "
      "grpcio-tools.\n\n"
@@ -292,9 +273,8 @@ static const struct cli_command commands[] = {
     {"topic undelete", "NAME", 1, 1, NULL, true, true, cli_topic_undelete,
      "restore a deleted topic",
      "Restores the topic with its records, contract, subjects and committed offsets. This is "
-     "possible during the grace period that a policy (deletion.grace) or the topic's edition sets. "
-     "The topic keeps its id "
-     "and its offsets.\n\n"
+     "possible during the grace period, which a policy can set (deletion.grace). The topic keeps "
+     "its id and its offsets.\n\n"
      "  writ topic undelete shop.orders\n"},
     {"change list", "", 0, 0, NULL, true, true, cli_change_list,
      "list changes that are waiting for approval",

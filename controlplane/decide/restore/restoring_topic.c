@@ -17,6 +17,7 @@
 #include "decide/soft_delete.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/masks/personal.h"
+#include "policy/stated.h"
 
 #include <string.h>
 #include <zstd.h>
@@ -28,10 +29,12 @@ struct returning {
     struct row *row;
     struct slice name;
     struct document *document; /* owned; NULL: it has no contract */
+    struct slice text;         /* of the saved contract */
     int64_t partitions, replicas;
     int64_t replicas_wanted; /* 0 unless it gets fewer for now */
     bool hold;               /* keep its records regardless of their age */
     bool deleted;            /* deleted before the backup saved the registry */
+    bool is_changed;         /* the restore has changed its contract */
     bool registered;         /* its subjects have been restored exactly as they were */
     const char *note;
 };
@@ -64,7 +67,16 @@ static struct slice digest_cell(const struct text_part *part)
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
 }
 
-/* Writes a history row in the current canonical form, with its texts. */
+static struct request_prepared *prepare_current(struct returning *t)
+{
+    if (!t->is_changed)
+        return prepared_of_stored(t->text);
+    if (!document_fits_release_0_7(t->document))
+        (void)plan_needs(t->x->p, FEATURE_TOPIC_ACCESS); /* or the whole plan fails */
+    return prepared_new(t->document);
+}
+
+/* Writes a history row with its texts. */
 static void put_version(struct returning *t, struct row *r, struct request_prepared *pre)
 {
     prepared_compress(pre);
@@ -80,14 +92,15 @@ static void put_version(struct returning *t, struct row *r, struct request_prepa
 static void put_earlier(struct returning *t, struct row *r)
 {
     const char *why;
-    struct document *d =
-        restoring_read_contract(t->x, t->name, r->cell[HISTORY_DOCUMENT].b,
-                                r->cell[HISTORY_SCHEMA].b, r->cell[HISTORY_EXAMPLES].b, &why);
+    struct slice text;
+    struct document *d = restoring_read_contract(t->x, t->name, r->cell[HISTORY_DOCUMENT].b,
+                                                 r->cell[HISTORY_SCHEMA].b,
+                                                 r->cell[HISTORY_EXAMPLES].b, &text, &why);
     if (!d) {
         t->note = "an earlier version of its contract cannot be read, and was omitted";
         return;
     }
-    struct request_prepared *pre = prepared_new(d);
+    struct request_prepared *pre = prepared_of_stored(text);
     put_version(t, r, pre);
     prepared_free(pre);
     document_free(d);
@@ -135,15 +148,15 @@ static int32_t schema_number(struct returning *t, const struct request_document 
     return id;
 }
 
-static void put_schema_starts(struct returning *t)
+static void put_saved_state(struct returning *t, enum topic_state key, size_t most_bytes)
 {
     const struct json_doc *d = t->x->doc;
     uint32_t list = json_get(d, t->x->unit, table_of(TABLE_CONFIG)->name);
     uint32_t i = json_first_item(d, list);
     for (struct row r; i != JSON_NONE; i = json_sibling(d, list, i)) {
         if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r) ||
-            topic_state_of(r.cell[CONFIG_NAME].b) != TOPIC_STATE_SCHEMA_STARTS ||
-            !r.cell[CONFIG_VALUE].b.n || r.cell[CONFIG_VALUE].b.n > SCHEMA_STARTS_MAX_BYTES)
+            topic_state_of(r.cell[CONFIG_NAME].b) != key || !r.cell[CONFIG_VALUE].b.n ||
+            r.cell[CONFIG_VALUE].b.n > most_bytes)
             continue;
         r.cell[CONFIG_TOPIC].b = t->row->cell[TOPIC_ID].b;
         facts_put_any(&t->x->p->facts, &r);
@@ -162,7 +175,7 @@ static bool put_contract(struct returning *t)
     now.cell[HISTORY_TIME].i = c[TOPIC_UPDATED].i;
     if (!put_history(t, &now))
         return false;
-    struct request_prepared *pre = prepared_new(t->document);
+    struct request_prepared *pre = prepare_current(t);
     int32_t id = schema_number(t, &d);
     c[TOPIC_SCHEMA_ID].i = now.cell[HISTORY_SCHEMA_ID].i = id;
     c[TOPIC_TEAM].b = t->document->topic.team;
@@ -171,7 +184,9 @@ static bool put_contract(struct returning *t)
     c[TOPIC_SCHEMA].b = digest_cell(&pre->schema);
     c[TOPIC_EXAMPLES].b = digest_cell(&pre->examples);
     put_version(t, &now, pre);
-    put_schema_starts(t);
+    put_saved_state(t, TOPIC_STATE_SCHEMA_STARTS, SCHEMA_STARTS_MAX_BYTES);
+    if (view_allows(p->v, FEATURE_STATED_FIELDS))
+        put_saved_state(t, TOPIC_STATE_STATED, STATED_TEXT_MAX_BYTES);
     if (!t->registered)
         contract_version_restore(p, &d, &pre->schema, id);
     restoring_put(t->x, t->row);
@@ -213,13 +228,6 @@ static bool put_settings(struct returning *t)
             return false;
         if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_CUT)
             continue; /* release 0.2.0 exports it as a setting */
-        if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_RETRY_TEAM &&
-            !view_allows(t->x->p->v, FEATURE_TEAM_QUOTAS))
-            continue;
-        /* Without its mark, Grants would open an internal topic. */
-        if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_INTERNAL_TEAM &&
-            !plan_needs(t->x->p, FEATURE_INTERNAL_TOPICS))
-            return false;
         if (r.cell[CONFIG_NAME].b.n > SETTING_MAX_BYTES ||
             r.cell[CONFIG_VALUE].b.n > SETTING_MAX_BYTES)
             return false;
@@ -304,12 +312,11 @@ static const char *obstacle(struct returning *t)
 static void adjust(struct returning *t, int64_t least_partitions)
 {
     struct cell *c = t->row->cell;
-    bool changed = false;
     if (t->document) {
         struct contract *k = &t->document->topic;
         t->partitions = k->partitions;
         t->replicas = k->replicas;
-        changed = (t->hold && k->retention.time_ms >= 0) || k->partitions < least_partitions;
+        t->is_changed = (t->hold && k->retention.time_ms >= 0) || k->partitions < least_partitions;
         if (t->hold)
             k->retention.time_ms = -1;
         if (k->partitions < least_partitions)
@@ -317,8 +324,8 @@ static void adjust(struct returning *t, int64_t least_partitions)
     }
     if (t->partitions < least_partitions)
         t->partitions = least_partitions;
-    c[TOPIC_VERSION].i += changed;
-    if (changed)
+    c[TOPIC_VERSION].i += t->is_changed;
+    if (t->is_changed)
         c[TOPIC_UPDATED].i = t->x->p->r->now_ms;
     /* The version is the topic's ETag, which must not repeat one of a deleted topic. */
     int64_t first = topic_first_version(t->x->p, t->name);
@@ -407,7 +414,6 @@ static bool put_topic(struct returning *t)
     view_mark_restoring(p->v, id);
     t->row->cell[TOPIC_ID].b = slice_of(id->bytes, sizeof id->bytes);
     put_identity(t, saved_id);
-    origin_restore(p, t->x->doc, t->x->unit, ORIGIN_TOPIC, t->row->cell[TOPIC_ID].b);
     topic_put_claim(p, t->name);
     p->first_epoch = history_unused_epoch(p);
     topic_put_partitions(p, t->row->cell[TOPIC_ID].b, NULL, (int32_t)t->partitions,
@@ -460,7 +466,7 @@ bool restore_topic(struct restoring *x, struct row *r)
     if (r->cell[TOPIC_DOCUMENT].b.n)
         t.document =
             restoring_read_contract(x, t.name, r->cell[TOPIC_DOCUMENT].b, r->cell[TOPIC_SCHEMA].b,
-                                    r->cell[TOPIC_EXAMPLES].b, &why);
+                                    r->cell[TOPIC_EXAMPLES].b, &t.text, &why);
     if (t.document || !why) {
         const char *reveals = restoring_mask_new(x, r, t.document);
         adjust(&t, read_count(x, "at_least", CATALOGUE_TOPIC_PARTITIONS_MAX, &least) ? least : 0);

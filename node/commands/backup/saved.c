@@ -1,5 +1,6 @@
 #include "commands/backup/saved.h"
 
+#include "base/json_read.h"
 #include "base/mem.h"
 #include "commands/backup/histories.h"
 #include "commands/backup/steps.h"
@@ -7,27 +8,22 @@
 
 enum { MISSING_TOLD_MAX = 20 };
 
-/* For objects whose origin is not saved. Once the cluster runs release 0.5.0, these are only the
- * deleted topics that the location has kept from before the upgrade. */
-static bool has_earlier_objects(const struct manifest *m, enum view_level cluster)
+enum view_level saved_level(const struct json_doc *catalogue, const char *name)
 {
-    if (cluster <= VIEW_LEVEL_FOURTH)
-        return cluster < VIEW_LEVEL_FOURTH;
-    return m->origin != VIEW_LEVEL_FIRST && m->origin < VIEW_LEVEL_FOURTH;
+    enum view_level level = VIEW_LEVEL_FIRST;
+    uint32_t release = json_find(catalogue, json_find(catalogue, 0, "releases"), name);
+    if (json_type(catalogue, release) == JSON_STRING)
+        (void)level_of_release(json_raw(catalogue, release), &level);
+    return level;
 }
 
 int saved_open_last(struct location *p, const struct manifest *m, struct archive **out,
                     struct err *err)
 {
     struct bytes text = {0};
-    struct saved_releases releases;
     int rc = manifest_get(p, &m->catalogue, &text, err);
     if (rc == 0)
-        rc = releases_of_backup(p, m, &releases, err);
-    if (rc == 0)
         rc = archive_open(bytes_slice(&text), m->began_ms, out, err);
-    if (rc == 0 && has_earlier_objects(m, releases.cluster))
-        archive_assume_earlier(*out);
     bytes_free(&text);
     return rc;
 }

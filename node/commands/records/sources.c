@@ -2,7 +2,6 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/editions/origin_json.h"
 
 enum { KEYS_MAX = 1000 }; /* further keys are fetched each time */
 
@@ -62,7 +61,6 @@ static struct schema *find_version(void *arg, int32_t id)
 
 static void take_versions(struct values *v, const struct json_doc *topic, const struct contract *k)
 {
-    v->by_newest = origin_read(topic, BEHAVIOUR_DECODING) == BEHAVIOUR_EARLIER;
     for (int is_key = 0; is_key < 2; is_key++)
         v->versions[is_key] =
             (struct versions){.history = schema_history_read(topic, is_key, &v->histories),
@@ -82,7 +80,7 @@ static struct document *take_contract(struct values *v, struct slice answer)
     if (json_parse(&doc, answer, &values_limits, NULL) == 0) {
         uint32_t node = json_get(&doc, 0, "document");
         if (json_type(&doc, node) == JSON_OBJECT)
-            d = document_parse(&doc, node, &errors);
+            d = document_parse_response(&doc, node, &errors);
         if (d != NULL) {
             v->value.framing = d->topic.value.framing;
             v->key.framing = d->topic.key.framing;

@@ -37,7 +37,7 @@ static void load_quotas(struct gateway_quotas *q, const struct view *v)
     struct quota_rule *rule = mem_zalloc(n, sizeof *rule);
     for (size_t i = 0; i < n; i++) {
         const struct quota *given = &view_document_at(v, from + i)->document->quota;
-        if (given->fetch <= 0 || !view_quota_applies(v, given))
+        if (given->fetch <= 0)
             continue;
         rule[rules_n] = (struct quota_rule){
             .principal = given->principal, .client_id = given->client_id, .address = SLICE_LIT("")};
@@ -63,11 +63,10 @@ void gateway_quotas_view_changed(struct gateway *g)
             newest = view_document_at(v, from + i)->version;
     struct gateway_quotas *q = lock_quotas(g);
     if (v->version >= q->view_version) {
-        if (n != q->documents_n || newest != q->newest_document || v->edition != q->edition)
+        if (n != q->documents_n || newest != q->newest_document)
             load_quotas(q, v);
         if (q->limits_fetches && principal_teams_follow(&q->teams, v))
             quota_outdate_payers(q->book);
-        q->edition = v->edition;
         q->view_version = v->version;
         q->documents_n = n;
         q->newest_document = newest;

@@ -26,6 +26,8 @@ from node import Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 
+# It lets the team create topics, without reserving their names.
+CREATES = {"kind": "Policy", "name": "creates", "adopt": {"team": "shop"}}
 OPENER = {"kind": "Producer", "name": "app", "team": "shop", "topics": ["hr.news"], "principals": ["app"]}
 
 
@@ -125,14 +127,14 @@ def test_a_name_belongs_to_the_longest_team() -> None:
         request(n, "sam", grant("later", effect="deny", topics=["shop*"]))
         request(n, "pia", grant("up", groups=["shop-web-1"]))
         impacts = n.http("POST", "/v1/plan", {"documents": [team("shop-web")]})[1]["impact"]
-        assert [i["code"] for i in impacts] == ["team.covered"] and "Grant own" in impacts[0]["detail"], impacts
+        assert {i["code"] for i in impacts} == {"team.covered", "access.lost"} and "Grant own" in impacts[0]["detail"], impacts
 
 
 def test_a_topic_does_not_take_over_a_subject() -> None:
     subjects = {"money": "money-value", "keys": "keys-key", "com.acme.Order": "com.acme.Order", "dev": ":.test:dev-value",
                 "shop.given": "shop.given-value"}
     with Node() as n:
-        set_up(n, "ada sam", admins("ada"), team("shop", "sam"),
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), CREATES,
                {"kind": "Grant", "name": "g", "principals": ["team:shop"], "role": "owner", "topics": ["shop.*"]})
         for subject in subjects.values():
             assert n.http("POST", f"/subjects/{subject}/versions", {"schema": '"string"'})[0] == 200
@@ -145,7 +147,7 @@ def test_a_topic_does_not_take_over_a_subject() -> None:
         assert accept(n, "ada", change) == "done"
         own = topic("own", "shop", value={"format": "avro", "schema": '"int"'})
         apply(n, "sam", own)
-        assert send(n, "sam", "DELETE", "/v1/topics/own?accept=loses-records")[0] == 204
+        assert send(n, "sam", "DELETE", "/v1/topics/own?accept=loses-records,no-grace")[0] == 204
         apply(n, "sam", own)
 
 
@@ -153,7 +155,7 @@ def test_a_quarantine_does_not_take_over_a_subject() -> None:
     with Node() as n:
         for name in ("new", "old"):
             assert n.http("POST", f"/subjects/{name}.quarantine-value/versions", {"schema": '"string"'})[0] == 200
-        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), topic("old", "shop"))
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), CREATES, topic("old", "shop"))
         apply(n, "sam", topic("free", "shop", mode="quarantine"))
         for name in ("new", "old"):
             subject = f"/subjects/{name}.quarantine-value"
@@ -185,7 +187,7 @@ def test_a_retry_topic_does_not_take_over_a_subject() -> None:
                {"kind": "Grant", "name": "reader", "principals": ["anonymous"], "role": "consumer", "topics": ["shop.r"],
                 "groups": ["shop*"]})
         assert all(register(None, subject) == 200 for subject in before)
-        apply(n, "sam", topic("shop.r", "shop", retry=["1s"]))
+        apply(n, None, topic("shop.r", "shop", retry=["1s"]))
         assert all(register(None, subject) == 200 for subject in after)
         assert send(n, None, "DELETE", "/subjects/shop.r.dead.shop3-value")[0] == 200
         for group in ("shop1", "shop2", "shop3", "shop4"):
@@ -197,7 +199,7 @@ def test_a_retry_topic_does_not_take_over_a_subject() -> None:
         apply(n, "sam", grant("shop4"))
         change = request(n, "sam", grant("shop1"))
 
-        assert send(n, "sam", "DELETE", "/v1/topics/shop.r.dead.shop3?accept=loses-records")[0] == 204
+        assert send(n, "sam", "DELETE", "/v1/topics/shop.r.dead.shop3?accept=loses-records,no-grace")[0] == 204
         hand_back("shop3")
         apply(n, "sam", topic("shop.r", "shop", retry=["2s"]))
         n.call("term", "1")
@@ -207,6 +209,7 @@ def test_a_retry_topic_does_not_take_over_a_subject() -> None:
         writ(n, "backup", saved)
         with Node() as restored:
             writ(restored, "restore", saved)
+            writ(restored, "restore", "--open")
             assert_unowned(restored)
             assert send(restored, "sam", "DELETE", "/v1/grants/shop4")[0] == 204
             assert send(restored, "sam", "DELETE", "/subjects/shop.r.dead.shop4-value")[0] == 200
@@ -220,7 +223,7 @@ def test_a_prefix_does_not_take_over_a_subject() -> None:
     with Node() as n:
         set_up(n, "ada sam", admins("ada"), team("shop", "sam"))
         assert send(n, None, "POST", "/subjects/shop.free-value/versions", {"schema": '"string"'})[0] == 200
-        apply(n, "sam", topic("shop.a", "shop"))
+        apply(n, None, topic("shop.a", "shop"))
         apply(n, "sam", grant("writes", "producer", "shop.*"))
         apply(n, "sam", grant("narrow", "owner", "shop.a*"))
         change = request(n, "sam", grant("wide", "owner", "shop.*"))
@@ -250,6 +253,7 @@ def test_nobody_is_their_own_second_person() -> None:
         writ(n, "backup", saved)
         with Node() as restored:
             writ(restored, "restore", saved)
+            writ(restored, "restore", "--open")
             assert accept(restored, "two", by_sam) == "change.other-person"
             apply(restored, "ada", team("shop", "sam", "ann"))
             apply(restored, "ada", team("shop", "sam", "ann", "two"))
@@ -286,22 +290,22 @@ def test_sponsors_end_with_their_user() -> None:
         for remover, name, outcome in (("ada", "one", "change.other-person"), (None, "two", "done")):
             assert send(n, remover, "DELETE", f"/v1/users/{name}")[0] < 300
             assert n.http("PUT", f"/v1/users/{name}", {"password": PASSWORD})[0] == 200
+            apply(n, remover, admins("ada", name))  # its role has ended with the user
             assert accept(n, name, delete(n, "ada", "shop.a")) == outcome
 
 
-def test_joins_can_be_reserved() -> None:
+def test_only_administrators_admit_nodes() -> None:
     def add(c: Any, who: str) -> int:
         return ask(c, who, "POST", "/v1/join-tokens", {"lifetime": "1m"})[0]
     with Node("--set", "peer-listen=127.0.0.1:0") as n:
-        assert add(n, token(n, None, "op", "operator", "op")) == 201
-    with Cluster("--set", "join-role=administrator") as c:
+        assert add(n, token(n, None, "op", "operator", "op")) == 403
+    with Cluster() as c:
         operator, administrator = (token(c, None, role, role, role) for role in ("operator", "administrator"))
         for node in c.status["nodes"]:
             c.asked = node
             assert add(c, operator) == 403
         c.asked = None
         assert add(c, administrator) == 201
-        assert any(e["detail"].get("join_role") == "administrator" for e in c.http("GET", "/v1/audit")[1]["items"])
         gone = next(n["id"] for n in c.http("GET", "/v1/nodes")[1]["items"] if not n["controller"])
         c.call("kill", str(gone))
         wait(lambda: c.http("GET", f"/v1/nodes/{gone}")[1]["fenced"])

@@ -33,7 +33,7 @@ def ids(n: EventsNode, count: int) -> dict[int, str]:
         n.http("DELETE", "/v1/webhooks/w")
         apply(n, POLICY, r.hook("w", TOPIC, start="earliest"))
         wait(lambda: len(r.numbers("w")) == count, seen=lambda: r.numbers("w"))
-        writ(n, "delete", "webhook", "w")
+        assert n.http("DELETE", "/v1/webhooks/w")[0] in (200, 204)
         wait(lambda: n.http("DELETE", "/v1/groups/webhook.w")[0] in (200, 204, 404))
         return {d.json["n"]: d.headers["webhook-id"] for d in r.of("w")}
 
@@ -65,7 +65,7 @@ def test_ids_survive_restores() -> None:
             assert b"recreated" in n.events("GET", f"/v1/topics/{TOPIC}/records?cursor={cursor}", token=n.status["token"]).body
             backup(n, place / "2")
             for applied_again in False, True:
-                writ(n, "delete", "topic", TOPIC, "--accept", "loses-records")
+                writ(n, "delete", "topic", TOPIC, "--now", "--accept", "loses-records")
                 if applied_again:
                     n.make_topic(TOPIC)
                 restore(n, place / "2", "--beside", "--topic", TOPIC)

@@ -270,7 +270,7 @@ def test_restore(n: node.Node) -> None:
     with node.Node() as empty:
         restore(empty, f"{n.base}/backup")
         assert call(empty, "GET", f"shop.a/objects/{reference}")[1] == data and send(empty, "shop.a", reference)
-        run(empty, "delete", "topic", "shop.a", "--accept", "loses-records")
+        run(empty, "delete", "topic", "shop.a", "--now", "--accept", "loses-records")
         apply(empty, topic("shop.a"))
         assert not exists(empty, "shop.a", reference)
 

@@ -22,7 +22,8 @@ shared = tracing.shared
 def strings(*names: str, **more: Any) -> dict[str, Any]:
     """An Avro record of strings. "new=old" is a field with an alias."""
     fields = [{"name": n.split("=")[0], "aliases": n.split("=")[1:], "type": "string", "default": ""} for n in names]
-    return {"format": "avro", "schema": {"type": "record", "name": "R", "fields": fields}, **more}
+    return {"format": "avro", "schema": {"type": "record", "name": "R", "fields": fields},
+            "compatibility": "NONE", "accept": "latest", **more}
 
 
 def datum(*texts: str) -> bytes:
@@ -58,7 +59,8 @@ def shown(n: Any, name: str, part: str = "value") -> list[tuple[Any, str]]:
 def test_reordered_fields_and_a_restore() -> None:
     """The timestamps point to the wrong versions."""
     def contract(*names: str) -> dict[str, Any]:
-        return topic("t.o", strings(*names), key=strings(*names), index=["/id", "key/id"], queue={"dead_letters": "keep"})
+        key = {"format": "avro", "schema": strings(*names)["schema"]}
+        return topic("t.o", strings(*names), key=key, index=["/id", "key/id"], queue={"dead_letters": "keep"})
 
     def check(n: Any) -> None:
         want = [({"id": "o-1", "who": "ann"}, ""), ({"id": "o-2", "who": "bob"}, "")]
@@ -87,6 +89,7 @@ def test_reordered_fields_and_a_restore() -> None:
         writ(n, "backup", f"{n.base}/backup")
         with Node("--governance", "on") as restored:
             writ(restored, "restore", f"{n.base}/backup")
+            writ(restored, "restore", "--open")
             check(restored)
 
 

@@ -245,8 +245,10 @@ def test_a_follower_saves_what_it_takes_for_unacknowledged() -> None:
             node.wait(lambda: c.in_sync(1, 2, OLD))
         assert c.consume("two") == EARLY + OTHER
         assert [(r["offset"], r["value"]) for r in discarded(c, 2, "two")] == [(len(EARLY), "only")]
-        c.writ("erase", "two", "--partition", "0", "--offsets", "0", "--accept", "loses-records")
-        assert not discarded_files(c, 2)
+        c.writ("erase", "two", "--partition", "0", "--offsets", "0", "--accept", "loses-records", "--no-wait")
+        node.wait(lambda: ", then remove it" in c.alarms(2), seen=lambda: c.alarms(2))  # it may be the last copy
+        [file] = discarded_files(c, 2)
+        file.unlink()
 
 
 def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
@@ -263,8 +265,6 @@ def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
         for name in TOPICS:
             saved = [r["value"] for at in files for r in discarded(c, at, name)]
             assert sorted(c.consume(name) + saved) == sorted(EARLY + LATE + ["last"] + OTHER), saved
-        assert "--discarded" not in c.alarms(1)
-        c.writ("upgrade", "--edition", "2027", at=1)
         node.wait(lambda: ".review, then remove it" in c.alarms(1))
         before = [discarded(c, at, name) for at in files for name in TOPICS]
         c.writ("topic", "cut", "one", "--before", "2100-01-01", "--accept", "loses-records", at=1)  # the file's offsets reach further
@@ -272,7 +272,7 @@ def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
         node.wait(lambda: any("a file in it has not been removed" in Path(c.node(at)["log"]).read_text() for at in files))
         assert [discarded(c, at, name) for at in files for name in TOPICS] == before
         for name in TOPICS:
-            c.writ("delete", "topic", name, "--accept", "loses-records", at=1)
+            c.writ("delete", "topic", name, "--now", "--accept", "loses-records", at=1)
         node.wait(lambda: not any(discarded_files(c, at) for at in files))
         node.wait(lambda: "--discarded" not in c.alarms(1))
 

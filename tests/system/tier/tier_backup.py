@@ -27,6 +27,7 @@ def test_three_clusters_in_one_store() -> None:
         first.command("backup", place, "--verify")
 
         restored.command("restore", place)
+        restored.command("restore", "--open")
         restored.drain(TOPIC)
         restored.command("restore", place, "--beside")  # compares with tiered records, and adds nothing
         assert restored.numbers(TOPIC) == list(range(800))
@@ -61,6 +62,7 @@ def test_local_records_are_saved_while_the_store_fails() -> None:
         assert "shop.grown/0" in told and "tier store" in told and TOPIC + "/0" not in told and "shop.idle" not in told, told
         store.server.mode = "up"
         plain.command("restore", place, "--topic", TOPIC, code=None)
+        plain.command("restore", "--open", code=None)
         assert plain.numbers(TOPIC) == list(range(20))
 
 
@@ -94,6 +96,7 @@ def test_restore_without_a_store() -> None:
         first.drain(TOPIC)
         first.command("backup", place)
         plain.command("restore", place)
+        plain.command("restore", "--open")
         node.wait(lambda: "this node has no tier-store" in plain.alarms(), seen=plain.alarms)
         assert plain.numbers(TOPIC) == list(range(100)) and plain.offsets(TOPIC)["tier"]["local_start"] == 0
         plain.contracts = first.contracts

@@ -13,12 +13,13 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES ${source} help.c USES decide catalogue access sign base
               LIBS libsodium)
   endforeach()
-  foreach(name archive origin random)
+  foreach(name archive random)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} history.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
-  foreach(name audit_copies nodes partitions code cluster recover partition_history yield deferral tier tiering links)
+  foreach(name audit_copies nodes partitions code cluster recover partition_history yield deferral tier tiering links
+          guards)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)

@@ -1,6 +1,9 @@
 /* Changes that wait: for a second person, and for the team whose topics are opened. */
 #include "help.h"
 
+#include "catalogue/access/authors.h"
+#include "catalogue/facts.h"
+
 #include "catalogue/access/joins.h"
 
 #include <setjmp.h>
@@ -72,8 +75,6 @@ static size_t waiting(struct world *w)
 static void open(struct world *w)
 {
     world_open(w);
-    catalogue_allow_levels_to(w->a, VIEW_LEVEL_ONCE, NULL, 0);
-    catalogue_allow_levels_to(w->b, VIEW_LEVEL_ONCE, NULL, 0);
     world_must(w,
                "[" MEMBERS("t", "ann") "," MEMBERS("u", "bob") "," APPROVAL "," BYTES_TOPIC(
                    "a.b", "") "," BYTES_TOPIC("free", "") "]",
@@ -126,7 +127,6 @@ static void open_compacted(struct world *w)
     struct view_config config[] = {{SLICE_LIT("cleanup.policy"), SLICE_LIT("compact")},
                                    {SLICE_LIT("min.compaction.lag.ms"), SLICE_LIT("3600000")}};
     open(w);
-    catalogue_allow_level(w->a, NULL, 0);
     world_must(w, "[{\"kind\":\"Policy\",\"name\":\"o\",\"governance\":\"optional\"}]", true);
     struct request *r = world_request(w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, "a.plain");
@@ -176,13 +176,12 @@ static void test_kafka_cuts_no_compacted_topic(void **state)
 
 static void expect_loss(struct world *w, const char *documents, const char *pointer)
 {
-    size_t before = waiting(w);
     world_refused(w, documents, "loses-records", pointer);
     struct request *r = world_documents(w, documents);
     r->accept.item = arena_zalloc(&r->arena, 1, sizeof *r->accept.item);
     r->accept.item[r->accept.n++] = request_text(r, "loses-records");
     expect(ask(w, r, "ann", NULL, 0), ERR_OK, "");
-    assert_int_equal(waiting(w), before + 1);
+    assert_int_equal(waiting(w), 1); /* it replaces an earlier one */
 }
 
 static void test_a_contract_cuts_a_compacted_topic(void **state)
@@ -448,11 +447,11 @@ static void test_grants_beyond_teams(void **state)
     for (size_t i = 0; i < sizeof theirs / sizeof *theirs; i++) {
         world_must(&w, theirs[i], true);
         expect(ask(&w, by_owner(&w, GRANT(READS("\"free\""))), "ann", NULL, 0), ERR_OK, "");
-        assert_int_equal(waiting(&w), i + 1);
+        assert_int_equal(waiting(&w), 1); /* it replaces the one before */
     }
     world_must(&w, GRANT("\"groups\":[\"*\"]," READS("\"fr*\"")), true);
     expect(ask(&w, by_owner(&w, GRANT(READS("\"free\""))), "ann", NULL, 0), ERR_OK, "");
-    assert_int_equal(waiting(&w), sizeof theirs / sizeof *theirs);
+    assert_int_equal(waiting(&w), 0);
     world_close(&w);
 }
 
@@ -484,6 +483,18 @@ static struct result acl_that_denies(struct world *w, bool gone)
     return world_do(w, r);
 }
 
+/* Releases before 0.7.0 recorded none. */
+static void forget_author(struct world *w)
+{
+    struct facts facts = {0};
+    struct arena a = {0};
+    struct row row = team_author_row(DOCUMENT_GRANT, SLICE_LIT("acl.d"), &a);
+    facts_delete_any(&facts, &row);
+    world_commit(w, &facts);
+    facts_free(&facts);
+    arena_free(&a);
+}
+
 static void test_a_deny_of_an_unknown_author_is_an_administrators(void **state)
 {
     (void)state;
@@ -491,8 +502,7 @@ static void test_a_deny_of_an_unknown_author_is_an_administrators(void **state)
     open(&w);
     enforce_access(&w);
     expect(acl_that_denies(&w, false), ERR_OK, "");
-    catalogue_allow_level(w.a, NULL, 0);
-    expect(world_do(&w, world_request(&w, REQUEST_LEVEL)), ERR_OK, "");
+    forget_author(&w);
     expect(acl_that_denies(&w, true), ERR_DENIED, "change.needs-consent");
     expect(world_delete(&w, DOCUMENT_GRANT, "acl.d", NULL), ERR_OK, "");
     expect(acl_that_denies(&w, false), ERR_OK, "");
@@ -507,6 +517,9 @@ static void test_a_large_request_brings_its_own_topics(void **state)
     struct bytes documents = {0};
     open(&w);
     enforce_access(&w);
+    world_must(&w,
+               "[{\"kind\":\"Policy\",\"name\":\"n\",\"prefix\":\"n\",\"adopt\":{\"team\":\"t\"}}]",
+               true);
     for (int i = 0; i < 1100; i++)
         bytes_printf(
             &documents,
@@ -542,50 +555,6 @@ static void test_ends_by_itself(void **state)
     world_close(&w);
 }
 
-static void test_independent_waits_for_all_nodes(void **state)
-{
-    (void)state;
-    static const char policy[] = "[{\"kind\":\"Policy\",\"name\":\"two\",\"prefix\":\"a.\","
-                                 "\"deletion\":{\"approval\":\"independent\"}}]";
-    static const int32_t older = 2;
-    struct world w;
-    open(&w);
-    catalogue_allow_level(w.a, &older, 1);
-    catalogue_allow_level(w.b, &older, 1);
-    expect(world_apply(&w, policy), ERR_CONFLICT, "nodes.older");
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
-    world_must(&w, policy, true);
-    world_must(&w, policy, false);
-    world_close(&w);
-}
-
-/* Whether joins are reserved after a controller with this setting has issued a token. */
-static bool reserved_after(struct world *w, enum join_role setting)
-{
-    struct request *r = world_request(w, REQUEST_JOIN_TOKEN);
-    r->join_token.token = slice_str(
-        arena_printf(&r->arena, "id%d.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA", (int)w->index));
-    r->join_token.role = setting;
-    expect(world_do(w, r), ERR_OK, "");
-    const struct view *v = catalogue_view(w->b);
-    bool reserved = view_joins_are_reserved(v);
-    view_unref(v);
-    return reserved;
-}
-
-static void test_a_node_without_the_setting_keeps_joins_reserved(void **state)
-{
-    (void)state;
-    struct world w;
-    open(&w);
-    assert_false(reserved_after(&w, JOIN_ROLE_UNSET));
-    assert_true(reserved_after(&w, JOIN_ROLE_ADMINISTRATOR));
-    assert_true(reserved_after(&w, JOIN_ROLE_UNSET));
-    assert_false(reserved_after(&w, JOIN_ROLE_OPERATOR));
-    world_close(&w);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -605,8 +574,6 @@ int main(void)
         cmocka_unit_test(test_a_large_request_brings_its_own_topics),
         cmocka_unit_test(test_ends_by_itself),
         cmocka_unit_test(test_grants_beyond_teams),
-        cmocka_unit_test(test_independent_waits_for_all_nodes),
-        cmocka_unit_test(test_a_node_without_the_setting_keeps_joins_reserved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,8 +33,6 @@ static bool plan_says(struct world *w, const char *documents, const char *text)
 static void open_world(struct world *w)
 {
     world_open(w);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
 }
 
 static void test_order(void **state)
@@ -61,7 +59,8 @@ static void test_dead_letters(void **state)
     open_world(&w);
     assert_false(plan_says(&w, TOPIC(RETRY LETTERS("drop")), "queue.drops"));
     world_must(&w, TOPIC(RETRY), true);
-    assert_true(plan_says(&w, TOPIC(""), "queue.drops"));
+    assert_false(plan_says(&w, TOPIC(""), "queue.drops"));
+    assert_true(plan_says(&w, TOPIC(LETTERS("drop")), "queue.drops"));
     assert_true(plan_says(&w, TOPIC(RETRY LETTERS("drop")), "queue.drops"));
     assert_false(plan_says(&w, TOPIC(LETTERS("keep")), "queue.drops"));
     world_close(&w);

@@ -41,7 +41,7 @@ static enum copy_admission admit_rewrite(int64_t compacted_end, int64_t marked_e
         .topic_id = {1}, .partitions = &got, .partitions_n = 1};
     struct wire_fetch_response response = {.responses = &of_topic, .responses_n = 1};
     struct task_reply fetched = {.response = &response}, in_flight = {0};
-    struct view view = {.level = VIEW_LEVEL_SIXTH};
+    struct view view = {.level = VIEW_LEVEL_LAST};
     struct view_topic groups = {.internal = true};
     static struct gateway gateway; /* has the barrier's timer */
     struct link_run run = {.gateway = &gateway, .view = &view};
@@ -71,7 +71,6 @@ static void test_offsets_wait_for_the_mark_without_a_limit(void **state)
     assert_int_equal(admit_rewrite(PRIMARY_START, PRIMARY_START + 1), COPY_TAKE);
 }
 
-/* A primary of release 0.5.0 sends no compacted_end either. */
 static void test_plain_groups_need_no_mark(void **state)
 {
     (void)state;

@@ -208,7 +208,8 @@ static void test_contract(void **state)
     static const char contract[] =
         "{\"documents\":[{\"kind\":\"Team\",\"name\":\"shop\"},{\"kind\":\"Topic\",\"name\":\"o\","
         "\"team\":"
-        "\"shop\",\"value\":{\"format\":\"avro\",\"schema\":\"" RECORD(FIELD("a")) "\"}}]}";
+        "\"shop\",\"value\":{\"format\":\"avro\",\"framing\":\"confluent\","
+        "\"schema\":\"" RECORD(FIELD("a")) "\"}}]}";
     static const char policy[] = "{\"documents\":[{\"kind\":\"Policy\",\"name\":\"root\","
                                  "\"proposals\":\"compatible\"}]}";
     static const struct step steps[] = {
@@ -260,7 +261,8 @@ static void test_contract_refers(void **state)
 #define MONEY "{\\\"type\\\":\\\"record\\\",\\\"name\\\":\\\"Money\\\",\\\"fields\\\":[]}"
     static const char contract[] =
         "{\"documents\":[{\"kind\":\"Team\",\"name\":\"t\"},{\"kind\":\"Topic\",\"name\":\"o\","
-        "\"team\":\"t\",\"value\":{\"format\":\"avro\",\"schema\":\"" RECORD(FIELD("a")) "\"}}]}";
+        "\"team\":\"t\",\"value\":{\"format\":\"avro\",\"compatibility\":\"NONE\","
+        "\"schema\":\"" RECORD(FIELD("a")) "\"}}]}";
     static const char refers[] = "{\"schema\":\"" RECORD(FIELD(
         "a") ",{\\\"name\\\":\\\"m\\\",\\\"type\\\":\\\"Money\\\"}") "\","
                                                                      "\"references\":[{\"name\":"
@@ -470,11 +472,9 @@ static void test_legacy_versions(void **state)
         {"*POST /v1/apply", CONTRACT_OF(AT(TIME("micros"))), 422, "breaks-schema"},
         {"*POST /v1/apply", CONTRACT_OF(AT(TIME("millis")) "," DEFAULT("b")), 200, ""}};
     struct calls *w = *state;
-    calls_raise_level(w, VIEW_LEVEL_ONCE);
     PLAY(w, first);
-    calls_raise_level(w, VIEW_LEVEL_THIRD);
+    calls_end_legacy(w);
     expect(w, "POST /subjects/new/versions", PROTO(""), 200, "\"version\":1,\"id\":1");
-    calls_raise_level(w, VIEW_LEVEL_LAST);
     PLAY(w, last);
     const struct view *v = catalogue_view(w->catalogue);
     const struct view_subject *s = view_subject_by_name(v, SLICE_NULL, SLICE_LIT("o-value"));

@@ -177,28 +177,6 @@ static void test_unchecked(void **state)
     world_close(&w);
 }
 
-/* Nodes of the first release would end over the rows, and enforce nothing. */
-static void test_older_nodes(void **state)
-{
-    (void)state;
-    struct world w;
-    int32_t older = 7;
-    world_open(&w);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, &older, 1);
-    catalogue_allow_levels_to(w.b, VIEW_LEVEL_ONCE, &older, 1);
-    struct result r = world_apply(&w, "[" ADMIN "]");
-    assert_string_equal(r.reason, "nodes.older");
-    assert_non_null(strstr(r.message, "node 7"));
-    result_free(&r);
-    r = switch_access(&w, true, "no-administrator");
-    assert_string_equal(r.reason, "nodes.older");
-    result_free(&r);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
-    catalogue_allow_levels_to(w.b, VIEW_LEVEL_ONCE, NULL, 0);
-    world_must(&w, "[" ADMIN "]", true);
-    world_close(&w);
-}
-
 static struct result apply_as(struct world *w, const char *who, const char *documents)
 {
     struct request *r = world_documents(w, documents);
@@ -219,10 +197,16 @@ static void test_quarantine(void **state)
     world_open(&w);
     world_must(&w, "[" ADMIN "," TEAM_OF("t", "olga") "," TEAM_OF("u", "bob") "]", true);
     world_must(&w, "[" BYTES_TOPIC("t.a", "") "," BYTES_TOPIC("t.b", "") "]", true);
+#define OWNED(prefix)                                                                              \
+    "{\"kind\":\"Policy\",\"name\":\"" prefix "\",\"prefix\":\"" prefix "\",\"owner\":\"u\"}"
+    world_must(&w, "[" OWNED("t.a.q") "," OWNED("t_a_q") "," OWNED("u") "]", true);
+#undef OWNED
     must(switch_access(&w, true, NULL), true);
     refused(apply_as(&w, "bob", TOPIC_OF_U("t.a.quarantine")), "owner.required");
     refused(apply_as(&w, "bob", TOPIC_OF_U("t_a_quarantine")), "owner.required");
     must(apply_as(&w, "bob", TOPIC_OF_U("u.quarantine")), true);
+    must(world_delete(&w, DOCUMENT_POLICY, "t.a.q", NULL), true);
+    must(world_delete(&w, DOCUMENT_POLICY, "t_a_q", NULL), true);
     must(apply_as(&w, "olga", "[" BYTES_TOPIC("t.a", ",\"mode\":\"quarantine\"") "]"), true);
     assert_true(may(&w, "olga", "t.a.quarantine"));
     assert_false(may(&w, "bob", "t.a.quarantine"));
@@ -267,9 +251,9 @@ static void test_last_administrator(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_documents),  cmocka_unit_test(test_switch),
-        cmocka_unit_test(test_unchecked),  cmocka_unit_test(test_older_nodes),
-        cmocka_unit_test(test_quarantine), cmocka_unit_test(test_last_administrator),
+        cmocka_unit_test(test_documents),          cmocka_unit_test(test_switch),
+        cmocka_unit_test(test_unchecked),          cmocka_unit_test(test_quarantine),
+        cmocka_unit_test(test_last_administrator),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void contracts(struct world *w, const char *fmt, int a, int b)
 {
     char text[600];
     snprintf(text, sizeof text, fmt, a, b);
-    must(w, world_documents(w, text), NULL);
+    must(w, request_accepting(world_documents(w, text), "reverts-schema"), NULL);
 }
 
 static struct request *refer(struct world *w, const char *subject, int version)
@@ -102,8 +102,14 @@ static void test_room_of_files(void **state)
         &w,
         PROTO_TOPIC(IMPORT("b") IMPORT("c") IMPORT("d"), FILE_OF("b") FILE_OF("c") FILE_OF("d")), 1,
         0);
-    for (int i = 2; i <= CATALOGUE_SUBJECT_VERSIONS_MAX; i++)
-        contracts(&w, PROTO_TOPIC(IMPORT("d"), FILE_OF("d")), i, 0);
+    for (int i = 2; i <= CATALOGUE_SUBJECT_VERSIONS_MAX; i++) {
+        char text[600];
+        snprintf(text, sizeof text, PROTO_TOPIC(IMPORT("d"), FILE_OF("d")), i);
+        struct request *r = world_documents(&w, text);
+        r->apply.made_of =
+            (uint64_t)i - 1; /* which spares the comparison with all earlier versions */
+        must(&w, r, NULL);
+    }
     w.check = true;
     contracts(&w, PROTO_TOPIC(IMPORT("c") IMPORT("d"), FILE_OF("c") FILE_OF("d")), 1, 0);
     assert_int_equal(versions_of(&w, "a-value/b.proto"), 0);
@@ -172,8 +178,6 @@ static void test_late_key(void **state)
     (void)state;
     struct world w;
     world_open(&w);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     world_must(&w,
                "[" TEAM("t") ",{\"kind\":\"Policy\",\"name\":\"p\",\"adopt\":{\"team\":\"t\"}}]",
                true);

@@ -270,17 +270,13 @@ static void test_contexts(void **state)
     world_close(&w);
 }
 
-/* Nodes of the first release know none of it: until all are newer their images stay as they were.
- */
-static void test_older_nodes(void **state)
+/* An image lacks the tables of the registry until they are first written. */
+static void test_images_with_and_without_subjects(void **state)
 {
     (void)state;
     struct world w;
     world_open(&w);
-    catalogue_allow_level(w.a, &(int32_t){2}, 1);
-    must(&w, schema(&w, "a", "true"), "nodes.older", NULL);
     assert_false(catalogue_has_subjects(w.a));
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
     struct bytes before = {0}, after = {0};
     catalogue_snapshot(w.a, &before);
     must_register(&w, "a", "true", 1, 1);
@@ -308,6 +304,7 @@ static void test_older_nodes(void **state)
 static void contract(struct world *w, const char *documents)
 {
     struct request *r = world_documents(w, documents);
+    (void)request_accepting(request_accepting(r, "breaks-schema"), "reverts-schema");
     for (size_t i = 0; i < r->apply.documents_n; i++) {
         struct document_errors errors = {0};
         if (r->apply.documents[i].document->kind == DOCUMENT_TOPIC)
@@ -366,7 +363,7 @@ static void test_contracts(void **state)
     must(&w, schema(&w, "a-value", "{\"type\":\"null\"}"), "subject.contract", NULL);
     must_register(&w, "a-value", "false", 1, 4);
     must(&w, gone(&w, "a-value", 0, false), "subject.contract", NULL);
-    struct result r = world_delete(&w, DOCUMENT_TOPIC, "a", "loses-records");
+    struct result r = world_purge(&w, "a");
     assert_int_equal(r.code, ERR_OK);
     result_free(&r);
     expect(&w, "a-value", "1=2x 2=3x 3=2x 4=1x");
@@ -466,8 +463,8 @@ static void test_adoption(void **state)
     struct world w;
     char doc[300];
     world_open(&w);
-    catalogue_allow_level(w.a, &(int32_t){2}, 1);
-    catalogue_allow_level(w.b, &(int32_t){2}, 1);
+    catalogue_set_without_history(w.a, true);
+    catalogue_set_without_history(w.b, true);
     contract(&w, "[" TEAM("t") "]");
     w.check = false;
     for (int i = 0; i < 60; i++)
@@ -478,7 +475,8 @@ static void test_adoption(void **state)
         }
     w.check = true;
     assert_false(catalogue_has_subjects(w.a));
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
+    catalogue_set_without_history(w.a, false);
+    catalogue_set_without_history(w.b, false);
     assert_true(decide_subjects_due(w.a));
     must(&w, schema(&w, "x", "true"), "registry.starting", NULL);
     must(&w, ask(&w, SUBJECT_ADOPT, ""), NULL, "\"complete\":false");
@@ -694,7 +692,7 @@ int main(void)
         cmocka_unit_test(test_modes),
         cmocka_unit_test(test_settings),
         cmocka_unit_test(test_contexts),
-        cmocka_unit_test(test_older_nodes),
+        cmocka_unit_test(test_images_with_and_without_subjects),
         cmocka_unit_test(test_contracts),
         cmocka_unit_test(test_accepted_versions),
         cmocka_unit_test(test_unknown_fields),

@@ -35,8 +35,6 @@ static const struct view_topic *topic_of(struct world *w)
 static void open_tiered(struct world *w)
 {
     cluster_open(w, 2);
-    catalogue_allow_level(w->a, NULL, 0);
-    catalogue_allow_level(w->b, NULL, 0);
     world_must(w, "[" TEAM("t") "," TIERED(ON) "]", true);
 }
 
@@ -99,7 +97,7 @@ static void send(struct world *w, struct request *r, bool takes_effect)
 
 static void delete_topic(struct world *w)
 {
-    struct result out = world_delete(w, DOCUMENT_TOPIC, "t", "loses-records");
+    struct result out = world_purge(w, "t");
     assert_int_equal(out.code, ERR_OK);
     result_free(&out);
 }
@@ -316,7 +314,7 @@ static void test_a_first_row_arrives_during_a_large_decision(void **state)
     r->deletion.kind = DOCUMENT_TOPIC;
     r->name = request_text(r, "t");
     world_report(&w, "t", 0);
-    entry = decided(&w, r);
+    entry = decided(&w, request_accepting(r, "no-grace"));
     send(&w, next_row(&w, 0, 10), true);
     assert_int_equal(finish_with(&w, entry, ERR_OK), 1);
 }
@@ -349,8 +347,6 @@ static void test_rows_outlive_settings_and_adoption(void **state)
                                           {(const uint8_t *)"true", 4}};
     struct world w;
     cluster_open(&w, 2);
-    catalogue_allow_level(w.a, NULL, 0);
-    catalogue_allow_level(w.b, NULL, 0);
     cluster_topic(&w, "t", 2, 2, 0);
     for (size_t n = 1; n != SIZE_MAX; n--) {
         struct request *r = world_request(&w, REQUEST_CONFIG_SET);
@@ -375,7 +371,9 @@ static void test_a_removed_topic_is_purged(void **state)
     world_must(&w, "[" GRACE "]", true);
     send(&w, next_row(&w, 0, 10), true);
     struct request *r = next_row(&w, 0, 20);
-    delete_topic(&w);
+    struct result kept = world_delete(&w, DOCUMENT_TOPIC, "t", "loses-records");
+    assert_int_equal(kept.code, ERR_OK);
+    result_free(&kept);
     send(&w, r, true);
     assert_true(topic_of(&w)->kept_until_ms && view_of(&w)->tier_purges_n == 0);
     struct request *late = next_row(&w, 0, 30);

@@ -1,0 +1,94 @@
+#include "catalogue/schemas/parsed_schemas.h"
+#include "decide/schemas/schemas.h"
+
+#include "decide/schemas/subject_plan.h"
+#include "policy/policy.h"
+#include "schema/numbers.h"
+
+static const char *step_pointer(const struct schema_step *step)
+{
+    return step->is_key ? "/key/schema" : "/value/schema";
+}
+
+static bool guard_reuse(struct plan *p, const struct schema_step *step, const struct schema *older)
+{
+    struct schema_conflict c;
+    if (!older || !schema_reuses_number(step->now, step->was, older, &c))
+        return false;
+    plan_guard(p, step->index, GUARD_BREAKS_SCHEMA, step_pointer(step), "at %s: %s; %s", c.path,
+               c.message, c.remedy);
+    return true;
+}
+
+static bool step_has_text(struct plan *p, const struct schema_step *step,
+                          const struct view_version *v)
+{
+    const struct contract *k = step->contract;
+    const struct slice text = step->is_key ? k->key.schema_text : k->value.schema_text;
+    if (v->schema->references_n > 0)
+        return version_is_whole_text(p, v, text);
+    return parsed_same_text(p->apply->parsed, v->schema->format, text,
+                            view_schema_text(v->schema, &p->arena));
+}
+
+/* A first contract may repeat a version that applications have left behind. A change to one of
+ * their later versions then moves it forward. Only versions with references are exempted for that.
+ * The others stay guarded: the same history also results from
+ * an accepted return, after which the later version is an outdated file's. */
+static bool contract_is_behind(struct plan *p, const struct view_version *v)
+{
+    const struct view_version *current = view_contract_version(v->subject);
+    const struct slice text = view_schema_text(current->schema, &p->arena);
+    for (const struct view_version *older = v->subject->version; older < v; older++)
+        if (!older->deleted && older->schema->format == current->schema->format &&
+            (older->schema->id == current->schema->id ||
+             (older->schema->references_n > 0 && version_is_whole_text(p, older, text))))
+            return true;
+    return false;
+}
+
+static bool guard_revert(struct plan *p, const struct schema_step *step,
+                         const struct view_version *v)
+{
+    if (!step_has_text(p, step, v) || (v->schema->references_n > 0 && contract_is_behind(p, v)))
+        return false;
+    plan_guard(p, step->index, GUARD_REVERTS_SCHEMA, step_pointer(step),
+               "this is version %d, but the contract has moved on to version %d, which "
+               "applications may use: take the schema from writ get topic -o yaml",
+               v->version, view_contract_version(step->subject)->version);
+    return true;
+}
+
+void past_versions_check_schema(struct plan *p, const struct schema_step *step)
+{
+    enum schema_format format = schema_format_of(step->now);
+    if (p->r->kind != REQUEST_APPLY)
+        return;
+    const struct view_version *v = view_contract_version(step->subject);
+    /* A request with made_of starts from the current contract, so it cannot be out of date. */
+    bool may_revert = v && !p->apply->made_of && !step_has_text(p, step, v);
+    bool may_reuse = format == SCHEMA_PROTOBUF && step->is_compatibility_required &&
+                     !guard_reuse(p, step, step->was);
+    for (size_t bytes = 0;
+         v && v > step->subject->version && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
+        v--;
+        if (v->deleted || v->schema->format != format)
+            continue;
+        bytes += ((const struct leaf_schema *)v->schema)->text.n;
+        may_revert = may_revert && !guard_revert(p, step, v);
+        may_reuse = may_reuse && !guard_reuse(p, step, version_compiled(p, v, step->contract));
+    }
+}
+
+/* A Policy that applies a schema also sets `accept: compatible`, which the team's file lacks. */
+void past_versions_check_accept(struct plan *p, int index, const struct contract *k,
+                                const struct view_topic *old)
+{
+    if (p->r->kind != REQUEST_APPLY || k->value.accept != ACCEPT_LATEST ||
+        old->contract->value.accept == ACCEPT_LATEST)
+        return;
+    if (policy_resolve(p->policy, p->policies_n, k->name).proposals == PROPOSALS_COMPATIBLE)
+        plan_guard(p, index, GUARD_REVERTS_SCHEMA, "/value/accept",
+                   "applications register their own versions here, and all but the latest would be "
+                   "rejected: set value.accept: compatible");
+}
