@@ -13,7 +13,6 @@ static void add_one(struct choices *c, struct slice type)
         c->item[c->n++] = type;
 }
 
-/* The members of a union are added one by one, so that none appears twice. */
 uint32_t topic_field(const struct json_doc *doc, uint32_t contract, const char *group,
                      const char *name)
 {
@@ -25,6 +24,7 @@ uint32_t topic_field(const struct json_doc *doc, uint32_t contract, const char *
     return json_get(doc, json_get(doc, contract, "policy_defaults"), path);
 }
 
+/* The members of a union are added one by one, so that none appears twice. */
 void choices_add(struct choices *c, const char *type)
 {
     const char *from = type, *p = type;

@@ -150,8 +150,10 @@ void document_write_export(const struct document *d, struct bytes *out)
     arena_init(&arena, 0);
     for (size_t i = 0; i < t->n; i++) {
         const struct field *f = &t->field[i];
-        if (f->type != FIELD_NOT_BUILT && field_is_written(f, c) &&
-            !field_is_count(slice_str(f->path)) && !has_default(f, c, 0))
+        /* A provisional value stays if the export omits it, and another cluster should not get it.
+         */
+        if (f->type != FIELD_NOT_BUILT && !field_set_has(c->provisional, i) &&
+            field_is_written(f, c) && !field_is_count(slice_str(f->path)) && !has_default(f, c, 0))
             field_set_add(&written, i);
     }
     if (c->defaults.paths.item != NULL) {

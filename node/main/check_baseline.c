@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "policy/defaults.h"
 #include "policy/plan_code.h"
+#include "policy/stated.h"
 
 #include <stdio.h>
 
@@ -15,7 +16,7 @@ static const struct json_limits limits = {.max_depth = 256};
 
 struct dropping {
     bool is_export;
-    struct map checked; /* by key_of */
+    struct map checked; /* by key_of: the replicas that it states, as an int64_t; 0: none */
     struct arena arena;
     size_t documents_n; /* that have lost something */
     const char *first;
@@ -32,8 +33,11 @@ static void index_request(struct slice request, struct map *out, struct arena *a
     struct json_doc doc = {0};
     bool ok = json_parse(&doc, request, &limits, NULL) == 0;
     uint32_t list = ok ? json_get(&doc, 0, "documents") : JSON_NONE;
-    JSON_EACH (i, &doc, list)
-        map_put(out, key_of(&doc, i, a), out);
+    JSON_EACH (i, &doc, list) {
+        int64_t *replicas = arena_zalloc(a, 1, sizeof *replicas);
+        (void)json_int64(&doc, json_find(&doc, i, "replicas"), replicas);
+        map_put(out, key_of(&doc, i, a), replicas);
+    }
     json_free(&doc);
 }
 
@@ -134,14 +138,31 @@ static void read_as_stored(struct bytes *text)
         json_parse(&doc, bytes_slice(text), &limits, NULL) == 0 && is_stored_contract(&doc);
     struct document *d = is_stored ? document_parse_stored(&doc, 0, &errors) : NULL;
     if (d != NULL) {
-        struct bytes complete = {0};
-        document_write(d, &complete);
+        struct bytes exported = {0};
+        contract_read_stated(&d->topic, SLICE_NULL, DEFAULT_REPLICAS);
+        document_write_export(d, &exported);
         bytes_free(text);
-        *text = complete;
+        *text = exported;
     }
     document_free(d);
     json_free(&doc);
     document_errors_free(&errors);
+}
+
+/* An export does not say how many replicas its cluster has chosen. A lower number than the default
+ * may therefore be no change, and only the cluster can tell. */
+static void assume_replicas(struct bytes *text, int64_t replicas)
+{
+    struct json_doc doc = {0};
+    bool is_unknown = json_parse(&doc, bytes_slice(text), &limits, NULL) == 0 &&
+                      json_string_is(&doc, json_find(&doc, 0, "kind"), SLICE_LIT("Topic")) &&
+                      json_get(&doc, 0, "replicas") == JSON_NONE &&
+                      json_get(&doc, 0, "min_insync_replicas") == JSON_NONE;
+    json_free(&doc);
+    if (!is_unknown || replicas < 1 || replicas >= DEFAULT_REPLICAS)
+        return;
+    text->n -= strlen("}");
+    bytes_printf(text, ",\"replicas\":%d}", (int)replicas);
 }
 
 static bool is_of_removed_field(const char *pointer)
@@ -230,12 +251,15 @@ static void put_documents(struct dropping *d, const struct json_doc *doc, struct
     json_name(&w, "documents");
     json_begin_array(&w);
     JSON_EACH (i, doc, list) {
-        bool is_checked = map_get(&d->checked, key_of(doc, i, &d->arena)) != NULL;
+        const int64_t *replicas = map_get(&d->checked, key_of(doc, i, &d->arena));
+        bool is_checked = replicas != NULL;
         int round = 0;
         bytes_clear(&text);
         bytes_add_slice(&text, json_verbatim(doc, i));
         if (d->is_export)
             read_as_stored(&text);
+        if (d->is_export && is_checked)
+            assume_replicas(&text, *replicas);
         drop_removed(d, &text);
         while (!is_checked && round < ROUNDS_MAX && text.n > 0 && drop_once(d, &text, round > 0))
             round++;

@@ -57,7 +57,8 @@ def test_an_export_of_an_early_contract():
         for mark in {}, {"edition": "none"}:
             words = "check", "-f", "-", "--against", saved(directory, "export.yaml", stream(TEAM, exported | mark))
             output = run(*words, stdin=stream(mine))
-            assert "/formats" not in output and "-> 3" not in output, output
+            assert "0 to create, 0 to update" in output, output
+            assert "0 to create, 0 to update" in run(*words, stdin=stream(mine | {"replicas": 1}))
             assert "breaks-schema" in run(*words, stdin=stream(topic("integer")), code=1)
 
 

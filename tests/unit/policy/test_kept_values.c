@@ -73,6 +73,7 @@ static void test_formats_are_checked_from_the_first_schema_that_has_them(void **
     set_stored(&c, EARLIER(PLAIN, ""));
     assert_stable(&c, FILE_OF(PLAIN, ""));
     assert_stable(&c, EARLIER(PLAIN, ""));
+    assert_true(!strstr(exported(&c), "formats") && !strstr(exported(&c), "compatibility"));
     assert_true(apply(&c, FILE_OF(EMAIL, ""))->value.check_formats);
     release(&c);
 }
