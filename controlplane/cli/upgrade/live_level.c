@@ -9,7 +9,7 @@
 
 #define REMEDY                                                                                     \
     "upgrade to " RELEASE_LIVE " first, or stop all nodes and then start them with the new "       \
-                               "release"
+    "release"
 
 static bool runs_older(const struct waiting_node *n)
 {

@@ -4,6 +4,7 @@ import http.server
 import socket
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 from backup.backup_bucket import Store
 from schemas.importing import Source, record
@@ -62,9 +63,11 @@ def test_a_proxy_that_fails_is_not_bypassed() -> None:
             node.wait(lambda: "through the proxy" in n.log(), seen=n.log)
             assert "writ_oauth_issuer_reachable 0" in n.http("GET", "/metrics")[1]
             bucket = {**store.env, "AWS_ENDPOINT_URL_S3": "http://" + expose(store.server_port)}
-            for env, reason in (down, "through the proxy 127.0.0.1:1 (see no_proxy)"), (failing.env(), "502"):
-                done = backup(n, "s3://bucket/b", env={**bucket, **env}, check=False)
-                assert done.returncode != 0 and reason in done.stderr, done
+            with ThreadPoolExecutor() as pool:  # each repeats its request for two minutes
+                runs = [(pool.submit(backup, n, "s3://bucket/b", env={**bucket, **env}, check=False), reason)
+                        for env, reason in ((down, "through the proxy 127.0.0.1:1 (see no_proxy)"), (failing.env(), "502"))]
+            for run, reason in runs:
+                assert run.result().returncode != 0 and reason in run.result().stderr, run.result()
             importing = "registry", "import", "https://" + expose(source.server_port), "--data", n.data
             for env in (down, failing.env(), denying.env("hidden")):
                 done = writ(*importing, env={**env, "SSL_CERT_FILE": authority.path}, check=False)

@@ -12,7 +12,6 @@ import socket
 import subprocess
 import sys
 import tempfile
-import threading
 
 import confluent_kafka
 from confluent_kafka.admin import AdminClient, NewTopic

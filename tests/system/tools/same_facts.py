@@ -10,7 +10,19 @@ from typing import NamedTuple
 
 from support.failure_client import Client
 from support.team_member import MemberNode
-from support.teams import add_login, admins, apply, grant, policy, request, send, set_up, team, token, topic
+from support.teams import (
+    add_login,
+    admins,
+    apply,
+    grant,
+    policy,
+    request,
+    send,
+    set_up,
+    team,
+    token,
+    topic,
+)
 from support.users import user
 
 from node import BINARY, Node, main, wait

@@ -60,7 +60,6 @@ struct slice request_text(struct request *r, const char *s);
 /* Its schema may change freely. */
 #define JSON_TOPIC(name, schema, more)                                                             \
     "{\"kind\":\"Topic\",\"name\":\"" name "\",\"team\":\"t\",\"value\":{\"format\":\"json\","     \
-                                           "\"compatibility\":\"NONE\",\"schema\":" schema         \
-    "}" more "}"
+    "\"compatibility\":\"NONE\",\"schema\":" schema "}" more "}"
 
 #endif
