@@ -79,9 +79,8 @@ struct guarded {
 /* In JSON, where only the last two kinds can stand, \u means the same as the character. */
 static void put_visible(struct bytes *out, const uint8_t *p, size_t n)
 {
-    if (n == 0) /* no UTF-8 */
-        bytes_printf(out, "\\x%02x", p[0]);
-    else if (n == 1 && p[0] < 0x20 && p[0] != '\n' && p[0] != '\t')
+    bool is_control = n == 1 && p[0] < 0x20 && p[0] != '\n' && p[0] != '\t';
+    if (n == 0 || is_control) /* 0: no UTF-8 */
         bytes_printf(out, "\\x%02x", p[0]);
     else if (n == 1 && p[0] == 0x7F)
         bytes_add_str(out, "\\u007f");

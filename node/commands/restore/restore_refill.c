@@ -144,13 +144,11 @@ int refill_begin(struct restore *r, size_t i, struct bound *now, size_t n, struc
 {
     const struct manifest_topic *t = &r->m.topic[i];
     struct bytes unit = {0};
-    size_t held = 0, leaderless = 0;
+    size_t held = 0;
     bytes_printf(&unit, "[{\"refill\":\"hold\",\"topic\":\"%s\",\"partitions\":[", t->name);
-    for (size_t k = 0; k < n; k++) {
+    for (size_t k = 0; k < n; k++)
         if (needs_refill(t, &now[k]))
             bytes_printf(&unit, "%s%zu", held++ > 0 ? "," : "", k);
-        leaderless += now[k].unreachable != NULL;
-    }
     bytes_add_str(&unit, "]}]");
     if (held == 0) {
         bytes_free(&unit);
