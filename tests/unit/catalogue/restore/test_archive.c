@@ -360,7 +360,7 @@ static void test_pieces_are_bounded(void **state)
     "{\\\"format\\\":\\\"bytes\\\"},"                                                              \
     "\\\"partitions\\\":1,\\\"replicas\\\":1,\\\"behaviour\\\":{\\\"decoding\\\":\\\"newest\\\"}}" \
     "\""
-#define OLD_DIGEST "\"AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE\""
+#define OLD_DIGEST "\"rBFDo5n4M2tdyYqWnVIC_DxP6r-1dNCg-Hpvx-is5TQ\"" /* BLAKE2b of that text */
 
 /* `meta` is a unit with a comma after it, or empty. */
 static void restore_old(struct world *w, const char *meta)
