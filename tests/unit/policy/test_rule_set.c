@@ -517,6 +517,7 @@ static void test_policy_sees_what_readers_see(void **state)
         struct document_errors errors = {0};
         struct ruling r;
         ruling_compile(&r, cases[i].format, "");
+        rule_set_unref(r.ctx.rules); /* a Protobuf contract has one by default */
         r.ctx.rules = rule_set_new(r.ctx.contract, (const struct policy *[]){&policy}, 1);
         r.rec.value = slice_of(cases[i].value, cases[i].size_bytes);
         bool fits = rule_set_check(r.ctx.rules, r.ctx.schema, NULL, &errors, NULL);
