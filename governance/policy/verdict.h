@@ -16,8 +16,6 @@
     X(WRITE_NOT_GRANTED, "write.not-granted",                                                      \
       "The connection's principal does not belong to a producer that is granted this topic.",      \
       "Grant the topic to a producer, or sign the record.")                                        \
-    X(ACKS_REQUIRED, "acks.required",                                                              \
-      "With acks=0, a rejection cannot be reported to the client.", "Use acks=all.")               \
     X(RECORD_TOO_LARGE, "record.too-large", "The record is larger than the contract allows.",      \
       "Send a smaller record, or raise limits.record in the contract.")                            \
     X(KEY_REQUIRED, "key.required", "The contract requires a key.", "Send a key.")                 \

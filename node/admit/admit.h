@@ -23,7 +23,7 @@ enum {
     ADMIT_REFUSALS_MAX = 100,
     /* Kinds of faults of one batch that are described where nothing is refused for them. */
     ADMIT_SPARED_MAX = 16,
-    ADMIT_TRACED_MAX = 20000, /* quarantined records of one batch that are described one by one */
+    ADMIT_TRACED_MAX = 20000, /* quarantined or dropped records of a batch that are described */
     ADMIT_RULE_COUNTS_MAX = 256,
     ADMIT_ID_KEYS_MAX = 16,
     /* Decompressed records of one batch. */
@@ -83,8 +83,9 @@ struct admit_job {
     char client_text[64]; /* its id; for the quarantine, as are: */
     int32_t partition;
     size_t away_max_bytes;
-    bool tells_offsets; /* quarantined records get QUARANTINE_OFFSET_HEADER, counted from: */
-    bool base_is_final; /* it was the batch's turn when it was noted */
+    bool quarantine_is_full; /* see admit_mode */
+    bool tells_offsets;      /* quarantined records get QUARANTINE_OFFSET_HEADER, counted from: */
+    bool base_is_final;      /* it was the batch's turn when it was noted */
     int64_t base_offset;
     bool redrives;          /* the records come back from the quarantine */
     bool lists_violations;  /* in `violation` */
@@ -110,6 +111,9 @@ struct admit_job {
     struct layout_history earlier_layouts;
     bool rejects_misplaced;
     bool is_copy; /* as in struct judge_context */
+    /* A record that would fail the batch is left out of `kept` instead, because the producer would
+     * not send the others again. The batch fails only if no record remains. */
+    bool drops_invalid;
 
     /* Results of admit_judge. */
     struct bytes objects; /* sorted digests of the stored objects that the records name */
@@ -118,7 +122,11 @@ struct admit_job {
     char message[256];        /* one sentence when the batch as a whole is refused; else "" */
     struct admit_refusal *refusal; /* owned */
     size_t refusals_n;
-    uint32_t valid_n; /* records that satisfy the contract */
+    /* With drops_invalid. All owned, and NULL if no record was dropped. */
+    bool *is_dropped; /* one for each record */
+    size_t dropped_n;
+    struct admit_refusal *dropped; /* describes the first admit_dropped_listed() of them */
+    uint32_t valid_n;              /* records that satisfy the contract */
     struct admit_spared
         *spared; /* owned; in mode shadow. Kinds beyond the first are only counted */
     size_t spared_n;
@@ -155,6 +163,17 @@ void admit_job_again(struct admit_job *job);
 static inline int32_t admit_place(const struct admit_job *job, int32_t index)
 {
     return job->place ? job->place[index] : index;
+}
+
+static inline size_t admit_dropped_listed(const struct admit_job *job)
+{
+    return job->dropped_n < ADMIT_TRACED_MAX ? job->dropped_n : ADMIT_TRACED_MAX;
+}
+
+/* The mode by which the job's contract is applied. */
+static inline enum contract_mode admit_mode(const struct admit_job *job)
+{
+    return job->quarantine_is_full ? MODE_ENFORCE : job->topic->contract->mode;
 }
 
 /* Does the record of job->violation[i] go to the quarantine? */

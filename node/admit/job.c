@@ -13,6 +13,11 @@ struct admit_job *admit_job_new(void)
 void admit_job_again(struct admit_job *job)
 {
     mem_free(job->refusal);
+    mem_free(job->is_dropped);
+    mem_free(job->dropped);
+    job->is_dropped = NULL;
+    job->dropped = NULL;
+    job->dropped_n = 0;
     mem_free(job->signature);
     mem_free(job->id_of);
     mem_free(job->spared);

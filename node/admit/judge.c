@@ -1,9 +1,10 @@
-/* Stage 2: every record of a batch against the contract. All or nothing: one refused record refuses
- * the batch, and each refused record is described. */
+/* Stage 2: every record of a batch against the contract. One refused record refuses the batch,
+ * unless the job drops such records. Each refused record is described. */
 #include "admit/scratch.h"
 #include "admit/within.h"
 
 #include "admit/written_back.h"
+#include "base/check.h"
 #include "base/mem.h"
 #include "policy/masks/personal.h"
 #include "wire/error.h"
@@ -54,18 +55,32 @@ void admit_describe(struct admit_refusal *r, const struct wire_record *record)
     judge_copy_text(r->trace_id, sizeof r->trace_id, trace);
 }
 
-void admit_refuse(struct admit_job *job, const struct wire_record *record,
-                  const struct verdict *verdict)
+/* Appends a description to a list of n. */
+static void list_refusal(struct admit_job *job, struct admit_refusal **list, size_t n,
+                         const struct wire_record *record, const struct verdict *verdict)
 {
-    if (!job->refusal)
-        job->refusal = mem_alloc(sizeof *job->refusal);
-    else if ((job->refusals_n & (job->refusals_n - 1)) == 0) /* 1, 2, 4, ...: full */
-        job->refusal = mem_realloc(job->refusal, 2 * job->refusals_n * sizeof *job->refusal);
-    struct admit_refusal *r = &job->refusal[job->refusals_n++];
+    if ((n & (n - 1)) == 0) /* 0, 1, 2, 4, ...: full */
+        *list = mem_realloc(*list, (n ? 2 * n : 1) * sizeof **list);
+    struct admit_refusal *r = &(*list)[n];
     memset(r, 0, sizeof *r);
     r->batch_index = admit_place(job, record->index);
     r->verdict = *verdict;
     admit_describe_ids(job, r, record);
+}
+
+void admit_refuse(struct admit_job *job, const struct wire_batch *batch,
+                  const struct wire_record *record, const struct verdict *verdict)
+{
+    if (!job->drops_invalid) {
+        list_refusal(job, &job->refusal, job->refusals_n++, record, verdict);
+        return;
+    }
+    if (!job->is_dropped)
+        job->is_dropped = mem_zalloc((size_t)batch->records_count, sizeof *job->is_dropped);
+    job->is_dropped[record->index] = true;
+    if (job->dropped_n < ADMIT_TRACED_MAX)
+        list_refusal(job, &job->dropped, job->dropped_n, record, verdict);
+    job->dropped_n++;
 }
 
 /* ---- one record ---- */
@@ -249,8 +264,9 @@ static void judge_as_granted(struct admit_job *job, const struct wire_batch *bat
 }
 
 /* What becomes of a record that breaks the contract. False: enough of them are described. */
-static bool judge_refused(struct admit_job *job, struct admit_split *split,
-                          const struct admit_returned *was, const struct verdict *verdict)
+static bool judge_refused(struct admit_job *job, const struct wire_batch *batch,
+                          struct admit_split *split, const struct admit_returned *was,
+                          const struct verdict *verdict)
 {
     bool in_every_mode = verdict->code == VERDICT_RECORD_MASKED && !job->redrives;
     if (split && !in_every_mode) {
@@ -263,7 +279,7 @@ static bool judge_refused(struct admit_job *job, struct admit_split *split,
         admit_spare(job, &was->record, verdict);
         return true;
     }
-    admit_refuse(job, &was->record, verdict);
+    admit_refuse(job, batch, &was->record, verdict);
     return job->refusals_n < ADMIT_REFUSALS_MAX;
 }
 
@@ -324,7 +340,7 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
     struct verdict verdict;
     struct err err = {0};
     int more;
-    if (job->redrives || t->contract->mode == MODE_QUARANTINE)
+    if (job->redrives || admit_mode(job) == MODE_QUARANTINE)
         splits = &split;
     if (splits || job->repeats)
         admit_split_begin(&split, job, batch);
@@ -341,9 +357,13 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
         if (job->redrives)
             judge_as_it_came(job, &was, &judging.ctx);
         bool accepted = judge_accepts(job, batch, &was, &judging.ctx, scratch, &verdict);
-        if (!accepted && !judge_refused(job, splits, &was, &verdict)) {
+        if (!accepted && !judge_refused(job, batch, splits, &was, &verdict)) {
             count_remaining(job, batch, &it, &judging.ctx, scratch);
             break;
+        }
+        if (job->is_dropped && job->is_dropped[was.record.index]) {
+            job->signature[was.record.index].present = false;
+            continue;
         }
         if (accepted || !splits) {
             judge_id(job, &was.record);
@@ -395,16 +415,34 @@ static void judge_structure(struct admit_job *job, const struct wire_batch *batc
     wire_record_iter_init(&it, records, batch, true);
     while ((more = wire_record_next(&it, &record, &err)) == 1) {
         judge_time(job, wire_record_timestamp(batch, &record));
-        judge_partition(job, batch, &record);
         if (job->refusals_n < ADMIT_REFUSALS_MAX &&
             (judge_is_masked(job, &record, &verdict) || judge_no_key(job, &record, &verdict) ||
              judge_is_ahead(job, batch, &record, &verdict)))
-            admit_refuse(job, &record, &verdict);
+            admit_refuse(job, batch, &record, &verdict);
+        else
+            judge_partition(job, batch, &record);
     }
     if (more < 0)
         admit_fail(job, WIRE_E_INVALID_RECORD, err.msg);
     else if (job->refusals_n)
         job->error = judge_batch_error(job, batch->records_count);
+}
+
+/* A batch of which no record remains fails like any other, so that it leaves nothing in the log. */
+static void judge_dropped(struct admit_job *job, const struct wire_batch *batch,
+                          struct slice records)
+{
+    ASSERT(job->drops_invalid && job->refusals_n == 0);
+    if (job->dropped_n < (size_t)batch->records_count) {
+        if (!job->kept)
+            admit_keep_undropped(job, batch, records);
+        return;
+    }
+    job->refusal = job->dropped;
+    job->refusals_n = admit_dropped_listed(job);
+    job->dropped = NULL;
+    job->dropped_n = 0;
+    job->error = judge_batch_error(job, batch->records_count);
 }
 
 static bool judge_job(struct admit_job *job, struct admit_scratch *scratch, size_t max_bytes)
@@ -441,6 +479,8 @@ static bool judge_job(struct admit_job *job, struct admit_scratch *scratch, size
         judge_records(job, &batch, records, scratch);
     else
         judge_structure(job, &batch, records);
+    if (!job->error && job->dropped_n > 0)
+        judge_dropped(job, &batch, records);
     if (!job->error && view_attachments_of(job->view, job->topic))
         admit_list_objects(job, &batch, records);
     return true;

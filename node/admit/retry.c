@@ -210,7 +210,7 @@ static void take_record(struct ladder *l, const struct wire_record *record)
         add(l, &l->away, record, &verdict);
         l->away_set = hash_bytes(record->bytes, l->away_set);
     } else {
-        admit_refuse(job, record, &verdict);
+        admit_refuse(job, l->batch, record, &verdict);
     }
 }
 

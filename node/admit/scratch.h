@@ -41,9 +41,9 @@ void admit_note_shadowed(struct admit_job *job, const struct wire_record *record
 
 /* The whole batch is refused. */
 void admit_fail(struct admit_job *job, int16_t error, const char *message);
-/* Describes a record for which its batch is refused. */
-void admit_refuse(struct admit_job *job, const struct wire_record *record,
-                  const struct verdict *verdict);
+/* Describes a record for which its batch is refused, or drops it (admit_job.drops_invalid). */
+void admit_refuse(struct admit_job *job, const struct wire_batch *batch,
+                  const struct wire_record *record, const struct verdict *verdict);
 /* The job's topic is one of a retry ladder (retry.c): makes its `kept` and `away`, or its error.
  */
 void admit_ladder(struct admit_job *job, const struct wire_batch *batch, struct slice records,
@@ -80,5 +80,8 @@ void admit_split_off(struct admit_split *s, const struct wire_record *record,
 void admit_split_return(struct admit_split *s, const struct wire_record *record);
 /* Makes the job's `kept` and `away`, or its error; records NULL: only frees. */
 void admit_split_end(struct admit_split *s, struct slice records);
+/* Makes the job's `kept` for a batch that has dropped records, and needed no split otherwise. */
+void admit_keep_undropped(struct admit_job *job, const struct wire_batch *batch,
+                          struct slice records);
 
 #endif

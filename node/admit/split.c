@@ -86,6 +86,13 @@ void admit_split_return(struct admit_split *s, const struct wire_record *record)
         wire_batch_builder_copy(&s->away, s->batch, record, NULL, 0);
 }
 
+static bool is_left_out(const struct admit_split *s, int32_t index)
+{
+    const struct admit_job *job = s->job;
+    return s->gone[index] || (job->repeats && job->repeats[index]) ||
+           (job->is_dropped && job->is_dropped[index]);
+}
+
 /* Builds the batch of the remaining records, each at its original position. */
 static int split_keep(struct admit_split *s, struct slice records, struct err *err)
 {
@@ -101,7 +108,7 @@ static int split_keep(struct admit_split *s, struct slice records, struct err *e
     bb.base_timestamp = bb.max_timestamp = s->job->now_ms; /* used if the batch is empty */
     wire_record_iter_init(&it, records, s->batch, true);
     while (wire_record_next(&it, &was.record, NULL) == 1) {
-        if (s->gone[was.record.index] || (s->job->repeats && s->job->repeats[was.record.index])) {
+        if (is_left_out(s, was.record.index)) {
             wire_batch_builder_skip(&bb);
             continue;
         }
@@ -125,7 +132,8 @@ void admit_split_end(struct admit_split *s, struct slice records)
     struct err err = {0};
     int code = 0;
     if (!records.p || (s->away.records_count == 0 && !s->too_large)) {
-        code = records.p && (job->redrives || job->repeats) ? split_keep(s, records, &err) : 0;
+        if (records.p && (job->redrives || job->repeats || job->is_dropped))
+            code = split_keep(s, records, &err);
         s->too_large = false;
     } else if (!s->too_large) {
         if (s->away.producer_id >= 0)
@@ -150,4 +158,12 @@ void admit_split_end(struct admit_split *s, struct slice records)
     bytes_free(&out);
     mem_free(s->gone);
     wire_batch_builder_free(&s->away);
+}
+
+void admit_keep_undropped(struct admit_job *job, const struct wire_batch *batch,
+                          struct slice records)
+{
+    struct admit_split split;
+    admit_split_begin(&split, job, batch);
+    admit_split_end(&split, records);
 }

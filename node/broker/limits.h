@@ -117,7 +117,7 @@ enum {
     /* So long after the first batch that is out of sequence another node may lead without this one
      * having heard of it: longer than a lease and a fence. */
     BROKER_GAP_DOUBT_MS = 5000,
-    BROKER_CLIENT_SKEW_MS = 1000, /* a client's clock may be so far ahead, and still date a batch */
+    BROKER_PRODUCE_TIMEOUT_MS = 30000, /* for a request with acks=1 that has none; Java's default */
     /* Cached bytes that one fetch verifies without waiting for the reader thread. */
     BROKER_VERIFY_AT_ONCE_BYTES = 4 << 20,
     BROKER_POOL_CHECKS_MAX = 1024, /* ranges being verified; the data thread verifies others */

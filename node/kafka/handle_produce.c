@@ -71,6 +71,16 @@ static bool produce_any_error(const struct append *a)
     return false;
 }
 
+/* With acks=0, closing the connection is the only way to signal an error, as in Kafka. That loses
+ * the requests that the client has sent since, so it is not done for invalid records. */
+static bool produce_must_close(const struct append *a)
+{
+    for (uint32_t i = 0; i < a->parts_n; i++)
+        if (a->part[i].error && a->part[i].record_errors_n == 0)
+            return true;
+    return false;
+}
+
 /* An unknown or deleted topic ID has its own error, which makes clients look up the new ID. */
 static int16_t produce_error(const struct broker *b, const struct request_row *row,
                              const struct wire_produce_request_topic *in, int16_t error)
@@ -170,9 +180,8 @@ static void produce_finish(struct broker *b, struct append *a)
         isolation_note_result(b, idmap_get(&b->sessions.conns, row->conn_id),
                               !produce_any_error(a));
     if (req->acks == 0) {
-        /* There is no response, so signal an error by closing the connection, as Kafka does. */
         struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
-        if (c && produce_any_error(a))
+        if (c && produce_must_close(a))
             conn_close(b, c, "a batch that was sent with acks=0 was refused");
         row_drop(b, row);
         return;

@@ -22,7 +22,6 @@ enum {
     /* So often in a row is it asked to split the same batch. Java's first split is by `batch.size`,
      * and normally returns the batch unchanged. It cannot split a few very small records at all. */
     TXN_SPLIT_TIMES_MAX = 2,
-    TXN_CLIENT_BUFFER_BYTES = 32 << 20, /* the default of Java's `buffer.memory` */
 };
 
 enum {

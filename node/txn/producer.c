@@ -409,7 +409,7 @@ void txn_note_unstored(struct txn_producers *t, const struct txn_sending *s, enu
     }
     if (is_rejected) {
         note_rejection(p);
-        txn_splitting_finish(&unstored_of(p)->splitting, s->batch.records_n, now_ms);
+        txn_splitting_finish(&unstored_of(p)->splitting, s->batch.records_n);
     }
     struct txn_attempt a = attempt_of(s);
     txn_unstored_add(unstored_of(p), &a, fate);
@@ -447,10 +447,10 @@ bool txn_reason_is_new(struct txn_producers *t, int64_t producer_id, uint64_t ha
 }
 
 bool txn_request_split(struct txn_producers *t, int64_t producer_id,
-                       const struct txn_split_request *r, int64_t now_ms)
+                       const struct txn_split_batch *batch, int64_t now_ms)
 {
     struct producer *p = find_or_make(t, producer_id, now_ms);
-    return p && txn_splitting_request(&unstored_of(p)->splitting, r, now_ms);
+    return p && txn_splitting_request(&unstored_of(p)->splitting, batch);
 }
 
 bool txn_is_splitting(const struct txn_producers *t, int64_t producer_id)
@@ -484,7 +484,7 @@ static void store(struct txn_producers *t, struct producer *p, const struct txn_
     if (p->unstored) {
         txn_unstored_advance(p->unstored, b->base_sequence,
                              sequence_add(b->base_sequence, b->records_n));
-        txn_splitting_finish(&p->unstored->splitting, b->records_n, now_ms);
+        txn_splitting_finish(&p->unstored->splitting, b->records_n);
     }
     list_remove(t, p);
     list_push(t, p);

@@ -33,7 +33,7 @@ bool txn_reason_is_new(struct txn_producers *t, int64_t producer_id, uint64_t ha
 
 /* See txn_splitting_request. False if there is no room for the producer. */
 bool txn_request_split(struct txn_producers *t, int64_t producer_id,
-                       const struct txn_split_request *r, int64_t now_ms);
+                       const struct txn_split_batch *batch, int64_t now_ms);
 /* Does the producer have pieces of a split batch that are neither stored nor rejected yet? */
 bool txn_is_splitting(const struct txn_producers *t, int64_t producer_id);
 

@@ -7,6 +7,8 @@
 #define WIRE_CLIENT_GROUP_RESET "writ-group-reset"
 /* A Link at its source. It gets unlisted topics marked as internal (kafka/metadata/listing.c). */
 #define WIRE_CLIENT_LINK "writ-link"
+/* Prefix of the producers of Kafka Connect's source tasks. */
+#define WIRE_CLIENT_CONNECT_PRODUCER "connector-producer-"
 /* Prefixes of the clients with which a sink of Kafka Connect creates and writes its dead letters.
  */
 #define WIRE_CLIENT_CONNECT_DLQ_ADMIN    "connector-dlq-adminclient-"

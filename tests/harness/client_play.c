@@ -109,7 +109,7 @@ int32_t world_send(struct world *w, uint64_t conn, int16_t api, int16_t version,
         .api_key = api,
         .api_version = version,
         .correlation_id = ++w->next_correlation,
-        .client_id = SLICE_LIT("harness"),
+        .client_id = slice_str(c->client_id ? c->client_id : "harness"),
     };
     size_t start = wire_begin_request(&out, &h);
     assert_int_equal(wire_encode_request(api, version, request, &out), 0);

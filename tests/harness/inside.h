@@ -50,7 +50,8 @@ struct answer {
 
 struct world_conn {
     uint64_t id;
-    bool open; /* seen from the client */
+    bool open;             /* seen from the client */
+    const char *client_id; /* NULL: "harness" */
     char reason[256];
     struct answer *expected; /* requests in order; answers are matched by position */
     size_t expected_n, expected_cap;

@@ -89,7 +89,7 @@ static void cause_outage_later(struct cluster *c, uint64_t id)
         cause_outage(c);
 }
 
-/* A leader that is cut off goes on with acks=1, so the longest log is not the best one. */
+/* A leader that is cut off goes on appending, so the longest log is not the best one. */
 static void isolate_before_outage(struct cluster *c)
 {
     int32_t index;

@@ -22,7 +22,7 @@ struct power_record {
     int place;
     int32_t txn;   /* -1: of none */
     int32_t epoch; /* of its batch, once a log has it */
-    int64_t acked; /* the offset that a producer with acks=all was told; -1: none */
+    int64_t acked; /* the offset that its producer was told; -1: none */
 };
 
 struct power_log {

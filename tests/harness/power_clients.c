@@ -34,7 +34,8 @@ struct transactional_producer {
 
 static struct power_clients {
     struct power *world;
-    /* The last has acks=1, so that a leader which is cut off gets a long log of an old epoch. */
+    /* The last has acks=1, which promises as much as acks=all here. Its timeout is short, so that a
+     * leader which is cut off gets a long log of an old epoch. */
     struct plain_producer plain[POWER_PLACES + 1];
     struct transactional_producer transactional;
 } clients;
@@ -85,7 +86,7 @@ static void send_record(struct cluster *c, struct line *l, int node, int32_t num
     t.partition_data = &p;
     t.partition_data_n = 1;
     req.acks = acks;
-    req.timeout_ms = 500;
+    req.timeout_ms = acks == 1 ? 5 : 500;
     req.topic_data = &t;
     req.topic_data_n = 1;
     line_ask(c, l, node, WIRE_PRODUCE, EXACT_PRODUCE_VERSION, &req);
@@ -107,8 +108,7 @@ static void plain_heard(struct cluster *c, struct line *l, void *answer)
         producer->leader = -1;
         return;
     }
-    if (producer->acks < 0)
-        clients.world->record[producer->sent].acked = p->base_offset;
+    clients.world->record[producer->sent].acked = p->base_offset;
     producer->is_done = c->ending;
     c->result->acked++;
     if (producer->place >= POWER_ALTERNATING)

@@ -14,7 +14,7 @@ enum {
     SPLITTING_RECORDS_MAX = 8, /* of a new batch */
     SPLITTING_BATCHES_MAX = WINDOW * SPLITTING_RECORDS_MAX,
     SPLITTING_INVALID_ONE_IN = 8,
-    /* The timeouts of the requests. Faults never use up the first, and easily the second. */
+    /* The timeouts of the requests. Faults easily use up the second, which loses no record. */
     PATIENT_MS = 3600000,
     IMPATIENT_MS = 300,
     PLANT_NEVER_SPLITS = 1810,
@@ -58,11 +58,11 @@ static const struct cluster_plant splitting_plants[] = {
 };
 
 WRAPPED(bool, txn_request_split, struct txn_producers *t, int64_t producer_id,
-        const struct txn_split_request *r, int64_t now_ms)
+        const struct txn_split_batch *batch, int64_t now_ms)
 {
     if (cluster_planted((enum plant)PLANT_NEVER_SPLITS))
         return false;
-    return __real_txn_request_split(t, producer_id, r, now_ms) ||
+    return __real_txn_request_split(t, producer_id, batch, now_ms) ||
            cluster_planted((enum plant)PLANT_ALWAYS_SPLITS);
 }
 
@@ -124,7 +124,7 @@ static void fail_first_batch(struct cluster *c, struct splitting_producer *p)
     for (int32_t tag = b->first_tag; tag < b->first_tag + b->records_n; tag++) {
         splitting->has_failed[tag] = true;
         splitting->neighbours += !splitting->is_invalid[tag];
-        if (!splitting->is_invalid[tag] && p->is_patient && p->can_halve)
+        if (!splitting->is_invalid[tag] && p->can_halve)
             cluster_violation(c, "record %d is rejected, although it is valid", tag);
     }
     replace_batch(p, 0, NULL, 0);

@@ -19,13 +19,12 @@
 #include "broker/partitions/produce_room.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/rebuild.h"
+#include "broker/partitions/rejected.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/produce_site.h"
 #include "broker/partitions/team_storage.h"
-#include "policy/delivery/quarantine.h"
 #include "policy/masks/personal.h"
-#include "wire/client_ids.h"
 
 #include <stdio.h>
 
@@ -123,6 +122,8 @@ static void part_append(struct broker *b, struct produce_part *part)
     unstored_repeats(b, part, false);
     idempotency_stored(b, part);
     outcomes_list_violations(part);
+    if (part->job && part->job->dropped_n > 0)
+        produce_report_dropped(b, part);
     if (t->view->governed)
         produce_count_records(b, part, batch->records_count);
     if (part_is_rest(
@@ -173,6 +174,25 @@ static void part_has_copies(struct broker *b, struct produce_part *part)
     produce_refuse(b, part, WIRE_E_INVALID_RECORD, "some records of the batch are already stored");
 }
 
+/* The job lists invalid records. The valid ones must not be lost with them, so the producer is
+ * asked to split the batch if it can. If it can neither do that nor send them again, the batch is
+ * validated once more, to be stored without the invalid ones. False: it keeps its turn for that. */
+static bool part_reject_records(struct broker *b, struct produce_part *part, int16_t error)
+{
+    struct admit_job *job = part->job;
+    ASSERT(job->refusals_n > 0);
+    sequence_refused(part->partition, &part->batch);
+    if (produce_request_split(b, part))
+        return true;
+    if (!job->drops_invalid && rejected_is_never_resent(part) && produce_has_valid_records(part)) {
+        job->drops_invalid = true;
+        produce_judge(b, part);
+        return false;
+    }
+    produce_refuse_records(b, part, error, job->refusal, job->refusals_n);
+    return true;
+}
+
 static bool part_is_shadow(const struct produce_part *part)
 {
     const struct view_topic *t = part->partition->topic->view;
@@ -198,10 +218,7 @@ static bool part_check_replay(struct broker *b, struct produce_part *part, bool 
         part_has_copies(b, part);
         return true;
     case REPLAY_REFUSED:
-        sequence_refused(part->partition, &part->batch);
-        produce_refuse_records(b, part, WIRE_E_INVALID_RECORD, part->job->refusal,
-                               part->job->refusals_n);
-        return true;
+        return part_reject_records(b, part, WIRE_E_INVALID_RECORD);
     case REPLAY_FULL:
         part_put_off(b, part, "the memory for signatures is full; try again");
         return true;
@@ -363,38 +380,6 @@ static void part_refuse_gate(struct broker *b, struct produce_part *part, int16_
         produce_refuse(b, part, error, "the partition is not in the producer's open transaction");
 }
 
-/* Proofs and later redrives recognize a redriven batch by its producer ID. A topic without a
- * quarantine has no redrives, and accepts any ID. */
-static int16_t part_check_producer_id(const struct broker *b, const struct produce_part *part,
-                                      struct err *why)
-{
-    if (part->batch.producer_id < QUARANTINE_PRODUCER_ID || part_is_redrive(part) ||
-        !view_quarantine(b->view, part->partition->topic->view))
-        return 0;
-    err_set(why, ERR_INVALID, "this producer id is reserved for redrives: use InitProducerId");
-    return WIRE_E_INVALID_RECORD;
-}
-
-/* Its transaction is the one that may write when it arrives, however long it waits then. */
-static int16_t part_enter_transaction(struct broker *b, struct produce_part *part, struct err *why)
-{
-    if (!(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL))
-        return 0;
-    if (!part->append->transactional_id.p || part->acks == 0) {
-        err_set(why, ERR_INVALID,
-                "a transactional batch needs a transactional id and acks other than 0");
-        return WIRE_E_INVALID_TXN_STATE;
-    }
-    part->acks = -1; /* or it could be lost, and the rest commit */
-    part->gate = (struct txn_gate){.id = part->append->transactional_id,
-                                   .producer_id = part->batch.producer_id,
-                                   .epoch = part->batch.producer_epoch,
-                                   .number = -1,
-                                   .answered = gate_wake_part};
-    gate_check(b, part->partition, &part->gate);
-    return 0;
-}
-
 static bool part_decide_unvalidated(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
@@ -449,6 +434,8 @@ static bool part_decide(struct broker *b, struct produce_part *part)
     if (origin == APPEND_REDRIVE_DRY_RUN && !job->error)
         return part_finish_dry_run(b, part);
     if (sequence.is_duplicate) {
+        if (job && job->refusals_n && rejected_may_have_dropped(part))
+            produce_report_dropped_again(part);
         part_is_duplicate(b, part, sequence.stored.base_offset, sequence.stored.last_offset);
     } else if (link_forbids_writes(p->topic->view->link)) {
         linked_reject(b, part);
@@ -463,12 +450,11 @@ static bool part_decide(struct broker *b, struct produce_part *part)
     } else if (job && (job->error || job->violations_n) &&
                part->append->catalogue_version > b->view->version) {
         part_put_off(b, part, "this node's catalogue is older than the sender's; try again");
+    } else if (job && job->error && job->refusals_n) {
+        return part_reject_records(b, part, job->error);
     } else if (job && job->error) {
         sequence_refused(p, &part->batch);
-        if (job->refusals_n)
-            produce_refuse_records(b, part, job->error, job->refusal, job->refusals_n);
-        else
-            produce_refuse(b, part, job->error, job->message);
+        produce_refuse(b, part, job->error, job->message);
     } else if (sequence.error) {
         produce_refuse(b, part, sequence.error, sequence.message);
     } else if (!lease_holds(b, p)) {
@@ -533,44 +519,13 @@ void produce_room(struct broker *b)
 
 /* ---- the door ---- */
 
-/* Kafka Connect silently drops a dead letter after a final error, but keeps it while the error is
- * retriable. Other producers report the final error, and with it the remedy. */
-static bool waits_for_adoption(const struct broker *b, const struct produce_part *part)
-{
-    return slice_starts(part->append->client_id, SLICE_LIT(WIRE_CLIENT_CONNECT_DLQ_PRODUCER)) &&
-           view_adopting(b->view, part->partition->topic->name);
-}
-
-/* What can be said without looking at the batch; 0: go on. */
-static int16_t part_check_topic(struct broker *b, struct produce_part *part,
-                                enum verdict_code *code)
-{
-    const struct topic_row *t = part->partition->topic;
-    if (t->closed && !link_forbids_writes(t->view->link)) {
-        *code = VERDICT_TOPIC_UNGOVERNED;
-        return waits_for_adoption(b, part) ? WIRE_E_NOT_ENOUGH_REPLICAS : WIRE_E_POLICY_VIOLATION;
-    }
-    if (t->view->governed && t->view->contract->mode == MODE_ENFORCE && part->acks == 0) {
-        *code = VERDICT_ACKS_REQUIRED;
-        return WIRE_E_POLICY_VIOLATION;
-    }
-    if (!lease_holds(b, part->partition)) {
-        b->metrics.lease_refusals++;
-        *code = VERDICT_CATALOGUE_STALE;
-        return WIRE_E_NOT_ENOUGH_REPLICAS;
-    }
-    *code = VERDICT_ACCEPTED;
-    if ((part->acks == -1 && !lead_can_replicate(b, part->partition)) || store_is_full(b->store))
-        return WIRE_E_NOT_ENOUGH_REPLICAS;
-    return 0;
-}
-
 void produce_admit(struct broker *b, struct produce_part *part, struct slice records)
 {
     struct partition *p = part->partition;
     const struct view_topic *t = p->topic->view;
     struct err why = {0};
     enum verdict_code code;
+    produce_choose_acks(part);
     /* A contract limits records. A retry topic limits a batch after it has cut stack traces. */
     int64_t max =
         t->contract || view_is_ladder(t) ? b->config.max_request_bytes : t->max_message_bytes;
@@ -578,22 +533,23 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     const struct batch_note *note = batch_notes_find(b->notes, records);
     int16_t malformed = admit_begin(records, note, version, max, &part->batch, &why);
     if (!malformed)
-        malformed = part_check_producer_id(b, part, &why);
+        malformed = produce_check_producer_id(b, part, &why);
     if (!malformed)
-        malformed = part_enter_transaction(b, part, &why);
+        malformed = produce_enter_transaction(b, part, &why);
     /* A retry of what is stored is answered from memory, before anything is asked that may have
      * changed since: contract, grants, signatures, replicas, room. An operator who puts records
      * back hears again which of them are still refused, so they are judged first. With `once`
-     * the offset to tell may be that of a first copy, which its ids find. */
+     * the offset to tell may be that of a first copy, which its ids find. A producer whose invalid
+     * records were dropped must hear of them again. */
     struct txn_stored stored;
     if (!malformed && !part_is_redrive(part) && !p->once && !outcomes_are_wanted(part) &&
-        sequence_is_stored(b, p, &part->batch, &stored)) {
+        !rejected_may_have_dropped(part) && sequence_is_stored(b, p, &part->batch, &stored)) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
         return;
     }
     if (!malformed && produce_site_rejects(b, part))
         return;
-    int16_t error = part_check_topic(b, part, &code);
+    int16_t error = produce_check_topic(b, part, &code);
     if (error && code != VERDICT_ACCEPTED) {
         if (error == WIRE_E_NOT_ENOUGH_REPLICAS)
             sequence_put_off(b, p, &part->batch, error);

@@ -49,6 +49,7 @@ struct produce_part {
     int16_t error;
     bool is_split;     /* the error asks the client to send the records again in smaller batches */
     bool awaits_split; /* see rejected_awaits_split */
+    bool has_dropped;  /* the batch is stored without the records that record_error reports */
     int64_t base_offset;
     int64_t start_offset;
     int64_t append_time_ms; /* -1: the producer's timestamps were kept */
@@ -119,6 +120,14 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
 /* Rejects the batch and lists each rejected record. */
 void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t error,
                             const struct admit_refusal *refusal, size_t n);
+/* Would any record of the batch be stored without those that its job has refused? */
+bool produce_has_valid_records(const struct produce_part *part);
+/* True: the part is answered, with a request to send its records again in smaller batches. */
+bool produce_request_split(struct broker *b, struct produce_part *part);
+/* The batch is stored without the records that its job has dropped. Reports them as rejected. */
+void produce_report_dropped(struct broker *b, struct produce_part *part);
+/* For the retry of such a batch: lists the job's refusals in the response, and nowhere else. */
+void produce_report_dropped_again(struct produce_part *part);
 /* For an operator's redrive from the quarantine: reports which records are still rejected, and
  * why. */
 void produce_tell_returned(struct produce_part *part);

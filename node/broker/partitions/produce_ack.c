@@ -3,7 +3,8 @@
  *
  * 1. The batch's last record is safe enough for the producer's `acks`. With acks=all, the high
  *    watermark has passed it, so every in-sync replica has it (replica/leader.c). With acks=1, it
- * is below the stable offset of this node's log (log/store.h). With acks=0, nothing is awaited.
+ *    is below the stable offset of this node's log (log/store.h). With acks=0, nothing is awaited.
+ *    In a topic with a contract, acks=1 counts as acks=all (produce_checks.c).
  * 2. At that moment, this node has any lease that the topic needs (broker/lease.h).
  *
  * A duplicate waits for its original, which may not be safe yet either. If this node stops leading
@@ -37,7 +38,7 @@ static void part_acknowledge(struct broker *b, struct produce_part *part)
     /* Only a duplicate has no time of its own, and reports its original's. */
     if (p->topic->view->log_append_time && part->append_time_ms < 0)
         plog_time_at(b->store, p->log, part->needed_offset - 1, &part->append_time_ms, NULL);
-    produce_answer(b, part, 0);
+    produce_answer(b, part, part->has_dropped ? WIRE_E_INVALID_RECORD : 0);
 }
 
 /* The stored batch remains, and a retry finds it (KIP-98). */

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "catalogue/masks/view_redact.h"
+#include "wire/client_ids.h"
 
 #include <stdio.h>
 
@@ -39,7 +40,9 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         b->metrics.produce_error[error]++;
     if (dooms(part) || error == WIRE_E_MESSAGE_TOO_LARGE || error == WIRE_E_INVALID_TIMESTAMP)
         sequence_rejected_in_transaction(b, p, &part->batch);
-    if (error) {
+    if (part->has_dropped && error != WIRE_E_INVALID_RECORD)
+        part->record_errors_n = 0; /* the producer is to send the whole batch again */
+    if (error && !part->has_dropped) {
         rejected_note(b, p, part);
         part->awaits_split = rejected_awaits_split(p, part);
         sequence_charge(p, &part->batch, part->append); /* that may have made an entry */
@@ -147,7 +150,7 @@ static void spared_tell(struct broker *b, const struct produce_part *part, struc
                         uint32_t count)
 {
     struct topic_row *t = part->partition->topic;
-    bool away = part->job && part->job->away && j.code != VERDICT_ACKS_REQUIRED;
+    bool away = part->job && part->job->away;
     if (away) {
         t->counters.quarantined[j.code] += count;
         produce_flow_rejected(b, part, j.key_id, count);
@@ -213,13 +216,6 @@ void produce_count_records(struct broker *b, const struct produce_part *part, in
     struct topic_row *t = part->partition->topic;
     uint64_t spared = part->job ? spared_count(b, part) : 0;
     uint64_t accepted = (uint64_t)n - (part->job && part->job->away ? 0 : spared);
-    if (part->acks == 0 && accepted) { /* in enforce mode, acks=0 would reject the whole batch */
-        struct rejection j = part_rejection(b, part, t->view, part->partition->index);
-        j.code = VERDICT_ACKS_REQUIRED;
-        j.detail = slice_str(verdict_cause(j.code));
-        spared_tell(b, part, j, (uint32_t)accepted);
-        accepted = 0;
-    }
     t->counters.verdict[VERDICT_ACCEPTED] += accepted;
 }
 
@@ -294,7 +290,7 @@ static bool has_part(struct slice client_id, const char *part)
  * Flink's client ID is made of its transactional ID, which may begin with a team's name. */
 static bool is_framework(struct slice client_id)
 {
-    return slice_starts(client_id, SLICE_LIT("connector-producer-")) ||
+    return slice_starts(client_id, SLICE_LIT(WIRE_CLIENT_CONNECT_PRODUCER)) ||
            slice_starts(client_id, SLICE_LIT("producer-flink")) ||
            (slice_starts(client_id, SLICE_LIT("producer-")) && has_part(client_id, ".flink"));
 }
@@ -322,9 +318,10 @@ static void name_neighbours(struct produce_part *part, int32_t records_n)
             return; /* records that were already stored have been left out of the batch */
         all[part->record_error[i].batch_index] = part->record_error[i];
     }
-    part->error_message = arena_printf(
-        a, "not stored, because another of the %d records in its batch is invalid: %.*s", records_n,
-        SLICE_FMT(first->message));
+    part->error_message =
+        arena_printf(a, "%s, because another of the %d records in its batch is invalid: %.*s",
+                     part->has_dropped ? "stored, but reported as failed" : "not stored", records_n,
+                     SLICE_FMT(first->message));
     part->record_error = all;
     part->record_errors_n = records_n;
 }
@@ -350,9 +347,9 @@ static bool warn_first(struct broker *b, struct produce_part *part, const struct
     return true;
 }
 
-/* Would any record of the batch be stored without these n? */
-static bool has_valid_records(const struct produce_part *part, size_t n)
+bool produce_has_valid_records(const struct produce_part *part)
 {
+    size_t n = part->job->refusals_n;
     if (n >= (size_t)part->batch.records_count)
         return false;
     if (n < ADMIT_REFUSALS_MAX) /* the list is complete */
@@ -363,13 +360,13 @@ static bool has_valid_records(const struct produce_part *part, size_t n)
 
 /* Kafka's protocol cannot acknowledge a part of a batch. But a client that is told that its batch
  * is too large sends the halves, until each invalid record is rejected alone. The records are
- * counted, traced and entered in the ledger then, and not now. True: the client was asked. */
-static bool request_split(struct broker *b, struct produce_part *part,
-                          const struct admit_refusal *refusal, size_t n)
+ * counted, traced and entered in the ledger then, and not now. */
+bool produce_request_split(struct broker *b, struct produce_part *part)
 {
+    const struct admit_refusal *refusal = part->job->refusal;
     const struct view_topic *t = part->partition->topic->view;
     char text[VERDICT_TEXT_BYTES];
-    if (!has_valid_records(part, n) || !rejected_needs_split(b, part))
+    if (!produce_has_valid_records(part) || !rejected_needs_split(b, part))
         return false;
     verdict_text(&refusal->verdict, t->name, t->governed ? t->version : 0, text, sizeof text);
     part->error_message = arena_printf(
@@ -399,40 +396,83 @@ static void count_neighbours(struct broker *b, const struct produce_part *part,
     produce_flow_neighbours(b, part, slice_str(refusal->key_id), valid);
 }
 
-/* Rejects the batch and lists each rejected record. */
-void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t error,
-                            const struct admit_refusal *refusal, size_t n)
+/* Lists the invalid records in the response. */
+static void list_record_errors(struct produce_part *part, const struct admit_refusal *refusal,
+                               size_t n)
 {
     struct arena *a = part->append->arena;
     const struct view_topic *t = part->partition->topic->view;
-    int32_t records_n = part->batch.records_count;
-    uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
-    if (outcomes_are_wanted(part)) /* its producer sends the other records again */
-        neighbours = 0;
-    if (neighbours && request_split(b, part, refusal, n))
-        return;
-    if (neighbours && warn_first(b, part, &refusal->verdict))
-        return;
-    span_reject_records(b, part, refusal, n);
-    outcomes_list_refusals(part, WIRE_OUTCOME_REJECTED, refusal, n);
     part->record_error = arena_alloc(a, n * sizeof *part->record_error);
     part->record_errors_n = (int32_t)n;
     for (size_t i = 0; i < n; i++) {
         char text[VERDICT_TEXT_BYTES];
         verdict_text(&refusal[i].verdict, t->name, t->governed ? t->version : 0, text, sizeof text);
         part->record_error[i].batch_index = refusal[i].batch_index;
-        part->record_error[i].message = arena_copy(a, slice_str(text));
-        if (t->governed || view_is_ladder(t)) /* else Kafka's rule for compacted topics */
-            part_reject_record(b, part, &refusal[i], i ? 0 : neighbours);
+        if (part->job && part->job->quarantine_is_full)
+            part->record_error[i].message =
+                slice_str(arena_printf(a,
+                                       "%s; not quarantined, because the team's quarantines and "
+                                       "dead-letter topics are full",
+                                       text));
+        else
+            part->record_error[i].message = arena_copy(a, slice_str(text));
     }
-    count_neighbours(b, part, refusal, n, neighbours);
-    unstored_records(b, part, refusal, n, t->governed || view_is_ladder(t));
     struct slice first = part->record_error[0].message;
     if (n == 1)
         part->error_message = arena_strdup(a, first);
     else
         part->error_message =
             arena_printf(a, "%zu records refused; the first: %.*s", n, SLICE_FMT(first));
+}
+
+/* Reports the invalid records in the response, the ledger, the metrics and the traces. */
+static void report_records(struct broker *b, struct produce_part *part,
+                           const struct admit_refusal *refusal, size_t n, uint32_t neighbours)
+{
+    const struct view_topic *t = part->partition->topic->view;
+    bool has_ledger = t->governed || view_is_ladder(t); /* else Kafka's own rules were violated */
+    list_record_errors(part, refusal, n);
+    for (size_t i = 0; has_ledger && i < n; i++)
+        part_reject_record(b, part, &refusal[i], i ? 0 : neighbours);
+    count_neighbours(b, part, refusal, n, neighbours);
+    unstored_records(b, part, refusal, n, has_ledger);
+}
+
+static void name_stored_neighbours(struct produce_part *part)
+{
+    if (part->batch.records_count <= NAMED_RECORDS_MAX && part->acks != 0)
+        name_neighbours(part, part->batch.records_count);
+}
+
+void produce_report_dropped(struct broker *b, struct produce_part *part)
+{
+    part->has_dropped = true;
+    report_records(b, part, part->job->dropped, admit_dropped_listed(part->job), 0);
+    name_stored_neighbours(part);
+}
+
+void produce_report_dropped_again(struct produce_part *part)
+{
+    part->has_dropped = true;
+    list_record_errors(part, part->job->refusal, part->job->refusals_n);
+    name_stored_neighbours(part);
+}
+
+/* Rejects the batch and lists each rejected record. */
+void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t error,
+                            const struct admit_refusal *refusal, size_t n)
+{
+    struct arena *a = part->append->arena;
+    int32_t records_n = part->batch.records_count;
+    uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
+    if (outcomes_are_wanted(part)) /* its producer sends the other records again */
+        neighbours = 0;
+    if (neighbours && warn_first(b, part, &refusal->verdict))
+        return;
+    span_reject_records(b, part, refusal, n);
+    outcomes_list_refusals(part, WIRE_OUTCOME_REJECTED, refusal, n);
+    report_records(b, part, refusal, n, neighbours);
+    struct slice first = part->record_error[0].message;
     if (neighbours && records_n <= NAMED_RECORDS_MAX && is_framework(part->append->client_id))
         name_neighbours(part, records_n);
     if (neighbours && is_streams(part->append->client_id)) {

@@ -34,6 +34,16 @@ bool pool_check_suits(const struct broker *b, const struct plog_range *r);
  * statuses above. */
 bool pool_check_start(struct broker *b, struct range_check *check, struct broker_read *read);
 
+/* ---- produce_checks.c: What is decided when a batch arrives, before its records are read. The
+ * checks return 0 or Kafka's error. */
+/* Sets part->acks to what the batch must wait for. */
+void produce_choose_acks(struct produce_part *part);
+int16_t produce_check_producer_id(const struct broker *b, const struct produce_part *part,
+                                  struct err *why);
+int16_t produce_enter_transaction(struct broker *b, struct produce_part *part, struct err *why);
+/* *code is VERDICT_ACCEPTED if the error has no verdict. */
+int16_t produce_check_topic(struct broker *b, struct produce_part *part, enum verdict_code *code);
+
 /* ---- produce_flows.c: Attributes the batches of clients to their producers (broker/flows.h). */
 /* `stored` is the part's batch without any quarantined or repeated records. */
 void produce_flow_stored(struct broker *b, const struct produce_part *part,
@@ -55,6 +65,8 @@ void produce_flow_repeated(struct broker *b, const struct produce_part *part);
 /* ---- on the topic's leader ---- */
 
 bool quarantine_exists(const struct broker *b, const struct topic_row *t);
+/* Must the invalid records of this batch be rejected, because their team has no room for them? */
+bool quarantine_is_full(const struct broker *b, const struct produce_part *part);
 size_t quarantine_max_bytes(const struct broker *b); /* largest batch that can be sent */
 
 /* Sends the rejected records in part->job; produce_quarantined receives the result. Returns NULL
@@ -74,7 +86,7 @@ enum replay_result {
     REPLAY_RETRY,   /* exact copy of stored records; base_offset and needed_offset are set */
     REPLAY_LISTED,  /* the part's outcomes list the exact copies of stored records */
     REPLAY_REFUSED, /* the job's refusals list the replays */
-    REPLAY_AWAY,    /* quarantine mode: the pool must split off job->seen */
+    REPLAY_AWAY,    /* the pool must quarantine or drop job->seen */
     REPLAY_WAIT,    /* the original record is not on disk yet */
     REPLAY_FULL,    /* retriable */
     REPLAY_OPEN,    /* retriable: the original is in another producer's open transaction */

@@ -54,6 +54,7 @@ void produce_judge(struct broker *b, struct produce_part *part)
         part->job->redrives = part_is_redrive(part);
         part->job->lists_violations = outcomes_are_wanted(part) || part->span;
         part->job->away_max_bytes = quarantine_max_bytes(b);
+        part->job->drops_invalid = part->acks == 0; /* no response can tell what to send again */
     } else {
         admit_job_again(part->job);
         view_unref(part->job->view);
@@ -61,6 +62,7 @@ void produce_judge(struct broker *b, struct produce_part *part)
     }
     part->job->view = view_ref(b->view);
     part->job->topic = p->topic->view;
+    part->job->quarantine_is_full = quarantine_is_full(b, part);
     part_set_layout(b, part);
     const struct contract *k = p->topic->view->contract;
     part->job->tells_offsets =

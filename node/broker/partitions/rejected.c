@@ -6,6 +6,10 @@
 #include "broker/partitions/sequence.h"
 #include "txn/last_offset.h"
 #include "txn/skips.h"
+#include "wire/client_ids.h"
+
+/* Java's producer cannot split a batch if the records besides the largest have at most 21 bytes. */
+enum { UNSPLITTABLE_RECORDS_MAX = 4 };
 
 /* The gateway, which asks for outcomes, raises its epoch after every error. With acks=1, a gap can
  * be an acknowledged batch that was lost with its leader. The header may be malformed. */
@@ -118,14 +122,6 @@ enum rejected_gap rejected_check_gap(const struct broker *b, const struct produc
     return is_given_up(b, part->partition, &s.batch) ? REJECTED_GAP_SKIPPED : REJECTED_GAP_UNSURE;
 }
 
-/* A timestamp that lies ahead says nothing about the time that the batch has waited. */
-static int64_t age_of(const struct wire_batch *batch, int64_t time_ms)
-{
-    if (batch->base_timestamp < 0 || batch->base_timestamp > time_ms + BROKER_CLIENT_SKEW_MS)
-        return INT64_MAX;
-    return time_ms - batch->base_timestamp;
-}
-
 /* Without idempotence, the batches in flight would overtake the pieces. In a transaction, the
  * invalid record aborts the others anyway. */
 bool rejected_needs_split(const struct broker *b, const struct produce_part *part)
@@ -133,14 +129,24 @@ bool rejected_needs_split(const struct broker *b, const struct produce_part *par
     const struct wire_batch *batch = &part->batch;
     if (!part->append->can_split || !is_idempotent_client(part) || is_transactional(part))
         return false;
-    struct txn_split_request request = {
-        .batch = {part->append->payer, batch->producer_epoch, batch->base_sequence,
-                  batch->records_count},
-        .size_bytes = batch->batch_length,
-        .timeout_ms = part->append->timeout_ms,
-        .age_ms = age_of(batch, b->time_ms),
-    };
-    return txn_request_split(part->partition->producers, batch->producer_id, &request, b->now_ms);
+    struct txn_split_batch asked = {part->append->payer, batch->producer_epoch,
+                                    batch->base_sequence, batch->records_count};
+    return txn_request_split(part->partition->producers, batch->producer_id, &asked, b->now_ms);
+}
+
+/* After an error, a source task of Kafka Connect skips all records of the batch for good, or fails.
+ * A task that is restarted repeats records anyway. A transaction is aborted as a whole. */
+bool rejected_is_never_resent(const struct produce_part *part)
+{
+    const struct append *a = part->append;
+    return a->origin == APPEND_CLIENT && !a->lists_outcomes && !is_transactional(part) &&
+           slice_starts(a->client_id, SLICE_LIT(WIRE_CLIENT_CONNECT_PRODUCER));
+}
+
+bool rejected_may_have_dropped(const struct produce_part *part)
+{
+    bool is_split = part->append->can_split && part->batch.records_count > UNSPLITTABLE_RECORDS_MAX;
+    return rejected_is_never_resent(part) && !is_split;
 }
 
 bool rejected_awaits_split(const struct partition *p, const struct produce_part *part)

@@ -23,6 +23,12 @@ enum rejected_gap rejected_check_gap(const struct broker *b, const struct produc
  * ones can be stored? If so, the request is recorded. */
 bool rejected_needs_split(const struct broker *b, const struct produce_part *part);
 
+/* Would the valid records of this batch be lost if it were rejected, because the client neither
+ * sends them again nor lets its application do so? */
+bool rejected_is_never_resent(const struct produce_part *part);
+/* If this batch is stored already, may that have happened without its invalid records? */
+bool rejected_may_have_dropped(const struct produce_part *part);
+
 /* Will the client send this finished part again because it, or an earlier batch, is split? */
 bool rejected_awaits_split(const struct partition *p, const struct produce_part *part);
 

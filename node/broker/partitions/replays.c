@@ -78,16 +78,18 @@ static bool replay_equal(struct replay_compare *rc, int32_t index, int64_t offse
 
 /* ---- refusing ---- */
 
-static bool replay_quarantines(const struct admit_job *job)
+/* Is the batch stored without its replayed records? */
+static bool replay_leaves_out(const struct admit_job *job)
 {
-    return job->redrives || job->topic->contract->mode == MODE_QUARANTINE;
+    enum contract_mode mode = admit_mode(job);
+    return job->redrives || mode == MODE_QUARANTINE || (mode != MODE_SHADOW && job->drops_invalid);
 }
 
 static void replay_refuse(struct replay_compare *rc, struct produce_part *part, size_t index,
                           enum verdict_code code)
 {
     struct admit_job *job = part->job;
-    if (replay_quarantines(job)) {
+    if (replay_leaves_out(job)) {
         if (!job->seen)
             job->seen = mem_zalloc(job->signatures_n, sizeof *job->seen);
         job->seen[index] = (uint8_t)code;

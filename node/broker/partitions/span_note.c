@@ -82,12 +82,15 @@ void span_stored(const struct broker *b, struct produce_part *part)
     if (s == NULL)
         return;
     s->times.appended_ms = b->now_ms;
-    s->base_offset =
-        job != NULL && (job->place != NULL || job->repeats != NULL || job->away != NULL)
-            ? -1
-            : part->base_offset;
+    s->base_offset = part->base_offset;
     if (job == NULL)
         return;
+    if (job->place != NULL || job->repeats != NULL || job->away != NULL || job->dropped_n > 0)
+        s->base_offset = -1;
+    if (job->dropped_n > 0) {
+        span_reject_records(b, part, job->dropped, admit_dropped_listed(job));
+        return;
+    }
     reserve_verdicts(part, job->violations_n);
     for (size_t i = 0; i < s->verdicts_n; i++)
         s->verdict[i] = verdict_of(b, part, job->violation[i].index,
@@ -108,6 +111,8 @@ void span_end(struct broker *b, struct produce_part *part)
     s->principal = arena_copy(a, part->append->principal);
     s->client_id = arena_copy(a, part->append->client_id);
     s->error = part->error;
+    if (part->has_dropped && part->error == WIRE_E_INVALID_RECORD) /* the others are stored */
+        s->error = 0;
     s->time_ms = b->time_ms;
     s->times.answered_ms = b->now_ms;
     const struct span_verdict *from = s->verdict;

@@ -85,10 +85,11 @@ void unstored_batch(struct broker *b, const struct produce_part *part, int16_t e
 void unstored_records(struct broker *b, const struct produce_part *part,
                       const struct admit_refusal *refusal, size_t n, bool entered)
 {
-    bool resends = outcomes_are_wanted(part); /* the other records, so they have not failed */
+    /* The other records have not failed if they are stored, or are sent again. */
+    bool fail_alone = part->has_dropped || outcomes_are_wanted(part);
     bool is_told = entered && part->append->unconverted_n <= 0 &&
-                   (resends || n == (size_t)part->batch.records_count) && part->job &&
-                   part->job->error; /* only validation describes a record with all its IDs */
+                   (fail_alone || n == (size_t)part->batch.records_count) && part->job &&
+                   (part->job->error || part->has_dropped); /* only validation gives all IDs */
     struct noted_record *record = new_records(b, n);
     for (size_t i = 0; i < n; i++) {
         record[i] = (struct noted_record){refusal[i].batch_index, -1};
@@ -107,7 +108,7 @@ void unstored_records(struct broker *b, const struct produce_part *part,
          (struct trace_note){.kind = NOTE_REJECTED,
                              .detail = slice_str(why),
                              .record = record,
-                             .records_n = resends ? n : 0,
+                             .records_n = fail_alone ? n : 0,
                              .entries_n = entered ? (uint32_t)n : 0,
                              .verdict = has_replies ? record_verdicts(b, t, refusal, n) : NULL,
                              .verdicts_n = has_replies ? n : 0,

@@ -255,22 +255,33 @@ static void test_principal_without_grant(void **state)
     world_free(s.w);
 }
 
-static void test_acks_0_is_refused_by_closing(void **state)
+/* The second batch has a forged record, a retry, and a replay with other headers. */
+static void test_acks_0_stores_the_valid_signed_records(void **state)
 {
     (void)state;
+    static const char order[] = "{\"id\":\"a\",\"total\":1}";
     struct shop s = shop_open_seed(7);
     struct client_producer none = CLIENT_PRODUCER_NONE;
-    struct wire_record_header header[1];
-    struct client_record r = shop_record(&s, "{\"id\":\"a\",\"total\":1}", header);
-    struct bytes batch = {0};
-    client_batch(s.w, &none, &r, 1, &batch);
-    client_send_batch(s.w, s.conn, ORDERS, 0, bytes_slice(&batch), 0, 7);
-    world_run_ms(s.w, 100);
-    assert_true(world_closed(s.w, s.conn));
-    assert_int_equal(shop_last_code(&s), VERDICT_ACKS_REQUIRED);
-    uint64_t c = world_connect(s.w);
-    assert_int_equal(client_list_offset(s.w, c, ORDERS, 0, -1), 0);
-    bytes_free(&batch);
+    struct wire_record_header first[2], second[1];
+    struct client_record r[4] = {shop_record(&s, order, first), {.value = slice_str(order)}};
+    struct client_fetched got[4];
+    const struct world_rejection *entry;
+    first[1] = (struct wire_record_header){SLICE_LIT("more"), SLICE_LIT("x")};
+    r[2] = r[0];
+    r[2].headers_n = 2;
+    r[3] = shop_record(&s, order, second);
+    for (size_t n = 1; n <= 4; n += 3) {
+        struct bytes batch = {0};
+        client_batch(s.w, &none, r, n, &batch);
+        client_send_batch(s.w, s.conn, ORDERS, 0, bytes_slice(&batch), 0, 7);
+        bytes_free(&batch);
+    }
+    world_run_ms(s.w, 500);
+    assert_false(world_closed(s.w, s.conn));
+    assert_int_equal(client_read_gaps(s.w, s.conn, ORDERS, 0, 0, got, 4), 2);
+    assert_int_equal(world_rejections(s.w, &entry), 2);
+    assert_int_equal(entry[0].code, VERDICT_SIGNATURE_MISSING);
+    assert_int_equal(entry[1].code, VERDICT_SIGNATURE_REPLAYED);
     world_free(s.w);
 }
 
@@ -426,7 +437,7 @@ int main(void)
         cmocka_unit_test(test_batch_is_all_or_nothing),
         cmocka_unit_test(test_many_refusals_are_bounded),
         cmocka_unit_test(test_principal_without_grant),
-        cmocka_unit_test(test_acks_0_is_refused_by_closing),
+        cmocka_unit_test(test_acks_0_stores_the_valid_signed_records),
         cmocka_unit_test(test_admin_writes_name_the_command),
         cmocka_unit_test(test_revocation_reaches_the_pool),
         cmocka_unit_test(test_mode_off_is_not_looked_at),

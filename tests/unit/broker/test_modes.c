@@ -147,8 +147,7 @@ static void test_shadow_takes_acks_0(void **state)
     world_run_ms(s.w, 100);
     assert_false(world_closed(s.w, s.conn));
     assert_int_equal(client_list_offset(s.w, s.conn, "shop.tried", 0, -1), 1);
-    assert_int_equal(shop_last_code(&s), VERDICT_ACKS_REQUIRED);
-    assert_int_equal(metric(&s, "writ_shadow_verdicts_total", "code=\"acks.required\""), 1);
+    assert_int_equal(shop_last_code(&s), VERDICT_ACCEPTED);
     bytes_free(&batch);
     world_free(s.w);
 }

@@ -31,7 +31,7 @@ static struct shop open_strict(void)
 
 /* One record for each character: a digit is valid, and `x` is not. The same arguments give the same
  * bytes. */
-static struct client_outcome send_as(struct shop *s, int64_t id, int32_t sequence, const char *text)
+static struct bytes batch_of(int64_t id, int32_t sequence, const char *text)
 {
     struct wire_batch_builder builder;
     struct bytes batch = {0};
@@ -44,6 +44,12 @@ static struct client_outcome send_as(struct shop *s, int64_t id, int32_t sequenc
                                *at == 'x' ? SLICE_LIT("true") : slice_of(at, 1), NULL, 0);
     assert_int_equal(wire_batch_builder_finish(&builder, &batch, NULL), 0);
     wire_batch_builder_free(&builder);
+    return batch;
+}
+
+static struct client_outcome send_as(struct shop *s, int64_t id, int32_t sequence, const char *text)
+{
+    struct bytes batch = batch_of(id, sequence, text);
     struct client_outcome o = client_produce_batch(s->w, s->conn, STRICT, 0, bytes_slice(&batch));
     bytes_free(&batch);
     return o;
@@ -394,6 +400,101 @@ static void test_librdkafka_gets_a_single_error_twice(void **state)
     world_free(s.w);
 }
 
+static void test_splitting_has_no_time_limit(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    connect_as(&s, "apache-kafka-java", "4.3.1");
+    for (int32_t i = 0; i < 30; i++) {
+        EXPECT(&s, i, "1x", SPLIT);
+        world_run_ms(s.w, 5000);
+        EXPECT(&s, i, "1", 0);
+        EXPECT(&s, i + 1, "x", BAD);
+    }
+    world_free(s.w);
+}
+
+/* ---- producers that would lose the valid records ---- */
+
+static void assert_values(struct shop *s, const char *topic, const char *expected)
+{
+    struct client_fetched got[32];
+    char values[33] = {0};
+    size_t n = client_read_gaps(s->w, s->conn, topic, 0, 0, got, 32);
+    for (size_t i = 0; i < n; i++)
+        values[i] = (char)got[i].value.p[0];
+    assert_string_equal(values, expected);
+}
+
+static void send_without_acks(struct shop *s, const char *text)
+{
+    struct bytes batch = batch_of(-1, -1, text);
+    client_send_batch(s->w, s->conn, STRICT, 0, bytes_slice(&batch), 0, 7);
+    bytes_free(&batch);
+}
+
+static void test_acks_0_stores_the_valid_records(void **state)
+{
+    enum { MANY = 3 * ADMIT_REFUSALS_MAX };
+    char many[MANY + 2] = {0};
+    const struct world_rejection *entry;
+    struct shop s = open_strict();
+    (void)state;
+    memset(many, 'x', MANY);
+    many[MANY] = '6';
+    send_without_acks(&s, "12");
+    send_without_acks(&s, "x3x4x");
+    send_without_acks(&s, "xx");
+    send_without_acks(&s, "5");
+    send_without_acks(&s, many);
+    world_run_ms(s.w, 500);
+    assert_false(world_closed(s.w, s.conn));
+    assert_values(&s, STRICT, "123456");
+    assert_int_equal(stored(&s), 2 + 5 + 1 + MANY + 1); /* "xx" has left nothing */
+    assert_int_equal(world_rejections(s.w, &entry), 5 + MANY);
+    assert_int_equal(row_of(&s)->counters.verdict[VERDICT_PAYLOAD_INVALID], 5 + MANY);
+    assert_int_equal(row_of(&s)->counters.verdict[VERDICT_ACCEPTED], 6);
+    assert_int_equal(row_of(&s)->counters.neighbours, 0);
+    set_contract(&s, "quarantine");
+    send_without_acks(&s, "7x8");
+    world_run_ms(s.w, 500);
+    assert_values(&s, STRICT, "12345678");
+    assert_values(&s, STRICT ".quarantine", "t");
+    world_free(s.w);
+}
+
+static void connect_as_source_task(struct shop *s, const char *version)
+{
+    connect_as(s, "apache-kafka-java", version);
+    world_conn_find(s->w, s->conn)->client_id = "connector-producer-rows-0";
+}
+
+static void test_connect_loses_no_valid_record_if_it_cannot_split(void **state)
+{
+    const struct world_rejection *entry;
+    struct shop s = open_strict();
+    (void)state;
+    connect_as_source_task(&s, "4.3.1"); /* by default without idempotence */
+    struct client_outcome o = send_as(&s, -1, -1, "1x2");
+    assert_int_equal(o.error, BAD);
+    assert_non_null(strstr(o.message, "stored, but reported as failed"));
+    assert_non_null(strstr(o.record_error[1], "payload.invalid"));
+    assert_int_equal(send_as(&s, -1, -1, "xx").error, BAD);
+    assert_int_equal(stored(&s), 3);
+
+    EXPECT(&s, 0, "3x", SPLIT); /* too small to be split */
+    EXPECT(&s, 0, "3x", SPLIT);
+    EXPECT(&s, 0, "3x", BAD);
+
+    connect_as_source_task(&s, "3.9.2");
+    for (int attempt = 0; attempt < 2; attempt++) /* the first response is lost */
+        assert_int_equal(send_as(&s, PID + 1, 0, "4567x8").error, BAD);
+    assert_values(&s, STRICT, "12345678");
+    assert_int_equal(world_rejections(s.w, &entry), 5);
+    assert_int_equal(row_of(&s)->counters.neighbours, 0);
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,6 +513,9 @@ int main(void)
         cmocka_unit_test(test_a_batch_that_returns_unsplit_is_rejected),
         cmocka_unit_test(test_records_that_are_sent_again_count_once_as_usage),
         cmocka_unit_test(test_librdkafka_gets_a_single_error_twice),
+        cmocka_unit_test(test_splitting_has_no_time_limit),
+        cmocka_unit_test(test_acks_0_stores_the_valid_records),
+        cmocka_unit_test(test_connect_loses_no_valid_record_if_it_cannot_split),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -295,6 +295,28 @@ static void test_min_insync(void **state)
     trio_free(t);
 }
 
+static void test_acks_1_waits_like_acks_all_under_a_contract(void **state)
+{
+    (void)state;
+    static const struct contract contract = {.mode = MODE_OFF};
+    struct trio *t = trio_new(4, 2, 1, 2);
+    struct wire_produce_response_partition *r = NULL;
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    t->contract = &contract;
+    trio_publish(t);
+    trio_run_ms(t, 100);
+    trio_produce(t, c, 0, 1, 0, -1, -1, "without a timeout");
+    TRIO_UNTIL(t, 10000, (r = trio_produced(t, c)) != NULL);
+    assert_int_equal(r->error_code, 0);
+    assert_int_equal(trio_end(t, 2, 0), 1);
+    trio_cut(t, 2, true);
+    trio_produce(t, c, 0, 1, 5000, -1, -1, "on one disk");
+    TRIO_UNTIL(t, 10000, (r = trio_produced(t, c)) != NULL);
+    assert_int_equal(r->error_code, WIRE_E_REQUEST_TIMED_OUT);
+    assert_int_equal(trio_put(t, c, 0, 1, -1, -1, "c")->error_code, WIRE_E_NOT_ENOUGH_REPLICAS);
+    trio_free(t);
+}
+
 /* acks=all is not answered before its time-out while a member of the ISR is silent, and then with
  * REQUEST_TIMED_OUT; the record stays, and a retry finds it. */
 static void test_timeout(void **state)
@@ -480,6 +502,7 @@ int main(void)
         cmocka_unit_test(test_isr_shrinks_and_grows),
         cmocka_unit_test(test_a_full_follower_leaves_at_once),
         cmocka_unit_test(test_min_insync),
+        cmocka_unit_test(test_acks_1_waits_like_acks_all_under_a_contract),
         cmocka_unit_test(test_timeout),
         cmocka_unit_test(test_retry_waits_for_its_own_record),
         cmocka_unit_test(test_timeout_of_a_client_that_went),

@@ -153,6 +153,7 @@ static const struct view *make_view(struct trio *t)
                               .partitions_n = t->parts_n,
                               .history = t->refilling || t->change ? history : NULL,
                               .erasures = t->erasures,
+                              .contract = t->contract,
                               .retention_ms = t->retention_ms,
                               .is_retained = t->is_retained,
                               .log_append_time = t->log_append_time,

@@ -99,9 +99,10 @@ struct trio {
     const struct topic_erasures *erasures;
     bool is_retained; /* by a standby that has been resynced */
     bool log_append_time;
-    bool refilling;    /* a restore holds every partition back from clients */
-    bool refuse_alter; /* the catalogue answers that it is away */
-    bool silent_alter; /* ... although it has done it */
+    const struct contract *contract; /* NULL: none. Records are never validated. */
+    bool refilling;                  /* a restore holds every partition back from clients */
+    bool refuse_alter;               /* the catalogue answers that it is away */
+    bool silent_alter;               /* ... although it has done it */
     uint64_t alters;
     uint64_t groups_asked;                 /* REQUEST_GROUPS_TOPIC; nothing comes of it */
     uint64_t damage_events[DAMAGE_EVENTS]; /* that the catalogue has accepted */
