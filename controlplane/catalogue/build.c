@@ -11,6 +11,7 @@
 #include "catalogue/groups/group_settings.h"
 #include "catalogue/leaf.h"
 #include "catalogue/masks/pseudonym_secret.h"
+#include "catalogue/min_insync.h"
 #include "catalogue/proofs/retired_keys.h"
 #include "catalogue/replies/relation_rows.h"
 #include "catalogue/restore/last_backup.h"
@@ -143,6 +144,14 @@ static struct rule_set *rules_in_force(const struct view_topic *t, const struct 
                                             : NULL;
 }
 
+/* An older leader would acknowledge alone while the controller counts on a second copy, so the
+ * default of min.insync.replicas follows from the cluster's level. */
+static void apply_level(struct view_topic *t, const struct view *v)
+{
+    t->has_default_min_insync = view_allows(v, FEATURE_DEFAULT_MIN_INSYNC);
+    min_insync_settle(t);
+}
+
 /* The topics of `full` with these changes, by name; frees them. */
 static void change_topics(struct view_full *full, struct changes *by_name)
 {
@@ -179,6 +188,7 @@ static void build_topics(struct catalogue *c, struct view_full *full, const stru
             : n->made ? (struct leaf_topic *)(uintptr_t)n->leaf
                       : make_topic(c, n->name, prepared);
         if (leaf) {
+            apply_level(&leaf->v, &full->v);
             leaf->v.governed = is_governed(&leaf->v, &full->v);
             leaf->v.erasures = erased_topic(full->parts.erasures, &leaf->v.id);
         }
@@ -195,6 +205,7 @@ static void build_all_topics(struct catalogue *c, struct view_full *full)
     size_t n;
     struct leaf_topic **leaf = leaf_topics_all(c, &n);
     for (size_t i = 0; i < n; i++) {
+        apply_level(&leaf[i]->v, &full->v);
         leaf[i]->v.governed = is_governed(&leaf[i]->v, &full->v);
         leaf[i]->v.rules = rules_in_force(&leaf[i]->v, &full->v);
         leaf[i]->v.erasures = erased_topic(full->parts.erasures, &leaf[i]->v.id);
@@ -221,6 +232,21 @@ static void settle_governed(struct view_full *full, struct slice prefix)
         leaf->v.governed = governed;
         rule_set_unref(leaf->v.rules);
         leaf->v.rules = rules;
+        change(&all, t, leaf);
+    }
+    if (all.n)
+        change_topics(full, &all);
+}
+
+static void settle_level(struct view_full *full)
+{
+    struct changes all = {0};
+    for (size_t i = 0; i < full->v.topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(&full->v, i);
+        if (t->has_default_min_insync == view_allows(&full->v, FEATURE_DEFAULT_MIN_INSYNC))
+            continue;
+        struct leaf_topic *leaf = leaf_topic_move(leaf_of(t), NULL, 0);
+        apply_level(&leaf->v, &full->v);
         change(&all, t, leaf);
     }
     if (all.n)
@@ -489,6 +515,8 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
         build_topics(c, full, t, prepared);
     if (t->everything)
         build_all_topics(c, full);
+    if (v->level != old->v.level)
+        settle_level(full);
     settle_policies(full, &old->v, t);
     settle_erasures(full, old->parts.erasures);
     p->deleted =

@@ -93,7 +93,8 @@ static const struct known settings[] = {
              "Records younger than this are not compacted."),
      0, INT64_MAX, .offset = AT(compaction.min_lag_ms)},
     {SETTING("min.insync.replicas", INT, "1", "min.insync.replicas",
-             "Replicas that must be in sync for acks=all."),
+             "Replicas that must be in sync for acks=all. With three or more replicas, the default "
+             "is 2."),
      1, 32},
     {SETTING("preallocate", BOOLEAN, "false", "log.preallocate",
              "Space is reserved as the segments grow.")},

@@ -9,6 +9,7 @@
 #include "catalogue/config.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/masks/view_mask.h"
+#include "catalogue/min_insync.h"
 #include "catalogue/proofs/retired_keys.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/tier/tier_rows.h"
@@ -157,16 +158,6 @@ static void take_partitions(sqlite3_stmt *st, bool *more, struct laying *l, stru
     lay_end(l, leaf);
 }
 
-/* Replicas that are still being copied do not count, or writes would stop until they are done. */
-static void cap_min_insync(struct view_topic *t)
-{
-    t->min_insync_replicas = t->min_insync_wanted;
-    for (int32_t i = 0; t->replicas_wanted && i < t->partitions_n; i++) {
-        int32_t there = t->partition[i].replicas_n - t->partition[i].adding_n;
-        t->min_insync_replicas = there < t->min_insync_replicas ? there : t->min_insync_replicas;
-    }
-}
-
 static void move_tier(struct leaf_topic *leaf, const struct leaf_topic *old,
                       const struct touched_partition *moved, size_t n)
 {
@@ -209,7 +200,7 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
     for (size_t i = 0; i < n; i++)
         if (moved[i].link.name.n)
             link_leaf_set(leaf, moved[i].link, moved[i].rev);
-    cap_min_insync(&leaf->v);
+    min_insync_settle(&leaf->v);
     lay_free(&l);
     return leaf;
 }
@@ -599,7 +590,7 @@ void leaf_settings(struct view_topic *t)
 {
     settings_of(t);
     t->min_insync_wanted = t->min_insync_replicas;
-    cap_min_insync(t);
+    min_insync_settle(t);
     settle_kept(t);
     config_settle_tiering(t);
     bool asks = t->cleanup != CLEANUP_DELETE && !view_name_internal(t->name) && !t->kept_until_ms;

@@ -109,7 +109,8 @@ struct view_topic {
     /* In force, whether from the contract or from Kafka configs. -1: unlimited. */
     int64_t retention_ms, retention_bytes, max_message_bytes, segment_bytes;
     int64_t timestamp_after_max_ms; /* how far a record's time may be ahead of the leader's */
-    int32_t min_insync_replicas;
+    int32_t min_insync_replicas;    /* catalogue/min_insync.h */
+    bool has_default_min_insync;    /* the cluster allows FEATURE_DEFAULT_MIN_INSYNC */
     /* After a recovery took replicas away: the number that the controller restores as nodes are
      * added; else 0. Meanwhile min_insync_replicas is at most the replicas that there are, and
      * min_insync_wanted is what the topic asks for. */
@@ -245,13 +246,13 @@ enum view_share_setting {
     SHARE_DELIVERY_LIMIT,
     SHARE_LOCKS_MAX,
     SHARE_OFFSET_RESET, /* enum view_share_reset */
-    SHARE_ISOLATION,    /* 1: read_committed */
+    SHARE_ISOLATION,    /* 1: read_uncommitted */
     SHARE_NO_RENEWAL,   /* 1: locks cannot be renewed */
     SHARE_ORDERING,     /* 1: by key */
     SHARE_ASSIGN_ALL,
     SHARE_SETTINGS,
 };
-enum view_share_reset { SHARE_RESET_LATEST, SHARE_RESET_EARLIEST, SHARE_RESET_BY_DURATION };
+enum view_share_reset { SHARE_RESET_EARLIEST, SHARE_RESET_LATEST, SHARE_RESET_BY_DURATION };
 struct view_share {
     int32_t value[SHARE_SETTINGS];
     struct slice text[SHARE_SETTINGS]; /* as it was given; NULL: not set */

@@ -187,7 +187,8 @@ bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *co
         (void)add_default_text(config, config_n, CONFIG_COMPACTION, "on");
     if (settings.retention_bytes != standard.retention_bytes)
         add_default(p, config, config_n, "retention.bytes", settings.retention_bytes);
-    if (settings.min_insync_replicas != standard.min_insync_replicas &&
+    if ((settings.min_insync_replicas != standard.min_insync_replicas ||
+         view_has_default(p->v, r->name, "min_insync_replicas")) &&
         settings.min_insync_replicas <= r->topic.replicas)
         add_default(p, config, config_n, "min.insync.replicas", settings.min_insync_replicas);
     for (size_t i = 0; i < *config_n; i++)

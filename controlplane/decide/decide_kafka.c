@@ -3,6 +3,7 @@
  * partitions.invalid 37, replication.invalid and replicas.too-many 38, config.invalid 40. */
 #include "base/check.h"
 #include "catalogue/config.h"
+#include "catalogue/min_insync.h"
 #include "decide/access/access.h"
 #include "decide/access/plan_internal.h"
 #include "decide/assign.h"
@@ -69,29 +70,24 @@ static struct view_config *read_configs(struct plan *p)
     return list;
 }
 
-/* min.insync.replicas as the request would have it. */
-static int32_t min_insync_of(const struct request *r, const struct view_config *config, int32_t now)
+/* min.insync.replicas as the request would have it. `t` is NULL for a new topic. */
+static int32_t min_insync_of(const struct request *r, const struct view_config *config,
+                             const struct view_topic *t)
 {
-    struct view_topic t;
-    config_defaults(&t);
-    if (!r->topic.replace_configs)
-        t.min_insync_replicas = now;
+    int32_t unstated = t ? min_insync_unstated(t) : 1;
     for (size_t i = 0; i < r->topic.config_n; i++) {
         if (!slice_eq_str(config[i].name, "min.insync.replicas"))
             continue;
-        if (config[i].value.p)
-            config_apply(&config[i], &t);
-        else
-            config_defaults(&t);
+        return config[i].value.p ? (int32_t)slice_to_int(config[i].value, INT32_MAX) : unstated;
     }
-    return t.min_insync_replicas;
+    return t && !r->topic.replace_configs ? t->min_insync_replicas : unstated;
 }
 
-static bool check_min_insync(struct plan *p, const struct view_config *config, int32_t now,
-                             int32_t replicas)
+static bool check_min_insync(struct plan *p, const struct view_config *config,
+                             const struct view_topic *t, int32_t replicas)
 {
-    int32_t asked = min_insync_of(p->r, config, now);
-    if (asked <= replicas || asked == now)
+    int32_t asked = min_insync_of(p->r, config, t);
+    if (asked <= replicas || (t && asked == t->min_insync_replicas))
         return true;
     outcome_set(p->out, ERR_INVALID, "config.invalid",
                 "min.insync.replicas=%d, but the topic has %d replica%s", asked, replicas,
@@ -231,7 +227,7 @@ static void create_topic(struct plan *p)
 {
     struct view_config *config = check_new_topic(p, false) ? read_configs(p) : NULL;
     size_t config_n = p->r->topic.config_n;
-    if (!config || !check_min_insync(p, config, 1, p->r->topic.replicas) ||
+    if (!config || !check_min_insync(p, config, NULL, p->r->topic.replicas) ||
         !tiering_check_settings(p, NULL, config) || adoption_at_creation(p, config, &config_n) ||
         !personal_allows_creation(p, p->r->name))
         return;
@@ -335,7 +331,7 @@ static void change_config(struct plan *p, const struct view_topic *t, const stru
 static void groups_require_two(struct plan *p, const struct view_topic *t)
 {
     struct view_config config = {SLICE_LIT("min.insync.replicas"), SLICE_LIT("2")};
-    bool in_sync = t->min_insync_replicas < 2;
+    bool in_sync = t->min_insync_wanted < 2;
     for (int32_t i = 0; i < t->partitions_n; i++)
         in_sync &= t->partition[i].target_n == 0 && t->partition[i].isr_n >= GROUPS_REPLICAS;
     p->topic_id = p->out->topic_id = t->id;
@@ -448,8 +444,7 @@ static void set_configs(struct plan *p)
     const struct request *r = p->r;
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
     const struct view_config *config = t && ladder_is_not(p, t) ? read_configs(p) : NULL;
-    if (!config ||
-        !check_min_insync(p, config, t->min_insync_replicas, placing_replicas_of(p, t)) ||
+    if (!config || !check_min_insync(p, config, t, placing_replicas_of(p, t)) ||
         contradicts_link(p, t, config) || cuts_alone(p, t, config) ||
         !compaction_may_begin(p, t, config) || !tiering_check_settings(p, t, config))
         return;
@@ -471,7 +466,7 @@ static void set_configs(struct plan *p)
         struct row row = topic_row_of(p, t);
         facts_put(&p->facts, &row, leaf_of(t)->rev);
         p->topic_id = t->id;
-        int32_t min_insync = min_insync_of(r, config, t->min_insync_replicas);
+        int32_t min_insync = min_insync_of(r, config, t);
         if (min_insync != t->min_insync_replicas)
             placing_topic(p, t, min_insync, 0);
         plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name, bytes_slice(&fields));
@@ -504,7 +499,7 @@ void topic_create_linked(struct plan *p)
 {
     const struct request *r = p->r;
     struct view_config *config = check_new_topic(p, true) ? read_configs(p) : NULL;
-    if (!config || !check_min_insync(p, config, 1, r->topic.replicas) ||
+    if (!config || !check_min_insync(p, config, NULL, r->topic.replicas) ||
         !tiering_check_settings(p, NULL, config))
         return;
     config[r->topic.config_n] = linked_mark(p, &(struct view_topic){0}, config);

@@ -2,6 +2,7 @@
  * replicas. Each partition is judged alone; the others of the request go on without it. */
 #include "base/check.h"
 #include "catalogue/deferral.h"
+#include "catalogue/min_insync.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
 #include "decide/decisions.h"
@@ -298,7 +299,7 @@ static void yield(struct placing *g, struct judged *j)
 static const char *target_unfit(struct placing *g, const struct judged *j,
                                 const struct node_set *target)
 {
-    if (target->n > CATALOGUE_REPLICAS_MAX || j->t->min_insync_replicas > target->n ||
+    if (target->n > CATALOGUE_REPLICAS_MAX || min_insync_replicas_needed(j->t) > target->n ||
         !partition_can_hold(&j->old, target))
         return "replicas.invalid";
     for (int32_t i = 0; i < target->n; i++) {

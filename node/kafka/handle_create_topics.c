@@ -1,6 +1,7 @@
 /* CreateTopics (19): topics without contract, where governance is off. Elsewhere the answer is 44
  * with the command that registers a contract. */
 #include "broker/sessions/nodes.h"
+#include "catalogue/min_insync.h"
 #include "catalogue/view_defaults.h"
 #include "kafka/access/checks.h"
 #include "kafka/admin.h"
@@ -181,6 +182,8 @@ static void create_describe(struct broker *b, struct request_row *row,
         t = &preview;
         o->num_partitions = create_partitions_wanted(b, in);
         o->replication_factor = (int16_t)create_replicas_wanted(b, in);
+        if (config_own_number(t, "min.insync.replicas") == 0)
+            preview.min_insync_replicas = min_insync_default(b->view, o->replication_factor);
     } else if (t) {
         o->num_partitions = t->partitions_n;
         o->replication_factor = (int16_t)(t->partitions_n ? t->partition[0].replicas_n : -1);

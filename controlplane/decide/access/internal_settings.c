@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/config.h"
+#include "catalogue/min_insync.h"
 #include "catalogue/view_defaults.h"
 #include "decide/placing.h"
 #include "policy/frameworks.h"
@@ -69,8 +70,9 @@ static void supply_settings(struct completion *c, int32_t replicas)
     int64_t usual = replicas >= INTERNAL_DURABLE_REPLICAS ? DURABLE_MIN_INSYNC : 1;
     int64_t min_insync = max_i64(min_i64(default_of(c, "min_insync_replicas", usual), replicas),
                                  c->limits.min_insync_min);
-    /* An existing topic that has never had the setting keeps its behaviour. */
-    if (min_insync > 1 && (!c->old || c->old->min_insync_replicas > 1))
+    /* An existing topic that has never had the setting keeps the default. */
+    bool is_needed = min_insync > 1 || min_insync != usual;
+    if (is_needed && (!c->old || c->old->min_insync_wanted > 1))
         supply(c, "min.insync.replicas", min_insync);
     int64_t most_ms = c->limits.retention_max_ms;
     if (most_ms >= 0 && settings_after(c).retention_ms > most_ms &&
@@ -92,8 +94,10 @@ static const char *forbidden_setting(const struct completion *c)
     struct arena *a = &c->p->arena;
     struct view_topic standard = {0};
     config_defaults(&standard);
-    if (now.min_insync_replicas < limits->min_insync_min &&
-        (!old || now.min_insync_replicas < old->min_insync_replicas))
+    int32_t min_insync = now.min_insync_replicas;
+    if (old && !stated(c, "min.insync.replicas").value.p)
+        min_insync = min_insync_unstated(old);
+    if (min_insync < limits->min_insync_min && (!old || min_insync < old->min_insync_replicas))
         return arena_printf(a, "min.insync.replicas must be at least %d", limits->min_insync_min);
     if (limits->retention_max_ms >= 0 && kept_ms(&now) > limits->retention_max_ms &&
         (!old || kept_ms(&now) > kept_ms(old)) &&

@@ -82,22 +82,24 @@ static void follow_with_contract(struct plan *p, const struct view_topic *t)
 }
 
 /* The topic may have fewer replicas here than at the source, and must outlast the loss of one,
- * unless a Policy requires more. */
+ * unless a Policy requires more. A value of 1 is set only if the source's topic states it, so that
+ * the topic otherwise gets the default when it has three replicas. */
 static void choose_min_insync(struct plan *p, struct request_topic *asked, int32_t required)
 {
     struct view_config *config = arena_zalloc(&p->arena, asked->config_n + 1, sizeof *config);
     struct slice name = SLICE_LIT("min.insync.replicas");
-    int64_t wanted = 0;
+    int64_t at_source = 0;
     size_t n = 0;
     for (size_t i = 0; i < asked->config_n; i++) {
         if (slice_eq(asked->config[i].name, name))
-            wanted = max_i64(
-                min_i64(slice_to_int(asked->config[i].value, INT32_MAX), asked->replicas - 1), 1);
+            at_source = slice_to_int(asked->config[i].value, INT32_MAX);
         else
             config[n++] = asked->config[i];
     }
-    wanted = max_i64(wanted, min_i64(required, asked->replicas));
-    if (wanted > 0)
+    int64_t wanted =
+        max_i64(min_i64(at_source, asked->replicas - 1), min_i64(required, asked->replicas));
+    wanted = max_i64(wanted, 1);
+    if (wanted > 1 || at_source == 1)
         config[n++] =
             (struct view_config){name, slice_str(arena_printf(&p->arena, "%d", (int)wanted))};
     asked->config = config;

@@ -1,6 +1,7 @@
 /* The local half of a copied topic: its name, its partitions and its replicas. */
 #include "base/minmax.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/min_insync.h"
 #include "catalogue/tier/tier_rows.h"
 #include "decide/assign.h"
 #include "decide/placing.h"
@@ -130,6 +131,8 @@ static int32_t next_min_insync(struct importing *x, const struct imported_topic 
         document_free(d);
     } else if (import_get(x, &r)) {
         config_apply(&(struct view_config){r.cell[CONFIG_NAME].b, r.cell[CONFIG_VALUE].b}, &next);
+    } else {
+        return min_insync_unstated(t->old);
     }
     return next.min_insync_replicas;
 }

@@ -79,8 +79,9 @@ size_t mirror_setting_changes(const struct wire_describe_configs_response_result
         struct view_config given = {c->name, c->value}, wanted;
         if (keeps)
             given.value = value_without_cleanup(given);
+        /* The catalogue limits the value to the replicas. Kafka's default of 1 is not copied. */
         if (!local && slice_eq_str(c->name, "min.insync.replicas") &&
-            slice_to_int(c->value, INT32_MAX) > 1) /* the catalogue limits it to the replicas */
+            (slice_to_int(c->value, INT32_MAX) > 1 || c->config_source == CONFIG_SOURCE_TOPIC))
             (*out)[n++] = (struct view_config){arena_copy(a, c->name), arena_copy(a, c->value)};
         if (!given.value.p || mirror_setting(given, a, &wanted, NULL) != SETTING_FOLLOWED)
             continue;

@@ -510,7 +510,7 @@ static void test_a_copy_has_the_minimum_of_its_policy(void **state)
     copy_topic(&w, "old", "t.a");
     copy_topic(&w, "old", "u");
     assert_int_equal(view_topic_by_name(view_of(&w), SLICE_LIT("t.a"))->min_insync_replicas, 2);
-    assert_int_equal(view_topic_by_name(view_of(&w), SLICE_LIT("u"))->min_insync_replicas, 1);
+    assert_int_equal(view_topic_by_name(view_of(&w), SLICE_LIT("u"))->min_insync_wanted, 1);
     world_close(&w);
 }
 

@@ -1,0 +1,61 @@
+#include "catalogue/min_insync.h"
+
+#include "base/minmax.h"
+#include "catalogue/config.h"
+#include "catalogue/features.h"
+
+/* As in a contract: with three replicas, two copies still leave room for one failure. */
+enum { DURABLE_REPLICAS = 3, DURABLE_MIN_INSYNC = 2 };
+
+int32_t min_insync_default(const struct view *v, int32_t replicas)
+{
+    bool is_durable = view_allows(v, FEATURE_DEFAULT_MIN_INSYNC) && replicas >= DURABLE_REPLICAS;
+    return is_durable ? DURABLE_MIN_INSYNC : 1;
+}
+
+/* Replicas that are still being copied do not count, or writes would stop until they are done. */
+static int32_t complete_replicas(const struct view_partition *p)
+{
+    return p->replicas_n - p->adding_n;
+}
+
+/* An eligible leader replica beside an in-sync one has all acknowledged records only as long as the
+ * in-sync one cannot acknowledge alone. So the value does not fall while a partition has one, even
+ * if another partition gives up replicas. */
+int32_t min_insync_unstated(const struct view_topic *t)
+{
+    if (!t->has_default_min_insync)
+        return 1;
+    bool has_replicas = true;
+    for (int32_t i = 0; i < t->partitions_n; i++) {
+        const struct view_partition *p = &t->partition[i];
+        if (p->elr_n > 0 && p->isr_n == 1)
+            return DURABLE_MIN_INSYNC;
+        bool shrinks = p->target_n > 0 && p->target_n < DURABLE_REPLICAS;
+        if (complete_replicas(p) < DURABLE_REPLICAS || shrinks)
+            has_replicas = false;
+    }
+    return has_replicas ? DURABLE_MIN_INSYNC : 1;
+}
+
+static bool is_stated(const struct view_topic *t)
+{
+    return t->contract || config_own_number(t, "min.insync.replicas") > 0;
+}
+
+int32_t min_insync_replicas_needed(const struct view_topic *t)
+{
+    return is_stated(t) ? t->min_insync_replicas : 1;
+}
+
+void min_insync_settle(struct view_topic *t)
+{
+    if (!is_stated(t)) {
+        t->min_insync_replicas = min_insync_unstated(t);
+        return;
+    }
+    int64_t in_force = t->min_insync_wanted;
+    for (int32_t i = 0; t->replicas_wanted && i < t->partitions_n; i++)
+        in_force = min_i64(in_force, complete_replicas(&t->partition[i]));
+    t->min_insync_replicas = (int32_t)in_force;
+}
