@@ -115,23 +115,21 @@ static void one_round(int round, int codec)
     bytes_free(&some);
 }
 
+/* The invalid record is dropped, and the connection stays open. */
 static void without_acks(int round)
 {
-    struct kafka_client *c;
     struct kafka_produced p;
     struct bytes b = {0};
     struct err e = {0};
-    const int good = round * ROUND;
+    const int line[] = {round * ROUND + BAD_RULE, round * ROUND};
     int64_t end = end_offset();
-    make_batch(WIRE_CODEC_NONE, &good, 1, &b);
-    if (kafka_connect(&c, t.host_port, 60000, &e) != 0)
-        fail("%s", e.msg);
-    kafka_produce(c, t.topic, 0, 0, bytes_slice(&b), &p, &e);
-    if (!kafka_is_closed_by_server(c))
-        fail("acks=0 on a governed topic does not close the connection");
-    if (end_offset() != end)
-        fail("acks=0 on a governed topic left something behind");
-    kafka_close(c);
+    make_batch(WIRE_CODEC_NONE, line, 2, &b);
+    kafka_produce(t.client, t.topic, 0, 0, bytes_slice(&b), &p, &e);
+    bytes_clear(&b);
+    make_batch(WIRE_CODEC_NONE, &line[1], 1, &b);
+    send_batch(bytes_slice(&b), &p);
+    if (p.error_code != 0 || p.base_offset != end + 1 || end_offset() != end + 2)
+        fail("the valid record that was sent with acks=0 is not stored");
     bytes_free(&b);
 }
 

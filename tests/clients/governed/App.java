@@ -169,8 +169,6 @@ public final class App {
             report("unknown topic", List.of(outcome(
                 publish(mine, k1, "github.unknown", KEY, valid, NAME + "-unknown"))));
         }
-        report("acks.required", several(Map.of("acks", "0", "enable.idempotence", false), k1, NAME + "-acks.required",
-                                        valid));
         report("batch", several(Map.of("linger.ms", 1000, "batch.size", 200000), k1, NAME + "-batch", valid, invalid, valid));
         report("batch, one too large", several(Map.of("linger.ms", 1000, "batch.size", 200000), k1,
                                                NAME + "-batch-too-large", valid, large, valid));

@@ -294,8 +294,6 @@ int main(void)
     one("record.too-large", "k1.key", "large.json");
     const char *const soon[] = {"topic.metadata.propagation.max.ms", "2000", NULL};
     several("unknown topic", soon, &k1, "github.unknown", 1, &valid);
-    const char *const acks_0[] = {"enable.idempotence", "false", "acks", "0", NULL};
-    several("acks.required", acks_0, &k1, topic, 1, &valid);
     const char *const together[] = {"linger.ms", "1000", NULL};
     several("batch", together, &k1, topic, 3, mixed);
     struct writ_bytes one_large[] = {valid, load("large.json"), valid};

@@ -58,7 +58,7 @@ async function outcome(sent, count = 1) {
   }
 }
 
-const send = (message, by = producer, to = topic, acks = -1) => by.send({topic: to, acks, messages: [message]});
+const send = (message, by = producer, to = topic) => by.send({topic: to, acks: -1, messages: [message]});
 const id = (what) => `${name}-${what}`;
 const one = (what, file, keyFile) => outcome(send(signed(key, value[file], id(what),
   keyFile && {by: Signer.fromFile(path.join(folder, keyFile))})));
@@ -102,8 +102,6 @@ report('signature.replayed', await replayed('signature.replayed'));
 report('record.too-large', await one('record.too-large', 'large'));
 report('unknown topic', await withProducer({}, (mine) => outcome(send(
   signed(key, value.valid, id('unknown'), {of: 'github.unknown'}), mine, 'github.unknown'))));
-report('acks.required', await withProducer({}, (mine) => outcome(send(
-  signed(key, value.valid, id('acks.required')), mine, topic, 0))));
 const three = ['valid', 'invalid', 'valid'].map((f) => signed(key, value[f], id('batch')));
 const all = await withProducer({idempotent: true}, (mine) => outcome(mine.send({topic, messages: three}), three.length));
 report('batch', all, all, all); // one outcome for all that was sent together

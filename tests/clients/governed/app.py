@@ -120,7 +120,6 @@ report("signature.not-granted", one("signature.not-granted", key_file="other.key
 report("signature.replayed", replayed("signature.replayed"))
 report("record.too-large", one("record.too-large", file="large"))
 report("unknown topic", unknown_topic("unknown"))
-report("acks.required", one("acks.required", producer=another(acks=0, enable_idempotence=False)))
 report("batch", *several("batch", ["valid", "invalid", "valid"], linger_ms=1000,
                           batch_size=200000, enable_idempotence=False))
 report("batch, one too large", *several("batch-too-large", ["valid", "large", "valid"], linger_ms=1000,

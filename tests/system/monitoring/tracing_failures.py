@@ -35,11 +35,12 @@ def test_every_record_of_a_rejected_batch(n: Any) -> None:
         client.produce("shop.batch", 0, [(None, b"{}")])
         client.send(PRODUCE, 3, produce_request(None, "shop.batch", 0, batch([(b"good", b"{}"), *((b"bad-%d" % i, b"1") for i in range(150))])))
         client.send(PRODUCE, 3, produce_request(None, "shop.batch", 0, batch([(None, parts)])))
-    n.kcat("-P", "-t", "shop.batch", "-X", "acks=0", "-k", "hasty", stdin="{}\n", check=False)
-    for wanted in "good", "bad-149", "hasty":
+    n.kcat("-P", "-t", "shop.batch", "-X", "acks=0", "-k", "hasty", stdin="{}\n1\n")
+    for wanted in "good", "bad-149":
         expect(n, wanted, "batch.rejected")
     for wanted in "bad-0", "bad-99", "part-39":
         expect(n, wanted, "payload.invalid")
+    expect(n, "hasty", "record", "payload.invalid")
     assert "because of the record at index 1: payload.invalid" in writ(n, "trace", "good")
     assert len(n.http("GET", "/v1/rejections?topic=shop.batch&limit=1000")[1]["items"]) == 102
     assert not trace(n, "good", by=token(n, "viewer", "viewer"))["items"]

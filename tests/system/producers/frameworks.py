@@ -441,11 +441,12 @@ def test_neighbours() -> None:
             code, message, errors = produce(n, "rows", *records, client=client)
             assert errors == {**dict.fromkeys(range(10)), 7: verdict}, errors
             assert code == INVALID_RECORD and "another of the 10 records" in str(message) and verdict in str(message)
+            assert str(message).startswith("stored, but" if client.startswith("connector") else "not stored"), message
         produce(n, "rows", *records, (None, b""))
         node.wait(lambda: len(n.http("GET", "/v1/rejections")[1]["items"]) >= 9)
         entries = n.http("GET", "/v1/rejections?order=asc")[1]["items"]
-        assert [e["neighbours"] for e in entries] == [9] * 8 + [0], entries
-        assert "shared a batch with these: 72" in writ(n, "rejections").stderr
+        assert [e["neighbours"] for e in entries] == [9] * 4 + [0] + [9] * 3 + [0], entries
+        assert "shared a batch with these: 63" in writ(n, "rejections").stderr
 
 
 def test_version_numbers_agree() -> None:
