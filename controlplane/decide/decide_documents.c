@@ -163,6 +163,7 @@ static void plan_one(struct plan *p, size_t i)
         plan_quarantine(p, (int)i, &d->document->topic);
         plan_objects(p, (int)i, &d->document->topic);
         plan_ladders(p, (int)i, &d->document->topic);
+        plan_kept_records(p, (int)i, &d->document->topic);
         plan_listing(p, &d->document->topic);
         break;
     }

@@ -100,6 +100,7 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
                         : "its contract was not enforced, and is enforced from now on");
         topic_tell_nobody(p, t->contract);
     }
+    plan_kept_records(p, -1, t->contract);
     struct document_errors errors = {0};
     risk_check_policies(p->policy, p->policies_n, t, &errors);
     for (size_t k = 0; k < errors.n; k++)

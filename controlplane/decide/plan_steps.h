@@ -28,6 +28,11 @@ void compaction_check_contract(struct plan *p, int index, const struct contract 
  * deprecated topics that another kind of document begins to use. */
 void plan_tell_deprecations(struct plan *p, const struct document *d);
 
+/* ---- plan_kept_records.c: Guards a change that lowers the limit on a topic's quarantined records,
+ * waiting retries and dead letters. */
+/* Called for a contract of the request, and for one that a new or changed Policy covers. */
+void plan_kept_records(struct plan *p, int index, const struct contract *k);
+
 /* ---- plan_listing.c: What a change of `derived_topics` means for running consumers. Internal to
  * the module. */
 /* Called for a new, changed or unchanged contract. Only reports impacts. */

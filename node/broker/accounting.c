@@ -95,7 +95,8 @@ static void sum_topics(const struct broker *b, struct usage_sums *teams)
 {
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
-        struct usage_sum *sum = sum_of(teams, team_label(view_charged_team(b->view, t->view)));
+        struct usage_sum *owner = sum_of(teams, team_label(view_charged_team(b->view, t->view)));
+        struct usage_sum *sum = sum_of(teams, team_label(view_storing_team(b->view, t->view)));
         for (int32_t i = 0; i < t->partitions_n; i++) {
             const struct partition *p = t->partition[i];
             int64_t bytes = p ? (int64_t)plog_size_bytes(p->log) : 0;
@@ -104,7 +105,7 @@ static void sum_topics(const struct broker *b, struct usage_sums *teams)
                 continue;
             sum->of[SUM_STORED_BYTES] += bytes;
             sum->of[SUM_TIERED_BYTES] += partition_tier_row(p).size_bytes;
-            sum->of[SUM_PARTITIONS]++;
+            owner->of[SUM_PARTITIONS]++;
         }
     }
 }
@@ -242,14 +243,31 @@ static void add_storage_limits(const struct broker *b, struct metric_set *out)
 {
     const struct team_storage *t;
     for (struct map_iter it = {0}; (t = team_storage_next(b, &it));)
-        METRIC_ADD(out, t->limit_bytes, t->team);
+        if (t->limit_bytes >= 0)
+            METRIC_ADD(out, t->limit_bytes, t->team);
 }
 
 static void add_full_teams(const struct broker *b, struct metric_set *out)
 {
     const struct team_storage *t;
     for (struct map_iter it = {0}; (t = team_storage_next(b, &it));)
-        METRIC_ADD(out, t->is_full, t->team);
+        if (t->limit_bytes >= 0)
+            METRIC_ADD(out, t->is_full, t->team);
+}
+
+static void add_kept_bytes(const struct broker *b, struct metric_set *out)
+{
+    const struct team_storage *t;
+    for (struct map_iter it = {0}; (t = team_storage_next(b, &it));)
+        METRIC_ADD(out, t->kept_bytes, t->team);
+}
+
+static void add_kept_rooms(const struct broker *b, struct metric_set *out)
+{
+    const struct team_storage *t;
+    for (struct map_iter it = {0}; (t = team_storage_next(b, &it));)
+        if (t->kept_room_bytes > 0)
+            METRIC_ADD(out, t->kept_room_bytes, t->team);
 }
 
 static void add_full_limits(const struct account_report *r, struct metric_set *out)
@@ -298,6 +316,28 @@ static void alarm_full_limit(const struct account_full *f, bool logs, struct ala
                   LOG_I("used", f->used), LOG_I("most", f->limit));
 }
 
+static void alarm_expired_groups(const struct broker *b, struct alarms *out)
+{
+    const struct group_evictions *e = &b->coordinators.evictions;
+    struct slice team = team_label(slice_str(e->team));
+    if (e->total > 0 && b->now_ms - e->last_ms < ALARM_GROUPS_EXPIRED_MINUTES * INT64_C(60000))
+        ALARM_RAISE(GROUPS_EXPIRED_EARLY, out, SLICE_FMT(team), e->holder);
+}
+
+static void alarm_team_storage(const struct team_storage *t, struct alarms *out)
+{
+    char limit[TIME_TEXT_SIZE];
+    if (t->is_full) {
+        size_text(t->limit_bytes, limit);
+        ALARM_RAISE(TEAM_STORAGE_FULL, out, SLICE_FMT(t->team), limit);
+    }
+    enum kept_room room = team_storage_kept_room(t);
+    if (room == KEPT_ROOM_NEARLY_FULL)
+        ALARM_RAISE(KEPT_ROOM_NEARLY_FULL, out, SLICE_FMT(t->team));
+    if (room == KEPT_ROOM_FULL)
+        ALARM_RAISE(KEPT_ROOM_FULL, out, SLICE_FMT(t->team));
+}
+
 void accounting_alarms(const struct broker *b, struct accounting_log *log, struct alarms *out)
 {
     struct account_report *r = account_report_new(b->account, ACCOUNT_FULL_ONLY);
@@ -312,13 +352,9 @@ void accounting_alarms(const struct broker *b, struct accounting_log *log, struc
         alarm_full_limit(&r->full[i], logs, out);
     if (is_disk_full)
         alarm_full_disk(b, logs, out);
+    alarm_expired_groups(b, out);
     const struct team_storage *t;
-    for (struct map_iter it = {0}; (t = team_storage_next(b, &it));) {
-        char limit[TIME_TEXT_SIZE];
-        if (!t->is_full)
-            continue;
-        size_text(t->limit_bytes, limit);
-        ALARM_RAISE(TEAM_STORAGE_FULL, out, SLICE_FMT(t->team), limit);
-    }
+    for (struct map_iter it = {0}; (t = team_storage_next(b, &it));)
+        alarm_team_storage(t, out);
     account_report_free(r);
 }

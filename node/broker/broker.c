@@ -10,6 +10,7 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/history_start.h"
 #include "broker/partitions/isr.h"
+#include "broker/partitions/kept_records.h"
 #include "broker/partitions/lead_check.h"
 #include "broker/partitions/objects/serve.h"
 #include "broker/partitions/objects/steps.h"
@@ -72,6 +73,7 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_QUEUE_ALONE] = queues_serve_alone,
     [PEER_CALL_TEAM_STORAGE] = team_storage_serve,
     [PEER_CALL_LEAD_CHECK] = lead_check_serve,
+    [PEER_CALL_COMMITTED] = kept_records_serve_committed,
 };
 
 /* ---- life ---- */
@@ -230,6 +232,7 @@ static void broker_tick(struct broker *b)
         store_tick(b->store, b->now_ms, &b->ops, broker_moved, b);
         waiters_tell(b);
         if (!b->config.borrowed) {
+            committed_send(b);
             start_retain(b);
             cuts_forget_deleted(b);
             cleaner_tick(b);

@@ -83,5 +83,6 @@ void broker_health(const struct broker *b, struct broker_health *h, struct alarm
     tier_unaccounted_alarm(b, out);
     redact_alarm(b, out);
     queues_alarm(b, out);
+    quarantine_report_alarms(b, out);
     count_unreported_topics(b, &out->omitted);
 }

@@ -1,20 +1,20 @@
 #include "broker/quarantine_report.h"
-#include "broker/partitions/partition.h"
-#include "broker/partitions/unfinished.h"
+#include "alarm/table.h"
+#include "broker/partitions/kept_records.h"
 #include "broker/partitions/unread.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/kept_records.h"
 
 #include <stdio.h>
 
-enum { QUARANTINE_AT_RISK_PERCENT = 80 };
+enum { QUARANTINE_AT_RISK_PERCENT = 80, AT_RISK_ALARMS_MAX = 3 };
 
-/* The first timestamp of a quarantine's batch is the time of its arrival. Returns -1 if it cannot
+/* The first timestamp of a kept batch is the time of its arrival. Returns -1 if it cannot
  * be read. */
-static int64_t oldest_arrival_ms(const struct broker *b, struct partition *p)
+static int64_t oldest_arrival_ms(const struct broker *b, struct partition *p, int64_t start)
 {
     struct partition_oldest *o = &p->oldest;
-    int64_t start = plog_start_offset(p->log);
-    if (view_erased(p->topic->view, p->index))
+    if (p->outcomes || view_erased(p->topic->view, p->index))
         start = unread_first(b, p, start, p->high_watermark).offset;
     if (o->time_ms > 0 && o->offset == start && partition_has_version(p, o->version))
         return o->time_ms;
@@ -28,24 +28,31 @@ static bool is_mostly_used(int64_t used, int64_t limit)
     return limit >= 0 && (double)used * 100 >= (double)limit * QUARANTINE_AT_RISK_PERCENT;
 }
 
+/* Also for a retry or dead-letter topic. */
 static struct quarantine_report report_quarantine(const struct broker *b, const struct topic_row *t)
 {
     struct quarantine_report r = {.expires_ms = INT64_MAX};
-    int64_t retention_ms = t->view->retention_ms, kept_ms = unfinished_retention_ms(b, t->view);
+    int64_t limit_ms = t->longest_retention_ms;
+    int64_t delay_ms = view_ladder_delay_ms(t->view); /* nobody can process a retry before that */
     (void)snprintf(r.topic, sizeof r.topic, "%.*s", SLICE_FMT(t->name));
     for (int32_t i = 0; i < t->partitions_n; i++) {
         struct partition *p = t->partition[i];
-        int64_t records =
-            p && p->lead ? unread_count(b, p, plog_start_offset(p->log), p->high_watermark) : 0;
+        if (!p || !p->lead)
+            continue;
+        int64_t first = kept_records_estimate_first(b, p);
+        int64_t records = unread_count(b, p, first, p->high_watermark);
         if (records == 0)
             continue;
-        int64_t came_ms = oldest_arrival_ms(b, p);
         r.records += records;
-        if (site_originates(&b->view->site)) /* only the primary can redrive */
-            r.at_risk += (came_ms > 0 && is_mostly_used(b->time_ms - came_ms, retention_ms)) ||
-                         is_mostly_used((int64_t)plog_size_bytes(p->log), t->view->retention_bytes);
-        if (came_ms > 0 && kept_ms >= 0 && kept_ms < r.expires_ms - came_ms)
-            r.expires_ms = came_ms + kept_ms;
+        bool is_at_risk =
+            is_mostly_used((int64_t)plog_size_bytes(p->log), t->view->retention_bytes);
+        int64_t came_ms = limit_ms >= 0 ? oldest_arrival_ms(b, p, first) : -1;
+        if (came_ms > 0) {
+            is_at_risk |= is_mostly_used(b->time_ms - came_ms - delay_ms, limit_ms - delay_ms);
+            if (limit_ms < r.expires_ms - came_ms)
+                r.expires_ms = came_ms + limit_ms;
+        }
+        r.at_risk += is_at_risk && site_originates(&b->view->site); /* only there can one redrive */
     }
     return r;
 }
@@ -92,5 +99,37 @@ void quarantine_report_add(const struct broker *b, enum quarantine_gauge gauge,
         struct quarantine_report r = report_quarantine(b, t);
         metric_add(out, (double)(gauge == QUARANTINE_GAUGE_RECORDS ? r.records : r.at_risk),
                    &t->view->parent.topic, 1);
+    }
+}
+
+/* Does the topic keep records, and is there a limit that can delete them? */
+static bool has_limit(const struct topic_row *t)
+{
+    return view_keeps_records(t->view) &&
+           (t->longest_retention_ms >= 0 || t->view->retention_bytes >= 0);
+}
+
+void quarantine_report_add_retries(const struct broker *b, struct metric_set *out)
+{
+    for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_name, &it);) {
+        const struct topic_row *t = it.value;
+        if (view_is_ladder(t->view) && has_limit(t))
+            metric_add(out, report_quarantine(b, t).at_risk, &t->name, 1);
+    }
+}
+
+void quarantine_report_alarms(const struct broker *b, struct alarms *out)
+{
+    size_t n = 0;
+    for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_name, &it);) {
+        const struct topic_row *t = it.value;
+        if (!has_limit(t) || report_quarantine(b, t).at_risk == 0)
+            continue;
+        if (n++ >= AT_RISK_ALARMS_MAX)
+            omissions_add(&out->omitted, OMITTED_EXACTLY, "kept-alarms", SLICE_NULL, 1);
+        else if (view_is_quarantine(t->view))
+            ALARM_RAISE(QUARANTINE_AT_RISK, out, SLICE_FMT(t->name));
+        else
+            ALARM_RAISE(DEAD_LETTERS_AT_RISK, out, SLICE_FMT(t->name));
     }
 }

@@ -3,6 +3,7 @@
 #include "kafka/configs.h"
 #include "broker/sessions/conn.h"
 #include "broker/sessions/nodes.h"
+#include "catalogue/kept_records.h"
 
 #include <inttypes.h>
 
@@ -28,9 +29,12 @@ static const char *config_of_node(const struct broker *b, const char *name, stru
     return NULL;
 }
 
-static const char *config_in_force(const struct view_topic *t, const char *name, struct arena *a)
+static const char *config_in_force(const struct view *v, const struct view_topic *t,
+                                   const char *name, struct arena *a)
 {
     struct slice n = slice_str(name);
+    if (view_is_quarantine(t) && slice_eq_str(n, "retention.ms"))
+        return config_number(a, view_longest_retention_ms(v, t));
     if (slice_eq_str(n, "retention.ms"))
         return config_number(a, t->retention_ms);
     if (slice_eq_str(n, "retention.bytes"))
@@ -69,7 +73,7 @@ struct config_entry config_topic_entry(const struct broker *b, const struct view
     struct config_setting s = config_setting(i);
     struct config_entry e = {
         .name = s.name,
-        .value = config_in_force(t, s.name, a),
+        .value = config_in_force(b->view, t, s.name, a),
         .fallback = s.fallback,
         .read_only = t->contract || t->internal,
         .type = (enum config_type)s.type,

@@ -6,6 +6,7 @@
 #include "catalogue/access/effective.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/view_permits.h"
+#include "catalogue/kept_records.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/readers/declared_reads.h"
@@ -102,10 +103,10 @@ static void put_fields(const struct view *v, struct json_writer *w, const struct
 
 /* ---- how long it stays ---- */
 
-static void put_retention(struct json_writer *w, const struct view_topic *t)
+static void put_retention(struct json_writer *w, const struct view *v, const struct view_topic *t)
 {
     bool expires = t->cleanup != CLEANUP_COMPACT;
-    json_member_known(w, "retention_ms", expires ? t->retention_ms : -1);
+    json_member_known(w, "retention_ms", expires ? view_longest_retention_ms(v, t) : -1);
     json_member_bool(w, "compacted", t->cleanup != CLEANUP_DELETE);
     json_member_bool(w, "tiered", t->tiering.on || t->tier);
     json_member_time_if(w, "kept_until", t->kept_until_ms > 0, t->kept_until_ms);
@@ -130,7 +131,7 @@ static void put_derived_among(struct api_ctx *x, struct json_writer *w, const st
         json_member_text(w, "topic",
                          api_sees_topic(x, view_topic_name(d)) ? view_topic_name(d) : SLICE_NULL);
         json_member_cstr(w, "kind", kinds[d->kind]);
-        put_retention(w, d);
+        put_retention(w, x->view, d);
         json_end_object(w);
     }
 }
@@ -185,7 +186,7 @@ static void put_possible_copies(struct api_ctx *x, struct json_writer *w,
         json_begin_object(w);
         json_member_text(w, "topic", api_sees_topic(x, name) ? name : SLICE_NULL);
         json_member_cstr(w, "kind", "internal");
-        put_retention(w, s->topic);
+        put_retention(w, x->view, s->topic);
         json_end_object(w);
     }
 }
@@ -307,7 +308,7 @@ static void put_topic(struct api_ctx *x, struct json_writer *w, struct viewer *s
     json_member_text(w, "topic", view_topic_name(t));
     json_member_text(w, "team", t->contract ? t->contract->team : t->internal_team);
     json_member_cstr(w, "mode", mode_of(t));
-    put_retention(w, t);
+    put_retention(w, x->view, t);
     if (contract_has_personal_data(t->contract)) {
         json_member_cstr(w, "access", x->view->access ? "on" : "off");
         put_fields(x->view, w, t);

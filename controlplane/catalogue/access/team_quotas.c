@@ -29,6 +29,16 @@ struct slice view_retry_team(const struct view *v, const struct ladder_name *l, 
     return view_document_by_name(v, DOCUMENT_TEAM, stored) ? stored : SLICE_NULL;
 }
 
+struct slice view_storing_team(const struct view *v, const struct view_topic *t)
+{
+    struct slice team = view_charged_team(v, t);
+
+    /* A topic's team does not pay for a reader that is known to be outside it (TEAM_NONE). */
+    if (team.n == 0 && view_is_ladder(t) && leaf_of(t)->body->retry_team.n == 0)
+        return view_topic_team(v, t);
+    return team;
+}
+
 struct slice view_charged_team(const struct view *v, const struct view_topic *t)
 {
     if (view_is_ladder(t))

@@ -19,8 +19,11 @@ struct slice view_retry_team(const struct view *v, const struct ladder_name *l,
 /* That team for a retry or dead-letter topic, and otherwise the team of its contract or its
  * parent's. It includes soft-deleted topics. Empty: none. */
 struct slice view_charged_team(const struct view *v, const struct view_topic *t);
-/* The same for a topic without a contract: the team for which a Policy adopts it, or else the
- * owner of its prefix. */
+/* The team that pays for the topic's bytes. The retries and dead letters of a group whose team is
+ * unknown count for the team of their parent. */
+struct slice view_storing_team(const struct view *v, const struct view_topic *t);
+/* view_charged_team for a topic without a contract: the team for which a Policy adopts it, or else
+ * the owner of its prefix. */
 struct slice policy_charged_team(const struct policy *const *policies, size_t n,
                                  enum governance cluster, struct slice topic);
 

@@ -17,6 +17,9 @@ void coordinators_init(struct broker *b, group_reply_function *deliver);
 void coordinators_follow_site(struct broker *b);
 int64_t coordinators_deadline_ms(const struct broker *b);
 
+/* ---- committed_send.c: The coordinator's side of PEER_CALL_COMMITTED (committed_call.h). */
+void committed_send(struct broker *b); /* if it is time */
+
 /* ---- group_memory.c: The memory of group coordinators, each of which has the limit
  * group-memory. */
 struct broker;

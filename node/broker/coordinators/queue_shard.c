@@ -86,7 +86,7 @@ static bool reopen_queue(struct broker *b, const struct coordinator *c, size_t a
     const struct topic_row *t = topic_by_id_live(b, head->topic_id);
     if (!t || name.partition >= t->view->partitions_n || progress.front < head->front)
         return false;
-    if (progress.unfinished == 0 && !unfinished_are_kept(b, t->view))
+    if (progress.unfinished == 0 && !unfinished_are_kept(t->view))
         return false;
     const struct view_partition *p = &t->view->partition[name.partition];
     bool was_opened = head->token && head->leader_epoch == p->leader_epoch;

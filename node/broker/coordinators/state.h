@@ -18,7 +18,9 @@ struct coordinators {
     int64_t require_ms;
     struct group_out replies;       /* of one call into a shard; empty between calls */
     struct group_stats groups_gone; /* counters of coordinators that have ended */
+    struct group_evictions evictions;
     struct txn_stats txns_gone;
+    int64_t committed_send_ms; /* when committed_send next does so */
     struct unused_scan *scans; /* owned list */
 };
 

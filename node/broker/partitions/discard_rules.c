@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/kept_records.h"
 #include "catalogue/outage.h"
 #include "catalogue/restore/view_hold.h"
 #include "catalogue/view.h"
@@ -164,8 +165,9 @@ static bool may_expire(const struct broker *b, const struct view_topic *t)
 static bool exceeds_retention(const struct broker *b, const struct view_topic *t,
                               const struct discarded_name *name)
 {
-    return t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
-           b->time_ms - name->newest_ms > t->retention_ms && may_expire(b, t);
+    int64_t retention_ms = view_longest_retention_ms(b->view, t);
+    return t->cleanup != CLEANUP_COMPACT && retention_ms >= 0 &&
+           b->time_ms - name->newest_ms > retention_ms && may_expire(b, t);
 }
 
 /* Some of the records may have been replaced or deleted since. */

@@ -2,7 +2,9 @@
 #ifndef BROKER_PARTITIONS_PARTITION_H
 #define BROKER_PARTITIONS_PARTITION_H
 
+#include "broker/committed_call.h"
 #include "broker/state.h"
+#include "log/place.h"
 #include "policy/partitioner.h"
 
 #include <sys/queue.h>
@@ -35,7 +37,8 @@ struct topic_row {
     uint64_t ended_deferral;              /* the version of the last one that was given up */
     uint64_t described_in;                /* request row that already lists it; avoids duplicates */
     struct early_producers early;
-    struct team_storage *storage; /* NULL: its team has no limit (team_storage.h) */
+    struct team_storage *storage; /* NULL: no limit applies to it (team_storage.h) */
+    int64_t longest_retention_ms; /* view_longest_retention_ms */
 };
 
 struct produce_queue {
@@ -104,7 +107,18 @@ struct partition_sender {
     int64_t until_ms; /* it is forgotten then */
 };
 
-/* In a quarantine: the time of its first record, kept to spare the disk (quarantine_report.c). */
+/* In a retry or dead-letter topic: an offset that the coordinator of a reader has reported. */
+struct partition_committed {
+    int64_t offset, heard_ms;
+    struct partition_version version;
+};
+
+struct partition_kept {
+    struct partition_committed committed[COMMITTED_READERS];
+    struct plog_place place; /* of the first kept record */
+};
+
+/* The time of the first kept record, remembered to spare the disk (quarantine_report.c). */
 struct partition_oldest {
     int64_t offset, time_ms;
     struct partition_version version;
@@ -367,7 +381,13 @@ struct partition {
      * Cut: likewise. */
     struct partition_gap gap;
 
-    /* A cache of a quarantine's age.
+    /* Which records are kept.
+     * Owner: kept_records.c
+     * New leader: its versions are outdated.
+     * Cut: likewise. */
+    struct partition_kept kept;
+
+    /* A cache of the age of kept records.
      * Owner: broker/quarantine_report.c
      * New leader: its version is outdated.
      * Cut: likewise. */

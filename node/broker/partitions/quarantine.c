@@ -2,6 +2,7 @@
  * matching quarantine partition, which may be this node, in a peer call. */
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/sequence.h"
+#include "broker/partitions/team_storage.h"
 
 #include "policy/delivery/quarantine.h"
 
@@ -26,6 +27,17 @@ static const struct topic_row *quarantine_of(const struct broker *b, const struc
 bool quarantine_exists(const struct broker *b, const struct topic_row *t)
 {
     return (t->view->contract || view_is_rung(t->view)) && quarantine_of(b, t) != NULL;
+}
+
+bool quarantine_is_full(const struct broker *b, const struct produce_part *part)
+{
+    /* A redrive only returns records, and this batch may have sent its invalid ones already. */
+    const struct topic_row *t = part->partition->topic;
+    if (!t->view->governed || t->view->contract->mode != MODE_QUARANTINE || part_is_redrive(part) ||
+        part->away_set)
+        return false;
+    const struct topic_row *q = quarantine_of(b, t);
+    return q && !team_storage_can_keep(q);
 }
 
 size_t quarantine_max_bytes(const struct broker *b)
@@ -69,6 +81,8 @@ const char *quarantine_send(struct broker *b, struct produce_part *part)
         part->away = arena_alloc(part->append->arena, sizeof *part->away);
     *part->away = (struct peer_call){.done = quarantine_answered, .arg = part};
     part->state = PART_QUARANTINING;
+    if (!part_is_redrive(part))
+        team_storage_add_kept(b, q, message.records.n);
     peer_call(b, part->away,
               &(struct peer_request){.kind = PEER_CALL_QUARANTINE,
                                      .node = leader,

@@ -7,6 +7,7 @@
  * it) he tells clients nothing. replica/leader.h has the rules. */
 #include "broker/partitions/start.h"
 #include "broker/partitions/fetcher.h"
+#include "broker/partitions/kept_records.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/tier/state.h"
 #include "broker/partitions/transactions/stable.h"
@@ -133,8 +134,9 @@ void start_retain(struct broker *b)
             if (!site_originates(&b->view->site)) {
                 start_wish(b, p, plog_start_wanted(p->log)); /* a coordinator may have raised it */
             } else if (!p->tier) {                           /* else tier/retain.c decides */
-                int64_t offset =
-                    unfinished_limit_start(b, p, plog_retention_look(b->store, p->log, b->now_ms));
+                int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
+                offset = unfinished_limit_start(b, p, offset);
+                offset = kept_records_limit_start(b, p, offset);
                 int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
                 if (!view_suspends_retention(b->view, t->view))
                     start_wish(b, p, offset < stable ? offset : stable);

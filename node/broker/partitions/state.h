@@ -118,6 +118,7 @@ struct partitions {
 
     struct usage_state usage;
     struct storage_rounds *storage;  /* owned; NULL: no team has had a limit (team_storage.h) */
+    uint64_t storage_definitions;    /* view_definitions_version, when the limits were read */
     struct broker_timer stores_look; /* erase_stores.c */
 };
 

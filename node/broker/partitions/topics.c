@@ -18,6 +18,8 @@
 
 #include "base/log.h"
 #include "catalogue/deferral.h"
+#include "catalogue/retention.h"
+#include "catalogue/kept_records.h"
 
 /* ---- partitions ---- */
 
@@ -38,17 +40,19 @@ static void partition_apply(struct broker *b, struct partition *p)
     bool forever = t->cleanup == CLEANUP_COMPACT; /* the newest value of a key stays */
     int64_t local_ms = tiering_is_on(b, t) ? t->tiering.local_ms : -1;
     int64_t local_bytes = tiering_is_on(b, t) ? t->tiering.local_bytes : -1;
+    int64_t retention_ms =
+        view_is_quarantine(t) ? p->topic->longest_retention_ms : once_memory_retention_ms(t);
     p->view = &t->partition[p->index];
     plog_set_settings(
-        p->log,
-        &(struct plog_settings){
-            .retention_ms = forever ? -1 : lower_limit(once_memory_retention_ms(t), local_ms),
-            .retention_bytes = forever ? -1 : lower_limit(t->retention_bytes, local_bytes),
-            .segment_bytes = (uint64_t)t->segment_bytes,
-            .segment_ms = cleaner_segment_ms(b, t),
-            .batch_bytes = (uint64_t)t->max_message_bytes,
-            .defers_sync = deferred_sync_choose(b, p),
-        });
+        p->log, &(struct plog_settings){
+                    .retention_ms = forever ? -1 : lower_limit(retention_ms, local_ms),
+                    .retention_bytes = forever ? -1 : lower_limit(t->retention_bytes, local_bytes),
+                    .segment_bytes = (uint64_t)t->segment_bytes,
+                    .segment_ms = cleaner_segment_ms(b, t),
+                    .batch_bytes = (uint64_t)t->max_message_bytes,
+                    .defers_sync = deferred_sync_choose(b, p),
+            .counts_arrival = view_counts_arrival(t),
+                });
     rebuild_replay(b, p);
     once_memory_apply(b, p);
     checkpoint_apply(b, p);
@@ -146,6 +150,7 @@ static void topic_apply(struct broker *b, struct topic_row *t, const struct view
     topic_note_layout(b, t, v);
     topic_shrink(b, t, v->partitions_n);
     t->view = v;
+    t->longest_retention_ms = view_longest_retention_ms(b->view, v);
     topic_memory_follow(b, t);
     topic_check_record_limit(b, t);
     deferred_sync_look(b, t);
@@ -279,6 +284,17 @@ static void topics_apply_deferrals(struct broker *b)
     }
 }
 
+/* How long a topic keeps records also depends on its parent's contract, and on Policies. */
+static void topics_apply_retentions(struct broker *b)
+{
+    struct map_iter it = {0};
+    while (map_next(&b->partitions.topics_by_id, &it)) {
+        struct topic_row *t = it.value;
+        if (t->longest_retention_ms != view_longest_retention_ms(b->view, t->view))
+            topic_apply(b, t, t->view);
+    }
+}
+
 void topics_switch_view(struct broker *b, const struct view *view)
 {
     const struct view *old = b->view;
@@ -288,6 +304,8 @@ void topics_switch_view(struct broker *b, const struct view *view)
     topics_take(b, old);
     if (old && deferral_conditions_differ(old, view))
         topics_apply_deferrals(b);
+    if (old && view_definitions_version(old) != view_definitions_version(view))
+        topics_apply_retentions(b);
     topics_judge(b, old);
     role_registration(b);
     if (!old || b->partitions.orphan_replicas)

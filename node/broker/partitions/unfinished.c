@@ -5,25 +5,16 @@
 #include "policy/policy.h"
 #include "policy/record_age.h"
 
-/* The contract whose records the topic has, or NULL. */
-static const struct contract *contract_of_records(const struct broker *b,
-                                                  const struct view_topic *t)
+bool unfinished_are_kept(const struct view_topic *t)
 {
-    const struct view_topic *of = view_is_quarantine(t) ? view_parent(b->view, t) : t;
-    return of ? of->contract : NULL;
-}
-
-bool unfinished_are_kept(const struct broker *b, const struct view_topic *t)
-{
-    return t->retention_ms >= 0 && t->cleanup != CLEANUP_COMPACT &&
-           contract_of_records(b, t) != NULL;
+    return t->retention_ms >= 0 && t->cleanup != CLEANUP_COMPACT && t->contract != NULL;
 }
 
 int64_t unfinished_retention_ms(const struct broker *b, const struct view_topic *t)
 {
-    if (!unfinished_are_kept(b, t))
+    if (!unfinished_are_kept(t))
         return t->retention_ms;
-    const struct contract *k = contract_of_records(b, t);
+    const struct contract *k = t->contract;
     struct policy rules = policy_resolve(b->view->policy, b->view->policies_n, k->name);
     return contract_unfinished_ms(k, t->retention_ms, rules.retention_max_ms);
 }
@@ -31,10 +22,10 @@ int64_t unfinished_retention_ms(const struct broker *b, const struct view_topic 
 int64_t unfinished_first(const struct broker *b, const struct partition *p)
 {
     const struct view_topic *t = p->topic->view;
-    if (!unfinished_are_kept(b, t))
+    if (!unfinished_are_kept(t))
         return INT64_MAX;
-    /* A redrive removes the records that it has returned. No queue opens during a restore. */
-    if (view_is_quarantine(t) || b->view->restore != RESTORE_NONE ||
+    /* No queue opens during a restore. */
+    if (b->view->restore != RESTORE_NONE ||
         b->now_ms - p->led_since_ms < min_i64(UNFINISHED_REOPEN_MS, t->retention_ms))
         return 0;
     return p->queues ? b->partitions.queue_hooks->first_unfinished(b, p) : INT64_MAX;

@@ -1,5 +1,5 @@
-/* In a topic with a contract, retention by time waits for quarantined records and for those that a
- * queue has not finished. */
+/* In a topic with a contract, retention by time waits for the records that a queue has not
+ * finished. */
 #ifndef BROKER_PARTITIONS_UNFINISHED_H
 #define BROKER_PARTITIONS_UNFINISHED_H
 
@@ -8,7 +8,7 @@
 /* A new leader does not know the partition's queues until their coordinators have reopened them. */
 enum { UNFINISHED_REOPEN_MS = 5 * 60000 };
 
-bool unfinished_are_kept(const struct broker *b, const struct view_topic *t);
+bool unfinished_are_kept(const struct view_topic *t);
 /* The retention of such records; -1: unlimited. */
 int64_t unfinished_retention_ms(const struct broker *b, const struct view_topic *t);
 /* On a leader: the first offset that has this retention; INT64_MAX: none has. */

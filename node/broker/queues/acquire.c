@@ -284,6 +284,8 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
         led_queue_wake_in(b, q, QUEUE_AGAIN_MS);
         return;
     }
+    if (q->writer.lacks_room)
+        return;
     /* Only a worker's take knows whether the group asks for ordering. */
     if (!q->ordered && !take->settings.ordered && !take->settings.must_exist)
         queue_clear_keys(q->core, b->now_ms);

@@ -58,6 +58,7 @@ struct queue_letter_writer {
     struct peer_call call;
     int64_t again_ms;
     int64_t failing_ms;          /* since when it has been failing; 0: it is not */
+    bool lacks_room;             /* its team can keep no more, so the queue delivers nothing */
     struct queue_reason *reason; /* owned */
     size_t reasons_n, reasons_cap;
 };

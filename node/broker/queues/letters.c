@@ -2,6 +2,7 @@
  * time. The batch's sequence number is saved with them first, so the topic
  * recognizes the batch if this leader or the next one sends it again. */
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/team_storage.h"
 #include "broker/partitions/visible.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
@@ -15,7 +16,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { SEQUENCE_MAX = 1 << 30, CREATE_AGAIN_MS = 5000, NUMBER_SIZE = 24 };
+enum { SEQUENCE_MAX = 1 << 30, CREATE_AGAIN_MS = 5000, ROOM_AGAIN_MS = 500, NUMBER_SIZE = 24 };
 
 /* ---- reasons ---- */
 
@@ -347,6 +348,8 @@ void queue_letters_step(struct broker *b, struct led_queue *q)
     if (peer_call_is_pending(&writer->call) || b->now_ms < writer->again_ms)
         return;
     writer->again_ms = 0;
+    q->notified |= writer->lacks_room;
+    writer->lacks_room = false;
     if (writer->is_outdated) { /* it is built again with the same sequence number */
         writer->is_outdated = false;
         builder_clear(writer);
@@ -357,8 +360,18 @@ void queue_letters_step(struct broker *b, struct led_queue *q)
     if (writer->batch.n == 0 || queue_saved(q->core) < writer->change)
         return;
     const struct view_topic *t = dead_topic(b, q);
+    if (!t)
+        return;
+
+    /* Without room the records stay unfinished, and the queue waits so that no more fail. */
+    const struct topic_row *dead = topic_by_id(b, t->id.bytes);
+    writer->lacks_room = !team_storage_can_keep(dead);
+    if (writer->lacks_room) {
+        write_failed(b, q, ROOM_AGAIN_MS);
+        return;
+    }
+    team_storage_add_kept(b, dead, writer->batch.n);
     writer->call.done = write_done;
-    if (t)
-        queue_letters_send(b, &writer->call, t, q->name.partition, q->partition->leader_epoch,
-                           &writer->batch);
+    queue_letters_send(b, &writer->call, t, q->name.partition, q->partition->leader_epoch,
+                       &writer->batch);
 }

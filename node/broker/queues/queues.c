@@ -189,7 +189,7 @@ static bool is_idle(const struct broker *b, const struct led_queue *q)
     if (!q->core)
         return b->now_ms - q->used_ms >= QUEUE_WAIT_MS;
     /* Retention waits only for open queues, and records may arrive while the workers are away. */
-    if (unfinished_are_kept(b, q->partition->topic->view) && b->queues.n < QUEUES_MAX / 2 &&
+    if (unfinished_are_kept(q->partition->topic->view) && b->queues.n < QUEUES_MAX / 2 &&
         !led_queue_is_abandoned(b, q))
         return false;
     return b->now_ms - q->used_ms >= QUEUE_IDLE_MS && q->payload.n == 0 &&

@@ -174,6 +174,8 @@ static struct queue_problem problem_of(const struct broker *b, const struct led_
     uint64_t value[GAUGES];
     if (q->lost_ms && b->now_ms - q->lost_ms < BROKER_QUEUE_LOSS_ALARM_MS)
         return PROBLEM(QUEUE_LOST);
+    if (q->writer.lacks_room)
+        return PROBLEM(QUEUE_LETTERS_LACK_ROOM);
     struct queue_problem of_name =
         q->policy.dead_letters || q->writer.failing_ms ? name_problem_of(b, q) : no_problem;
     if (of_name.format)

@@ -1,0 +1,31 @@
+#include "catalogue/kept_records.h"
+
+#include "base/check.h"
+#include "base/minmax.h"
+#include "catalogue/access/team_quotas.h"
+#include "policy/masks/personal.h"
+#include "policy/policy.h"
+
+int64_t kept_records_limit_ms(const struct view_topic *t, const struct contract *parent,
+                              const struct policy *const *policies, size_t policies_n)
+{
+    ASSERT(view_keeps_records(t) && parent);
+    int64_t limit_ms = policy_resolve(policies, policies_n, parent->name).retention_max_ms;
+    if (contract_has_personal_data(parent))
+        limit_ms = quota_lower_limit(limit_ms, parent->retention.time_ms);
+    if (limit_ms < 0 || view_is_quarantine(t))
+        return limit_ms;
+
+    /* A waiting retry never goes before a processed one would, whose time includes the delay. */
+    return t->retention_ms < 0 ? -1 : max_i64(limit_ms, t->retention_ms);
+}
+
+int64_t view_longest_retention_ms(const struct view *v, const struct view_topic *t)
+{
+    if (!view_keeps_records(t))
+        return t->retention_ms;
+
+    /* A deleted topic loses nothing while it can be brought back. */
+    const struct view_topic *parent = view_parent(v, t);
+    return parent ? kept_records_limit_ms(t, parent->contract, v->policy, v->policies_n) : -1;
+}
