@@ -51,6 +51,8 @@ static void add_spring_name(struct bytes *out, const char *name)
         bytes_add_str(out, "spring.kafka.bootstrap-servers");
     else if (strcmp(name, "security.protocol") == 0)
         bytes_add_str(out, "spring.kafka.security.protocol");
+    else if (strcmp(name, "isolation.level") == 0) /* Spring's default would override a property */
+        bytes_add_str(out, "spring.kafka.consumer.isolation-level");
     else
         bytes_printf(out, "spring.kafka.properties.%s", name);
 }
@@ -86,6 +88,9 @@ static void add_properties(const struct connect_client *c, const struct properti
     struct connect_settings s = {0};
     connect_java_settings(c, section->parts, a, &s);
     for (size_t i = 0; i < s.n; i++) {
+        if (section->format == CONNECT_JAVA && strcmp(s.item[i].name, "isolation.level") == 0)
+            bytes_add_str(out,
+                          "# Remove the next line for a KafkaShareConsumer, which rejects it.\n");
         if (is_spring)
             add_spring_name(out, s.item[i].name);
         else
@@ -140,6 +145,10 @@ static int add_lines(const struct connect_client *c, bool is_kcat, struct arena 
                            most_bytes);
         bytes_printf(out, "%s=%.*s\n", name, SLICE_FMT(value));
     }
+    if (is_kcat)
+        bytes_add_str(out, "isolation.level=" CONNECT_ISOLATION "\n");
+    else
+        bytes_add_str(out, "# isolation.level is " CONNECT_ISOLATION " by default.\n");
     return 0;
 }
 
@@ -210,6 +219,7 @@ static void put_aiokafka(struct json_writer *w)
     json_member_int(w, "request_timeout_ms", TIMEOUT_MS);
     json_member_int(w, "session_timeout_ms", SESSION_MS);
     json_member_int(w, "fetch_max_bytes", FETCH_BYTES);
+    json_member_cstr(w, "isolation_level", CONNECT_ISOLATION);
     json_end_object(w);
     json_end_object(w);
 }
@@ -242,6 +252,7 @@ static void add_json(const struct connect_client *c, struct arena *a, struct byt
     put_sasl(&w, c);
     put_http(&w, c, a);
     json_member_cstr(&w, "partitioner", partitioner_name(c->partitioner));
+    json_member_cstr(&w, "isolation_level", CONNECT_ISOLATION);
     put_settings(&w, "librdkafka", &librdkafka);
     put_aiokafka(&w);
     put_settings(&w, "schema_registry", &registry);

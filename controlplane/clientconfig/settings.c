@@ -221,8 +221,10 @@ void connect_java_settings(const struct connect_client *c, unsigned parts, struc
     /* JoinGroup has a longer timeout, and a quota's pause is not counted. */
     if (parts & CONNECT_PART_CONNECTION)
         set(out, "request.timeout.ms", SHORT_TIMEOUT_MS);
-    if (parts & CONNECT_PART_CONSUMER)
+    if (parts & CONNECT_PART_CONSUMER) {
         set(out, "fetch.max.bytes", SHORT_FETCH_BYTES);
+        set(out, "isolation.level", CONNECT_ISOLATION);
+    }
     if (parts & CONNECT_PART_CONNECTION)
         set_java_credentials(c, a, out);
     if (parts & CONNECT_PART_REGISTRY)

@@ -23,6 +23,10 @@ struct connect_client {
 
 enum { CONNECT_SETTINGS_MAX = 28 };
 
+/* Most consumers would otherwise read the records of aborted transactions. It is the default of
+ * librdkafka, whose share consumer rejects the setting, so connect_librdkafka_settings omits it. */
+#define CONNECT_ISOLATION "read_committed"
+
 /* librdkafka before 1.9 rejects this setting, and kcat is often linked with such a version. */
 #define CONNECT_SETUP_TIMEOUT "socket.connection.setup.timeout.ms"
 

@@ -311,7 +311,7 @@ static void send_settings(struct cluster *c)
         [SHARE_OFFSET_RESET] = c->options.seed % 3 ? "earliest" : "by_duration:PT1H",
         [SHARE_ORDERING] = share->jobs->is_ordered && share->jobs->orders_by_group ? "key" : NULL,
         [SHARE_ASSIGN_ALL] = c->options.seed % 4 ? NULL : "all",
-        [SHARE_ISOLATION] = share->jobs->reads_aborted ? NULL : "read_committed",
+        [SHARE_ISOLATION] = share->jobs->reads_aborted ? "read_uncommitted" : NULL,
     };
     struct wire_incremental_alter_configs_request_config config[SHARE_SETTINGS];
     struct wire_incremental_alter_configs_request_resource group = {

@@ -16,9 +16,9 @@ static const struct {
     [SHARE_LOCK_DURATION] = {"share.record.lock.duration.ms", NULL, 100, 12 * HOUR_MS, {NULL}},
     [SHARE_DELIVERY_LIMIT] = {"share.delivery.count.limit", NULL, 1, 1000, {NULL}},
     [SHARE_LOCKS_MAX] = {"share.partition.max.record.locks", NULL, 1, 100000, {NULL}},
-    [SHARE_OFFSET_RESET] = {"share.auto.offset.reset", "latest", 0, 0, {"latest", "earliest"}},
+    [SHARE_OFFSET_RESET] = {"share.auto.offset.reset", "earliest", 0, 0, {"earliest", "latest"}},
     [SHARE_ISOLATION] =
-        {"share.isolation.level", "read_uncommitted", 0, 0, {"read_uncommitted", "read_committed"}},
+        {"share.isolation.level", "read_committed", 0, 0, {"read_committed", "read_uncommitted"}},
     [SHARE_NO_RENEWAL] = {"share.renew.acknowledge.enable", "true", 0, 0, {"true", "false"}},
     [SHARE_ORDERING] = {"share.ordering", "none", 0, 0, {"none", "key"}},
     [SHARE_ASSIGN_ALL] = {"share.assignment", "divided", 0, 0, {"divided", "all"}},

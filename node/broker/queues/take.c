@@ -112,7 +112,7 @@ struct queue_settings queue_settings_of(const struct broker *b, const struct vie
                                    .lock_ms = lock_ms ? lock_ms : QUEUE_LOCK_MS,
                                    .attempts = share->value[SHARE_DELIVERY_LIMIT],
                                    .held_max = share->value[SHARE_LOCKS_MAX],
-                                   .committed = share->value[SHARE_ISOLATION] != 0,
+                                   .committed = share->value[SHARE_ISOLATION] == 0,
                                    .ordered = share->value[SHARE_ORDERING] != 0};
 }
 

@@ -136,7 +136,7 @@ static int64_t start_of(const struct exchange *x, const struct read_query *q)
         return q->from_value;
     case FROM_EARLIEST:
         return TAKE_FROM_EARLIEST;
-    default:
+    default: /* without the setting, a leader of release 0.7.0 would start at the end */
         return group.share.text[SHARE_OFFSET_RESET].p ? TAKE_FROM_SETTING : TAKE_FROM_EARLIEST;
     }
 }

@@ -108,7 +108,7 @@ static void read_groups(struct inspection *x)
             if (slice_eq_str(r->groups[k].protocol_type, "share"))
                 FINDINGS_WARN(&x->findings, "link.share-group",
                               "the progress of the share group %.*s is not copied, so it would "
-                              "skip its waiting records here; set its start with writ group reset "
+                              "process all records again here; set its start with writ group reset "
                               "--share before you move its members",
                               SLICE_FMT(r->groups[k].group_id));
             else

@@ -243,7 +243,7 @@ static void test_settings(void **state)
     struct world *w = open_share_world(&c);
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++)
         assert_int_equal(configure(w, c, invalid[i][0], invalid[i][1]), WIRE_E_INVALID_CONFIG);
-    assert_true(has_setting(w, c, reset, "latest"));
+    assert_true(has_setting(w, c, reset, "earliest"));
     assert_true(has_setting(w, c, "share.record.lock.duration.ms", "30000"));
     assert_int_equal(configure(w, c, reset, "by_duration:P1DT2H3M4.5S"), 0);
     assert_int_equal(configure(w, c, "consumer.session.timeout.ms", "7000"), 0);
@@ -260,7 +260,7 @@ static void test_settings(void **state)
     world_run_ms(w, 1100);
     assert_int_equal(beat(w, c, "a", 1, NULL)->error_code, WIRE_E_UNKNOWN_MEMBER_ID);
     assert_int_equal(configure(w, c, reset, NULL), 0);
-    assert_true(has_setting(w, c, reset, "latest"));
+    assert_true(has_setting(w, c, reset, "earliest"));
     world_free(w);
 }
 

@@ -206,6 +206,9 @@ static void test_a_new_group_starts_by_its_setting(void **state)
     produce(w, c, 2);
     world_sleep_ms(w, 120000);
     produce(w, c, 2);
+    assert_acquired(w, fetch(member_new(w, "a")), "0-3x1");
+    assert_int_equal(delete_group(w, c), 0);
+    assert_int_equal(configure(w, c, "share.auto.offset.reset", "latest"), 0);
     assert_acquired(w, fetch(member_new(w, "a")), "");
     produce(w, c, 1);
     assert_acquired(w, fetch(member_new(w, "a")), "4-4x1");
@@ -510,8 +513,8 @@ static void test_the_isolation_level_decides_about_open_and_aborted_records(void
         uint64_t c;
         struct world *w = open_queue(0, &c);
         struct app p = producer(w, "p");
-        if (committed)
-            assert_int_equal(configure(w, c, "share.isolation.level", "read_committed"), 0);
+        if (!committed)
+            assert_int_equal(configure(w, c, "share.isolation.level", "read_uncommitted"), 0);
         struct member *a = member_new(w, "a");
         write_to(&p, 0, "x");
         assert_int_equal(end(&p, false), 0);

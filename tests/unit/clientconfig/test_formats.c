@@ -111,10 +111,29 @@ static void test_short_timeouts(void **state)
         assert_true(has(&s, format, lines[format]));
 }
 
+static void test_consumers_read_committed_records(void **state)
+{
+    struct scene s;
+    (void)state;
+    make_scene(&s, "p");
+    assert_true(has(&s, CONNECT_JAVA, "\nisolation.level=read_committed\n"));
+    assert_true(has(&s, CONNECT_STREAMS, "\nisolation.level=read_committed\n"));
+    assert_true(has(&s, CONNECT_KCAT, "\nisolation.level=read_committed\n"));
+    assert_true(has(&s, CONNECT_WORKER, "\nconsumer.isolation.level=read_committed\n"));
+    assert_true(
+        has(&s, CONNECT_SPRING, "\nspring.kafka.consumer.isolation-level=read_committed\n"));
+    assert_true(has(&s, CONNECT_JSON, "\"isolation_level\":\"read_committed\",\"librdkafka\""));
+    assert_true(has(&s, CONNECT_JSON, "8388608,\"isolation_level\":\"read_committed\"}"));
+    /* It is librdkafka's default, and its share consumer rejects the setting. */
+    assert_false(has(&s, CONNECT_LIBRDKAFKA, "\nisolation.level"));
+    assert_false(has(&s, CONNECT_JSON, "isolation.level"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_short_timeouts),
+        cmocka_unit_test(test_consumers_read_committed_records),
         cmocka_unit_test(test_java_escapes),
         cmocka_unit_test(test_lines_without_escapes),
         cmocka_unit_test(test_no_login_goes_to_a_registry_without_tls),
