@@ -50,6 +50,10 @@ static struct health health_of_progress(const struct health_group *g)
         return (struct health){HEALTH_UNKNOWN, "unknown",
                                "Its coordinator has no controller, so commits may fail and these "
                                "figures may be out of date."};
+    if (g->is_dormant)
+        return (struct health){HEALTH_IDLE, "unused",
+                               "It has been unused for offsets-retention, and raises no alarms. "
+                               "It keeps its offsets, and can continue where it stopped."};
     if (g->uncommitted > 0)
         return (struct health){HEALTH_WARNING, "never committed",
                                "A member has a partition with records, and has never committed an "

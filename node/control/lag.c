@@ -87,6 +87,13 @@ bool lag_add_group(struct lag *l, struct slice id, struct slice protocol_type, c
     return true;
 }
 
+void lag_set_dormant(struct lag *l)
+{
+    l->dormant_n++;
+    if (!l->skips)
+        l->group[l->groups_n - 1].is_dormant = true;
+}
+
 const struct lag_group *lag_find_group(const struct lag *l, struct slice id)
 {
     uintptr_t at = (uintptr_t)map_get(&l->groups, id);
@@ -283,7 +290,7 @@ size_t lag_unknown(const struct lag *l)
 
 struct lag_sums lag_sum(const struct lag *l, const struct lag_group *g, int64_t now_ms)
 {
-    struct lag_sums s = {0};
+    struct lag_sums s = {.is_dormant = g->is_dormant};
     bool has_untimed = false;
     for (size_t i = 0; i < g->rows_n; i++) {
         const struct lag_row *r = &l->row[g->first_row + i];
@@ -320,6 +327,7 @@ struct health lag_health(const struct lag_sums *s, const char *state, size_t mem
                                                   .has_webhook = sums.has_webhook,
                                                   .has_recent_commit = sums.has_recent_commit,
                                                   .is_out_of_range = sums.is_out_of_range,
+                                                  .is_dormant = sums.is_dormant,
                                                   .unknown = sums.unknown,
                                                   .uncommitted = sums.uncommitted,
                                                   .lag_ms = sums.ms});
@@ -343,7 +351,7 @@ void lag_put_sums(struct json_writer *w, const struct lag_sums *s)
     else
         json_put_null(w);
     json_member_known(w, "uncommitted_records", s ? s->uncommitted_records : -1);
-    json_member_bool(w, "behind", s && health_is_behind(s->ms));
+    json_member_bool(w, "behind", s && !s->is_dormant && health_is_behind(s->ms));
 }
 
 enum measure { RECORDS, MS, UNCOMMITTED };
@@ -371,6 +379,8 @@ static uint64_t add_lag(const struct lag *l, enum measure what, int64_t now_ms,
     uint64_t series = 0, folded = 0;
     for (size_t k = 0; k < l->groups_n; k++) {
         const struct lag_group *g = &l->group[k];
+        if (g->is_dormant)
+            continue;
         if (g->is_folded || series + g->rows_n > LAG_SERIES_MAX) {
             struct lag_sums sums = lag_sum(l, g, now_ms);
             if (sum_of(&sums, what) >= 0)
@@ -395,7 +405,8 @@ static uint64_t add_lag(const struct lag *l, enum measure what, int64_t now_ms,
 static void add_members(const struct lag *l, struct metric_set *out)
 {
     for (size_t i = 0; i < l->groups_n; i++)
-        METRIC_ADD(out, l->group[i].members, l->group[i].id, slice_str(l->group[i].state));
+        if (!l->group[i].is_dormant)
+            METRIC_ADD(out, l->group[i].members, l->group[i].id, slice_str(l->group[i].state));
 }
 
 /* The queues of a group are ordered by topic. */

@@ -33,6 +33,7 @@ struct lag_holder {
 struct lag_group {
     uint32_t holder; /* index */
     bool is_folded;  /* its holder has no series left for its partitions */
+    bool is_dormant; /* group_fact.is_dormant: lists show its lag, but it has no series */
     struct slice id, protocol_type;
     const char *state; /* static */
     uint32_t members;
@@ -73,6 +74,7 @@ struct lag {
     uint32_t adding;    /* the holder of the groups that are added next */
     bool skips;         /* the last group was left out, and so are its rows */
     bool is_divided;
+    size_t dormant_n;               /* groups, including those left out */
     uint64_t holder_max[LAG_ROOMS]; /* if so */
     struct map topics;              /* name -> index + 1 */
 };
@@ -83,6 +85,7 @@ void lag_set_holder(struct lag *l, struct slice name); /* of the groups that are
 /* Texts are copied. A group comes before its rows. False: beyond the limit, left out. */
 bool lag_add_group(struct lag *l, struct slice id, struct slice protocol_type, const char *state,
                    size_t members);
+void lag_set_dormant(struct lag *l); /* the group that was added, or left out, last */
 const struct lag_group *lag_find_group(const struct lag *l, struct slice id); /* NULL: none */
 /* The index of a topic, or of a new one with this id. */
 uint32_t lag_add_topic(struct lag *l, struct slice name, const uint8_t id[16]);
@@ -133,7 +136,7 @@ struct lag_sums {
     uint64_t unknown;     /* partitions left out, because their leader has not answered */
     uint64_t uncommitted; /* the same, because of lag_uncommitted */
     int64_t uncommitted_records;
-    bool has_recent_commit, has_webhook, is_out_of_range;
+    bool has_recent_commit, has_webhook, is_out_of_range, is_dormant;
 };
 struct lag_sums lag_sum(const struct lag *l, const struct lag_group *g, int64_t now_ms);
 /* `s` is NULL if the group has not been measured. */

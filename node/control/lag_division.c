@@ -75,6 +75,8 @@ void lag_arrange(struct lag *l)
     sort_groups(l);
     uint64_t most = common_max(l, LAG_ROWS, LAG_SERIES_MAX);
     for (struct lag_group *g = l->group; g < l->group + l->groups_n; g++) {
+        if (g->is_dormant)
+            continue;
         uint64_t *series = &l->holder[g->holder].series;
         g->is_folded = *series + g->rows_n > most;
         *series += g->is_folded ? 0 : g->rows_n;

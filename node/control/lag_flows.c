@@ -44,6 +44,8 @@ struct lag_flows *lag_flows_new(const struct lag *l, int64_t now_ms)
     arena_init(&f->arena, 0);
     f->measured_ms = now_ms;
     for (const struct lag_group *g = l->group; l->groups_n && g < l->group + l->groups_n; g++) {
+        if (g->is_dormant)
+            continue;
         size_t first = f->n;
         struct slice name = arena_copy(&f->arena, g->id);
         for (uint32_t i = g->first_row; i < g->first_row + g->rows_n; i++) {

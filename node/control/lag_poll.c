@@ -34,6 +34,7 @@ struct round {
     struct control *control;
     struct lag *lag;
     struct broker_walk walk;
+    bool omits_dormant, skips_group; /* in this walk; the group at which it stands */
     size_t waiting;
     int64_t began_ms;
     /* About one group: */
@@ -300,7 +301,9 @@ static struct lag_row *add_row(struct walk *w, const struct group_offset_fact *o
 
 static void walk_offset(void *arg, const struct group_offset_fact *o)
 {
-    add_row(arg, o);
+    const struct walk *w = arg;
+    if (!w->round->skips_group)
+        add_row(arg, o);
 }
 
 static void walk_queue(void *arg, const struct group_offset_fact *o)
@@ -320,8 +323,13 @@ static void walk_queue(void *arg, const struct group_offset_fact *o)
 static void walk_group(void *arg, const struct group_fact *g)
 {
     struct walk *w = arg;
+    w->round->skips_group = g->is_dormant && w->round->omits_dormant;
+    if (w->round->skips_group)
+        return;
     lag_set_holder(w->round->lag, g->holder);
     lag_add_group(w->round->lag, g->id, g->protocol_type, g->state, g->members_n);
+    if (g->is_dormant)
+        lag_set_dormant(w->round->lag);
     if (group_fact_is_share(g))
         broker_group_queues(w->broker, g->id, walk_queue, w);
 }
@@ -333,16 +341,19 @@ static struct lag *seeded_lag(void)
     return l;
 }
 
-/* If not everything has fitted, the walk is repeated with the room divided among the holders. */
+/* If not everything has fitted, the walk is repeated without the dormant groups, and then with the
+ * room divided among the holders. */
 static bool walk_again(struct round *r)
 {
     struct lag *first = r->lag;
-    if (first->is_divided || first->holders_n < 2 ||
-        first->groups_left_out + first->rows_left_out == 0)
+    bool may_divide = !first->is_divided && first->holders_n >= 2;
+    if (first->groups_left_out + first->rows_left_out == 0 || (!may_divide && !first->dormant_n))
         return false;
     r->lag = seeded_lag();
     r->walk = (struct broker_walk){0};
-    lag_divide(r->lag, first);
+    r->omits_dormant = true;
+    if (first->dormant_n == 0)
+        lag_divide(r->lag, first);
     lag_free(first);
     return true;
 }

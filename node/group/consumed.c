@@ -118,20 +118,37 @@ void consumed_read_wanted(struct group *g)
     g->consumed->subscribed = known;
     if (!known)
         consumed_forget(g);
+    members_note_subscribed(g);
+}
+
+bool members_surely_subscribe(const struct group *g, struct slice topic)
+{
+    if (g->state == GROUP_EMPTY)
+        return false;
+    if (g->modern) {
+        const struct modern_topic *t = map_get(&g->modern->by_name, topic);
+        return t && t->wanted_n > 0;
+    }
+    const struct consumed_topic *row = g->consumed ? map_get(&g->consumed->rows, topic) : NULL;
+    return row && row->subscribed;
+}
+
+void members_note_subscribed(const struct group *g)
+{
+    if (!g->modern && !g->consumed)
+        return;
+    const struct map *topics = g->modern ? &g->modern->by_name : &g->consumed->rows;
+    for (struct map_iter it = {0}; map_next(topics, &it);)
+        topic_note_subscribed(g->shard, it.key);
 }
 
 bool members_subscribe(const struct group *g, struct slice topic)
 {
     if (g->state == GROUP_EMPTY)
         return false;
-    if (g->modern) {
-        const struct modern_topic *t = map_get(&g->modern->by_name, topic);
-        return g->modern->unscanned_n > 0 || (t && t->wanted_n > 0);
-    }
-    if (g->consumed == NULL || !g->consumed->subscribed)
-        return true;
-    const struct consumed_topic *row = map_get(&g->consumed->rows, topic);
-    return row && row->subscribed;
+    bool is_known =
+        g->modern ? g->modern->unscanned_n == 0 : g->consumed && g->consumed->subscribed;
+    return !is_known || members_surely_subscribe(g, topic);
 }
 
 /* ---- assignments ---- */

@@ -83,6 +83,14 @@ static const char *type_of(const struct group *g)
     return g->modern ? "consumer" : "classic";
 }
 
+static bool is_dormant(const struct group *g)
+{
+    const struct group_shard *s = g->shard;
+    if (g->state != GROUP_EMPTY || g->share.is || g->committed_n == 0)
+        return false;
+    return group_used_ms(g) <= group_time_ms(s) - s->config.offsets_retention_ms;
+}
+
 struct group_fact group_fact_of(const struct group *g)
 {
     return (struct group_fact){.type = type_of(g),
@@ -94,7 +102,8 @@ struct group_fact group_fact_of(const struct group *g)
                                .members_n = g->members_n,
                                .offsets_n = g->committed_n,
                                .holder = g->holder->name,
-                               .team = g->holder->team};
+                               .team = g->holder->team,
+                               .is_dormant = is_dormant(g)};
 }
 
 bool group_find_fact(const struct group_shard *s, struct slice group_id, struct group_fact *out)

@@ -1,27 +1,34 @@
-/* Offsets that nobody needs any more go (KIP-211, KIP-496), and with the last one the group.
+/* Offsets that nobody needs any more expire (KIP-211, KIP-496), and with the last one the group.
  *
- * A group without members keeps its offsets for offsets_retention_ms after the last of: it became
- * empty, the offset was committed. (Kafka counts from the moment it became empty alone, and may
- * drop an offset that an administrator has just set.) A group with members, all of them consumers
- * and at rest, keeps those of topics that no member subscribes to for that long after the commit.
- * What an old client asked for at its commit stands instead. */
-#include "group/internal.h"
+ * A group keeps its offsets in a topic for the topic's retention and for offsets_retention_ms more,
+ * so they outlast the first record that it has not read. The time counts from its last commit to
+ * any partition of the topic or, if that is later, from when it became empty. An old client's own
+ * retention time replaces only offsets_retention_ms. While a group has members, only offsets in
+ * topics to which none of them subscribes expire. */
+#include "group/expire.h"
+
+#include "base/minmax.h"
 
 static bool row_is_due(const struct offset_row *row)
 {
     const struct group *g = row->group;
-    const struct group_shard *s = g->shard;
+    const struct group_config *config = &g->shard->config;
     if (!row->has_committed || row->deleted || row->pending_n > 0)
         return false;
-    const struct group_time *time = s->config.time;
-    if (time && time->doubted)
+    if (config->time && config->time->doubted)
         return false;
-    int64_t since = row->committed.time_ms, keep_ms = s->config.offsets_retention_ms;
+    int64_t records_ms = 0;
+    if (config->retention_ms)
+        records_ms = config->retention_ms(config->topics_arg, row->topic->name);
+    if (records_ms < 0)
+        return false;
+    int64_t since_ms = row->topic->committed_ms, further_ms = config->offsets_retention_ms;
     if (row->committed.expires_ms >= 0)
-        keep_ms = row->committed.expires_ms - since;
-    else if (g->state == GROUP_EMPTY && g->protocol_type.n > 0 && g->state_since_ms > since)
-        since = g->state_since_ms;
-    return since <= group_time_ms(s) - keep_ms;
+        further_ms = row->committed.expires_ms - row->committed.time_ms;
+    if (g->state == GROUP_EMPTY && g->protocol_type.n > 0)
+        since_ms = max_i64(since_ms, g->state_since_ms);
+    int64_t unused_ms = group_time_ms(g->shard) - since_ms;
+    return unused_ms >= records_ms && unused_ms - records_ms >= further_ms;
 }
 
 static void row_set_younger(struct offset_row *row, int64_t by_ms, int64_t now_ms)
@@ -32,6 +39,7 @@ static void row_set_younger(struct offset_row *row, int64_t by_ms, int64_t now_m
         __builtin_add_overflow(v->expires_ms, time_ms - v->time_ms, &v->expires_ms))
         v->expires_ms = INT64_MAX;
     v->time_ms = time_ms;
+    row->topic->committed_ms = max_i64(row->topic->committed_ms, time_ms);
 }
 
 /* The time of the day was set ahead: what was committed under the clock that was behind is younger
@@ -100,6 +108,11 @@ static void expire_one(struct group_shard *s)
     }
 }
 
+int64_t expire_interval_ms(const struct group_shard *s)
+{
+    return min_i64(GROUP_EXPIRE_EVERY_MS, s->config.offsets_retention_ms);
+}
+
 void expire_tick(struct group_shard *s)
 {
     struct store *st = s->store;
@@ -113,5 +126,5 @@ void expire_tick(struct group_shard *s)
         expire_one(s);
         cursor_next(&st->expiry);
     }
-    st->expiry_ms = s->now_ms + (st->expiry.group ? GROUP_STEP_MS : GROUP_EXPIRE_EVERY_MS);
+    st->expiry_ms = s->now_ms + (st->expiry.group ? GROUP_STEP_MS : expire_interval_ms(s));
 }

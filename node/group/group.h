@@ -71,13 +71,19 @@ struct group_transactional_ids {
     void *arg;
 };
 
+/* The idle groups that a node's shards have deleted at a memory limit (evict.c). */
+struct group_evictions {
+    uint64_t total;
+    int64_t last_ms;                                         /* of the latest, if there is one */
+    char holder[GROUP_NAMED_BYTES], team[GROUP_NAMED_BYTES]; /* of that one; cut if longer */
+};
+
 struct group_config {
     int32_t session_timeout_min_ms;     /* 6 s; outside of min..max: INVALID_SESSION_TIMEOUT */
     int32_t session_timeout_max_ms;     /* 30 min */
     int32_t initial_rebalance_delay_ms; /* 3 s: an empty group waits so long for further members */
     int32_t members_max;                /* of one group; GROUP_MAX_SIZE_REACHED */
-    int64_t offsets_retention_ms;       /* 7 days: of offsets of a group without members, and of
-                                         * topics that its members do not subscribe to */
+    int64_t offsets_retention_ms;       /* 7 days: how long unused offsets outlast the records */
     int32_t write_timeout_ms;           /* 5 s */
     uint64_t memory_max_bytes;          /* of the shard's groups, and again of its entries */
     uint32_t batch_max_bytes;      /* of a batch of several records; 0: GROUP_BATCH_MAX_BYTES */
@@ -102,7 +108,14 @@ struct group_config {
     /* The ID of the topic with this name, even if it is deleted and kept. Empty if there is none.
      * NULL: IDs are not recorded (topic_ids.h). */
     struct slice (*topic_id)(const void *arg, struct slice topic);
-    const void *topics_arg; /* of all these */
+    /* How long the topic keeps its records; -1: for ever. NULL: 0 for every topic. */
+    int64_t (*retention_ms)(const void *arg, struct slice topic);
+    /* May partition counts be stored (added_partitions.h)? NULL: never. */
+    bool (*counts_partitions)(const void *arg);
+    /* The sum of group_held_bytes over the node's shards. NULL: this is the only one. */
+    int64_t (*node_held_bytes)(const void *arg, const struct holder *holder);
+    const void *topics_arg;            /* of all these */
+    struct group_evictions *evictions; /* borrowed; NULL: they are only logged */
     /* Borrowed: who holds the shard's state, and the node's memory, of which the shard's is a part.
      * NULL: the shard has an account of its own, and there is no total. */
     struct account *account;
@@ -225,7 +238,7 @@ struct group_commit_item {
 struct group_commit {
     struct slice group_id, member_id, group_instance_id; /* instance NULL: none */
     int32_t generation;                                  /* -1: not a member */
-    int64_t retention_ms; /* as old clients wish (versions 2 to 4); 0 or less: by the setting */
+    int64_t retention_ms; /* versions 2 to 4: replaces offsets_retention_ms if it is positive */
     struct group_commit_item *item;
     size_t items_n;
     bool restores; /* by writ restore: accepted although the group has members */
@@ -280,7 +293,8 @@ enum group_entry_kind {
     GROUP_ENTRY_TRANSACTION = RECORD_TRANSACTION,
     GROUP_ENTRY_OFFSETS = RECORD_TRANSACTION_OFFSETS,
     GROUP_ENTRY_QUEUE = RECORD_QUEUE,
-    GROUP_ENTRY_TOPIC = RECORD_TOPIC
+    GROUP_ENTRY_TOPIC = RECORD_TOPIC,
+    GROUP_ENTRY_PARTITIONS = RECORD_PARTITIONS
 };
 /* While the shard loads: forgets the pending offsets of transactions so far. */
 void group_entry_forget_transactions(struct group_shard *s);
@@ -308,6 +322,8 @@ void group_delete(struct group_shard *s, const struct group_call *call, struct s
                   int64_t now_ms, struct group_out *out);
 /* The holder of the group, or that of unknown state. The pointer is borrowed. */
 struct holder *group_holder(const struct group_shard *s, struct slice group_id);
+/* The memory of the holder's groups. */
+int64_t group_held_bytes(const struct group_shard *s, const struct holder *holder);
 /* Notes that a queue of the group is in use. */
 void group_touch(struct group_shard *s, struct slice group_id);
 /* For how long the group has had no members, commits or workers, at least. Returns -1 if it is in
@@ -334,6 +350,7 @@ struct group_fact {
     size_t members_n;
     size_t offsets_n;
     struct slice holder, team; /* empty: unknown; none */
+    bool is_dormant;           /* a consumer group that has been unused for offsets_retention_ms */
 };
 /* Facts are valid during the call. */
 void group_each(const struct group_shard *s, void (*visit)(void *arg, const struct group_fact *g),

@@ -12,6 +12,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "group/group.h"
+#include "group/store.h"
 #include "timer/deadline.h"
 #include "usage/heap.h"
 #include "usage/share.h"
@@ -83,18 +84,11 @@ struct pending_member {
     struct deadline deadline; /* in shard.pendings */
 };
 
-struct committed {
-    int64_t offset;
-    int32_t leader_epoch;
-    int64_t time_ms;
-    struct slice metadata; /* owned */
-    int64_t expires_ms;    /* client's request (record version 1); -1: use the setting */
-};
-
 /* The partitions of one topic that a group has committed. */
 struct topic_row {
     struct slice name;               /* owned */
     struct offset_row *first, *last; /* in the order of their first commits */
+    int64_t committed_ms;            /* of the latest commit to any of them; 0: none yet */
     struct topic_row *prev, *next;
 };
 
@@ -180,6 +174,26 @@ struct table {
     int64_t assured_bytes; /* existing state may always grow up to this size */
 };
 
+/* The refusal of a holder whose idle groups must make room (evict.c). */
+struct eviction {
+    struct holder *holder; /* a reference; NULL: there is none */
+    const char *limit;
+    int64_t bytes;         /* that it has asked for */
+    int64_t not_before_ms; /* of the next search */
+    uint64_t last_seq;     /* of the tombstones of the previous one */
+};
+
+/* See added_partitions.h. */
+struct added_partitions {
+    bool is_on;              /* counts may be stored, and all groups' topics have been noted */
+    struct map subscribed;   /* names of topics whose counts are still to be recorded */
+    uint64_t topics_version; /* when the counts were last compared */
+    struct map grown;        /* the topics of the current pass -> struct grown_topic, owned */
+    uint64_t last_seq;       /* of the last offset that the pass has written */
+    int64_t step_ms;         /* of its next step */
+    int64_t again_ms;        /* of the next pass, if one lacked memory; 0: none did */
+};
+
 struct group_shard {
     struct group_config config;
     int32_t index;
@@ -191,146 +205,14 @@ struct group_shard {
     struct account *own_account; /* owned; NULL: the configuration has one */
     struct holder *nobody;       /* a reference; holds the state whose holder is unknown */
     struct table group_memory, entry_memory;
+    struct eviction eviction;
+    struct added_partitions added;
     uint64_t bytes; /* memory used by groups */
     uint64_t rng;
     struct deadlines sessions, pendings, rebalances, overdue;
     struct group_stats stats;
     struct arena arena;  /* scratch for one call */
     struct store *store; /* owned */
-};
-
-/* What a record does when it is committed. */
-enum note_kind {
-    NOTE_OFFSET,      /* the row's committed value becomes `value` */
-    NOTE_OFFSET_GONE, /* the row loses its committed value */
-    NOTE_GROUP,       /* the group's own record, or its tombstone */
-    NOTE_REPEATED,    /* repeated by a rewrite; no effect */
-};
-struct note {
-    enum note_kind kind;
-    union {
-        struct offset_row *row;
-        struct group *group;
-    };
-    struct committed value; /* owns its metadata */
-};
-
-/* Records in sequence order, from when they are written until they are committed. In the queue,
- * batches in flight come before those that are waiting. */
-struct write_batch {
-    struct write_batch *next;
-    struct wire_batch_builder builder; /* emptied when the batch is taken */
-    struct note *note;                 /* owned; one for each record */
-    size_t notes_n, notes_cap;
-    uint64_t last_seq;
-    int64_t end_offset;   /* after its last record; -1: not appended yet */
-    int64_t memory_bytes; /* counted in the node's total */
-};
-
-/* The response that a classic member of a KIP-848 group gets when its record is committed. It is
- * one heap block that includes its strings. */
-struct late_answer {
-    bool is_sync; /* SyncGroup; otherwise JoinGroup */
-    int32_t generation;
-    struct slice member_id, protocol, assignment;
-};
-
-/* A waiter for a record's commit. Waiters are in sequence order. */
-struct write_wait {
-    uint64_t seq;
-    int64_t deadline_ms;
-    struct group *group; /* for members_stored; NULL: a reply is sent */
-    int32_t generation;  /* of the group */
-    uint64_t request;    /* of the reply */
-    uint32_t part;
-    struct late_answer *late; /* owned; NULL: the reply is only an error code */
-};
-
-/* An iterator for members_next_assigned. */
-struct assigned_place {
-    uint64_t assignment; /* assignments_n when the iteration began */
-    struct map_iter topic;
-    size_t at;
-    int32_t partition; /* the current partition */
-    const struct member *member;
-};
-
-/* A position in the list of groups, and in a group's rows, that stays valid when they are
- * removed. */
-struct cursor {
-    struct group *group; /* NULL: finished */
-    bool in_rows;        /* the group's own record has been passed */
-    struct offset_row *row;
-    struct assigned_place assigned; /* for group_walk, after the rows */
-};
-
-/* A topic that was deleted while the shard was loading. */
-struct topic_gone {
-    struct topic_gone *next;
-    struct slice name; /* owned */
-};
-
-struct entries {
-    struct map by_key;
-    TAILQ_HEAD(, entry) list; /* owned */
-    struct entry *rewrite;    /* the next entry for a rewrite to examine */
-    uint64_t live_bytes;
-};
-
-struct waiting_offsets {
-    bool changed;
-    uint64_t reserved_bytes; /* group memory reserved for their future rows */
-    struct map by_producer;  /* -> struct waiting, owned */
-    struct map places;       /* an offset's key -> how many transactions have it, owned */
-    struct waiting *shown_first, *shown_last; /* owned; ended, but their records are uncommitted */
-};
-
-/* The pieces of a record that have been loaded so far (pieces.h). */
-struct assembly {
-    struct bytes key, value;
-    size_t total_bytes;
-};
-
-struct store {
-    struct group_shard *shard;
-    struct write_batch *first, *last; /* owned */
-    struct write_batch *waiting;      /* the first batch not yet taken */
-    struct write_batch *spare;        /* owned; a few batches kept for reuse */
-    size_t spares_n, under_way;
-    uint64_t next_seq, taken_seq, committed_seq;
-    uint64_t piece_seq;     /* of the last piece written */
-    uint64_t waiting_bytes; /* in records not yet taken */
-    size_t waiting_n;
-    int64_t end_offset;                /* of the log, as far as known */
-    int64_t time_off_ms;               /* wall-clock time relative to now_ms, as last seen */
-    int64_t clock_ms, clock_behind_ms; /* loading: latest time in the log; how far this batch's
-                                          clock was behind it */
-    struct write_wait *wait;           /* owned; a ring */
-    size_t waits_first, waits_n, waits_cap;
-
-    bool rewriting;
-    uint64_t rewrite_after_seq; /* later records come after the rewrite's base */
-    uint64_t rewrite_last_seq;  /* after the scan: the rewrite is done when this commits */
-    int64_t rewrite_base;       /* -1: nothing was appended since it began */
-    int64_t rewritten;          /* -1: nothing new to report */
-    struct cursor rewrite;
-    enum { REWRITE_IDS_FIRST, REWRITE_IDS_NEXT, REWRITE_IDS_DONE } rewrite_ids;
-
-    struct cursor expiry;
-    int64_t expiry_ms;  /* of the next step */
-    struct cursor walk; /* of group_walk */
-
-    struct topic_gone *gone; /* owned */
-    struct entries entries;
-    struct waiting_offsets waiting_offsets;
-
-    struct map aside; /* loading: modern_load.c */
-    uint64_t aside_bytes;
-    struct assembly assembly;
-
-    struct bytes key, value;
-    struct arena arena;
-    struct bytes unpacked; /* of a compressed batch */
 };
 
 static inline int64_t group_time_ms(const struct group_shard *s)
@@ -359,8 +241,7 @@ void memory_free(struct group_shard *s);
 void table_assure(const struct group_shard *s, struct table *t, uint64_t bytes);
 bool table_is_crowded(const struct table *t, uint64_t bytes); /* beyond half of the reserve */
 /* May the holder add a new entry or, if it is NULL, may existing ones grow? Logs a refusal. */
-bool table_has_room(const struct group_shard *s, struct table *t, struct holder *holder,
-                    uint64_t bytes);
+bool table_has_room(struct group_shard *s, struct table *t, struct holder *holder, uint64_t bytes);
 bool group_has_room(struct group_shard *s, uint64_t bytes); /* for an existing group */
 /* Moves the group and its memory to another holder. NULL changes nothing. */
 void group_set_holder(struct group *g, struct holder *holder);
@@ -402,6 +283,10 @@ void row_clear_committed(struct offset_row *row);
 /* Keeps a copy of the value of the group's latest record. NULL: a tombstone, or no record. */
 void group_set_record(struct group *g, struct slice value, size_t record_bytes, uint64_t seq);
 struct topic_row *topic_row_find(const struct group *g, struct slice topic);
+/* The time of day at which the group last had a member, a commit or a worker. */
+int64_t group_used_ms(const struct group *g);
+/* Has the topic's partition count recorded in the next tick, because a member subscribes to it. */
+void topic_note_subscribed(struct group_shard *s, struct slice topic);
 
 void cursor_start(struct cursor *c, const struct group_shard *s);
 void cursor_next(struct cursor *c); /* to the next row, or group */
@@ -480,6 +365,9 @@ int consumed_read_opaque(enum wire_data kind, struct slice in, struct arena *a, 
 /* Does a member of this group of consumers subscribe to the topic? Unknown subscriptions (another
  * protocol type, bytes that cannot be read) count as yes. */
 bool members_subscribe(const struct group *g, struct slice topic);
+/* The same, but unknown subscriptions count as no. */
+bool members_surely_subscribe(const struct group *g, struct slice topic);
+void members_note_subscribed(const struct group *g); /* topic_note_subscribed for all */
 /* Returns the member that is assigned the partition, or NULL if none is or that is unknown. */
 const struct member *members_assigned(const struct group *g, struct slice topic, int32_t partition);
 /* Iterates over the assigned partitions, each once. Zero-initialize *p. Returns false at the
@@ -609,10 +497,6 @@ void rewrite_appended(struct store *st, int64_t base_offset);
 void rewrite_committed(struct group_shard *s);
 /* Returns when group_shard_take must be called even if nothing else happens. */
 int64_t rewrite_deadline_ms(const struct group_shard *s);
-
-/* ---- expire.c ---- */
-void expire_look_at_clock(struct group_shard *s);
-void expire_tick(struct group_shard *s);
 
 /* ---- answer.c: responses to members ---- */
 /* Describes the current generation in a JoinGroup response of this version. */

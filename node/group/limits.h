@@ -34,6 +34,17 @@ enum {
                                 * time has passed: it was set */
 };
 
+/* Of the deletion of idle groups at a memory limit (evict.c). */
+enum {
+    GROUP_EVICT_IDLE_MS = 10000, /* twice the interval of clients' automatic commits */
+    GROUP_EVICT_HOLDER_PART =
+        8,                      /* a holder with less of the limit, if not the largest, keeps all */
+    GROUP_EVICT_STEP_PART = 32, /* of the holder's memory is freed at a time */
+    GROUP_EVICT_GROUPS_PER_MS = 200, /* limits searches to a few percent of a thread */
+    GROUP_EVICT_LOGGED = 100,        /* groups of one step that the log names */
+    GROUP_NAMED_BYTES = 256,         /* of a holder or team in the alarm */
+};
+
 /* Of the new protocol (KIP-848). A member's record holds what it wants, for a classic one twice,
  * and what it holds: together at most GROUP_RECORD_MAX_BYTES. The first two limits therefore
  * apply only until the cluster allows pieces. */

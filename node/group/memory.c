@@ -22,6 +22,9 @@ void slice_disown(struct slice *s)
 
 /* ---- limits ---- */
 
+/* group-memory counts groups without the allocator's overhead, which can double their size. */
+enum { GROUP_MEMORY_WEIGHT = 2 };
+
 static void table_init(const struct group_shard *s, struct table *t, int64_t weight,
                        const char *why)
 {
@@ -32,13 +35,13 @@ static void table_init(const struct group_shard *s, struct table *t, int64_t wei
         share_nest(t->share, s->config.memory, weight);
 }
 
-/* group-memory counts groups without the allocator's overhead, which can double their size. */
 void memory_init(struct group_shard *s)
 {
     if (!s->config.account)
         s->config.account = s->own_account = account_new(s->config.seed, NULL, NULL);
     s->nobody = account_holder(s->config.account, SLICE_LIT(""));
-    table_init(s, &s->group_memory, 2, "the memory for groups and offsets is full");
+    table_init(s, &s->group_memory, GROUP_MEMORY_WEIGHT,
+               "the memory for groups and offsets is full");
     table_init(s, &s->entry_memory, 1, "the memory for transactional IDs and queues is full");
 }
 
@@ -47,6 +50,7 @@ void memory_free(struct group_shard *s)
     ASSERT(share_used(s->group_memory.share) == 0 && share_used(s->entry_memory.share) == 0);
     share_free(s->group_memory.share);
     share_free(s->entry_memory.share);
+    holder_unref(s->eviction.holder);
     holder_unref(s->nobody);
     if (s->own_account)
         account_free(s->own_account);
@@ -66,8 +70,42 @@ bool table_is_crowded(const struct table *t, uint64_t bytes)
     return share_used(t->share) + (int64_t)bytes > limit + limit / 8;
 }
 
-bool table_has_room(const struct group_shard *s, struct table *t, struct holder *holder,
-                    uint64_t bytes)
+int64_t group_held_bytes(const struct group_shard *s, const struct holder *holder)
+{
+    return share_held(s->group_memory.share, holder);
+}
+
+/* Groups expire early only if they are what has filled the limit. A holder that is refused because
+ * of others, or because of its other state on the node, keeps its groups. So does the unknown
+ * holder, which stands for many, and one whose request could not fit anyway. */
+static bool must_give_up_groups(const struct group_shard *s, struct share *full,
+                                const struct holder *holder, int64_t bytes)
+{
+    int64_t held = share_held(full, holder), in_groups = group_held_bytes(s, holder);
+    if (holder == s->nobody || bytes > in_groups)
+        return false;
+    if (holder != share_largest(full) && held < share_limit(full) / GROUP_EVICT_HOLDER_PART)
+        return false;
+    if (full == s->group_memory.share)
+        return true;
+    if (s->config.node_held_bytes)
+        in_groups = s->config.node_held_bytes(s->config.topics_arg, holder);
+    return GROUP_MEMORY_WEIGHT * in_groups >= held / 2;
+}
+
+static void note_refused_group(struct group_shard *s, struct share *full, struct holder *holder,
+                               int64_t bytes)
+{
+    struct eviction *e = &s->eviction;
+    bool is_room_coming = s->store->committed_seq < e->last_seq;
+    if (e->holder || is_room_coming || !must_give_up_groups(s, full, holder, bytes))
+        return;
+    e->holder = holder_ref(holder);
+    e->limit = share_name(full);
+    e->bytes = bytes;
+}
+
+bool table_has_room(struct group_shard *s, struct table *t, struct holder *holder, uint64_t bytes)
 {
     if (!s->loaded)
         return true;
@@ -77,6 +115,8 @@ bool table_has_room(const struct group_shard *s, struct table *t, struct holder 
         table_assure(s, t, bytes);
     if (!full || (!holder && share_used(t->share) + (int64_t)bytes <= t->assured_bytes))
         return true;
+    if (holder && t == &s->group_memory)
+        note_refused_group(s, full, holder, (int64_t)bytes);
     const struct holder *largest = holder_or_nobody(s, share_largest(full));
     log_limit("group", share_name(full), t->why, LOG_I("most", share_limit(full)),
               LOG_S("largest_holder", largest->name), LOG_I("held", share_held(full, largest)));

@@ -153,6 +153,8 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
                                GROUP_PENDING_COMMITS_MAX_BYTES);
     else if (!commit_has_room(s, g, holder, &need))
         error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    if (error != 0) /* the group must not expire to make room for its own commit */
+        group_touch(s, c->group_id);
     for (size_t i = 0; error == 0 && i < c->items_n; i++)
         if (c->item[i].error == 0)
             group_record_topic(s, c->item[i].topic);

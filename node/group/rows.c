@@ -2,6 +2,7 @@
 #include "group/internal.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 
 enum {
     MAP_ENTRY_BYTES = 40, /* of a map, without the key */
@@ -28,6 +29,22 @@ struct offset_row *row_find(const struct group *g, struct slice topic, int32_t p
 struct topic_row *topic_row_find(const struct group *g, struct slice topic)
 {
     return map_get(&g->topic_rows, topic);
+}
+
+int64_t group_used_ms(const struct group *g)
+{
+    int64_t used_ms = g->used_ms;
+    if (g->protocol_type.n > 0) /* it has had members */
+        used_ms = max_i64(used_ms, g->state_since_ms);
+    for (const struct topic_row *t = g->first_topic; t; t = t->next)
+        used_ms = max_i64(used_ms, t->committed_ms);
+    return used_ms;
+}
+
+void topic_note_subscribed(struct group_shard *s, struct slice topic)
+{
+    if (s->added.is_on)
+        map_put(&s->added.subscribed, topic, s);
 }
 
 static int64_t topic_bytes(struct slice name)
@@ -146,6 +163,9 @@ void row_set_committed(struct offset_row *row, struct committed *value)
     value->metadata = SLICE_NULL;
     group_account(row->group, (int64_t)row->committed.metadata.n);
     row->has_committed = true;
+    /* An earlier commit may have the time of a clock that was ahead. */
+    int64_t earlier_ms = min_i64(row->topic->committed_ms, group_time_ms(row->group->shard));
+    row->topic->committed_ms = max_i64(earlier_ms, row->committed.time_ms);
     row->group->committed_n++;
     row->group->shard->stats.offsets++;
 }
@@ -206,4 +226,6 @@ void cursors_leave_group(struct store *st, const struct group *g)
         cursor_enter(&st->expiry, g->next);
     if (st->walk.group == g)
         cursor_enter(&st->walk, g->next);
+    if (st->added.group == g)
+        cursor_enter(&st->added, g->next);
 }

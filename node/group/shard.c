@@ -1,4 +1,6 @@
 /* The shard as a whole: its life, its groups, its memory, its time. */
+#include "group/added_partitions.h"
+#include "group/expire.h"
 #include "group/modern.h"
 #include "group/pieces.h"
 
@@ -77,6 +79,7 @@ struct group_shard *group_shard_new(const struct group_config *config, int32_t i
     TAILQ_INIT(&s->store->entries.list);
     map_init(&s->store->waiting_offsets.by_producer, s->groups.seed ^ 4);
     map_init(&s->store->waiting_offsets.places, s->groups.seed ^ 5);
+    added_init(s);
     s->store->rewritten = -1;
     s->store->expiry_ms = INT64_MAX;
     return s;
@@ -91,6 +94,7 @@ void group_shard_free(struct group_shard *s)
     modern_load_free(s->store);
     pieces_load_end(s->store);
     waiting_offsets_free(s->store);
+    added_free(s);
     entry_free_all(s);
     while (s->first)
         group_free(s->first);
@@ -116,7 +120,7 @@ void group_shard_loaded(struct group_shard *s, int64_t now_ms)
     s->loaded = true;
     pieces_load_end(s->store);
     bytes_free(&s->store->unpacked);
-    s->store->expiry_ms = now_ms + GROUP_EXPIRE_EVERY_MS;
+    s->store->expiry_ms = now_ms + expire_interval_ms(s);
     s->store->time_off_ms = group_time_ms(s) - now_ms;
     /* Members take several times as much memory as their records. */
     table_assure(s, &s->group_memory, 16 * s->store->aside_bytes);
@@ -142,7 +146,9 @@ void group_shard_tick(struct group_shard *s, int64_t now_ms, struct group_out *o
     expire_look_at_clock(s);
     cycle_tick(s, out);
     members_tick(s, out);
+    added_tick(s);
     expire_tick(s);
+    evict_tick(s);
 }
 
 int64_t group_shard_deadline_ms(const struct group_shard *s)
@@ -151,6 +157,8 @@ int64_t group_shard_deadline_ms(const struct group_shard *s)
         return INT64_MAX;
     int64_t at = min_i64(write_deadline_ms(s->store), s->store->expiry_ms);
     at = min_i64(at, rewrite_deadline_ms(s));
+    at = min_i64(at, added_deadline_ms(s));
+    at = min_i64(at, evict_deadline_ms(s));
     return min_i64(at, members_deadline_ms(s));
 }
 

@@ -44,6 +44,7 @@ static void topic_name(struct group *g, struct modern_topic *t)
     if (map_get(&g->modern->by_name, t->name) == t)
         return;
     map_put(&g->modern->by_name, t->name, t);
+    topic_note_subscribed(g->shard, t->name);
     g->assignments_n++; /* invalidates iterations over that map */
 }
 

@@ -1,4 +1,5 @@
 #include "group/topic_ids.h"
+#include "group/added_partitions.h"
 #include "group/internal.h"
 
 #include "base/log.h"
@@ -36,6 +37,7 @@ void group_record_topic(struct group_shard *s, struct slice topic)
     struct slice id = s->config.topic_id(s->config.topics_arg, topic);
     if (id.n > 0 && !slice_eq(id, entry_value(s, GROUP_ENTRY_TOPIC, topic)))
         group_entry_put(s, GROUP_ENTRY_TOPIC, topic, id, NULL);
+    added_record_topic(s, topic);
 }
 
 struct topic_check {

@@ -16,12 +16,7 @@ int64_t group_unused_ms(const struct group_shard *s, struct slice group_id)
     if (!g || g->state != GROUP_EMPTY || g->members_n > 0 || g->pending.n > 0 || g->pending_n > 0 ||
         waiting_offsets_name_group(s, group_id))
         return -1;
-    int64_t used_ms = g->used_ms;
-    if (g->protocol_type.n > 0) /* it has had members */
-        used_ms = max_i64(used_ms, g->state_since_ms);
-    for (const struct offset_row *row = g->first_row; row; row = row->next)
-        used_ms = max_i64(used_ms, row->committed.time_ms);
-    return max_i64(group_time_ms(s) - used_ms, 0);
+    return max_i64(group_time_ms(s) - group_used_ms(g), 0);
 }
 
 void group_delete_unused(struct group_shard *s, struct slice group_id, int64_t now_ms)

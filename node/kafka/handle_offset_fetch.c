@@ -4,6 +4,7 @@
 #include "broker/coordinators/groups.h"
 #include "broker/partitions/lead_check.h"
 #include "broker/partitions/retry_delay.h"
+#include "group/added_partitions.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 #include "kafka/software.h"
@@ -57,6 +58,22 @@ static void offsets_of_retries(const struct broker *b, told_group *out)
         for (int32_t k = 0; k < t->partitions_n; k++)
             if (t->partitions[k].committed_offset < 0 && !t->partitions[k].error_code)
                 t->partitions[k].committed_offset = 0;
+    }
+}
+
+/* A link asks only for the offsets that the group has committed itself. */
+static void offsets_of_added_partitions(const struct request_row *row, struct coordinator *c,
+                                        told_group *out)
+{
+    const struct wire_offset_fetch_request *req = row->request;
+    for (int32_t i = 0; i < out->topics_n && !req->omits_copied; i++) {
+        const struct wire_offset_fetch_response_group_topic *t = &out->topics[i];
+        for (int32_t k = 0; k < t->partitions_n; k++) {
+            struct wire_offset_fetch_response_group_partition *p = &t->partitions[k];
+            if (p->committed_offset == -1 &&
+                group_awaits_first_offset(c->shard, out->group_id, t->name, p->partition_index))
+                p->committed_offset = 0;
+        }
     }
 }
 
@@ -237,6 +254,7 @@ static void offsets_of(struct broker *b, struct request_row *row, const asked_gr
         group_offset_fetch(c->shard, in, &row->arena, out);
     if (c) {
         offsets_follow_history(b, row, c, out);
+        offsets_of_added_partitions(row, c, out);
         offsets_add_assigned(row, c, out);
     }
     if (c && ((const struct wire_offset_fetch_request *)row->request)->require_stable)

@@ -274,14 +274,15 @@ KEY("group-max-members", group_max_members, NUMBER, "10000", 1, 1000000, NULL,  
     "Maximum number of members in a group; additional members are rejected.")                      \
 KEY("group-memory", group_memory_bytes, SIZE, "64MiB", MIB(1), GIB(64), NULL,                      \
     "Memory limit for the groups of one partition of __consumer_offsets. When it is reached, "     \
-    "the largest holder can create no more. Transactional IDs and queues have as much again.")     \
+    "the largest holder's oldest idle groups expire. Transactional IDs and queues have as much "   \
+    "again.")                                                                                      \
 KEY("group-lag-interval", group_lag_ms, DURATION, "5s", 0, SECONDS(3600), NULL,                    \
     "How often a node measures the lag of the groups it coordinates, for metrics. 0: never.")      \
 KEY("client-telemetry-interval", client_telemetry_ms, DURATION, "30s", 0, SECONDS(300), NULL,      \
     "How often Kafka clients push their metrics (KIP-714), for writ flows. 0: never.")             \
 KEY("offsets-retention", offsets_retention_ms, DURATION, "7d", SECONDS(1), DAYS(36500), NULL,      \
-    "How long committed offsets are kept after a group loses its last member or stops reading "    \
-    "their topic.")                                                                                \
+    "How much longer than their topic's retention unused offsets are kept. A group that has "      \
+    "been unused for this time raises no lag alarms.")                                             \
 KEY("transaction-max-timeout", transaction_max_timeout_ms, DURATION, "15m", 1000, DAYS(7), NULL,   \
     "Maximum transaction timeout that a producer may request. An open transaction blocks "         \
     "read_committed consumers of its partitions.")                                                 \

@@ -159,9 +159,9 @@ def ended_webhook(c, i):
     c.call("DELETE", f"/v1/webhooks/partner-{i}")
 
 
-@operation(100 * DAYS, commands="group reset", kept_years=7 / DAYS, most=256)
+@operation(100 * DAYS, commands="group reset", kept_years=14 / DAYS, most=256)
 def one_off_group(c, i):
-    """It is abandoned, and expires after `offsets-retention`."""
+    """It is abandoned, and expires after its topic's retention and `offsets-retention`."""
     c.kafka(lambda admin: admin.alter_consumer_group_offsets([ConsumerGroupTopicPartitions(f"age-notebook-{i}", [TopicPartition(LOG, 0, 0)])]))
 
 

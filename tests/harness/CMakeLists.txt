@@ -179,6 +179,12 @@ endforeach()
 add_test(NAME cluster_sim_careless COMMAND cluster_sim --careless --count 2 --quiet)
 set_tests_properties(cluster_sim_careless PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
+# Groups that pause, while their topic gets more partitions.
+target_sources(cluster_sim PRIVATE offsets.c)
+target_link_options(cluster_sim PRIVATE "LINKER:--wrap=group_shard_new")
+add_test(NAME cluster_sim_offsets COMMAND cluster_sim --offsets --count 5 --quiet)
+set_tests_properties(cluster_sim_offsets PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
 # A service's replies, and the list of overdue records.
 target_sources(cluster_sim PRIVATE replies.c replies_check.c)
 writ_link(cluster_sim USES replies)
@@ -188,6 +194,14 @@ foreach(name IN ITEMS lane_take lane_complete_ms broker_report txn_marker_read j
 endforeach()
 add_test(NAME cluster_sim_replies COMMAND cluster_sim --replies --count 10 --quiet)
 set_tests_properties(cluster_sim_replies PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
+# Quarantined records, waiting retries and dead letters, which retention leaves alone.
+target_sources(cluster_sim PRIVATE kept.c)
+foreach(name IN ITEMS kept_records_limit_start view_longest_retention_ms committed_send team_storage_can_keep)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+add_test(NAME cluster_sim_kept COMMAND cluster_sim --kept --count 6 --quiet)
+set_tests_properties(cluster_sim_kept PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # some of them once more with sanitizers. The others are divided so that they run side by side.

@@ -24,6 +24,7 @@ static struct careless_play {
     unsigned careful_jobs_wanted;
     int64_t careful_us, remove_us;
     struct broker_unused *removal[CLUSTER_NODES_MAX];
+    uint64_t evicted, evicted_by[CLUSTER_NODES_MAX]; /* groups; by each node since its start */
 } * careless;
 
 static const struct cluster_plant careless_plants[] = {
@@ -149,8 +150,19 @@ static void tick_careless(struct cluster *c)
                         c->now_us >= careless->careful_us);
 }
 
+static void follow_evictions(struct cluster *c, const struct sim_node *n)
+{
+    const struct group_evictions *e = &n->broker->coordinators.evictions;
+    if (e->total > 0 && strcmp(e->holder, "anonymous@" CARELESS_HOST) != 0)
+        cluster_violation(c, "groups of %s expire because of the careless client", e->holder);
+    if (e->total > careless->evicted_by[n->at])
+        careless->evicted += e->total - careless->evicted_by[n->at];
+    careless->evicted_by[n->at] = e->total;
+}
+
 static void check_ceilings(struct cluster *c, struct sim_node *n)
 {
+    follow_evictions(c, n);
     tagged_follow(c, &careless->jobs.log, n);
     /* Not the total, because a failover brings state that the node cannot refuse. */
     for (struct share *s = NULL; (s = share_next_full(n->broker->account, s));)
@@ -192,12 +204,13 @@ static bool jobs_have_ended(struct cluster *c)
     return tagged_is_settled(c, &careless->jobs.log);
 }
 
-/* Every group and ID that was acknowledged must be in the account, also after failovers. */
+/* Every group and ID that was acknowledged, and has not expired, must be in the account, also after
+ * failovers. */
 static void check_account(struct cluster *c)
 {
     int64_t groups = careless_count(c, USAGE_GROUPS);
     int64_t ids = careless_count(c, USAGE_TRANSACTIONAL_IDS);
-    if (groups < careless->jobs.accepted[RUN_NEW_GROUP] ||
+    if (groups + (int64_t)careless->evicted < careless->jobs.accepted[RUN_NEW_GROUP] ||
         ids < careless->jobs.accepted[RUN_NEW_ID])
         cluster_violation(c, "the account has only %lld groups and %lld IDs of the careless client",
                           (long long)groups, (long long)ids);
@@ -244,9 +257,11 @@ static bool careless_is_done(struct cluster *c, char *why, size_t size)
 static void close_careless(struct cluster *c)
 {
     const unsigned *accepted = careless->jobs.accepted;
-    workload_report(c, "%d jobs; the careless client got %u IDs, %u groups and %u producers",
-                    careless->jobs.log.tags_n, accepted[RUN_NEW_ID], accepted[RUN_NEW_GROUP],
-                    accepted[RUN_NEW_PRODUCER]);
+    workload_report(
+        c,
+        "%d jobs; the careless client got %u IDs, %u groups and %u producers, and lost %llu groups",
+        careless->jobs.log.tags_n, accepted[RUN_NEW_ID], accepted[RUN_NEW_GROUP],
+        accepted[RUN_NEW_PRODUCER], (unsigned long long)careless->evicted);
     for (int i = 0; i < c->nodes; i++)
         broker_unused_free(careless->removal[i]);
     mem_free(careless);

@@ -12,6 +12,7 @@ enum {
     RUN_COMMIT_VERSION = 8,
     RUN_OFFSETS_VERSION = 7,
     REFUSED_PAUSE_US = 10000,
+    CLOCKS_APART_MS = 100, /* by their drift */
 };
 
 /* The step whose result a later one needs or examines. */
@@ -215,6 +216,13 @@ static bool is_offset_of_run(const struct cluster *c, const struct job_runner *r
     return offset == r->run || is_moved;
 }
 
+/* Only the client that has filled the memory loses groups, and only idle ones. */
+static bool has_expired_early(const struct cluster *c, const struct job_run *run, int64_t offset)
+{
+    int64_t idle_ms = c->now_us / 1000 - run->time_ms;
+    return offset == -1 && run->is_careless && idle_ms >= GROUP_EVICT_IDLE_MS - CLOCKS_APART_MS;
+}
+
 static void run_succeeded(struct cluster *c, struct job_runner *r, const void *response)
 {
     const struct wire_init_producer_id_response *init = response;
@@ -230,13 +238,15 @@ static void run_succeeded(struct cluster *c, struct job_runner *r, const void *r
         tagged_told(c, &r->play->log, r->run % TAGGED_PARTITIONS,
                     produce->responses[0].partition_responses[0].base_offset, r->run);
     } else if (r->step == RUN_FETCH_OFFSET &&
+               !has_expired_early(c, run, fetch->topics[0].partitions[0].committed_offset) &&
                !is_offset_of_run(c, r, fetch->topics[0].partitions[0].committed_offset)) {
         cluster_violation(c, "the group of job %d has lost its committed offset", r->run);
     }
     run->has_done[r->step] = true;
     if (r->is_careless) {
         r->play->accepted[r->step]++;
-        r->play->refused_in_a_row[r->step] = 0;
+        if (r->step != RUN_NEW_GROUP) /* its idle groups keep making room for new ones */
+            r->play->refused_in_a_row[r->step] = 0;
     }
     next_run_step(c, r);
 }

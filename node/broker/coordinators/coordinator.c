@@ -339,12 +339,6 @@ void groups_add_stats(struct group_stats *to, const struct group_stats *from)
     to->rewrites += from->rewrites;
 }
 
-static bool keeps_topic(const void *arg, struct slice topic)
-{
-    const struct broker *b = arg;
-    return view_topic_kept(b->view, topic) != NULL;
-}
-
 void coordinator_begin(struct broker *b, struct coordinator *c)
 {
     struct group_config config = b->config.groups;
@@ -354,8 +348,7 @@ void coordinator_begin(struct broker *b, struct coordinator *c)
         room < GROUP_BATCH_MAX_BYTES ? (uint32_t)room : (uint32_t)GROUP_BATCH_MAX_BYTES;
     config.seed = broker_random(b);
     config.time = &b->group_time;
-    config.keeps = keeps_topic;
-    config.keeps_arg = b;
+    config.evictions = &b->coordinators.evictions;
     config.account = b->account;
     config.memory = b->memory;
     config.ids = txn_shard_hooks(c);

@@ -1,6 +1,8 @@
 /* Gives group coordinators access to the view's topics and group settings. */
 #include "base/minmax.h"
 #include "broker/coordinators/groups.h"
+#include "catalogue/features.h"
+#include "catalogue/kept_records.h"
 
 static const struct view *view_of(const void *arg)
 {
@@ -95,6 +97,36 @@ static void adjust_offset(const void *arg, struct group_offset_fact *o)
         o->leader_epoch = -1; /* the log may no longer have it, even if it has the records */
 }
 
+/* A deleted topic may be brought back. */
+static bool keeps_offsets(const void *arg, struct slice topic)
+{
+    return view_topic_kept(view_of(arg), topic) != NULL;
+}
+
+/* The newest record of a key in a compacted topic has no limit on its age. */
+static int64_t retention_ms(const void *arg, struct slice topic)
+{
+    const struct view_topic *t = view_topic_by_name(view_of(arg), topic);
+    if (!t || t->deleted)
+        return 0;
+    return t->cleanup == CLEANUP_DELETE ? view_longest_retention_ms(view_of(arg), t) : -1;
+}
+
+static bool counts_partitions(const void *arg)
+{
+    return view_allows(view_of(arg), FEATURE_ADDED_PARTITIONS);
+}
+
+static int64_t node_held_bytes(const void *arg, const struct holder *holder)
+{
+    const struct broker *b = arg;
+    int64_t bytes = 0;
+    for (const struct coordinator *c = b->coordinators.first; c; c = c->next)
+        if (c->shard)
+            bytes += group_held_bytes(c->shard, holder);
+    return bytes;
+}
+
 void groups_show_topics(const struct broker *b, struct group_config *config)
 {
     static const struct group_topics topics = {topics_version, topics_find, topics_count,
@@ -106,5 +138,10 @@ void groups_show_topics(const struct broker *b, struct group_config *config)
     config->leaders_version = leaders_version;
     config->adjust_offset = adjust_offset;
     config->topic_id = topics_id;
+    config->retention_ms = retention_ms;
+    config->counts_partitions = counts_partitions;
+    config->node_held_bytes = node_held_bytes;
     config->topics_arg = b;
+    config->keeps = keeps_offsets;
+    config->keeps_arg = b;
 }

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster import Cluster
+from consumers.group_offsets import abandon_groups
 from faults import DAY, Clocks, Faulty
 from groups import Member
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
@@ -294,6 +295,15 @@ def test_consumers_miss_withheld_records() -> set[str]:
         assert p.value('writ_masked_withheld_total{topic="shop.people"}') == 0
         n.produce("shop.people", ["no JSON", personal_readers.person(2)])
         p.fire("RecordsWithheld", by=lambda: n.consume("shop.people"))
+        return p.fired
+
+
+@suite("soak")
+@fires("GroupsExpiredEarly")
+def test_groups_expire_early() -> set[str]:
+    with node.Node(*settings(group_memory="1MiB", groups_partitions=1)) as n, watch(n) as p:
+        declare(n, topic("orders"))
+        p.fire("GroupsExpiredEarly", by=lambda: abandon_groups(n, "orders"))
         return p.fired
 
 

@@ -912,12 +912,10 @@ static void test_offsets_of_simple_consumers_expire(void **state)
     assert_int_equal(shown(&f, "g", "t", 2), 1);
     pass_time(&f, 1000 + GROUP_EXPIRE_EVERY_MS);
     assert_int_equal(shown(&f, "g", "t", 2), -1); /* as it was asked for */
-    pass_time(&f, 3 * DAY - GROUP_EXPIRE_EVERY_MS - 1000);
+    pass_time(&f, 6 * DAY - GROUP_EXPIRE_EVERY_MS - 1000);
     assert_int_equal(shown(&f, "g", "t", 0), 1);
-    pass_time(&f, 1000 + GROUP_EXPIRE_EVERY_MS);
-    assert_int_equal(shown(&f, "g", "t", 0), -1); /* 7 days after its commit */
     assert_int_equal(shown(&f, "g", "t", 1), 1);
-    pass_time(&f, 3 * DAY + GROUP_EXPIRE_EVERY_MS);
+    pass_time(&f, 1000 + GROUP_EXPIRE_EVERY_MS); /* 7 days after the last commit to the topic */
     struct group_stats st;
     group_shard_stats(f.s, &st);
     assert_int_equal(st.groups, 0);
@@ -954,13 +952,13 @@ static void test_offsets_of_empty_groups_expire(void **state)
     f.now += 5000;
     leave(&f, "g", &j);
     pass_time(&f, 3 * DAY);
-    commit(&f, "g", "orders", 1, 1); /* an administrator's */
+    commit(&f, "g", "other", 1, 1); /* an administrator's */
     settle(&f);
     pass_time(&f, 4 * DAY - 1000);
     assert_int_equal(shown(&f, "g", "orders", 0), 1);
     pass_time(&f, 1000 + GROUP_EXPIRE_EVERY_MS);
     assert_int_equal(shown(&f, "g", "orders", 0), -1);
-    assert_int_equal(shown(&f, "g", "orders", 1), 1);
+    assert_int_equal(shown(&f, "g", "other", 1), 1);
     pass_time(&f, 3 * DAY + GROUP_EXPIRE_EVERY_MS);
     dump_is(&f, ""); /* the group's own record too */
     group_shard_free(f.s);

@@ -1,0 +1,17 @@
+/* The removal of offsets that are no longer needed, or for which there is no memory. Private to the
+ * group module. */
+#ifndef GROUP_EXPIRE_H
+#define GROUP_EXPIRE_H
+
+#include "group/internal.h"
+
+/* ---- expire.c ---- */
+void expire_look_at_clock(struct group_shard *s);
+int64_t expire_interval_ms(const struct group_shard *s); /* between two passes over all offsets */
+void expire_tick(struct group_shard *s);
+
+/* ---- evict.c ---- */
+void evict_tick(struct group_shard *s);
+int64_t evict_deadline_ms(const struct group_shard *s);
+
+#endif

@@ -1,0 +1,59 @@
+"""A group keeps its offsets as long as the records, and skips nothing in partitions that are added."""
+import json
+import sys
+from typing import Any
+
+from support.command_line import apply, writ
+from support.raw_client import Client
+
+from node import Node, main, wait
+
+SETTINGS = ("group-initial-rebalance-delay=0ms", "group-lag-interval=200ms", "groups-partitions=1", "group-memory=1MiB", "offsets-retention=2s")
+FLAGS = [word for setting in SETTINGS for word in ("--set", setting)]
+
+
+def declare(n: Node, **more: Any) -> None:
+    apply(n, {"kind": "Team", "name": "shop"},
+          {"kind": "Producer", "name": "shop", "team": "shop", "topics": ["orders"], "principals": ["anonymous"]},
+          {"kind": "Topic", "name": "orders", "team": "shop", "value": {"format": "bytes"}, **more})
+
+
+def abandon_groups(n: Node, topic: str) -> None:
+    """Creates more groups than fit into 1 MiB. A refused commit is repeated until an older group has become idle."""
+    with Client(n) as c:
+        for i in range(400):
+            c.commit(f"job-{i:03}-" + "x" * 990, topic, 0, 0)
+
+
+def test_a_paused_group_misses_nothing() -> None:
+    with Node(*FLAGS) as n, Client(n) as c:
+        declare(n, partitions=1)
+        c.commit("billing", "orders", 0, 0)
+        declare(n, partitions=3)
+        for partition in range(3):
+            n.produce("orders", [f"order-{partition}"], "-p", str(partition))
+
+        def listed() -> Any:
+            [group] = json.loads(writ(n, "get", "groups", "-o", "json"))["items"]
+            return group["lag"], group["health"]["label"]
+
+        wait(lambda: listed() == (3, "unused"), seen=listed)
+        assert 'group="billing"' not in n.http("GET", "/metrics")[1], "an unused group raises no lag alarm"
+        assert n.kcat("-G", "later", "-e", "-q", "orders").stdout == "", "a new group keeps its client's choice"
+        assert sorted(n.kcat("-G", "billing", "-e", "-q", "orders").stdout.split()) == ["order-0", "order-1", "order-2"]
+
+
+def test_the_oldest_idle_groups_make_room() -> None:
+    with Node(*FLAGS) as n:
+        declare(n, partitions=1)
+        assert "GroupsExpiredEarly" not in str(n.http("GET", "/v1/status")[1])
+        abandon_groups(n, "orders")
+        names = [group["name"][:7] for group in json.loads(writ(n, "get", "groups", "-o", "json"))["items"]]
+        assert 200 < len(names) < 400 and names == [f"job-{i:03}" for i in range(400 - len(names), 400)], names
+        wait(lambda: "GroupsExpiredEarly" in str(n.http("GET", "/v1/status")[1]))
+        assert "anonymous@127.0.0.1 has filled the memory for groups" in str(n.http("GET", "/v1/status")[1])
+        assert "job-000-" in n.log()
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
