@@ -8,8 +8,8 @@
 /* clang-format off */
 /* Generated from the broker's table by make-verdicts. */
 #define VERDICTS_FAMILIES \
-    "access|acks|catalogue|header|key|object|payload|rate|record|rule|schema|" \
-    "signature|timestamp|tombstone|topic|type|write"
+    "access|catalogue|header|key|object|payload|rate|record|rule|schema|signature|" \
+    "timestamp|tombstone|topic|type|write"
 #define VERDICTS_DEAD_LETTER \
     "header|key|payload|record|rule|object.invalid|object.not-allowed"
 #define VERDICTS_LATER \

@@ -34,8 +34,8 @@ type Refusal struct {
 }
 
 // Generated from the broker's table by make-verdicts.
-const verdictsFamilies = "access|acks|catalogue|header|key|object|payload|rate|record|rule|schema|" +
-	"signature|timestamp|tombstone|topic|type|write"
+const verdictsFamilies = "access|catalogue|header|key|object|payload|rate|record|rule|schema|signature|" +
+	"timestamp|tombstone|topic|type|write"
 const verdictsDeadLetter = "header|key|payload|record|rule|object.invalid|object.not-allowed"
 const verdictsLater = "catalogue|rate"
 const verdictsNever = "signature.replayed"

@@ -337,8 +337,8 @@ class Keys {
 }
 
 // Generated from the broker's table by make-verdicts.
-const VERDICTS_FAMILIES = "access|acks|catalogue|header|key|object|payload|rate|record|rule|schema|" +
-  "signature|timestamp|tombstone|topic|type|write";
+const VERDICTS_FAMILIES = "access|catalogue|header|key|object|payload|rate|record|rule|schema|signature|" +
+  "timestamp|tombstone|topic|type|write";
 const VERDICTS_DEAD_LETTER = "header|key|payload|record|rule|object.invalid|object.not-allowed";
 const VERDICTS_LATER = "catalogue|rate";
 const VERDICTS_NEVER = "signature.replayed";
