@@ -20,7 +20,9 @@ set_tests_properties(${gate_clients} clients_gate_login PROPERTIES TIMEOUT 900 L
 # The soak has all clients, and a client with a login that is chosen by WRIT_TURN.
 add_test(NAME clients COMMAND ${clients} --jobs 2 --writ $<TARGET_FILE:writ>)
 add_test(NAME clients_login COMMAND ${clients} --short --login turn --writ $<TARGET_FILE:writ>)
-set_tests_properties(clients clients_login PROPERTIES TIMEOUT 3600 LABELS soak COST 700
+# Each client with no setting but its address and login, through a killed leader.
+add_test(NAME clients_defaults COMMAND ${clients} --steps defaults --login scram-sha-512 --writ $<TARGET_FILE:writ>)
+set_tests_properties(clients clients_login clients_defaults PROPERTIES TIMEOUT 3600 LABELS soak COST 700
                      FIXTURES_REQUIRED clients_packages RESOURCE_LOCK clients)
 
 # Moving here from another schema registry.

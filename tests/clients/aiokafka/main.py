@@ -210,7 +210,8 @@ class Client:
 
     def relay(self, topic):
         async def start():
-            producer = AIOKafkaProducer(**SERVERS, enable_idempotence=True, max_batch_size=1)
+            settings = {} if steps.DEFAULTS else {"enable_idempotence": True, "max_batch_size": 1}
+            producer = AIOKafkaProducer(**SERVERS, **settings)
             await producer.start()
             return producer
 

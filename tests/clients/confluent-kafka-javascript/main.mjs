@@ -64,6 +64,12 @@ const client = {
     return Number((await admin.fetchTopicOffsetsByTimestamp(topic, ms)).find((o) => o.partition === partition).offset);
   },
 
+  async relayWithDefaults(topic) {
+    const producer = new KafkaJS.Kafka({...secure, 'bootstrap.servers': BOOTSTRAP}).producer();
+    await producer.connect();
+    return (values) => producer.send({topic, messages: values.map((value) => ({value}))});
+  },
+
   async relay(topic) {
     const producer = kafka.producer({'batch.num.messages': 1, kafkaJS: {idempotent: true, acks: -1}});
     await producer.connect();

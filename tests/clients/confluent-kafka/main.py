@@ -155,7 +155,8 @@ class Client:
         return found[0].offset
 
     def relay(self, topic):
-        producer = Producer({**SERVERS, "enable.idempotence": True, "batch.num.messages": 1})
+        settings = {} if steps.DEFAULTS else {"enable.idempotence": True, "batch.num.messages": 1}
+        producer = Producer({**SERVERS, **settings})
 
         def send(values):
             said = {}

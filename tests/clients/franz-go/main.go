@@ -238,7 +238,11 @@ func (c client) Offsets(id, topic string) map[int32]int64 {
 func (c client) DeleteGroup(id string) { Check(Must(c.admin.DeleteGroup(ctx, id)).Err) }
 
 func relay() {
-	producer := open(kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0))
+	var options []kgo.Opt
+	if !Defaults {
+		options = append(options, kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0))
+	}
+	producer := open(options...)
 	defer producer.Close()
 	Relay(func(values [][]byte) []error {
 		said := make([]error, len(values))

@@ -8,14 +8,15 @@ import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 
-/** Sends the values of each line of the input with one idempotent producer (../README.md). */
+/** Sends the values of each line of the input with one producer (../README.md). */
 final class Relay {
     private Relay() {
     }
 
     static void run(String topic) throws IOException, InterruptedException {
         var input = new BufferedReader(new InputStreamReader(System.in));
-        try (var producer = Main.producer("enable.idempotence", "true", "batch.size", "1")) {
+        boolean hasDefaults = System.getenv("CLIENTS_DEFAULTS") != null;
+        try (var producer = hasDefaults ? Main.producer() : Main.producer("enable.idempotence", "true", "batch.size", "1")) {
             for (String line = input.readLine(); line != null; line = input.readLine()) {
                 List<Future<RecordMetadata>> sent = new ArrayList<>();
                 for (String value : line.split(" ")) {

@@ -8,6 +8,7 @@ import (
 	"log"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -257,6 +258,19 @@ func (c client) DeleteGroup(id string) {
 	Check(Must(c.DeleteGroups(ctx, &kafka.DeleteGroupsRequest{GroupIDs: []string{id}})).Errors[id])
 }
 
+// relayWithDefaults uses acks=0, and so learns of no rejection.
+func (c client) relayWithDefaults() {
+	writer := &kafka.Writer{Addr: c.address, Transport: c.transport, Topic: RelayTopic}
+	defer writer.Close()
+	Relay(func(values [][]byte) []error {
+		var messages []kafka.Message
+		for _, value := range values {
+			messages = append(messages, kafka.Message{Value: value})
+		}
+		return slices.Repeat([]error{writer.WriteMessages(ctx, messages...)}, len(values))
+	})
+}
+
 // It has no idempotent producer.
 func (c client) relay() {
 	writer := &kafka.Writer{MaxAttempts: 20, Addr: c.address, Transport: c.transport, Topic: RelayTopic,
@@ -282,7 +296,9 @@ func main() {
 	}
 	transport := &kafka.Transport{TLS: TLS(), SASL: secure}
 	c := client{&kafka.Client{Addr: address, Timeout: 15 * time.Second, Transport: transport}, address, transport}
-	if RelayTopic != "" {
+	if Defaults {
+		c.relayWithDefaults()
+	} else if RelayTopic != "" {
 		c.relay()
 	} else if !Enter(c) {
 		Play(c)

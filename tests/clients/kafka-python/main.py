@@ -141,7 +141,8 @@ class Client:
         return found
 
     def relay(self, topic):
-        producer = KafkaProducer(**SERVERS, enable_idempotence=True, batch_size=0)
+        settings = {} if steps.DEFAULTS else {"enable_idempotence": True, "batch_size": 0}
+        producer = KafkaProducer(**SERVERS, **settings)
 
         def send(values):
             sent = [producer.send(topic, value) for value in values]

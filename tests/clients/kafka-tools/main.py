@@ -444,8 +444,8 @@ def enter():
 
 def main():
     if steps.WANTED == ["relay"]:
-        words = command("console-producer", "--topic", os.environ["CLIENTS_RELAY_TOPIC"], "--batch-size", "1",
-                        "--command-property", "enable.idempotence=true")
+        settings = [] if steps.DEFAULTS else ["--batch-size", "1", "--command-property", "enable.idempotence=true"]
+        words = command("console-producer", "--topic", os.environ["CLIENTS_RELAY_TOPIC"], *settings)
         return os.execvp(words[0], words)
     if steps.WANTED == ["enter"]:
         return enter()

@@ -5,8 +5,8 @@ import {BOOTSTRAP, ENTERING, check, load, login, require, told} from '../lib/ste
 const {CompressionCodecs, CompressionTypes, ConfigResourceTypes, Kafka, Partitioners, logLevel} = require('kafkajs');
 const sasl = login.mechanism && {mechanism: login.mechanism.toLowerCase(), username: login.user, password: login.password,
   oauthBearerProvider: async () => ({value: login.token})};
-const kafka = new Kafka({clientId: 'kafkajs', brokers: BOOTSTRAP.split(','), logLevel: logLevel.WARN,
-  ssl: login.ca && {ca: [login.ca], cert: login.cert, key: login.key}, sasl,
+const address = {brokers: BOOTSTRAP.split(','), ssl: login.ca && {ca: [login.ca], cert: login.cert, key: login.key}, sasl};
+const kafka = new Kafka({...address, clientId: 'kafkajs', logLevel: logLevel.WARN,
   // By default it waits up to 30 s between attempts at a node that is gone.
   retry: {initialRetryTime: 100, maxRetryTime: 1000, retries: 8}});
 
@@ -100,6 +100,12 @@ const client = {
 
   async byTime(topic, partition, ms) {
     return Number((await admin.fetchTopicOffsetsByTimestamp(topic, ms)).find((o) => o.partition === partition).offset);
+  },
+
+  async relayWithDefaults(topic) {
+    const producer = new Kafka(address).producer();
+    await producer.connect();
+    return (values) => producer.send({topic, messages: values.map((value) => ({value}))});
   },
 
   // It has one batch in flight, and concurrent sends take their turns in any order.

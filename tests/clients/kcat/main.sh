@@ -211,6 +211,7 @@ enter() { # one record, or what it says of why it is not let in
 
 if [ "$CLIENTS_STEPS" = relay ]; then
     rmdir "$work"
+    [ -z "${CLIENTS_DEFAULTS:-}" ] || exec kcat -P -b "$B" -t "$CLIENTS_RELAY_TOPIC"
     exec kcat -P -b "$B" -t "$CLIENTS_RELAY_TOPIC" -X enable.idempotence=true -X batch.num.messages=1
 fi
 if [ "$CLIENTS_STEPS" = enter ]; then

@@ -3,13 +3,14 @@
 The client's program only relays values (README.md). This module chooses them, and compares what the program reports
 with what the partition holds.
 """
+import contextlib
 import json
 import os
 import re
 import select
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import IO, Any
 
 import wire
@@ -103,19 +104,29 @@ class Scene:
         return f"continues; {len(behind)} of 3 records in flight behind a rejected one are stored"
 
 
+@contextlib.contextmanager
+def relaying(client: dict[str, Any], command: list[str], env: dict[str, str], topic: str,
+             log: IO[str]) -> Iterator["subprocess.Popen[bytes]"]:
+    """The client's program, as it relays values to the topic."""
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, bufsize=0, cwd=client["work"],
+                          env={**env, "CLIENTS_STEPS": "relay", "CLIENTS_RELAY_TOPIC": topic}, start_new_session=True) as process:
+        try:
+            yield process
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, 9)
+
+
 def play(client: dict[str, Any], command: list[str], env: dict[str, str], cluster: Any, log: IO[str]) -> dict[str, Any]:
     """Returns the step's line."""
     if not cluster.dir or cluster.door:
         return {"skip": "no contracts here"}
     topic, began = f"clients.relay-{client['name'].replace('.', '-')}", time.monotonic()
     cluster.writ("apply", "-f", "-", text=CONTRACT.format(topic=topic))
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, bufsize=0, cwd=client["work"],
-                          env={**env, "CLIENTS_STEPS": "relay", "CLIENTS_RELAY_TOPIC": topic}, start_new_session=True) as process:
+    with relaying(client, command, env, topic, log) as process:
         try:
             line = {"ok": True, "detail": Scene(cluster, topic, process, not client.get("relays_silently")).play()}
         except (FailedError, OSError) as e:
             line = {"ok": False, "detail": str(e)}
-        finally:
-            os.killpg(process.pid, 9)
     cluster.writ("delete", "topic", topic, "--now", "--accept", "loses-records")
     return {**line, "s": round(time.monotonic() - began, 1)}

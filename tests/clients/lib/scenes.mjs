@@ -13,6 +13,7 @@
 //   byTime(topic, partition, ms) -> the offset that the client found
 //   outcomes(topic, values) -> for each value, sent as one batch: null or what the client says of it
 //   relay(topic) -> a function that sends a value with one idempotent producer, and throws if it fails
+//   relayWithDefaults(topic) -> a function that sends values with a producer that has no settings, and throws if any fails
 //   member(topic, group, onRecord) -> an object with partitions(), close(); calls
 //                      onRecord(partition, offset, value) and commits as it goes
 //                      With a fourth argument, true, it speaks KIP-848.
@@ -333,9 +334,10 @@ async function enter(client) {
 }
 
 async function relay(client) {
-  const send = await client.relay(process.env.CLIENTS_RELAY_TOPIC);
+  const send = await client[steps.DEFAULTS ? 'relayWithDefaults' : 'relay'](process.env.CLIENTS_RELAY_TOPIC);
   for await (const line of createInterface({input: process.stdin})) {
-    const sent = await Promise.allSettled(line.split(' ').map((value) => send(Buffer.from(value))));
+    const values = line.split(' ').map((value) => Buffer.from(value));
+    const sent = await Promise.allSettled(steps.DEFAULTS ? Array(values.length).fill(send(values)) : values.map((value) => send(value)));
     console.error(line, sent.map(({reason}) => reason && steps.told(reason)));
     console.log('relayed', ...sent.map(({status}) => status === 'fulfilled' ? 'stored' : 'failed'));
   }

@@ -10,7 +10,7 @@ A program's class has:
   read(topic, partition, count, offset=0) -> [(offset, timestamp_ms, key, value, headers)]
   by_time(topic, partition, timestamp_ms) -> the offset that the client found
   outcomes(topic, values) -> for each value, sent as one batch: None or what the client says of it
-  relay(topic) -> a function that sends values with one idempotent producer, and returns None or the error for each
+  relay(topic) -> a function that sends values with one producer (README.md), and returns None or the error for each
   member(topic, group, on_record) -> an object with partitions(), close(); calls on_record(partition,
                     offset, value) from a thread of its own and commits as it goes
                     With new_protocol=True it speaks KIP-848.

@@ -22,6 +22,7 @@ export const login = {ca: text(env.CLIENTS_CA), mechanism: env.CLIENTS_MECHANISM
 export const rdkafka = () => Object.fromEntries((text(env.KCAT_CONFIG) ?? '').trim().split('\n').filter(Boolean)
   .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]));
 const WANTED = (env.CLIENTS_STEPS || '').split(' ').filter(Boolean);
+export const DEFAULTS = Boolean(process.env.CLIENTS_DEFAULTS);
 export const ENTERING = WANTED.join() === 'enter';
 
 // The packages lie in the client's work folder, this file does not.

@@ -16,6 +16,7 @@ PUBLIC_KEY = os.environ.get("CLIENTS_PUBLIC_KEY")
 # How to log in (doors.py); empty: not at all.
 CA, MECHANISM, USER, PASSWORD, TOKEN, CERTIFICATE, CERTIFICATE_KEY = (os.environ.get("CLIENTS_" + name, "") for name in (
     "CA", "MECHANISM", "USER", "PASSWORD", "TOKEN", "CERTIFICATE", "CERTIFICATE_KEY"))
+DEFAULTS = bool(os.environ.get("CLIENTS_DEFAULTS"))
 WANTED = os.environ.get("CLIENTS_STEPS", "").split()
 sys.path.insert(0, os.path.join(os.environ["CLIENTS_HELPERS"], "python"))
 

@@ -66,12 +66,13 @@ bool send_all(struct told *t, const char *topic, int partition, const struct rec
 
 void relay(const char *topic)
 {
-    enum { VALUES_MAX = 16 };
+    enum { VALUES_MAX = 100 };
     const char *pairs[] = {"enable.idempotence", "true", "batch.num.messages", "1", NULL};
-    rd_kafka_conf_t *conf = settings(pairs);
+    const char *none[] = {NULL};
+    rd_kafka_conf_t *conf = settings(getenv("CLIENTS_DEFAULTS") ? none : pairs);
     rd_kafka_conf_set_dr_msg_cb(conf, on_report);
     rd_kafka_t *rk = client(RD_KAFKA_PRODUCER, conf);
-    char line[1024];
+    char line[4096];
     while (fgets(line, sizeof(line), stdin)) {
         struct outcome said[VALUES_MAX];
         struct told t;

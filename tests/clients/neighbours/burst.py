@@ -9,6 +9,9 @@ from typing import Any
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 import governed
 
+# isort: split
+import delay  # needs the path that governed has added
+
 HERE = pathlib.Path(__file__).resolve().parent
 VERDICT = "payload.invalid at /total: must be >= 0"
 SCHEMA = {"type": "object", "properties": {"total": {"minimum": 0}}}
@@ -47,7 +50,8 @@ class Shop(governed.Scene):
         documents = self.directory / "shop.yaml"
         documents.write_text("{kind: Team, name: shop}\n---\n"
                              "{kind: Producer, name: web, team: shop, topics: [shop.*], principals: [anonymous]}\n")
-        self.up(documents)
+        listener, self.delayed_bootstrap = delay.start()
+        self.up(documents, listener)
 
     def create(self, name: str, schema: Any = None, **fields: Any) -> str:
         contract = {"kind": "Topic", "name": f"shop.{name}", "team": "shop", "partitions": 1, "mode": "enforce",

@@ -6,9 +6,10 @@ import {BOOTSTRAP, check, load, login, sleep, told} from '../lib/steps.mjs';
 process.on('uncaughtException', (e) => console.error('uncaught:', e));
 
 const {Admin, Consumer, Producer, MessagesStreamModes, ListOffsetTimestamps} = await load('@platformatic/kafka');
-const base = {clientId: 'platformatic', bootstrapBrokers: BOOTSTRAP.split(','), retries: 20, retryDelay: 500,
+const address = {clientId: 'platformatic', bootstrapBrokers: BOOTSTRAP.split(','), // it requires a client ID
   ...login.ca && {tls: {ca: login.ca, cert: login.cert, key: login.key}},
   ...login.mechanism && {sasl: {mechanism: login.mechanism, username: login.user, password: login.password, token: login.token}}};
+const base = {...address, retries: 20, retryDelay: 500};
 const admin = new Admin(base);
 const TOPIC = 2; // the resource type in requests for configurations
 
@@ -71,6 +72,11 @@ const client = {
 
   end: (topic, partition) => offsetAt(topic, partition, ListOffsetTimestamps.LATEST),
   byTime: (topic, partition, ms) => offsetAt(topic, partition, BigInt(ms)),
+
+  relayWithDefaults(topic) {
+    const producer = new Producer(address);
+    return (values) => producer.send({messages: values.map((value) => ({topic, value}))});
+  },
 
   // It gives concurrent sends the same sequence number, so each must wait for the one before it.
   relay(topic) {

@@ -20,11 +20,16 @@ var codecs = map[string]sarama.CompressionCodec{"gzip": sarama.CompressionGZIP, 
 	"lz4": sarama.CompressionLZ4, "zstd": sarama.CompressionZSTD}
 
 func config() *sarama.Config {
-	c := sarama.NewConfig()
+	c := loginConfig()
 	c.Version = sarama.V3_6_0_0 // the newest protocol that it is told to speak
 	c.Producer.RequiredAcks = sarama.WaitForAll
-	c.Producer.Return.Successes = true
 	c.Producer.Partitioner = sarama.NewManualPartitioner
+	return c
+}
+
+func loginConfig() *sarama.Config {
+	c := sarama.NewConfig()
+	c.Producer.Return.Successes = true // without it, a program sees no acknowledgement
 	if c.Net.TLS.Config = TLS(); c.Net.TLS.Config != nil {
 		c.Net.TLS.Enable = true
 	}
@@ -294,6 +299,9 @@ func relay() {
 	conf.Producer.Idempotent, conf.Net.MaxOpenRequests = true, 1
 	conf.Producer.Retry.Max = 100
 	conf.Producer.Flush.MaxMessages = 1
+	if Defaults {
+		conf = loginConfig()
+	}
 	producer := Must(sarama.NewSyncProducer(Bootstrap, conf))
 	defer producer.Close()
 	Relay(func(values [][]byte) []error {

@@ -127,9 +127,12 @@ impl Kafka {
         Ok(said)
     }
 
-    /// Sends the values of each line of the input with one idempotent producer.
+    /// Sends the values of each line of the input with one producer.
     pub fn relay(&self, topic: &str) -> Outcome<()> {
-        let words = [("enable.idempotence", "true"), ("batch.num.messages", "1")];
+        let mut words = Vec::new();
+        if var("CLIENTS_DEFAULTS").is_empty() {
+            words.extend([("enable.idempotence", "true"), ("batch.num.messages", "1")]);
+        }
         let producer: FutureProducer<Login> = config(&words).create_with_context(Login)?;
         for line in std::io::stdin().lines() {
             let mut sent = Vec::new();
