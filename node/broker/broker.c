@@ -74,6 +74,7 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_TEAM_STORAGE] = team_storage_serve,
     [PEER_CALL_LEAD_CHECK] = lead_check_serve,
     [PEER_CALL_COMMITTED] = kept_records_serve_committed,
+    [PEER_CALL_COPIES] = kept_records_serve_copies,
 };
 
 /* ---- life ---- */

@@ -30,6 +30,7 @@ enum peer_call_kind {
     PEER_CALL_TEAM_STORAGE = 16,  /* how many bytes do teams have there? (team_storage.h) */
     PEER_CALL_LEAD_CHECK = 17,    /* is this the newest leader epoch? (lead_check.h) */
     PEER_CALL_COMMITTED = 18,     /* one-way: groups have committed so far (committed_call.h) */
+    PEER_CALL_COPIES = 19,        /* read or delete a queue's redriven letters (copies_call.h) */
     PEER_CALL_KINDS,
 };
 

@@ -264,9 +264,10 @@ static bool has_sent_all_calls(void)
 {
     bool all = true;
     for (int kind = PEER_CALL_NONE + 1; kind < PEER_CALL_KINDS; kind++) {
-        /* No workload erases attachments, or limits a team's storage. */
+        /* No workload erases attachments. Only --kept commits in retry topics, and none redrives
+         * expired records. */
         if (coverage->call_kinds >> kind & 1 || kind == PEER_CALL_OBJECT_LOCATE ||
-            kind == PEER_CALL_TEAM_STORAGE)
+            kind == PEER_CALL_COMMITTED || kind == PEER_CALL_COPIES)
             continue;
         printf("no history sends peer call %d (enum peer_call_kind) to another node\n", kind);
         all = false;

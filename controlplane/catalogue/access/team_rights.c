@@ -171,7 +171,11 @@ bool team_may_redrive(const struct view *v, const struct permit_rules *rules,
                       const struct view_topic *first)
 {
     const struct view_topic *t = view_parent(v, first);
-    return t && team_rights_cover(t->contract) &&
+    const struct view_topic *dead = view_ladder_topic(v, &first->parent, LADDER_DEAD);
+
+    /* A queue has a retry topic only since its first late redrive, which takes no right away. */
+    bool came_later = dead && dead->created_ms < first->created_ms;
+    return t && (team_rights_cover(t->contract) || came_later) &&
            !rules->denies(rules->arg, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC},
                           first->name) &&
            !rules->denies(rules->arg, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC},

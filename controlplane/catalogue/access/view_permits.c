@@ -50,11 +50,12 @@ bool view_is_own_webhook_group(const struct view *v, const struct permit_rules *
            view_is_own_webhook(v, r, group, d->document->webhook.topic);
 }
 
+/* A webhook's old dead letters return through its first retry topic. */
 static bool is_of_own_webhook(const struct view *v, const struct permit_rules *r,
                               const struct view_resolved *topic)
 {
     char room[LADDER_NAME_SIZE];
-    return topic->kind == TOPIC_DEAD_LETTERS &&
+    return (topic->kind == TOPIC_DEAD_LETTERS || topic->parent.rung == 1) &&
            view_is_own_webhook(v, r, ladder_group(&topic->parent, room), topic->parent.topic);
 }
 

@@ -16,5 +16,6 @@ int64_t kept_records_estimate_first(const struct broker *b, const struct partiti
 /* The size of the log from there on. May read from the disk when that offset has moved. */
 int64_t kept_records_size_bytes(const struct broker *b, struct partition *p);
 void kept_records_serve_committed(struct broker *b, struct peer_incoming *in);
+void kept_records_serve_copies(struct broker *b, struct peer_incoming *in); /* copies_serve.c */
 
 #endif

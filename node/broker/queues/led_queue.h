@@ -5,6 +5,7 @@
 
 #include "broker/partitions/partition.h"
 #include "broker/queues/acknowledge.h"
+#include "broker/queues/copies.h"
 #include "broker/queues/take.h"
 
 enum {
@@ -129,6 +130,7 @@ struct led_queue {
     struct queue_decoded decoded;
     struct queue_letter_writer writer;
     struct queue_releases releases;
+    struct queue_copies *copies; /* owned; NULL: it delivers none (copies.h) */
     uint8_t text[];
 };
 
@@ -204,7 +206,7 @@ void led_queue_call(struct broker *b, struct led_queue *q); /* opens or saves, i
 /* Before the queue of a replaced leader is closed. The save is sent at the end of the step. */
 void led_queue_save_last(struct broker *b, struct led_queue *q);
 void led_queues_send_last_saves(struct broker *b);
-/* Forgets the records that retention has removed. */
+/* Forgets the records that retention has removed, unless a redrive has copied them. */
 void led_queue_trim(struct broker *b, struct led_queue *q);
 /* Forgets the offsets of an empty batch, and reports the loss of unfinished records. */
 void led_queue_skip_empty_batch(struct broker *b, struct led_queue *q, int64_t first, int64_t last);

@@ -102,7 +102,8 @@ void led_queue_trim(struct broker *b, struct led_queue *q)
     if (queue_stats(q->core).start >= start) /* a held record stays until its attempt ends */
         return;
     int64_t unreached = max_i64(0, start - queue_front(q->core));
-    int64_t skipped = queue_skip(q->core, 0, start - 1);
+    (void)queue_skip(q->core, queue_front(q->core), start - 1);
+    int64_t skipped = queue_copies_trim(b, q, start);
     if (start > q->partition->emptied_offset) /* a reset is no loss */
         report_loss(b, q, unreached + skipped);
 }

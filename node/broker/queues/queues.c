@@ -17,6 +17,7 @@ static void led_queue_free(struct broker *b, struct led_queue *q)
     queue_claims_free(q);
     queue_free(q->core);
     queue_letters_free(q);
+    queue_copies_free(q);
     queue_releases_clear(&q->releases);
     queue_decoded_free(b, q);
     share_add(b->queues.open, q->client, -1);
@@ -36,6 +37,7 @@ static void led_queue_close(struct broker *b, struct led_queue *q, int16_t error
     broker_read_cancel(b, &q->read);
     peer_call_cancel(b, &q->call);
     peer_call_cancel(b, &q->writer.call);
+    queue_copies_close(b, q);
     while (*at != q)
         at = &(*at)->sibling;
     *at = q->sibling;
@@ -243,6 +245,7 @@ static void led_queue_step(struct broker *b, struct led_queue *q)
         else if (!q->ready_ms)
             q->ready_ms = b->now_ms;
         queue_letters_step(b, q);
+        queue_copies_step(b, q);
         if (q->releases.n > 0 && queue_stats(q->core).unfinished == 0)
             queue_releases_clear(&q->releases);
     }

@@ -86,6 +86,21 @@ static enum queue_read range_find_tiered(struct broker *b, struct queue_reader *
     return r->range.size_bytes > 0 ? QUEUE_READ_FOUND : QUEUE_READ_END;
 }
 
+/* Such a range has one batch, which is in memory like those of the tier. */
+static enum queue_read range_find_copy(struct broker *b, struct queue_reader *r, int64_t offset)
+{
+    r->tiered = queue_copies_read(b, r->queue, offset);
+    r->queue->is_downloading = !r->tiered;
+    if (!r->tiered)
+        return QUEUE_READ_LATER;
+    r->aborted = SLICE_NULL;
+    r->range = (struct plog_range){.size_bytes = buf_bytes(r->tiered).n,
+                                   .first_offset = offset,
+                                   .next_offset = offset + 1,
+                                   .verified = true};
+    return QUEUE_READ_FOUND;
+}
+
 static bool range_read(struct broker *b, const struct queue_reader *r, uint64_t position, void *out,
                        size_t n)
 {
@@ -101,6 +116,8 @@ static enum queue_read range_find(struct broker *b, struct queue_reader *r, int6
     struct err err = {0};
     bool is_retry = offset < queue_head(q->core)->front;
     r->tiered = NULL;
+    if (q->copies && offset < partition_start(q->partition))
+        return range_find_copy(b, r, offset);
     if (tier_serves(q->partition, offset))
         return range_find_tiered(b, r, offset, is_retry);
     if (q->unreadable || repair_blocks(q->partition, offset))

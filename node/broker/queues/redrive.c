@@ -1,9 +1,12 @@
 #include "broker/queues/redrive.h"
+#include "broker/catalogue_wait.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
 
 #include "admit/selection.h"
+#include "base/log.h"
+#include "catalogue/erasure/erasures.h"
 #include "catalogue/groups/view_groups.h"
 #include "policy/delivery/dead_letter_reasons.h"
 #include "policy/webhooks/webhook_group.h"
@@ -15,7 +18,9 @@ enum fate {
     FATE_FOREIGN,
     FATE_ALTERED,
     FATE_FILTERED,
-    FATE_RETURNS
+    FATE_RETURNS, /* those above are appended to the dead letters again */
+    FATE_EXPIRED, /* it returns if it has a copy */
+    FATE_REFUSED, /* the retry topic has appended it to the dead letters */
 };
 
 struct returning {
@@ -41,16 +46,6 @@ static void finish(struct broker *b, struct queue_redrive *r, int16_t error, con
 
 /* ---- which records there are ---- */
 
-static bool origin_of(const struct wire_record *letter, int64_t *offset)
-{
-    struct slice text;
-    *offset = 0;
-    if (!wire_record_header_find(letter, DEAD_LETTER_OFFSET, &text) || text.n > 18)
-        return false;
-    *offset = slice_to_int(text, INT64_MAX);
-    return *offset >= 0;
-}
-
 /* A queue writes ascending offsets of one page. A client may have written anything else. */
 static bool letters_read(struct queue_redrive *r)
 {
@@ -68,7 +63,7 @@ static bool letters_read(struct queue_redrive *r)
     for (struct returning *one = r->record; one < r->record + batch->records_count; one++) {
         if (wire_record_next(&it, &one->letter, NULL) != 1)
             return false;
-        if (!origin_of(&one->letter, &one->offset) || one->offset <= last ||
+        if (!queue_letter_origin(&one->letter, &one->offset) || one->offset <= last ||
             (first >= 0 && one->offset - first >= QUEUE_PAGE_OFFSETS)) {
             one->fate = FATE_FOREIGN;
             continue;
@@ -92,29 +87,17 @@ struct search {
     struct admit_selection *selection;
 };
 
-/* Passes over the headers that describe a failure. */
-static bool own_header_next(struct wire_header_iter *it, struct wire_record_header *h)
-{
-    while (wire_header_next(it, h)) {
-        bool is_own = !slice_starts(h->key, SLICE_LIT(DEAD_LETTER_PREFIX));
-        for (int i = 0; i < LADDER_HEADERS; i++)
-            is_own &= !slice_eq_str(h->key, ladder_header_name[i]);
-        if (is_own)
-            return true;
-    }
-    return false;
-}
-
 static bool is_copy(const struct wire_record *letter, const struct wire_record *record)
 {
     struct wire_header_iter a, b;
     struct wire_record_header x, y;
     wire_header_iter_init(&a, letter);
     wire_header_iter_init(&b, record);
-    while (own_header_next(&a, &x))
-        if (!own_header_next(&b, &y) || !slice_eq(x.key, y.key) || !slice_eq(x.value, y.value))
+    while (queue_letter_next_header(&a, &x))
+        if (!queue_letter_next_header(&b, &y) || !slice_eq(x.key, y.key) ||
+            !slice_eq(x.value, y.value))
             return false;
-    return !own_header_next(&b, &y) && slice_eq(record->key, letter->key) &&
+    return !queue_letter_next_header(&b, &y) && slice_eq(record->key, letter->key) &&
            slice_eq(record->value, letter->value);
 }
 
@@ -174,14 +157,96 @@ static enum tier_result records_find(struct broker *b, struct queue_redrive *r, 
     admit_scratch_free(s.scratch);
     admit_selection_free(s.selection);
     r->searched_n = (int32_t)(s.next - r->record);
-    for (const struct returning *one = r->record; one < s.end && result == TIER_FOUND; one++) {
-        r->response.missing += one->fate != FATE_RETURNS;
-        r->response.superseded += one->fate == FATE_SUPERSEDED;
-        r->response.foreign += one->fate == FATE_FOREIGN;
-        r->response.altered += one->fate == FATE_ALTERED;
-        r->response.filtered += one->fate == FATE_FILTERED;
-    }
     return result;
+}
+
+/* ---- records that have left the topic ---- */
+
+/* The letter of a batch that could not be decoded has nothing to deliver. */
+static bool has_expired(const struct returning *one, const struct partition *p)
+{
+    return one->fate == FATE_MISSING && one->offset < partition_start(p) &&
+           (one->letter.key.p || one->letter.value.p);
+}
+
+/* Gives the letters that can return as copies their fates. Returns whether there are any. */
+static bool expired_find(const struct broker *b, struct queue_redrive *r, const struct partition *p)
+{
+    struct admit_selection *selection =
+        admit_selection_new(b->view, r->request->group_id, p->topic->view, p->index);
+    bool has_any = false;
+    for (struct returning *one = r->record; one < r->record + r->header.records_count; one++) {
+        if (!has_expired(one, p))
+            continue;
+        bool is_selected = admit_selection_has(selection, &r->header, &one->letter, one->offset);
+        one->fate = is_selected ? FATE_EXPIRED : FATE_FILTERED;
+        has_any |= is_selected;
+    }
+    admit_selection_free(selection);
+    return has_any;
+}
+
+static void expired_settle(struct queue_redrive *r, enum fate fate)
+{
+    for (struct returning *one = r->record; one < r->record + r->header.records_count; one++)
+        if (one->fate == FATE_EXPIRED)
+            one->fate = fate;
+}
+
+/* The batch has been redriven to the retry topic, which has passed the letters that it does not
+ * accept on to the dead letters. If the batch is no longer there, the expired ones stay. */
+static void copies_match(struct queue_redrive *r, const struct view_topic *t, struct slice batches)
+{
+    struct wire_batch stored;
+    if (wire_batch_parse(batches, &stored, NULL) != 0 ||
+        stored.producer_id != r->header.producer_id ||
+        stored.base_sequence != r->header.base_sequence) {
+        expired_settle(r, FATE_MISSING);
+        return;
+    }
+    struct queue_copy_iter it = {.erased = view_erased(t, r->request->partition),
+                                 .batches = stored.bytes};
+    struct idmap copied = {0};
+    while (queue_copy_next(&it))
+        if (!idmap_get(&copied, (uint64_t)it.origin + 1))
+            idmap_put(&copied, (uint64_t)it.origin + 1, r);
+    expired_settle(r, FATE_RETURNS);
+    for (struct returning *one = r->record; one < r->record + r->header.records_count; one++)
+        if (one->fate == FATE_RETURNS && !idmap_get(&copied, (uint64_t)one->offset + 1))
+            one->fate = FATE_REFUSED;
+    idmap_free(&copied);
+}
+
+static void topic_asked(struct broker *b, struct request_row *row, uint32_t part,
+                        const struct result *r)
+{
+    (void)b;
+    (void)row;
+    (void)part;
+    if (r->code)
+        log_event(LOG_WARN, "queues", "a retry topic cannot be created", LOG_T("why", r->message));
+}
+
+/* The name of the group's first retry topic; SLICE_NULL if it cannot have one. */
+static struct slice copies_name(const struct broker *b, const struct queue_redrive *r,
+                                char room[LADDER_NAME_SIZE])
+{
+    char group[LADDER_NAME_SIZE];
+    const struct ladder_name l = {.topic = r->request->topic,
+                                  .group = ladder_group_spell(r->request->group_id, group)};
+    struct slice name = l.group.p ? ladder_name_of(&l, 1, room) : SLICE_NULL;
+    if (!name.p || !view_ladder_topic(b->view, &l, LADDER_DEAD))
+        return SLICE_NULL;
+    struct view_resolved named = view_resolve(b->view, name);
+    return named.hands_back || named.is_offered ? name : SLICE_NULL;
+}
+
+static void copies_topic_create(struct broker *b, struct slice name)
+{
+    struct request *request = request_new(REQUEST_TOPIC_CREATE);
+    request->name = arena_copy(&request->arena, name);
+    request->topic.partitions = REQUEST_GROUP_TOPIC;
+    (void)catalogue_ask(b, request, NULL, 0, topic_asked);
 }
 
 /* ---- the steps, from the last to the first ---- */
@@ -219,7 +284,7 @@ static void missing_build(const struct queue_redrive *r, struct bytes *out)
     builder.producer_epoch = r->header.producer_epoch;
     builder.base_sequence = r->header.base_sequence;
     for (const struct returning *one = r->record; one < r->record + r->header.records_count; one++)
-        if (one->fate != FATE_RETURNS)
+        if (one->fate < FATE_RETURNS)
             missing_add(&builder, &r->header, one);
     int code = wire_batch_builder_finish(&builder, out, NULL);
     ASSERT(code == 0);
@@ -276,6 +341,8 @@ static int16_t revive(struct broker *b, struct queue_redrive *r, struct led_queu
     for (const struct returning *one = r->record; one < end; one++)
         if (one->fate == FATE_RETURNS)
             queue_revive(q->core, one->offset, sets_keys ? queue_key(one->letter.key) : 0);
+    if (r->request->can_copy && r->request->copies_offset >= 0)
+        queue_copies_rescan(b, q);
     queue_set_redrive(q->core, id);
     r->response.last_batch = (int64_t)id;
     return 0;
@@ -336,25 +403,80 @@ static void queue_is_open(struct broker *b, struct queue_take *take)
     led_queue_notify(b, q);
 }
 
+static void fates_known(struct broker *b, struct queue_redrive *r)
+{
+    for (const struct returning *one = r->record; one < r->record + r->header.records_count;
+         one++) {
+        ASSERT(one->fate != FATE_EXPIRED);
+        r->response.missing += one->fate < FATE_RETURNS;
+        r->response.superseded += one->fate == FATE_SUPERSEDED;
+        r->response.foreign += one->fate == FATE_FOREIGN;
+        r->response.altered += one->fate == FATE_ALTERED;
+        r->response.filtered += one->fate == FATE_FILTERED;
+    }
+    r->part = (struct queue_take_part){.topic = r->topic, .partition = r->request->partition};
+    r->take = (struct queue_take){.group = r->request->group_id,
+                                  .part = &r->part,
+                                  .arena = r->arena,
+                                  .done = queue_is_open,
+                                  .owner = r};
+    queue_take_existing(b, &r->take);
+}
+
+static void copies_responded(struct broker *b, struct peer_call *call, int16_t error,
+                             struct slice response)
+{
+    struct queue_redrive *r = call->arg;
+    const struct wire_queue_redrive_request *req = r->request;
+    const struct view_topic *t = queue_copies_topic(b, req->topic, req->group_id, req->partition);
+    if (error || !t || response.n < COPIES_RESPONSE_HEAD_BYTES) {
+        finish(b, r, WIRE_E_REQUEST_TIMED_OUT, NULL);
+        return;
+    }
+    copies_match(
+        r, t,
+        slice_of(response.p + COPIES_RESPONSE_HEAD_BYTES, response.n - COPIES_RESPONSE_HEAD_BYTES));
+    fates_known(b, r);
+}
+
+/* An offset below the log start becomes unfinished only when its copy has been seen. */
+static void records_found(struct broker *b, struct queue_redrive *r, const struct partition *p)
+{
+    const struct wire_queue_redrive_request *req = r->request;
+    char room[LADDER_NAME_SIZE];
+    struct slice name = copies_name(b, r, room);
+    bool may_copy = req->can_copy && name.p && view_allows(b->view, FEATURE_QUEUE_COPIES);
+    if (!may_copy || !expired_find(b, r, p) || req->dry_run) {
+        expired_settle(r, FATE_RETURNS);
+        fates_known(b, r);
+        return;
+    }
+    const struct view_topic *t = queue_copies_topic(b, req->topic, req->group_id, req->partition);
+    if (req->copies_offset < 0) {
+        if (!t)
+            copies_topic_create(b, name);
+        r->response.needs_copies = true;
+        finish(b, r, 0, NULL);
+    } else if (!t) { /* this node's view is behind */
+        finish(b, r, WIRE_E_REQUEST_TIMED_OUT, NULL);
+    } else {
+        r->call = (struct peer_call){.done = copies_responded, .arg = r};
+        queue_copies_call(b, &r->call, t, req->partition, COPIES_READ, req->copies_offset);
+    }
+}
+
 static void search_step(struct broker *b, struct broker_timer *timer)
 {
     struct queue_redrive *r = OWNER_OF(timer, struct queue_redrive, timer);
     int16_t error;
     struct partition *p = led_queue_partition(b, &r->topic, r->request->partition, &error);
     enum tier_result result = p ? records_find(b, r, p) : TIER_FAILED;
-    if (result == TIER_WAIT) {
+    if (result == TIER_WAIT)
         broker_timer_set(b, timer, TIER_ASK_AGAIN_MS);
-    } else if (result != TIER_FOUND) {
+    else if (result != TIER_FOUND)
         finish(b, r, p ? WIRE_E_KAFKA_STORAGE_ERROR : error, NULL);
-    } else {
-        r->part = (struct queue_take_part){.topic = r->topic, .partition = r->request->partition};
-        r->take = (struct queue_take){.group = r->request->group_id,
-                                      .part = &r->part,
-                                      .arena = r->arena,
-                                      .done = queue_is_open,
-                                      .owner = r};
-        queue_take_existing(b, &r->take);
-    }
+    else
+        records_found(b, r, p);
 }
 
 void queue_redrive(struct broker *b, struct queue_redrive *r)

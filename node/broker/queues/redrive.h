@@ -1,5 +1,6 @@
 /* Returns dead letters to the queue that gave them up. The records are not written again: their
- * offsets become unfinished for this group. Letters that cannot return in this way are appended to
+ * offsets become unfinished for this group. If they have left the topic, the caller first stores
+ * copies (copies.h). Letters that cannot return in this way are appended to
  * the dead letters once more, so the caller can delete the whole batch there. */
 #ifndef BROKER_QUEUES_REDRIVE_H
 #define BROKER_QUEUES_REDRIVE_H

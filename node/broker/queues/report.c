@@ -37,8 +37,8 @@ static bool is_at_risk(const struct led_queue *q, const struct queue_stats *s, i
     int64_t end = plog_end_offset(log), offsets = end - partition_start(q->partition);
     if (k->retention.size_bytes <= 0 || offsets <= 0)
         return false;
-    double behind_bytes =
-        (double)partition_size_bytes(q->partition) * (double)(end - s->start) / (double)offsets;
+    double behind_bytes = (double)partition_size_bytes(q->partition) *
+                          (double)min_i64(end - s->start, offsets) / (double)offsets;
     return behind_bytes * 100 >= (double)k->retention.size_bytes * BROKER_QUEUE_RISK_PERCENT;
 }
 

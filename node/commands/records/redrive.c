@@ -18,7 +18,6 @@
 #include "commands/records/redrive_parts.h"
 #include "commands/records/redrive_queue.h"
 #include "commands/records/superseded.h"
-#include "policy/delivery/dead_letter_reasons.h"
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
@@ -29,15 +28,10 @@
 #include <signal.h>
 #include <stdlib.h>
 
-enum { DELETE_VERSION = 2, TIMEOUT_MS = 30000, REASONS_MAX = 50 };
+enum { DELETE_VERSION = 2, TIMEOUT_MS = 30000 };
 #define DELETED_KEYS_GUARD "restores-deleted-keys"
 #define STILL_REFUSED_ADVICE                                                                       \
     "These stay in %s. To handle them as they are, let the group consume that topic.\n"
-
-struct reason {
-    char *text; /* owned */
-    uint64_t n;
-};
 
 struct redrive {
     struct cli *c;
@@ -50,14 +44,13 @@ struct redrive {
     struct key_layout layout; /* of the destination; zero for dead letters */
     bool to_queue; /* the group reads no retry topics, or a queue got some of the letters */
     bool asks;     /* --dry-run */
-    uint64_t seen, refused, total;
+    uint64_t seen, total;
     uint64_t left_out, repeats; /* among `seen`: superseded; dropped by `once` */
     struct superseded superseded;
     struct superseded letters; /* the same for a queue's dead letters, from the first of them on */
     struct queue_return queue;
     uint64_t undecided; /* offsets held back by an open transaction */
-    struct reason reason[REASONS_MAX];
-    size_t reasons_n;
+    struct redrive_refusals refused;
     struct progress progress;
     struct bytes batch; /* the batch being submitted */
     bool is_cut;        /* its first records have been deleted */
@@ -68,20 +61,6 @@ static volatile sig_atomic_t stopped;
 static void on_signal(int number)
 {
     stopped = number;
-}
-
-static void count_reason(struct redrive *r, struct slice text, uint64_t n)
-{
-    size_t i = 0;
-    r->refused += n;
-    while (i < r->reasons_n && !slice_eq_str(text, r->reason[i].text))
-        i++;
-    if (i == REASONS_MAX)
-        return;
-    if (i == r->reasons_n)
-        r->reason[r->reasons_n++] =
-            (struct reason){.text = mem_strndup((const char *)text.p, text.n)};
-    r->reason[i].n += n;
 }
 
 /* Like kafka_again, but fails at once if a switchover or a failover has overtaken the redrive. */
@@ -156,19 +135,6 @@ static int select_letters(struct redrive *r, const struct wire_batch *b, int32_t
     return rc;
 }
 
-static void count_staying(struct redrive *r, const struct wire_queue_redrive_response *got)
-{
-    int32_t missing = got->missing - got->superseded - got->foreign - got->altered - got->filtered;
-    if (missing > 0)
-        count_reason(r, SLICE_LIT(DEAD_LETTER_MISSING), (uint64_t)missing);
-    if (got->foreign > 0)
-        count_reason(r, SLICE_LIT(DEAD_LETTER_FOREIGN), (uint64_t)got->foreign);
-    if (got->altered > 0)
-        count_reason(r, SLICE_LIT(DEAD_LETTER_ALTERED), (uint64_t)got->altered);
-    if (got->filtered > 0)
-        count_reason(r, SLICE_LIT(DEAD_LETTER_FILTERED), (uint64_t)got->filtered);
-}
-
 static int hand_to_queue(struct redrive *r, int32_t partition, const struct wire_batch *b,
                          bool *waits, struct err *err)
 {
@@ -185,6 +151,8 @@ static int hand_to_queue(struct redrive *r, int32_t partition, const struct wire
                     .topic = slice_str(r->c->argument[0]),
                     .partition = partition,
                     .dry_run = r->asks,
+                    .can_copy = true,
+                    .copies_offset = -1,
                     .superseded = mem_zalloc((size_t)b->records_count, sizeof(int32_t)),
                     .last_batch = q->request.last_batch}};
     rc = select_letters(r, b, &left_out, err);
@@ -194,11 +162,13 @@ static int hand_to_queue(struct redrive *r, int32_t partition, const struct wire
         q->request.records = bytes_slice(&r->batch);
         rc = redrive_to_queue(q, err);
     }
+    if (rc == 0 && q->response.needs_copies)
+        rc = redrive_copies_to_queue(q, r->topic, &r->refused, err);
     mem_free(q->request.superseded);
     r->to_queue |= rc == 0;
     if (rc != 0 || q->was_taken)
         return rc;
-    count_staying(r, &q->response);
+    redrive_refusals_add_staying(&r->refused, &q->response);
     r->seen += (uint64_t)b->records_count;
     r->left_out += (uint64_t)left_out;
     return 0;
@@ -249,9 +219,8 @@ static int submit(struct redrive *r, int32_t from, const struct wire_batch *b, i
         return 0;
     if (rc != 0)
         return rc;
-    for (int32_t i = 0; answer != NULL && i < answer->record_errors_n; i++)
-        count_reason(r, answer->record_errors[i].batch_index_error_message,
-                     (uint64_t)answer->record_errors[i].batch_index);
+    if (answer != NULL)
+        redrive_refusals_add_rejected(&r->refused, answer);
     r->repeats += answer != NULL ? (uint64_t)answer->repeats : 0;
     r->left_out += (uint64_t)left_out;
     r->seen += (uint64_t)b->records_count;
@@ -526,7 +495,7 @@ static int tell_audit(const struct redrive *r)
 
 static uint64_t written(const struct redrive *r)
 {
-    return r->seen - r->refused - r->left_out - r->repeats;
+    return r->seen - r->refused.n - r->left_out - r->repeats;
 }
 
 static bool keeps_some(const struct redrive *r)
@@ -543,7 +512,7 @@ static void tell_json(const struct redrive *r)
     json_member_string(&w, "topic", r->to_queue ? slice_str(r->c->argument[0]) : r->topic);
     json_member_bool(&w, "dry_run", r->asks);
     json_member_int(&w, "accepted", (int64_t)written(r));
-    json_member_int(&w, "refused", (int64_t)r->refused);
+    json_member_int(&w, "refused", (int64_t)r->refused.n);
     if (r->left_out > 0)
         json_member_int(&w, "superseded", (int64_t)r->left_out);
     if (keeps_some(r))
@@ -554,10 +523,10 @@ static void tell_json(const struct redrive *r)
         json_member_int(&w, "undecided", (int64_t)r->undecided);
     json_name(&w, "reasons");
     json_begin_array(&w);
-    for (size_t i = 0; i < r->reasons_n; i++) {
+    for (size_t i = 0; i < r->refused.reasons_n; i++) {
         json_begin_object(&w);
-        json_member_int(&w, "records", (int64_t)r->reason[i].n);
-        json_member_cstr(&w, "why", r->reason[i].text);
+        json_member_int(&w, "records", (int64_t)r->refused.reason[i].n);
+        json_member_cstr(&w, "why", r->refused.reason[i].text);
         json_end_object(&w);
     }
     json_end_array(&w);
@@ -578,14 +547,14 @@ static void tell(const struct redrive *r)
         (void)printf("back to the group %s", r->group);
     else
         (void)printf("into %.*s", SLICE_FMT(r->topic));
-    if (r->refused > 0)
-        (void)printf(", %" PRIu64 " %s refused:", r->refused,
-                     r->asks           ? "would still be"
-                     : r->refused == 1 ? "is still"
-                                       : "are still");
+    if (r->refused.n > 0)
+        (void)printf(", %" PRIu64 " %s refused:", r->refused.n,
+                     r->asks             ? "would still be"
+                     : r->refused.n == 1 ? "is still"
+                                         : "are still");
     (void)printf("\n");
-    for (size_t i = 0; i < r->reasons_n; i++)
-        (void)printf("%8" PRIu64 "  %s\n", r->reason[i].n, r->reason[i].text);
+    for (size_t i = 0; i < r->refused.reasons_n; i++)
+        (void)printf("%8" PRIu64 "  %s\n", r->refused.reason[i].n, r->refused.reason[i].text);
     if (keeps_some(r))
         (void)printf("%" PRIu64 " %s in the %s, because the key has been written or "
                      "deleted since; --overwrite writes them too\n",
@@ -672,7 +641,7 @@ int redrive_run(struct cli *c)
         }
         if (r.seen > 0 || rc == 0)
             tell(&r);
-        if (r.refused > 0 && r.group != NULL && !r.to_queue)
+        if (r.refused.n > 0 && r.group != NULL && !r.to_queue)
             (void)fprintf(stderr, STILL_REFUSED_ADVICE, r.quarantine);
         if (rc != 0 && stopped == 0)
             rc = cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
@@ -684,8 +653,7 @@ int redrive_run(struct cli *c)
     superseded_free(&r.superseded);
     superseded_free(&r.letters);
     kafka_close(&r.k);
-    for (size_t i = 0; i < r.reasons_n; i++)
-        mem_free(r.reason[i].text);
+    redrive_refusals_free(&r.refused);
     bytes_free(&r.batch);
     mem_free(r.quarantine);
     return rc;

@@ -1,5 +1,6 @@
 #include "commands/records/redrive_queue.h"
 
+#include "commands/client/records.h"
 #include "policy/delivery/retry.h"
 
 #include <string.h>
@@ -93,7 +94,7 @@ int redrive_to_queue(struct queue_return *q, struct err *err)
             rc = send_if_still_there(q, err);
             sent++;
         } while (kafka_again(q->k, rc, &since_ms));
-        if (rc != 0 || q->was_taken)
+        if (rc != 0 || q->was_taken || q->response.needs_copies)
             return rc;
         q->request.last_batch = q->response.last_batch;
         q->was_taken = q->response.is_repeat && sent == 1;
@@ -101,4 +102,30 @@ int redrive_to_queue(struct queue_return *q, struct err *err)
             return 0;
     }
     return err_set(err, ERR_CONFLICT, "another redrive is running");
+}
+
+int redrive_copies_to_queue(struct queue_return *q, struct slice retry_topic,
+                            struct redrive_refusals *refused, struct err *err)
+{
+    const struct wire_append_response *answer = NULL;
+    int64_t since_ms = 0;
+    int rc;
+    do {
+        if (kafka_topic(q->k, retry_topic) == NULL) /* the queue's leader has asked for it */
+            rc = err_set(err, ERR_UNAVAILABLE,
+                         "the topic %.*s, through which old dead letters return, was not created: "
+                         "see the node's log",
+                         SLICE_FMT(retry_topic));
+        else
+            rc = records_append(q->k, WIRE_PURPOSE_REDRIVE, retry_topic, q->request.partition,
+                                q->request.records, &answer, err);
+    } while (kafka_again(q->k, rc, &since_ms));
+    if (rc != 0)
+        return rc;
+    redrive_refusals_add_rejected(refused, answer);
+    q->request.copies_offset = answer->base_offset;
+    rc = redrive_to_queue(q, err);
+    if (rc == 0 && !q->was_taken && q->response.needs_copies)
+        return err_set(err, ERR_CORRUPT, "the node did not say where it has stored the records");
+    return rc;
 }

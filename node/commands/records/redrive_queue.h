@@ -4,6 +4,7 @@
 
 #include "cli/tool.h"
 #include "commands/client/kafka.h"
+#include "commands/records/redrive_refusals.h"
 #include "wire/batch.h"
 
 /* Was this batch of dead letters written by the group's queue on the topic? */
@@ -31,7 +32,12 @@ struct queue_return {
     bool was_taken; /* result: another redrive has returned the batch */
 };
 
-/* Returns the batch of the request to its queue, unless another redrive has done so. */
+/* Returns the batch of the request to its queue, unless another redrive has done so or the response
+ * has `needs_copies`. */
 int redrive_to_queue(struct queue_return *q, struct err *err);
+/* After such a response: stores the batch in the group's first retry topic, from which the queue
+ * will deliver it, and returns it to the queue. Counts the letters that the contract rejects. */
+int redrive_copies_to_queue(struct queue_return *q, struct slice retry_topic,
+                            struct redrive_refusals *refused, struct err *err);
 
 #endif

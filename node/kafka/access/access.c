@@ -173,12 +173,16 @@ bool access_is_own_webhook(const struct broker *b, const struct request_row *row
 }
 
 /* Is this the check of access_may_redrive for the first retry topic of the client's own group? The
- * permission to write there is checked as for any consumer. */
+ * permission to write there is checked as for any consumer, but a webhook's team needs none. */
 static bool redrives_to_own_group(const struct asker *a, struct access_need need,
                                   const struct view_resolved *to)
 {
-    if (need.operation != ACCESS_ALTER || !to->hands_back || to->parent.rung != 1 ||
-        !is_redrive(a->row))
+    char room[LADDER_NAME_SIZE];
+    if (!to->hands_back || to->parent.rung != 1 || !is_redrive(a->row))
+        return false;
+    if (need.operation != ACCESS_ALTER &&
+        !(need.operation == ACCESS_WRITE &&
+          access_is_own_webhook(a->b, a->row, ladder_group(&to->parent, room), to->parent.topic)))
         return false;
     const struct view_topic *dead = view_ladder_topic(a->b->view, &to->parent, LADDER_DEAD);
     return dead && access_may_redrive_own(a->b, a->row, dead->name);

@@ -574,7 +574,7 @@ static void test_a_doubted_clock_quarantines_nothing(void **state)
     world_free(s.w);
 }
 
-static void test_quarantine_warns_before_it_expires(void **state)
+static void test_quarantine_is_reported(void **state)
 {
     (void)state;
     enum { DAY_MS = 86400000 };
@@ -585,13 +585,10 @@ static void test_quarantine_warns_before_it_expires(void **state)
     apply_mode(&s, "quarantine");
     assert_int_equal(quarantine_report_list(b, q), 0);
     assert_int_equal(send_texts(&s, text, 3).error, 0);
-    int64_t now_ms = b->time_ms;
-    for (int64_t days = 6; days >= 0; days--) {
-        b->time_ms = now_ms + days * DAY_MS;
-        assert_int_equal(quarantine_report_list(b, q), 1);
-        assert_int_equal(q->records, 2);
-        assert_int_equal(q->at_risk, days == 6);
-    }
+    b->time_ms += 6 * (int64_t)DAY_MS;
+    assert_int_equal(quarantine_report_list(b, q), 1);
+    assert_int_equal(q->records, 2);
+    assert_true(q->at_risk == 0 && q->expires_ms == INT64_MAX);
     world_free(s.w);
 }
 
@@ -607,7 +604,7 @@ int main(void)
         cmocka_unit_test(test_quarantine_splits_a_batch),
         cmocka_unit_test(test_quarantine_keeps_sequences),
         cmocka_unit_test(test_quarantine_and_lag),
-        cmocka_unit_test(test_quarantine_warns_before_it_expires),
+        cmocka_unit_test(test_quarantine_is_reported),
         cmocka_unit_test(test_clients_do_not_write_there),
         cmocka_unit_test(test_a_former_leader_quarantines_nothing),
         cmocka_unit_test(test_each_partition_has_its_time),
