@@ -50,7 +50,7 @@ function(combine_target target)
   endforeach()
   set_property(TARGET ${target} PROPERTY SOURCES "${kept}")
   set_property(TARGET ${target} APPEND PROPERTY INCLUDE_DIRECTORIES ${CMAKE_SOURCE_DIR})
-  # A local variable may hide a name that another file of the unit defines. The release check compiles each file alone.
+  # A local variable may hide a name that another file of the unit defines. The soak compiles each file alone.
   set_property(TARGET ${target} APPEND PROPERTY COMPILE_OPTIONS -Wno-shadow $<$<C_COMPILER_ID:GNU>:-Wshadow=local>)
 endfunction()
 

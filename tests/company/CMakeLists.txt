@@ -5,7 +5,7 @@ add_test(NAME company_instruments COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_
 add_test(NAME company_accounting COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/accounting_test.py)
 set_tests_properties(company_instruments company_accounting PROPERTIES LABELS system TIMEOUT 300)
 
-# Scale 1 is a step of .ci/release and .ci/soak. A sanitizer's runtime cannot be loaded after the disk model.
+# Scale 1 is a step of .ci/soak. A sanitizer's runtime cannot be loaded after the disk model.
 if(NOT WRIT_SANITIZE)
   add_test(NAME company COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --scale 0.02
            --only bulk-load,hung-leader,lost-rack,accounts)

@@ -203,8 +203,8 @@ def test_each_ceiling_is_compared_with_a_result():
     company = "".join(path.read_text() for path in HERE.glob("*.py"))
     targets = set(re.findall(r'\.target\("([^"]+)"', company))
     targets |= {f"{event}.{name}" for event in re.findall(r'(?m)^    "([\w-]+)": \(', (HERE / "story.py").read_text()) for name in targets}
-    others = "".join(path.read_text() for path in (*ROOT.glob("tests/bench/run_*"), ROOT / "tests/network/main.py", ROOT / ".ci/release-steps"))
-    named = set(re.findall(r"\b(?:benchmark|release-check)\.[\w-]+", others))
+    others = "".join(path.read_text() for path in (*ROOT.glob("tests/bench/run_*"), ROOT / "tests/network/main.py"))
+    named = set(re.findall(r"\bbenchmark\.[\w-]+", others))
     assert ceilings_of(read_list()).keys() - targets == named
 
 

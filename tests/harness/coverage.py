@@ -2,7 +2,7 @@
 """Prints how many lines of each module are executed, and fails if a required part is below its limit.
 
 By default it plays the cluster simulator, to which further arguments go in the place of --mix. With --sanitized, it runs what
-the gate and the release check run under sanitizers, and further arguments go to CTest. It uses no sanitizer itself.
+the gate and the soak run under sanitizers, and further arguments go to CTest. It uses no sanitizer itself.
 The build is kept, so a second run compiles only what has changed."""
 import argparse
 import json

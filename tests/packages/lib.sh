@@ -2,6 +2,14 @@
 # shellcheck shell=bash
 fail() { echo "FAIL: $*" >&2; exit 1; }
 
+# The directory of the packages to test. build_packages builds them there, unless $PACKAGES names finished ones.
+packages=${PACKAGES:-$PWD/build/packages}
+build_packages() { [ -n "${PACKAGES:-}" ] || ./deploy/package "$packages"; }
+
+previous_release() { # prints its commit
+    PYTHONPATH=tests/system python3 -B -c 'from suites import PREVIOUS, RELEASES; print(RELEASES[PREVIOUS])'
+}
+
 # until_true SECONDS COMMAND...: tries it again each tenth of a second.
 until_true() {
     local end=$((SECONDS + $1)); shift

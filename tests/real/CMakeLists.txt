@@ -16,7 +16,7 @@ add_test(NAME schema_files
                  ${CMAKE_BINARY_DIR}/schema-files)
 set_tests_properties(schema_files PROPERTIES TIMEOUT 900 LABELS soak)
 
-# Needs npm and PyPI: .ci/release and .ci/soak.
+# Needs npm and PyPI: .ci/soak.
 add_test(NAME published_schemas
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/published_schemas.py $<TARGET_FILE:writ>
                  ${CMAKE_BINARY_DIR}/published-schemas)

@@ -11,6 +11,8 @@ package=""
 here=$(cd "$(dirname "$0")/../.." && pwd)
 mkdir -p "$1"
 dir=$(cd "$1" && pwd)/$2$package
+exec 9>"$dir.lock" # several suites may need the release at the same time
+flock 9
 if ! [ -x "$dir/build/release/writ" ]; then
     git -C "$here" rev-parse --verify -q "$2^{commit}" >/dev/null ||
         { echo "release.sh: $2 is not in this repository's history (a shallow clone?)" >&2; exit 77; }
