@@ -2,6 +2,9 @@
  * all nodes. */
 #include "api/internal.h"
 
+#include "base/minmax.h"
+#include "base/percent.h"
+
 #define GUARD "loses-records"
 
 enum { DIGITS_MAX = 18 };
@@ -82,8 +85,7 @@ static struct slice query_with_reason(struct api_ctx *x)
     bytes_add_slice(&query, x->call->query);
     if (reason.n)
         bytes_add_str(&query, "&reason=");
-    for (size_t i = 0; i < reason.n && i < API_REASON_MAX; i++)
-        bytes_printf(&query, "%%%02X", reason.p[i]);
+    percent_encode(&query, slice_of(reason.p, min_u64(reason.n, API_REASON_MAX)), "");
     struct slice all = arena_copy(x->arena, bytes_slice(&query));
     bytes_free(&query);
     return all;

@@ -2,6 +2,7 @@
 
 #include "apiclient/limits.h"
 #include "base/json.h"
+#include "base/percent.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -127,22 +128,10 @@ bool answer_page(const struct answer *a, struct bytes *items, struct bytes *next
     return ok;
 }
 
-static void percent_encode(struct bytes *out, const char *text)
-{
-    for (; *text != '\0'; text++) {
-        unsigned char ch = (unsigned char)*text;
-        if ((ch >= 'a' && ch <= 'z') || (ch >= 'A' && ch <= 'Z') || (ch >= '0' && ch <= '9') ||
-            strchr("-._~", ch) != NULL)
-            bytes_add_u8(out, ch);
-        else
-            bytes_printf(out, "%%%02X", ch);
-    }
-}
-
 void path_add(struct bytes *path, const char *text)
 {
     bytes_add_u8(path, '/');
-    percent_encode(path, text);
+    percent_encode(path, slice_str(text), "");
 }
 
 void query_add(struct bytes *path, const char *name, const char *value)
@@ -150,5 +139,5 @@ void query_add(struct bytes *path, const char *name, const char *value)
     if (value == NULL)
         return;
     bytes_printf(path, "%c%s=", memchr(path->p, '?', path->n) != NULL ? '&' : '?', name);
-    percent_encode(path, value);
+    percent_encode(path, slice_str(value), "");
 }

@@ -2,6 +2,7 @@
 
 #include "apiclient/limits.h"
 #include "base/codec.h"
+#include "base/uri_parts.h"
 #include "base/version.h"
 #include "httpclient/response.h"
 #include "httpclient/url.h"
@@ -86,7 +87,7 @@ static const char *where(const struct client_target *t, char out[400])
 
 static const char *host_field(const struct client_target *t, char out[400])
 {
-    return strstr(where(t, out), "://") + 3;
+    return (const char *)uri_parse(slice_str(where(t, out))).authority.p;
 }
 
 /* The header line by which the server knows the caller; none: "". No token has a colon. */

@@ -4,6 +4,7 @@
 #include "asyncapi/internal.h"
 #include "asyncapi/read.h"
 
+#include "base/percent.h"
 #include "schema/json_targets.h"
 
 struct embed {
@@ -24,14 +25,7 @@ static void copy_until(struct embed *e, size_t end)
 
 void asyncapi_add_fragment(struct bytes *out, struct slice pointer)
 {
-    for (size_t i = 0; i < pointer.n; i++) {
-        uint8_t c = pointer.p[i];
-        bool word = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-        if (word || (c != 0 && strchr("/-._~!$&'()*+,;=:@", c) != NULL))
-            bytes_add_u8(out, c);
-        else
-            bytes_printf(out, "%%%02X", c);
-    }
+    percent_encode(out, pointer, "/!$&'()*+,;=:@");
 }
 
 static void put_reference(struct embed *e, uint32_t name)

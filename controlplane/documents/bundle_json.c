@@ -5,6 +5,7 @@
 #include "base/field_path.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/percent.h"
 #include "base/uri.h"
 #include "documents/bundle.h"
 #include "documents/text.h"
@@ -350,10 +351,8 @@ static void put_key(struct bytes *out, struct slice key)
         uint8_t c = key.p[i];
         if (field_path_escape(c).p)
             bytes_add_slice(out, field_path_escape(c));
-        else if (c <= ' ' || c >= 0x7f || strchr("\"%<>\\^`{|}#", c))
-            bytes_printf(out, "%%%02X", c);
         else
-            bytes_add_u8(out, c);
+            percent_encode(out, slice_of(&c, 1), "!$&'()*+,;=:@?[]");
     }
 }
 

@@ -1,6 +1,6 @@
 #include "http/parse.h"
 
-#include "base/codec.h"
+#include "base/percent.h"
 
 static bool has_dot_segment(const char *path, size_t n)
 {
@@ -24,18 +24,15 @@ static bool stays_encoded(uint8_t c)
 
 bool http_path_clean(struct slice target, char *out, size_t cap, size_t *out_n, struct slice *query)
 {
-    static const char hex[] = "0123456789ABCDEF";
     size_t n = 0, i = 0;
     for (; i < target.n && target.p[i] != '?'; i++) {
         uint8_t c = target.p[i];
         bool encoded = c == '%';
         if (encoded) {
-            if (i + 2 >= target.n)
+            int escaped = percent_escape_at(target, i);
+            if (escaped <= 0)
                 return false;
-            int hi = hex_digit(target.p[i + 1]), lo = hex_digit(target.p[i + 2]);
-            c = (uint8_t)(hi * 16 + lo);
-            if (hi < 0 || lo < 0 || c == 0)
-                return false;
+            c = (uint8_t)escaped;
             i += 2;
         } else if (c == '\\' || (c == '/' && n && out[n - 1] == '/')) {
             return false;
@@ -43,11 +40,11 @@ bool http_path_clean(struct slice target, char *out, size_t cap, size_t *out_n, 
         if (n + 3 >= cap)
             return false;
         if (encoded && stays_encoded(c)) {
-            out[n++] = '%';
-            out[n++] = hex[c >> 4];
-            c = (uint8_t)hex[c & 15];
+            percent_put((uint8_t *)out + n, c);
+            n += PERCENT_ESCAPE_BYTES;
+        } else {
+            out[n++] = (char)c;
         }
-        out[n++] = (char)c;
     }
     out[n] = 0;
     *out_n = n;

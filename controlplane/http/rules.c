@@ -1,6 +1,8 @@
 /* The rules on a parsed head: target, Host, framing, persistence (RFC 9112 3.2, 6, 9.3). */
 #include "http/parse.h"
 
+#include "base/uri_parts.h"
+
 #include <strings.h>
 
 /* A comma-separated list of tokens, without regard to case. */
@@ -31,23 +33,14 @@ static bool is_alnum(uint8_t c)
 /* name, IPv4 or [IPv6], then perhaps :port. Empty is legal (RFC 9112 3.2). */
 static bool host_ok(struct slice s)
 {
-    size_t i = 0;
-    if (s.n && s.p[0] == '[') {
-        for (i = 1; i < s.n && (is_alnum(s.p[i]) || s.p[i] == ':' || s.p[i] == '.');)
-            i++;
-        if (i == s.n || s.p[i++] != ']')
-            return false;
-    } else {
-        while (i < s.n && (is_alnum(s.p[i]) || (s.p[i] && strchr("-._~", s.p[i]))))
-            i++;
-    }
-    if (i == s.n)
-        return true;
-    if (s.p[i++] != ':' || s.n - i > 5)
+    struct uri_authority a;
+    if (!uri_parse_authority(s, &a) || a.user_info.p != NULL)
         return false;
-    while (i < s.n && s.p[i] >= '0' && s.p[i] <= '9')
-        i++;
-    return i == s.n;
+    const char *others = a.has_brackets ? ":." : "-._~";
+    for (size_t i = 0; i < a.host.n; i++)
+        if (!is_alnum(a.host.p[i]) && (a.host.p[i] == 0 || !strchr(others, a.host.p[i])))
+            return false;
+    return a.port.n == 0 || (a.port.n <= 5 && slice_to_int(a.port, INT32_MAX) >= 0);
 }
 
 /* absolute-form: keep the path; its authority overrides Host (RFC 9112 3.2.2). */
@@ -60,19 +53,13 @@ static int check_target(struct http_parser *p)
         return 0;
     if (t.n == 1 && t.p[0] == '*')
         return slice_eq_nocase(p->method, slice_str("options")) ? 0 : 400;
-    size_t skip = 0;
-    if (t.n > 7 && strncasecmp((const char *)t.p, "http://", 7) == 0)
-        skip = 7;
-    else if (t.n > 8 && strncasecmp((const char *)t.p, "https://", 8) == 0)
-        skip = 8;
-    if (!skip)
+    struct uri_parts u = uri_parse(t);
+    bool is_http = slice_eq_nocase(u.scheme, SLICE_LIT("http")) ||
+                   slice_eq_nocase(u.scheme, SLICE_LIT("https"));
+    if (!is_http || u.authority.n == 0 || u.path.n == 0)
         return 400;
-    const uint8_t *slash = memchr(t.p + skip, '/', t.n - skip);
-    if (!slash || slash == t.p + skip)
-        return 400;
-    size_t at = (size_t)(slash - t.p);
-    p->host = slice_of(t.p + skip, at - skip);
-    p->target = slice_of(slash, t.n - at);
+    p->host = u.authority;
+    p->target = slice_from(t, (size_t)(u.path.p - t.p)); /* with the query */
     return host_ok(p->host) ? 0 : 400;
 }
 

@@ -1,39 +1,29 @@
 #include "httpclient/proxy.h"
 
-#include <arpa/inet.h>
+#include "base/ip.h"
+#include "base/uri_parts.h"
+
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-enum { IPV4_AT = 12 }; /* in an IPv4-mapped IPv6 address */
-
-static bool parse_address(const char *text, struct in6_addr *out)
+static bool is_in_range(const uint8_t a[IP_V6_BYTES], const char *first, const char *length)
 {
-    struct in_addr v4;
-    if (inet_aton(text, &v4) == 0)
-        return inet_pton(AF_INET6, text, out) == 1;
-    *out = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
-    memcpy(out->s6_addr + IPV4_AT, &v4, sizeof v4);
-    return true;
-}
-
-static bool is_in_range(const struct in6_addr *a, const char *first, const char *length)
-{
-    struct in6_addr b;
+    uint8_t b[IP_V6_BYTES];
     char *end = NULL;
     long bits = 128;
     if (length != NULL) {
         bits = strtol(length, &end, 10);
         if (end == length || *end != '\0' || bits < 0 || bits > 128)
             return false;
-        bits += strchr(first, ':') == NULL ? 8 * IPV4_AT : 0;
+        bits += strchr(first, ':') == NULL ? 8 * IP_V4_MAPPED_AT : 0;
     }
-    if (bits > 128 || !parse_address(first, &b))
+    if (bits > 128 || !ip_parse_as_resolver(first, b))
         return false;
     for (long i = 0; i < bits; i++)
-        if ((a->s6_addr[i / 8] ^ b.s6_addr[i / 8]) & (0x80 >> i % 8))
+        if ((a[i / 8] ^ b[i / 8]) & (0x80 >> i % 8))
             return false;
     return true;
 }
@@ -54,7 +44,7 @@ static bool is_in_domain(const char *host, const char *domain)
 
 static bool matches(const struct web_url *u, char *entry)
 {
-    struct in6_addr address;
+    uint8_t address[IP_V6_BYTES];
     struct web_url parsed;
     const char *usual_port = u->tls ? "443" : "80", *name = entry;
     char *length = strchr(entry, '/');
@@ -67,8 +57,8 @@ static bool matches(const struct web_url *u, char *entry)
             return false;
         name = parsed.host;
     }
-    return parse_address(u->host, &address) ? is_in_range(&address, name, length)
-                                            : length == NULL && is_in_domain(u->host, name);
+    return ip_parse_as_resolver(u->host, address) ? is_in_range(address, name, length)
+                                                  : length == NULL && is_in_domain(u->host, name);
 }
 
 static bool is_listed(const struct web_url *u, const char *list)
@@ -107,8 +97,10 @@ const char *proxy_for(const struct web_url *u)
 
 void proxy_name(const char *proxy, char out[WEB_TOLD_BYTES])
 {
-    const char *at = strrchr(proxy, '@'), *scheme_end = strstr(proxy, "://");
-    const char *host = scheme_end != NULL ? scheme_end + 3 : proxy;
-    host = at != NULL ? at + 1 : host;
+    /* A password may contain a slash, so everything up to the last '@' is left out. */
+    const char *at = strrchr(proxy, '@');
+    const char *host = (const char *)uri_parse_server(slice_str(proxy)).authority.p;
+    if (at != NULL)
+        host = at + 1;
     (void)snprintf(out, WEB_TOLD_BYTES, "%.*s", (int)strcspn(host, "/"), host);
 }

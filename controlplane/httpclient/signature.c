@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/percent.h"
 
 #include <ctype.h>
 #include <openssl/hmac.h>
@@ -10,20 +11,16 @@
 
 enum { DAY_BYTES = 8 }; /* YYYYMMDD */
 
-static bool is_unreserved(int c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           (c != 0 && strchr("-._~", c) != NULL);
-}
-
 /* The length of the prefix of p that is encoded as in a canonical request. */
 static size_t encoded_length(const char *p)
 {
+    struct slice text = slice_str(p);
     for (size_t n = 0;;) {
-        if (is_unreserved(p[n]))
+        int escaped = percent_escape_at(text, n);
+        if (percent_is_unreserved((uint8_t)p[n]))
             n++;
-        else if (p[n] == '%' && strspn(p + n + 1, "0123456789ABCDEF") >= 2 &&
-                 !is_unreserved(16 * hex_digit((uint8_t)p[n + 1]) + hex_digit((uint8_t)p[n + 2])))
+        else if (escaped >= 0 && strcspn(p + n + 1, "abcdef") >= 2 &&
+                 !percent_is_unreserved((uint8_t)escaped))
             n += 3;
         else
             return n;

@@ -1,6 +1,6 @@
 #include "base/ip.h"
 
-#include "base/codec.h"
+#include <arpa/inet.h>
 
 struct slice ip_take_suffix(struct slice *text, char separator)
 {
@@ -19,66 +19,34 @@ bool ip_parse_decimal(struct slice text, unsigned most, unsigned *out)
     return v >= 0 && (text.n == 1 || text.p[0] != '0');
 }
 
+static bool parse_family(int family, struct slice text, uint8_t *out)
+{
+    char terminated[INET6_ADDRSTRLEN];
+    /* inet_pton would ignore whatever follows a NUL. */
+    if (text.n == 0 || text.n >= sizeof terminated || slice_find(text, '\0') != NULL)
+        return false;
+    memcpy(terminated, text.p, text.n);
+    terminated[text.n] = '\0';
+    return inet_pton(family, terminated, out) == 1;
+}
+
 bool ip_parse_v4(struct slice text, uint8_t out[4])
 {
-    for (size_t i = 0; i < 4; i++) {
-        struct slice rest = ip_take_suffix(&text, '.');
-        unsigned value;
-        if (!ip_parse_decimal(text, 255, &value))
-            return false;
-        out[i] = (uint8_t)value;
-        text = rest;
-    }
-    return !text.p;
-}
-
-static bool parse_group(struct slice text, uint8_t out[2])
-{
-    unsigned value = 0;
-    for (size_t i = 0; i < text.n; i++) {
-        int digit = hex_digit(text.p[i]);
-        if (digit < 0)
-            return false;
-        value = value * 16 + (unsigned)digit;
-    }
-    out[0] = (uint8_t)(value >> 8);
-    out[1] = (uint8_t)value;
-    return text.n >= 1 && text.n <= 4;
-}
-
-/* Parses groups separated by single colons. *n receives the number of bytes written. */
-static bool parse_groups(struct slice text, bool may_end_in_ipv4, uint8_t out[IP_V6_BYTES],
-                         size_t *n)
-{
-    *n = 0;
-    if (!text.n)
-        return true;
-    while (text.p) {
-        struct slice rest = ip_take_suffix(&text, ':');
-        if (!rest.p && may_end_in_ipv4 && *n + 4 <= IP_V6_BYTES && ip_parse_v4(text, out + *n))
-            *n += 4;
-        else if (*n + 2 <= IP_V6_BYTES && parse_group(text, out + *n))
-            *n += 2;
-        else
-            return false;
-        text = rest;
-    }
-    return true;
+    return parse_family(AF_INET, text, out);
 }
 
 bool ip_parse_v6(struct slice text, uint8_t out[IP_V6_BYTES])
 {
-    const uint8_t *gap = text.n ? memmem(text.p, text.n, "::", 2) : NULL;
-    uint8_t tail[IP_V6_BYTES];
-    size_t head_n, tail_n;
-    if (!gap)
-        return parse_groups(text, true, out, &head_n) && head_n == IP_V6_BYTES;
-    size_t at = (size_t)(gap - text.p);
-    if (!parse_groups(slice_of(text.p, at), false, out, &head_n) ||
-        !parse_groups(slice_of(gap + 2, text.n - at - 2), true, tail, &tail_n) ||
-        head_n + tail_n >= IP_V6_BYTES)
-        return false;
-    memset(out + head_n, 0, IP_V6_BYTES - head_n - tail_n);
-    memcpy(out + IP_V6_BYTES - tail_n, tail, tail_n);
+    return parse_family(AF_INET6, text, out);
+}
+
+bool ip_parse_as_resolver(const char *host, uint8_t out[IP_V6_BYTES])
+{
+    static const uint8_t mapped[IP_V4_MAPPED_AT] = {[10] = 0xff, [11] = 0xff};
+    struct in_addr v4;
+    if (inet_aton(host, &v4) == 0)
+        return ip_parse_v6(slice_str(host), out);
+    memcpy(out, mapped, sizeof mapped);
+    memcpy(out + IP_V4_MAPPED_AT, &v4, sizeof v4);
     return true;
 }

@@ -3,6 +3,9 @@
 #include "base/check.h"
 #include "base/mem.h"
 
+#include <endian.h>
+#include <sodium/crypto_shorthash_siphash24.h>
+
 enum { MAP_FIRST_SIZE = 16 };
 
 struct map_entry {
@@ -13,67 +16,17 @@ struct map_entry {
     uint8_t key[];
 };
 
-static inline uint64_t rotate(uint64_t v, int bits)
-{
-    return (v << bits) | (v >> (64 - bits));
-}
-
-static inline uint64_t load_le64(const uint8_t *p)
-{
-    uint64_t v;
-    memcpy(&v, p, sizeof v);
-#if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
-    v = __builtin_bswap64(v);
-#endif
-    return v;
-}
-
-struct sip {
-    uint64_t v0, v1, v2, v3;
-};
-
-static inline void sip_round(struct sip *s)
-{
-    s->v0 += s->v1;
-    s->v1 = rotate(s->v1, 13) ^ s->v0;
-    s->v0 = rotate(s->v0, 32);
-    s->v2 += s->v3;
-    s->v3 = rotate(s->v3, 16) ^ s->v2;
-    s->v0 += s->v3;
-    s->v3 = rotate(s->v3, 21) ^ s->v0;
-    s->v2 += s->v1;
-    s->v1 = rotate(s->v1, 17) ^ s->v2;
-    s->v2 = rotate(s->v2, 32);
-}
-
-static uint64_t siphash(struct slice in, uint64_t k0, uint64_t k1)
-{
-    struct sip s = {k0 ^ 0x736f6d6570736575u, k1 ^ 0x646f72616e646f6du, k0 ^ 0x6c7967656e657261u,
-                    k1 ^ 0x7465646279746573u};
-    size_t i = 0;
-    for (; in.n - i >= 8; i += 8) {
-        uint64_t m = load_le64(in.p + i);
-        s.v3 ^= m;
-        sip_round(&s);
-        sip_round(&s);
-        s.v0 ^= m;
-    }
-    uint64_t last = (uint64_t)in.n << 56;
-    for (size_t j = 0; i + j < in.n; j++)
-        last |= (uint64_t)in.p[i + j] << (8 * j);
-    s.v3 ^= last;
-    sip_round(&s);
-    sip_round(&s);
-    s.v0 ^= last;
-    s.v2 ^= 0xff;
-    for (int round = 0; round < 4; round++)
-        sip_round(&s);
-    return s.v0 ^ s.v1 ^ s.v2 ^ s.v3;
-}
-
+/* Hashes are stored and exchanged, so the key and the result are little-endian everywhere. */
 uint64_t hash_bytes(struct slice s, uint64_t seed)
 {
-    return siphash(s, seed, ~seed);
+    const uint64_t key[2] = {htole64(seed), htole64(~seed)};
+    uint64_t hash;
+    _Static_assert(sizeof key == crypto_shorthash_siphash24_KEYBYTES, "the size of the key");
+    _Static_assert(sizeof hash == crypto_shorthash_siphash24_BYTES, "the size of the result");
+    if (s.n == 0)
+        s = SLICE_LIT(""); /* libsodium computes with the pointer */
+    crypto_shorthash_siphash24((uint8_t *)&hash, s.p, s.n, (const uint8_t *)key);
+    return le64toh(hash);
 }
 
 void map_init(struct map *m, uint64_t seed)

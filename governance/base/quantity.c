@@ -1,6 +1,7 @@
 /* Times, durations and sizes as people write them. */
 #include "base/calendar.h"
 #include "base/codec.h"
+#include "base/rfc3339.h"
 
 #include <stdio.h>
 
@@ -53,30 +54,6 @@ const char *time_text(int64_t ms, char out[TIME_TEXT_SIZE])
     return out;
 }
 
-/* Reads exactly n digits at *at. */
-static bool digits(struct slice s, size_t *at, size_t n, int *out)
-{
-    int v = s.n - *at < n ? -1 : (int)slice_to_int(slice_of(s.p + *at, n), INT32_MAX);
-    if (v < 0)
-        return false;
-    *at += n;
-    *out = v;
-    return true;
-}
-
-static bool literal(struct slice s, size_t *at, char upper)
-{
-    if (*at >= s.n)
-        return false;
-    uint8_t c = s.p[*at];
-    if (c >= 'a' && c <= 'z')
-        c = (uint8_t)(c - 'a' + 'A');
-    if (c != (uint8_t)upper)
-        return false;
-    (*at)++;
-    return true;
-}
-
 int days_in_month(int year, int month)
 {
     static const uint8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
@@ -84,74 +61,29 @@ int days_in_month(int year, int month)
     return days[month - 1] + (month == 2 && leap);
 }
 
-static bool time_offset(struct slice s, size_t *at, bool lenient, int *minutes)
+static bool parse_time(struct slice s, unsigned allowed, int64_t *ms)
 {
-    *minutes = 0;
-    if (literal(s, at, 'Z'))
-        return true;
-    bool west = *at < s.n && s.p[*at] == '-';
-    int hour, minute = 0;
-    if (!literal(s, at, west ? '-' : '+') || !digits(s, at, 2, &hour) || hour > 23)
+    struct rfc3339 t;
+    if (!rfc3339_parse(s, allowed | RFC3339_LOWER_CASE | RFC3339_LEAP_SECOND, &t))
         return false;
-    if ((!lenient || *at < s.n) &&
-        ((!literal(s, at, ':') && !lenient) || !digits(s, at, 2, &minute) || minute > 59))
-        return false;
-    *minutes = (hour * 60 + minute) * (west ? -1 : 1);
-    return true;
-}
-
-static bool parse_time(struct slice s, bool lenient, int64_t *ms)
-{
-    size_t at = 0;
-    int year, month, day, hour, minute, second = 0, offset;
-    if (!digits(s, &at, 4, &year) || !literal(s, &at, '-') || !digits(s, &at, 2, &month) ||
-        !literal(s, &at, '-') || !digits(s, &at, 2, &day) || month < 1 || month > 12 || day < 1 ||
-        day > days_in_month(year, month))
-        return false;
-    if (!(literal(s, &at, 'T') || (lenient && literal(s, &at, ' '))) || !digits(s, &at, 2, &hour) ||
-        !literal(s, &at, ':') || !digits(s, &at, 2, &minute) || hour > 23 || minute > 59)
-        return false;
-    bool has_seconds = literal(s, &at, ':');
-    if (has_seconds ? !digits(s, &at, 2, &second) || second > 60 : !lenient)
-        return false;
-    int fraction = 0;
-    if (has_seconds && literal(s, &at, '.')) {
-        int scale = 100;
-        size_t first = at;
-        for (; at < s.n && s.p[at] >= '0' && s.p[at] <= '9'; at++) {
-            fraction += (s.p[at] - '0') * scale; /* beyond milliseconds: cut */
-            scale /= 10;
-        }
-        if (at == first)
-            return false;
-    }
-    if (!time_offset(s, &at, lenient, &offset) || at != s.n)
-        return false;
-    int64_t t = days_from_civil(year, month, day) * MS_DAY + hour * (int64_t)MS_HOUR +
-                minute * (int64_t)MS_MINUTE - offset * (int64_t)MS_MINUTE;
-    /* A leap second is the last of a UTC day and nothing else. */
-    if (second == 60 && (t % MS_DAY + MS_DAY) % MS_DAY != MS_DAY - MS_MINUTE)
-        return false;
-    *ms = t + second * (int64_t)MS_SECOND + fraction;
+    *ms = rfc3339_seconds(&t) * MS_SECOND + t.nanos / 1000000;
     return true;
 }
 
 bool time_parse(struct slice s, int64_t *ms)
 {
-    return parse_time(s, false, ms);
+    return parse_time(s, 0, ms);
 }
 
 bool time_parse_lenient(struct slice s, int64_t *ms)
 {
-    return parse_time(s, true, ms);
+    return parse_time(s, RFC3339_SPACE | RFC3339_SHORT_OFFSET | RFC3339_NO_SECONDS, ms);
 }
 
 bool time_read(const char *text, int64_t now_ms, bool end, int64_t *ms)
 {
     struct slice s = slice_str(text);
     int64_t today = now_ms - (now_ms % MS_DAY + MS_DAY) % MS_DAY, ago;
-    size_t at = 0;
-    int year, month, day;
     if (time_parse_lenient(s, ms))
         return true;
     if (slice_eq_str(s, "now")) {
@@ -170,11 +102,11 @@ bool time_read(const char *text, int64_t now_ms, bool end, int64_t *ms)
         *ms = now_ms - ago;
         return true;
     }
-    if (!digits(s, &at, 4, &year) || !literal(s, &at, '-') || !digits(s, &at, 2, &month) ||
-        !literal(s, &at, '-') || !digits(s, &at, 2, &day) || month < 1 || month > 12 || day < 1 ||
-        day > days_in_month(year, month))
+    size_t at = RFC3339_DATE_BYTES;
+    struct rfc3339 date;
+    if (s.n < at || !rfc3339_parse_date(slice_of(s.p, at), &date))
         return false;
-    *ms = days_from_civil(year, month, day) * MS_DAY;
+    *ms = days_from_civil(date.year, date.month, date.day) * MS_DAY;
     if (at == s.n) {
         *ms += end ? MS_DAY : 0;
         return true;

@@ -1,6 +1,7 @@
 #include "cel/times.h"
 
 #include "base/calendar.h"
+#include "base/rfc3339.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -45,13 +46,6 @@ bool cel_duration_nanos(struct cel_time t, int64_t *out)
     return *out == nanos;
 }
 
-/* -1: they are not digits, or exceed max. */
-static int digit_pair(const uint8_t *p, int max)
-{
-    int high = p[0] - '0', low = p[1] - '0';
-    return high >= 0 && low >= 0 && low <= 9 && high * 10 + low <= max ? high * 10 + low : -1;
-}
-
 /* Removes the digits after a point, and returns their value in parts of `unit`, a power of ten.
  * -1: there are none. */
 static int64_t take_fraction(struct slice *s, int64_t unit)
@@ -66,45 +60,12 @@ static int64_t take_fraction(struct slice *s, int64_t unit)
     return i > 0 ? fraction : -1;
 }
 
-static bool parse_utc_offset(struct slice s, bool lenient, int *seconds)
-{
-    *seconds = 0;
-    if (s.n == 1)
-        return s.p[0] == 'Z' || (lenient && s.p[0] == 'z');
-    if (!(s.n == 6 && s.p[3] == ':') && !(lenient && (s.n == 3 || s.n == 5)))
-        return false;
-    int hour = digit_pair(s.p + 1, 23), minute = s.n > 3 ? digit_pair(s.p + s.n - 2, 59) : 0;
-    *seconds = (hour * 60 + minute) * (s.p[0] == '-' ? -60 : 60);
-    return (s.p[0] == '+' || s.p[0] == '-') && hour >= 0 && minute >= 0;
-}
-
-static bool parse_timestamp(struct slice text, bool lenient, struct cel_value *out)
-{
-    const uint8_t *p = text.p;
-    if (text.n < 20 || p[4] != '-' || p[7] != '-' || p[13] != ':' || p[16] != ':')
-        return false;
-    if (p[10] != 'T' && !(lenient && slice_find(SLICE_LIT("t \t\n\v\f\r"), (char)p[10])))
-        return false;
-    int century = digit_pair(p, 99), of_century = digit_pair(p + 2, 99);
-    int year = century * 100 + of_century, month = digit_pair(p + 5, 12);
-    if (century < 0 || of_century < 0 || month < 1)
-        return false;
-    int day = digit_pair(p + 8, days_in_month(year, month));
-    int hour = digit_pair(p + 11, 23), minute = digit_pair(p + 14, 59);
-    int second = digit_pair(p + 17, lenient ? 60 : 59), offset;
-    struct slice rest = slice_from(text, p[19] == '.' ? 20 : 19);
-    int64_t nanos = p[19] == '.' ? take_fraction(&rest, CEL_NANOS_PER_SECOND) : 0;
-    if (day < 1 || hour < 0 || minute < 0 || second < 0 || nanos < 0 ||
-        !parse_utc_offset(rest, lenient, &offset))
-        return false;
-    second += hour * 3600 + minute * 60 - offset;
-    cel_set_timestamp(out, days_from_civil(year, month, day) * CEL_SECONDS_PER_DAY + second, nanos);
-    return true;
-}
-
 void cel_timestamp_read(struct slice text, bool lenient, struct cel_value *out)
 {
-    if (!parse_timestamp(text, lenient, out))
+    struct rfc3339 t;
+    if (rfc3339_parse(text, lenient ? RFC3339_JSON_SCHEMA | RFC3339_ANY_LEAP_SECOND : 0, &t))
+        cel_set_timestamp(out, rfc3339_seconds(&t), t.nanos);
+    else
         *out = cel_error("the string is not an RFC 3339 timestamp");
 }
 
@@ -168,7 +129,7 @@ bool cel_zone_parse(struct slice text, int *offset_seconds)
         return true;
     bool negative = !slice_take(&text, "+") && slice_take(&text, "-");
     int hour = (int)slice_take_digits(&text, 2);
-    int minute = text.n == 3 && text.p[0] == ':' ? digit_pair(text.p + 1, 59) : -1;
+    int minute = text.n == 3 && slice_take(&text, ":") ? (int)slice_to_int(text, 59) : -1;
     *offset_seconds = (hour * 60 + minute) * (negative ? -60 : 60);
     return hour >= 0 && hour <= 23 && minute >= 0;
 }

@@ -3,6 +3,7 @@
 #include "json/internal.h"
 
 #include "base/field_path.h"
+#include "base/rfc3339.h"
 #include "base/uuid_text.h"
 #include "json/format.h"
 
@@ -11,86 +12,22 @@ static bool is_digit(uint8_t c)
     return (uint8_t)(c - '0') < 10;
 }
 
-static int two_digits(const uint8_t *p)
-{
-    return is_digit(p[0]) && is_digit(p[1]) ? (p[0] - '0') * 10 + (p[1] - '0') : -1;
-}
-
-/* RFC 3339 full-date. */
 static bool is_date(struct slice s)
 {
-    static const uint8_t days[] = {31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    if (s.n != 10 || s.p[4] != '-' || s.p[7] != '-')
-        return false;
-    int century = two_digits(s.p);
-    int year = two_digits(s.p + 2);
-    int month = two_digits(s.p + 5);
-    int day = two_digits(s.p + 8);
-    if (century < 0 || year < 0 || month < 1 || month > 12 || day < 1 || day > days[month - 1])
-        return false;
-    bool leap = year % 4 == 0 && (year != 0 || century % 4 == 0);
-    return month != 2 || day < 29 || leap;
+    struct rfc3339 t;
+    return rfc3339_parse_date(s, &t);
 }
 
-struct time_of_day {
-    int hour, minute, second;
-    bool fraction; /* of the second, not zero */
-    int offset_hour, offset_minute, sign;
-};
-
-static bool read_offset(struct slice s, struct time_of_day *t)
-{
-    t->sign = s.n > 0 && s.p[0] == '-' ? -1 : 1;
-    if (s.n == 1 && (s.p[0] | 0x20) == 'z')
-        return true;
-    if (s.n < 3 || (s.p[0] != '+' && s.p[0] != '-'))
-        return false;
-    t->offset_hour = two_digits(s.p + 1);
-    if (s.n == 5)
-        t->offset_minute = two_digits(s.p + 3);
-    else if (s.n == 6 && s.p[3] == ':')
-        t->offset_minute = two_digits(s.p + 4);
-    else if (s.n != 3)
-        return false;
-    return t->offset_hour >= 0 && t->offset_hour <= 23 && t->offset_minute >= 0 &&
-           t->offset_minute <= 59;
-}
-
-/* RFC 3339 full-time; a leap second only at the end of a UTC day. */
 static bool is_time(struct slice s)
 {
-    struct time_of_day t = {0};
-    if (s.n < 9 || s.p[2] != ':' || s.p[5] != ':')
-        return false;
-    t.hour = two_digits(s.p);
-    t.minute = two_digits(s.p + 3);
-    t.second = two_digits(s.p + 6);
-    size_t i = 8;
-    if (s.p[i] == '.') {
-        size_t first = ++i;
-        for (; i < s.n && is_digit(s.p[i]); i++)
-            t.fraction |= s.p[i] != '0';
-        if (i == first)
-            return false;
-    }
-    if (t.hour < 0 || t.minute < 0 || t.second < 0 || !read_offset(slice_of(s.p + i, s.n - i), &t))
-        return false;
-    if (t.hour <= 23 && t.minute <= 59 && t.second < 60)
-        return true;
-    int minute = t.minute - t.offset_minute * t.sign;
-    int hour = t.hour - t.offset_hour * t.sign - (minute < 0);
-    return (hour == 23 || hour == -1) && (minute == 59 || minute == -1) && t.second == 60;
+    struct rfc3339 t;
+    return rfc3339_parse_time(s, RFC3339_JSON_SCHEMA, &t);
 }
 
-/* RFC 3339 date-time; a space may stand for the T, as ajv has it. */
 static bool is_date_time(struct slice s)
 {
-    if (s.n < 20)
-        return false;
-    uint8_t c = s.p[10];
-    if ((c | 0x20) != 't' && c != ' ' && !(c >= '\t' && c <= '\r'))
-        return false;
-    return is_date(slice_of(s.p, 10)) && is_time(slice_of(s.p + 11, s.n - 11));
+    struct rfc3339 t;
+    return rfc3339_parse(s, RFC3339_JSON_SCHEMA, &t);
 }
 
 /* Digits and one of the letters, each letter at most once and in order. Returns parts read. */

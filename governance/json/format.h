@@ -12,9 +12,4 @@ bool format_is_uri(struct slice s);           /* RFC 3986, with a scheme */
 bool format_is_uri_reference(struct slice s); /* RFC 3986 section 4.1 */
 bool format_is_uri_template(struct slice s);  /* RFC 6570 */
 
-static inline bool format_is_hex(uint8_t c)
-{
-    return (uint8_t)(c - '0') < 10 || (uint8_t)((c | 0x20) - 'a') < 6;
-}
-
 #endif

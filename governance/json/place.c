@@ -2,6 +2,7 @@
 
 #include "base/json_read.h"
 #include "base/json_value.h"
+#include "base/percent.h"
 #include "json/internal.h"
 
 enum { PLACE_NESTING_MAX = 200, PLACE_REGEX_STEPS = 100000 };
@@ -119,20 +120,6 @@ static uint32_t find_named_subschema(struct place_search *s, uint32_t within, st
     return n == 1 ? found : JSON_NONE;
 }
 
-static struct slice percent_decoded(struct slice text, struct arena *a)
-{
-    uint8_t *out = arena_alloc(a, text.n + 1);
-    size_t n = 0;
-    for (size_t i = 0; i < text.n; i++) {
-        uint32_t c = text.p[i];
-        if (c == '%' && i + 2 < text.n &&
-            json_hex4((const uint8_t[]){'0', '0', text.p[i + 1], text.p[i + 2]}, &c))
-            i += 2;
-        out[n++] = (uint8_t)c;
-    }
-    return slice_of(out, n);
-}
-
 static struct subschema follow_reference(struct place_search *s, struct subschema in,
                                          struct slice reference)
 {
@@ -144,7 +131,8 @@ static struct subschema follow_reference(struct place_search *s, struct subschem
     if (in.resource == JSON_NONE || fragment.n <= 1)
         in.node = in.resource;
     else if (fragment.p[1] == '/')
-        in.node = json_at(s->doc, in.resource, percent_decoded(slice_from(fragment, 1), &s->arena));
+        in.node =
+            json_at(s->doc, in.resource, percent_decode(slice_from(fragment, 1), false, &s->arena));
     else
         in.node = find_named_subschema(s, in.resource, fragment);
     return in;

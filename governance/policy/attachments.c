@@ -1,6 +1,8 @@
 #include "policy/attachments.h"
 
 #include "base/codec.h"
+#include "base/percent.h"
+#include "base/uri_parts.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>
@@ -53,23 +55,17 @@ bool attachment_parse(struct slice text, struct attachment *out)
 
 /* ---- URLs ---- */
 
-/* The byte that two hex digits at the front of `s` stand for, or -1. */
-static int escaped_byte(struct slice s)
-{
-    int high = s.n >= 2 ? hex_digit(s.p[0]) : -1, low = s.n >= 2 ? hex_digit(s.p[1]) : -1;
-    return high < 0 || low < 0 ? -1 : high * 16 + low;
-}
-
 /* Could a server that decodes this escape, once or repeatedly, see a dot or a separator? `s`
- * follows the percent sign. 0xc0 and 0xc1 begin overlong UTF-8 forms of ASCII characters. */
+ * begins at the percent sign. 0xc0 and 0xc1 begin overlong UTF-8 forms of ASCII characters. */
 static bool is_unsafe_escape(struct slice s)
 {
-    int c = escaped_byte(s);
+    int c = percent_escape_at(s, 0);
     if (c < 0)
         return true;
-    while (c == '%') {
-        s = slice_from(s, 2);
-        c = escaped_byte(s);
+    /* A decoded percent sign forms a new escape with the two bytes that follow it. */
+    for (size_t at = PERCENT_ESCAPE_BYTES; c == '%' && at + 2 <= s.n; at += 2) {
+        const uint8_t again[] = {'%', s.p[at], s.p[at + 1]};
+        c = percent_escape_at(slice_of(again, sizeof again), 0);
     }
     return (c >= 0 && c < ' ') || c == '.' || c == '/' || c == '\\' || c == 0xc0 || c == 0xc1;
 }
@@ -88,7 +84,7 @@ static const char *url_fault(struct slice url)
         in_query |= c == '?';
         if (in_query)
             continue;
-        if (c == '%' && is_unsafe_escape(slice_from(url, i + 1)))
+        if (c == '%' && is_unsafe_escape(slice_from(url, i)))
             return "has an invalid escape, or an escaped dot, slash or control character";
         if (slice_starts(slice_from(url, i), SLICE_LIT("/.")) &&
             (i + 2 == url.n || strchr("./?;", url.p[i + 2])))
@@ -101,20 +97,19 @@ static const char *url_fault(struct slice url)
  * bucket or directory. */
 static const char *prefix_fault(struct slice prefix)
 {
-    size_t n = 0;
-    while (n < prefix.n && ((prefix.p[n] >= 'a' && prefix.p[n] <= 'z') ||
-                            (n > 0 && prefix.p[n] && strchr("0123456789+.-", prefix.p[n]))))
-        n++;
-    if (n == 0 || !slice_starts(slice_from(prefix, n), SLICE_LIT("://")))
+    struct uri_parts u = uri_parse(prefix);
+    bool has_capitals = false;
+    for (size_t i = 0; i < u.scheme.n; i++)
+        has_capitals |= u.scheme.p[i] >= 'A' && u.scheme.p[i] <= 'Z';
+    if (u.scheme.n == 0 || has_capitals || u.authority.p == NULL)
         return "must be a URL with a lowercase scheme, such as https://files.example.com/shop/";
-    struct slice rest = slice_from(prefix, n + 3);
-    if (rest.n == 0 || rest.p[0] == '/')
+    if (u.authority.n == 0)
         return "must have a host or bucket";
-    if (slice_find(rest, '?') || slice_find(rest, '*'))
+    if (u.query.p != NULL || slice_find(prefix, '*'))
         return "must not have a query or a wildcard";
-    if (rest.p[rest.n - 1] != '/')
+    if (prefix.p[prefix.n - 1] != '/')
         return "must end with a slash";
-    if (slice_find(slice_of(rest.p, (size_t)(slice_find(rest, '/') - rest.p)), '@'))
+    if (slice_find(u.authority, '@'))
         return "must not have a user name or password";
     return url_fault(prefix);
 }

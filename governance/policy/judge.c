@@ -17,13 +17,14 @@
 #include "policy/rules/internal.h"
 #include "policy/schema_header.h"
 #include "sign/cache.h"
+#include "sign/decoder.h"
 
 #include <stdio.h>
 
 struct judge_scratch {
     struct schema_scratch *schema;
     struct bytes message; /* protected.value of large values */
-    struct sign_envelope envelope;
+    struct sign_decoder decoder;
     struct sign_roots *roots;
     struct sign_cache *cache; /* created for the first group signature */
     struct rule_scratch rules;
@@ -36,7 +37,7 @@ struct judge {
     struct verdict *verdict; /* filled by a rule that fails */
     char *note;              /* NULL unless explaining; NOTE_SIZE bytes */
     struct slice header;     /* the signature header's value */
-    bool decoded;            /* scratch->envelope holds */
+    bool decoded;            /* scratch->decoder.envelope holds */
     bool has_key;
     struct judge_key key;
 };
@@ -98,7 +99,7 @@ static enum outcome fail(struct judge *j, enum verdict_code code, const char *ru
     va_end(ap);
     const struct sign_record r = signed_record(j);
     if (j->decoded)
-        foreign_signature_advise(j->ctx->contract, &j->scratch->envelope, &r, v);
+        foreign_signature_advise(j->ctx->contract, &j->scratch->decoder.envelope, &r, v);
     return FAIL;
 }
 
@@ -449,10 +450,10 @@ static enum outcome rule_decode(struct judge *j)
     char detail[128];
     if (j->header.p == NULL)
         return skip(j, "no signature");
-    switch (sign_decode(j->header, &j->scratch->envelope, detail)) {
+    switch (sign_decoder_next(&j->scratch->decoder, j->header, detail)) {
     case SIGN_OK:
         j->decoded = true;
-        if (j->scratch->envelope.path.leaves == 0 ||
+        if (j->scratch->decoder.envelope.path.leaves == 0 ||
             j->ctx->contract->signing.groups == GROUPS_ALLOW)
             return PASS;
         return fail(j, VERDICT_SIGNATURE_ALGORITHM, "signing.groups", signature_name(),
@@ -469,7 +470,7 @@ static enum outcome rule_decode(struct judge *j)
 
 static enum outcome rule_signing_key(struct judge *j)
 {
-    const struct sign_envelope *e = &j->scratch->envelope;
+    const struct sign_envelope *e = &j->scratch->decoder.envelope;
     if (!j->decoded)
         return skip(j, "no readable signature");
     if (!j->ctx->find_key(j->ctx->find_key_arg, e->kid, &j->key))
@@ -514,7 +515,7 @@ static enum outcome rule_grant(struct judge *j)
 /* Is iat within the window around `other`? */
 static enum outcome compare_times(struct judge *j, int64_t other_ms, const char *whose)
 {
-    int64_t iat = j->scratch->envelope.iat_ms;
+    int64_t iat = j->scratch->decoder.envelope.iat_ms;
     int64_t window = j->ctx->contract->signing.window_ms;
     char apart[TIME_TEXT_SIZE], most[TIME_TEXT_SIZE];
     /* iat is 0 to 2^53, other whatever a batch says: bounded below, no subtraction overflows. */
@@ -547,7 +548,7 @@ static enum outcome rule_context(struct judge *j)
     if (!j->decoded)
         return skip(j, "no readable signature");
     const struct name_list *must = &j->ctx->contract->signing.headers;
-    const struct sign_envelope *e = &j->scratch->envelope;
+    const struct sign_envelope *e = &j->scratch->decoder.envelope;
     for (size_t i = 0; i < must->n; i++) {
         bool found = false;
         for (size_t k = 0; k < e->sh_n && !found; k++)
@@ -580,25 +581,23 @@ static enum outcome rule_schema(struct judge *j)
 /* rule_signing_key runs for every record, so the cache cannot delay a revocation. */
 static enum sign_status verify(struct judge_scratch *s, struct slice value, const uint8_t *key)
 {
-    if (s->envelope.path.leaves == 0)
-        return sign_verify_with(&s->envelope, value, key, &s->message);
+    if (s->decoder.envelope.path.leaves == 0)
+        return sign_verify_with(&s->decoder.envelope, value, key, &s->message);
     if (s->cache == NULL)
         s->cache = sign_cache_new(s->roots);
-    return sign_cache_verify(s->cache, &s->envelope, value, key);
+    return sign_cache_verify(s->cache, &s->decoder.envelope, value, key);
 }
 
 static enum outcome rule_verify(struct judge *j)
 {
-    if (!j->decoded)
-        return skip(j, "no readable signature");
-    if (!j->has_key)
-        return skip(j, "no known key");
+    const struct sign_envelope *e = &j->scratch->decoder.envelope;
+    if (!j->decoded || !j->has_key)
+        return skip(j, j->decoded ? "no known key" : "no readable signature");
     if (verify(j->scratch, j->rec->value, j->key.key->public_key) == SIGN_OK)
         return PASS;
     return fail(j, VERDICT_SIGNATURE_INVALID, "signing", signature_name(),
                 "the value%s was altered after signing, or signed with another key than %.*s",
-                j->scratch->envelope.path.leaves > 0 ? " or its proof" : "",
-                KID(&j->scratch->envelope));
+                e->path.leaves > 0 ? " or its proof" : "", KID(e));
 }
 
 static const struct {
@@ -655,7 +654,7 @@ enum verdict_code judge_record(const struct judge_context *ctx, const struct jud
             return verdict->code;
     }
     if (j.decoded) {
-        const struct sign_envelope *e = &scratch->envelope;
+        const struct sign_envelope *e = &scratch->decoder.envelope;
         signature->present = true;
         signature->kid_hash = judge_kid_hash(e->kid);
         memcpy(signature->jti, e->jti, sizeof signature->jti);

@@ -1,6 +1,7 @@
 #include "protobuf/known.h"
 
 #include "base/calendar.h"
+#include "base/rfc3339.h"
 
 #include <stdio.h>
 
@@ -78,37 +79,15 @@ static bool read_nanos(struct slice *s, int32_t *nanos)
     return true;
 }
 
-/* "Z", "+02:00". */
-static bool read_zone(struct slice *s, int64_t *seconds)
-{
-    int64_t hours, minutes;
-    bool west = s->n > 0 && s->p[0] == '-';
-    *seconds = 0;
-    if (take(s, "Z"))
-        return true;
-    if (!take(s, "+-") || read_digits(s, 2, &hours) != 2 || !take(s, ":") ||
-        read_digits(s, 2, &minutes) != 2 || hours > 23 || minutes > 59)
-        return false;
-    *seconds = (west ? -1 : 1) * (hours * 3600 + minutes * 60);
-    return true;
-}
-
+/* Protobuf's JSON allows no variation, no leap second and at most nine digits of a fraction. */
 bool known_timestamp_read(struct slice s, int64_t *seconds, int32_t *nanos)
 {
-    int64_t part[6], zone, y;
-    int m, d;
-    static const char *const between[] = {"-", "-", "T", ":", ":"};
-    for (int i = 0; i < 6; i++)
-        if (read_digits(&s, i == 0 ? 4 : 2, &part[i]) != (i == 0 ? 4 : 2) ||
-            (i < 5 && !take(&s, between[i])))
-            return false;
-    if (!read_nanos(&s, nanos) || !read_zone(&s, &zone) || s.n > 0 || part[1] < 1 || part[1] > 12 ||
-        part[3] > 23 || part[4] > 59 || part[5] > 59)
+    struct rfc3339 t;
+    if (!rfc3339_parse(s, 0, &t) || t.fraction_digits > 9)
         return false;
-    int64_t days = days_from_civil(part[0], (int)part[1], (int)part[2]);
-    civil_from_days(days, &y, &m, &d);
-    *seconds = days * 86400 + part[3] * 3600 + part[4] * 60 + part[5] - zone;
-    return d == part[2] && m == part[1] && *seconds >= first_second && *seconds <= last_second;
+    *seconds = rfc3339_seconds(&t);
+    *nanos = t.nanos;
+    return *seconds >= first_second && *seconds <= last_second;
 }
 
 bool known_duration_read(struct slice s, int64_t *seconds, int32_t *nanos)

@@ -2,9 +2,8 @@
 
 #include "base/codec.h"
 #include "base/ip.h"
-
-#define UNRESERVED "-._~"
-#define REG_NAME   UNRESERVED "!$&'()*+,;="
+#include "base/percent.h"
+#include "base/uri_parts.h"
 
 enum { LABEL_BYTES_MAX = 63, HOSTNAME_BYTES_MAX = 253 };
 
@@ -116,22 +115,13 @@ bool pv_is_host_and_port(struct slice s, bool port_required)
     return take_brackets(&s) ? pv_is_ip(s, 6) : pv_is_hostname(s) || pv_is_ip(s, 4);
 }
 
-/* The byte that "%XX" at this offset stands for, or -1. */
-static int escape_at(struct slice s, size_t at)
-{
-    if (at + 3 > s.n || s.p[at] != '%')
-        return -1;
-    int high = hex_digit(s.p[at + 1]), low = hex_digit(s.p[at + 2]);
-    return high < 0 || low < 0 ? -1 : high * 16 + low;
-}
-
 static bool escapes_are_utf8(struct slice s)
 {
     for (size_t i = 0; i < s.n;) {
         uint8_t decoded[4] = {0};
         size_t n = 0;
-        for (; n < sizeof decoded && escape_at(s, i + 3 * n) >= 0; n++)
-            decoded[n] = (uint8_t)escape_at(s, i + 3 * n);
+        for (; n < sizeof decoded && percent_escape_at(s, i + 3 * n) >= 0; n++)
+            decoded[n] = (uint8_t)percent_escape_at(s, i + 3 * n);
         size_t length = decoded[0] < 0x80 ? 1 : 3 * utf8_sequence(decoded, decoded + n);
         if (length == 0)
             return false;
@@ -140,49 +130,17 @@ static bool escapes_are_utf8(struct slice s)
     return true;
 }
 
-static bool is_uri_literal(struct slice s)
-{
-    if (slice_take(&s, "v") || slice_take(&s, "V")) {
-        struct slice rest = ip_take_suffix(&s, '.');
-        for (size_t i = 0; i < s.n; i++)
-            if (hex_digit(s.p[i]) < 0)
-                return false;
-        return s.n > 0 && rest.n > 0 && has_only(rest, REG_NAME ":");
-    }
-    struct slice zone = ip_take_suffix(&s, '%');
-    return pv_is_ip(s, 6) &&
-           (!zone.p || (slice_take(&zone, "25") && zone.n > 0 && has_only(zone, UNRESERVED "%")));
-}
-
-static bool is_authority(struct slice s)
-{
-    struct slice host = ip_take_suffix(&s, '@');
-    if (!host.p)
-        host = s;
-    else if (!has_only(s, REG_NAME "%:"))
-        return false;
-    if (!has_only_digits(take_port(&host)) || !escapes_are_utf8(host))
-        return false;
-    return take_brackets(&host) ? is_uri_literal(host) : has_only(host, REG_NAME "%");
-}
-
 bool pv_is_uri(struct slice s, bool may_be_relative)
 {
-    static const char path[] = "/%:@?" REG_NAME;
-    for (size_t i = 0; i < s.n; i++)
-        if (s.p[i] == '%' && escape_at(s, i) < 0)
+    struct uri_parts u = uri_parse(s);
+    struct uri_authority authority;
+    if (u.scheme.p == NULL) {
+        /* A colon in the first segment would be read as the end of a scheme (RFC 3986, 4.2). */
+        struct slice first_segment = u.path;
+        (void)ip_take_suffix(&first_segment, '/');
+        if (!may_be_relative || slice_find(first_segment, ':'))
             return false;
-    if (!has_only(ip_take_suffix(&s, '#'), path) || !has_only(ip_take_suffix(&s, '?'), path))
-        return false;
-    struct slice scheme = s, rest = ip_take_suffix(&scheme, ':');
-    if (rest.p && !slice_find(scheme, '/')) {
-        if (scheme.n == 0 || !is_letter(scheme.p[0]) || !has_only(scheme, "+-."))
-            return false;
-        s = rest;
-    } else if (!may_be_relative) {
-        return false;
     }
-    if (!slice_take(&s, "//"))
-        return has_only(s, path);
-    return has_only(ip_take_suffix(&s, '/'), path) && is_authority(s);
+    return uri_is_valid(&u, URI_ZONE) && uri_parse_authority(u.authority, &authority) &&
+           escapes_are_utf8(authority.host);
 }

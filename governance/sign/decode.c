@@ -1,6 +1,7 @@
 #include "sign/sign.h"
 
 #include "base/codec.h"
+#include "sign/decoder.h"
 #include "sign/scan.h"
 #include "sign/tree.h"
 
@@ -175,6 +176,9 @@ static enum sign_status read_jws(struct slice header_value, bool group, struct s
                                  char *detail)
 {
     size_t n = 0;
+    e->sh_n = 0;
+    e->kid = SLICE_NULL;
+    e->path.leaves = 0;
     if (header_value.n == 0)
         return malformed(detail, "the signature header is empty");
     if (header_value.n > SIGN_HEADER_MAX_BYTES)
@@ -226,13 +230,30 @@ static enum sign_status read_proof(struct slice text, struct sign_envelope *e, c
 enum sign_status sign_decode(struct slice header_value, struct sign_envelope *e, char *detail)
 {
     const uint8_t *tilde = header_value.n > 0 ? slice_find(header_value, '~') : NULL;
-    e->sh_n = 0;
-    e->kid = SLICE_NULL;
-    e->path.leaves = 0;
     if (tilde == NULL)
         return read_jws(header_value, false, e, detail);
     size_t n = (size_t)(tilde - header_value.p);
     enum sign_status status = read_jws(slice_of(header_value.p, n), true, e, detail);
     return status != SIGN_OK ? status
                              : read_proof(slice_of(tilde + 1, header_value.n - n - 1), e, detail);
+}
+
+enum sign_status sign_decoder_next(struct sign_decoder *d, struct slice header_value, char *detail)
+{
+    const uint8_t *tilde = slice_find(header_value, '~');
+    size_t n = tilde != NULL ? (size_t)(tilde - header_value.p) : 0;
+    if (n == 0 || n > sizeof d->group_jws) {
+        d->group_jws_n = 0;
+        return sign_decode(header_value, &d->envelope, detail);
+    }
+    if (!slice_eq(slice_of(header_value.p, n), slice_of(d->group_jws, d->group_jws_n))) {
+        /* The envelope points into its text, which must therefore outlive the record. */
+        memcpy(d->group_jws, header_value.p, n);
+        d->group_jws_n = 0;
+        enum sign_status status = read_jws(slice_of(d->group_jws, n), true, &d->envelope, detail);
+        if (status != SIGN_OK)
+            return status;
+        d->group_jws_n = n;
+    }
+    return read_proof(slice_from(header_value, n + 1), &d->envelope, detail);
 }

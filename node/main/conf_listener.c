@@ -1,8 +1,8 @@
 #include "main/conf_listener.h"
 
 #include "address/address.h"
+#include "base/ip.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -13,11 +13,10 @@ static const char WORDS[] = "advertise, tls, certificates, login or after-handov
 bool conf_is_any_host(const char *host)
 {
     static const uint8_t mapped[16] = {[10] = 0xff, [11] = 0xff}, none[16];
-    struct in_addr v4;
-    struct in6_addr v6;
-    if (inet_pton(AF_INET6, host, &v6) == 1)
-        return !memcmp(&v6, none, sizeof none) || !memcmp(&v6, mapped, sizeof mapped);
-    return !strcmp(host, "*") || (inet_aton(host, &v4) && v4.s_addr == 0);
+    uint8_t address[IP_V6_BYTES];
+    if (!ip_parse_as_resolver(host, address))
+        return !strcmp(host, "*");
+    return !memcmp(address, none, sizeof none) || !memcmp(address, mapped, sizeof mapped);
 }
 
 bool conf_is_loopback_host(const char *host)

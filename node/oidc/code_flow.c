@@ -4,25 +4,17 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/json_value.h"
+#include "base/percent.h"
 #include "httpclient/keyfile.h"
 #include "oidc/oidc.h"
 #include "oidc/source.h"
 
 #include <ctype.h>
 
-static void add_encoded(struct bytes *out, const char *text)
-{
-    for (const uint8_t *p = (const uint8_t *)text; *p; p++)
-        if (isalnum(*p) || strchr("-._~", *p))
-            bytes_add_u8(out, *p);
-        else
-            bytes_printf(out, "%%%02X", *p);
-}
-
 static void add_parameter(struct bytes *out, const char *name, const char *value)
 {
     bytes_printf(out, "&%s=", name);
-    add_encoded(out, value);
+    percent_encode(out, slice_str(value), "");
 }
 
 static struct source source_of(const struct code_client *c)
@@ -66,9 +58,9 @@ static int add_secret(const struct code_client *c, struct bytes *fields, struct 
     struct bytes secret = {0}, pair = {0};
     int rc = keyfile_read_secret(c->secret_file, &secret, err);
     if (rc == 0) {
-        add_encoded(&pair, c->id);
+        percent_encode(&pair, slice_str(c->id), "");
         bytes_add_u8(&pair, ':');
-        add_encoded(&pair, bytes_cstr(&secret));
+        percent_encode(&pair, slice_str(bytes_cstr(&secret)), "");
         bytes_add_str(fields, "Authorization: Basic ");
         base64_add(fields, bytes_slice(&pair));
         bytes_add_str(fields, "\r\n");

@@ -1,5 +1,6 @@
 #include "oidc/source.h"
 
+#include "base/ip.h"
 #include "base/json_read.h"
 #include "httpclient/https.h"
 #include "httpclient/keyfile.h"
@@ -7,7 +8,6 @@
 #include "jwt/jwt.h"
 #include "oidc/oidc.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -28,9 +28,9 @@ bool source_is_file(const char *source)
 
 static bool is_this_machine(const char *host)
 {
-    struct in_addr v4;
+    uint8_t v4[4];
     return !strcmp(host, "localhost") || !strcmp(host, "::1") ||
-           (inet_pton(AF_INET, host, &v4) == 1 && ntohl(v4.s_addr) >> 24 == 127);
+           (ip_parse_v4(slice_str(host), v4) && v4[0] == 127);
 }
 
 int oidc_check_source(const char *source, struct err *err)

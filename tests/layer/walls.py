@@ -162,7 +162,9 @@ PURE_CALLS = r"""
 ROOM_CALLS = {
     # mem.h and check.h are the doors to the heap and to the end of the process; a decimal is printed
     # and read by the C library in the "C" locale that no room changes.
-    "base": r"malloc calloc realloc free madvise abort write __errno_location",
+    # Base64, SipHash and the parsing of addresses are functions of their arguments.
+    "base": r"""malloc calloc realloc free madvise abort write __errno_location inet_pton inet_aton
+        sodium_base64_encoded_len sodium_bin2base64 sodium_base642bin crypto_shorthash_siphash24""",
     # Byte functions of libraries: no I/O, no state but what the caller holds.
     "json": r"pcre2_\w+_8 __u?(mod|div)ti3 __umodti3",
     # RE2's cache changes no result (cel/regex.h). The rest converts doubles and divides 128 bits.
@@ -228,4 +230,16 @@ SINGLE_RULES = [
     (r"\brebuild_(before_truncation|truncated|reset)\(", ("node/broker/partitions/rebuild.", "node/broker/partitions/cut.c"),
      "use broker/partitions/cut.h"),
     (r'"~[01]"', ("governance/base/field_path.",), "use base/field_path.h"),
+    # The libraries in governance/clients are built without the rest of Writ.
+    (r"\bsodium_(bin2base64|base642bin)\(|\bEVP_(En|De)code(Block|Update)\(|xyz0123456789(\+/|-_)\"",
+     ("governance/base/base64.c", "governance/clients/"), "use the base64 functions of base/codec.h"),
+    (r"0x736f6d65|\bcrypto_shorthash(_siphash24)?\(", ("governance/base/map.c",), "use hash_bytes"),
+    (r"\bstrptime\(|\[10\] [=!]= '[Tt]'|\[4\] [=!]= '-'[^;]*\[7\] [=!]= '-'|\[2\] [=!]= ':'[^;]*\[5\] [=!]= ':'|% 400\b",
+     ("governance/base/rfc3339.c", "governance/base/quantity.c", "governance/clients/"), "use base/rfc3339.h"),
+    (r"\b(inet_(pton|aton|addr)|uv_inet_pton)\(|(strstr|memmem)\([^;]*\"::\"", ("governance/base/ip.c",), "use base/ip.h"),
+    (r"%%%02[Xx]|== '%'[^;]*\b(hex_digit|json_hex4|isxdigit)\(|\bcurl_easy_(un)?escape\b", ("governance/base/percent.c",),
+     "use base/percent.h"),
+    # uri_secrets.c finds URLs in any text. The name of a Kafka listener, as in SASL_SSL://host, is no scheme.
+    (r'"://"\) \+ 3|\w = strstr\([^;]*"://"\)[,;]|SLICE_LIT\("://"\)|slice_take\([^;]*"://"\)|"[:\]]?/\?#?"\)',
+     ("governance/base/uri_secrets.c", "node/commands/survey/brokers.c"), "use base/uri_parts.h"),
 ]

@@ -1,5 +1,7 @@
 #include "api/access/internal.h"
 
+#include "base/uri_parts.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -41,10 +43,9 @@ void cookie_set(struct api_ctx *x, const char *name, struct slice value, int64_t
 
 static bool names_host(struct slice origin, struct slice host)
 {
-    size_t skip = slice_starts(origin, SLICE_LIT("https://"))  ? 8
-                  : slice_starts(origin, SLICE_LIT("http://")) ? 7
-                                                               : 0;
-    return skip && slice_eq_nocase(slice_of(origin.p + skip, origin.n - skip), host);
+    struct uri_parts u = uri_parse(origin);
+    return uri_is_http(&u) && u.authority.p != NULL &&
+           slice_end(u.authority) == slice_end(origin) && slice_eq_nocase(u.authority, host);
 }
 
 static bool is_read(const struct api_call *call)

@@ -3,6 +3,7 @@
 #include "api/masks/clearance.h"
 #include "base/codec.h"
 #include "base/json_value.h"
+#include "base/percent.h"
 #include "policy/trace/correlation.h"
 
 enum { ID_MAX_BYTES = 4096, CURSOR_MAX_BYTES = 319 };
@@ -259,8 +260,7 @@ static void add_parameters(const struct api_trace *q, struct bytes *out)
     bytes_printf(out, "limit=%d", q->limit);
     for (size_t i = 0; i < 2; i++) {
         bytes_add_str(out, i ? "&cursor=" : "&id=");
-        for (size_t k = 0; k < texts[i].n; k++)
-            bytes_printf(out, "%%%02X", texts[i].p[k]);
+        percent_encode(out, texts[i], "");
         if (times[i] > 0)
             bytes_printf(out, "&%s=%s", i ? "until" : "since", TIME_TEXT(times[i]));
     }

@@ -1,7 +1,9 @@
 /* writ prove, writ verify-proof and writ audit key. */
+#include "base/percent.h"
+#include "base/text_encoding.h"
 #include "cli/internal.h"
 #include "cli/record.h"
-#include "documents/text.h"
+#include "os/files.h"
 #include "proof/proof.h"
 
 #include <errno.h>
@@ -26,8 +28,7 @@ int cli_audit_key(struct cli *c)
 static void add_parameter(struct bytes *path, const char *name, struct slice value)
 {
     bytes_printf(path, "&%s=", name);
-    for (size_t i = 0; i < value.n; i++)
-        bytes_printf(path, "%%%02X", value.p[i]);
+    percent_encode(path, value, "");
 }
 
 static int fetch_evidence(const struct cli *c, struct bytes *path, int64_t arrived_ms,
@@ -218,7 +219,7 @@ static int read_cluster_keys(const char *given, struct cluster_keys *keys, struc
     keys->n = 1;
     if (public_key_parse(slice_str(given), keys->key))
         return 0;
-    int rc = text_read_secret(given, CLI_KEY_FILE_MAX_BYTES, &text, err);
+    int rc = file_read_text(given, CLI_KEY_FILE_MAX_BYTES, &text, err);
     if (rc == 0 && key_file_parse(given, bytes_slice(&text), keys->key, NULL) != 0 &&
         !parse_key_lines(bytes_cstr(&text), keys))
         rc = err_set(err, ERR_INVALID, "%s has other contents", given);
@@ -253,7 +254,7 @@ int cli_verify_proof(struct cli *c)
             err.msg);
     if (file_read(c->argument[0], PROOF_FILE_MAX_BYTES, &file, &err) != 0)
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
-    else if (text_decode_secret(c->argument[0], &file, &err) != 0 ||
+    else if (text_decode(c->argument[0], &file, &err) != 0 ||
              verify_with_any(bytes_slice(&file), &keys, &report, &err) != 0)
         rc = cli_fail(CLI_REFUSED, "%s proves nothing: %s", c->argument[0], err.msg);
     else

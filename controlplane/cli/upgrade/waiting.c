@@ -3,6 +3,7 @@
 
 #include "apiclient/client.h"
 #include "base/codec.h"
+#include "base/uri_parts.h"
 #include "cli/context.h"
 
 #include <stdlib.h>
@@ -21,11 +22,9 @@ static int64_t number_of(const cJSON *object, const char *name)
 /* "http://[::1]:9192" -> "::1" */
 static void take_host(const char *url, char out[256])
 {
-    const char *at = strstr(url, "://");
-    at = at != NULL ? at + 3 : url;
-    bool bracket = at[0] == '[';
-    (void)snprintf(out, 256, "%.*s", (int)strcspn(at + bracket, bracket ? "]" : ":/"),
-                   at + bracket);
+    struct uri_authority server;
+    (void)uri_parse_authority(uri_parse_server(slice_str(url)).authority, &server);
+    (void)snprintf(out, 256, "%.*s", SLICE_FMT(server.host));
 }
 
 /* Reads the node's entry in the cluster's node list. */

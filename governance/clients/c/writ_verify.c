@@ -142,6 +142,9 @@ enum writ_status writ_verify(const struct writ_record *r, const char *signature,
         sodium_base642bin(sig, sizeof sig, dot + 2, SIG_CHARS, NULL, &got, NULL, B64) != 0 ||
         got != sizeof sig)
         return WRIT_MALFORMED;
+    for (size_t i = 0; i < whole; i++) /* libsodium 1.0.18 would read these bytes as '_' */
+        if ((unsigned char)signature[i] > 127)
+            return WRIT_MALFORMED;
     size_t head_n = (size_t)(dot - signature);
     if (sodium_base642bin((unsigned char *)json, PROTECTED_MAX, signature, head_n, NULL, &got, NULL,
                           B64) != 0 ||

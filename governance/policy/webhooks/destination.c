@@ -1,5 +1,7 @@
 #include "policy/webhooks/destination.h"
 
+#include "base/uri_parts.h"
+
 enum { HOST_NAME_MAX_BYTES = 253, LABEL_MAX_BYTES = 63, IPV4_AT = 12 };
 
 /* ---- URLs ---- */
@@ -38,30 +40,33 @@ static bool parse_port(struct slice text, uint16_t *out)
     return port > 0 && text.n <= 5;
 }
 
+static bool has_valid_host(const struct uri_authority *server)
+{
+    struct host address;
+    if (!server->has_brackets)
+        return is_name(server->host);
+    return slice_find(server->host, ':') != NULL && slice_find(server->host, '[') == NULL &&
+           parse_address(server->host, &address);
+}
+
 const char *destination_parse(struct slice url, struct destination_url *out)
 {
-    bool tls = slice_starts(url, SLICE_LIT("https://"));
-    struct host address;
-    if (!tls && !slice_starts(url, SLICE_LIT("http://")))
+    struct uri_parts parts = uri_parse(url);
+    struct uri_authority server;
+    if (!uri_is_http(&parts) || parts.authority.p == NULL)
         return "must begin with https:// or http://";
     for (size_t i = 0; i < url.n; i++)
         if (url.p[i] <= ' ' || url.p[i] >= 0x7f || url.p[i] == '\\' || url.p[i] == '#')
             return "must be ASCII without spaces, backslashes or a fragment; use percent-encoding";
-    struct slice server = slice_from(url, tls ? 8 : 7);
-    server.n = span_until(server, "/?");
-    if (slice_find(server, '@') != NULL)
+    bool is_well_formed = uri_parse_authority(parts.authority, &server);
+    if (server.user_info.p != NULL)
         return "must not contain a user name or password";
-    bool bracketed = slice_starts(server, SLICE_LIT("["));
-    size_t end = span_until(server, bracketed ? "]" : ":");
-    *out = (struct destination_url){slice_from(slice_of(server.p, end), bracketed), tls ? 443 : 80};
-    if (bracketed ? end == server.n || slice_find(out->host, ':') == NULL ||
-                        slice_find(out->host, '[') != NULL || !parse_address(out->host, &address)
-                  : !is_name(out->host))
+    if (!is_well_formed || !has_valid_host(&server))
         return "has no valid host";
-    struct slice rest = slice_from(server, end + bracketed);
-    return rest.n > 0 && (rest.p[0] != ':' || !parse_port(slice_from(rest, 1), &out->port))
-               ? "has no valid port"
-               : NULL;
+    *out = (struct destination_url){server.host, slice_eq_str(parts.scheme, "https") ? 443 : 80};
+    if (server.port.p != NULL && !parse_port(server.port, &out->port))
+        return "has no valid port";
+    return NULL;
 }
 
 /* ---- Host names ---- */

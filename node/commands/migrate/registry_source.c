@@ -2,6 +2,7 @@
 
 #include "base/backoff.h"
 #include "base/map.h"
+#include "base/uri_parts.h"
 
 #include <stdio.h>
 
@@ -22,10 +23,9 @@ struct response {
 
 int registry_source_open(struct registry_source *s, const char *url, struct err *err)
 {
-    const char *host = strstr(url, "://");
     char server[512];
-    host = host ? host + 3 : url;
-    size_t n = (size_t)(host - url) + strcspn(host, "/");
+    const char *host = (const char *)uri_parse_server(slice_str(url)).authority.p;
+    size_t n = (size_t)(host - url) + strcspn(host, "/"); /* https_new rejects a query */
     (void)snprintf(server, sizeof server, "%.*s", (int)n, url);
     (void)snprintf(s->base, sizeof s->base, "%s", url + n);
     size_t base_n = strlen(s->base);

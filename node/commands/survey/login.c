@@ -3,6 +3,7 @@
 #include "apiclient/answer.h"
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/uri_parts.h"
 #include "commands/client/route.h"
 #include "commands/migrate/registry_source.h"
 #include "mirror/source/bearer.h"
@@ -44,9 +45,10 @@ static int request_token(struct survey_settings *s, struct bytes *response, stru
     bytes_add_str(&fields, "\r\n");
     bytes_add_str(&form, "?grant_type=client_credentials");
     query_add(&form, "scope", *s->token.scope != '\0' ? s->token.scope : NULL);
-    const char *path = strchr(strstr(s->token.url, "://") + 3, '/'); /* with a final slash */
-    rc = https_call(issuer.server, "POST", path != NULL ? path : "/", bytes_slice(&fields),
-                    slice_from(bytes_slice(&form), 1), TOKEN_MAX_BYTES, &status, response, err);
+    struct slice path = uri_parse(slice_str(s->token.url)).path; /* with a final slash */
+    rc = https_call(issuer.server, "POST", path.n > 0 ? (const char *)path.p : "/",
+                    bytes_slice(&fields), slice_from(bytes_slice(&form), 1), TOKEN_MAX_BYTES,
+                    &status, response, err);
     if (rc == 0 && status != 200)
         rc = err_set(err, ERR_DENIED, "%s responds with %d; check clientId, clientSecret and scope",
                      https_host(issuer.server), status);
@@ -62,8 +64,8 @@ static int renew_token(struct survey_settings *s, struct err *err)
     struct bytes text = {0};
     struct slice path = slice_str(s->token.url);
     int rc = slice_take(&path, "file://") || slice_take(&path, "file:")
-                 ? file_read(arena_strdup(&s->arena, percent_decode(path, false, &s->arena)),
-                             TOKEN_MAX_BYTES, &text, err)
+                 ? file_read_text(arena_strdup(&s->arena, percent_decode(path, false, &s->arena)),
+                                  TOKEN_MAX_BYTES, &text, err)
                  : request_token(s, &text, err);
     struct slice kept = arena_copy(&s->arena, bytes_slice(&text));
     bytes_free(&text);

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/shell_word.h"
+#include "base/uri_parts.h"
 #include "commands/survey/properties.h"
 #include "os/files.h"
 
@@ -138,8 +139,7 @@ static int read_store(const struct config *c, const struct store_names *names, s
         at++;
     if (p == NULL || (names == &authority_names && strcmp(p->value, "probe") == 0))
         return 0;
-    /* A path that was saved as UTF-8 exists only in its raw form. */
-    const char *path = trimmed(c, access(trimmed(c, p->raw), F_OK) == 0 ? p->raw : p->value);
+    const char *path = text_of(c, names->location, names->librdkafka_location);
     if (at < 2)
         add_pem_lines(p->value, &contents);
     else
@@ -273,8 +273,8 @@ static const char *read_registry_urls(struct survey_settings *s, const char *lis
     const char *user_info = "";
     while (*(list += strspn(list, ", ")) != '\0' && s->registry_urls_n < SURVEY_REGISTRY_URLS_MAX) {
         const char *url = arena_strdup(&s->arena, slice_of(list, strcspn(list, ", ")));
-        const char *scheme_end = strstr(url, "://"), *at = strrchr(url, '@');
-        const char *host = scheme_end != NULL ? scheme_end + 3 : url;
+        const char *host = (const char *)uri_parse_server(slice_str(url)).authority.p;
+        const char *at = strrchr(url, '@'); /* a secret may contain a slash */
         list += strlen(url);
         if (at != NULL && at >= host) {
             struct slice encoded = slice_of(host, (size_t)(at - host));
@@ -349,7 +349,7 @@ int survey_settings_read(struct survey_settings *s, const char *path, const char
     struct config c = {.prefix = "", .arena = &s->arena};
     *s = (struct survey_settings){0};
     arena_init(&s->arena, 0);
-    if (path != NULL && file_read(path, PROPERTIES_MAX_BYTES, &text, err) != 0) {
+    if (path != NULL && file_read_text(path, PROPERTIES_MAX_BYTES, &text, err) != 0) {
         bytes_free(&text);
         return (int)err->code;
     }

@@ -1,5 +1,7 @@
 #include "events/http/origins.h"
 
+#include "base/uri_parts.h"
+
 #include <ctype.h>
 
 struct origin {
@@ -31,30 +33,33 @@ static bool is_number(struct slice s)
     return s.n > 0;
 }
 
+static bool is_origin_host(const struct uri_authority *server, bool is_pattern)
+{
+    struct slice host = server->host;
+    if (server->has_brackets)
+        return span(host, ":.") == host.n;
+    if (is_pattern)
+        (void)slice_take(&host, "*.");
+    return host.n > 0 && span(host, "-._") == host.n;
+}
+
+/* An origin is a URL that ends with its host or port. */
 static bool parse(struct slice text, bool is_pattern, struct origin *out)
 {
-    out->scheme = slice_of(text.p, span(text, "+-."));
-    if (!out->scheme.n || !slice_starts(slice_from(text, out->scheme.n), SLICE_LIT("://")))
+    struct uri_parts u = uri_parse(text);
+    struct uri_authority server;
+    if (u.scheme.n == 0 || u.authority.n == 0 || slice_end(u.authority) != slice_end(text) ||
+        !uri_parse_authority(u.authority, &server) || server.user_info.p != NULL ||
+        !is_origin_host(&server, is_pattern))
         return false;
-    text = slice_from(text, out->scheme.n + 3);
-    size_t skip = is_pattern && slice_starts(text, SLICE_LIT("*.")) ? 2 : 0;
-    size_t n = skip + span(slice_from(text, skip), "-._");
-    if (slice_starts(text, SLICE_LIT("["))) {
-        n = 1 + span(slice_from(text, 1), ":.");
-        if (n == text.n || text.p[n++] != ']')
-            return false;
-    }
-    if (n == skip)
-        return false;
-    out->host = slice_of(text.p, n);
-    if (n == text.n) {
+    *out = (struct origin){u.scheme, u.authority, server.port};
+    if (server.port.p == NULL) {
         out->port =
-            slice_eq_nocase(out->scheme, SLICE_LIT("https")) ? SLICE_LIT("443") : SLICE_LIT("80");
+            slice_eq_nocase(u.scheme, SLICE_LIT("https")) ? SLICE_LIT("443") : SLICE_LIT("80");
         return true;
     }
-    out->port = slice_from(text, n + 1);
-    return text.p[n] == ':' &&
-           (is_number(out->port) || (is_pattern && slice_eq_str(out->port, "*")));
+    out->host.n -= server.port.n + 1; /* an address keeps its brackets */
+    return is_number(out->port) || (is_pattern && slice_eq_str(out->port, "*"));
 }
 
 int origins_check(struct slice list, struct err *err)

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/percent.h"
 #include "base/problem.h"
 #include "events/loop/state.h"
 
@@ -182,13 +183,13 @@ void registry_client_close(struct registry_client *c)
 
 const char *registry_escape(struct registry_client *c, struct slice text)
 {
+    /* As segments of a path, these two names would be removed on the way to the registry. */
+    if (slice_eq_str(text, "."))
+        return "%2E";
+    if (slice_eq_str(text, ".."))
+        return "%2E%2E";
     struct bytes out = {0};
-    for (size_t i = 0; i < text.n; i++) {
-        uint8_t k = text.p[i];
-        bool is_plain = (k >= '0' && k <= '9') || ((k | 32) >= 'a' && (k | 32) <= 'z') ||
-                        k == '-' || k == '_' || (k == '.' && text.n > 2);
-        bytes_printf(&out, is_plain ? "%c" : "%%%02X", k);
-    }
+    percent_encode(&out, text, "");
     const char *escaped = arena_strdup(&c->arena, bytes_slice(&out));
     bytes_free(&out);
     return escaped;

@@ -2,57 +2,41 @@
 
 #include "base/arena.h"
 #include "base/codec.h"
+#include "base/ip.h"
 #include "base/mem.h"
+#include "base/percent.h"
+#include "base/uri_parts.h"
 #include "httpclient/url.h"
 #include "objectstore/s3/credential_sources.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 
 enum { BUCKET_BYTES = 64 };
 
-static void add_encoded(struct bytes *out, struct slice text, bool keeps_slashes)
-{
-    for (size_t i = 0; i < text.n; i++) {
-        uint8_t c = text.p[i];
-        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                     (c != 0 && strchr(keeps_slashes ? "-._~/" : "-._~", c) != NULL);
-        if (plain)
-            bytes_add_u8(out, c);
-        else
-            bytes_printf(out, "%%%02X", c);
-    }
-}
-
-void s3_add_encoded(struct bytes *out, struct slice value)
-{
-    add_encoded(out, value, false);
-}
-
 void s3_address_add_object(const struct s3_address *a, const char *name, struct bytes *out)
 {
-    add_encoded(out, slice_str(a->bucket_path), true);
+    percent_encode(out, slice_str(a->bucket_path), "/");
     bytes_add_u8(out, '/');
-    add_encoded(out, slice_str(a->prefix), true);
-    add_encoded(out, slice_str(name), true);
+    percent_encode(out, slice_str(a->prefix), "/");
+    percent_encode(out, slice_str(name), "/");
 }
 
 static void add_key(const struct s3_address *a, const char *parameter, const char *name,
                     struct bytes *out)
 {
     bytes_printf(out, "&%s=", parameter);
-    s3_add_encoded(out, slice_str(a->prefix));
-    s3_add_encoded(out, slice_str(name));
+    percent_encode(out, slice_str(a->prefix), "");
+    percent_encode(out, slice_str(name), "");
 }
 
 void s3_address_add_listing(const struct s3_address *a, const char *prefix, const char *after,
                             struct slice continuation, unsigned max_keys, struct bytes *out)
 {
-    add_encoded(out, slice_str(a->bucket_path), true);
+    percent_encode(out, slice_str(a->bucket_path), "/");
     bytes_add_str(out, a->is_virtual ? "/?" : "?");
     if (continuation.n > 0) {
         bytes_add_str(out, "continuation-token=");
-        s3_add_encoded(out, continuation);
+        percent_encode(out, continuation, "");
         bytes_add_u8(out, '&');
     }
     bytes_printf(out, "list-type=2&max-keys=%u", max_keys);
@@ -69,18 +53,19 @@ const char *s3_amazon_domain(const char *region)
 /* An endpoint may have a path, as a store behind a reverse proxy does. */
 static int use_endpoint(struct s3_address *a, const char *url, const char *bucket, struct err *err)
 {
-    const char *scheme_end = strstr(url, "://");
-    const char *host = scheme_end != NULL ? scheme_end + 3 : url;
-    const char *path = host + strcspn(host, "/");
+    struct uri_parts parts = uri_parse_server(slice_str(url));
+    struct uri_authority server;
+    const char *path = (const char *)parts.path.p; /* with any query and fragment */
     size_t n = strlen(path);
     struct arena arena;
     while (n > 0 && path[n - 1] == '/')
         n--;
-    const char *colon = memchr(host, ':', (size_t)(path - host)); /* a secret may contain a slash */
-    bool is_server =
-        colon == NULL || *host == '[' || colon + 1 + strspn(colon + 1, "0123456789") == path;
-    if (memchr(host, '@', (size_t)(path - host)) != NULL ||
-        (!is_server && strchr(path, '@') != NULL))
+    /* A password may contain a slash. Its beginning then looks like a port that is no number. */
+    bool has_bad_port = !uri_parse_authority(parts.authority, &server) ||
+                        (server.port.n > 0 && slice_to_int(server.port, INT64_MAX) < 0);
+    size_t before_slash = parts.authority.n + strcspn(path, "/");
+    if (memchr(parts.authority.p, '@', before_slash) != NULL ||
+        (has_bad_port && strchr(path, '@') != NULL))
         return err_set(err, ERR_INVALID, "the endpoint must not contain a user name or password");
     if ((size_t)(path - url) >= sizeof a->server || n >= S3_NAME_BYTES - 2 || strpbrk(path, "?#"))
         return err_set(err, ERR_INVALID,
@@ -140,15 +125,21 @@ int s3_address_init(struct s3_address *a, const char *where, const char *endpoin
     return rc;
 }
 
+static size_t host_offset(const struct s3_address *a)
+{
+    struct slice server = slice_str(a->server);
+    return (size_t)(uri_parse_server(server).authority.p - server.p);
+}
+
 static int move_bucket_to_host(struct s3_address *a, struct slice bucket, struct err *err)
 {
     char server[S3_SERVER_BYTES];
     struct web_url url;
-    struct in_addr ignored;
-    const char *host = strstr(a->server, "://") + 3;
+    uint8_t ignored[4];
+    const char *host = a->server + host_offset(a);
     if (web_url_parse(&url, a->server, err) != 0)
         return ERR_INVALID;
-    if (*host == '[' || inet_pton(AF_INET, url.host, &ignored) == 1)
+    if (*host == '[' || ip_parse_v4(slice_str(url.host), ignored))
         return err_set(err, ERR_INVALID, "virtual needs an endpoint with a host name, not %s",
                        url.host);
     int n = snprintf(server, sizeof server, "%.*s%.*s.%s", (int)(host - a->server), a->server,
@@ -166,7 +157,7 @@ static int move_bucket_to_host(struct s3_address *a, struct slice bucket, struct
 /* Only Amazon's default address has the bucket in the host name. */
 static void move_bucket_to_path(struct s3_address *a, struct slice bucket)
 {
-    char *host = strstr(a->server, "://") + 3;
+    char *host = a->server + host_offset(a);
     memmove(host, host + bucket.n + 1, strlen(host) - bucket.n);
     (void)snprintf(a->bucket_path, sizeof a->bucket_path, "/%.*s", SLICE_FMT(bucket));
 }

@@ -37,8 +37,6 @@ void s3_address_add_object(const struct s3_address *a, const char *name, struct 
 void s3_address_add_listing(const struct s3_address *a, const char *prefix, const char *after,
                             struct slice continuation, unsigned max_keys, struct bytes *out);
 
-/* Appends the value of a query parameter or form field. */
-void s3_add_encoded(struct bytes *out, struct slice value);
 const char *s3_amazon_domain(const char *region);
 
 #endif

@@ -2,6 +2,8 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/percent.h"
+#include "base/uri_parts.h"
 #include "httpclient/https.h"
 #include "objectstore/s3/address.h"
 #include "objectstore/s3/credential_sources.h"
@@ -64,17 +66,17 @@ bool s3_web_identity_parse(struct slice body, struct s3_keys *keys)
 static int add_form(const struct s3_web_identity *w, struct bytes *form, struct err *err)
 {
     struct bytes token = {0};
-    int rc = file_read(w->token_file, TOKEN_MAX_BYTES, &token, err);
+    int rc = file_read_text(w->token_file, TOKEN_MAX_BYTES, &token, err);
     while (token.n > 0 && token.p[token.n - 1] <= ' ')
         token.n--;
     if (rc == 0 && token.n == 0)
         rc = err_set(err, ERR_INVALID, "%s is empty", w->token_file);
     bytes_add_str(form, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
-    s3_add_encoded(form, slice_str(w->role));
+    percent_encode(form, slice_str(w->role), "");
     bytes_add_str(form, "&RoleSessionName=");
-    s3_add_encoded(form, slice_str(w->session_name));
+    percent_encode(form, slice_str(w->session_name), "");
     bytes_add_str(form, "&WebIdentityToken=");
-    s3_add_encoded(form, bytes_slice(&token));
+    percent_encode(form, bytes_slice(&token), "");
     s3_secret_free(&token);
     return rc != 0 ? err_wrap(err, "AWS_WEB_IDENTITY_TOKEN_FILE") : 0;
 }
@@ -82,9 +84,8 @@ static int add_form(const struct s3_web_identity *w, struct bytes *form, struct 
 /* *path is the rest of the endpoint. */
 static int open_client(const char *endpoint, struct https **out, const char **path, struct err *err)
 {
-    const char *scheme_end = strstr(endpoint, "://");
-    const char *host = scheme_end != NULL ? scheme_end + 3 : endpoint;
-    size_t n = (size_t)(host - endpoint) + strcspn(host, "/");
+    const char *host = (const char *)uri_parse_server(slice_str(endpoint)).authority.p;
+    size_t n = (size_t)(host - endpoint) + strcspn(host, "/"); /* https_new rejects a query */
     if (memchr(endpoint, '@', n) != NULL)
         return err_set(err, ERR_INVALID, "the endpoint must not contain a user name or password");
     char *server = mem_strndup(endpoint, n);

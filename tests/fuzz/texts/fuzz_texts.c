@@ -5,7 +5,10 @@
 #include "base/codec.h"
 #include "base/ip.h"
 #include "base/mem.h"
+#include "base/percent.h"
+#include "base/rfc3339.h"
 #include "base/uri.h"
+#include "base/uri_parts.h"
 #include "base/uri_secrets.h"
 #include "catalogue/groups/group_settings.h"
 #include "cli/upgrade/release.h"
@@ -34,6 +37,74 @@ static void check_quantities(struct slice s, const char *text)
         ASSERT(time_parse(slice_str(time_text(n, printed)), &again) && again == n);
     if (time_read(text, 0, false, &n))
         ASSERT(time_read(text, 0, true, &again) && again >= n);
+}
+
+/* A variation accepts more texts, but never changes the meaning of one. */
+static void check_times(struct slice s)
+{
+    struct rfc3339 any, some;
+    bool is_time = rfc3339_parse(s, ~0u, &any);
+    for (unsigned allowed = 0; allowed < 2 * RFC3339_ANY_LEAP_SECOND; allowed++)
+        if (rfc3339_parse(s, allowed, &some))
+            ASSERT(is_time && rfc3339_seconds(&some) == rfc3339_seconds(&any) &&
+                   some.nanos == any.nanos);
+    if (rfc3339_parse_time(s, ~0u, &any))
+        ASSERT(any.nanos >= 0 && any.nanos < 1000000000);
+}
+
+/* Any bytes survive each encoding, and base64 has only one spelling for them. */
+static void check_encodings(struct slice s)
+{
+    struct bytes text = {0}, back = {0};
+    struct arena a;
+    arena_init(&a, 0);
+    percent_encode(&text, s, "/");
+    ASSERT(percent_is_valid(bytes_slice(&text)));
+    ASSERT(slice_eq(percent_decode(bytes_slice(&text), true, &a), s));
+    bytes_clear(&text);
+    base64_add(&text, s);
+    ASSERT(base64_get(bytes_slice(&text), &back) && slice_eq(bytes_slice(&back), s));
+    bytes_clear(&text);
+    bytes_clear(&back);
+    if (base64_get(s, &back)) {
+        base64_add(&text, bytes_slice(&back));
+        ASSERT(slice_eq(bytes_slice(&text), s));
+    }
+    bytes_free(&text);
+    bytes_free(&back);
+    arena_free(&a);
+}
+
+static void add_part(struct bytes *out, const char *before, struct slice part, const char *after)
+{
+    if (part.p == NULL)
+        return;
+    bytes_add_str(out, before);
+    bytes_add_slice(out, part);
+    bytes_add_str(out, after);
+}
+
+/* The parts and their delimiters are the whole text. */
+static void check_url_parts(struct slice s)
+{
+    struct uri_parts u = uri_parse(s);
+    struct uri_authority a;
+    struct bytes whole = {0};
+    add_part(&whole, "", u.scheme, ":");
+    if (u.authority.p != NULL && uri_parse_authority(u.authority, &a)) {
+        bytes_add_str(&whole, "//");
+        add_part(&whole, "", a.user_info, "@");
+        add_part(&whole, a.has_brackets ? "[" : "", a.host, a.has_brackets ? "]" : "");
+        add_part(&whole, ":", a.port, "");
+    } else {
+        add_part(&whole, "//", u.authority, "");
+    }
+    add_part(&whole, "", u.path, "");
+    add_part(&whole, "?", u.query, "");
+    add_part(&whole, "#", u.fragment, "");
+    ASSERT(slice_eq(bytes_slice(&whole), s));
+    ASSERT(!uri_is_valid(&u, 0) || (uri_is_valid(&u, ~0u) && percent_is_valid(s)));
+    bytes_free(&whole);
 }
 
 static void check_addresses(struct slice s, const char *text)
@@ -131,6 +202,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *other = mem_strndup((const char *)data + n + (end != NULL), size - n - (end != NULL));
     memcpy(exact, data, n);
     check_quantities(slice_of(exact, n), text);
+    check_times(slice_of(exact, n));
+    check_encodings(slice_of(exact, n));
+    check_url_parts(slice_of(exact, n));
     check_addresses(slice_of(exact, n), text);
     check_urls(slice_of(exact, n), text, other);
     check_flags(text, other);

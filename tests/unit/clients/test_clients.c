@@ -241,6 +241,8 @@ static void test_sign(void **state)
     assert_string_not_equal(one, two);
     assert_int_equal(writ_verify(&r, one, strlen(one), find, v), WRIT_OK);
     assert_int_equal(writ_verify(&r, two, strlen(two), find, v), WRIT_OK);
+    two[strlen(two) - 2] = (char)0xff; /* not a digit of base64 */
+    assert_int_equal(writ_verify(&r, two, strlen(two), find, v), WRIT_MALFORMED);
     memset(longest, '\x01', sizeof longest - 1); /* six characters each, escaped */
     longest[sizeof longest - 1] = '\0';
     assert_int_equal(writ_sign(&r, longest, v->secret[0], NULL, 0, one), WRIT_MALFORMED);

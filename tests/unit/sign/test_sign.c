@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "sign/cache.h"
+#include "sign/decoder.h"
 #include "sign/sign.h"
 
 #include <setjmp.h>
@@ -495,6 +496,57 @@ static void test_group_sizes(void **state)
     group_free(g);
 }
 
+/* The header is overwritten afterwards, so the next member must not depend on it. */
+static void decode_member(struct sign_decoder *d, const struct group *g, size_t i)
+{
+    char *copy = mem_strndup((const char *)g->header[i].p, g->header[i].n);
+    assert_int_equal(sign_decoder_next(d, slice_str(copy), NULL), SIGN_OK);
+    assert_int_equal(d->envelope.path.index, i);
+    assert_memory_equal(d->envelope.jti, g->jti[i], SIGN_JTI_BYTES);
+    assert_int_equal(sign_check_context(&d->envelope, &g->r[i]), SIGN_OK);
+    assert_int_equal(sign_verify(&d->envelope, g->r[i].value, g->public_key), SIGN_OK);
+    memset(copy, 0, g->header[i].n);
+    mem_free(copy);
+}
+
+/* No record is decoded with what the previous one left, whether that was valid or not. */
+static void test_decoder_forgets_other_headers(void **state)
+{
+    (void)state;
+    struct group *a = group_new(5, 1), *b = group_new(3, 2);
+    struct sign_decoder d = {0};
+    struct bytes altered = {0};
+    decode_member(&d, a, 0);
+    decode_member(&d, a, 4);
+    decode_member(&d, b, 1);
+    for (size_t at = 0; at < a->header[1].n; at++) {
+        for (const char *change = "A_~!"; *change != '\0'; change++) {
+            struct sign_envelope e;
+            decode_member(&d, a, 2);
+            bytes_clear(&altered);
+            bytes_add_slice(&altered, bytes_slice(&a->header[1]));
+            altered.p[at] = (uint8_t)*change;
+            enum sign_status want = sign_decode(bytes_slice(&altered), &e, NULL);
+            for (int again = 0; again < 2; again++)
+                assert_int_equal(sign_decoder_next(&d, bytes_slice(&altered), NULL), want);
+            if (want == SIGN_OK) {
+                assert_memory_equal(d.envelope.sig, e.sig, sizeof e.sig);
+                assert_true(slice_eq(d.envelope.protected_b64, e.protected_b64));
+            }
+        }
+    }
+    bytes_clear(&altered);
+    assert_int_equal(
+        sign_make(&b->r[0], SLICE_LIT("p/k"), b->secret, 1, b->jti[0], NULL, 0, &altered, NULL), 0);
+    decode_member(&d, a, 2);
+    assert_int_equal(sign_decoder_next(&d, bytes_slice(&altered), NULL), SIGN_OK);
+    assert_int_equal(d.envelope.path.leaves, 0);
+    decode_member(&d, a, 3);
+    bytes_free(&altered);
+    group_free(a);
+    group_free(b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -510,6 +562,7 @@ int main(void)
         cmocka_unit_test(test_cache_compares_whole_paths),
         cmocka_unit_test(test_root_is_verified_once),
         cmocka_unit_test(test_group_sizes),
+        cmocka_unit_test(test_decoder_forgets_other_headers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
