@@ -2,6 +2,17 @@
 
 #include "base/mem.h"
 
+enum { PADDING_ROWS_MAX = 1000 }; /* that are examined to find the padding */
+
+/* The cells that are not empty and lie on one side of a separator. */
+struct side_count {
+    size_t spaced_n, unspaced_n;
+};
+
+struct space_count {
+    struct side_count before, after;
+};
+
 static bool is_line_end(uint8_t c)
 {
     return c == '\n' || c == '\r';
@@ -56,7 +67,7 @@ static bool find_separator(struct slice s, char *out)
         if (c == '"' && (in_quotes || may_open)) {
             in_quotes = !in_quotes;
             may_open = true; /* a doubled quote closes and opens */
-        } else if (!in_quotes) {
+        } else if (!in_quotes && c != ' ') {
             may_open = is_separator(c);
             if (may_open && *out && *out != (char)c)
                 return false;
@@ -101,16 +112,27 @@ static struct slice undouble_quotes(struct slice s, struct arena *a)
     return slice_of(out, n);
 }
 
+static void count_side(struct side_count *side, bool is_spaced)
+{
+    side->spaced_n += is_spaced;
+    side->unspaced_n += !is_spaced;
+}
+
 /* Returns NULL, or why the cell is malformed. */
 static const char *take_cell(struct csv_reader *r, struct arena *a, struct slice *cell)
 {
     struct slice s = r->rest;
     size_t n = 0;
+    while (r->padding.after && r->cells_n > 0 && slice_take(&s, " "))
+        continue;
     if (!slice_take(&s, "\"")) {
         while (n < s.n && !ends_cell(r, s.p[n]))
             n++;
         *cell = slice_of(s.p, n);
         r->rest = slice_from(s, n);
+        bool has_separator = n < s.n && !is_line_end(s.p[n]);
+        while (r->padding.before && has_separator && cell->n > 0 && cell->p[cell->n - 1] == ' ')
+            cell->n--;
         return NULL;
     }
     while (n < s.n && (s.p[n] != '"' || (n + 1 < s.n && s.p[n + 1] == '"')))
@@ -129,27 +151,35 @@ static const char *take_cell(struct csv_reader *r, struct arena *a, struct slice
     return NULL;
 }
 
-static const char *take_row(struct csv_reader *r, struct arena *a, bool *is_empty)
+static const char *take_row(struct csv_reader *r, struct arena *a, bool *is_empty,
+                            struct space_count *count)
 {
     r->row++;
     r->cells_n = 0;
     while (r->cells_n < CSV_COLUMNS_MAX) {
+        const uint8_t *start = r->rest.p;
         const char *why = take_cell(r, a, &r->cell[r->cells_n]);
         if (why)
             return why;
-        *is_empty &= r->cell[r->cells_n++].n == 0;
+        bool is_filled = r->cell[r->cells_n++].n > 0;
+        *is_empty &= !is_filled;
+        if (is_filled && r->cells_n > 1)
+            count_side(&count->after, start[0] == ' ');
         if (r->rest.n == 0 || take_line_end(&r->rest))
             return NULL;
+        if (is_filled)
+            count_side(&count->before, r->rest.p[-1] == ' ');
         r->rest = slice_from(r->rest, 1);
     }
     return "exceeds the limit of 4096 columns";
 }
 
-enum csv_step csv_reader_next(struct csv_reader *r, struct arena *a, const char **why)
+static enum csv_step next_row(struct csv_reader *r, struct arena *a, const char **why,
+                              struct space_count *count)
 {
     while (r->rest.n > 0) {
         bool is_empty = true;
-        *why = take_row(r, a, &is_empty);
+        *why = take_row(r, a, &is_empty, count);
         if (*why) {
             r->rest = SLICE_NULL;
             return CSV_MALFORMED;
@@ -158,4 +188,40 @@ enum csv_step csv_reader_next(struct csv_reader *r, struct arena *a, const char 
             return CSV_ROW;
     }
     return CSV_END;
+}
+
+enum csv_step csv_reader_next(struct csv_reader *r, struct arena *a, const char **why)
+{
+    return next_row(r, a, why, &(struct space_count){0});
+}
+
+/* A title never begins or ends with a space of its own, but a single value may. */
+static bool is_padded(struct side_count titles, struct side_count rows)
+{
+    return (titles.spaced_n > 0 && titles.unspaced_n == 0) ||
+           (rows.spaced_n > 1 && rows.unspaced_n == 0);
+}
+
+static struct csv_padding find_padding(struct csv_reader r)
+{
+    struct space_count titles = {0}, rows = {0};
+    struct arena a = {0};
+    const char *why = NULL;
+    if (r.separator == ' ')
+        return (struct csv_padding){0};
+    r.padding = (struct csv_padding){.before = true, .after = true};
+    enum csv_step step = next_row(&r, &a, &why, &titles);
+    for (size_t n = 0; step == CSV_ROW && n < PADDING_ROWS_MAX; n++) {
+        arena_reset(&a);
+        step = next_row(&r, &a, &why, &rows);
+    }
+    arena_free(&a);
+    return (struct csv_padding){.before = is_padded(titles.before, rows.before),
+                                .after = is_padded(titles.after, rows.after)};
+}
+
+enum csv_step csv_reader_titles(struct csv_reader *r, struct arena *a, const char **why)
+{
+    r->padding = find_padding(*r);
+    return csv_reader_next(r, a, why);
 }

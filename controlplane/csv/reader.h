@@ -8,6 +8,11 @@
 
 enum { CSV_COLUMNS_MAX = 4096 };
 
+/* The sides of a separator on which the file has spaces that belong to no cell. */
+struct csv_padding {
+    bool before, after;
+};
+
 /* A copy of a reader continues from the same place, and shares its `cell`. */
 struct csv_reader {
     struct slice rest;
@@ -16,6 +21,7 @@ struct csv_reader {
     uint64_t row;             /* the number that a spreadsheet shows for the last row read */
     struct slice *cell;       /* of that row; they point into the text or the arena */
     size_t cells_n;
+    struct csv_padding padding;
 };
 
 enum csv_step { CSV_ROW, CSV_END, CSV_MALFORMED };
@@ -26,6 +32,10 @@ int csv_reader_open(struct csv_reader *r, struct slice text, char separator, str
 /* Reads the next row that has a cell that is not empty. After CSV_MALFORMED, *why is the reason,
  * cells_n is the index of the cell, and nothing more is read. */
 enum csv_step csv_reader_next(struct csv_reader *r, struct arena *a, const char **why);
+/* The same for the row of titles, from which on it also finds the padding. A side is padded if all
+ * separators of the titles, or all of the rows below, have a space there. Otherwise spaces are part
+ * of their cells, as RFC 4180 says. */
+enum csv_step csv_reader_titles(struct csv_reader *r, struct arena *a, const char **why);
 void csv_reader_close(struct csv_reader *r);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/map.h"
 #include "csv/layout.h"
+#include "csv/totals.h"
 
 #include <inttypes.h>
 
@@ -263,11 +264,12 @@ static void add_columns(struct sheet *s, bool may_nest)
     check_numbering(s, s->root);
 }
 
-static enum csv_step read_row(struct sheet *s)
+static enum csv_step read_row(struct sheet *s, bool may_be_titles)
 {
     const char *why = NULL;
     arena_reset(&s->row_arena);
-    enum csv_step step = csv_reader_next(&s->reader, &s->row_arena, &why);
+    enum csv_step step = may_be_titles ? csv_reader_titles(&s->reader, &s->row_arena, &why)
+                                       : csv_reader_next(&s->reader, &s->row_arena, &why);
     if (step == CSV_MALFORMED)
         add_problem(s, s->reader.cells_n, why);
     return step;
@@ -290,7 +292,7 @@ static bool take_titles(struct sheet *s)
 static bool read_first_row(struct sheet *s)
 {
     enum csv_step step;
-    while ((step = read_row(s)) == CSV_ROW && layout_count_filled(&s->reader) == 0)
+    while ((step = read_row(s, true)) == CSV_ROW && layout_count_filled(&s->reader) == 0)
         continue;
     if (step == CSV_END)
         add_problem(s, NO_COLUMN, "the input is empty; its first row must name the columns");
@@ -302,7 +304,7 @@ static bool read_first_row(struct sheet *s)
 static bool find_titles(struct sheet *s)
 {
     size_t widest = 0;
-    for (size_t n = 0; n <= HEADING_ROWS_MAX && read_row(s) == CSV_ROW; n++) {
+    for (size_t n = 0; n <= HEADING_ROWS_MAX && read_row(s, true) == CSV_ROW; n++) {
         size_t filled = layout_count_filled(&s->reader);
         if (filled > 1 && filled > widest && take_titles(s)) {
             if (widest > 0)
@@ -450,6 +452,7 @@ static void survey(struct sheet *s)
             s->leaf[i]->place.kinds = found->kinds & PLACE_INTEGER ? PLACE_INTEGER : found->kinds;
     }
     find_index_columns(s, numbering);
+    s->totals_row = totals_find_row(s->start, s->index_columns_n, s->columns_n);
     sheet_rewind(s);
 }
 
@@ -627,7 +630,13 @@ enum csv_step sheet_next(struct sheet *s, struct bytes *json)
     const size_t described = s->problems.n;
     enum csv_step step;
     bytes_clear(json);
-    while ((step = read_row(s)) == CSV_ROW) {
+    while ((step = read_row(s, false)) == CSV_ROW) {
+        if (s->reader.row == s->totals_row) {
+            add_problem(s, NO_COLUMN,
+                        "looks like a row of totals; delete it, or if it is a record, move it "
+                        "directly below the titles to send it");
+            return CSV_MALFORMED;
+        }
         bool may_skip = may_skip_row(s);
         if (may_skip && s->reader.cells_n != s->columns_n)
             continue;

@@ -34,6 +34,7 @@ struct sheet {
     struct sheet_field *root, **leaf;
     size_t index_columns_n; /* at the start of each row, which only number the rows */
     size_t width;           /* the number of cells in each row of data; 0 if it varies */
+    uint64_t totals_row;    /* the number of a probable row of totals, which is refused; or 0 */
     unsigned null_words;    /* those of cell_null_word that occur where they cannot be text */
     struct arena arena, row_arena;
 };

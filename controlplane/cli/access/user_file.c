@@ -30,7 +30,7 @@ static bool read_csv(struct user_list *list, struct slice text, size_t *line, co
     struct csv_reader r;
     const char *why = NULL;
     bool is_csv = csv_reader_open(&r, text, 0, NULL) == 0 &&
-                  csv_reader_next(&r, &list->arena, &why) == CSV_ROW && has_user_columns(&r);
+                  csv_reader_titles(&r, &list->arena, &why) == CSV_ROW && has_user_columns(&r);
     for (enum csv_step step;
          is_csv && !*fault && (step = csv_reader_next(&r, &list->arena, &why)) != CSV_END;) {
         *line = r.row;

@@ -235,6 +235,62 @@ static void test_what_may_be_data_is_not_left_out(void **state)
                 "no such field");
 }
 
+#define SALES_SCHEMA                                                                               \
+    "{\"properties\":{\"id\":{\"type\":\"string\"},\"who\":{\"type\":\"string\"},"                 \
+    "\"n\":{\"type\":\"integer\"},\"sum\":{\"type\":\"number\"}}}"
+
+static void test_padding_around_separators_is_left_out(void **state)
+{
+    static const char *const padded[] = {
+        "id, who, n\na, \"b,;c\", 1\nd, , 2\n",   "id; \"who\"; n\na; \"b,;c\"; 1\nd;; 2\n; ; \n",
+        "id\t who\t n\na\t b,;c\t 1\nd\t \t 2\n", "id | who  | n\na  | b,;c | 1\nd  |      | 2\n",
+        "id,who,n\na, \"b,;c\", 1\nd, , 2\n",     "Sales\n\nid, who, n\na, \"b,;c\", 1\nd, , 2\n",
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof padded / sizeof *padded; i++)
+        expect_rows(SCHEMA_JSON, SALES_SCHEMA, padded[i],
+                    "{\"id\":\"a\",\"who\":\"b,;c\",\"n\":1}{\"id\":\"d\",\"n\":2}$");
+    expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id, who\na, \" b\"\n", "\"who\":\" b\"}$");
+    expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id,who,n\na , b,1\n", "\"a \",\"who\":\" b\",");
+}
+
+static void test_a_last_row_of_totals_is_refused(void **state)
+{
+    static const char *const totals[] = {
+        "Total,,6,60.5",
+        "SUMME:,,,\"60,50\"",
+        ",Grand total,,60.5",
+        ",,6,60.5",
+        ",,,60.5",
+        "Total,,,40",
+        "Q1 total,x,9,60.51",
+        "All,,6,60.5",
+        "Total,,6,60.5\n,,\nPrinted today,,,\n",
+    };
+    static const char *const records[] = {
+        "d,Total,1,5", "Total,z,1,5", "d,z,6,60.5", "d,,1,60.5",
+        "d,,,60.5",    ",z,1,60.5",   ",,1,5",      "d,Total Oil,,7",
+    };
+    struct bytes csv = {0};
+    const char *rows = "id,who,n,sum\na,x,1,10\nb,y,2,20.5\nc,y,3,30\n";
+    (void)state;
+    for (size_t i = 0; i < sizeof totals / sizeof *totals; i++) {
+        bytes_clear(&csv);
+        bytes_printf(&csv, "%s%s", rows, totals[i]);
+        expect_rows(SCHEMA_JSON, SALES_SCHEMA, bytes_cstr(&csv), "row 5: looks like a row of tot");
+    }
+    for (size_t i = 0; i < sizeof records / sizeof *records; i++) {
+        bytes_clear(&csv);
+        bytes_printf(&csv, "%s%s", rows, records[i]);
+        expect_rows(SCHEMA_JSON, SALES_SCHEMA, bytes_cstr(&csv), "}$");
+    }
+    bytes_free(&csv);
+    expect_rows(SCHEMA_JSON, SALES_SCHEMA, "n,sum,who\n1,10,a\n2,20,b\n3,30,\n", "30}$");
+    expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id,n\nTotal,3\n", "3}$");
+    expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id,n\nTotal,3\na,1\nb,2\n", "2}$");
+    expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id,n\na,1\nb,2\nTotal,3\n", "row 4: looks like");
+}
+
 static void test_the_places_of_each_format(void **state)
 {
     (void)state;
@@ -271,6 +327,8 @@ int main(void)
         cmocka_unit_test(test_the_structure_of_a_file),
         cmocka_unit_test(test_what_programs_add_is_left_out),
         cmocka_unit_test(test_what_may_be_data_is_not_left_out),
+        cmocka_unit_test(test_padding_around_separators_is_left_out),
+        cmocka_unit_test(test_a_last_row_of_totals_is_refused),
         cmocka_unit_test(test_the_places_of_each_format),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
