@@ -1,15 +1,16 @@
 #include "cli/context.h"
-#include "documents/text.h"
+#include "base/text_encoding.h"
+#include "os/files.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
 int context_take_token(struct client_target *t, const char *text, size_t n, const char *whence)
 {
-    if (slice_starts(slice_of(text, n), SLICE_LIT("\xEF\xBB\xBF"))) { /* as from $(cat FILE) */
-        text += 3;
-        n -= 3;
-    }
+    struct slice given = slice_of(text, n);
+    (void)text_take_mark(&given); /* as from $(cat FILE) */
+    text = (const char *)given.p;
+    n = given.n;
     while (n > 0 && (text[n - 1] == '\n' || text[n - 1] == '\r' || text[n - 1] == ' '))
         n--;
     if (n >= sizeof t->token)
@@ -32,7 +33,7 @@ static int token_read(struct client_target *t, const char *path)
     struct bytes text = {0};
     struct err err;
     int rc;
-    if (text_read_secret(path, sizeof t->token, &text, &err) != 0)
+    if (file_read_text(path, sizeof t->token, &text, &err) != 0)
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
     else
         rc = context_take_token(t, bytes_cstr(&text), text.n, path);
@@ -155,7 +156,7 @@ static int context_file(struct client_target *t, const char *path)
     struct err err;
     if ((!want_server && !want_token) || access(path, F_OK) != 0)
         return 0;
-    if (text_read_secret(path, CLI_FILE_MAX_BYTES, &text, &err) != 0)
+    if (file_read_text(path, CLI_FILE_MAX_BYTES, &text, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     int rc = 0;
     cJSON *json = cJSON_ParseWithLengthOpts(bytes_cstr(&text), text.n + 1, NULL, 1);

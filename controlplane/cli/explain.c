@@ -159,8 +159,11 @@ int cli_explain(struct cli *c)
     struct bytes path = {0}, body = {0}, value = {0};
     struct answer a = {0};
     struct err err = {0};
-    int rc = file_read(c->argument[1], CLI_FILE_MAX_BYTES / 2, &value, &err) != 0
-                 ? cli_fail(CLI_USAGE, "%s", err.msg)
+    /* Without --json, the file has the record's own bytes. */
+    int rc = cli_flag(c, "json")
+                 ? file_read_text(c->argument[1], CLI_FILE_MAX_BYTES / 2, &value, &err)
+                 : file_read(c->argument[1], CLI_FILE_MAX_BYTES / 2, &value, &err);
+    rc = rc != 0 ? cli_fail(CLI_USAGE, "%s", err.msg)
                  : make_request(c, bytes_slice(&value), false, &body);
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, c->argument[0]);

@@ -2,7 +2,7 @@
 #include "cli/record.h"
 
 #include "base/codec.h"
-#include "documents/text.h"
+#include "os/files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,7 +49,7 @@ int key_file_read(const char *path, struct key_file *k, struct err *err)
 {
     struct bytes text = {0};
     *k = (struct key_file){0};
-    int rc = text_read_secret(path, CLI_KEY_FILE_MAX_BYTES, &text, err);
+    int rc = file_read_text(path, CLI_KEY_FILE_MAX_BYTES, &text, err);
     if (rc == 0)
         rc = key_file_parse(path, bytes_slice(&text), k, err);
     if (text.n > 0)

@@ -1,6 +1,7 @@
 #include "cli/webhook.h"
 
 #include "cli/internal.h"
+#include "os/files.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -170,33 +171,42 @@ int cli_webhook_pause(struct cli *c)
 
 /* ---- headers ---- */
 
+struct header_list {
+    struct json_writer *writer;
+    size_t n;
+};
+
+static int put_header_line(void *arg, struct slice line, struct err *err)
+{
+    struct header_list *list = arg;
+    (void)err;
+    json_put_string(list->writer, line);
+    list->n++;
+    return 0;
+}
+
 static int set_headers(struct cli *c)
 {
     struct bytes body = {0};
     struct json_writer w;
     struct answer a = {0};
-    char *line = NULL;
-    size_t cap = 0, n = 0;
+    struct header_list list = {.writer = &w};
+    struct err err = {0};
     json_writer_init(&w, &body);
     json_begin_object(&w);
     json_name(&w, "headers");
     json_begin_array(&w);
-    while (cli_flag(c, "set") && getline(&line, &cap, stdin) > 0) {
-        for (size_t end = strlen(line); end > 0 && strchr("\r\n", line[end - 1]); end--)
-            line[end - 1] = '\0';
-        if (*line == '\0')
-            continue;
-        json_put_cstr(&w, line);
-        n++;
-    }
+    int rc = 0;
+    if (cli_flag(c, "set") && file_read_lines("-", put_header_line, &list, &err) != 0)
+        rc = cli_fail(CLI_USAGE, "%s", err.msg);
     json_end_array(&w);
     json_end_object(&w);
-    int rc = (n == 0) != cli_flag(c, "clear")
+    if (rc == 0)
+        rc = (list.n == 0) != cli_flag(c, "clear")
                  ? cli_usage(c, "use either --set with headers on standard input, or --clear")
                  : call(c, "PUT", c->argument[0], "/headers", &body, &a);
     if (rc == 0)
-        (void)printf("%s the headers of Webhook %s.\n", n ? "Set" : "Removed", c->argument[0]);
-    free(line);
+        (void)printf("%s the headers of Webhook %s.\n", list.n ? "Set" : "Removed", c->argument[0]);
     answer_free(&a);
     bytes_free(&body);
     return rc;

@@ -45,7 +45,7 @@ static int read_as_json(struct asyncapi_files *f, const char *path, struct bytes
         struct json_writer w;
         int rc = bundle_read(path, BUNDLE_TEXT, &proto, NULL, err);
         if (rc == 0)
-            bundle_protobuf(path, &proto);
+            rc = bundle_protobuf(path, &proto, err);
         json_writer_init(&w, text);
         json_put_string(&w, bytes_slice(&proto));
         bytes_free(&proto);

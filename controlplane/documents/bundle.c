@@ -115,9 +115,7 @@ int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text,
 {
     static const struct json_limits limits = {.max_depth = 256};
     struct json_doc doc = {0};
-    int rc = file_read(file, DOCUMENTS_FILE_MAX_BYTES, text, err);
-    if (rc == 0)
-        rc = text_decode(file, text, err);
+    int rc = file_read_text(file, DOCUMENTS_FILE_MAX_BYTES, text, err);
     if (rc != 0 || syntax == BUNDLE_TEXT)
         return rc;
     bool yaml = path_ends_with(file, ".yaml") || path_ends_with(file, ".yml");

@@ -47,8 +47,8 @@ struct bundle_contract {
 int bundle_avro(const char *file, struct bundle_contract contract, struct bytes *text,
                 struct bundles *made, struct err *err);
 /* Protobuf: appends the imported files, which are searched for next to the file and in its
- * parent directories. */
-void bundle_protobuf(const char *file, struct bytes *text);
+ * parent directories. It fails only if one of them is not text. */
+int bundle_protobuf(const char *file, struct bytes *text, struct err *err);
 void bundles_add(struct bundles *b, const char *pointer, const char *file);
 /* Appends a node's message about a bundled schema, with locations mapped back to the original
  * files. */

@@ -1,9 +1,9 @@
 /* Bundles the files that a .proto file imports. A node stores one text per schema, so the files
  * are appended to it, each after a line such as "//// file common/money.proto". */
 #include "base/mem.h"
+#include "base/text_encoding.h"
 #include "documents/bundle.h"
 #include "documents/limits.h"
-#include "documents/text.h"
 #include "os/files.h"
 #include "schema/files.h"
 
@@ -38,32 +38,36 @@ static void note_imports(struct files *f, struct slice text)
 
 /* Searches the schema's directory and then its ancestors, because imports are relative to the
  * directory that is passed to the compiler. */
-static bool find_file(const char *file, const char *name, struct bytes *out)
+static int find_file(const char *file, const char *name, struct bytes *out, struct err *err)
 {
     char folder[PATH_MAX];
     struct bytes path = {0};
     bool found = false;
     if (!realpath(file, folder))
-        return false;
+        return ERR_NOT_FOUND;
     for (char *slash; !found && (slash = strrchr(folder, '/')) != NULL;) {
         *slash = 0;
         bytes_clear(&path);
         bytes_printf(&path, "%s/%s", folder, name);
         bytes_clear(out);
-        found = file_read(bytes_cstr(&path), DOCUMENTS_FILE_MAX_BYTES, out, NULL) == 0 &&
-                text_decode(name, out, NULL) == 0;
+        found = file_read(bytes_cstr(&path), DOCUMENTS_FILE_MAX_BYTES, out, NULL) == 0;
     }
+    int rc = found ? text_decode(bytes_cstr(&path), out, err) : ERR_NOT_FOUND;
     bytes_free(&path);
-    return found;
+    return rc;
 }
 
-void bundle_protobuf(const char *file, struct bytes *text)
+int bundle_protobuf(const char *file, struct bytes *text, struct err *err)
 {
+    int rc = 0;
     struct files f = {0};
     struct bytes more = {0};
     note_imports(&f, bytes_slice(text));
-    for (size_t i = 0; i < f.n && text->n <= DOCUMENTS_FILE_MAX_BYTES; i++) {
-        if (find_file(file, f.name[i], &more)) { /* otherwise the node reports it as missing */
+    for (size_t i = 0; rc == 0 && i < f.n && text->n <= DOCUMENTS_FILE_MAX_BYTES; i++) {
+        rc = find_file(file, f.name[i], &more, err);
+        if (rc == ERR_NOT_FOUND) {
+            rc = 0; /* the node reports it as missing */
+        } else if (rc == 0) {
             bytes_printf(text, "%s//// file %s\n",
                          text->n > 0 && text->p[text->n - 1] == '\n' ? "\n" : "\n\n", f.name[i]);
             bytes_add_slice(text, bytes_slice(&more));
@@ -73,4 +77,5 @@ void bundle_protobuf(const char *file, struct bytes *text)
     for (size_t i = 0; i < f.n; i++)
         mem_free(f.name[i]);
     bytes_free(&more);
+    return rc;
 }

@@ -67,7 +67,7 @@ static void note_bundled(struct loading *l, const struct bundles *b)
 static int bundle(struct loading *l, const char *file, struct bytes *schema, struct err *err)
 {
     if (l->protobuf)
-        bundle_protobuf(file, schema);
+        return bundle_protobuf(file, schema, err);
     if (!l->json_values)
         return 0;
     if (!l->avro)
@@ -95,10 +95,8 @@ static int put_file(struct loading *l, size_t line, struct slice path, bool is_s
     else if (l->json_values || is_schema)
         rc = bundle_read(bytes_cstr(&name), syntax, &text, NULL, err);
     else
-        rc = file_read(bytes_cstr(&name), DOCUMENTS_FILE_MAX_BYTES, &text, err);
+        rc = file_read_text(bytes_cstr(&name), DOCUMENTS_FILE_MAX_BYTES, &text, err);
     note_used(l, bytes_cstr(&name));
-    if (rc == 0 && !utf8_valid(bytes_slice(&text)))
-        rc = err_set(err, ERR_INVALID, "%s is not UTF-8 text", bytes_cstr(&name));
     if (rc == 0 && is_schema)
         rc = bundle(l, bytes_cstr(&name), &text, err);
     if (rc == 0 && is_schema && l->json_values && text.n > POLICY_SMALL_SCHEMA_MAX_BYTES) {
@@ -523,9 +521,7 @@ static int add_file(struct loading *l, const char *path, bool found, struct err 
     l->d->files_n++;
     if (l->d->on_file != NULL)
         l->d->on_file(l->d->arg, l->d->files_n);
-    int rc = file_read(path, DOCUMENTS_FILE_MAX_BYTES, &text, err);
-    if (rc == 0)
-        rc = text_decode(l->file, &text, err);
+    int rc = file_read_text(path, DOCUMENTS_FILE_MAX_BYTES, &text, err);
     if (rc == 0)
         rc = read_text(l, bytes_slice(&text), err);
     bytes_free(&text);

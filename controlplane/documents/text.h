@@ -1,20 +1,10 @@
-/* Decodes user-supplied text files and describes errors in them. */
+/* Describes places and errors in the text files that users give. */
 #ifndef DOCUMENTS_TEXT_H
 #define DOCUMENTS_TEXT_H
 
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/json.h"
-
-/* Converts text to UTF-8 in place: removes a byte order mark and converts UTF-16. A non-text
- * file is rejected with its type (gzip, zip, ...), and another encoding with the line number and
- * the probable encoding. Messages begin with name or name:line. */
-int text_decode(const char *name, struct bytes *text, struct err *err);
-
-/* file_read for a password or token. A byte order mark is removed, and UTF-16 that begins with one
- * is converted. Other contents remain as they are. */
-int text_read_secret(const char *path, size_t most, struct bytes *out, struct err *err);
-int text_decode_secret(const char *name, struct bytes *text, struct err *err); /* after reading */
 
 /* The 1-based line number of a byte. \n, \r\n and \r each end a line. */
 size_t text_line(struct slice text, size_t offset);

@@ -1,5 +1,7 @@
 #include "httpclient/keyfile.h"
 
+#include "base/text_encoding.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/err.h>
@@ -10,8 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
 enum {
     FILE_MAX_BYTES = 256 << 20, /* revocation lists can be large */
@@ -56,21 +56,15 @@ static int read_all(const char *path, size_t most, struct bytes *out, struct err
         return err_set(err, ERR_INVALID, "%s", strerror(saved));
     if (out->n > most)
         return err_set(err, ERR_INVALID, "it is larger than %zu bytes", most);
-    struct slice all = bytes_slice(out);
-    if (slice_starts(all, SLICE_LIT("\xFF\xFE")) || slice_starts(all, SLICE_LIT("\xFE\xFF")))
-        return err_set(err, ERR_INVALID, "it is UTF-16 text: save it as UTF-8");
-    if (slice_starts(all, SLICE_LIT(BYTE_ORDER_MARK))) {
-        out->n -= 3;
-        memmove(out->p, out->p + 3, out->n);
-    }
     return 0;
 }
 
 int keyfile_read_secret(const char *path, struct bytes *out, struct err *err)
 {
     int rc = read_all(path, SECRET_MAX_BYTES, out, err);
+    rc = rc ? err_wrap(err, "%s", path) : text_decode(path, out, err);
     out->n = rc ? 0 : strcspn(bytes_cstr(out), "\r\n");
-    return rc ? err_wrap(err, "%s", path) : 0;
+    return rc;
 }
 
 static const char *reason(void)
@@ -266,8 +260,11 @@ static int read_pem(struct reading *r, struct bytes *all)
 {
     struct slice text = bytes_slice(all);
     /* Concatenated files can have a byte order mark before any block, which would hide it. */
-    for (uint8_t *p = all->p; (p = memmem(p, all->n - (size_t)(p - all->p), BYTE_ORDER_MARK, 3));)
-        memset(p, '\n', 3);
+    for (size_t at = 0; at < text.n; at++) {
+        struct slice rest = slice_from(text, at);
+        if (text_take_mark(&rest))
+            memset(all->p + at, '\n', text.n - at - rest.n);
+    }
     if (r->wanted == KEYFILE_KEY) {
         BIO *in = BIO_new_mem_buf(text.p, (int)text.n);
         r->out->key = PEM_read_bio_PrivateKey(in, NULL, give_password, r);
@@ -308,8 +305,10 @@ static bool is_java_store(struct slice contents)
 
 static int read_contents(struct reading *r, struct bytes *contents)
 {
-    struct slice all = bytes_slice(contents);
     static const char begin[] = "-----BEGIN";
+    if (text_decode_if_marked(NULL, contents, r->err) != 0)
+        return ERR_INVALID;
+    struct slice all = bytes_slice(contents);
     if (is_java_store(all))
         return err_set(r->err, ERR_INVALID,
                        "it is a Java key store (JKS): convert it to PKCS#12 with keytool "

@@ -1,6 +1,8 @@
 /* Recognizes data that is often sent or saved by mistake instead of JSON. */
 #include "json/internal.h"
 
+#include "base/text_encoding.h"
+
 #include <stdio.h>
 
 const char *malformed_as(struct slice s, char text[160])
@@ -16,9 +18,6 @@ const char *malformed_as(struct slice s, char text[160])
         {"\x28\xb5\x2f\xfd", 4,
          "is compressed with zstd; the contract expects plain JSON (a client's compression.type "
          "compresses batches)"},
-        {"\xef\xbb\xbf", 3, "begins with a byte order mark, which JSON does not allow"},
-        {"\xff\xfe", 2, "is UTF-16; JSON must be UTF-8"},
-        {"\xfe\xff", 2, "is UTF-16; JSON must be UTF-8"},
         {"Obj\x01", 4, "is an Avro file, not JSON"},
         {"\xac\xed\0\x05", 4, "is a serialized Java object, not JSON"},
         {"<", 1, "begins with \"<\", as XML and HTML do; it is not JSON"},
@@ -28,8 +27,13 @@ const char *malformed_as(struct slice s, char text[160])
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (s.n >= known[i].n && memcmp(s.p, known[i].start, known[i].n) == 0)
             return known[i].what;
-    if (s.n > 1 && s.p[0] != 0 && s.p[0] < 0x80 && s.p[1] == 0)
-        return "is UTF-16; JSON must be UTF-8";
+    const char *encoding = text_marked_encoding(s);
+    if (encoding != NULL && strcmp(encoding, "UTF-8") == 0)
+        return "begins with a byte order mark, which JSON does not allow";
+    if (encoding != NULL) {
+        snprintf(text, 160, "is %s; JSON must be UTF-8", encoding);
+        return text;
+    }
     if (s.n < 5 || s.p[0] != 0)
         return NULL;
     unsigned id = (unsigned)s.p[1] << 24 | (unsigned)s.p[2] << 16 | (unsigned)s.p[3] << 8 | s.p[4];

@@ -3,6 +3,7 @@
 extern "C" {
 #include "protobuf/text.h"
 #include "base/codec.h"
+#include "base/text_encoding.h"
 #include "protobuf/limits.h"
 #include "protobuf/standard.h"
 }
@@ -224,8 +225,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
 
     std::unique_ptr<Places> parse(struct slice text, pb::FileDescriptorProto *proto, int *edition)
     {
-        if (slice_starts(text, SLICE_LIT("\xef\xbb\xbf")))
-            text = slice_of(text.p + 3, text.n - 3); // a byte order mark, from Windows
+        (void)text_take_mark(&text); // schemas also arrive through the registry
         check_tokens(text);
         std::string rewritten;
         try {

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/field_path.h"
 #include "base/mem.h"
+#include "base/text_encoding.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/schemas/subjects.h"
 #include "events/id_forms.h"
@@ -443,7 +444,7 @@ static void add_at(struct record_ids *x, const struct indexed_part *part, struct
 /* A byte order mark makes JSON invalid, but the rejection must still be found. */
 static bool parse_json(struct record_ids *x, struct slice text)
 {
-    (void)slice_take(&text, "\xEF\xBB\xBF");
+    (void)text_take_mark(&text);
     return text.n && json_parse(&x->doc, text, &values_limits, NULL) == 0;
 }
 

@@ -36,7 +36,7 @@ static int read_regular_file(const char *path, size_t most, struct bytes *out, s
         return err_set(err, ERR_IO, "link-token: %s: %s", path, strerror(errno));
     if (!S_ISREG(st.st_mode) || st.st_size == 0)
         return err_set(err, ERR_IO, "link-token: %s is empty, or is not a regular file", path);
-    return file_read(path, most, out, err);
+    return file_read_text(path, most, out, err);
 }
 
 static bool loop_is_stopping(void *arg)

@@ -1,6 +1,7 @@
 #include "identity/secret_file.h"
 
 #include "base/codec.h"
+#include "base/text_encoding.h"
 #include "os/files.h"
 
 #include <sodium.h>
@@ -17,7 +18,7 @@ static void wipe(struct bytes *b)
 int secret_file_line(const char *path, char *out, size_t size, struct err *err)
 {
     struct bytes text = {0};
-    int rc = file_read(path, FILE_MAX_BYTES, &text, err);
+    int rc = file_read_text(path, FILE_MAX_BYTES, &text, err);
     size_t n = strcspn(bytes_cstr(&text), "\r\n");
     if (rc == 0 && (n == 0 || n >= size))
         rc = err_set(err, ERR_INVALID, "%s: the first line is %s", path,
@@ -34,6 +35,8 @@ int secret_file_key(const char *path, uint8_t key[FORMATION_KEY_BYTES], struct e
 {
     struct bytes text = {0};
     int rc = file_read(path, FILE_MAX_BYTES, &text, err);
+    if (rc == 0) /* the secret may also be random bytes */
+        rc = text_decode_if_marked(path, &text, err);
     if (rc == 0)
         rc = formation_key(bytes_slice(&text), key, err);
     wipe(&text);

@@ -2,7 +2,6 @@
 
 #include "cli/contracts/export_history.h"
 #include "cli/tool.h"
-#include "documents/text.h"
 
 #include <sys/stat.h>
 
@@ -16,8 +15,7 @@ bool check_history_open(struct check_history *h, const char *path)
     struct stat st;
     *h = (struct check_history){.list = JSON_NONE, .next = JSON_NONE};
     if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) ||
-        file_read(path, EXPORT_MAX_BYTES, &h->text, &err) != 0 ||
-        text_decode(path, &h->text, &err) != 0)
+        file_read_text(path, EXPORT_MAX_BYTES, &h->text, &err) != 0)
         return false;
     h->is_for_team = slice_starts(bytes_slice(&h->text), SLICE_LIT(EXPORT_TEAM_MARK));
     if (export_history_read(bytes_slice(&h->text), &of_yaml)) {

@@ -230,7 +230,7 @@ static int parse(struct config *c, const char *path, struct slice text,
 static int load(struct config *c, const char *path, struct conf_problems *problems, struct err *err)
 {
     struct bytes text = {0}, quoted = {0};
-    int rc = file_read(path, FILE_MAX_BYTES, &text, err);
+    int rc = file_read_text(path, FILE_MAX_BYTES, &text, err);
     if (!rc) {
         quote_addresses(bytes_slice(&text), &quoted);
         rc = parse(c, path, bytes_slice(&quoted), problems, err);

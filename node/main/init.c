@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "cli/terminal.h"
 #include "identity/cluster_file.h"
+#include "identity/secret_file.h"
 #include "main/conf.h"
 #include "main/init_addresses.h"
 #include "main/production/production.h"
@@ -164,14 +165,10 @@ static int take_token(const char *path, struct link_bundle *b, size_t n, struct 
     char text[128] = "";
     uint8_t secret[sizeof b->secret];
     size_t got = 0;
-    FILE *f = fopen(path, "r");
-    if (!f)
-        return err_set(err, ERR_IO, "%s: %s", path, strerror(errno));
-    bool read = fgets(text, sizeof text, f) != NULL;
-    fclose(f);
-    text[strcspn(text, "\r\n")] = 0;
-    if (!read || !base64url_get(slice_str(text), secret, sizeof secret, &got) ||
-        got != sizeof secret)
+    int rc = secret_file_line(path, text, sizeof text, err);
+    if (rc != 0)
+        return rc;
+    if (!base64url_get(slice_str(text), secret, sizeof secret, &got) || got != sizeof secret)
         return err_set(err, ERR_INVALID, "%s does not contain a Writ cluster token", path);
     for (size_t i = 0; i < n; i++)
         memcpy(b[i].secret, secret, sizeof secret);

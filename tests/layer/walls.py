@@ -162,9 +162,9 @@ PURE_CALLS = r"""
 ROOM_CALLS = {
     # mem.h and check.h are the doors to the heap and to the end of the process; a decimal is printed
     # and read by the C library in the "C" locale that no room changes.
-    # Base64, SipHash and the parsing of addresses are functions of their arguments.
+    # Base64, SipHash, iconv and the parsing of addresses are functions of their arguments.
     "base": r"""malloc calloc realloc free madvise abort write __errno_location inet_pton inet_aton
-        sodium_base64_encoded_len sodium_bin2base64 sodium_base642bin crypto_shorthash_siphash24""",
+        sodium_base64_encoded_len sodium_bin2base64 sodium_base642bin crypto_shorthash_siphash24 iconv iconv_open iconv_close""",
     # Byte functions of libraries: no I/O, no state but what the caller holds.
     "json": r"pcre2_\w+_8 __u?(mod|div)ti3 __umodti3",
     # RE2's cache changes no result (cel/regex.h). The rest converts doubles and divides 128 bits.
@@ -229,6 +229,15 @@ SINGLE_RULES = [
     (r"\b(plog_truncate|plog_reset)\(", ("node/log/", "node/broker/partitions/cut.c"), "use broker/partitions/cut.h"),
     (r"\brebuild_(before_truncation|truncated|reset)\(", ("node/broker/partitions/rebuild.", "node/broker/partitions/cut.c"),
      "use broker/partitions/cut.h"),
+    (r'(?i)\\xef\\xbb|\\xff\\xfe|\\xfe\\xff|== 0xfeff\b|\biconv(_open)?\(|\[0\] == 0xf[ef] && \S+\[1\] == 0xf[ef]',
+     ("governance/base/text_encoding.c",), "use base/text_encoding.h"),
+    # These read what may be binary, what the system or Writ itself wrote, or what they decode themselves.
+    (r"\bfile_read\(",
+     ("controlplane/os/", "controlplane/apiclient/client_pins.c", "controlplane/cli/applications/", "controlplane/cli/contexts/context_add.c",
+      "controlplane/cli/erasure/erase.c", "controlplane/cli/explain.c", "controlplane/cli/records/prove.c", "controlplane/cli/sign.c",
+      "controlplane/documents/bundle_protobuf.c", "node/commands/backup/erasing.c", "node/commands/backup/secrets.c",
+      "node/commands/survey/out_directory.c", "node/commands/survey/settings.c", "node/identity/secret_file.c", "node/main/dev/"),
+     "read a user's text with file_read_text"),
     (r'"~[01]"', ("governance/base/field_path.",), "use base/field_path.h"),
     # The libraries in governance/clients are built without the rest of Writ.
     (r"\bsodium_(bin2base64|base642bin)\(|\bEVP_(En|De)code(Block|Update)\(|xyz0123456789(\+/|-_)\"",

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "cli/access/audit_notes.h"
 #include "cli/internal.h"
+#include "os/files.h"
 #include "policy/plan_code.h"
 
 #include <errno.h>
@@ -457,23 +458,16 @@ static int check_list(struct chain *k, const struct json_doc *doc, struct err *e
     return rc;
 }
 
-static int check_file(struct chain *k, FILE *in, struct err *err)
+static int check_file_line(void *arg, struct slice line, struct err *err)
 {
-    char *line = NULL;
-    size_t room = 0;
-    ssize_t n;
-    int rc = 0;
-    while (rc == 0 && (n = getline(&line, &room, in)) > 0) {
-        struct slice text = slice_of(line, (size_t)n - (line[n - 1] == '\n'));
-        struct json_doc doc = {0};
-        bool is_list = k->first == 0 && slice_starts(text, SLICE_LIT("{\"items\":")) &&
-                       json_parse(&doc, text, AUDIT_JSON_LIMITS, NULL) == 0 &&
-                       json_type(&doc, json_get(&doc, 0, "items")) == JSON_ARRAY;
-        rc = is_list ? check_list(k, &doc, err) : text.n > 0 ? check_line(k, text, err) : 0;
-        json_free(&doc);
-    }
-    free(line);
-    return rc;
+    struct chain *k = arg;
+    struct json_doc doc = {0};
+    bool is_list = k->first == 0 && slice_starts(line, SLICE_LIT("{\"items\":")) &&
+                   json_parse(&doc, line, AUDIT_JSON_LIMITS, NULL) == 0 &&
+                   json_type(&doc, json_get(&doc, 0, "items")) == JSON_ARRAY;
+    int rc = is_list ? check_list(k, &doc, err) : check_line(k, line, err);
+    json_free(&doc);
+    return rc != 0 ? ERR_CORRUPT : 0;
 }
 
 static void print_chain(const struct chain *k)
@@ -498,13 +492,9 @@ static int verify_file(const char *path)
 {
     struct chain k[1 + AUDIT_COPIES_MAX] = {0};
     struct err err = {0};
-    bool is_input = strcmp(path, "-") == 0;
-    FILE *in = is_input ? stdin : fopen(path, "r");
-    if (in == NULL)
-        return cli_fail(CLI_USAGE, "%s: %s", path, strerror(errno));
-    int rc = check_file(k, in, &err);
-    if (!is_input)
-        (void)fclose(in);
+    int rc = file_read_lines(path, check_file_line, k, &err);
+    if (rc != 0 && rc != ERR_CORRUPT)
+        return cli_fail(rc == ERR_IO ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
     if (rc != 0)
         return cli_fail(
             CLI_REFUSED,

@@ -8,7 +8,7 @@
 #include "base/json.h"
 #include "base/json_write.h"
 #include "cli/context.h"
-#include "documents/text.h"
+#include "os/files.h"
 
 #include <sodium.h>
 
@@ -62,12 +62,12 @@ static int take_password(struct cli *c, struct bytes *password, bool *made)
         base64url_add(password, slice_of(random, sizeof random));
         return 0;
     }
-    if (text_read_secret(path, PASSWORD_FILE_MAX, password, &err) != 0)
+    if (file_read_text(path, PASSWORD_FILE_MAX, password, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     while (password->n &&
            (password->p[password->n - 1] == '\n' || password->p[password->n - 1] == '\r'))
         password->n--;
-    if (password->n && !memchr(password->p, '\n', password->n) && utf8_valid(bytes_slice(password)))
+    if (password->n && !memchr(password->p, '\n', password->n))
         return 0;
     return cli_fail(CLI_USAGE, "%s contains no password; expected one line of UTF-8 text", path);
 }

@@ -7,7 +7,6 @@
 #include "base/json_write.h"
 #include "cli/access/user_file.h"
 #include "clientconfig/description.h"
-#include "documents/text.h"
 
 #include <sodium.h>
 
@@ -39,8 +38,7 @@ static int read_user_files(struct user_import *x)
         const char *name = strcmp(path, "-") == 0 ? "standard input" : path;
         struct bytes text = {0};
         struct err err;
-        if (file_read(path, USER_FILE_MAX_BYTES, &text, &err) != 0 ||
-            text_decode(name, &text, &err) != 0 ||
+        if (file_read_text(path, USER_FILE_MAX_BYTES, &text, &err) != 0 ||
             user_list_read(&x->list, name, bytes_slice(&text), &err) != 0)
             rc = cli_fail(CLI_USAGE, "%s; nothing was imported", err.msg);
         bytes_free(&text);

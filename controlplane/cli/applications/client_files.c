@@ -1,8 +1,8 @@
 #include "cli/applications/client_files.h"
 
 #include "base/codec.h"
-#include "documents/text.h"
 #include "httpclient/authority.h"
+#include "os/files.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -28,11 +28,11 @@ int client_files_secret(const struct cli *c, const char *option, struct arena *a
     *out = NULL;
     if (!path)
         return 0;
-    int rc = text_read_secret(path, CLIENT_SECRET_MAX_BYTES, &text, &err);
+    int rc = file_read_text(path, CLIENT_SECRET_MAX_BYTES, &text, &err);
     while (text.n && (text.p[text.n - 1] == '\n' || text.p[text.n - 1] == '\r'))
         text.n--;
     struct slice line = bytes_slice(&text);
-    bool is_line = line.n && !slice_find(line, '\n') && !slice_find(line, '\0') && utf8_valid(line);
+    bool is_line = line.n && !slice_find(line, '\n');
     *out = move_to_arena(&text, a);
     if (rc)
         return cli_fail(CLI_USAGE, "%s", err.msg);

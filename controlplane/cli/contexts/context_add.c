@@ -1,7 +1,7 @@
 /* writ context add. */
 #include "cli/context.h"
 #include "cli/contexts/context_commands.h"
-#include "documents/text.h"
+#include "os/files.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -46,7 +46,7 @@ static int take_context_file(struct new_context *n, enum context_file which, con
         return 0;
     if (!n->copies && strcmp(path, "-") != 0)
         return take_absolute(n->context.file[which], path);
-    int rc = which == CONTEXT_TOKEN ? text_read_secret(path, CONTEXT_FILE_MAX_BYTES, content, &err)
+    int rc = which == CONTEXT_TOKEN ? file_read_text(path, CONTEXT_FILE_MAX_BYTES, content, &err)
                                     : file_read(path, CONTEXT_FILE_MAX_BYTES, content, &err);
     if (rc != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
@@ -68,7 +68,7 @@ static int take_credential(const struct cli *c, const struct context_given *g,
     if (user != NULL && (user[0] == '\0' || strchr(user, ':') != NULL))
         return cli_usage(c, "the name of a user cannot be empty or contain a colon");
     if (user != NULL) {
-        if (text_read_secret(password_file, sizeof trial.token, &password, &err) != 0)
+        if (file_read_text(password_file, sizeof trial.token, &password, &err) != 0)
             rc = cli_fail(CLI_USAGE, "%s", err.msg);
         else if (strcspn(bytes_cstr(&password), "\r\n") == 0)
             rc = cli_fail(CLI_USAGE, "%s contains no password", password_file);

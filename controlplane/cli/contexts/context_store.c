@@ -1,7 +1,7 @@
 #include "cli/contexts/context_store.h"
 
 #include "cli/internal.h"
-#include "documents/text.h"
+#include "os/files.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -67,7 +67,7 @@ int context_store_current(char name[CONTEXT_NAME_BYTES], struct err *err)
     int rc = 0;
     name[0] = '\0';
     if (access(context_store_path(&path, current_file), F_OK) == 0)
-        rc = text_read_secret(bytes_cstr(&path), SETTINGS_MAX_BYTES, &text, err);
+        rc = file_read_text(bytes_cstr(&path), SETTINGS_MAX_BYTES, &text, err);
     while (text.n > 0 && isspace(text.p[text.n - 1]))
         text.n--;
     if (rc == 0 && text.n > 0 && context_store_check_name(bytes_cstr(&text), err) != 0)
@@ -122,7 +122,7 @@ int context_store_read(const char *name, struct context *out, struct err *err)
         return unknown_context(name, err);
     (void)snprintf(out->name, sizeof out->name, "%s", name);
     bytes_printf(&path, "%s/%s", directory_of(&directory, name), settings_file);
-    int rc = text_read_secret(bytes_cstr(&path), SETTINGS_MAX_BYTES, &text, err);
+    int rc = file_read_text(bytes_cstr(&path), SETTINGS_MAX_BYTES, &text, err);
     if (rc == 0 && !parse_settings(&text, bytes_cstr(&directory), out))
         rc = err_set(err, ERR_CORRUPT, "%s is damaged; run writ context add %s --replace",
                      bytes_cstr(&path), name);

@@ -6,7 +6,6 @@
 #include "cli/contracts/new_topic_model.h"
 #include "cli/records/csv_options.h"
 #include "documents/bundle.h"
-#include "documents/text.h"
 #include "draft/foreign.h"
 
 static const char *const source_kinds[] = {[SOURCE_RECORDS] = "records",
@@ -16,7 +15,7 @@ static const char *const source_kinds[] = {[SOURCE_RECORDS] = "records",
                                            [SOURCE_PROTOBUF] = "protobuf"};
 enum { SOURCE_KINDS_N = sizeof source_kinds / sizeof *source_kinds };
 
-static int read_source_text(const char *path, const char *name, struct bytes *text, struct err *err)
+static int read_source_text(const char *path, struct bytes *text, struct err *err)
 {
     if (path_ends_with(path, ".yaml") || path_ends_with(path, ".yml")) {
         int rc = bundle_read(path, BUNDLE_JSON_SCHEMA, text, NULL, err);
@@ -26,8 +25,7 @@ static int read_source_text(const char *path, const char *name, struct bytes *te
         }
         return rc;
     }
-    int rc = file_read(path, CLI_FILE_MAX_BYTES, text, err);
-    return rc != 0 ? rc : text_decode(name, text, err);
+    return file_read_text(path, CLI_FILE_MAX_BYTES, text, err);
 }
 
 /* The contract may be saved anywhere, so it includes the files that its schema refers to. */
@@ -37,7 +35,7 @@ static int include_references(const char *path, enum source_kind kind, struct by
     struct bundles made = {0};
     int rc = 0;
     if (kind == SOURCE_PROTOBUF)
-        bundle_protobuf(path, text);
+        rc = bundle_protobuf(path, text, err);
     if (kind == SOURCE_JSON_SCHEMA)
         rc = bundle_json(path, false, text, &made, err);
     if (kind == SOURCE_AVRO) {
@@ -55,7 +53,7 @@ static int read_source(const struct cli *c, char separator, struct draft_source 
     struct bytes text = {0}, why = {0};
     struct err err = {0};
     enum source_kind kind = SOURCE_RECORDS;
-    int rc = read_source_text(path, name, &text, &err);
+    int rc = read_source_text(path, &text, &err);
     bool is_foreign =
         !given && draft_foreign_explain(slice_str(path), bytes_slice(&text), c->argument[0], &why);
     if (rc == 0 && !given)

@@ -67,12 +67,9 @@ static int read_subject_option(struct searching *s)
     struct err err;
     if (strcmp(given, "-") != 0) {
         bytes_add_str(id, given);
-    } else if (file_read("-", ERASURE_SUBJECT_MAX_BYTES + 2, id, &err) != 0) {
+    } else if (file_read_text("-", ERASURE_SUBJECT_MAX_BYTES + 2, id, &err) != 0) {
         return cli_fail(CLI_USAGE, "cannot read the ID: %s", err.msg);
     } else {
-        struct slice text = bytes_slice(id);
-        if (slice_take(&text, "\xEF\xBB\xBF")) /* a byte order mark */
-            memmove(id->p, text.p, id->n = text.n);
         id->n -= id->n && id->p[id->n - 1] == '\n';
         id->n -= id->n && id->p[id->n - 1] == '\r';
     }

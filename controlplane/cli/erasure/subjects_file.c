@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/text_encoding.h"
 #include "documents/text.h"
 #include "policy/masks/erasure_digest.h"
 

@@ -7,7 +7,7 @@
 #include "cli/links/link_site.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
-#include "documents/text.h"
+#include "os/files.h"
 #include "policy/access/access.h"
 
 enum { SECRET_FILE_MAX_BYTES = 65536 };
@@ -228,7 +228,7 @@ static int read_secret(const struct cli *c, struct bytes *secret)
     if (terminal_is_input())
         return cli_usage(c,
                          "the secret is read from standard input, which must be a file or a pipe");
-    if (text_read_secret("-", SECRET_FILE_MAX_BYTES, secret, &err) != 0)
+    if (file_read_text("-", SECRET_FILE_MAX_BYTES, secret, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     while (secret->n > 0 && (secret->p[secret->n - 1] == '\n' || secret->p[secret->n - 1] == '\r'))
         secret->n--;

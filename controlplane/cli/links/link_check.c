@@ -1,7 +1,7 @@
 #include "cli/links/link_check.h"
 
 #include "cli/bodies.h"
-#include "documents/text.h"
+#include "os/files.h"
 #include "policy/plan_code.h"
 
 struct checking {
@@ -27,7 +27,7 @@ static int add_secret(struct checking *k, const char *name, struct body_link_che
     struct bytes secret = {0};
     struct err err;
     int rc = 0;
-    if (text_read_secret(file, CLI_KEY_FILE_MAX_BYTES, &secret, &err) != 0)
+    if (file_read_text(file, CLI_KEY_FILE_MAX_BYTES, &secret, &err) != 0)
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
     else if (secret.n == 0 || slice_find(bytes_slice(&secret), 0))
         rc = cli_fail(CLI_USAGE, "the secret of Link %s is empty, or is not text", name);

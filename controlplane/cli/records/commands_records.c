@@ -171,8 +171,9 @@ static const struct cli_command records[] = {
      "send records to a topic",
      "Sends each VALUE, or each line of the input, as one record. If the first line is only { or "
      "[, the input is one or more indented JSON values, as jq prints them. Values are written as "
-     "JSON and converted to the contract's format. A byte order mark selects UTF-8 or UTF-16 and "
-     "is not sent, except with --raw.\n\n"
+     "JSON and converted to the contract's format. The input is UTF-8, or what its byte order "
+     "mark says, and blank lines are skipped. Binary data needs --raw, or --whole if the topic has "
+     "no schema.\n\n"
      "  writ send shop.orders '{\"id\": \"o-1\", \"total\": 12}' --key o-1\n"
      "  writ send shop.orders --file orders.ndjson\n"
      "  writ send shop.orders --sign shop.key < order.json\n"

@@ -3,10 +3,10 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/text_encoding.h"
 #include "catalogue/erasure/erasure_members.h"
 #include "commands/backup/kept.h"
 #include "commands/backup/steps.h"
-#include "documents/text.h"
 #include "os/files.h"
 
 #include <string.h>

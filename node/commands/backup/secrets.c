@@ -8,7 +8,7 @@
 #include "base/json.h"
 #include "base/json_write.h"
 #include "base/problem.h"
-#include "documents/text.h"
+#include "base/text_encoding.h"
 #include "policy/plan_code.h"
 
 #include <errno.h>
@@ -68,8 +68,8 @@ static bool has_more_lines(struct bytes *text)
     return rest[strspn(rest, " \t\r\n")] != '\0';
 }
 
-/* undecoded receives the file's first line as releases before 0.3.0 read it, with any byte order
- * mark. */
+/* undecoded receives the file's first line as it is. Earlier releases sealed backups with such
+ * bytes, so a file that is not text can still open a backup, but cannot seal one. */
 static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES],
                       char undecoded[PASSPHRASE_BYTES])
 {
@@ -82,7 +82,7 @@ static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES
         rc = file_read(path, PASSPHRASE_BYTES - 1, &text, &err);
         if (undecoded != NULL)
             first_line(&text, undecoded);
-        if (rc != 0 || text_decode_secret(path, &text, &err) != 0)
+        if (rc != 0 || (text_decode(path, &text, &err) != 0 && undecoded == NULL))
             rc = cli_fail(CLI_USAGE, "%s", err.msg);
         first_line(&text, out);
         if (rc == 0 && has_more_lines(&text))

@@ -8,7 +8,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "cli/links/link.h"
-#include "documents/text.h"
+#include "os/files.h"
 
 #include <stdlib.h>
 
@@ -599,7 +599,7 @@ static int add_credentials(struct import *m)
     bytes_add_str(&m->fields, "Accept: application/json\r\n");
     if (file == NULL)
         return 0;
-    if (text_read_secret(file, CLI_KEY_FILE_MAX_BYTES, &text, &err) != 0)
+    if (file_read_text(file, CLI_KEY_FILE_MAX_BYTES, &text, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     while (text.n > 0 && (text.p[text.n - 1] == '\n' || text.p[text.n - 1] == '\r'))
         text.n--;

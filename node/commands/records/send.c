@@ -15,6 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define RAW_ADVICE ", or send binary data with --raw"
+
 enum {
     REQUEST_RECORDS = 1000,
     REQUEST_BYTES = 1 << 20,   /* a request is sent when it exceeds this */
@@ -386,21 +388,56 @@ static int fail_too_large(const struct value_input *input, const char *name)
                     name, VALUE_MAX_BYTES >> 20);
 }
 
+/* A user who saves a file again sends all of it again, so nothing is sent of a file that is not
+ * text. A pipe cannot be read twice. A failure to read is left to the caller's own reading. */
+static int check_encoding(int fd, const char *name)
+{
+    struct text_decoder decoder = {.name = name};
+    struct bytes undecoded = {0}, text = {0};
+    struct stat file;
+    struct err err;
+    uint8_t piece[READ_BYTES];
+    off_t at = lseek(fd, 0, SEEK_CUR);
+    int rc = 0;
+    if (fstat(fd, &file) != 0 || !S_ISREG(file.st_mode))
+        return 0;
+    for (ssize_t n = 1; rc == 0 && n > 0 && (n = pread(fd, piece, sizeof piece, at)) >= 0;
+         at += n) {
+        bytes_add(&undecoded, piece, (size_t)n);
+        bytes_clear(&text);
+        rc = text_decode_piece(&decoder, &undecoded, n == 0, &text, &err);
+    }
+    bytes_free(&undecoded);
+    bytes_free(&text);
+    return rc != 0 ? cli_fail(CLI_USAGE, "%s" RAW_ADVICE "; nothing was sent", err.msg) : 0;
+}
+
+/* Drops the records that wait for their request, so that a short input is refused as a whole. */
+static int fail_encoding(struct sending *s, const struct err *err)
+{
+    bytes_clear(&s->body);
+    s->records_n = 0;
+    if (s->last_reported == 0)
+        return cli_fail(CLI_USAGE, "%s" RAW_ADVICE "; nothing was sent", err->msg);
+    return cli_fail(CLI_USAGE, "%s" RAW_ADVICE "; nothing after %s %" PRIu64 " was sent", err->msg,
+                    s->unit, s->last_reported);
+}
+
 static int add_input(struct sending *s, int fd, const char *name)
 {
-    struct value_input input = {
-        .whole = cli_flag(s->cli, "whole"), .raw = s->writer.raw, .is_json = expects_json(s)};
+    struct value_input input = {.whole = cli_flag(s->cli, "whole"),
+                                .raw = s->writer.raw,
+                                .is_json = expects_json(s),
+                                .decoder.name = name};
     uint8_t piece[READ_BYTES];
-    int rc = 0;
+    struct err err;
+    int rc = value_input_is_text(&input) ? check_encoding(fd, name) : 0;
     while (rc == 0 && !input.ended) {
         ssize_t n = read(fd, piece, sizeof piece);
         if (n < 0 && errno != EINTR)
             rc = cli_fail(CLI_USAGE, "%s cannot be read: %s", name, strerror(errno));
-        if (n >= 0 && !value_input_add(&input, slice_of(piece, (size_t)n)))
-            rc = cli_fail(CLI_USAGE,
-                          "%s has the byte order mark of UTF-16 but is not such text; save it as "
-                          "UTF-8, or use --raw",
-                          name);
+        if (n >= 0 && value_input_add(&input, slice_of(piece, (size_t)n), &err) != 0)
+            rc = fail_encoding(s, &err);
         bool is_idle = should_flush(s, fd);
         if (rc == 0)
             rc = add_values(s, &input, is_idle);

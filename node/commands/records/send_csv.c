@@ -1,7 +1,6 @@
 #include "commands/records/internal.h"
 
 #include "cli/records/csv_options.h"
-#include "documents/text.h"
 #include "schema/from_json.h"
 
 #include <inttypes.h>
@@ -68,8 +67,7 @@ int send_csv_open(struct send_csv *s, const struct send_writer *w)
                         "--csv converts values by the contract's schema, and %s has none; writ new "
                         "topic makes a contract from the file",
                         c->argument[0]);
-    if (file_read(path, CSV_INPUT_MAX_BYTES, &s->text, &err) != 0 ||
-        text_decode(name, &s->text, &err) != 0)
+    if (file_read_text(path, CSV_INPUT_MAX_BYTES, &s->text, &err) != 0)
         return cli_fail(CLI_USAGE, "%s; nothing was sent", err.msg);
     (void)cli_csv_notation(c, &notation);
     schema_places_open(&s->places, schema, w->sources.document->topic.value.schema_text);

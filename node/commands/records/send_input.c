@@ -1,101 +1,30 @@
 #include "commands/records/send_input.h"
 
-#include "base/codec.h"
-
-#define UTF8_MARK SLICE_LIT("\xef\xbb\xbf")
-
-enum { UNDECIDED_MAX_BYTES = 8 << 20 };
-
 static struct slice text_from(struct slice text, size_t at)
 {
     return at < text.n ? slice_of(text.p + at, text.n - at) : SLICE_LIT("");
 }
 
-static void drop_front(struct bytes *b, size_t n)
+bool value_input_is_text(const struct value_input *in)
 {
-    if (n > 0)
-        memmove(b->p, b->p + n, b->n - n);
-    b->n -= n;
+    return !in->raw && (in->is_json || !in->whole);
 }
 
-/* ---- Encodings ---- */
-
-static uint32_t code_unit(const struct value_input *in, size_t at)
+int value_input_add(struct value_input *in, struct slice piece, struct err *err)
 {
-    size_t high = in->encoding == INPUT_UTF16_LE;
-    return (uint32_t)in->undecoded.p[at + high] << 8 | in->undecoded.p[at + 1 - high];
-}
-
-/* U+0000 is rejected because it indicates UTF-32, whose mark begins with the same bytes. */
-static bool decode_utf16(struct value_input *in)
-{
-    enum { SURROGATE_MASK = 0xfc00, HIGH = 0xd800, LOW = 0xdc00 };
-    size_t at = 0;
-    for (; at + 2 <= in->undecoded.n; at += 2) {
-        uint32_t c = code_unit(in, at);
-        if (c == 0 || (c & SURROGATE_MASK) == LOW)
-            return false;
-        if ((c & SURROGATE_MASK) == HIGH) {
-            if (at + 4 > in->undecoded.n)
-                break;
-            at += 2;
-            if ((code_unit(in, at) & SURROGATE_MASK) != LOW)
-                return false;
-            c = 0x10000 + ((c - HIGH) << 10) + (code_unit(in, at) - LOW);
-        }
-        uint8_t encoded[4];
-        bytes_add(&in->text, encoded, utf8_put(encoded, c));
-    }
-    drop_front(&in->undecoded, at);
-    return !in->ended || in->undecoded.n == 0;
-}
-
-/* Where values need not be text, binary data can begin like UTF-16. It is that encoding if it has a
- * line end in it, or else is valid to its end. */
-static void begin_utf16(struct value_input *in)
-{
-    struct slice all = bytes_slice(&in->undecoded);
-    enum input_encoding encoding = all.p[0] == 0xff ? INPUT_UTF16_LE : INPUT_UTF16_BE;
-    bool is_text = in->is_json || all.n > UNDECIDED_MAX_BYTES ||
-                   memmem(all.p, all.n, encoding == INPUT_UTF16_LE ? "\n\0" : "\0\n", 2);
-    if (!is_text && in->ended) {
-        struct value_input trial = {.encoding = encoding, .ended = true};
-        bytes_add_slice(&trial.undecoded, all);
-        is_text = decode_utf16(&trial);
-        value_input_free(&trial);
-    }
-    in->encoding = is_text ? encoding : in->ended ? INPUT_UNCHANGED : INPUT_UNDECIDED;
-    drop_front(&in->undecoded, is_text ? 2 : 0);
-}
-
-static void detect_encoding(struct value_input *in)
-{
-    struct slice start = bytes_slice(&in->undecoded);
-    in->encoding = INPUT_UNCHANGED;
-    if (in->raw || (in->whole && !in->is_json))
-        return;
-    if (slice_starts(start, UTF8_MARK))
-        drop_front(&in->undecoded, UTF8_MARK.n);
-    else if (slice_starts(start, SLICE_LIT("\xff\xfe")) ||
-             slice_starts(start, SLICE_LIT("\xfe\xff")))
-        begin_utf16(in);
-    else if (!in->ended && start.n < UTF8_MARK.n && !slice_find(start, '\n'))
-        in->encoding = INPUT_UNDECIDED;
-}
-
-bool value_input_add(struct value_input *in, struct slice piece)
-{
-    drop_front(&in->text, in->at);
+    int rc = 0;
+    in->text.n -= in->at;
+    if (in->at > 0)
+        memmove(in->text.p, in->text.p + in->at, in->text.n);
     in->at = 0;
+    if (value_input_is_text(in)) {
+        bytes_add_slice(&in->undecoded, piece);
+        rc = text_decode_piece(&in->decoder, &in->undecoded, piece.n == 0, &in->text, err);
+    } else {
+        bytes_add_slice(&in->text, piece);
+    }
     in->ended = piece.n == 0;
-    bytes_add_slice(&in->undecoded, piece);
-    if (in->encoding == INPUT_UNDECIDED)
-        detect_encoding(in);
-    if (in->encoding != INPUT_UNCHANGED)
-        return in->encoding == INPUT_UNDECIDED || decode_utf16(in);
-    bytes_add_slice(&in->text, bytes_slice(&in->undecoded));
-    bytes_clear(&in->undecoded);
-    return true;
+    return rc;
 }
 
 void value_input_free(struct value_input *in)
@@ -144,7 +73,7 @@ static bool is_json_text(struct value_input *in, struct slice text)
 
 static bool begins_block(struct slice text)
 {
-    return begins_with_any(text, "{[") || slice_starts(text, UTF8_MARK);
+    return begins_with_any(text, "{[") || text_take_mark(&text);
 }
 
 /* Where any text is valid, a word that only begins like a scalar is part of the value before it. */
@@ -226,11 +155,12 @@ struct slice value_input_next(struct value_input *in, bool is_idle)
         if (!line.p)
             return SLICE_NULL;
         in->indented |= in->lines == 0 && is_one_of(line, "{[");
+        struct slice unmarked = line;
         if (in->indented && in->raw) {
             in->whole = true;
-        } else if ((in->is_json || in->indented) && slice_starts(line, UTF8_MARK)) {
-            in->at += UTF8_MARK.n; /* files were concatenated */
-        } else if (in->indented ? has_only_spaces(line) : line.n == 0) {
+        } else if ((in->is_json || in->indented) && text_take_mark(&unmarked)) {
+            in->at += line.n - unmarked.n; /* files were concatenated */
+        } else if (in->raw ? line.n == 0 : has_only_spaces(line)) {
             in->at += text.n - rest.n;
             in->lines++;
         } else {

@@ -5,9 +5,9 @@
 
 #include "base/json.h"
 
-enum input_encoding { INPUT_UNDECIDED, INPUT_UNCHANGED, INPUT_UTF16_LE, INPUT_UTF16_BE };
+#include "base/text_encoding.h"
 
-/* Zero-initialize it, and set the first three members. */
+/* Zero-initialize it, and set the first three members and decoder.name. */
 struct value_input {
     bool whole;   /* all of it is one value */
     bool raw;     /* no byte is changed, and indented input is one value */
@@ -16,16 +16,18 @@ struct value_input {
     bool indented;   /* the first line is { or [ */
     uint64_t number; /* of the last value if whole or indented, else of its first line */
     uint64_t lines;
-    enum input_encoding encoding;
+    struct text_decoder decoder;
     struct bytes undecoded, text;
     size_t at; /* of the next value in the text */
     bool ended;
     struct json_doc doc;
 };
 
-/* An empty piece ends the input. Returns false if the input is meant as UTF-16, but is not valid.
- */
-bool value_input_add(struct value_input *in, struct slice piece);
+/* The input is text, unless it is raw or is one value that need not be JSON. */
+bool value_input_is_text(const struct value_input *in);
+/* An empty piece ends the input. Returns 0, or the error of decoding, after which only
+ * value_input_free may be called. */
+int value_input_add(struct value_input *in, struct slice piece, struct err *err);
 /* Returns the next value, which is valid until value_input_add, or SLICE_NULL. An indented value
  * includes the blank lines after it; if `is_idle`, they are not awaited. */
 struct slice value_input_next(struct value_input *in, bool is_idle);

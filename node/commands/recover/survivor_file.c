@@ -132,7 +132,7 @@ int survivor_read(struct survivor *s, const char *path, struct err *err)
 {
     struct bytes text = {0};
     *s = (struct survivor){0};
-    int rc = file_read(path, FILE_MAX_BYTES, &text, err);
+    int rc = file_read_text(path, FILE_MAX_BYTES, &text, err);
     cJSON *json = rc ? NULL : cJSON_ParseWithLength((const char *)text.p, text.n);
     if (!rc && !read_all(json, s))
         rc = err_set(err, ERR_INVALID, "%s is not a file written by writ recover --save", path);

@@ -88,12 +88,6 @@ static int32_t take_code_unit(struct slice *s)
 /* Like Java's encoder, it replaces a lone surrogate by a question mark. -1: a malformed escape. */
 static int32_t take_code_point(struct slice *s)
 {
-    if (!slice_starts(*s, SLICE_LIT("\\u"))) {
-        bool is_escaped = s->n > 1 && slice_take(s, "\\");
-        uint8_t c = s->p[0];
-        *s = slice_from(*s, 1);
-        return is_escaped ? escaped_character(c) : c;
-    }
     int32_t high = take_code_unit(s);
     if (high < 0xD800 || high > 0xDFFF)
         return high;
@@ -108,9 +102,15 @@ static int32_t take_code_point(struct slice *s)
 /* NULL: it has a malformed escape or a NUL. */
 static const char *unescape(struct slice s, struct arena *a)
 {
-    uint8_t *out = arena_alloc(a, 2 * s.n + 1);
+    uint8_t *out = arena_alloc(a, s.n + 1);
     size_t n = 0;
     while (s.n > 0) {
+        if (!slice_starts(s, SLICE_LIT("\\u"))) {
+            bool is_escaped = s.n > 1 && slice_take(&s, "\\");
+            out[n++] = is_escaped ? escaped_character(s.p[0]) : s.p[0];
+            s = slice_from(s, 1);
+            continue;
+        }
         int32_t code_point = take_code_point(&s);
         if (code_point <= 0)
             return NULL;
@@ -143,9 +143,6 @@ int properties_parse(struct slice text, struct arena *a, const struct property *
     struct bytes line = {0};
     int rc = 0;
     *last = NULL;
-    if (slice_find(text, '\0') != NULL)
-        return err_set(err, ERR_INVALID, "it is binary or UTF-16, and not a properties file");
-    (void)slice_take(&text, "\xEF\xBB\xBF");
     for (size_t number = 1; text.n > 0 && rc == 0;) {
         size_t lines_n = take_logical_line(&text, &line);
         if (line.n > 0 && !take_property(bytes_slice(&line), a, last))

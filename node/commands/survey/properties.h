@@ -12,8 +12,8 @@ struct property {
     const struct property *earlier;
 };
 
-/* The format of java.util.Properties.load(InputStream): bytes are ISO 8859-1, and the results are
- * UTF-8. *last is NULL if there is no property. */
+/* The format of java.util.Properties.load(Reader). The text is UTF-8 without NUL, and so are the
+ * results. *last is NULL if there is no property. */
 int properties_parse(struct slice text, struct arena *a, const struct property **last,
                      struct err *err);
 /* Takes the options of the one login module in a value of sasl.jaas.config. */

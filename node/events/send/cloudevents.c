@@ -4,6 +4,7 @@
 #include "events/send/parse.h"
 
 #include "base/codec.h"
+#include "base/text_encoding.h"
 
 #define STRUCTURED_TYPE "application/cloudevents+json"
 #define BATCH_TYPE      "application/cloudevents-batch+json"
@@ -129,7 +130,7 @@ static bool parse_binary(struct send_parser *p)
     type = header_value(r, "content-type");
     bool converts = has_value_schema(p) && (!type.p || send_is_json_type(type));
     if (converts && p->body.n > 3) /* an empty body would be a tombstone */
-        send_skip_byte_order_mark(p);
+        (void)text_take_mark(&p->body);
     if (p->body.n > 0)
         r->value = (struct send_data){.bytes = p->body, .form = converts ? FORM_JSON : FORM_BYTES};
     finish_event(p, r);

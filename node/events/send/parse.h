@@ -37,7 +37,6 @@ void send_fail_member(struct send_parser *p, struct send_record *r, const char *
                       const char *what);
 /* For a body that is read as JSON. Windows programs begin a file with one, and RFC 8259 allows a
  * parser to ignore it. */
-void send_skip_byte_order_mark(struct send_parser *p);
 void send_add_header(struct send_parser *p, struct send_record *r, struct slice name,
                      struct slice value);
 struct wire_record_header *send_find_header(const struct send_record *r, struct slice name);

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/text_encoding.h"
 #include "policy/partitioner.h"
 #include "routes/parameter.h"
 #include "wire/deflate.h"
@@ -237,7 +238,7 @@ static bool parse_native(struct send_parser *p)
     if (slice_eq_str(type, SEND_ENVELOPE_TYPE) || (envelope && send_is_json_type(type)))
         return send_parse_envelope(p);
     if (!slice_eq_str(type, "application/octet-stream"))
-        send_skip_byte_order_mark(p);
+        (void)text_take_mark(&p->body);
     if (slice_eq_str(type, "application/x-ndjson") || slice_eq_str(type, "application/ndjson") ||
         slice_eq_str(type, "application/jsonl"))
         return send_parse_lines(p, envelope);

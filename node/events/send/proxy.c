@@ -1,6 +1,7 @@
 /* The request bodies of the produce routes of Confluent's REST Proxy, versions 2 and 3. */
 #include "events/send/members.h"
 
+#include "base/text_encoding.h"
 #include "catalogue/schemas/subjects.h"
 
 #include <math.h>
@@ -257,7 +258,7 @@ static size_t object_bytes(struct slice text)
 
 bool send_parse_proxy_v3(struct send_parser *p)
 {
-    send_skip_byte_order_mark(p);
+    (void)text_take_mark(&p->body);
     struct slice rest = p->body;
     if (!send_is_json_type(p->in->media_type))
         return send_reject(p->request, 415, "media-type.unsupported",

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/poison.h"
+#include "base/text_encoding.h"
 
 #define BROKEN_STRING "a string with invalid UTF-8, a control character or an invalid escape"
 
@@ -176,14 +177,9 @@ const char *send_parse_records(struct send_parser *p, struct slice text)
     return parse_records(p, text) == 0 ? NULL : why_not_json(p);
 }
 
-void send_skip_byte_order_mark(struct send_parser *p)
-{
-    (void)slice_take(&p->body, "\xef\xbb\xbf");
-}
-
 bool send_parse_body(struct send_parser *p)
 {
-    send_skip_byte_order_mark(p);
+    (void)text_take_mark(&p->body);
     int code = parse_records(p, p->body);
     if (code == ERR_LIMIT)
         return send_reject(p->request, 413, "body.too-complex",

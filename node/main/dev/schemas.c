@@ -66,7 +66,7 @@ static void import_file(const struct cli *c, const char *path)
     struct bytes text = {0};
     struct json_doc doc = {0};
     struct err err = {0};
-    if (file_read(path, SCHEMAS_FILE_MAX_BYTES, &text, &err) != 0)
+    if (file_read_text(path, SCHEMAS_FILE_MAX_BYTES, &text, &err) != 0)
         (void)fprintf(stderr, "warning: %s\n", err.msg);
     else if (json_parse(&doc, bytes_slice(&text), NULL, NULL) != 0 ||
              json_type(&doc, 0) != JSON_ARRAY)

@@ -116,7 +116,7 @@ static const char *path_in(struct production *p, const char *directory, const ch
 static int read_certificates(const char *path, struct bytes *out, struct err *err)
 {
     struct bytes text = {0};
-    int rc = file_read(path, INPUT_MAX_BYTES, &text, err);
+    int rc = file_read_text(path, INPUT_MAX_BYTES, &text, err);
     if (rc == 0 && certificates_copy(bytes_slice(&text), out) == 0)
         rc = err_set(err, ERR_INVALID, "%s has no certificate in PEM", path);
     erase_text(&text);
@@ -128,7 +128,7 @@ static int read_authority(struct production *p, const char *directory, struct er
     const char *key = path_in(p, directory, "ca", ".key");
     int rc = read_certificates(path_in(p, directory, "ca", ".crt"), &p->authority.chain, err);
     if (rc == 0 && access(key, F_OK) == 0)
-        rc = file_read(key, INPUT_MAX_BYTES, &p->authority.key, err);
+        rc = file_read_text(key, INPUT_MAX_BYTES, &p->authority.key, err);
     return rc;
 }
 
@@ -142,7 +142,8 @@ static int certify_host(struct production *p, size_t i, struct key_pair *out, st
     if (supplied && access(supplied, F_OK) == 0) {
         rc = read_certificates(supplied, &out->chain, err);
         if (rc == 0)
-            rc = file_read(path_in(p, directory, host, ".key"), INPUT_MAX_BYTES, &out->key, err);
+            rc = file_read_text(path_in(p, directory, host, ".key"), INPUT_MAX_BYTES, &out->key,
+                                err);
     } else if (p->authority.key.n > 0) {
         rc = certificates_issue(&p->authority, p->name, p->names_n, out, err);
     } else {
@@ -448,7 +449,7 @@ static int write_production(struct production *p, struct err *err)
     if (rc == 0)
         rc = take_names(p, err);
     if (rc == 0 && o->backup_environment)
-        rc = file_read(o->backup_environment, INPUT_MAX_BYTES, &p->backup_environment, err);
+        rc = file_read_text(o->backup_environment, INPUT_MAX_BYTES, &p->backup_environment, err);
     for (size_t i = 0; rc == 0 && i < o->hosts_n; i++)
         rc = prepare_script(p, i, err);
     return rc != 0 ? rc : store_outputs(p, err);

@@ -43,7 +43,7 @@ int settings_load(const char *path, bool is_saved, struct config *c, struct byte
     struct stat file;
     if (stat(path, &file) != 0 || !S_ISREG(file.st_mode)) /* it is read twice */
         return err_set(err, ERR_INVALID, "%s does not exist, or is not a regular file", path);
-    int rc = file_read(path, SETTINGS_MAX_BYTES, text, err);
+    int rc = file_read_text(path, SETTINGS_MAX_BYTES, text, err);
     if (rc == 0 && text->n == 0)
         rc = err_set(err, ERR_INVALID, "%s is empty", path);
     if (rc == 0)

@@ -72,7 +72,7 @@ static void read_file(struct s3_credentials *c, int64_t now_ms)
     struct bytes text = {0};
     struct s3_keys keys = {0};
     c->failure.code = ERR_OK;
-    int rc = file_read(c->file, FILE_MAX_BYTES, &text, &c->failure);
+    int rc = file_read_text(c->file, FILE_MAX_BYTES, &text, &c->failure);
     if (rc == 0 && s3_profile_parse(bytes_slice(&text), c->profile != NULL ? c->profile : "default",
                                     &keys, &c->failure) != 0)
         rc = err_wrap(&c->failure, "%s", c->file);

@@ -29,7 +29,6 @@ int s3_profile_parse(struct slice text, const char *profile, struct s3_keys *key
 {
     struct slice value[FIELDS] = {0};
     bool is_inside = false, is_found = false;
-    (void)slice_take(&text, "\xef\xbb\xbf");
     while (text.n > 0) {
         struct slice line = without_comment(take_until(&text, '\n'));
         if (slice_take(&line, "[")) {

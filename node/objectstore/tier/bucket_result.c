@@ -3,6 +3,7 @@
 #include "base/ascii_space.h"
 #include "base/codec.h"
 #include "base/problem.h"
+#include "base/text_encoding.h"
 #include "objectstore/s3/response.h"
 #include "objectstore/tier/names.h"
 
@@ -61,7 +62,7 @@ static bool is_markup(struct slice body)
 {
     static const char *const starts[] = {"<!doctype", "<!--",  "<html", "<head", "<body", "<title",
                                          "<h1",       "<meta", "<div",  "<p>",   "<?xml", "<error"};
-    (void)slice_take(&body, "\xef\xbb\xbf");
+    (void)text_take_mark(&body);
     body = ascii_trim(body);
     for (size_t i = 0; i < sizeof starts / sizeof *starts; i++) {
         struct slice start = slice_str(starts[i]);

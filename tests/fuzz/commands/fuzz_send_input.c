@@ -9,7 +9,7 @@ static bool divide(uint8_t options, struct slice rest, size_t size, struct bytes
     bool ok = true;
     while (ok && !in.ended) {
         size_t n = rest.n < size ? rest.n : size;
-        ok = value_input_add(&in, slice_of(rest.p, n));
+        ok = value_input_add(&in, slice_of(rest.p, n), NULL) == 0;
         rest = slice_from(rest, n);
         for (struct slice value; ok && (value = value_input_next(&in, false)).p;) {
             bytes_add_be32(out, (uint32_t)in.number);

@@ -311,7 +311,7 @@ FORMS = r"""
     printf '\376\355\376\355\0\0\0\2' >node.jks
     head -n 3 node.key >half.key
     openssl req -new -key node.key -subj /CN=node -out node.csr
-    iconv -t utf-16 node.crt >wide.crt
+    iconv -t utf-16 node.crt | head -c 201 >wide.crt
 """
 
 
@@ -354,7 +354,7 @@ def test_causes_are_named() -> None:
                 ("node.crt", "half.key", "", "damaged or incomplete"),
                 ("node.csr", "node.key", "", "CERTIFICATE REQUEST"),
                 ("node.key", "node.crt", "", "no usable certificate"),
-                ("wide.crt", "node.key", "", "UTF-16")):
+                ("wide.crt", "node.key", "", "text; save it as UTF-8")):
             more = {"tls_key_password_file": password} if password else {}
             why = Served(listener=TLS, tls_certificate=certificate, tls_key=key, **more).failure()
             assert cause in why, (certificate, key, why)

@@ -53,7 +53,7 @@ def test_cells_are_converted_in_every_format():
     with node.Node(*GOVERNED) as n, tempfile.TemporaryDirectory() as directory:
         put(n, *(topic(form, form, schema) for form, schema in forms.items()))
         path = pathlib.Path(directory, "rows.csv")
-        for form, encoding in zip(forms, ("utf-8-sig", "utf-16", "utf-8", "utf-16-le")):
+        for form, encoding in zip(forms, ("utf-8-sig", "utf-16", "utf-8", "utf-32")):
             path.write_bytes(SHEET.encode(encoding))
             send = "send", form, "--csv", "--file", str(path)
             assert "row 2, column G (at)" in writ(n, *send, code=1).stderr
@@ -64,7 +64,7 @@ def test_cells_are_converted_in_every_format():
             assert first["at"].startswith("2026-01-31T09:30:00+01:00" if forms[form] is JSON_SCHEMA else "2026-01-31T08:30:00"), first
             assert float(second["total"]) == 0.5 and not any(second.get(each) for each in ("paid", "note", "day", "lines")), second
         path.write_bytes(SHEET.encode("cp1252"))
-        assert "Windows-1252" in writ(n, "send", "json", "--csv", "--file", str(path), code=2).stderr
+        assert "rows.csv:2: is not UTF-8 text; save it as UTF-8" in writ(n, "send", "json", "--csv", "--file", str(path), code=2).stderr
 
         path.write_bytes(SHEET.encode())
         writ(n, "apply", "-f", "-", stdin=writ(n, "new", "topic", "made", "--from", str(path), "--team", "data").stdout)
@@ -88,6 +88,11 @@ def test_the_user_learns_what_was_sent():
                      "row 2004, column A (id): is empty", "row 2005: has 2 cells", "nothing was sent"):
             assert what in done.stderr, (what, done.stderr)
         assert "row 1, column B (nite)" in writ(n, "send", "t", "--csv", stdin="id,nite\n1,x\n", code=1).stderr
+        totals = "note,id,total\na,1,10\nb,2,20\nTotal,,30\n"
+        assert "row 4: looks like a row of totals" in writ(n, "send", "t", "--csv", stdin=totals, code=1).stderr
+        latin = pathlib.Path(n.base, "latin.jsonl")
+        latin.write_bytes(b'{"id":1,"note":"x"}\n' * 9000 + b'{"id":2,"note":"\xfc"}\n')
+        assert "latin.jsonl:9001: is not UTF-8" in writ(n, "send", "t", "--file", str(latin), code=2).stderr
         assert not done.stdout and values(n, "t") == []
 
         done = writ(n, "send", "t", "--csv", "--key-field", "/id", stdin=good, code=1)

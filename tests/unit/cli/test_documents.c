@@ -162,7 +162,7 @@ static void test_encodings(void **state)
 {
     static const char little[] = "\xFF\xFE"
                                  "a\0:\0 \0=\xD8\0\xDE\n";
-    static const char big[] = "\0a\0:\0 \0b";
+    static const char big[] = "\xFE\xFF\0a\0:\0 \0b";
     (void)state;
     help_file("bom.yaml", "\xEF\xBB\xBF"
                           "a: b\r\n");
@@ -175,8 +175,11 @@ static void test_encodings(void **state)
     loaded("big.yml", "{\"a\":\"b\"}");
     help_file("old.yaml", "kind: Team\r\nname: a\r\ndescription: K\xFC"
                           "che\r\n");
-    refused("old.yaml", "old.yaml:3: is not UTF-8 but probably Windows-1252 (byte 0xfc would be "
-                        "\"\xC3\xBC\"); save the file as UTF-8");
+    refused("old.yaml", "old.yaml:3: is not UTF-8 text; save it as UTF-8");
+    written("unmarked.yml", big + 2, sizeof big - 3);
+    refused("unmarked.yml", "unmarked.yml:1: is not UTF-8 text; save it as UTF-8");
+    written("cut.yml", little, sizeof little - 1);
+    refused("cut.yml", "cut.yml:1: is not UTF-16LE text; save it as UTF-8");
     assert_int_equal(mkdir("upper", 0700), 0);
     help_file("upper/A.YML", "a: 1\n");
     help_file("upper/B.Yaml", "b: 1\n");
@@ -188,13 +191,17 @@ static void test_encodings(void **state)
     help_file("nan.json", "{\"a\":\nNaN}");
     refused("nan.json", "nan.json:2: not JSON: unexpected character; JSON has neither NaN");
     help_file("zipped.yaml", "\x1f\x8b\x08");
-    refused("zipped.yaml", "zipped.yaml is compressed with gzip");
+    refused("zipped.yaml", "zipped.yaml:1: is not UTF-8 text");
+    help_file("latin.proto", "\n// K\xFC\n");
+    help_file("main.proto", "import \"latin.proto\";\n");
+    help_file("p.yaml", "value: {format: protobuf, schema: ./main.proto}\n");
+    refused("p.yaml", "latin.proto:2: is not UTF-8 text");
     help_file("s.json", "\xEF\xBB\xBF{}");
     help_file("t.yaml", "value: {format: json, schema: ./s.json, examples: [./s.json]}\n");
     loaded("t.yaml", "{\"value\":{\"format\":\"json\",\"schema\":\"{}\",\"examples\":[\"{}\"]}}");
     help_file("s.json", "{\n\"title\": \"K\xFC"
                         "che\"}");
-    refused("t.yaml", "t.yaml:1: s.json:2: is not UTF-8 but probably Windows-1252");
+    refused("t.yaml", "t.yaml:1: s.json:2: is not UTF-8 text");
 }
 
 /* What stands where the JSON of a schema or an example should. */
@@ -380,7 +387,7 @@ static size_t bundle_chain(int files)
     }
     struct bytes text = {0};
     bytes_add_str(&text, "import 'f0.proto';");
-    bundle_protobuf("f0.proto", &text);
+    assert_int_equal(bundle_protobuf("f0.proto", &text, NULL), 0);
     assert_null(strstr(strstr(bytes_cstr(&text), "file f1.proto") + 1, "file f1.proto"));
     size_t n = schema_files(bytes_slice(&text), &(struct schema_file){0}, 1) - 1;
     bytes_free(&text);

@@ -91,7 +91,7 @@ static void test_errors(void **state)
 
 static void test_profiles(void **state)
 {
-    static const char text[] = "\xef\xbb\xbf[other]\r\naws_access_key_id=o\r\n"
+    static const char text[] = "[other]\r\naws_access_key_id=o\r\n"
                                "# [default]\n[ default ] ; ours\n"
                                "AWS_Access_Key_ID = id # old\r\nregion = x\n"
                                "aws_secret_access_key\t=  s#e;c=\n[last]\naws_session_token = t";
