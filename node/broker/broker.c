@@ -43,6 +43,7 @@
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/permissions.h"
 #include "broker/sessions/quotas.h"
+#include "broker/sessions/requests.h"
 #include "broker/sessions/sessions.h"
 #include "broker/sessions/share_session.h"
 #include "broker/site.h"
@@ -220,7 +221,7 @@ static void broker_check_store(struct broker *b)
 static void broker_tick(struct broker *b)
 {
     broker_budgets_step(b);
-    conn_expire_rows(b);
+    requests_expire(b);
     broker_site_step(b);
     broker_timers_fire(b);
     login_tick(b);
@@ -456,17 +457,27 @@ static void broker_set_time(struct broker *b, const struct event *ev, int64_t no
     }
 }
 
+/* Completes the requests whose partitions have changed, and begins those that are due. Returns
+ * whether one has begun. */
+static bool broker_serve(struct broker *b)
+{
+    bool has_begun = false;
+    for (waiters_tell(b); requests_step(b); waiters_tell(b))
+        has_begun = true;
+    return has_begun;
+}
+
 /* Items 3 to 5 of broker_step. */
 static void broker_settle(struct broker *b)
 {
-    waiters_tell(b);
+    (void)broker_serve(b);
     do {
         groups_step(b);
         do {
             fetch_look_again(b);
             waiters_tell(b);
         } while (peer_calls_step(b) || b->partitions.dirty);
-    } while (transactions_step(b) || queues_step(b));
+    } while (transactions_step(b) || queues_step(b) || broker_serve(b));
     isr_flush(b);
     history_start_step(b);
     deferred_sync_step(b);
@@ -485,8 +496,8 @@ static void broker_settle(struct broker *b)
  * 1. The time comes first, because everything reads it. The event and its waiters precede the
  *    timers, so that a request that the event completes does not time out in the same step.
  * 2. Timers and periodic work change logs, roles and ISRs, so the waiters are told again.
- * 3. Groups, fetches, peer calls, transactions and queues create work for one another. They repeat
- *    until none is left, because no event would come for it.
+ * 3. Groups, fetches, peer calls, transactions, queues and the requests that follow their responses
+ *    create work for one another. They repeat until none is left, because no event would come.
  * 4. Requests to the controller and to leaders follow, so that one carries all that the step has
  *    changed. repair_notice follows the reads, any of which can find damage.
  * 5. The flush writes the appends of the whole step together. Followers may then have them, which
@@ -502,9 +513,9 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     struct buf *noted = ev->notes ? buf_ref(ev->frame) : NULL;
     b->notes = ev->notes;
     broker_route(b, ev);
+    (void)broker_serve(b);
     b->notes = NULL;
     buf_unref(noted);
-    waiters_tell(b);
     broker_tick(b);
     broker_second(b);
     isr_sweep(b);
@@ -519,7 +530,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     b->flush_is_due = ev->more_follow;
     do
         broker_settle(b);
-    while (b->partitions.changed);
+    while (b->partitions.changed || requests_have_work(b));
     broker_check_store(b);
     b->fx = NULL;
 }

@@ -253,9 +253,11 @@ static void check_conn(const struct broker *b, const struct conn *c)
         /* An answer that is ready has gone out unless an earlier one is missing. */
         ASSERT(row != c->first || row->state == ROW_ACTIVE || c->closing ||
                (row->state == ROW_QUEUED && c->rest.place));
+        ASSERT(row->state != ROW_DUE && row->state != ROW_SENT);
         last = row;
         n++;
     }
+    ASSERT(!c->is_ready);
     ASSERT(n == c->pending && last == c->last);
 }
 

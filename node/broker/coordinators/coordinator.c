@@ -16,13 +16,11 @@ void groups_done(struct broker *b, uint64_t id, int16_t error)
     e->error = error;
 }
 
-/* A reply can begin the next request of its connection, which needs an empty list of its own. */
 static void groups_deliver(struct broker *b)
 {
-    struct group_out out = b->coordinators.replies;
-    b->coordinators.replies = (struct group_out){0};
-    for (size_t i = 0; i < out.n; i++) {
-        const struct group_reply *reply = &out.reply[i];
+    struct group_out *out = &b->coordinators.replies;
+    for (size_t i = 0; i < out->n; i++) {
+        const struct group_reply *reply = &out->reply[i];
         if (reply->request & GROUPS_ASKED_BY_EVENT)
             groups_done(b, reply->request & ~GROUPS_ASKED_BY_EVENT,
                         reply->error == WIRE_E_NOT_COORDINATOR ? WIRE_E_COORDINATOR_NOT_AVAILABLE
@@ -30,10 +28,7 @@ static void groups_deliver(struct broker *b)
         else
             b->coordinators.deliver(b, reply);
     }
-    ASSERT(b->coordinators.replies.n == 0);
-    group_out_free(&b->coordinators.replies);
-    group_out_clear(&out);
-    b->coordinators.replies = out; /* its memory is used again */
+    group_out_clear(out);
 }
 
 void coordinator_mark(struct broker *b, struct coordinator *c)
@@ -395,7 +390,6 @@ void coordinator_end(struct broker *b, struct coordinator *c)
     if (c->state == COORDINATOR_SERVES) {
         queue_shard_resign(b, c);
         group_shard_resign(c->shard, &b->coordinators.replies);
-        c->state = COORDINATOR_FAILED; /* a reply can begin a request, which must not wait here */
         groups_deliver(b);
     }
     coordinator_drop_shard(b, c);

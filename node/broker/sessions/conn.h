@@ -1,4 +1,4 @@
-/* Connections and their requests (conn.c): the caller's identity and the order of responses. */
+/* Connections and their requests: the caller's identity and the order of responses. */
 #ifndef BROKER_SESSIONS_CONN_H
 #define BROKER_SESSIONS_CONN_H
 
@@ -46,7 +46,8 @@ struct conn {
     struct rights *rights;             /* owned; NULL until first needed (permissions.c) */
     bool closing;                      /* EFFECT_CLOSE was emitted; nothing more is sent */
     bool hung_up;                      /* the client has closed its side */
-    bool pumping;
+    bool is_ready;                     /* in sessions.ready */
+    TAILQ_ENTRY(conn) ready_link;
 
     /* isolation.h */
     int64_t dismiss_ms;    /* when it has waited long enough; 0: it does not wait */
@@ -98,9 +99,11 @@ static inline void conn_set_holder(struct broker *b, struct conn *c)
 }
 
 enum row_state {
-    ROW_QUEUED, /* not begun; waits to be first in the list (Fetch) */
+    ROW_QUEUED, /* not begun; waits to be first in the list (Fetch), or for a quota */
+    ROW_DUE,    /* in sessions.due; begins in this step */
     ROW_ACTIVE, /* begun, response not ready */
     ROW_DONE,   /* response ready; waits for earlier responses */
+    ROW_SENT,   /* is freed in this step */
 };
 
 struct request_row {
@@ -108,6 +111,7 @@ struct request_row {
     uint64_t conn_id;
     struct conn *conn;        /* NULL: the connection is gone, or no response is wanted */
     struct request_row *next; /* in the connection's list, or in the free list */
+    STAILQ_ENTRY(request_row) due_link;
     const struct handler *handler;
     enum row_state state;
     struct wire_request_header header; /* slices in frame */
@@ -121,7 +125,7 @@ struct request_row {
     uint32_t left;                 /* parts that are not yet settled */
     uint32_t catalogue_waits;      /* its pending requests to the catalogue */
     bool no_answer;                /* not in the connection's list; see handler.unanswered */
-    const char *close_reason;      /* in the arena; if set, close after this response */
+    bool is_unsupported;           /* its version is not served, so `request` is NULL */
     struct request_row *wait_next; /* in the queue for producer IDs */
     struct send_part *send;        /* the response, in the arena */
     size_t send_n;
@@ -164,20 +168,20 @@ void conn_view_moves(struct broker *b);
 void conn_view_moved(struct broker *b); /* may disconnect or readmit clients */
 void conn_gone(struct broker *b, uint64_t id);
 void conn_request(struct broker *b, uint64_t id, struct buf *frame);
-void conn_close(struct broker *b, struct conn *c, const char *why); /* EFFECT_CLOSE, once */
+/* Sends the responses that are ready, and then emits EFFECT_CLOSE, once. */
+void conn_close(struct broker *b, struct conn *c, const char *why);
 /* The same without a protocol violation; the caller does the logging. `why` must outlive the
  * step. */
 void conn_end(struct broker *b, struct conn *c, const char *why);
 /* Closes each client's connection as soon as its requests have been answered. */
 void conn_stop_all(struct broker *b);
-void conn_expire_rows(struct broker *b); /* those whose deadline has passed */
 void conn_free_all(struct broker *b);
 /* Returns CLUSTER_AUTHORIZATION_FAILED (31) if a client claims to be a replica. Only nodes may,
  * on the replica port. */
 int16_t conn_check_replica(const struct request_row *row, int32_t replica_id);
 
-/* Encodes `response` and sends it in request order. This may free the row, so do not use it
- * afterwards. */
+/* Encodes `response`, which is sent later in this step or when its turn comes. No other request
+ * begins during the call. A row without a connection is freed, so do not use it afterwards. */
 void row_answer(struct broker *b, struct request_row *row, const void *response);
 /* The same, already encoded: parts in the row's arena, with the length prefix. */
 void row_answer_parts(struct broker *b, struct request_row *row, struct send_part *part, size_t n,

@@ -1,4 +1,5 @@
 #include "broker/sessions/isolation.h"
+#include "broker/sessions/requests.h"
 
 enum {
     /* Both exceed the longest pause of Java's client between metadata requests, which is 1 s. */
@@ -169,15 +170,16 @@ static bool may_wait_for_peers(const struct request_row *row)
 /* A connection is closed between requests if possible, so that no stored batch is sent again. */
 static void look_at(struct broker *b, struct conn *c)
 {
-    bool may_close = !c->first || may_wait_for_peers(c->first);
-    if (c->first) /* the request may have arrived before the isolation */
-        c->diversion.is_useless |= needs_disconnection(c->first->header.api_key);
-    if (may_close && c->first && b->now_ms - c->first->received_ms >= PATIENCE_MS) {
+    struct request_row *row = conn_first_unanswered(c);
+    bool may_close = !row || may_wait_for_peers(row);
+    if (row) /* the request may have arrived before the isolation */
+        c->diversion.is_useless |= needs_disconnection(row->header.api_key);
+    if (may_close && row && b->now_ms - row->received_ms >= PATIENCE_MS) {
         begin_waiting(b, c);
-        if (c->first->header.api_key == WIRE_FETCH && c->first->state == ROW_ACTIVE)
-            c->first->handler->hurry(b, c->first);
-        if (c->closing) /* it was dismissed, and has now had its last response */
-            return;
+        if (row->header.api_key == WIRE_FETCH && row->state == ROW_ACTIVE)
+            row_call(b, row, row->handler->hurry);
+        if (c->is_dismissed && !conn_first_unanswered(c))
+            return; /* it is closed when this last response has been sent */
     }
     if (!may_close || stays_connected(c) || !c->dismiss_ms || b->now_ms < c->dismiss_ms) {
         c->is_dismissed = false;
@@ -185,7 +187,7 @@ static void look_at(struct broker *b, struct conn *c)
     }
     if (c->has_old_metadata)
         begin_refusal(b, c);
-    if (c->is_dismissed || !c->first)
+    if (c->is_dismissed || !conn_first_unanswered(c))
         conn_end(b, c, ISOLATION_REASON);
     c->is_dismissed = true;
 }

@@ -175,12 +175,9 @@ static void tell_failure(struct broker *b, struct request_row *row)
 {
     struct conn *c = row->conn;
     const struct token_row *t = row->work;
-    if (c->login->bare) { /* a bare token cannot carry an error */
-        conn_end(b, c, arena_strdup(&b->fx->arena, slice_str(t->why)));
-        return;
-    }
-    row->close_reason = t->why;
-    answer(b, row, WIRE_E_SASL_AUTHENTICATION_FAILED, t->why, 0);
+    if (!c->login->bare) /* a bare token cannot carry an error */
+        answer(b, row, WIRE_E_SASL_AUTHENTICATION_FAILED, t->why, 0);
+    conn_end(b, c, arena_strdup(&b->fx->arena, slice_str(t->why)));
 }
 
 /* `k` has the expiry and the groups of a token; it may be NULL. */

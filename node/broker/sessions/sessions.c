@@ -6,6 +6,8 @@ void sessions_init(struct broker *b, const struct broker_seeds *seeds)
 {
     struct sessions *s = &b->sessions;
     s->seen = access_seen_new(seeds->seen);
+    TAILQ_INIT(&s->ready);
+    STAILQ_INIT(&s->due);
     rights_begin(b);
     txn_ids_init(&s->ids);
     s->quotas = quota_book_new(seeds->quotas);

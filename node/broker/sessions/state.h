@@ -54,6 +54,12 @@ struct sessions {
     struct map shares;                           /* share sessions, by group and member */
     struct share *share_sessions, *share_places; /* owned; count them, and their partitions */
 
+    /* requests.c. The lists are empty between steps. */
+    TAILQ_HEAD(, conn) ready;       /* connections that may have a response to send */
+    STAILQ_HEAD(, request_row) due; /* requests that are about to begin */
+    int running_handlers;           /* nested calls: completing one request can complete another */
+    bool is_switching_view;         /* from conn_view_moves to conn_view_moved */
+
     struct connections *connections; /* owned (conn_limit.c) */
     struct share *backlog;           /* owned (backlog.c) */
     int64_t writers_n;               /* connections with conn.writer */
@@ -84,8 +90,6 @@ struct sessions {
 
     /* For the handlers in node/kafka. */
     struct idmap view_polls; /* request rows that are resumed with the next view, by ID */
-    bool is_switching_view;  /* from conn_view_moves to conn_view_moved */
-    struct idmap postponed;  /* connections whose next request begins after that, by ID */
     struct txn_ids ids;
     struct request_row *ids_first, *ids_last; /* InitProducerId requests that wait for a block */
     struct unknown_topic unknown[BROKER_UNKNOWN_TOPICS];
