@@ -50,12 +50,12 @@ static struct name_list merge_causes(struct plan *p, const struct view_acceptanc
 static void audit_acceptance(struct plan *p, const struct view_acceptance *a)
 {
     struct json_writer w;
-    p->target = arena_copy(&p->arena, object_of_acceptance(a));
-    bytes_add_str(&p->detail, ",\"finding\":");
-    json_writer_init(&w, &p->detail);
+    plan_set_target(p, arena_copy(&p->arena, object_of_acceptance(a)));
+    plan_add_detail(p, ",\"finding\":");
+    plan_detail_writer(p, &w);
     json_put_string(&w, a->code);
-    bytes_add_str(&p->detail, ",\"causes\":");
-    json_writer_init(&w, &p->detail);
+    plan_add_detail(p, ",\"causes\":");
+    plan_detail_writer(p, &w);
     json_begin_array(&w);
     for (size_t i = 0; i < a->causes.n; i++)
         json_put_string(&w, a->causes.item[i]);
@@ -72,7 +72,7 @@ void decide_finding_accept(struct plan *p)
                                 .causes = merge_causes(p, old)};
     struct row row;
     size_t n;
-    p->action = "finding.accept";
+    plan_set_action(p, "finding.accept");
     (void)view_acceptances(p->v, &n);
     if (!acceptance_parse_key(r->name, &a) || r->reason.n == 0) {
         outcome_set(p->out, ERR_INVALID, "value.invalid",
@@ -108,7 +108,7 @@ static void delete_acceptance(struct plan *p, const struct view_acceptance *a)
 void decide_finding_revoke(struct plan *p)
 {
     const struct view_acceptance *a = view_acceptance_of(p->v, p->r->name);
-    p->action = "finding.revoke";
+    plan_set_action(p, "finding.revoke");
     if (!a) {
         outcome_set(p->out, ERR_NOT_FOUND, "not-found",
                     "this finding is not accepted: writ doctor --accepted lists those that are");

@@ -64,15 +64,16 @@ static void apply(struct plan *p, const struct request_document *d)
     struct request by_policy = *asked;
     struct slice name = d->document->name;
     by_policy.owner_checked = false;
-    p->r = &by_policy;
+    plan_substitute_request(p, &by_policy);
     plan_topic(p, -1, d);
     struct topic_id id = p->topic_id;
     plan_quarantine(p, -1, &d->document->topic);
-    p->r = asked;
-    p->topic_id = p->out->topic_id = id;
-    p->action = action;
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(name)));
-    bytes_printf(&p->detail, ",\"policy\":\"%.*s\"", SLICE_FMT(view_adopting(p->v, name)->name));
+    plan_substitute_request(p, asked);
+    p->out->topic_id = id;
+    plan_set_topic_id(p, id);
+    plan_set_action(p, action);
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(name))));
+    plan_add_detail(p, ",\"policy\":\"%.*s\"", SLICE_FMT(view_adopting(p->v, name)->name));
     if (p->out->violations.n && p->out->code == ERR_OK)
         fail(p, name, &p->out->violations.item[0], true);
 }
@@ -222,7 +223,7 @@ void adoption_at_registration(struct plan *p)
     const struct request_subject *r = p->r->subject;
     struct slice name;
     bool is_key;
-    bytes_add_str(&p->body, "\"adopted\":true}");
+    plan_add_body(p, "\"adopted\":true}");
     if (!adoption_topic_of(r->context, r->subject, &name, &is_key) ||
         !adoption_is_due(p->v, name, is_key))
         return;

@@ -15,7 +15,7 @@ enum { CLUSTER_ID_BYTES = 22, PEM_MAX_BYTES = 8192 };
 void decide_bootstrap(struct plan *p)
 {
     const struct request *r = p->r;
-    p->action = "bootstrap";
+    plan_set_action(p, "bootstrap");
     struct row id;
     if (meta_get(p->c, "cluster_id", &id))
         return; /* it has been: nothing to change */
@@ -47,7 +47,7 @@ void decide_bootstrap(struct plan *p)
     for (size_t i = 0; i < r->bootstrap.voters_n; i++)
         if (!node_ok(p, &r->bootstrap.voter[i]))
             return;
-    p->raised_to = VIEW_LEVEL_LAST;
+    plan_raise_level(p, VIEW_LEVEL_LAST);
     for (size_t i = 0; i < n; i++)
         facts_put(&p->facts, &rows[i], 0);
     if (r->bootstrap.is_standby) {
@@ -65,12 +65,12 @@ void decide_bootstrap(struct plan *p)
     plan_put_upgraded(p, 0);
     if (r->bootstrap.is_production)
         production_begin(p);
-    p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(name)));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(name))));
 }
 
 void decide_producer_ids(struct plan *p)
 {
-    p->action = "producer-ids.allocate";
+    plan_set_action(p, "producer-ids.allocate");
     int32_t n = p->r->producer_ids.count;
     if (n < 1 || n > CATALOGUE_PRODUCER_IDS_MAX) {
         outcome_set(p->out, ERR_INVALID, "count.invalid", "1 to %d producer ids at once, not %d",
@@ -87,5 +87,6 @@ void decide_producer_ids(struct plan *p)
     struct row after = meta_row(META_KEY_NEXT_PRODUCER_ID, first + n, SLICE_LIT(""));
     facts_put(&p->facts, &after, found ? next.rev : 0);
     p->first_producer_id = first;
-    p->target = slice_str(arena_printf(&p->arena, "ProducerIds/%.*s", SLICE_FMT(number(p, first))));
+    plan_set_target(
+        p, slice_str(arena_printf(&p->arena, "ProducerIds/%.*s", SLICE_FMT(number(p, first)))));
 }

@@ -18,9 +18,7 @@ void conflict_begin(struct plan *p, const struct view_topic *t, int32_t partitio
                arena_printf(&p->arena, "%d:%d:%d:%lld,", conflict->leader_epoch, conflict->node[0],
                             conflict->node[1], (long long)conflict->offset));
     facts_put_any(&p->facts, &r);
-    if (p->history_topic != t)
-        placing_touch(p, t);
-    p->history_topic = t;
+    placing_touch_history(p, t);
 }
 
 int64_t conflict_end(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end)

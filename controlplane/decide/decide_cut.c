@@ -49,16 +49,16 @@ static int64_t count_lost(struct plan *p, const struct view_topic *t)
 static void put_cut(struct plan *p, const struct view_topic *t)
 {
     struct bytes text = {0};
-    bytes_add_str(&p->detail, ",\"before\":[");
+    plan_add_detail(p, ",\"before\":[");
     for (int32_t k = 0; k < t->partitions_n; k++) {
         struct view_cut cut = k < t->cuts_n ? t->cut[k] : (struct view_cut){0};
         int64_t offset = k < p->r->cut.n ? p->r->cut.offset[k] : 0;
         if (offset && (offset > cut.offset || cut.leader_epoch != t->partition[k].leader_epoch))
             cut = (struct view_cut){offset, t->partition[k].leader_epoch};
         bytes_printf(&text, "%lld:%d,", (long long)cut.offset, cut.leader_epoch);
-        bytes_printf(&p->detail, "%s%lld", k ? "," : "", (long long)offset);
+        plan_add_detail(p, "%s%lld", k ? "," : "", (long long)offset);
     }
-    bytes_add_str(&p->detail, "]");
+    plan_add_detail(p, "]");
     placing_state(p, t, TOPIC_STATE_CUT, arena_strdup(&p->arena, bytes_slice(&text)));
     placing_touch(p, t);
     bytes_free(&text);
@@ -67,7 +67,7 @@ static void put_cut(struct plan *p, const struct view_topic *t)
 void decide_cut(struct plan *p)
 {
     const struct view_topic *t = view_topic_live(p->v, p->r->name);
-    p->action = "topic.cut";
+    plan_set_action(p, "topic.cut");
     if (!t || !p->r->cut.offset || p->r->cut.n > t->partitions_n) {
         outcome_set(p->out, ERR_NOT_FOUND, "topic.unknown", "there is no topic %.*s",
                     SLICE_FMT(p->r->name));
@@ -89,7 +89,7 @@ void decide_cut(struct plan *p)
     plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "the cut deletes up to %lld records of %.*s",
                (long long)lost, SLICE_FMT(t->name));
     consent_ask_second(p, t, "delete the oldest records of");
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name)));
-    bytes_printf(&p->detail, ",\"records\":%lld", (long long)lost);
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name))));
+    plan_add_detail(p, ",\"records\":%lld", (long long)lost);
     put_cut(p, t);
 }

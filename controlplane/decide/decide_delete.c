@@ -67,7 +67,7 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     size_t at = 0;
     for (const struct view_topic *back; (back = ladder_next(p, t, &at));)
         plan_topic_delete(p, index, back, guarded);
-    p->topic_id = t->id;
+    plan_set_topic_id(p, t->id);
 }
 
 /* A deleted topic keeps its team while it can be brought back. */
@@ -136,7 +136,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
     approval_note(p, d->document, NULL);
     switch (d->kind) {
     case DOCUMENT_TEAM:
-        p->grants_moved = true;
+        plan_note_grants_moved(p);
         plan_owner(p, index, d->name);
         check_team_free(p, index, d->name);
         prefix_check_team_deletion(p, index, d->name);
@@ -145,7 +145,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         sponsors_note_team(p, &d->document->team, NULL);
         team_tokens_follow(p, index, &d->document->team, NULL);
         departures_note_team(p, d->name);
-        p->strict = true; /* nobody may come to refer to it meanwhile */
+        plan_require_same_version(p); /* nobody may come to refer to it meanwhile */
         break;
     case DOCUMENT_PRODUCER:
         owners_check_producer(p, index, d->document, NULL);
@@ -153,14 +153,15 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         break;
     case DOCUMENT_POLICY:
         team_policies_check(p, index, d->document, NULL);
-        p->policies_moved = true;
+        plan_note_policies_moved(p);
         plan_rules_end(p, d);
         break;
     case DOCUMENT_GRANT:
         link_rule_changes(p, index, d->document);
-        p->grants_narrowed = true;
+        plan_note_grants_narrowed(p);
         clearance_report_grant(p, &d->document->grant, NULL);
-        p->grants_moved |= access_makes_administrators(&d->document->grant);
+        if (access_makes_administrators(&d->document->grant))
+            plan_note_grants_moved(p);
         if (p->r->owner_checked && !owners_has_grant(p, &d->document->grant) &&
             !access_request_is_own(p, &d->document->grant))
             owners_refuse_grant(p, index, &d->document->grant);
@@ -188,8 +189,7 @@ static void leave_out_policy(struct plan *p, struct slice name)
     for (size_t i = 0; i < p->policies_n; i++)
         if (!slice_eq(p->policy[i]->name, name))
             list[n++] = p->policy[i];
-    p->policy = list;
-    p->policies_n = n;
+    plan_set_policies(p, list, n);
     team_policies_follow_owners(p);
 }
 
@@ -202,7 +202,7 @@ static void not_found(struct plan *p)
 void decide_delete(struct plan *p)
 {
     const struct request *r = p->r;
-    p->action = "delete";
+    plan_set_action(p, "delete");
     if (r->deletion.kind == DOCUMENT_TOPIC) {
         const struct view_topic *t = view_topic_live(p->v, r->name);
         if (!t && !soft_delete_emptied(p))

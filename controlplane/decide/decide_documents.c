@@ -75,8 +75,7 @@ static void lay_policies(struct plan *p)
     for (size_t i = 0; i < p->apply->documents_n; i++)
         if (p->apply->documents[i].document->kind == DOCUMENT_POLICY)
             list[n++] = &p->apply->documents[i].document->policy;
-    p->policy = list;
-    p->policies_n = n;
+    plan_set_policies(p, list, n);
     team_policies_follow_owners(p);
 }
 
@@ -254,7 +253,7 @@ enum { STEPS_N = sizeof steps / sizeof *steps };
 
 static bool begin_documents(struct plan *p)
 {
-    p->action = "apply";
+    plan_set_action(p, "apply");
     if (!limits_hold(p))
         return false;
     index_documents(p);

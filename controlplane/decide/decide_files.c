@@ -81,7 +81,7 @@ static int32_t number_of(struct plan *p, const uint8_t identity[DIGEST_BYTES])
     given = arena_alloc(&p->arena, sizeof *given);
     *given = row_new(TABLE_SCHEMA_ID);
     given->cell[SCHEMA_ID_ID].i = plan_schema_number(p);
-    map_put(&p->schemas, key, given);
+    plan_note_schema(p, key, given);
     return (int32_t)given->cell[SCHEMA_ID_ID].i;
 }
 

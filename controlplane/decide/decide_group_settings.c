@@ -76,7 +76,7 @@ void decide_group_settings(struct plan *p)
 {
     const struct request *r = p->r;
     struct view_group was = view_group_of(p->v, r->name), g = was;
-    p->action = "group.configure";
+    plan_set_action(p, "group.configure");
     if (r->group.replace_configs)
         g = (struct view_group){.id = was.id};
     for (size_t i = 0; i < r->group.config_n; i++)
@@ -87,14 +87,14 @@ void decide_group_settings(struct plan *p)
     if ((number_of(&g) == number_of(&was) && slice_eq(share, share_was)) ||
         !settings_ok(p, &g, number_of(&was) == 0 && share_was.n == 0))
         return;
-    p->target = slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->name)));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->name))));
     for (enum view_group_setting s = GROUP_SESSION_TIMEOUT; s < GROUP_SETTINGS; s++)
         if (g.ms[s])
-            bytes_printf(&p->detail, ",\"%s\":%d", view_group_setting_name(s), g.ms[s]);
+            plan_add_detail(p, ",\"%s\":%d", view_group_setting_name(s), g.ms[s]);
     for (enum view_share_setting s = SHARE_SESSION_TIMEOUT; s < SHARE_SETTINGS; s++)
         if (g.share.text[s].p) /* a valid value needs no escaping */
-            bytes_printf(&p->detail, ",\"%s\":\"%.*s\"", view_share_setting_name(s),
-                         SLICE_FMT(g.share.text[s]));
+            plan_add_detail(p, ",\"%s\":\"%.*s\"", view_share_setting_name(s),
+                            SLICE_FMT(g.share.text[s]));
     struct row row = meta_row_named(arena_printf(&p->arena, META_GROUP "%.*s", SLICE_FMT(r->name)),
                                     number_of(&g), share);
     if (number_of(&g) || share.n)

@@ -43,9 +43,7 @@ static void put_for_view(struct plan *p, const struct view_topic *t, int32_t par
         return;
     put(p, topic_id_slice(&t->id), partition, list);
     update_link(p, t, partition, history_of(list));
-    if (p->history_topic != t)
-        placing_touch(p, t);
-    p->history_topic = t;
+    placing_touch_history(p, t);
 }
 
 /* An elected log continues the tier, so no change replaces tiered records, whatever earlier changes

@@ -49,7 +49,7 @@ int32_t inherited_schema_id(struct plan *p, const struct view_subject *s, enum s
         given = arena_alloc(&p->arena, sizeof *given);
         *given = row_new(TABLE_SCHEMA_ID);
         given->cell[SCHEMA_ID_ID].i = known ? known->v.id : plan_schema_number(p);
-        map_put(&p->schemas, key, given);
+        plan_note_schema(p, key, given);
     }
     return (int32_t)given->cell[SCHEMA_ID_ID].i;
 }

@@ -100,7 +100,7 @@ static bool may_replace(struct plan *p, const struct token *t, int32_t id)
 static void revoke(struct plan *p)
 {
     struct row row = row_new(TABLE_TOKEN);
-    p->action = "node.token.revoke";
+    plan_set_action(p, "node.token.revoke");
     row.cell[TOKEN_ID].b = p->r->join_token.revoke;
     if (!plan_owner(p, -1, SLICE_NULL))
         return;
@@ -122,7 +122,7 @@ void decide_join_token(struct plan *p)
         revoke(p);
         return;
     }
-    p->action = "node.token";
+    plan_set_action(p, "node.token");
     if (!plan_owner(p, -1, SLICE_NULL) || !authority_stands(p) ||
         !token_read(p, r->join_token.token, &t))
         return;
@@ -149,7 +149,7 @@ void decide_join_token(struct plan *p)
     node_target(p, id);
     char until[TIME_TEXT_SIZE];
     time_text(row.cell[TOKEN_EXPIRES].i, until);
-    bytes_printf(&p->body, "\"node\":%d,\"expires\":\"%s\"}", id, until);
+    plan_add_body(p, "\"node\":%d,\"expires\":\"%s\"}", id, until);
 }
 
 /* The join was made and its answer lost: asked again, it is the same. With another key it is a new
@@ -185,7 +185,7 @@ void decide_node_join(struct plan *p)
 {
     struct token t;
     const struct view_node *n = &p->r->join.node;
-    p->action = "node.join";
+    plan_set_action(p, "node.join");
     if (n->incarnation == 0) {
         outcome_set(p->out, ERR_INVALID, "node.invalid",
                     "a joining node must send its incarnation");

@@ -193,9 +193,9 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
                           const struct view_config *config, size_t config_n)
 {
     const struct request *r = p->r;
-    p->topic_id = topic_new_id(p, name);
+    plan_set_topic_id(p, topic_new_id(p, name));
     p->out->topic_id = p->topic_id;
-    p->policies_checked = true; /* that the name is ungoverned follows from them */
+    plan_note_policies_checked(p); /* that the name is ungoverned follows from them */
     struct row t = row_new(TABLE_TOPIC);
     t.cell[TOPIC_NAME].b = name;
     t.cell[TOPIC_ID].b = arena_copy(&p->arena, slice_of(p->topic_id.bytes, 16));
@@ -222,9 +222,9 @@ static void decide_completed(struct plan *p, const struct view_topic *t,
     struct request completed;
     if (!internal_complete_request(p, t, &completed))
         return;
-    p->r = &completed;
+    plan_substitute_request(p, &completed);
     decide(p);
-    p->r = asked;
+    plan_substitute_request(p, asked);
 }
 
 static void create_topic(struct plan *p)
@@ -243,7 +243,7 @@ static void create_topic(struct plan *p)
 
 void decide_topic_create(struct plan *p)
 {
-    p->action = "topic.create";
+    plan_set_action(p, "topic.create");
     if (decide_ladder(p))
         return;
     if (view_topic_live(p->v, p->r->name))
@@ -254,7 +254,7 @@ void decide_topic_create(struct plan *p)
 
 void decide_topic_delete(struct plan *p)
 {
-    p->action = "topic.delete";
+    plan_set_action(p, "topic.delete");
     const struct view_topic *t = ungoverned(p, "writ delete topic NAME");
     if (t && consent_for_loss(p, t->name))
         outcome_set(p->out, ERR_DENIED, "topic.governed",
@@ -268,7 +268,7 @@ void decide_topic_delete(struct plan *p)
 void decide_partitions_add(struct plan *p)
 {
     const struct request *r = p->r;
-    p->action = "partitions.add";
+    plan_set_action(p, "partitions.add");
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
     if (!t || !ladder_is_not(p, t) || !link_allows_change(p, t, "partition count"))
         return;
@@ -285,7 +285,7 @@ void decide_partitions_add(struct plan *p)
     struct row row = topic_row_of(p, t);
     facts_put(&p->facts, &row, leaf_of(t)->rev);
     topic_put_partitions(p, row.cell[TOPIC_ID].b, t, r->topic.partitions, replicas);
-    p->topic_id = t->id;
+    plan_set_topic_id(p, t->id);
     char old[16];
     snprintf(old, sizeof old, "%d", t->partitions_n);
     plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name,
@@ -338,11 +338,12 @@ static void groups_require_two(struct plan *p, const struct view_topic *t)
     bool in_sync = t->min_insync_replicas < 2;
     for (int32_t i = 0; i < t->partitions_n; i++)
         in_sync &= t->partition[i].target_n == 0 && t->partition[i].isr_n >= GROUPS_REPLICAS;
-    p->topic_id = p->out->topic_id = t->id;
+    p->out->topic_id = t->id;
+    plan_set_topic_id(p, t->id);
     if (!in_sync)
         return;
     struct bytes fields = {0};
-    p->action = "config.set";
+    plan_set_action(p, "config.set");
     change_config(p, t, &config, &fields);
     struct row row = topic_row_of(p, t);
     facts_put(&p->facts, &row, leaf_of(t)->rev);
@@ -364,7 +365,7 @@ void decide_groups_topic(struct plan *p)
     };
     const struct view_topic *t = view_topic_live(p->v, name);
     int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
-    p->action = "topic.create";
+    plan_set_action(p, "topic.create");
     if (t) {
         groups_require_two(p, t);
         return;
@@ -470,7 +471,7 @@ static void set_configs(struct plan *p)
     if (fields.n) {
         struct row row = topic_row_of(p, t);
         facts_put(&p->facts, &row, leaf_of(t)->rev);
-        p->topic_id = t->id;
+        plan_set_topic_id(p, t->id);
         int32_t min_insync = min_insync_of(r, config, t->min_insync_replicas);
         if (min_insync != t->min_insync_replicas)
             placing_topic(p, t, min_insync, 0);
@@ -482,7 +483,7 @@ static void set_configs(struct plan *p)
 void decide_config_set(struct plan *p)
 {
     const struct view_topic *t = view_topic_live(p->v, p->r->name);
-    p->action = "config.set";
+    plan_set_action(p, "config.set");
     if (t)
         decide_completed(p, t, set_configs);
     else

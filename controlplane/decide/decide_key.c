@@ -28,13 +28,13 @@ static void plan_with(struct plan *p, const struct view_document *d, struct prod
     changed.producer.key = key;
     changed.producer.keys_n = 1;
     plan_producer(p, -1, &changed);
-    p->target =
-        slice_str(arena_printf(&p->arena, "Key/%.*s/%.*s", SLICE_FMT(d->name), SLICE_FMT(key->id)));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Key/%.*s/%.*s", SLICE_FMT(d->name),
+                                              SLICE_FMT(key->id))));
 }
 
 void decide_key_add(struct plan *p)
 {
-    p->action = "key.add";
+    plan_set_action(p, "key.add");
     const struct view_document *d = producer_of(p);
     if (!d)
         return;
@@ -61,7 +61,7 @@ void decide_key_add(struct plan *p)
 
 void decide_key_revoke(struct plan *p)
 {
-    p->action = "key.revoke";
+    plan_set_action(p, "key.revoke");
     if (p->r->key.reason.n > POLICY_KEY_REASON_MAX) {
         plan_violation(p, -1, VIOLATION_VALUE_INVALID, "/reason", "longer than %d bytes",
                        POLICY_KEY_REASON_MAX);

@@ -24,7 +24,7 @@ static void put_level(struct plan *p, enum view_level level)
 {
     ASSERT(level > p->v->level && level >= VIEW_LEVEL_LIVE);
     struct row row = meta_row(META_KEY_LEVEL, level, SLICE_LIT(""));
-    p->raised_to = level;
+    plan_raise_level(p, level);
     facts_put_any(&p->facts, &row);
     if (p->v->upgraded_ms == INT64_MAX)
         plan_put_upgraded(p, p->r->now_ms);
@@ -110,10 +110,10 @@ bool plan_needs(struct plan *p, enum feature feature)
 void decide_level(struct plan *p)
 {
     enum view_level common = highest_common_level(p->c);
-    p->action = "cluster.level";
+    plan_set_action(p, "cluster.level");
     if (p->v->level < VIEW_LEVEL_LIVE)
         migrate(p);
     else if (common > p->v->level)
         put_level(p, common);
-    bytes_printf(&p->detail, ",\"level\":%d", (int)plan_level(p));
+    plan_add_detail(p, ",\"level\":%d", (int)plan_level(p));
 }

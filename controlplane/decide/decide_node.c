@@ -16,7 +16,7 @@ bool node_get(struct plan *p, int32_t id, struct row *out)
 
 void node_target(struct plan *p, int32_t id)
 {
-    p->target = slice_str(arena_printf(&p->arena, "Node/%d", id));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Node/%d", id)));
     p->node_id = id;
 }
 
@@ -162,7 +162,7 @@ static void put_listeners(struct plan *p)
 void decide_node_register(struct plan *p)
 {
     const struct view_node *n = &p->r->registration.node;
-    p->action = "node.register";
+    plan_set_action(p, "node.register");
     if (!node_ok(p, n))
         return;
     struct row r;
@@ -250,7 +250,7 @@ static void put_node(struct plan *p, const struct row *r)
 void decide_node_fence(struct plan *p)
 {
     struct row r;
-    p->action = "node.fence";
+    plan_set_action(p, "node.fence");
     if (!about(p, &r) || r.cell[NODE_FENCED].i)
         return;
     r.cell[NODE_FENCED].i = 1;
@@ -265,7 +265,7 @@ void decide_node_fence(struct plan *p)
 void decide_node_unfence(struct plan *p)
 {
     struct row r;
-    p->action = "node.unfence";
+    plan_set_action(p, "node.unfence");
     if (!about(p, &r) || !is_member(p, &r) || !r.cell[NODE_FENCED].i)
         return;
     r.cell[NODE_FENCED].i = 0;
@@ -280,7 +280,7 @@ void decide_node_unfence(struct plan *p)
 void decide_node_demote(struct plan *p)
 {
     struct row r;
-    p->action = "node.demote";
+    plan_set_action(p, "node.demote");
     if (!about(p, &r))
         return;
     struct placing g;
@@ -365,7 +365,7 @@ static void start_drain(struct plan *p, struct row *r, bool removing)
 void decide_node_drain(struct plan *p)
 {
     struct row r;
-    p->action = p->r->node.drain ? "node.drain" : "node.drain-end";
+    plan_set_action(p, p->r->node.drain ? "node.drain" : "node.drain-end");
     if (!plan_owner(p, -1, SLICE_NULL) || !about(p, &r))
         return;
     if (p->r->node.drain) {
@@ -392,7 +392,7 @@ void decide_node_remove(struct plan *p)
 {
     struct row r;
     /* "node.remove" is who asked for it; what the controller does last has a name of its own. */
-    p->action = p->r->node.drain ? "node.remove" : "node.gone";
+    plan_set_action(p, p->r->node.drain ? "node.remove" : "node.gone");
     if (!plan_owner(p, -1, SLICE_NULL) || !about(p, &r))
         return;
     size_t held = replicas_on(p->v, p->r->node.id);
@@ -421,14 +421,14 @@ void decide_node_remove(struct plan *p)
     r.cell[NODE_DRAINING].i = r.cell[NODE_REMOVING].i = 0;
     put_node(p, &r);
     tokens_sweep(p, p->r->node.id);
-    p->strict = true; /* nothing may come to lie on it meanwhile */
+    plan_require_same_version(p); /* nothing may come to lie on it meanwhile */
 }
 
 void decide_node_role(struct plan *p)
 {
     struct row r;
     const struct request_node *n = &p->r->node;
-    p->action = "node.role";
+    plan_set_action(p, "node.role");
     if (!about(p, &r))
         return;
     if (!slice_eq_str(n->role, "voter") && !slice_eq_str(n->role, "observer")) {

@@ -201,7 +201,7 @@ static void elect(struct placing *g, struct judged *j)
         return;
     }
     if (j->old.leader >= 0 && ends_wait_for_saving(g->p->v, j)) {
-        g->p->action = "partition.elect-unclean";
+        plan_set_action(g->p, "partition.elect-unclean");
         history_begin(g->p, j->t, j->asked->partition, ++j->now.leader_epoch, HISTORY_BY_ELECTION);
         return;
     }
@@ -218,7 +218,7 @@ static void elect(struct placing *g, struct judged *j)
     }
     /* A new replica may lead now; where it is the only one nobody will report another ISR. */
     partition_complete(&j->now, j->t->min_insync_replicas);
-    g->p->action = "partition.elect-unclean";
+    plan_set_action(g->p, "partition.elect-unclean");
     j->now.leader_epoch++;
     placing_skip_epochs(g, &j->old, &j->now);
     /* After a loss of power, the best log that is in service wins unless the operator names one. */
@@ -401,8 +401,8 @@ static void judge_all(struct placing *g, void (*judge)(struct placing *g, struct
             answer(j, &j->now);
     }
     if (p->r->partitions.n == 1 && g->partitions)
-        p->target = slice_str(
-            arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(j->t->name), j->asked->partition));
+        plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(j->t->name),
+                                                  j->asked->partition)));
 }
 
 void decide_partitions(struct plan *p)
@@ -411,7 +411,7 @@ void decide_partitions(struct plan *p)
     static const char *const actions[] = {"partition.alter-isr", "partition.elect",
                                           "partition.reassign"};
     unsigned k = (unsigned)p->r->kind - REQUEST_PARTITION_ALTER;
-    p->action = actions[k];
+    plan_set_action(p, actions[k]);
     if (!request_ok(p) || (p->r->kind != REQUEST_PARTITION_ALTER && !plan_owner(p, -1, SLICE_NULL)))
         return;
     struct placing g;
@@ -425,7 +425,7 @@ static void judge_for_sender(struct plan *p, const char *action,
                              void (*judge)(struct placing *g, struct judged *j))
 {
     struct placing g;
-    p->action = action;
+    plan_set_action(p, action);
     if (!request_ok(p))
         return;
     placing_open(&g, p);

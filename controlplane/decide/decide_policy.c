@@ -67,7 +67,7 @@ void plan_team(struct plan *p, int index, const struct document *d)
     clearance_report_team(p, old ? &old->document->team : NULL, &d->team);
     if (!exists)
         consent_tell_new_team(p, d->name);
-    p->grants_moved = true; /* the team's grants now apply to other members */
+    plan_note_grants_moved(p); /* the team's grants now apply to other members */
     plan_owner(p, index, exists ? d->name : SLICE_NULL);
     if (!exists && plan_count(p, DOCUMENT_TEAM) > CATALOGUE_TEAMS_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_TEAMS, "", "more than %d teams",
@@ -148,7 +148,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
         return;
     const struct view_document *previous = view_document_by_name(p->v, DOCUMENT_POLICY, d->name);
     team_policies_check(p, index, previous ? previous->document : NULL, d);
-    p->policies_moved = true;
+    plan_note_policies_moved(p);
     plan_rules_end(p, previous);
     plan_rules_policy(p, &d->policy, previous);
     tell_derived_prefix(p, &d->policy);
@@ -208,8 +208,10 @@ void plan_grant(struct plan *p, int index, const struct document *d)
     if (d->kind == DOCUMENT_GRANT) { /* quotas only need the permission to set them */
         const struct grant *was = old ? &old->document->grant : NULL;
         tell_unknown_teams(p, &d->grant);
-        p->grants_moved |= may_end_administrator(was, &d->grant);
-        p->grants_narrowed |= was || d->grant.deny;
+        if (may_end_administrator(was, &d->grant))
+            plan_note_grants_moved(p);
+        if (was || d->grant.deny)
+            plan_note_grants_narrowed(p);
         clearance_report_grant(p, was, &d->grant);
         const struct grant *wide = was && grant_is_narrow(&d->grant) ? was : &d->grant;
         if (p->r->owner_checked && !grant_is_narrow(wide)) {

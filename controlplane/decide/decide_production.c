@@ -80,7 +80,7 @@ void production_begin(struct plan *p)
     }
     struct row access = meta_row(META_KEY_ACCESS, 1, SLICE_LIT(""));
     facts_put(&p->facts, &access, 0);
-    bytes_add_str(&p->detail, ",\"access\":\"on\"");
+    plan_add_detail(p, ",\"access\":\"on\"");
     if (b->administrator.n == 0)
         return;
     put_first_user(p, b->administrator, b->verifiers.p);
@@ -88,5 +88,5 @@ void production_begin(struct plan *p)
                                        "{\"kind\":\"Grant\",\"name\":\"administrators\","
                                        "\"principals\":[\"%.*s\"],\"role\":\"administrator\"}",
                                        SLICE_FMT(b->administrator)));
-    bytes_printf(&p->detail, ",\"administrator\":\"%.*s\"", SLICE_FMT(b->administrator));
+    plan_add_detail(p, ",\"administrator\":\"%.*s\"", SLICE_FMT(b->administrator));
 }

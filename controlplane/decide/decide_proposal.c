@@ -15,7 +15,7 @@ static struct row row_of(struct plan *p, const struct leaf_proposal *l)
 
 static void answer(struct plan *p, int32_t id)
 {
-    bytes_printf(&p->body, "\"proposal\":%d}", id);
+    plan_add_body(p, "\"proposal\":%d}", id);
 }
 
 static void count_again(struct plan *p, const struct leaf_proposal *l)
@@ -146,7 +146,7 @@ void proposal_remove(struct plan *p, const struct view_proposal *v)
 {
     struct row r = row_new(TABLE_PROPOSAL);
     /* A contract's schema can settle one proposal both as a whole and as a record type. */
-    if (map_put(&p->schemas, slice_str(arena_printf(&p->arena, "proposal %d", v->id)), p))
+    if (plan_note_schema(p, slice_str(arena_printf(&p->arena, "proposal %d", v->id)), p))
         return;
     r.cell[PROPOSAL_ID].i = v->id;
     facts_delete(&p->facts, &r, ((const struct leaf_proposal *)v)->rev);
@@ -166,7 +166,7 @@ void subject_refuse(struct plan *p)
     if (!v)
         return;
     const struct view_topic *t = view_topic_live(p->v, v->topic);
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(v->topic)));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(v->topic))));
     plan_owner(p, -1, t && t->contract ? t->contract->team : SLICE_NULL);
     proposal_remove(p, v);
     answer(p, v->id);
@@ -211,7 +211,7 @@ void proposal_accepted(struct plan *p)
     if (!v)
         return;
     proposal_remove(p, v);
-    bytes_printf(&p->detail, ",\"proposal\":%d", v->id);
+    plan_add_detail(p, ",\"proposal\":%d", v->id);
 }
 
 void proposals_settle(struct plan *p, struct slice topic, bool is_key, const uint8_t *identity)

@@ -110,7 +110,7 @@ void decide_node_turn(struct plan *p)
 {
     const struct request *r = p->r;
     const struct view_node *n = view_node_by_id(p->v, r->node.id);
-    p->action = "node.turn";
+    plan_set_action(p, "node.turn");
     if (!plan_owner(p, -1, SLICE_NULL))
         return;
     if (!n || view_node_is_gone(n)) {
@@ -125,5 +125,5 @@ void decide_node_turn(struct plan *p)
     struct row row = meta_row(row_key, r->now_ms + TURN_MS, claim_of(p, n));
     facts_put(&p->facts, &row, found ? turn.rev : 0);
     node_target(p, n->id);
-    p->strict = true; /* no node may have left in the meantime */
+    plan_require_same_version(p); /* no node may have left in the meantime */
 }

@@ -29,8 +29,8 @@ void decide_admin_token(struct plan *p)
     const struct request *r = p->r;
     struct row now;
     bool found = meta_get(p->c, token_row, &now);
-    p->action = r->admin_token.secrets.n ? "token.rotate" : "token.end-old";
-    p->target = SLICE_LIT("Token/admin");
+    plan_set_action(p, r->admin_token.secrets.n ? "token.rotate" : "token.end-old");
+    plan_set_target(p, SLICE_LIT("Token/admin"));
     if (!plan_owner(p, -1, SLICE_NULL))
         return;
     if (r->admin_token.keep_ms < 0 ||
@@ -81,8 +81,10 @@ static void vouch_for_proof_key(struct plan *p, struct slice new_key_pem)
     if (!secrets_ticket_key(p->c, secret[0]))
         return;
     secrets_derive_ticket_key(new_key_pem, secret[1]);
-    bytes_add_str(&p->detail, ",\"proof_key\":");
-    proof_vouch(secret[0], secret[1], &p->detail);
+    struct bytes voucher = {0};
+    proof_vouch(secret[0], secret[1], &voucher);
+    plan_add_detail(p, ",\"proof_key\":%s", bytes_cstr(&voucher));
+    bytes_free(&voucher);
     explicit_bzero(secret, sizeof secret);
 }
 
@@ -112,8 +114,8 @@ void decide_authority(struct plan *p)
     struct row next;
     bool found = meta_get(p->c, next_row, &next);
     int64_t step = found ? next.cell[META_NUMBER].i : 0;
-    p->action = AUDIT_ACTION_ROTATE;
-    p->target = SLICE_LIT("Cluster/authority");
+    plan_set_action(p, AUDIT_ACTION_ROTATE);
+    plan_set_target(p, SLICE_LIT("Cluster/authority"));
     if (!plan_owner(p, -1, SLICE_NULL))
         return;
     if ((int)p->r->authority.step != (int)step + 1) {
@@ -121,7 +123,7 @@ void decide_authority(struct plan *p)
                     "the rotation of the authority has advanced in the meantime: try again");
         return;
     }
-    bytes_printf(&p->detail, ",\"step\":%d", p->r->authority.step);
+    plan_add_detail(p, ",\"step\":%d", p->r->authority.step);
     if (!found)
         begin_authority(p);
     else if (step == AUTHORITY_TRUSTED)

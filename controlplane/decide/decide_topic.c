@@ -116,7 +116,7 @@ static void check_policy(struct plan *p, int index, const struct document *d,
     struct document_errors errors = {0};
     policy_check(&resolved, &d->topic, &pre->json, &errors);
     plan_violations(p, index, &errors);
-    p->policies_checked = true;
+    plan_note_policies_checked(p);
 }
 
 /* The API's worker has compiled the schema and judged the examples; who brought none is served
@@ -263,10 +263,10 @@ static int32_t put_topic(struct plan *p, const struct request_document *rd,
         r.cell[TOPIC_ID].b = arena_copy(&p->arena, slice_of(id.bytes, sizeof id.bytes));
         r.cell[TOPIC_VERSION].i = topic_first_version(p, d->name);
         r.cell[TOPIC_CREATED].i = r.cell[TOPIC_UPDATED].i = p->r->now_ms;
-        p->topic_id = id;
+        plan_set_topic_id(p, id);
         topic_put_claim(p, d->name);
     } else {
-        p->topic_id = old->id;
+        plan_set_topic_id(p, old->id);
         drop_configs(p, old);
     }
     r.cell[TOPIC_TEAM].b = d->topic.team;

@@ -77,6 +77,6 @@ bool retirement_revoke(struct plan *p)
         k->key->state == KEY_REVOKED || is_active_elsewhere(p, k))
         return true;
     retirement_revoke_same(p, k->producer->team, k->key, p->r->key.reason);
-    p->target = slice_str(arena_printf(&p->arena, "Key/%s", kid));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Key/%s", kid)));
     return true;
 }

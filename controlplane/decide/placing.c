@@ -119,11 +119,8 @@ void placing_skip_epochs(const struct placing *g, const struct partition_state *
  * the member that an earlier placing wrote is replaced by their sum. */
 static void put_placement(struct plan *p, const struct placing *g)
 {
-    if (p->placed.partitions) {
-        memmove(p->detail.p + p->placed.from, p->detail.p + p->placed.to,
-                p->detail.n - p->placed.to);
-        p->detail.n -= p->placed.to - p->placed.from;
-    }
+    if (p->placed.partitions)
+        plan_remove_detail(p, p->placed.from, p->placed.to);
     p->placed.partitions += g->partitions;
     p->placed.leaders += g->leaders;
     if (g->told.n && p->placed.first.n)
@@ -132,8 +129,8 @@ static void put_placement(struct plan *p, const struct placing *g)
     else if (g->told.n)
         p->placed.first = arena_copy(&p->arena, bytes_slice(&g->told));
     p->placed.from = p->detail.n;
-    bytes_printf(&p->detail, ",\"placement\":{\"partitions\":%zu,\"leaders\":%zu,\"first\":[%.*s]}",
-                 p->placed.partitions, p->placed.leaders, SLICE_FMT(p->placed.first));
+    plan_add_detail(p, ",\"placement\":{\"partitions\":%zu,\"leaders\":%zu,\"first\":[%.*s]}",
+                    p->placed.partitions, p->placed.leaders, SLICE_FMT(p->placed.first));
     p->placed.to = p->detail.n;
 }
 
@@ -293,4 +290,16 @@ void placing_topic(struct plan *p, const struct view_topic *t, int32_t min_insyn
         placing_put(&g, t, n, &old, &now);
     }
     placing_close(&g);
+}
+
+void placing_touch_history(struct plan *p, const struct view_topic *t)
+{
+    if (p->history_topic != t)
+        placing_touch(p, t);
+    p->history_topic = t;
+}
+
+void placing_discard(struct plan *p)
+{
+    memset(&p->placed, 0, sizeof p->placed);
 }

@@ -58,4 +58,9 @@ void placing_touch(struct plan *p, const struct view_topic *t);
 struct row partition_row(struct plan *p, struct slice topic, int32_t number,
                          const struct partition_state *s);
 
+/* placing_touch for a change of a partition's history: once for consecutive changes of a topic. */
+void placing_touch_history(struct plan *p, const struct view_topic *t);
+/* Call it when the audit record's detail is discarded. */
+void placing_discard(struct plan *p);
+
 #endif

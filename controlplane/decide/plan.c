@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/schemas/parsed_schemas.h"
@@ -16,58 +17,6 @@
 #include <stdio.h>
 
 enum { DETAIL_SIZE = 320 };
-
-void plan_open(struct plan *p, struct catalogue *c, const struct request *r, struct result *out)
-{
-    *p = (struct plan){
-        .c = c, .r = r, .apply = request_as_apply(r), .out = out, .v = view_ref(cat_view(c))};
-    arena_init(&p->arena, 0);
-    p->report = c->report;
-    p->report_known = c->report_known;
-    p->report_arena = c->report_arena;
-    arena_init(&c->report_arena, 0);
-    c->report_known = false;
-    uint64_t seed = be64_get(r->random);
-    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,  &p->schemas,
-                          &p->publics,   &p->grants, &p->records, &p->openers};
-    for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
-        map_init(maps[i], seed);
-    marks_init(&p->marks, seed);
-    p->policy = (const struct policy **)(uintptr_t)p->v->policy;
-    p->policies_n = p->v->policies_n;
-}
-
-void plan_close(struct plan *p)
-{
-    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,  &p->schemas,
-                          &p->publics,   &p->grants, &p->records, &p->openers};
-    for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
-        map_free(maps[i]);
-    marks_free(&p->marks);
-    if (p->report_known && !p->c->report_known) {
-        arena_free(&p->c->report_arena);
-        p->c->report = p->report;
-        p->c->report_arena = p->report_arena;
-        p->c->report_known = true;
-    } else {
-        arena_free(&p->report_arena);
-    }
-    view_unref(p->v);
-    facts_free(&p->facts);
-    bytes_free(&p->changes);
-    bytes_free(&p->same);
-    bytes_free(&p->impact);
-    bytes_free(&p->weaknesses);
-    bytes_free(&p->notices);
-    omissions_free(&p->omitted);
-    bytes_free(&p->accepted);
-    bytes_free(&p->digests);
-    bytes_free(&p->detail);
-    bytes_free(&p->body);
-    bytes_free(&p->waits);
-    bytes_free(&p->needs);
-    arena_free(&p->arena);
-}
 
 static struct slice resource_key(struct plan *p, enum document_kind kind, struct slice name)
 {
@@ -147,7 +96,7 @@ void plan_check_stored(struct plan *p, int index, struct slice text, bool cut)
     struct json_doc doc = {0};
     struct document_errors errors = {0};
     document_free(document_try_stored(&doc, text, cut, &errors));
-    p->marks.has_unreadable |= errors.n > 0;
+    p->has_unreadable |= errors.n > 0;
     plan_violations(p, index, &errors);
     json_free(&doc);
 }
@@ -207,6 +156,11 @@ bool plan_is_member(const struct plan *p, struct slice team, struct slice princi
     /* A team's token does not act for the other teams of its principal. */
     struct slice only = slice_eq(principal, p->r->principal) ? plan_token_team(p) : SLICE_NULL;
     return (!only.n || slice_eq(only, team)) && view_team_has_member(p->v, team, principal);
+}
+
+void plan_set_about(struct plan *p, const char *about)
+{
+    p->about = about;
 }
 
 bool plan_owner(struct plan *p, int index, struct slice team)
@@ -387,9 +341,9 @@ static bool count(struct plan *p, const char *action, enum document_kind kind, s
         return false;
     p->created_of[kind] += to == &p->created;
     bool only = p->created + p->updated + p->deleted == 1;
-    p->target = only ? slice_str(arena_printf(&p->arena, "%s/%.*s", document_kind_name(kind),
-                                              SLICE_FMT(name)))
-                     : SLICE_NULL;
+    plan_set_target(p, only ? slice_str(arena_printf(&p->arena, "%s/%.*s", document_kind_name(kind),
+                                                     SLICE_FMT(name)))
+                            : SLICE_NULL);
     return true;
 }
 
@@ -454,14 +408,13 @@ static void tell_warnings(struct plan *p, struct slice topic)
 static void note_written(struct plan *p, enum document_kind kind, struct slice name,
                          const struct document *now)
 {
-    struct plan_marks *m = &p->marks;
     if (!p->v->access || (p->r->kind != REQUEST_APPLY && p->r->kind != REQUEST_DELETE))
         return;
     struct document *copy = now ? arena_alloc(&p->arena, sizeof *copy) : NULL;
     if (copy)
         *copy = *now;
-    MEM_ROOM(m->written, m->written_n, m->written_cap, 8);
-    m->written[m->written_n++] =
+    MEM_ROOM(p->written, p->written_n, p->written_cap, 8);
+    p->written[p->written_n++] =
         (struct document_change){.kind = kind, .name = arena_copy(&p->arena, name), .now = copy};
 }
 
@@ -518,4 +471,36 @@ void plan_impact(struct plan *p, enum plan_code code, enum document_kind kind, s
         json_put_int(&w, records);
     }
     json_end_object(&w);
+}
+
+void plan_list_deleted_group(struct plan *p, struct slice name)
+{
+    struct json_writer w;
+    begin_item(&p->changes, &w);
+    json_member_cstr(&w, "action", "delete");
+    json_member_cstr(&w, "kind", "Group");
+    json_member_string(&w, "name", name);
+    json_name(&w, "fields");
+    json_begin_array(&w);
+    json_end_array(&w);
+    json_end_object(&w);
+}
+
+void plan_count_credential(struct plan *p)
+{
+    p->created++;
+}
+
+void plan_count_restored(struct plan *p, enum document_kind kind)
+{
+    p->created_of[kind]++;
+}
+
+void plan_discard_changes(struct plan *p)
+{
+    bytes_clear(&p->changes);
+    bytes_clear(&p->same);
+    bytes_clear(&p->impact);
+    bytes_clear(&p->accepted);
+    omissions_free(&p->omitted);
 }

@@ -1,4 +1,4 @@
-/* One decision in the making: what is written, what is told, what is in the way. Internal. */
+/* One decision in progress: what it writes, what it reports, and what prevents it. Internal. */
 #ifndef DECIDE_PLAN_H
 #define DECIDE_PLAN_H
 
@@ -10,98 +10,247 @@
 #include "policy/plan_code.h"
 #include "policy/policy.h"
 
+struct json_writer;
 struct viewer;
 
+enum departure {
+    DEPARTURE_PRINCIPAL,
+    DEPARTURE_TOPIC,
+    /* These two never exist for a derived topic. */
+    DEPARTURE_NAME,      /* the name becomes free */
+    DEPARTURE_NAME_KEPT, /* it does so when a grace period ends */
+    DEPARTURES
+};
+
+/* Any file may read a member. Only the owner of its group writes it, and others call the owner's
+ * functions; tests/layer/owners.py checks this. plan_open.c initializes and frees all groups.
+ * Pointers are borrowed or in the arena, unless a comment says otherwise. */
 struct plan {
+    /* What is decided, and on which state.
+     * Owner: plan_open.c */
     struct catalogue *c;
     const struct request *r;
     const struct request_apply *apply; /* empty unless r is a REQUEST_APPLY */
     struct result *out;
-    const struct view *v; /* the state decided on; borrowed */
+    const struct view *v;
+    struct report report; /* the catalogue's, which plan_close returns */
+    struct arena report_arena;
+    bool report_known;
+
+    /* Containers to which every step adds, by the functions of their types.
+     * Shared: others may pass their addresses.
+     * Owner: plan_open.c */
     struct arena arena;
-    struct facts facts;
-    struct bytes changes, same, impact; /* JSON objects, separated by commas; same: unchanged */
-    size_t impacts;                     /* also those that are not told one by one */
-    struct bytes weaknesses;            /* like impact (plan_weakness.c) */
-    size_t weaknesses_n;
-    struct bytes notices; /* likewise */
+    struct facts facts; /* the writes and checks of the entry */
+    struct plan_marks marks;
+
+    /* The lists of changes and impacts. Each is JSON values, separated by commas.
+     * Owner: plan.c */
+    struct bytes changes, same, impact; /* same: unchanged */
+    struct bytes accepted;              /* the guards that were overridden */
+    size_t impacts;                     /* including those that are not listed */
+    size_t difference_lines;            /* of schemas, listed so far */
     struct omissions omitted;
     size_t created, updated, deleted, unchanged;
     size_t created_of[DOCUMENT_KINDS];
-    const char *action;    /* for the audit record */
-    struct slice target;   /* "Topic/name" of the only change, "" when there are several */
-    struct bytes accepted; /* guards that were overridden: JSON strings, separated by commas */
-    bool strict;           /* must be applied to exactly this version */
-    int64_t first_producer_id, waiting_change;
+    struct map gone;                 /* u8 kind, name -> anything: the request deletes it */
+    struct document_change *written; /* `changed`, and what the cluster changes itself; owned */
+    size_t written_n, written_cap;
+    bool has_unreadable; /* a document has failed plan_check_stored */
+    const char *about;   /* "the Topic a.b", which a prune deletes; NULL: none */
+
+    /* Further lists like `impact`.
+     * Owner: plan_weakness.c */
+    struct bytes weaknesses, notices;
+    size_t weaknesses_n;
+
+    /* The rest of the response.
+     * Owner: plan_result.c */
+    struct bytes body; /* after its version, if it is not the plan's */
     struct topic_id topic_id;
-    int32_t node_id;
-    uint64_t broker_epoch;
-    struct bytes detail;  /* further members of the audit record's detail, each after a comma */
-    struct bytes digests; /* members of the detail's "contracts": name and digest */
+    struct slice access_report; /* as view_change.access */
+    const char *pending_note;   /* for the requester of a change that waits */
+
+    /* The audit record.
+     * Owner: plan_audit.c */
+    const char *action;
+    struct slice target; /* "Topic/name" of the only change, "" when there are several */
+    struct bytes detail; /* further members of its detail, each after a comma */
+    struct bytes ended_changes, audited_documents; /* JSON values, separated by commas */
+    size_t audited_documents_bytes[DOCUMENT_KINDS], audited_documents_omitted;
+
+    /* What the decision relies on, and what later steps must know.
+     * Owner: plan_conditions.c */
+    bool strict; /* must be applied to exactly this version */
+    bool policies_moved, policies_checked;
+    bool grants_moved;
+    bool grants_narrowed;         /* somebody may lose a permission */
+    const struct policy **policy; /* as they will be */
+    size_t policies_n;
+    enum view_level raised_to;
+    int32_t first_epoch; /* the leader epoch of new partitions */
+
+    /* What needs approval (plan_waiting.h).
+     * Owner: waiting_needs.c */
+    struct bytes waits;         /* what nobody has approved yet, one need a line */
+    struct slice waits_team;    /* the first team among these needs */
+    struct bytes needs;         /* digests of all needs, and of their approvals */
+    const char *open_teams;     /* those of MARK_TEAM, each after a space */
+    const char *approved_teams; /* likewise, of MARK_TEAM_APPROVED */
+    const char *not_shown;      /* the first need that the approver was not shown; NULL: none */
+    const char *no_second;      /* why the approver does not count; NULL: nothing is against it */
+    struct bytes approvers, need_topics; /* for the audit record: JSON strings, with commas */
+    struct slice approver_lines;         /* the end of the approved change's summary */
+    bool knows_approvers;                /* approver_lines has been set */
+    bool knows_shown;                    /* MARK_SHOWN has been filled */
+    bool collects_approvals;             /* need.is_collected */
+    bool approval_advances;              /* the approver has approved a need that was open */
+    bool needs_administrator;            /* for something that is still open */
+
+    /* The pending change that is stored in place of the plan's facts.
+     * Owner: plan_waiting.c */
+    int64_t waiting_change;
+    const char *message; /* for the requester; NULL: none */
+
+    /* Whether MARK_DELETES has been filled.
+     * Owner: waiting_effect.c */
+    bool knows_deletes;
+
+    /* The documents that the request changes. The array is owned.
+     * Owner: access/approval_notes.c */
+    struct document_change *changed;
+    size_t changed_n, changed_cap;
+
+    /* Their difference in access, from approval_settle to effects_settle.
+     * Owner: access/approval.c */
+    struct access_difference *difference; /* or NULL */
+    const bool *difference_waits;         /* for each of its items */
+
+    /* The contracts of the request, by name; NULL until they are needed.
+     * Owner: access/owners.c */
+    const struct contract **contracts;
+    size_t contracts_n;
+
+    /* What ceases to exist, by name.
+     * Owner: access/departure_marks.c */
+    struct map departed[DEPARTURES];
+    bool has_departures;
+
+    /* Reports about access.
+     * Owner: access/decide_access.c */
+    struct map openers; /* a topic, or prefix and '*' -> the view's Producers and Grants of it */
+    bool openers_known;
+    bool reported_hidden_prune;
+
+    /* What the requester may see; NULL until it is needed.
+     * Owner: plan_caller.c */
+    struct viewer *viewer;
+
+    /* Whether the decision was interrupted, so that nodes and partitions may have changed.
+     * Owner: decide.c */
+    bool paused;
+
+    /* The ID under which the entry is sent in parts; 0: it is sent whole.
+     * Owner: plan_finish.c */
+    uint64_t staged;
+
+    /* The documents of the request.
+     * Owner: decide_documents.c */
+    struct map documents; /* u8 kind, name -> struct request_document */
+    size_t step, at;      /* which kind of step comes next, and for what */
+
+    /* The Policies that the request creates or changes.
+     * Owner: decide_policy.c */
+    const struct policy **moved;
+    size_t moved_n;
+
+    /* Rules of Policies.
+     * Owner: plan_rules.c */
+    bool reported_hidden_rule, checked_rule_history;
+
+    /* Contracts.
+     * Owner: decide_topic.c */
+    struct bytes digests; /* members of the audit record's "contracts": name and digest */
     size_t digests_n;
-    struct bytes body;     /* of the result, after its version; when it is not the plan's */
+    struct map grants; /* a producer's topic, or prefix and '*' -> anything */
+    bool grants_known;
+    size_t times_told; /* one warning about old times is enough for a directory */
+
+    /* Topics, with or without a contract.
+     * Owner: topic.c */
+    struct map claims;  /* a new topic's name, with '_' for '.' -> char *name */
+    struct map texts;   /* the digest of a text that the plan writes -> anything */
+    struct map records; /* topic -> struct record_facts, of the report */
+    bool records_known;
+    size_t partitions_added;
+
+    /* The tombstones of topics that the plan deletes.
+     * Owner: soft_delete.c */
+    size_t tombstones;
+
+    /* Replicas and leaders.
+     * Owner: placing.c */
     struct assign *assign; /* where replicas lie, with those that this plan places; or NULL */
     struct {
         size_t partitions, leaders;
         struct slice first;
         size_t from, to; /* the member's bytes in detail */
     } placed;            /* the detail's member "placement", which all placings share */
-    const struct view_topic *history_topic; /* the last whose row decide_history.c has written */
-    int32_t first_epoch;                    /* the leader epoch of new partitions */
+    const struct view_topic *history_topic; /* the last one given to placing_touch_history */
 
-    /* The state as it will be. Keys: u8 kind, name. */
-    struct map documents; /* -> struct request_document *: in the request */
-    struct map gone;      /* -> anything: deleted by it */
-    struct map claims;    /* topic name with '_' for '.' -> char *name: claimed by it */
-    struct map texts;     /* digest -> anything: written by it */
-    struct map schemas; /* schema_key, identity -> struct row *: given an id by it; id -> anything:
-                         * its row in the registry */
-    struct map publics; /* public key -> char *kid: added by it */
-    struct map grants;  /* a producer's topic, or prefix and '*' -> anything; see grants_known */
-    bool grants_known;
-    struct map openers; /* a topic, or prefix and '*' -> the view's Producers and Grants of it */
-    bool openers_known;
-    const struct policy **policy;
-    size_t policies_n;
-    bool policies_moved, policies_checked;
-    bool grants_moved;
-    bool grants_narrowed;      /* somebody may lose a permission */
-    enum view_level raised_to; /* decide_level.c */
-    size_t difference_lines;   /* of schemas, told so far */
-    size_t times_told;         /* one word on old times is enough for a folder */
-    int64_t next_schema_id;    /* 0: not asked for yet; of schema_context */
-    uint64_t schema_ids_rev;
+    /* The IDs of schemas. `schemas` maps a schema_key or identity to the row with the ID that the
+     * plan has given, and an ID to a marker if the plan writes its row in the registry.
+     * Owner: schemas/schema_numbers.c */
+    struct map schemas;
     struct slice schema_context;
-    bool registry_on; /* decide_version.c */
-    size_t topics_added, partitions_added;
+    int64_t next_schema_id; /* of schema_context; 0: none has been requested */
+    uint64_t schema_ids_rev;
 
-    /* Of documents: which kind of step comes next, and for what (decide_documents.c). */
-    size_t step, at;
-    const struct policy **moved; /* new or changed by the request */
-    size_t moved_n;
-    bool paused;     /* nodes and partitions may have changed meanwhile */
-    uint64_t staged; /* the id under which it travels in parts; 0: it does not */
+    /* Whether the registry is known to be on.
+     * Owner: schemas/decide_version.c */
+    bool registry_on;
 
-    struct plan_marks marks;
+    /* The public keys that the plan adds -> char *kid.
+     * Owner: decide_producer.c */
+    struct map publics;
+
+    /* The result of an allocation of producer IDs.
+     * Owner: decide_cluster.c */
+    int64_t first_producer_id;
+
+    /* The result of a decision about a node.
+     * Owner: decide_node.c */
+    int32_t node_id;
+    uint64_t broker_epoch;
+
+    /* Declared readers; NULL until they are needed.
+     * Owner: readers/reader_guard.c */
+    struct declared_reads *declared_reads;
+    struct reader_access *reader_access;
+
+    /* Where the relations of requests and replies begin.
+     * Owner: replies/relation_state.c */
+    struct reported_end **reported_ends; /* NULL until they are needed */
+    size_t relation_starts_n;
+
+    /* Erasures.
+     * Owner: erasure */
+    struct map erasure_steps; /* by the name of a step's row: it is written or copied */
+    bool copy_has_erasures;
+
+    /* Whether the plan has provided the secret of pseudonyms.
+     * Owner: masks/decide_pseudonyms.c */
+    bool has_pseudonym_secret;
+
+    /* Links.
+     * Owner: links */
+    struct link_scopes *link_scopes; /* NULL until they are needed */
+    bool has_site_link;
+
+    /* Sites.
+     * Owner: standby */
     struct importing *importing; /* site_import.h */
-
-    struct report report; /* the catalogue's, on loan */
-    struct arena report_arena;
-    bool report_known;
-    struct map records; /* topic -> struct record_facts *, of the report; see records_known */
-    bool records_known;
-    size_t tombstones; /* of topics that it deletes */
-
-    /* What nobody has agreed to yet, one thing a line, and whose consent the first one needs
-     * (plan_waiting.h). */
-    struct bytes waits;
-    struct slice waits_team;
-    struct bytes needs;    /* digests of these things, and of those that are approved */
-    const char *not_shown; /* the first one that the approver was not shown; NULL: none */
-    const char *no_second; /* why the approver does not count; NULL: nothing is against it */
-    struct viewer *viewer; /* plan_caller.h */
-    const char *message;   /* for who asked; NULL: none */
-    const char *about;     /* "the Topic a.b", which a prune deletes; NULL: none */
+    struct map site_ends;        /* topic ID and partition -> struct request_site_end */
 };
 
 /* The cluster level after the plan's entry. */
@@ -114,8 +263,57 @@ static inline enum view_level plan_level(const struct plan *p)
  * since it was requested? */
 bool plan_approves_earlier_change(const struct plan *p);
 
+/* ---- plan_open.c ---- */
+
 void plan_open(struct plan *p, struct catalogue *c, const struct request *r, struct result *out);
 void plan_close(struct plan *p);
+/* Lets a step decide a request that it has derived. The caller puts the original back. */
+void plan_substitute_request(struct plan *p, const struct request *r);
+
+/* ---- plan_audit.c. The action and the target are borrowed. ---- */
+
+void plan_set_action(struct plan *p, const char *action);
+void plan_set_target(struct plan *p, struct slice target);
+/* Appends JSON text to the detail. Each member begins with a comma. */
+void plan_add_detail(struct plan *p, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Initializes a writer that appends one value to the detail. */
+void plan_detail_writer(struct plan *p, struct json_writer *w);
+void plan_remove_detail(struct plan *p, size_t from, size_t to);
+
+/* ---- plan_result.c. Texts are borrowed. ---- */
+
+void plan_add_body(struct plan *p, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void plan_body_writer(struct plan *p, struct json_writer *w);
+void plan_set_topic_id(struct plan *p, struct topic_id id);
+void plan_set_pending_note(struct plan *p, const char *note);
+void plan_set_access_report(struct plan *p, struct slice object);
+
+/* ---- plan_conditions.c ---- */
+
+/* The entry applies only to exactly the version that was decided on. */
+void plan_require_same_version(struct plan *p);
+/* The entry applies only while the Policies are unchanged. */
+void plan_note_policies_checked(struct plan *p);
+/* The plan creates, changes or deletes a Policy. */
+void plan_note_policies_moved(struct plan *p);
+/* Grants apply to other principals, so the last administrator may be lost. */
+void plan_note_grants_moved(struct plan *p);
+/* Somebody may lose a permission. */
+void plan_note_grants_narrowed(struct plan *p);
+void plan_raise_level(struct plan *p, enum view_level level);
+void plan_set_policies(struct plan *p, const struct policy **policy, size_t n); /* borrowed */
+void plan_set_first_epoch(struct plan *p, int32_t epoch);
+
+/* ---- For a plan that waits for approval, each owner discards what will not happen. ---- */
+
+void plan_discard_facts(struct plan *p);
+void plan_discard_changes(struct plan *p);
+void plan_discard_weaknesses(struct plan *p);
+void plan_discard_result(struct plan *p);
+void plan_discard_conditions(struct plan *p);
+void plan_discard_schema_numbers(struct plan *p);
+
+/* ---- changes, violations and impacts ---- */
 
 /* Is a resource of this kind there once the plan is done? */
 bool plan_has(struct plan *p, enum document_kind kind, struct slice name);
@@ -141,6 +339,8 @@ void plan_note_accepted(struct plan *p, enum plan_code guard);
 size_t plan_count(struct plan *p, enum document_kind kind);
 /* The resource's team lets the principal change it (request.owner_checked)? Else a violation. */
 bool plan_owner(struct plan *p, int index, struct slice team);
+/* What the violations of plan_owner name, until it is set again. Borrowed; may be NULL. */
+void plan_set_about(struct plan *p, const char *about);
 /* May who asks delete this, which the set does not name? Else a violation that names it. */
 bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name);
 /* Does the contract decide what the topic takes? */
@@ -165,6 +365,10 @@ void plan_write_readable_fields(struct plan *p, struct json_writer *w, const str
 /* A change with given fields: JSON objects {"pointer","old","new"}, comma-separated. */
 void plan_change_fields(struct plan *p, const char *action, enum document_kind kind,
                         struct slice name, struct slice fields);
+void plan_list_deleted_group(struct plan *p, struct slice name);
+/* These count what is created without an item in the list of changes. */
+void plan_count_credential(struct plan *p);
+void plan_count_restored(struct plan *p, enum document_kind kind);
 void plan_impact(struct plan *p, enum plan_code code, enum document_kind kind, struct slice name,
                  int64_t records, const char *fmt, ...) __attribute__((format(printf, 6, 7)));
 /* Every limit on a list of a plan reports what it leaves out by one of these three. `topic` may be
@@ -185,6 +389,7 @@ void plan_finish(struct plan *p, struct bytes *entry);
 #define DECIDE(kind, function, size) void function(struct plan *p);
 #define SETTLE(function)             void function(struct plan *p);
 #include "decide/deciders.def"
+#include "policy/contract.h"
 
 /* Looks at `work` more documents, topics or policies; false: all has been looked at. */
 bool decide_documents(struct plan *p, size_t work);
@@ -270,6 +475,11 @@ bool topic_keep_texts(struct plan *p, struct document *now, const struct contrac
 void plan_text(struct plan *p, const struct text_part *part);
 /* The next number for a schema of plan.schema_context. */
 int64_t plan_schema_number(struct plan *p);
+/* Ensures that an ID imported from another registry is not assigned again. */
+void plan_reserve_schema_number(struct plan *p, int32_t id);
+void plan_set_schema_context(struct plan *p, struct slice context);
+/* Adds to plan.schemas. Returns the key's previous value, or NULL. */
+void *plan_note_schema(struct plan *p, struct slice key, void *value);
 /* The row of meta that says which comes next in a context. */
 const char *schema_numbers_name(struct plan *p, struct slice context);
 /* Puts a row of topic that differs from `t` only in rev, version and time. */

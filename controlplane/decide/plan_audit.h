@@ -6,10 +6,12 @@
 
 #include "decide/plan.h"
 
-/* Adds a string to one of the lists in struct plan_marks. */
+/* Adds a string to one of the lists in struct plan. */
 void plan_audit_add(struct bytes *list, struct slice text);
 /* `old` or `now` may be NULL. */
 void plan_audit_document(struct plan *p, const struct document *old, const struct document *now);
+/* For a pending change that the request ends, but is not about. */
+void plan_audit_ended_change(struct plan *p, int32_t id);
 /* For a plan whose changes are not made, because it waits for approval. */
 void plan_audit_discard(struct plan *p);
 /* Writes each member after a comma. */

@@ -18,7 +18,7 @@ static int32_t approval_for(struct plan *p, struct slice topic)
 {
     int32_t was = policy_resolve(p->v->policy, p->v->policies_n, topic).deletion_approval;
     int32_t now = policy_resolve(p->policy, p->policies_n, topic).deletion_approval;
-    p->policies_checked = true;
+    plan_note_policies_checked(p);
     if (view_internal_topic(p->v, topic).team.n > 0) /* its application may delete it at any time */
         return 0;
     return was > now ? was : now;

@@ -32,8 +32,8 @@ static void write_body(struct plan *p, bool changed, struct bytes *out)
         bytes_printf(out, ",\"weaknesses\":[%.*s]", SLICE_FMT(bytes_slice(&p->weaknesses)));
     if (p->notices.n)
         bytes_printf(out, ",\"notices\":[%.*s]", SLICE_FMT(bytes_slice(&p->notices)));
-    if (p->marks.access.n) /* its members join the plan's */
-        bytes_printf(out, ",%.*s", (int)p->marks.access.n - 2, p->marks.access.p + 1);
+    if (p->access_report.n) /* its members join the plan's */
+        bytes_printf(out, ",%.*s", (int)p->access_report.n - 2, p->access_report.p + 1);
     omissions_write(&p->omitted, &w);
     bytes_add_str(out, "}");
 }
@@ -114,24 +114,6 @@ static bool nodes_stand(struct plan *p)
     return full_of(p->v)->parts.nodes == p->c->view->parts.nodes;
 }
 
-/* Each context of the registry has numbers of its own. */
-const char *schema_numbers_name(struct plan *p, struct slice context)
-{
-    return context.n ? arena_printf(&p->arena, "next_schema_id:%.*s", SLICE_FMT(context))
-                     : "next_schema_id";
-}
-
-int64_t plan_schema_number(struct plan *p)
-{
-    if (p->next_schema_id == 0) {
-        struct row next;
-        bool found = meta_get(p->c, schema_numbers_name(p, p->schema_context), &next);
-        p->next_schema_id = found ? next.cell[META_NUMBER].i : 1;
-        p->schema_ids_rev = found ? next.rev : 0;
-    }
-    return p->next_schema_id++;
-}
-
 /* Rows that hang on nothing else: ids given, results remembered. */
 static void put_bookkeeping(struct plan *p)
 {
@@ -174,7 +156,7 @@ static void encode(struct plan *p, struct bytes *entry)
     if (p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_DELETE ||
         p->r->kind == REQUEST_LINK_COMMAND || p->r->kind == REQUEST_SITE_COMMAND ||
         (p->r->kind == REQUEST_UNDELETE && p->impact.n) ||
-        (p->r->kind == REQUEST_CREDENTIALS && p->marks.has_departures))
+        (p->r->kind == REQUEST_CREDENTIALS && p->has_departures))
         write_body(p, true, &body);
     bytes_add_slice(&body, bytes_slice(&p->body));
     outcome_pack_partitions(p->out, &outcomes);
@@ -229,7 +211,7 @@ void plan_finish(struct plan *p, struct bytes *entry)
     bool changed = p->facts.ops_n > 0;
     if (out->violations.n) {
         plan_omit(p, OMITTED_EXACTLY, "violations", SLICE_NULL, out->violations.omitted);
-        const char *note = p->marks.pending_note;
+        const char *note = p->pending_note;
         outcome_set(out, ERR_INVALID, "violations", "%zu violation%s: nothing was changed%s%s",
                     out->violations.n, out->violations.n == 1 ? "" : "s", note ? "; " : "",
                     note ? note : "");

@@ -1,32 +1,16 @@
 #include "decide/plan_marks.h"
 
-#include "base/mem.h"
-
 void marks_init(struct plan_marks *m, uint64_t seed)
 {
     *m = (struct plan_marks){0};
     for (size_t i = 0; i < PLAN_MARKS; i++)
         map_init(&m->set[i], seed);
-    for (size_t i = 0; i < DEPARTURES; i++)
-        map_init(&m->departed[i], seed);
-    map_init(&m->erasure_steps, seed);
-    map_init(&m->site_ends, seed);
 }
 
 void marks_free(struct plan_marks *m)
 {
     for (size_t i = 0; i < PLAN_MARKS; i++)
         map_free(&m->set[i]);
-    for (size_t i = 0; i < DEPARTURES; i++)
-        map_free(&m->departed[i]);
-    map_free(&m->erasure_steps);
-    map_free(&m->site_ends);
-    bytes_free(&m->approvers);
-    bytes_free(&m->need_topics);
-    bytes_free(&m->ended_changes);
-    bytes_free(&m->documents);
-    mem_free(m->changed);
-    mem_free(m->written);
 }
 
 bool marks_add(struct plan_marks *m, enum plan_mark mark, struct slice key)

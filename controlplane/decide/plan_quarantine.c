@@ -156,7 +156,7 @@ void decide_redrive(struct plan *p)
     struct view_resolved from = view_resolve(p->v, p->r->name);
     const struct view_topic *t = from.hands_back ? from.of : view_topic_live(p->v, p->r->name);
     struct row now;
-    p->action = "redrive";
+    plan_set_action(p, "redrive");
     if (!t || !t->contract || !view_topic_live(p->v, p->r->name)) {
         outcome_set(p->out, ERR_NOT_FOUND, "topic.unknown", "there is no contract %.*s",
                     SLICE_FMT(p->r->name));
@@ -166,9 +166,9 @@ void decide_redrive(struct plan *p)
     bool found = meta_get(p->c, "redriven", &now);
     struct row row = meta_row(META_KEY_REDRIVEN, p->r->now_ms, t->name);
     facts_put(&p->facts, &row, found ? now.rev : 0);
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name)));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name))));
     if (from.hands_back) /* dead letters; topic names need no escaping */
-        bytes_printf(&p->detail, ",\"from\":\"%.*s\"", SLICE_FMT(p->r->name));
+        plan_add_detail(p, ",\"from\":\"%.*s\"", SLICE_FMT(p->r->name));
 }
 
 bool quarantine_returns(const struct view *v, struct slice name)

@@ -291,8 +291,10 @@ static bool make(struct plan *p, const struct contract *k, const struct ladder_n
     add_field(&fields, "/partitions", SLICE_LIT("null"), number(p, "", partitions).value);
     plan_change_fields(p, "create", DOCUMENT_TOPIC, name, bytes_slice(&fields));
     bytes_free(&fields);
-    if (rung == l->rung)
-        p->topic_id = p->out->topic_id = id;
+    if (rung == l->rung) {
+        p->out->topic_id = id;
+        plan_set_topic_id(p, id);
+    }
     return true;
 }
 
@@ -403,7 +405,7 @@ static void make_dead_letters(struct plan *p)
     struct ladder_name l;
     bool is_dead = ladder_name_parse(p->r->name, &l) && l.rung == LADDER_DEAD;
     const struct view_topic *of = is_dead ? view_topic_live(p->v, l.topic) : NULL;
-    p->strict = true;
+    plan_require_same_version(p);
     if (!of || !of->contract) {
         outcome_set(p->out, ERR_INVALID, "name.invalid",
                     "%.*s is not the dead-letter topic of a topic with a contract",
@@ -413,7 +415,8 @@ static void make_dead_letters(struct plan *p)
     char group[LADDER_NAME_SIZE];
     const struct view_topic *t = view_dead_letters(p->v, l.topic, ladder_group(&l, group));
     if (t) { /* the leader of another partition was first */
-        p->topic_id = p->out->topic_id = t->id;
+        p->out->topic_id = t->id;
+        plan_set_topic_id(p, t->id);
         return;
     }
     choose_dead_name(p, &l);
@@ -421,7 +424,8 @@ static void make_dead_letters(struct plan *p)
     t = view_topic_kept(p->v, ladder_name_of(&l, LADDER_DEAD, group));
     if (t && t->kind == TOPIC_DEAD_LETTERS) {
         soft_delete_undo(p, t);
-        p->topic_id = p->out->topic_id = t->id;
+        p->out->topic_id = t->id;
+        plan_set_topic_id(p, t->id);
         return;
     }
     if (has_room(p, of->contract, 0, 1))
@@ -439,7 +443,7 @@ bool decide_ladder(struct plan *p)
     }
     if (p->r->topic.partitions == REQUEST_GROUP_TOPIC && named.is_offered) {
         make_wanted(p, view_topic_live(p->v, l.topic), &l);
-        p->strict = true;
+        plan_require_same_version(p);
         return true;
     }
     if (is_restored(p) && ladder_name_parse(p->r->name, &l)) {
@@ -455,6 +459,6 @@ bool decide_ladder(struct plan *p)
                     SLICE_FMT(l.topic), of->contract->retry.n);
     else
         make_wanted(p, of, &l);
-    p->strict = true; /* the topics are derived from the contract */
+    plan_require_same_version(p); /* the topics are derived from the contract */
     return true;
 }

@@ -186,7 +186,7 @@ static void rules_check_stored(struct plan *p, const struct view_topic *t,
                         "would not be accepted now: %s %s (%s)", e->pointer, e->detail, e->code);
         else if (plan_shows_topic(p, t->name))
             plan_violation(p, -1, code, "", "Topic %.*s: %s", SLICE_FMT(t->name), e->detail);
-        else if (mark_once(&p->marks.reported_hidden_rule))
+        else if (mark_once(&p->reported_hidden_rule))
             plan_violation(p, -1, code, "", "a rule does not fit a topic that you may not see");
     }
     rules_tell_warnings(p, t->name, &warnings);
@@ -250,10 +250,13 @@ const char *plan_rules_obstacle(struct plan *p, const struct policy *policy)
     if (policy->rules.n == 0)
         return NULL;
     arena_init(&a, 0);
-    p->policy = arena_zalloc(&p->arena, p->policies_n + 1, sizeof(void *));
-    for (size_t i = 0; i < p->policies_n; i++)
-        p->policy[i] = before[i];
-    p->policy[p->policies_n++] = policy;
+    const size_t before_n = p->policies_n;
+    const struct policy **with =
+        (const struct policy **)arena_zalloc(&p->arena, before_n + 1, sizeof(void *));
+    for (size_t i = 0; i < before_n; i++)
+        with[i] = before[i];
+    with[before_n] = policy;
+    plan_set_policies(p, with, before_n + 1);
     for (size_t i = view_topic_find(p->v, policy->prefix); i < p->v->topics_n && !why; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         if (!slice_starts(t->name, policy->prefix))
@@ -264,8 +267,7 @@ const char *plan_rules_obstacle(struct plan *p, const struct policy *policy)
                                SLICE_FMT(t->name), why);
         arena_reset(&a);
     }
-    p->policy = before;
-    p->policies_n--;
+    plan_set_policies(p, before, before_n);
     arena_free(&a);
     return why;
 }
@@ -316,7 +318,7 @@ void plan_rules_end(struct plan *p, const struct view_document *policy)
 {
     if (!policy || policy->document->policy.rules.n == 0)
         return;
-    if (mark_once(&p->marks.checked_rule_history))
+    if (mark_once(&p->checked_rule_history))
         rule_history_trim(p->c, &p->facts);
     rule_history_add(&p->facts, policy, p->r->now_ms, &p->arena);
 }

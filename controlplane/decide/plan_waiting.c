@@ -8,6 +8,7 @@
 #include "base/json_write.h"
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/access/team_shares.h"
+#include "decide/placing.h"
 #include "decide/plan_audit.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_steps.h"
@@ -69,10 +70,10 @@ static void name_others(struct plan *p, const struct effect_list *effect)
         const struct effect_item *e = &effect->item[i];
         if (!marks_have(&p->marks, MARK_NAMED, waiting_title(p, e->kind, e->name)) &&
             others++ < OTHERS_NAMED_MAX)
-            bytes_printf(&p->waits, "\nalso: %s", waiting_effect_text(p, e));
+            waiting_add_remark(p, "%s", waiting_effect_text(p, e));
     }
     if (others > OTHERS_NAMED_MAX)
-        bytes_printf(&p->waits, "\nalso: %zu more changes", others - OTHERS_NAMED_MAX);
+        waiting_add_remark(p, "%zu more changes", others - OTHERS_NAMED_MAX);
 }
 
 static struct slice grantee_digest(struct plan *p, struct slice principal)
@@ -101,7 +102,7 @@ static void note_grantees(struct plan *p, const struct effect_list *effect)
         struct name_list names = d ? grantees_of(d->document) : (struct name_list){0};
         for (size_t k = 0; k < names.n; k++)
             if (marks_add(&p->marks, MARK_GRANTEE, names.item[k]))
-                bytes_add_slice(&p->needs, grantee_digest(p, names.item[k]));
+                waiting_add_term(p, grantee_digest(p, names.item[k]));
     }
 }
 
@@ -173,7 +174,7 @@ static struct slice terms_of(struct plan *p, const struct effect_list *effect,
     struct bytes text = {0};
     note_grantees(p, effect);
     if (!stored || !view_change_is_of_earlier_release(stored))
-        bytes_add_str(&p->needs, CHANGE_RULES_MARK);
+        waiting_add_term(p, SLICE_LIT(CHANGE_RULES_MARK));
     bytes_add_str(&text, stored && stored->requests_access ? CHANGE_ACCESS_REQUEST : p->action);
     waiting_write_teams(p, requesting_team(p, effect), &text);
     bytes_add_u8(&text, '\n');
@@ -186,8 +187,8 @@ static struct slice terms_of(struct plan *p, const struct effect_list *effect,
         bytes_add_slice(&text, effect->item[i].digest);
     bytes_printf(&text, "\n%.*s\n", SLICE_FMT(bytes_slice(&p->needs)));
     write_changes(p, effect, &text);
-    if (p->marks.access.n)
-        bytes_printf(&text, "\n%.*s", SLICE_FMT(p->marks.access));
+    if (p->access_report.n)
+        bytes_printf(&text, "\n%.*s", SLICE_FMT(p->access_report));
     struct slice terms = arena_copy(&p->arena, bytes_slice(&text));
     bytes_free(&text);
     return terms;
@@ -198,42 +199,33 @@ static struct slice terms_of(struct plan *p, const struct effect_list *effect,
  */
 static void store_change(struct plan *p, struct row *row, uint64_t rev)
 {
-    size_t part_bytes = p->facts.part_bytes;
-    facts_free(&p->facts);
-    p->facts = (struct facts){.part_bytes = part_bytes};
-    facts_put(&p->facts, row, rev);
-    bytes_clear(&p->changes);
-    bytes_clear(&p->same);
-    bytes_clear(&p->impact);
-    bytes_clear(&p->weaknesses);
-    p->marks.access = SLICE_NULL;
+    plan_discard_facts(p);
+    plan_discard_changes(p);
+    plan_discard_weaknesses(p);
+    plan_discard_result(p);
+    plan_discard_conditions(p);
+    plan_discard_schema_numbers(p);
     plan_audit_discard(p);
-    omissions_free(&p->omitted);
-    bytes_clear(&p->detail);
-    bytes_clear(&p->body);
-    memset(&p->placed, 0, sizeof p->placed);
-    bytes_printf(&p->detail, ",\"waits\":");
+    placing_discard(p);
+    facts_put(&p->facts, row, rev);
     struct json_writer w;
-    json_writer_init(&w, &p->detail);
+    plan_add_detail(p, ",\"waits\":");
+    plan_detail_writer(p, &w);
     json_put_string(&w, bytes_slice(&p->waits));
-    p->next_schema_id = 0;
-    p->policies_moved = p->policies_checked = p->strict = false;
-    p->raised_to = VIEW_LEVEL_FIRST;
-    bytes_clear(&p->accepted);
     p->waiting_change = row->cell[CHANGE_ID].i;
-    p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, p->waiting_change));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Change/%" PRId64, p->waiting_change)));
 }
 
 /* The cell CHANGE_TEAM. A team that cannot decide alone is among view_change.teams instead. */
 static struct slice deciding_team(const struct plan *p)
 {
-    return p->waits_team.n > 0 && !p->marks.needs_administrator ? p->waits_team : SLICE_LIT("");
+    return p->waits_team.n > 0 && !p->needs_administrator ? p->waits_team : SLICE_LIT("");
 }
 
 static void tell_pending(struct plan *p, int64_t id, const char *approvers)
 {
-    const char *note = p->marks.pending_note;
-    p->action = "change.ask";
+    const char *note = p->pending_note;
+    plan_set_action(p, "change.ask");
     p->message = arena_printf(&p->arena,
                               "nothing has changed yet: this is pending as change %" PRId64
                               " until %s approves it (writ change accept %" PRId64 ")%s%s",
@@ -296,8 +288,8 @@ static const struct view_change *approved_change(struct plan *p)
 static void audit_approver(struct plan *p)
 {
     struct json_writer w;
-    bytes_printf(&p->detail, ",\"change\":%d,\"accepted_by\":", p->r->consent.change);
-    json_writer_init(&w, &p->detail);
+    plan_add_detail(p, ",\"change\":%d,\"accepted_by\":", p->r->consent.change);
+    plan_detail_writer(p, &w);
     json_put_string(&w, p->r->consent.principal);
 }
 
@@ -333,8 +325,8 @@ static void advance_change(struct plan *p)
                                SLICE_FMT(v->summary), SLICE_FMT(p->r->consent.principal)));
     store_change(p, &row, v->rev);
     audit_approver(p);
-    bytes_clear(&p->marks.approvers); /* the others have records of their own */
-    p->action = "change.approve";
+    waiting_discard_approvers(p); /* the others have records of their own */
+    plan_set_action(p, "change.approve");
     p->message = arena_printf(&p->arena,
                               "your approval is recorded: change %d stays pending until %s "
                               "approves it",
@@ -434,7 +426,7 @@ static bool has_update(const struct effect_list *list, const struct effect_item 
 static void report_pending_update(struct plan *p)
 {
     struct effect_list now = {0};
-    p->marks.pending_note = NULL;
+    plan_set_pending_note(p, NULL);
     for (size_t i = 0; !p->r->consent.change && i < view_changes_n(p->v); i++) {
         const struct view_change *v = view_change_at(p->v, i);
         if (v->requests_access || (!slice_eq(v->principal, p->r->principal) &&
@@ -447,11 +439,11 @@ static void report_pending_update(struct plan *p)
             e++;
         if (e == shown.item + shown.n || !has_update(&now, e))
             continue;
-        p->marks.pending_note = arena_printf(
-            &p->arena, "this update is already pending as change %d, until %s approves it", v->id,
-            waiting_approvers_of(p, v));
-        plan_notice(p, NOTICE_CHANGE_PENDING, document_kind_name(e->kind), e->name,
-                    p->marks.pending_note,
+        plan_set_pending_note(
+            p, arena_printf(&p->arena,
+                            "this update is already pending as change %d, until %s approves it",
+                            v->id, waiting_approvers_of(p, v)));
+        plan_notice(p, NOTICE_CHANGE_PENDING, document_kind_name(e->kind), e->name, p->pending_note,
                     arena_printf(&p->arena, "see writ change show %d", v->id));
     }
 }
@@ -469,7 +461,7 @@ bool waiting_settle(struct plan *p)
     }
     if (same)
         repeat_change(p, same);
-    else if (p->waits.n && waiting_collects(p) && p->marks.approval_advances)
+    else if (p->waits.n && waiting_collects(p) && p->approval_advances)
         advance_change(p);
     else if (p->waits.n && may_wait(p))
         put_change(p);
@@ -483,7 +475,7 @@ bool waiting_settle(struct plan *p)
 
 static void withdraw_once(struct plan *p, const struct view_change *v)
 {
-    if (marks_add(&p->marks, MARK_NAMED, slice_str(arena_printf(&p->arena, "Change %d", v->id))))
+    if (marks_add(&p->marks, MARK_WITHDRAWN, slice_of(&v->id, sizeof v->id)))
         waiting_drop(p, v, "it ended with a password, user or team that it depended on");
 }
 

@@ -19,6 +19,9 @@ struct need {
     bool is_collected;
 };
 void waiting_need(struct plan *p, const struct need *n);
+/* These add a line to the summary of a plan that waits: first, or as "also: ..." at its end. */
+void waiting_prepend_line(struct plan *p, const char *line);
+void waiting_add_remark(struct plan *p, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* May the plan be carried out? If it must wait for approval, its facts are replaced with those
  * of the pending change. Returns false with the reason in the result. */

@@ -42,9 +42,13 @@ void plan_tell_weaknesses(struct plan *p, const struct request_document *d)
             put_item(&p->weaknesses, list[i].code, document_kind_name(DOCUMENT_TOPIC), topic,
                      list[i].detail, list[i].remedy);
         else
-            omissions_add(&p->omitted, OMITTED_EXACTLY, plan_code_name(list[i].code), SLICE_NULL,
-                          1);
+            plan_omit(p, OMITTED_EXACTLY, plan_code_name(list[i].code), SLICE_NULL, 1);
     }
     schema_unref(key);
     document_errors_free(&errors);
+}
+
+void plan_discard_weaknesses(struct plan *p)
+{
+    bytes_clear(&p->weaknesses);
 }

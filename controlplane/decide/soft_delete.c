@@ -245,7 +245,7 @@ static bool stays_denied(struct plan *p, const struct view_topic *t)
 void decide_undelete(struct plan *p)
 {
     const struct view_topic *t = view_topic_kept(p->v, p->r->name), *q;
-    p->action = "topic.undelete";
+    plan_set_action(p, "topic.undelete");
     if (!t) {
         outcome_set(p->out, ERR_NOT_FOUND, "topic.not-kept",
                     "there is no restorable deleted topic %.*s: see writ topic list --deleted",
@@ -274,15 +274,15 @@ void decide_undelete(struct plan *p)
     size_t at = 0;
     while ((q = ladder_next(p, t, &at)))
         soft_delete_undo(p, q);
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(p->r->name)));
-    p->topic_id = t->id;
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(p->r->name))));
+    plan_set_topic_id(p, t->id);
 }
 
 /* Requested periodically by the controller. Removes topics whose grace period has ended. */
 void decide_expired(struct plan *p)
 {
     size_t ended = 0;
-    p->action = "topic.expire";
+    plan_set_action(p, "topic.expire");
     for (size_t i = p->v->topics_n; i < p->v->topics_all_n && ended < EXPIRED_MAX; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         if (t->kept_until_ms > p->r->now_ms ||

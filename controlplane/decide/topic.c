@@ -98,7 +98,7 @@ int64_t soft_delete_time(struct plan *p, struct slice name)
         of = name;
     const struct view_topic *origin = view_contract_origin(p->v, view_topic_live(p->v, name));
     struct policy rules = policy_resolve(p->policy, p->policies_n, of);
-    p->policies_checked = true;
+    plan_note_policies_checked(p);
     return policy_deletion_grace_ms(&rules, origin && origin->contract);
 }
 

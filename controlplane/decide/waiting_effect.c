@@ -67,7 +67,7 @@ struct effect_list waiting_stored_effect(struct plan *p, const struct view_chang
 
 bool waiting_deletes(struct plan *p, enum document_kind kind, struct slice name)
 {
-    if (mark_once(&p->marks.knows_deletes)) {
+    if (mark_once(&p->knows_deletes)) {
         struct effect_list shown =
             waiting_stored_effect(p, view_change_by_id(p->v, p->r->consent.change));
         for (size_t i = 0; i < shown.n; i++)
@@ -131,8 +131,7 @@ static bool is_listed(const struct effect_list *list, const struct effect_item *
 /* Is it a permission that ends with a deleted user, team or topic? */
 static bool follows_departure(struct plan *p, const struct effect_item *e)
 {
-    return p->marks.has_departures && e->kind != DOCUMENT_TOPIC &&
-           !plan_document(p, e->kind, e->name);
+    return p->has_departures && e->kind != DOCUMENT_TOPIC && !plan_document(p, e->kind, e->name);
 }
 
 /* An earlier release computed its digests from other defaults. The request still has the effect

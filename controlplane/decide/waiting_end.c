@@ -3,6 +3,7 @@
 #include "decide/waiting_parts.h"
 
 #include "base/codec.h"
+#include "decide/plan_audit.h"
 
 enum { SUMMARY_KEPT_MAX_BYTES = 200 };
 
@@ -38,7 +39,7 @@ void waiting_end(struct plan *p, const struct view_change *v, const char *outcom
 
 void waiting_drop(struct plan *p, const struct view_change *v, const char *outcome)
 {
-    bytes_printf(&p->marks.ended_changes, "%s%d", p->marks.ended_changes.n ? "," : "", v->id);
+    plan_audit_ended_change(p, v->id);
     waiting_end(p, v, outcome);
 }
 
@@ -46,7 +47,7 @@ void waiting_drop(struct plan *p, const struct view_change *v, const char *outco
 void decide_change_refuse(struct plan *p)
 {
     const struct view_change *v = view_change_by_id(p->v, p->r->change.id);
-    p->action = "change.refuse";
+    plan_set_action(p, "change.refuse");
     if (!v) {
         outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "there is no change %d",
                     p->r->change.id);
@@ -58,7 +59,7 @@ void decide_change_refuse(struct plan *p)
     waiting_end(p, v,
                 arena_printf(&p->arena, "%.*s %s it", SLICE_FMT(p->r->principal),
                              is_own ? "withdrew" : "refused"));
-    p->target = slice_str(arena_printf(&p->arena, "Change/%d", v->id));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Change/%d", v->id)));
 }
 
 void changes_expire(struct plan *p)

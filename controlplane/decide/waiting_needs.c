@@ -2,6 +2,7 @@
 #include "decide/waiting_parts.h"
 
 #include "access/rules.h"
+#include "base/check.h"
 #include "base/codec.h"
 #include "decide/plan_audit.h"
 #include "decide/plan_caller.h"
@@ -28,7 +29,7 @@ struct slice waiting_digest(struct plan *p, struct bytes *text)
 bool waiting_was_shown(struct plan *p, const struct view_change *v, struct slice digest)
 {
     const struct slice lists[] = {v->effects, v->needs};
-    bool first = mark_once(&p->marks.knows_shown);
+    bool first = mark_once(&p->knows_shown);
     for (size_t i = 0; first && i < sizeof lists / sizeof *lists; i++)
         for (size_t at = 0; at + CHANGE_DIGEST_CHARS <= lists[i].n; at += CHANGE_DIGEST_CHARS)
             marks_add(&p->marks, MARK_SHOWN, slice_of(lists[i].p + at, CHANGE_DIGEST_CHARS));
@@ -94,13 +95,13 @@ static struct slice approval_digest(struct plan *p, struct slice need, struct sl
 static struct slice earlier_approver(struct plan *p, const struct view_change *v, struct slice need,
                                      struct slice team)
 {
-    if (mark_once(&p->marks.knows_approvers)) {
+    if (mark_once(&p->knows_approvers)) {
         const uint8_t *first = memmem(v->summary.p, v->summary.n, "\n" WAITING_APPROVED_BY,
                                       strlen("\n" WAITING_APPROVED_BY));
         if (first)
-            p->marks.approver_lines = slice_from(v->summary, (size_t)(first - v->summary.p) + 1);
+            p->approver_lines = slice_from(v->summary, (size_t)(first - v->summary.p) + 1);
     }
-    for (struct slice lines = p->marks.approver_lines; lines.n > 0;) {
+    for (struct slice lines = p->approver_lines; lines.n > 0;) {
         struct slice who = take_line(&lines);
         if (slice_take(&who, WAITING_APPROVED_BY) &&
             (!p->v->access || plan_is_member(p, team, who) ||
@@ -121,10 +122,10 @@ static bool keep_approval(struct plan *p, const struct view_change *v, const str
         if (!is_approved(p, n))
             return false;
         who = p->r->consent.principal;
-        p->marks.approval_advances = true;
+        p->approval_advances = true;
     }
     if (marks_add(&p->marks, MARK_APPROVER, who))
-        plan_audit_add(&p->marks.approvers, who);
+        plan_audit_add(&p->approvers, who);
     bytes_add_slice(&p->needs, approval_digest(p, digest, n->team, who));
     return true;
 }
@@ -143,41 +144,67 @@ void waiting_need(struct plan *p, const struct need *n)
 {
     const struct view_change *v = view_change_by_id(p->v, p->r->consent.change);
     const char *shown = n->shown ? n->shown : n->what;
-    struct plan_marks *m = &p->marks;
     struct bytes text = {0};
     bytes_add_str(&text, n->what);
     if (n->topic)
         bytes_add_be64(&text, (uint64_t)waiting_topic_created_ms(p, n->topic));
     struct slice digest = waiting_digest(p, &text);
     bytes_add_slice(&p->needs, digest);
-    marks_add(m, MARK_NAMED, waiting_title(p, n->kind, n->name));
-    if (n->topic && m->set[MARK_NEED_TOPIC].n < TOPICS_AUDITED_MAX &&
-        marks_add(m, MARK_NEED_TOPIC, view_topic_name(n->topic)))
-        plan_audit_add(&m->need_topics, view_topic_name(n->topic));
+    marks_add(&p->marks, MARK_NAMED, waiting_title(p, n->kind, n->name));
+    if (n->topic && p->marks.set[MARK_NEED_TOPIC].n < TOPICS_AUDITED_MAX &&
+        marks_add(&p->marks, MARK_NEED_TOPIC, view_topic_name(n->topic)))
+        plan_audit_add(&p->need_topics, view_topic_name(n->topic));
     if (v && !p->not_shown &&
         (v->has_terms ? !waiting_was_shown(p, v, digest)
                       : n->topic && !has_line(v->summary, n->what)))
         p->not_shown = shown;
     if (n->is_collected)
-        m->collects_approvals = true;
+        p->collects_approvals = true;
     if (keep_approval(p, v, n, digest)) {
-        note_team(p, MARK_TEAM_APPROVED, &m->approved_teams, n->team);
+        note_team(p, MARK_TEAM_APPROVED, &p->approved_teams, n->team);
         return;
     }
-    note_team(p, MARK_TEAM, &m->open_teams, n->team);
-    m->needs_administrator |= n->team.n == 0 && p->v->access;
-    if (!marks_add(m, MARK_LINE, slice_str(shown)))
+    note_team(p, MARK_TEAM, &p->open_teams, n->team);
+    p->needs_administrator |= n->team.n == 0 && p->v->access;
+    if (!marks_add(&p->marks, MARK_LINE, slice_str(shown)))
         return;
     bytes_printf(&p->waits, "%s%s", p->waits.n ? "\n" : "", shown);
     if (!p->waits_team.n)
         p->waits_team = n->team;
 }
 
+void waiting_prepend_line(struct plan *p, const char *line)
+{
+    struct slice rest = arena_copy(&p->arena, bytes_slice(&p->waits));
+    bytes_clear(&p->waits);
+    bytes_printf(&p->waits, "%s\n%.*s", line, SLICE_FMT(rest));
+}
+
+void waiting_add_remark(struct plan *p, const char *fmt, ...)
+{
+    ASSERT(p->waits.n > 0); /* otherwise the remark would make the plan wait */
+    bytes_add_str(&p->waits, "\nalso: ");
+    va_list ap;
+    va_start(ap, fmt);
+    bytes_vprintf(&p->waits, fmt, ap);
+    va_end(ap);
+}
+
+void waiting_add_term(struct plan *p, struct slice term)
+{
+    bytes_add_slice(&p->needs, term);
+}
+
+void waiting_discard_approvers(struct plan *p)
+{
+    bytes_clear(&p->approvers);
+}
+
 /* --- who must approve --- */
 
 bool waiting_collects(const struct plan *p)
 {
-    return p->marks.collects_approvals || !p->no_second;
+    return p->collects_approvals || !p->no_second;
 }
 
 static bool are_several(struct slice teams)
@@ -198,8 +225,8 @@ static const char *teams_text(struct plan *p, struct slice teams)
 
 const char *waiting_approvers(struct plan *p)
 {
-    struct slice teams = slice_str(p->marks.open_teams);
-    if (p->marks.needs_administrator)
+    struct slice teams = slice_str(p->open_teams);
+    if (p->needs_administrator)
         return plan_by_administrator(p) ? "another administrator" : "an administrator";
     return teams_text(p, teams);
 }
@@ -216,10 +243,9 @@ const char *waiting_approvers_of(struct plan *p, const struct view_change *v)
 /* If one team decides alone, the cell CHANGE_TEAM says all. */
 void waiting_write_teams(struct plan *p, struct slice own_team, struct bytes *out)
 {
-    const struct plan_marks *m = &p->marks;
-    struct slice open = slice_str(m->open_teams);
-    if (m->collects_approvals || are_several(open) || m->needs_administrator || m->approved_teams)
+    struct slice open = slice_str(p->open_teams);
+    if (p->collects_approvals || are_several(open) || p->needs_administrator || p->approved_teams)
         bytes_add_slice(out, open);
-    bytes_printf(out, "\t%s\t%s\t%.*s", m->needs_administrator ? CHANGE_ADMINISTRATOR : "",
-                 m->approved_teams ? m->approved_teams : "", SLICE_FMT(own_team));
+    bytes_printf(out, "\t%s\t%s\t%.*s", p->needs_administrator ? CHANGE_ADMINISTRATOR : "",
+                 p->approved_teams ? p->approved_teams : "", SLICE_FMT(own_team));
 }

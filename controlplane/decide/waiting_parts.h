@@ -16,6 +16,10 @@ bool waiting_was_shown(struct plan *p, const struct view_change *v, struct slice
 /* Distinguishes a topic from a later one with the same name. Unlike the ID, this survives a
  * restore. */
 int64_t waiting_topic_created_ms(struct plan *p, const struct view_topic *t);
+/* Stores something among the needs that requires no approval. */
+void waiting_add_term(struct plan *p, struct slice term);
+/* The audit record will not list the approvers. */
+void waiting_discard_approvers(struct plan *p);
 /* Can teams approve their parts one by one? Otherwise one person must approve all of it. */
 bool waiting_collects(const struct plan *p);
 /* Who must still approve the plan, or the stored change: "the team shop". */

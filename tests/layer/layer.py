@@ -3,7 +3,7 @@
 
   includes   who may include whom, by room
   parts      the parts of the broker use neither the headers nor the state of one another
-  owners     each member of struct partition is written only by its owner
+  owners     each member of struct partition and struct plan is written only by its owner
   calls      nm -u of each pure room against its allow-list
   data       no writable file-scope data in a pure room
   names      no function of one room has the name of another room's: the linker would take either

@@ -6,7 +6,7 @@
 
 struct part_authors {
     struct map by_team[DOCUMENT_KINDS]; /* name -> anything */
-    const struct part_authors *base;    /* of a supposed view, which has only the exceptions */
+    const struct part_authors *base;    /* of a previewed view, which has only the exceptions */
 };
 
 struct row team_author_row(enum document_kind kind, struct slice name, struct arena *a)

@@ -13,7 +13,7 @@ bool view_is_by_team(const struct view *v, enum document_kind kind, struct slice
 /* Has an access request created this Grant of the view? Anybody can write one of the same form. */
 bool view_grant_is_requested(const struct view *v, const struct grant *g);
 
-/* For supposed.c: the marks of `base`, which is borrowed and may be NULL, with exceptions. */
+/* For preview.c: the marks of `base`, which is borrowed and may be NULL, with exceptions. */
 struct part_authors;
 struct part_authors *part_authors_extend(const struct part_authors *base);
 void part_authors_reverse(struct part_authors *p, enum document_kind kind, struct slice name);

@@ -2,6 +2,7 @@
 
 #include "decide/decisions.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_waiting.h"
 #include "policy/access/ownership.h"
 
 /* The Grant's name identifies the topic and the grantee, and is the only name among the changes. */
@@ -43,11 +44,9 @@ static bool has_room_for_request(struct plan *p)
 /* Lists of changes show the beginning of the summary. */
 static void put_reason_first(struct plan *p, const struct grant *g)
 {
-    struct slice needs = arena_copy(&p->arena, bytes_slice(&p->waits));
-    bytes_clear(&p->waits);
-    bytes_printf(&p->waits, "request to let %.*s read %.*s: %.*s\n%.*s",
-                 SLICE_FMT(g->principals.item[0]), SLICE_FMT(g->topics.item[0]),
-                 SLICE_FMT(g->description), SLICE_FMT(needs));
+    waiting_prepend_line(p, arena_printf(&p->arena, "request to let %.*s read %.*s: %.*s",
+                                         SLICE_FMT(g->principals.item[0]),
+                                         SLICE_FMT(g->topics.item[0]), SLICE_FMT(g->description)));
 }
 
 bool access_request_is_own(const struct plan *p, const struct grant *g)
@@ -74,7 +73,7 @@ void access_request_settle(struct plan *p)
                     same->id);
         p->out->waiting_change = same->id;
     } else if (has_room_for_request(p)) {
-        p->action = CHANGE_ACCESS_REQUEST;
+        plan_set_action(p, CHANGE_ACCESS_REQUEST);
         put_reason_first(p, g);
     }
 }

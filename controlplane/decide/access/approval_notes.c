@@ -1,11 +1,14 @@
 #include "decide/access/approval.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/access/authors.h"
 #include "policy/access/ownership.h"
 
 #include <ctype.h>
 
+/* A row exists exactly for the documents that are marked as a team's, so it is written only when
+ * the mark changes. */
 void approval_note_author(struct plan *p, const struct document *d, bool is_by_team)
 {
     if (is_by_team == view_is_by_team(p->v, d->kind, d->name))
@@ -18,14 +21,18 @@ void approval_note_author(struct plan *p, const struct document *d, bool is_by_t
         facts_delete_any(&p->facts, &row);
 }
 
-/* An administrator's deny stays one when a member adds to it. */
+/* A deny is a team's if a member writes it. An administrator's deny stays one when a member adds to
+ * it. */
 static bool is_deny_of_team(const struct plan *p, const struct document *was,
                             const struct document *now)
 {
-    return now && now->grant.deny && p->r->owner_checked && p->v->access &&
-           (!was || !was->grant.deny || view_is_by_team(p->v, DOCUMENT_GRANT, was->name));
+    if (!now || !now->grant.deny || !p->r->owner_checked || !p->v->access)
+        return false;
+    bool was_deny = was && was->grant.deny;
+    return !was_deny || view_is_by_team(p->v, DOCUMENT_GRANT, was->name);
 }
 
+/* The generated name of an access request's Grant ends with a dot and a digest. */
 static bool ends_with_digest(struct slice name)
 {
     size_t n = 0;
@@ -73,16 +80,20 @@ static const struct document *keep_document(struct plan *p, const struct documen
 
 void approval_note(struct plan *p, const struct document *was, const struct document *now)
 {
+    ASSERT(was || now);
+    ASSERT(!was || !now || was->kind == now->kind);
     const struct document *d = now ? now : was;
-    struct plan_marks *m = &p->marks;
     if (d->kind == DOCUMENT_GRANT)
         approval_note_author(p, d,
                              is_deny_of_team(p, was, now) || is_grant_of_request(p, was, now));
     /* Other requests change a Producer's keys, or act for a Policy or Link of an administrator. */
     if (p->r->kind != REQUEST_APPLY && p->r->kind != REQUEST_DELETE && p->r->kind != REQUEST_GRANTS)
         return;
-    now = now ? keep_document(p, now) : NULL;
-    MEM_ROOM(m->changed, m->changed_n, m->changed_cap, 8);
-    m->changed[m->changed_n++] =
-        (struct document_change){d->kind, now ? now->name : was->name, was, now};
+    struct document_change c = {.kind = d->kind, .name = d->name, .was = was};
+    if (now) {
+        c.now = keep_document(p, now);
+        c.name = c.now->name;
+    }
+    MEM_ROOM(p->changed, p->changed_n, p->changed_cap, 8);
+    p->changed[p->changed_n++] = c;
 }

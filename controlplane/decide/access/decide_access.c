@@ -173,7 +173,7 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
     const struct access_need need = {ACCESS_DELETE, access_resource_of(kind)};
     bool hidden = is_hidden(p, kind, name);
     if (hidden && !slice_eq(name, p->apply->prune_scope)) {
-        if (mark_once(&p->marks.reported_hidden_prune))
+        if (mark_once(&p->reported_hidden_prune))
             plan_violation(
                 p, -1, VIOLATION_ACCESS_DENIED, "",
                 "the scope %.*s includes Producers that %.*s may not view or delete: use "
@@ -188,7 +188,8 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
     if (t && kind == DOCUMENT_PRODUCER)
         held &= access_bounds_cover(
             &t->bounds, &view_document_by_name(p->v, kind, name)->document->producer.topics);
-    p->about = arena_printf(&p->arena, "the %s %.*s", document_kind_name(kind), SLICE_FMT(name));
+    plan_set_about(
+        p, arena_printf(&p->arena, "the %s %.*s", document_kind_name(kind), SLICE_FMT(name)));
     bool is_own = kind == DOCUMENT_POLICY &&
                   !team_policy_refusal(&plan_viewer(p)->caller, name, NULL, &p->arena);
     if (!hidden && (is_own || (p->r->dry_run && t && view_token_only_looks(t)) ||
@@ -344,7 +345,7 @@ void decide_access(struct plan *p)
     struct row now;
     bool found = meta_get(p->c, meta_name(row_key), &now),
          on = found && now.cell[META_NUMBER].i != 0;
-    p->action = p->r->access.enforce ? "access.on" : "access.off";
+    plan_set_action(p, p->r->access.enforce ? "access.on" : "access.off");
     if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->access.enforce)
         return;
     if (p->r->access.enforce) {
@@ -356,7 +357,7 @@ void decide_access(struct plan *p)
     }
     struct row row = meta_row(row_key, p->r->access.enforce, SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);
-    p->target = SLICE_LIT("Access/cluster");
+    plan_set_target(p, SLICE_LIT("Access/cluster"));
 }
 
 static void put_document(struct plan *p, struct slice json)
@@ -377,7 +378,7 @@ static void put_document(struct plan *p, struct slice json)
 void decide_grants(struct plan *p)
 {
     const struct request *r = p->r;
-    p->action = "delete";
+    plan_set_action(p, "delete");
     for (size_t i = 0; i < r->grants.n; i++) {
         const struct view_document *d =
             view_document_by_name(p->v, r->grants.kind, r->grants.item[i].name);
@@ -387,7 +388,7 @@ void decide_grants(struct plan *p)
         if (repeated)
             continue;
         if (r->grants.item[i].value.p) {
-            p->action = "apply";
+            plan_set_action(p, "apply");
             put_document(p, r->grants.item[i].value);
         } else if (d) {
             plan_mark_gone(p, d->kind, d->name);

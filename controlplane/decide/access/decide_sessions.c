@@ -16,8 +16,8 @@ void decide_session_end(struct plan *p)
     struct sessions_ended ended = {0};
     struct bytes ids = {0};
     struct row now;
-    p->action = is_link ? "session.begin" : "session.end";
-    p->target = slice_str(arena_printf(&p->arena, "Session/%.*s", SLICE_FMT(r->name)));
+    plan_set_action(p, is_link ? "session.begin" : "session.end");
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Session/%.*s", SLICE_FMT(r->name))));
     bool found = meta_get(p->c, meta_name(META_KEY_SESSIONS_ENDED), &now);
     if (found)
         ended =
@@ -37,8 +37,8 @@ void decide_session_end(struct plan *p)
 void decide_records_read(struct plan *p)
 {
     struct row now;
-    p->action = "records.read";
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(p->r->name)));
+    plan_set_action(p, "records.read");
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(p->r->name))));
     /* An entry without a fact would not be audited. */
     bool found = meta_get(p->c, meta_name(META_KEY_AUDITED), &now);
     struct row row = meta_row(META_KEY_AUDITED, p->r->now_ms, slice_str(p->action));

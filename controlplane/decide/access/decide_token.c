@@ -127,8 +127,8 @@ static bool may_manage(struct plan *p)
 
 static void about_token(struct plan *p, const char *action)
 {
-    p->action = action;
-    p->target = slice_str(arena_printf(&p->arena, "Token/%.*s", SLICE_FMT(p->r->name)));
+    plan_set_action(p, action);
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Token/%.*s", SLICE_FMT(p->r->name))));
 }
 
 /* The tokens that count towards one limit. */

@@ -51,14 +51,15 @@ static bool have_room(struct plan *p)
 static void note(struct plan *p, const char *action, struct slice user, enum scram_hash hash)
 {
     struct json_writer w;
-    bytes_printf(&p->detail, "%s{\"%s\":\"SCRAM-SHA-%s\"", p->created++ ? "," : "", action,
-                 hash == SCRAM_SHA_512 ? "512" : "256");
+    plan_add_detail(p, "%s{\"%s\":\"SCRAM-SHA-%s\"", p->created ? "," : "", action,
+                    hash == SCRAM_SHA_512 ? "512" : "256");
+    plan_count_credential(p);
     if (p->target.n == 0) {
-        bytes_add_str(&p->detail, ",\"user\":");
-        json_writer_init(&w, &p->detail);
+        plan_add_detail(p, ",\"user\":");
+        plan_detail_writer(p, &w);
         json_put_string(&w, user);
     }
-    bytes_add_u8(&p->detail, '}');
+    plan_add_detail(p, "}");
 }
 
 /* Whoever has set a password while access control was off must not hide that by changing it. */
@@ -199,14 +200,14 @@ void decide_credentials(struct plan *p)
         return;
     if (removes_administrator(p))
         guard_last_administrator(p);
-    p->action = removes ? "user.remove" : "user.password";
-    p->target = one ? slice_str(arena_printf(&p->arena, "User/%.*s",
-                                             SLICE_FMT(r->credentials.item[0].user)))
-                    : SLICE_LIT("");
-    bytes_add_str(&p->detail, ",\"credentials\":[");
+    plan_set_action(p, removes ? "user.remove" : "user.password");
+    plan_set_target(p, one ? slice_str(arena_printf(&p->arena, "User/%.*s",
+                                                    SLICE_FMT(r->credentials.item[0].user)))
+                           : SLICE_LIT(""));
+    plan_add_detail(p, ",\"credentials\":[");
     for (size_t i = 0; i < r->credentials.n; i++)
         (r->credentials.item[i].remove ? drop : set)(p, &r->credentials.item[i]);
-    bytes_add_str(&p->detail, "]");
+    plan_add_detail(p, "]");
     for (size_t i = 0; i < r->credentials.n; i++) {
         if (changes_password(p->v, &r->credentials.item[i]))
             waiting_withdraw(p, r->credentials.item[i].user);

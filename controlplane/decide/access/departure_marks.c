@@ -9,7 +9,7 @@
 
 bool departure_is_noted(struct plan *p, enum departure what, struct slice name)
 {
-    return map_get(&p->marks.departed[what], name) != NULL;
+    return map_get(&p->departed[what], name) != NULL;
 }
 
 struct slice departure_parent_name(const struct view *v, struct slice name)
@@ -29,13 +29,13 @@ struct slice departure_parent_name(const struct view *v, struct slice name)
 const struct view_topic *departure_of_name(struct plan *p, enum departure what, struct slice name)
 {
     struct slice parent = departure_parent_name(p->v, name);
-    return map_get(&p->marks.departed[what], parent.n ? parent : name);
+    return map_get(&p->departed[what], parent.n ? parent : name);
 }
 
 static void note(struct plan *p, enum departure what, struct slice name, const void *value)
 {
-    map_put(&p->marks.departed[what], name, (void *)(uintptr_t)value);
-    p->marks.has_departures = true;
+    map_put(&p->departed[what], name, (void *)(uintptr_t)value);
+    p->has_departures = true;
 }
 
 static void note_principal(struct plan *p, struct slice name)

@@ -88,7 +88,7 @@ static void depart_from_grant(struct plan *p, const struct view_document *d)
         return;
     has_ended |= g->principals.n + g->issuer_groups.n == 0 ||
                  (loses_topics && g->topics.n == 0 && !outlives_its_topics(g));
-    p->grants_narrowed = true;
+    plan_note_grants_narrowed(p);
     if (has_ended) {
         struct row row = document_row(d->kind, d->name);
         facts_delete(&p->facts, &row, d->version);
@@ -132,11 +132,10 @@ static void revoke_departed_tokens(struct plan *p)
                         "the token %.*s is revoked with its creator %.*s; another member can "
                         "replace it with writ token add %.*s",
                         SLICE_FMT(t->name), SLICE_FMT(t->principal), SLICE_FMT(t->name));
-        bytes_printf(&p->detail, "%s\"%.*s\"", n++ ? "," : ",\"revoked_tokens\":[",
-                     SLICE_FMT(t->name));
+        plan_add_detail(p, "%s\"%.*s\"", n++ ? "," : ",\"revoked_tokens\":[", SLICE_FMT(t->name));
     }
     if (n > 0)
-        bytes_add_u8(&p->detail, ']');
+        plan_add_detail(p, "]");
 }
 
 /* The request's own documents are stored as they are, so they must not name a deleted team. */
@@ -203,7 +202,7 @@ static void keep_team_denials(struct plan *p, struct slice user)
         memcpy(names, was.item, was.n * sizeof *names);
         names[was.n] = user;
         now.grant.principals = (struct name_list){names, was.n + 1};
-        p->grants_narrowed = true;
+        plan_note_grants_narrowed(p);
         (void)plan_put_document(p, &now);
     }
 }
@@ -237,7 +236,7 @@ static void keep_an_administrator(struct plan *p, struct slice user)
 /* Adds the removal of their permissions to the plan. Denials stay. */
 void departures_settle(struct plan *p)
 {
-    if (p->out->code != ERR_OK || p->out->violations.n || !p->marks.has_departures)
+    if (p->out->code != ERR_OK || p->out->violations.n || !p->has_departures)
         return;
     struct slice target = p->target;
     if (p->r->kind == REQUEST_CREDENTIALS) {
@@ -260,5 +259,5 @@ void departures_settle(struct plan *p)
             depart_from_producer(p, d);
     }
     former_access_record(p);
-    p->target = target; /* the audit record stays about what was deleted */
+    plan_set_target(p, target); /* the audit record stays about what was deleted */
 }

@@ -22,24 +22,25 @@ struct access_transition {
     uint64_t seed; /* of hash tables; it does not affect the result */
 };
 
-enum shift_direction {
-    SHIFT_GAINS,
-    SHIFT_LOSES,
-    SHIFT_KEEPS, /* although the change seems to begin or end it */
-    SHIFT_LACKS, /* a rule begins to allow it, but without effect */
+enum item_direction {
+    DIRECTION_GAINS,
+    DIRECTION_LOSES,
+    DIRECTION_KEEPS, /* although the change seems to begin or end it */
+    DIRECTION_LACKS, /* a rule begins to allow it, but without effect */
 };
 
-enum shift_cause {
+enum item_cause {
     CAUSE_ALLOW,      /* a Grant or Producer begins or ceases to allow it */
     CAUSE_DENY,       /* a deny begins (loses) or ends (gains), also by leaving a team */
-    CAUSE_MEMBERSHIP, /* `name` is the team. SHIFT_UNMASKED: the holder can gain clearance by it. */
+    CAUSE_MEMBERSHIP, /* `name` is the team. OPERATION_UNMASKED: the holder can gain clearance by
+                         it. */
     CAUSE_OWNERSHIP,  /* a topic goes to another team */
     CAUSE_DELIVERY,   /* a Webhook or Link */
     CAUSE_PSEUDONYMS, /* `name` is a kind of pseudonym, which the teams `sharers` use */
     CAUSE_CLEARANCE,  /* a new reader has clearance already (effects.h) */
 };
 
-enum shift_holder {
+enum item_holder {
     HOLDER_PRINCIPAL, /* also "team:NAME" and "*" */
     HOLDER_ISSUER_GROUP,
     HOLDER_KEYS, /* the present and future keys of a Producer */
@@ -48,15 +49,15 @@ enum shift_holder {
 };
 
 /* Clearance for personal data, as one more bit of the operations. */
-enum { SHIFT_UNMASKED = 1 << ACCESS_OPERATIONS_END };
+enum { OPERATION_UNMASKED = 1 << ACCESS_OPERATIONS_END };
 
 /* One item of the difference. It borrows from the transition. */
-struct access_shift {
+struct access_item {
     const struct document_change *change; /* that causes it */
     const struct document *rule;          /* the Grant, Producer or Webhook; may be NULL */
-    enum shift_direction direction;
-    enum shift_cause cause;
-    enum shift_holder holder_kind;
+    enum item_direction direction;
+    enum item_cause cause;
+    enum item_holder holder_kind;
     struct slice holder;
     enum access_resource resource; /* a topic includes its subjects */
     struct slice name;             /* or a prefix and '*' */
@@ -66,8 +67,10 @@ struct access_shift {
     const char *reason; /* if it is not NULL, it ends the item's text (effects.h) */
 };
 
+/* The items of each Grant, Producer, Webhook and Link are adjacent, and in the order of the
+ * changes. Those that Teams and Topics cause follow them. */
 struct access_difference {
-    struct access_shift *item; /* those of one Grant are adjacent */
+    struct access_item *item;
     size_t n, cap;
     struct arena arena;
 };
@@ -77,8 +80,8 @@ void access_difference(const struct access_transition *t, struct access_differen
 void access_difference_free(struct access_difference *d);
 /* For a prefix that a Grant or Producer begins to allow or deny: does that change anything for this
  * topic under it? */
-bool access_shift_reaches(const struct view *before, const struct access_shift *s,
-                          struct slice topic);
+bool access_item_reaches(const struct view *before, const struct access_item *s,
+                         struct slice topic);
 
 /* Is the caller of q cleared for the topic of this name, which need not exist yet? */
 struct access_answer access_clearance_on(const struct access_question *q, struct slice topic);

@@ -5,7 +5,7 @@
 #include "decide/access/difference.h"
 
 /* Whatever costs more than the change is computed when it is first needed. */
-struct differing {
+struct difference_state {
     const struct access_transition *transition;
     const struct view *before;
     struct access_difference *out;
@@ -32,15 +32,15 @@ struct rule_terms {
 /* `d` may be NULL, which has no terms. */
 struct rule_terms rule_terms_of(const struct document *d);
 
-void difference_add(struct differing *x, const struct access_shift *s);
-const struct access_rules *difference_changed_rules(struct differing *x);
-void difference_of_rule(struct differing *x, const struct document_change *c);
-struct slice difference_team_principal(struct differing *x, struct slice team);
+void difference_add(struct difference_state *x, const struct access_item *s);
+const struct access_rules *difference_changed_rules(struct difference_state *x);
+void difference_of_rule(struct difference_state *x, const struct document_change *c);
+struct slice difference_team_principal(struct difference_state *x, struct slice team);
 
 /* ---- difference_teams.c ---- */
 
-void difference_of_members(struct differing *x);
-void difference_of_owners(struct differing *x);
-void difference_of_pseudonyms(struct differing *x);
+void difference_of_members(struct difference_state *x);
+void difference_of_owners(struct difference_state *x);
+void difference_of_pseudonyms(struct difference_state *x);
 
 #endif

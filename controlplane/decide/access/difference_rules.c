@@ -2,6 +2,7 @@
  * name or prefix, and a permission differs unless the other state covers it. */
 #include "decide/access/difference_parts.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/access/authors.h"
 #include "catalogue/access/team_names.h"
@@ -9,13 +10,20 @@
 #include "policy/access/ownership.h"
 #include "policy/name_list.h"
 
-void difference_add(struct differing *x, const struct access_shift *s)
+/* Every item passes here, so the decisions about approval can rely on these facts. */
+void difference_add(struct difference_state *x, const struct access_item *s)
 {
+    ASSERT(s->change);
+    ASSERT(s->direction != DIRECTION_LACKS && s->cause != CAUSE_CLEARANCE); /* see effects.h */
+    if (s->cause == CAUSE_ALLOW || s->cause == CAUSE_DENY)
+        ASSERT(s->rule && s->operations != 0);
+    if (s->holder_kind == HOLDER_KEYS)
+        ASSERT(s->rule && s->rule->kind == DOCUMENT_PRODUCER);
     MEM_ROOM(x->out->item, x->out->n, x->out->cap, 16);
     x->out->item[x->out->n++] = *s;
 }
 
-struct slice difference_team_principal(struct differing *x, struct slice team)
+struct slice difference_team_principal(struct difference_state *x, struct slice team)
 {
     return slice_str(arena_printf(&x->out->arena, "team:%.*s", SLICE_FMT(team)));
 }
@@ -33,6 +41,8 @@ static struct name_list every_name(void)
     return list_of_one(&star);
 }
 
+/* What a Grant covers of one resource. A role without names applies to every name. An allow
+ * includes the operations that its own imply, and a deny does not. */
 static struct rule_scope scope_of_grant(const struct grant *g, enum access_resource resource,
                                         struct name_list names)
 {
@@ -44,7 +54,7 @@ static struct rule_scope scope_of_grant(const struct grant *g, enum access_resou
     if (resource != ACCESS_CLUSTER)
         operations &= ~of_cluster;
     if (resource == ACCESS_TOPIC && g->personal)
-        operations |= SHIFT_UNMASKED;
+        operations |= OPERATION_UNMASKED;
     if (is_for_all || (resource == ACCESS_CLUSTER && g->cluster))
         names = every_name();
     return (struct rule_scope){resource, names, operations};
@@ -59,6 +69,7 @@ struct rule_terms rule_terms_of(const struct document *d)
             .holders = {[HOLDER_PRINCIPAL] = d->producer.principals,
                         [HOLDER_KEYS] = list_of_one(&d->name)},
             .scope = {{ACCESS_TOPIC, d->producer.topics, 1U << ACCESS_WRITE}}};
+    ASSERT(d->kind == DOCUMENT_GRANT);
     const struct grant *g = &d->grant;
     return (struct rule_terms){
         .holders = {[HOLDER_PRINCIPAL] = g->principals, [HOLDER_ISSUER_GROUP] = g->issuer_groups},
@@ -72,42 +83,50 @@ struct rule_terms rule_terms_of(const struct document *d)
 
 /* ---- what covers a permission ---- */
 
+/* A prefix covers the names and prefixes that begin with it. A name covers only itself. */
 static bool patterns_cover(struct name_list patterns, struct slice pattern)
 {
-    for (size_t i = 0; i < patterns.n; i++)
-        if (pattern_is_prefix(patterns.item[i])
-                ? slice_starts(pattern_stem(pattern), pattern_stem(patterns.item[i]))
-                : slice_eq(pattern, patterns.item[i]))
+    for (size_t i = 0; i < patterns.n; i++) {
+        const struct slice wider = patterns.item[i];
+        if (!pattern_is_prefix(wider) && slice_eq(pattern, wider))
             return true;
+        if (pattern_is_prefix(wider) && slice_starts(pattern_stem(pattern), pattern_stem(wider)))
+            return true;
+    }
     return false;
 }
 
 /* Does `version`, which has the terms `t`, apply to the holder wherever s->rule does? */
 static bool version_has_holder(const struct document *version, const struct rule_terms *t,
-                               const struct access_shift *s)
+                               const struct access_item *s)
 {
     if (!version)
         return false;
+    ASSERT(version->kind == s->rule->kind && s->holder_kind <= HOLDER_KEYS);
     if (s->holder_kind == HOLDER_KEYS) /* its team decides who has them */
         return slice_eq(version->producer.team, s->rule->producer.team);
     if (version->kind == DOCUMENT_PRODUCER)
         return name_list_has(t->holders[s->holder_kind], s->holder);
-    return t->denies == s->rule->grant.deny && access_hosts_cover(t->hosts, s->rule->grant.hosts) &&
-           (name_list_has(t->holders[s->holder_kind], s->holder) ||
-            name_list_has_str(t->holders[HOLDER_PRINCIPAL], "*"));
+    if (t->denies != s->rule->grant.deny || !access_hosts_cover(t->hosts, s->rule->grant.hosts))
+        return false;
+    return name_list_has(t->holders[s->holder_kind], s->holder) ||
+           name_list_has_str(t->holders[HOLDER_PRINCIPAL], "*");
 }
 
-/* The prefixes of groups match less in the Grant of an access request than in any other. */
+/* Do the names of `version` cover the item's? The prefixes of groups match less in the Grant of an
+ * access request than in any other. */
 static bool version_has_name(const struct view *before, const struct document *version,
-                             struct name_list names, const struct access_shift *s)
+                             struct name_list names, const struct access_item *s)
 {
-    return version && patterns_cover(names, s->name) &&
-           !(s->resource == ACCESS_GROUP && pattern_is_prefix(s->name) &&
-             view_grant_is_requested(before, &version->grant) &&
-             !grant_is_requested(&s->rule->grant));
+    if (!version || !patterns_cover(names, s->name))
+        return false;
+    if (s->resource != ACCESS_GROUP || !pattern_is_prefix(s->name))
+        return true;
+    ASSERT(version->kind == DOCUMENT_GRANT); /* a Producer names no groups */
+    return !view_grant_is_requested(before, &version->grant) || grant_is_requested(&s->rule->grant);
 }
 
-static struct access_permission permission_of(const struct access_shift *s)
+static struct access_permission permission_of(const struct access_item *s)
 {
     bool is_grant = s->rule->kind == DOCUMENT_GRANT;
     return (struct access_permission){.holder = s->holder,
@@ -121,6 +140,7 @@ static struct access_permission permission_of(const struct access_shift *s)
                                       .by = is_grant ? ACCESS_BY_GRANT : ACCESS_BY_PRODUCER};
 }
 
+/* A Producer allows writing. On a topic without a contract, a Grant does too. */
 static bool could_write(const struct view *v, struct slice principal, struct slice topic)
 {
     const struct view_topic *t = view_topic_live(v, topic);
@@ -133,7 +153,8 @@ static bool could_write(const struct view *v, struct slice principal, struct sli
            (t && !t->contract && v->access && access_allows(&q));
 }
 
-static bool could_write_already(const struct view *before, const struct access_shift *s)
+/* A principal that could write the topic gains nothing from a further Producer. */
+static bool could_write_already(const struct view *before, const struct access_item *s)
 {
     return s->rule->kind == DOCUMENT_PRODUCER && s->holder_kind == HOLDER_PRINCIPAL &&
            could_write(before, s->holder, s->name);
@@ -142,32 +163,34 @@ static bool could_write_already(const struct view *before, const struct access_s
 /* Another Grant that allows it already, or empty. The new Grant can outlive that one, so only a
  * prefix for the same holder counts, never for clearance, and only for a single name. A topic must
  * exist, so that its team sees the new Grant and can delete it. */
-static struct slice approved_prefix(const struct view *before, const struct access_shift *s)
+static struct slice approved_prefix(const struct view *before, const struct access_item *s)
 {
+    ASSERT(s->rule == s->change->now);
     struct access_permission permission = permission_of(s);
-    if (s->rule->kind != DOCUMENT_GRANT || permission.denies || s->operations & SHIFT_UNMASKED ||
-        pattern_is_prefix(s->name) ||
+    if (s->rule->kind != DOCUMENT_GRANT || permission.denies ||
+        s->operations & OPERATION_UNMASKED || pattern_is_prefix(s->name) ||
         (s->resource == ACCESS_TOPIC && !view_topic_live(before, s->name)))
         return SLICE_NULL;
     permission.only_prefixes = true;
     return access_covering_rule(before->access, &permission, NULL);
 }
 
-bool access_shift_reaches(const struct view *before, const struct access_shift *s,
-                          struct slice topic)
+bool access_item_reaches(const struct view *before, const struct access_item *s, struct slice topic)
 {
+    ASSERT(s->resource == ACCESS_TOPIC && pattern_is_prefix(s->name));
     if (s->change->kind == DOCUMENT_TEAM) /* the rule is the same in both states */
         return true;
     const struct document *was = s->change->was;
     const struct rule_terms t = rule_terms_of(was);
-    struct access_shift one = *s;
+    ASSERT(!was || t.scope[0].resource == ACCESS_TOPIC);
+    struct access_item one = *s;
     one.name = topic;
     if (version_has_holder(was, &t, &one) && version_has_name(before, was, t.scope[0].names, &one))
         one.operations &= ~t.scope[0].operations;
     return one.operations != 0 && !could_write_already(before, &one);
 }
 
-const struct access_rules *difference_changed_rules(struct differing *x)
+const struct access_rules *difference_changed_rules(struct difference_state *x)
 {
     if (x->changed_rules)
         return x->changed_rules;
@@ -180,9 +203,11 @@ const struct access_rules *difference_changed_rules(struct differing *x)
     return x->changed_rules = access_end(b);
 }
 
-/* The document that has the same effect in the second state, or empty. */
-static struct slice remaining_rule(struct differing *x, const struct access_shift *s)
+/* The document that has the same effect in the second state, or empty: first an unchanged one, then
+ * a new or changed one. Keys belong to one Producer, so no other can stand in for it. */
+static struct slice remaining_rule(struct difference_state *x, const struct access_item *s)
 {
+    ASSERT(s->rule == s->change->was);
     const struct access_permission permission = permission_of(s);
     if (s->holder_kind == HOLDER_KEYS)
         return SLICE_NULL;
@@ -195,54 +220,69 @@ static struct slice remaining_rule(struct differing *x, const struct access_shif
 
 /* ---- the difference ---- */
 
-static void add_permission(struct differing *x, struct access_shift s)
+/* The beginning of an allow and the end of a deny are gains, and their opposites are losses. If
+ * another rule has the same effect, the holder keeps what it has. */
+static void add_permission(struct difference_state *x, struct access_item s)
 {
-    bool begins = s.rule == s.change->now;
+    const bool begins = s.rule == s.change->now, allows = s.cause == CAUSE_ALLOW;
     if (s.operations == 0 || (begins && could_write_already(x->before, &s)))
         return;
-    s.other = begins ? approved_prefix(x->before, &s) : remaining_rule(x, &s);
-    s.direction = s.other.n                            ? SHIFT_KEEPS
-                  : begins == (s.cause == CAUSE_ALLOW) ? SHIFT_GAINS
-                                                       : SHIFT_LOSES;
+    if (begins) {
+        s.other = approved_prefix(x->before, &s);
+        s.direction = allows ? DIRECTION_GAINS : DIRECTION_LOSES;
+        ASSERT(allows || s.other.n == 0); /* a new deny always counts */
+    } else {
+        s.other = remaining_rule(x, &s);
+        s.direction = allows ? DIRECTION_LOSES : DIRECTION_GAINS;
+    }
+    if (s.other.n > 0)
+        s.direction = DIRECTION_KEEPS;
     difference_add(x, &s);
 }
 
-static void add_holders(struct differing *x, struct access_shift s, const struct rule_terms *own,
-                        const struct document *version, const struct rule_terms *t,
-                        uint32_t covered)
+/* `covered` are the operations that `version` has on the same name. They are no difference for the
+ * holders to which it applies. */
+static void add_holders(struct difference_state *x, struct access_item s,
+                        const struct rule_terms *own, const struct document *version,
+                        const struct rule_terms *t, uint32_t covered)
 {
     const uint32_t operations = s.operations;
-    for (enum shift_holder kind = 0; kind <= HOLDER_KEYS; kind++)
+    for (enum item_holder kind = 0; kind <= HOLDER_KEYS; kind++)
         for (size_t i = 0; i < own->holders[kind].n; i++) {
             s.holder_kind = kind;
             s.holder = own->holders[kind].item[i];
-            s.operations =
-                covered && version_has_holder(version, t, &s) ? operations & ~covered : operations;
+            s.operations = operations;
+            if (covered && version_has_holder(version, t, &s))
+                s.operations &= ~covered;
             add_permission(x, s);
         }
 }
 
 /* Adds the permissions of `rule` that `version`, the document in the other state, lacks. */
-static void add_uncovered(struct differing *x, const struct document_change *c,
+static void add_uncovered(struct difference_state *x, const struct document_change *c,
                           const struct document *rule, const struct document *version)
 {
     const struct rule_terms own = rule_terms_of(rule), t = rule_terms_of(version);
-    struct access_shift s = {
+    struct access_item s = {
         .change = c, .rule = rule, .cause = own.denies ? CAUSE_DENY : CAUSE_ALLOW};
     for (size_t r = 0; r < RULE_RESOURCES; r++)
         for (size_t i = 0; i < own.scope[r].names.n; i++) {
             s.resource = own.scope[r].resource;
             s.name = own.scope[r].names.item[i];
             s.operations = own.scope[r].operations;
-            add_holders(x, s, &own, version, &t,
-                        version_has_name(x->before, version, t.scope[r].names, &s)
-                            ? t.scope[r].operations
-                            : 0);
+            uint32_t covered = 0;
+            if (version_has_name(x->before, version, t.scope[r].names, &s)) {
+                ASSERT(t.scope[r].resource == s.resource);
+                covered = t.scope[r].operations;
+            }
+            add_holders(x, s, &own, version, &t, covered);
         }
 }
 
-void difference_of_rule(struct differing *x, const struct document_change *c)
+/* What only the new version has begins, and what only the old one has ends. */
+void difference_of_rule(struct difference_state *x, const struct document_change *c)
 {
+    ASSERT(c->kind == DOCUMENT_GRANT || c->kind == DOCUMENT_PRODUCER);
     add_uncovered(x, c, c->now, c->was);
     add_uncovered(x, c, c->was, c->now);
 }

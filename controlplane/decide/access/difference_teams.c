@@ -1,12 +1,13 @@
 /* The difference that follows from who is in a team, and from what its topics are. */
 #include "decide/access/difference_parts.h"
 
+#include "base/check.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/internal.h"
 #include "policy/name_list.h"
 
-static const struct document *document_after(const struct differing *x,
+static const struct document *document_after(const struct difference_state *x,
                                              const struct view_document *d)
 {
     const struct document_change *c = map_get(&x->changed[d->kind], d->name);
@@ -21,12 +22,14 @@ struct team_grant {
     const struct team_grant *next;
 };
 
-static void index_team_grants(struct differing *x, struct map *by_team)
+static void index_team_grants(struct difference_state *x, struct map *by_team)
 {
     size_t from, n = view_documents_of(x->before, DOCUMENT_GRANT, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct document *d = view_document_at(x->before, i)->document;
-        for (size_t k = 0; (d->grant.deny || d->grant.personal) && k < d->grant.principals.n; k++) {
+        if (!d->grant.deny && !d->grant.personal)
+            continue;
+        for (size_t k = 0; k < d->grant.principals.n; k++) {
             struct slice team = d->grant.principals.item[k];
             if (!slice_take(&team, "team:"))
                 continue;
@@ -37,7 +40,7 @@ static void index_team_grants(struct differing *x, struct map *by_team)
     }
 }
 
-static const struct access_rules *all_rules_after(struct differing *x)
+static const struct access_rules *all_rules_after(struct difference_state *x)
 {
     if (x->rules_after)
         return x->rules_after;
@@ -54,9 +57,11 @@ static const struct access_rules *all_rules_after(struct differing *x)
 }
 
 /* Those of s->operations that the holder has on the name only in the second state. */
-static uint32_t released_operations(struct differing *x, const struct access_shift *s,
+static uint32_t released_operations(struct difference_state *x, const struct access_item *s,
                                     struct slice name)
 {
+    ASSERT(x->before->access);
+    ASSERT(s->rule->kind == DOCUMENT_GRANT && s->rule->grant.deny);
     const struct name_list hosts = s->rule->grant.hosts;
     struct access_question after = {.principal = s->holder,
                                     .name = name,
@@ -74,9 +79,12 @@ static uint32_t released_operations(struct differing *x, const struct access_shi
     return released;
 }
 
-static uint32_t released_by_document(struct differing *x, const struct access_shift *s,
+/* The operations that are released on the first name under the prefix that `d` allows, and on which
+ * any is. `d` may be NULL. */
+static uint32_t released_by_document(struct difference_state *x, const struct access_item *s,
                                      const struct document *d)
 {
+    ASSERT(pattern_is_prefix(s->name));
     const struct slice stem = pattern_stem(s->name);
     if (!d)
         return 0;
@@ -85,27 +93,48 @@ static uint32_t released_by_document(struct differing *x, const struct access_sh
     if (d->kind != DOCUMENT_GRANT && d->kind != DOCUMENT_PRODUCER)
         return 0;
     const struct rule_terms t = rule_terms_of(d);
-    uint32_t released = 0;
-    for (size_t r = 0; !t.denies && r < RULE_RESOURCES; r++)
-        for (size_t i = 0;
-             !released && t.scope[r].resource == s->resource && i < t.scope[r].names.n; i++)
-            if (slice_starts(t.scope[r].names.item[i], stem))
-                released = released_operations(x, s, pattern_stem(t.scope[r].names.item[i]));
-    return released;
+    if (t.denies)
+        return 0;
+    for (size_t r = 0; r < RULE_RESOURCES; r++) {
+        if (t.scope[r].resource != s->resource)
+            continue;
+        for (size_t i = 0; i < t.scope[r].names.n; i++) {
+            const struct slice name = t.scope[r].names.item[i];
+            if (!slice_starts(name, stem))
+                continue;
+            const uint32_t released = released_operations(x, s, pattern_stem(name));
+            if (released)
+                return released;
+        }
+    }
+    return 0;
+}
+
+/* The operations that are released on the first topic under the prefix on which any is. */
+static uint32_t released_on_topics(struct difference_state *x, const struct access_item *s)
+{
+    ASSERT(s->resource == ACCESS_TOPIC);
+    const struct view *v = x->before;
+    const struct slice stem = pattern_stem(s->name);
+    for (size_t i = view_topic_find(v, stem); i < v->topics_n; i++) {
+        const struct slice name = view_topic_at(v, i)->name;
+        if (!slice_starts(name, stem))
+            break;
+        const uint32_t released = released_operations(x, s, name);
+        if (released)
+            return released;
+    }
+    return 0;
 }
 
 /* Whatever is allowed under a prefix is allowed on its stem, on a topic, or on a name that a
  * document has. */
-static uint32_t released_under_prefix(struct differing *x, const struct access_shift *s)
+static uint32_t released_under_prefix(struct difference_state *x, const struct access_item *s)
 {
     const struct view *v = x->before;
-    const struct slice stem = pattern_stem(s->name);
     uint32_t released = 0;
-    for (size_t i = view_topic_find(v, stem);
-         s->resource == ACCESS_TOPIC && !released && i < v->topics_n &&
-         slice_starts(view_topic_at(v, i)->name, stem);
-         i++)
-        released = released_operations(x, s, view_topic_at(v, i)->name);
+    if (s->resource == ACCESS_TOPIC)
+        released = released_on_topics(x, s);
     for (size_t i = 0; !released && i < v->documents_n; i++)
         released = released_by_document(x, s, view_document_at(v, i)->document);
     for (size_t i = 0; !released && i < x->transition->changes_n; i++)
@@ -113,7 +142,8 @@ static uint32_t released_under_prefix(struct differing *x, const struct access_s
     return released;
 }
 
-static void add_released(struct differing *x, struct access_shift s)
+/* One name on which the holder gains something makes the end of the deny an item. */
+static void add_released(struct difference_state *x, struct access_item s)
 {
     uint32_t released = released_operations(x, &s, pattern_stem(s.name));
     if (!released && pattern_is_prefix(s.name))
@@ -124,37 +154,40 @@ static void add_released(struct differing *x, struct access_shift s)
 }
 
 /* Whoever leaves a team leaves its denies too. That is a gain only with a rule that allows. */
-static void add_ended_denies(struct differing *x, const struct document_change *c,
+static void add_ended_denies(struct difference_state *x, const struct document_change *c,
                              const struct team_grant *grants, struct slice who)
 {
+    ASSERT(c->kind == DOCUMENT_TEAM && c->was);
     for (const struct team_grant *g = grants; g && x->before->access; g = g->next) {
         const struct rule_terms t = rule_terms_of(g->grant);
         for (size_t r = 0; t.denies && r < RULE_RESOURCES; r++)
             for (size_t i = 0; i < t.scope[r].names.n; i++)
-                add_released(x, (struct access_shift){.change = c,
-                                                      .rule = g->grant,
-                                                      .direction = SHIFT_GAINS,
-                                                      .cause = CAUSE_DENY,
-                                                      .holder = who,
-                                                      .resource = t.scope[r].resource,
-                                                      .name = t.scope[r].names.item[i],
-                                                      .operations = t.scope[r].operations});
+                add_released(x, (struct access_item){.change = c,
+                                                     .rule = g->grant,
+                                                     .direction = DIRECTION_GAINS,
+                                                     .cause = CAUSE_DENY,
+                                                     .holder = who,
+                                                     .resource = t.scope[r].resource,
+                                                     .name = t.scope[r].names.item[i],
+                                                     .operations = t.scope[r].operations});
     }
 }
 
-/* Adds the members that join or, if `leave` is set, that leave. */
-static void add_members(struct differing *x, const struct document_change *c,
+/* Adds the members that join or, if `leave` is set, that leave. One can gain clearance by joining a
+ * team that has it, or by leaving a team that is denied it. */
+static void add_members(struct difference_state *x, const struct document_change *c,
                         const struct team_grant *grants, bool leave)
 {
+    ASSERT(c->kind == DOCUMENT_TEAM);
     const struct document *with = leave ? c->was : c->now, *without = leave ? c->now : c->was;
-    struct access_shift s = {.change = c,
-                             .direction = leave ? SHIFT_LOSES : SHIFT_GAINS,
-                             .cause = CAUSE_MEMBERSHIP,
-                             .resource = ACCESS_TEAM,
-                             .name = c->name};
+    struct access_item s = {.change = c,
+                            .direction = leave ? DIRECTION_LOSES : DIRECTION_GAINS,
+                            .cause = CAUSE_MEMBERSHIP,
+                            .resource = ACCESS_TEAM,
+                            .name = c->name};
     for (const struct team_grant *g = grants; g; g = g->next)
         if (g->grant->grant.personal && g->grant->grant.deny == leave)
-            s.operations = SHIFT_UNMASKED;
+            s.operations = OPERATION_UNMASKED;
     for (size_t i = 0; with && i < with->team.members.n; i++) {
         s.holder = with->team.members.item[i];
         if (without && team_has_member(&without->team, s.holder))
@@ -165,7 +198,7 @@ static void add_members(struct differing *x, const struct document_change *c,
     }
 }
 
-void difference_of_members(struct differing *x)
+void difference_of_members(struct difference_state *x)
 {
     struct map by_team = {.seed = x->transition->seed};
     if (x->changed[DOCUMENT_TEAM].n == 0)
@@ -184,8 +217,10 @@ void difference_of_members(struct differing *x)
 /* ---- the owners of topics ---- */
 
 /* Notes the patterns that match the topic. */
-static void note_moved(struct differing *x, struct map *moved, const struct document_change *c)
+static void note_moved(struct difference_state *x, struct map *moved,
+                       const struct document_change *c)
 {
+    ASSERT(c->kind == DOCUMENT_TOPIC && c->now);
     map_put(moved, c->name, (void *)(uintptr_t)c);
     for (size_t n = 0; n <= c->name.n; n++)
         map_put(moved,
@@ -194,20 +229,21 @@ static void note_moved(struct differing *x, struct map *moved, const struct docu
 }
 
 /* Grants and Producers refer to names, so a topic takes them along to its new team. */
-static void add_kept_rule(struct differing *x, const struct map *moved, const struct document *d)
+static void add_kept_rule(struct difference_state *x, const struct map *moved,
+                          const struct document *d)
 {
     const struct rule_terms t = rule_terms_of(d);
-    struct access_shift s = {.rule = d,
-                             .direction = SHIFT_KEEPS,
-                             .cause = CAUSE_OWNERSHIP,
-                             .resource = ACCESS_TOPIC,
-                             .operations = t.scope[0].operations};
+    struct access_item s = {.rule = d,
+                            .direction = DIRECTION_KEEPS,
+                            .cause = CAUSE_OWNERSHIP,
+                            .resource = ACCESS_TOPIC,
+                            .operations = t.scope[0].operations};
     if (!d || t.denies || (d->kind == DOCUMENT_GRANT && d->grant.topics.n == 0))
         return;
     for (size_t i = 0; i < t.scope[0].names.n; i++) {
         s.name = t.scope[0].names.item[i];
         s.change = map_get(moved, s.name);
-        for (enum shift_holder kind = 0; s.change && kind <= HOLDER_KEYS; kind++)
+        for (enum item_holder kind = 0; s.change && kind <= HOLDER_KEYS; kind++)
             for (size_t k = 0; k < t.holders[kind].n; k++) {
                 s.holder_kind = kind;
                 s.holder = t.holders[kind].item[k];
@@ -216,10 +252,10 @@ static void add_kept_rule(struct differing *x, const struct map *moved, const st
     }
 }
 
-static void add_owner(struct differing *x, const struct document_change *c, struct slice team,
-                      enum shift_direction direction)
+static void add_owner(struct difference_state *x, const struct document_change *c,
+                      struct slice team, enum item_direction direction)
 {
-    difference_add(x, &(struct access_shift){
+    difference_add(x, &(struct access_item){
                           .change = c,
                           .direction = direction,
                           .cause = CAUSE_OWNERSHIP,
@@ -229,18 +265,21 @@ static void add_owner(struct differing *x, const struct document_change *c, stru
                           .operations = access_role_operations(ACCESS_ROLE_OWNER, ACCESS_TOPIC)});
 }
 
-void difference_of_owners(struct differing *x)
+/* An existing topic moves when it gets its first contract, or one of another team. The new team
+ * gains the rights of an owner, and the old one loses them. */
+void difference_of_owners(struct difference_state *x)
 {
     struct map moved = {.seed = x->transition->seed};
     for (size_t i = 0; i < x->transition->changes_n; i++) {
         const struct document_change *c = &x->transition->change[i];
-        const struct view_topic *t =
-            c->kind == DOCUMENT_TOPIC && c->now ? view_topic_live(x->before, c->name) : NULL;
+        if (c->kind != DOCUMENT_TOPIC || !c->now)
+            continue;
+        const struct view_topic *t = view_topic_live(x->before, c->name);
         if (!t || (t->contract && slice_eq(t->contract->team, c->now->topic.team)))
             continue;
-        add_owner(x, c, c->now->topic.team, SHIFT_GAINS);
+        add_owner(x, c, c->now->topic.team, DIRECTION_GAINS);
         if (t->contract)
-            add_owner(x, c, t->contract->team, SHIFT_LOSES);
+            add_owner(x, c, t->contract->team, DIRECTION_LOSES);
         note_moved(x, &moved, c);
     }
     for (size_t i = 0; moved.n > 0 && i < x->before->documents_n; i++) {
@@ -259,7 +298,7 @@ struct kind_users {
 };
 
 /* Returns the other teams that use the kind, or none if this team uses it already. */
-static struct name_list join_kind(struct differing *x, struct map *kinds, struct slice kind,
+static struct name_list join_kind(struct difference_state *x, struct map *kinds, struct slice kind,
                                   struct slice team)
 {
     struct kind_users *users = map_get(kinds, kind);
@@ -276,12 +315,13 @@ static struct name_list join_kind(struct differing *x, struct map *kinds, struct
         for (size_t i = 0; i < others.n; i++)
             users->teams.item[i] = others.item[i];
     }
+    ASSERT(users->teams.n < users->cap);
     users->teams.item[users->teams.n++] = team;
     return others;
 }
 
 /* A deleted topic counts while it can be brought back. */
-static void index_kinds(struct differing *x, struct map *kinds)
+static void index_kinds(struct difference_state *x, struct map *kinds)
 {
     for (size_t i = 0; i < x->before->topics_all_n; i++) {
         const struct contract *k = view_topic_at(x->before, i)->contract;
@@ -290,6 +330,7 @@ static void index_kinds(struct differing *x, struct map *kinds)
     }
 }
 
+/* A topic that keeps its team and its kind gives nobody anything new. */
 static bool had_kind(const struct view *before, const struct contract *k, struct slice kind)
 {
     const struct view_topic *t = view_topic_live(before, k->name);
@@ -299,17 +340,19 @@ static bool had_kind(const struct view *before, const struct contract *k, struct
 
 /* A team that has a topic with a kind of pseudonym can compute that of any ID, by writing the ID to
  * the topic. All teams that use one kind can thus compute each other's. */
-void difference_of_pseudonyms(struct differing *x)
+void difference_of_pseudonyms(struct difference_state *x)
 {
     struct map kinds = {.seed = x->transition->seed};
     for (size_t i = 0; i < x->transition->changes_n; i++) {
         const struct document_change *c = &x->transition->change[i];
-        const struct contract *k = c->kind == DOCUMENT_TOPIC && c->now ? &c->now->topic : NULL;
-        for (size_t j = 0; k && j < k->personal.pseudonym_kinds.n; j++) {
-            struct access_shift s = {.change = c,
-                                     .direction = SHIFT_GAINS,
-                                     .cause = CAUSE_PSEUDONYMS,
-                                     .name = k->personal.pseudonym_kinds.item[j]};
+        if (c->kind != DOCUMENT_TOPIC || !c->now)
+            continue;
+        const struct contract *k = &c->now->topic;
+        for (size_t j = 0; j < k->personal.pseudonym_kinds.n; j++) {
+            struct access_item s = {.change = c,
+                                    .direction = DIRECTION_GAINS,
+                                    .cause = CAUSE_PSEUDONYMS,
+                                    .name = k->personal.pseudonym_kinds.item[j]};
             if (had_kind(x->before, k, s.name))
                 continue;
             if (kinds.n == 0)

@@ -1,8 +1,9 @@
 #include "decide/access/effects.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/access/authors.h"
-#include "catalogue/access/supposed.h"
+#include "catalogue/access/preview.h"
 #include "catalogue/access/team_names.h"
 #include "decide/access/approval.h"
 #include "decide/access/owners.h"
@@ -11,8 +12,8 @@
 /* How many names are tried for the written items, and again for the implied ones. */
 enum { SAMPLES_MAX = 4000 };
 
-struct suppositions {
-    struct supposition *item;
+struct preview_changes {
+    struct preview_change *item;
     size_t n, cap;
 };
 
@@ -21,14 +22,16 @@ static void collect_changes(struct effects *x)
 {
     struct plan *p = x->p;
     struct map known = {.seed = p->documents.seed};
-    x->change = arena_zalloc(&p->arena, p->marks.written_n, sizeof *x->change);
-    for (size_t i = 0; i < p->marks.written_n; i++) {
-        const struct document_change *w = &p->marks.written[i];
+    x->change = arena_zalloc(&p->arena, p->written_n, sizeof *x->change);
+    for (size_t i = 0; i < p->written_n; i++) {
+        const struct document_change *w = &p->written[i];
         struct slice key =
             slice_str(arena_printf(&p->arena, "%d %.*s", w->kind, SLICE_FMT(w->name)));
         struct document_change *c = map_get(&known, key);
-        if (!c)
-            map_put(&known, key, c = &x->change[x->changes_n++]);
+        if (!c) {
+            c = &x->change[x->changes_n++];
+            map_put(&known, key, c);
+        }
         const struct view_document *old =
             w->kind == DOCUMENT_TOPIC ? NULL : view_document_by_name(p->v, w->kind, w->name);
         *c = (struct document_change){w->kind, w->name, old ? old->document : NULL, w->now};
@@ -36,51 +39,57 @@ static void collect_changes(struct effects *x)
     map_free(&known);
 }
 
-static void suppose(struct suppositions *all, struct supposition s)
+static void add_change(struct preview_changes *all, struct preview_change s)
 {
     MEM_ROOM(all->item, all->n, all->cap, 8);
     all->item[all->n++] = s;
 }
 
-static void suppose_internal_topics(struct plan *p, struct suppositions *all,
-                                    const struct producer *producer)
+/* A topic that becomes internal is added once, even if several entries match it. */
+static void add_internal_topics(struct plan *p, struct preview_changes *all,
+                                const struct producer *producer)
 {
     for (size_t i = 0; i < producer->internal.n; i++) {
         size_t at = 0;
         for (const struct view_topic *t;
              (t = owners_next_topic(p->v, producer->internal.item[i], &at));)
             if (!plan_goes(p, DOCUMENT_TOPIC, t->name) &&
-                marks_remove(&p->marks, MARK_INTERNAL, t->name))
-                suppose(all, (struct supposition){.kind = DOCUMENT_TOPIC,
-                                                  .name = t->name,
-                                                  .internal_team = producer->team});
+                marks_have(&p->marks, MARK_INTERNAL, t->name) &&
+                marks_add(&p->marks, MARK_INTERNAL_PREVIEWED, t->name))
+                add_change(all, (struct preview_change){.kind = DOCUMENT_TOPIC,
+                                                        .name = t->name,
+                                                        .internal_team = producer->team});
     }
 }
 
 static const struct view *view_after(const struct effects *x)
 {
     struct plan *p = x->p;
-    struct suppositions all = {0};
+    struct preview_changes all = {0};
     for (size_t i = 0; i < x->changes_n; i++) {
         const struct document_change *c = &x->change[i];
         struct slice author = team_author_row(c->kind, c->name, &p->arena).cell[META_NAME].b;
         bool deletes_topic = c->kind == DOCUMENT_TOPIC && !c->now;
-        suppose(&all, (struct supposition){
-                          .kind = c->kind,
-                          .name = c->name,
-                          .now = c->now,
-                          .is_kept = deletes_topic && soft_delete_time(p, c->name) > 0,
-                          .reverses_author = marks_have(&p->marks, MARK_AUTHOR_REVERSED, author)});
+        add_change(&all,
+                   (struct preview_change){
+                       .kind = c->kind,
+                       .name = c->name,
+                       .now = c->now,
+                       .is_kept = deletes_topic && soft_delete_time(p, c->name) > 0,
+                       .reverses_author = marks_have(&p->marks, MARK_AUTHOR_REVERSED, author)});
         if (c->kind == DOCUMENT_PRODUCER && c->now)
-            suppose_internal_topics(p, &all, &c->now->producer);
+            add_internal_topics(p, &all, &c->now->producer);
     }
-    const struct view *after = view_suppose(p->v, all.item, all.n);
+    const struct view *after = view_preview(p->v, all.item, all.n);
     mem_free(all.item);
     return after;
 }
 
+/* Each of the three passes has its own limit of samples, so that none can use up those of the next.
+ */
 static void report_effects(struct plan *p, const struct access_difference *written)
 {
+    ASSERT(p->v->access);
     struct effects x = {.p = p,
                         .before = p->v,
                         .operations.seed = p->documents.seed,
@@ -90,7 +99,7 @@ static void report_effects(struct plan *p, const struct access_difference *writt
     collect_changes(&x);
     x.after = view_after(&x);
     for (size_t i = 0; written && i < written->n; i++)
-        effects_add_written(&x, written->item[i], p->marks.difference_waits[i]);
+        effects_add_written(&x, written->item[i], p->difference_waits[i]);
     x.samples_left = SAMPLES_MAX;
     effects_add_implied(&x);
     x.samples_left = SAMPLES_MAX;
@@ -102,16 +111,19 @@ static void report_effects(struct plan *p, const struct access_difference *writt
     map_free(&x.operations);
     map_free(&x.probed);
     map_free(&x.patterns);
-    view_supposed_free(x.after);
+    view_preview_free(x.after);
 }
 
+/* The checks need a view of the second state, which exists only for valid documents. Without it,
+ * the difference is reported as it is written. */
 void effects_settle(struct plan *p)
 {
-    struct access_difference *written = p->marks.difference;
-    if (p->marks.written_n > 0 && p->out->code == ERR_OK && !p->marks.has_unreadable)
+    ASSERT(!p->difference == !p->difference_waits);
+    struct access_difference *written = p->difference;
+    if (p->written_n > 0 && p->out->code == ERR_OK && !p->has_unreadable)
         report_effects(p, written);
     else if (written && p->v->access) /* a Kafka ACL */
-        approval_report(p, written, p->marks.difference_waits);
+        approval_report(p, written, p->difference_waits);
     if (written)
         access_difference_free(written);
 }

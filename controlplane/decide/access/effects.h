@@ -25,14 +25,14 @@ struct effects {
 
 /* ---- effects_probe.c ---- */
 
-void effects_add(struct effects *x, const struct access_shift *s, bool waits);
+void effects_add(struct effects *x, const struct access_item *s, bool waits);
 /* Adds an item of the difference, as the checks confirm or correct it. */
-void effects_add_written(struct effects *x, struct access_shift s, bool waits);
+void effects_add_written(struct effects *x, struct access_item s, bool waits);
 /* Adds what changes for the holder and name of `s`, unless that is shown already. A loss is also an
  * impact, unless the request states it. */
-void effects_probe(struct effects *x, struct access_shift s, bool is_stated);
+void effects_probe(struct effects *x, struct access_item s, bool is_stated);
 /* The same for those logins that no document names, if the holder is a team. */
-void effects_probe_logins(struct effects *x, struct access_shift s, bool is_stated);
+void effects_probe_logins(struct effects *x, struct access_item s, bool is_stated);
 /* Adds the clearance that already exists where the shown items begin or end reading. */
 void effects_add_clearance(struct effects *x);
 

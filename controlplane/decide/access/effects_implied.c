@@ -2,6 +2,7 @@
  * choose enough of them, because the checks decide what is reported. */
 #include "decide/access/effects.h"
 
+#include "base/check.h"
 #include "catalogue/access/authors.h"
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_names.h"
@@ -31,19 +32,27 @@ static struct slice team_principal(const struct effects *x, struct slice team)
     return slice_str(arena_printf(&x->p->arena, "team:%.*s", SLICE_FMT(team)));
 }
 
+static void add_moved(struct effects *x, struct map *by_pattern, struct slice pattern,
+                      struct moved_name moved)
+{
+    ASSERT(moved.change);
+    struct moved_name *m = arena_alloc(&x->p->arena, sizeof *m);
+    *m = moved;
+    m->next = map_put(by_pattern, pattern, m);
+}
+
+/* Notes the name under each pattern that matches all of it. */
 static void note_moved(struct effects *x, struct map *by_pattern, const struct document_change *c,
                        struct slice name)
 {
-    struct arena *a = &x->p->arena;
-    for (size_t n = 0; n <= name.n + 1; n++) {
-        if (n >= name.n && pattern_is_prefix(name))
-            return;
-        struct moved_name *m = arena_alloc(a, sizeof *m);
-        struct slice pattern =
-            n > name.n ? name : slice_str(arena_printf(a, "%.*s*", (int)n, (const char *)name.p));
-        *m = (struct moved_name){c, name, NULL};
-        m->next = map_put(by_pattern, pattern, m);
+    const bool is_prefix = pattern_is_prefix(name);
+    const struct slice stem = pattern_stem(name);
+    for (size_t n = 0; n <= stem.n; n++) {
+        const char *prefix = arena_printf(&x->p->arena, "%.*s*", (int)n, (const char *)stem.p);
+        add_moved(x, by_pattern, slice_str(prefix), (struct moved_name){c, name, NULL});
     }
+    if (!is_prefix)
+        add_moved(x, by_pattern, name, (struct moved_name){c, name, NULL});
 }
 
 static bool is_deleted_team(const struct effects *x, struct slice team)
@@ -58,16 +67,18 @@ static void probe_names_of_team(struct effects *x, const struct document_change 
 {
     if (team.n == 0 || is_deleted_team(x, team))
         return;
-    struct access_shift s = {.change = c,
-                             .holder = team_principal(x, team),
-                             .resource = ACCESS_GROUP,
-                             .name =
-                                 slice_str(arena_printf(&x->p->arena, "%.*s*", SLICE_FMT(stem)))};
+    struct access_item s = {.change = c,
+                            .holder = team_principal(x, team),
+                            .resource = ACCESS_GROUP,
+                            .name =
+                                slice_str(arena_printf(&x->p->arena, "%.*s*", SLICE_FMT(stem)))};
     effects_probe(x, s, false);
     s.resource = ACCESS_TRANSACTIONAL_ID;
     effects_probe(x, s, false);
 }
 
+/* A team's rights on a topic, and on its groups, depend on the topic's team and contract. Both the
+ * old and the new team are probed when these change. */
 static void follow_moved_topic(struct implied *m, const struct document_change *c,
                                struct slice name)
 {
@@ -85,16 +96,16 @@ static void follow_moved_topic(struct implied *m, const struct document_change *
         probe_names_of_team(x, c, teams[i], teams[i]);
         if (!was || !now || teams[i].n == 0)
             continue;
-        const struct access_shift s = {.change = c,
-                                       .holder = team_principal(x, teams[i]),
-                                       .resource = ACCESS_TOPIC,
-                                       .name = name};
+        const struct access_item s = {.change = c,
+                                      .holder = team_principal(x, teams[i]),
+                                      .resource = ACCESS_TOPIC,
+                                      .name = name};
         effects_probe(x, s, true);
         effects_probe_logins(x, s, false);
     }
 }
 
-static void probe_each(struct effects *x, struct access_shift s, struct name_list holders,
+static void probe_each(struct effects *x, struct access_item s, struct name_list holders,
                        struct name_list names)
 {
     for (size_t i = 0; i < names.n; i++)
@@ -113,7 +124,7 @@ static void follow_producer(struct implied *m, const struct document_change *c,
     if (!d)
         return;
     const struct producer *producer = &d->producer;
-    const struct access_shift s = {.change = c, .rule = d, .resource = ACCESS_TOPIC};
+    const struct access_item s = {.change = c, .rule = d, .resource = ACCESS_TOPIC};
     struct slice team = team_principal(x, producer->team);
     probe_each(x, s, producer->principals, producer->internal);
     probe_each(x, s, (struct name_list){&team, 1}, producer->internal);
@@ -140,6 +151,7 @@ static void follow_producer(struct implied *m, const struct document_change *c,
 /* A group belongs to the team with the longest name that it begins with. */
 static void follow_team(struct implied *m, const struct document_change *c)
 {
+    ASSERT(c->kind == DOCUMENT_TEAM && !(c->was && c->now));
     struct effects *x = m->x;
     const struct team *shorter = team_of_name(c->now ? x->before : x->after, c->name);
     if (shorter)
@@ -150,8 +162,11 @@ static void follow_team(struct implied *m, const struct document_change *c)
     map_put(&m->limits, c->name, (void *)(uintptr_t)c);
 }
 
+/* A Policy affects the team that adopts topics by it, and whether logins are limited to their
+ * teams' rights. */
 static void follow_policy(struct implied *m, const struct document_change *c)
 {
+    ASSERT(c->kind == DOCUMENT_POLICY);
     struct effects *x = m->x;
     if (c->was)
         probe_names_of_team(x, c, c->was->policy.adopt.team, c->was->policy.adopt.team);
@@ -174,7 +189,7 @@ static const struct document_change *change_of_holder(const struct implied *m, s
     return c && c->kind == DOCUMENT_TEAM && c->now ? c : NULL;
 }
 
-static void probe_moved(struct effects *x, struct access_shift s)
+static void probe_moved(struct effects *x, struct access_item s)
 {
     effects_probe(x, s, s.change->kind == DOCUMENT_PRODUCER);
     if (s.resource == ACCESS_TOPIC)
@@ -182,7 +197,7 @@ static void probe_moved(struct effects *x, struct access_shift s)
 }
 
 /* Probes the names that both the pattern s.name and a moved one match. */
-static void probe_moved_names(const struct implied *m, struct access_shift s)
+static void probe_moved_names(const struct implied *m, struct access_item s)
 {
     struct effects *x = m->x;
     const struct map *moved = s.resource == ACCESS_TOPIC ? &m->topics : &m->teams;
@@ -195,19 +210,23 @@ static void probe_moved_names(const struct implied *m, struct access_shift s)
     }
     s.name = pattern;
     const struct map *stems = s.resource == ACCESS_TOPIC ? &m->topic_stems : &m->team_stems;
-    for (size_t n = stems->n ? stem.n : 0; n > 0; n--)
-        if ((s.change = map_get(stems, slice_of(stem.p, n))))
+    if (stems->n == 0)
+        return;
+    for (size_t n = stem.n; n > 0; n--) {
+        s.change = map_get(stems, slice_of(stem.p, n));
+        if (s.change)
             probe_moved(x, s);
+    }
 }
 
-typedef void permission_visitor(const struct implied *m, struct access_shift s);
+typedef void permission_visitor(const struct implied *m, struct access_item s);
 
 /* Visits each holder and name of a Grant or Producer. */
 static void visit_permissions(const struct implied *m, const struct document_change *c,
                               const struct document *rule, permission_visitor *visit)
 {
     const struct rule_terms t = rule_terms_of(rule);
-    struct access_shift s = {.change = c, .rule = rule};
+    struct access_item s = {.change = c, .rule = rule};
     for (s.holder_kind = 0; s.holder_kind < HOLDER_KEYS; s.holder_kind++)
         for (size_t k = 0; k < t.holders[s.holder_kind].n; k++)
             for (size_t r = 0; r < RULE_RESOURCES; r++)
@@ -220,7 +239,9 @@ static void visit_permissions(const struct implied *m, const struct document_cha
                 }
 }
 
-static void follow_allow(const struct implied *m, struct access_shift s)
+/* An unchanged rule can give more or less when its name moves, or when the limit of its holder
+ * changes. */
+static void follow_allow(const struct implied *m, struct access_item s)
 {
     probe_moved_names(m, s);
     s.change = change_of_holder(m, s.holder);
@@ -229,7 +250,7 @@ static void follow_allow(const struct implied *m, struct access_shift s)
 }
 
 /* A Grant that goes with its topic takes its groups along. */
-static void follow_departure(const struct implied *m, struct access_shift s)
+static void follow_departure(const struct implied *m, struct access_item s)
 {
     struct slice team = s.holder;
     if (s.resource != ACCESS_TOPIC && !(slice_take(&team, "team:") && is_deleted_team(m->x, team)))
@@ -237,9 +258,9 @@ static void follow_departure(const struct implied *m, struct access_shift s)
 }
 
 /* A team's deny spares those who run the cluster, until an administrator changes it. */
-static void follow_adopted_deny(const struct implied *m, struct access_shift s)
+static void follow_adopted_deny(const struct implied *m, struct access_item s)
 {
-    s.direction = SHIFT_LOSES;
+    s.direction = DIRECTION_LOSES;
     s.cause = CAUSE_DENY;
     s.reason = ", because of a deny that applies to administrators too from now on";
     if (s.operations)
@@ -249,7 +270,7 @@ static void follow_adopted_deny(const struct implied *m, struct access_shift s)
 static void follow_grant(const struct implied *m, const struct document_change *c)
 {
     const struct effects *x = m->x;
-    if (!c->now && x->p->marks.has_departures)
+    if (!c->now && x->p->has_departures)
         visit_permissions(m, c, c->was, follow_departure);
     else if (c->was && c->now && c->was->grant.deny && c->now->grant.deny &&
              view_is_by_team(x->before, c->kind, c->name) &&

@@ -1,6 +1,7 @@
 /* Compares the results of the brokers' checks in the two views. */
 #include "decide/access/effects.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_logins.h"
@@ -9,29 +10,33 @@
 #include "decide/access/approval.h"
 #include "decide/access/owners.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_waiting.h"
 #include "policy/access/issuer_groups.h"
 #include "policy/access/ownership.h"
 
 enum {
     READS = 1U << ACCESS_READ,
-    LOOKS = 1U << ACCESS_DESCRIBE | 1U << ACCESS_DESCRIBE_CONFIGS,
+    DESCRIBES = 1U << ACCESS_DESCRIBE | 1U << ACCESS_DESCRIBE_CONFIGS,
 };
 
 /* ---- the list ---- */
 
-static uint32_t *shown_operations(struct effects *x, const struct access_shift *s)
+static uint32_t *shown_operations(struct effects *x, const struct access_item *s)
 {
     struct slice key =
         slice_str(arena_printf(&x->p->arena, "%d %d %d %.*s\n%.*s", s->direction, s->holder_kind,
                                s->resource, SLICE_FMT(s->holder), SLICE_FMT(s->name)));
     uint32_t *bits = map_get(&x->operations, key);
-    if (!bits)
-        map_put(&x->operations, key, bits = arena_zalloc(&x->p->arena, 1, sizeof *bits));
+    if (!bits) {
+        bits = arena_zalloc(&x->p->arena, 1, sizeof *bits);
+        map_put(&x->operations, key, bits);
+    }
     return bits;
 }
 
-void effects_add(struct effects *x, const struct access_shift *s, bool waits)
+void effects_add(struct effects *x, const struct access_item *s, bool waits)
 {
+    ASSERT(s->change);
     MEM_ROOM(x->waits, x->shown.n, x->waits_cap, 16);
     MEM_ROOM(x->shown.item, x->shown.n, x->shown.cap, 16);
     x->waits[x->shown.n] = waits;
@@ -39,12 +44,12 @@ void effects_add(struct effects *x, const struct access_shift *s, bool waits)
     *shown_operations(x, s) |= s->operations;
 }
 
-static void add_impact(struct effects *x, enum plan_code code, const struct access_shift *s,
+static void add_impact(struct effects *x, enum plan_code code, const struct access_item *s,
                        const char *remedy)
 {
     if (approval_shows(x->p, s))
         plan_impact(x->p, code, s->change->kind, s->change->name, -1, "%s%s",
-                    approval_shift_text(x->p, s), remedy);
+                    approval_item_text(x->p, s), remedy);
 }
 
 /* ---- sampling ---- */
@@ -58,22 +63,22 @@ struct samples {
     bool is_complete;
 };
 
-static struct effective access_with_clearance(struct access_question q,
-                                              const struct access_shift *s, struct slice name)
+static struct effective access_with_clearance(struct access_question q, const struct access_item *s,
+                                              struct slice name)
 {
     struct effective e = effective_access(q, s->resource, name, s->operations);
-    if (!(s->operations & SHIFT_UNMASKED))
+    if (!(s->operations & OPERATION_UNMASKED))
         return e;
     const struct access_answer clearance = access_clearance_on(&q, name);
-    if (s->operations == SHIFT_UNMASKED || (clearance.allowed && e.operations == 0))
+    if (s->operations == OPERATION_UNMASKED || (clearance.allowed && e.operations == 0))
         e.allow = clearance;
-    if ((e.operations | SHIFT_UNMASKED) == s->operations)
+    if ((e.operations | OPERATION_UNMASKED) == s->operations)
         e.denial = clearance;
-    e.operations |= clearance.allowed ? SHIFT_UNMASKED : 0;
+    e.operations |= clearance.allowed ? OPERATION_UNMASKED : 0;
     return e;
 }
 
-static void sample_name(struct effects *x, const struct access_shift *s, struct name_list hosts,
+static void sample_name(struct effects *x, const struct access_item *s, struct name_list hosts,
                         struct slice name, struct samples *a)
 {
     a->is_complete &= x->samples_left > 0;
@@ -105,7 +110,7 @@ static void sample_name(struct effects *x, const struct access_shift *s, struct 
 }
 
 /* No document has a name with the last character, so these stand for future names. */
-static void sample_future_names(struct effects *x, const struct access_shift *s,
+static void sample_future_names(struct effects *x, const struct access_item *s,
                                 struct name_list hosts, struct slice stem, struct samples *a)
 {
     sample_name(x, s, hosts, slice_str(arena_printf(&x->p->arena, "%.*s\1", SLICE_FMT(stem))), a);
@@ -145,7 +150,7 @@ static const struct matching_topics *topics_matching(struct effects *x, struct s
     return m;
 }
 
-static void sample_prefix(struct effects *x, const struct access_shift *s, struct name_list hosts,
+static void sample_prefix(struct effects *x, const struct access_item *s, struct name_list hosts,
                           struct samples *a)
 {
     const struct slice stem = pattern_stem(s->name);
@@ -162,14 +167,17 @@ static void sample_prefix(struct effects *x, const struct access_shift *s, struc
         sample_name(x, s, hosts, topics.item[i], a);
 }
 
-static struct name_list hosts_of(const struct access_shift *s)
+static struct name_list hosts_of(const struct access_item *s)
 {
     return s->rule && s->rule->kind == DOCUMENT_GRANT ? s->rule->grant.hosts
                                                       : (struct name_list){0};
 }
 
-static struct samples sample(struct effects *x, const struct access_shift *s)
+/* Puts the same questions to both views, for each host of the rule. The caller has checked
+ * may_sample. */
+static struct samples sample(struct effects *x, const struct access_item *s)
 {
+    ASSERT(s->holder_kind < HOLDER_KEYS && s->resource != ACCESS_CLUSTER);
     const struct name_list hosts = hosts_of(s);
     struct samples a = {.is_complete = true};
     for (size_t i = 0; i == 0 || i < hosts.n; i++) {
@@ -183,18 +191,23 @@ static struct samples sample(struct effects *x, const struct access_shift *s)
 }
 
 /* A plan must not let its requester test the permissions of others on hidden names. */
-static bool may_sample(struct plan *p, const struct access_shift *s)
+static bool may_sample(struct plan *p, const struct access_item *s)
 {
-    return s->holder_kind < HOLDER_KEYS && s->resource != ACCESS_CLUSTER &&
-           ((s->holder_kind == HOLDER_PRINCIPAL && owners_has_principal(p, s->holder)) ||
-            viewer_sees_pattern(plan_viewer(p), s->resource, s->name) ||
-            (s->resource == ACCESS_TOPIC && plan_document(p, DOCUMENT_TOPIC, s->name)));
+    if (s->holder_kind >= HOLDER_KEYS || s->resource == ACCESS_CLUSTER)
+        return false;
+    if (s->holder_kind == HOLDER_PRINCIPAL && owners_has_principal(p, s->holder))
+        return true;
+    if (viewer_sees_pattern(plan_viewer(p), s->resource, s->name))
+        return true;
+    return s->resource == ACCESS_TOPIC && plan_document(p, DOCUMENT_TOPIC, s->name);
 }
 
 /* Describing accompanies the other operations, so it counts only where it stands alone. */
 static bool matters(uint32_t part, uint32_t whole)
 {
-    return (whole & ~(uint32_t)LOOKS ? part & ~(uint32_t)LOOKS : part) != 0;
+    if (whole & ~(uint32_t)DESCRIBES)
+        return (part & ~(uint32_t)DESCRIBES) != 0;
+    return part != 0;
 }
 
 /* ---- reasons and remedies ---- */
@@ -212,17 +225,17 @@ static struct slice team_of_holder(const struct effects *x, struct slice holder)
     return slice_take(&holder, "team:") ? holder : access_login_team(x->after->access, holder);
 }
 
-static bool is_login(const struct effects *x, const struct access_shift *s)
+static bool is_login(const struct effects *x, const struct access_item *s)
 {
     return access_login_team(x->after->access, s->holder).n > 0;
 }
 
-static bool is_internal(const struct effects *x, const struct access_shift *s)
+static bool is_internal(const struct effects *x, const struct access_item *s)
 {
     return s->resource == ACCESS_TOPIC && view_internal_topic(x->after, s->name).team.n > 0;
 }
 
-static const char *denial_text(const struct effects *x, const struct access_shift *s,
+static const char *denial_text(const struct effects *x, const struct access_item *s,
                                struct access_answer a)
 {
     if (a.why == ACCESS_BY_GRANT)
@@ -232,10 +245,10 @@ static const char *denial_text(const struct effects *x, const struct access_shif
     return is_login(x, s) ? ", because a login has no more than its team" : "";
 }
 
-static const char *remedy_text(struct effects *x, const struct access_shift *s)
+static const char *remedy_text(struct effects *x, const struct access_item *s)
 {
     const struct slice team = team_of_holder(x, s->holder);
-    if (is_internal(x, s) || s->operations & SHIFT_UNMASKED)
+    if (is_internal(x, s) || s->operations & OPERATION_UNMASKED)
         return "";
     if (team.n == 0)
         return "; if that is needed, give it with a Grant";
@@ -247,9 +260,9 @@ static const char *remedy_text(struct effects *x, const struct access_shift *s)
                                : "");
 }
 
-static void add_loss(struct effects *x, struct access_shift s, bool is_stated)
+static void add_loss(struct effects *x, struct access_item s, bool is_stated)
 {
-    s.direction = SHIFT_LOSES;
+    s.direction = DIRECTION_LOSES;
     effects_add(x, &s, false);
     if (!is_stated)
         add_impact(x, IMPACT_ACCESS_LOST, &s, remedy_text(x, &s));
@@ -266,7 +279,7 @@ static uint32_t operations_on(enum access_resource resource)
     return resource == ACCESS_GROUP ? READS | 1U << ACCESS_DELETE : 1U << ACCESS_WRITE;
 }
 
-void effects_probe(struct effects *x, struct access_shift s, bool is_stated)
+void effects_probe(struct effects *x, struct access_item s, bool is_stated)
 {
     struct plan *p = x->p;
     const char *key = arena_printf(&p->arena, "%d %d %.*s\n%.*s\n%.*s", s.holder_kind, s.resource,
@@ -279,17 +292,17 @@ void effects_probe(struct effects *x, struct access_shift s, bool is_stated)
     s.operations = operations_on(s.resource);
     const struct samples a = sample(x, &s);
     (void)plan_examines(p, IMPACT_ACCESS_LOST, a.is_complete);
-    s.direction = SHIFT_GAINS;
+    s.direction = DIRECTION_GAINS;
     s.operations = a.gained & ~*shown_operations(x, &s);
     if (matters(s.operations, a.gained))
         effects_add(x, &s, false);
-    s.direction = SHIFT_LOSES;
+    s.direction = DIRECTION_LOSES;
     s.operations = a.lost & ~*shown_operations(x, &s);
     if (matters(s.operations, a.lost))
         add_loss(x, s, is_stated);
 }
 
-void effects_probe_logins(struct effects *x, struct access_shift s, bool is_stated)
+void effects_probe_logins(struct effects *x, struct access_item s, bool is_stated)
 {
     struct slice team = s.holder;
     if (!slice_take(&team, "team:") || x->samples_left == 0 ||
@@ -301,44 +314,50 @@ void effects_probe_logins(struct effects *x, struct access_shift s, bool is_stat
 
 /* ---- written items ---- */
 
-static bool keys_may_write(const struct view *v, const struct access_shift *s)
+static bool keys_may_write(const struct view *v, const struct access_item *s)
 {
     const struct view_document *d = view_document_by_name(v, DOCUMENT_PRODUCER, s->holder);
     return d && view_producer_granted(&d->document->producer, s->name);
 }
 
 /* When a Producer changes its team, the keys are others' but write the same topics. */
-static void add_keys(struct effects *x, struct access_shift s, bool waits)
+static void add_keys(struct effects *x, struct access_item s, bool waits)
 {
     if (keys_may_write(x->before, &s) && keys_may_write(x->after, &s))
-        s.direction = SHIFT_KEEPS;
+        s.direction = DIRECTION_KEEPS;
     if (waits || *shown_operations(x, &s) == 0)
         effects_add(x, &s, waits);
 }
 
-static void add_gain(struct effects *x, struct access_shift s, const struct samples *a, bool waits)
+/* A written gain is reported as far as the holder then has it. If it has none of it, the item says
+ * why. */
+static void add_gain(struct effects *x, struct access_item s, const struct samples *a, bool waits)
 {
+    ASSERT(a->is_complete);
     if (matters(a->has, s.operations)) {
         s.operations = a->has;
     } else {
-        s.direction = SHIFT_LACKS;
+        s.direction = DIRECTION_LACKS;
         s.reason = denial_text(x, &s, a->denial);
     }
     effects_add(x, &s, waits);
-    if (s.direction == SHIFT_LACKS && s.cause == CAUSE_ALLOW && is_login(x, &s) &&
+    if (s.direction == DIRECTION_LACKS && s.cause == CAUSE_ALLOW && is_login(x, &s) &&
         a->denial.why != ACCESS_BY_GRANT && !is_internal(x, &s))
         add_impact(x, IMPACT_ACCESS_IDLE, &s, remedy_text(x, &s));
 }
 
-static void add_ended(struct effects *x, struct access_shift s, const struct samples *a, bool waits)
+/* A written loss is reported as far as the holder then lacks it. If it lacks none of it, the item
+ * names the rule by which it keeps it. */
+static void add_ended(struct effects *x, struct access_item s, const struct samples *a, bool waits)
 {
+    ASSERT(a->is_complete && s.direction == DIRECTION_LOSES);
     if (matters(a->lacks, s.operations)) {
         s.operations = a->lacks;
         s.reason = matters(a->has & a->lacks, a->lacks) && s.cause == CAUSE_ALLOW
                        ? ", except where it has other access"
                        : NULL;
     } else {
-        s.direction = SHIFT_KEEPS;
+        s.direction = DIRECTION_KEEPS;
         s.reason = allow_text(x->p, a->allow);
         s.operations = a->has;
     }
@@ -347,9 +366,12 @@ static void add_ended(struct effects *x, struct access_shift s, const struct sam
         effects_probe_logins(x, s, true);
 }
 
-static void add_kept(struct effects *x, struct access_shift s, const struct samples *a, bool waits)
+/* What is written as kept can be partly lost, as when a topic moves to another team. That part is
+ * an item of its own. */
+static void add_kept(struct effects *x, struct access_item s, const struct samples *a, bool waits)
 {
-    const struct access_shift written = s;
+    ASSERT(a->is_complete && s.direction == DIRECTION_KEEPS);
+    const struct access_item written = s;
     s.operations = a->has;
     if (matters(a->has, written.operations))
         effects_add(x, &s, waits);
@@ -371,26 +393,28 @@ static bool has_range(struct name_list hosts)
 
 /* The end of a deny releases whatever any rule allows, so samples would understate it. Nor can they
  * prove that a range of hosts keeps its access. */
-static bool can_be_sampled(const struct access_shift *s)
+static bool can_be_sampled(const struct access_item *s)
 {
     return (s->cause == CAUSE_ALLOW || s->cause == CAUSE_OWNERSHIP) &&
-           !(s->direction == SHIFT_LOSES && has_range(hosts_of(s)));
+           !(s->direction == DIRECTION_LOSES && has_range(hosts_of(s)));
 }
 
-void effects_add_written(struct effects *x, struct access_shift s, bool waits)
+/* Samples correct an item only if they are complete. They never change whether it needs approval.
+ */
+void effects_add_written(struct effects *x, struct access_item s, bool waits)
 {
     if (s.holder_kind == HOLDER_KEYS) {
         add_keys(x, s, waits);
         return;
     }
-    const struct samples a = x->samples_left > 0 && can_be_sampled(&s) && may_sample(x->p, &s)
-                                 ? sample(x, &s)
-                                 : (struct samples){0};
+    struct samples a = {0};
+    if (x->samples_left > 0 && can_be_sampled(&s) && may_sample(x->p, &s))
+        a = sample(x, &s);
     if (!a.is_complete)
         effects_add(x, &s, waits);
-    else if (s.direction == SHIFT_GAINS)
+    else if (s.direction == DIRECTION_GAINS)
         add_gain(x, s, &a, waits);
-    else if (s.direction == SHIFT_LOSES)
+    else if (s.direction == DIRECTION_LOSES)
         add_ended(x, s, &a, waits);
     else
         add_kept(x, s, &a, waits);
@@ -400,30 +424,35 @@ void effects_add_written(struct effects *x, struct access_shift s, bool waits)
 
 /* Clearance and the permission to read come from different Grants, so each can outlast the other.
  * Returns whether that is so for this holder. */
-static bool add_clearance_of(struct effects *x, struct access_shift s, bool waits)
+static bool add_clearance_of(struct effects *x, struct access_item s, bool waits)
 {
+    ASSERT(s.direction == DIRECTION_GAINS || s.direction == DIRECTION_LOSES);
     struct plan *p = x->p;
-    const bool gains = s.direction == SHIFT_GAINS;
-    s.operations = READS | SHIFT_UNMASKED;
+    const bool gains = s.direction == DIRECTION_GAINS;
+    s.operations = READS | OPERATION_UNMASKED;
     const struct samples a = sample(x, &s);
-    if (!(a.had & a.has & SHIFT_UNMASKED) || !((gains ? a.gained : a.lost) & READS))
+    if (!(a.had & a.has & OPERATION_UNMASKED) || !((gains ? a.gained : a.lost) & READS))
         return false;
-    s.operations = SHIFT_UNMASKED;
+    s.operations = OPERATION_UNMASKED;
     s.reason = allow_text(p, sample(x, &s).allow);
-    s.cause = gains ? CAUSE_CLEARANCE : CAUSE_ALLOW;
-    s.direction = gains ? SHIFT_GAINS : SHIFT_KEEPS;
-    s.operations |= gains ? READS : 0;
-    if (*shown_operations(x, &s) & SHIFT_UNMASKED)
+    if (gains) {
+        s.cause = CAUSE_CLEARANCE;
+        s.operations |= READS;
+    } else {
+        s.cause = CAUSE_ALLOW;
+        s.direction = DIRECTION_KEEPS;
+    }
+    if (*shown_operations(x, &s) & OPERATION_UNMASKED)
         return true;
     effects_add(x, &s, waits);
     add_impact(x, IMPACT_PERSONAL_CLEARS, &s,
                gains ? "" : ", and sees its personal data if it may ever read it again");
     if (gains && waits && p->waits.n > 0)
-        bytes_printf(&p->waits, "\nalso: %s", approval_shift_text(p, &s));
+        waiting_add_remark(p, "%s", approval_item_text(p, &s));
     return true;
 }
 
-static void add_clearance_of_each(struct effects *x, struct access_shift s, struct name_list all,
+static void add_clearance_of_each(struct effects *x, struct access_item s, struct name_list all,
                                   bool waits)
 {
     for (size_t i = 0; i < all.n && x->samples_left > 0; i++) {
@@ -432,7 +461,8 @@ static void add_clearance_of_each(struct effects *x, struct access_shift s, stru
     }
 }
 
-static void add_clearance_on(struct effects *x, struct access_shift s, bool waits)
+/* If the holder as a whole has no clearance, those whom it includes may have their own. */
+static void add_clearance_on(struct effects *x, struct access_item s, bool waits)
 {
     struct slice name = s.holder;
     if (add_clearance_of(x, s, waits))
@@ -441,8 +471,10 @@ static void add_clearance_on(struct effects *x, struct access_shift s, bool wait
         slice_take(&name, "team:") ? view_document_by_name(x->after, DOCUMENT_TEAM, name) : NULL;
     if (team)
         add_clearance_of_each(x, s, team->document->team.members, waits);
-    size_t from = 0,
-           n = slice_eq_str(s.holder, "*") ? view_documents_of(x->after, DOCUMENT_GRANT, &from) : 0;
+    if (!slice_eq_str(s.holder, "*"))
+        return;
+    size_t from = 0;
+    const size_t n = view_documents_of(x->after, DOCUMENT_GRANT, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct grant *g = &view_document_at(x->after, i)->document->grant;
         if (access_grants_clearance(g, s.name))
@@ -453,15 +485,17 @@ static void add_clearance_on(struct effects *x, struct access_shift s, bool wait
 void effects_add_clearance(struct effects *x)
 {
     for (size_t i = 0, n = x->shown.n; i < n && x->samples_left > 0; i++) {
-        struct access_shift s = x->shown.item[i];
+        struct access_item s = x->shown.item[i];
         if (s.resource != ACCESS_TOPIC || !(s.operations & READS) ||
-            (s.direction != SHIFT_GAINS && s.direction != SHIFT_LOSES) || !may_sample(x->p, &s))
+            (s.direction != DIRECTION_GAINS && s.direction != DIRECTION_LOSES) ||
+            !may_sample(x->p, &s))
             continue;
         const struct name_list masked = topics_matching(x, s.name)->masked;
         for (size_t k = 0; k < masked.n && x->samples_left > 0; k++) {
             s.name = masked.item[k];
             add_clearance_on(x, s, x->waits[i]);
         }
-        x->samples_left -= x->samples_left > 0;
+        if (x->samples_left > 0)
+            x->samples_left--; /* the search for its topics counts too */
     }
 }

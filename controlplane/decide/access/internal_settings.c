@@ -124,7 +124,7 @@ bool internal_complete_request(struct plan *p, const struct view_topic *t, struc
     for (size_t i = 0; i < n; i++)
         c.config[i] = out->topic.config[i];
     out->topic.config = c.config;
-    p->policies_checked = true;
+    plan_note_policies_checked(p);
     if (!t && out->topic.assignments_n == 0 && out->topic.replicas > 0)
         out->topic.replicas = view_replicas_for(p->v, out->name, out->topic.replicas);
     supply_settings(&c, t ? placing_replicas_of(p, t) : out->topic.replicas);

@@ -81,20 +81,19 @@ static int compare_contract_names(const void *a, const void *b)
 /* The index of the request's first contract whose name does not sort before the stem. */
 static size_t find_brought(struct plan *p, struct slice stem)
 {
-    struct plan_marks *m = &p->marks;
-    if (!m->contracts) {
-        m->contracts = (const struct contract **)arena_zalloc(&p->arena, p->apply->documents_n + 1,
+    if (!p->contracts) {
+        p->contracts = (const struct contract **)arena_zalloc(&p->arena, p->apply->documents_n + 1,
                                                               sizeof(struct contract *));
         for (size_t i = 0; i < p->apply->documents_n; i++)
             if (p->apply->documents[i].document->kind == DOCUMENT_TOPIC)
-                m->contracts[m->contracts_n++] = &p->apply->documents[i].document->topic;
-        qsort((void *)m->contracts, m->contracts_n, sizeof(struct contract *),
+                p->contracts[p->contracts_n++] = &p->apply->documents[i].document->topic;
+        qsort((void *)p->contracts, p->contracts_n, sizeof(struct contract *),
               compare_contract_names);
     }
-    size_t from = 0, to = m->contracts_n;
+    size_t from = 0, to = p->contracts_n;
     while (from < to) {
         size_t middle = from + (to - from) / 2;
-        if (slice_cmp(m->contracts[middle]->name, stem) < 0)
+        if (slice_cmp(p->contracts[middle]->name, stem) < 0)
             from = middle + 1;
         else
             to = middle;
@@ -109,10 +108,9 @@ static bool is_own_contract(const struct plan *p, const struct contract *k, stru
 
 bool owners_brings_topic(struct plan *p, struct slice pattern, struct slice team)
 {
-    const struct plan_marks *m = &p->marks;
     for (size_t i = find_brought(p, pattern_stem(pattern));
-         i < m->contracts_n && policy_grant_covers(pattern, m->contracts[i]->name); i++)
-        if (is_own_contract(p, m->contracts[i], team))
+         i < p->contracts_n && policy_grant_covers(pattern, p->contracts[i]->name); i++)
+        if (is_own_contract(p, p->contracts[i], team))
             return true;
     return false;
 }

@@ -46,7 +46,7 @@ static bool check_owner(struct plan *p, const struct entry *e)
 {
     const struct policy *rival = rival_policy(p, e);
     struct slice team = e->producer->team;
-    p->policies_checked = true;
+    plan_note_policies_checked(p);
     if (rival)
         plan_violation(p, e->index, VIOLATION_OWNER_REQUIRED, e->pointer,
                        "the policy %.*s reserves the prefix \"%.*s\" for the team %.*s: choose a "

@@ -65,11 +65,11 @@ static bool takes_unowned(struct plan *p, const struct policy *policy)
 
 static void require_for_unowned(struct plan *p, const struct policy *policy)
 {
-    p->marks.pending_note = "a prefix without such topics and subjects needs no approval";
+    plan_set_pending_note(p, "a prefix without such topics and subjects needs no approval");
     plan_impact(p, IMPACT_NEEDS_CONSENT, DOCUMENT_POLICY, policy->name, -1,
                 "it adopts existing topics or subjects that belong to no team, so it waits for an "
                 "administrator; %s",
-                p->marks.pending_note);
+                p->pending_note);
     const char *what = arena_printf(
         &p->arena, "Policy %.*s gives the team %.*s existing topics or subjects under %.*s",
         SLICE_FMT(policy->name), SLICE_FMT(policy->adopt.team), SLICE_FMT(policy->prefix));
@@ -181,6 +181,5 @@ void team_policies_follow_owners(struct plan *p)
                            SLICE_FMT(policy->name));
         kept[n++] = policy;
     }
-    p->policy = kept;
-    p->policies_n = n;
+    plan_set_policies(p, kept, n);
 }

@@ -68,9 +68,9 @@ static void report_idle_member(struct plan *p, const struct team *team)
 
 void team_members_settle(struct plan *p)
 {
-    for (size_t i = 0; i < p->marks.changed_n; i++)
-        if (p->marks.changed[i].kind == DOCUMENT_TEAM && p->marks.changed[i].now)
-            report_idle_member(p, &p->marks.changed[i].now->team);
+    for (size_t i = 0; i < p->changed_n; i++)
+        if (p->changed[i].kind == DOCUMENT_TEAM && p->changed[i].now)
+            report_idle_member(p, &p->changed[i].now->team);
     if (!p->r->owner_checked || p->out->code != ERR_OK || p->out->violations.n > 0)
         return;
     struct principal_teams teams = {.by_principal.seed = p->documents.seed};

@@ -68,7 +68,7 @@ bool erasure_put_step(struct plan *p, const uint8_t key[ERASURE_KEY_BYTES],
     uint8_t hash[ERASURE_HASH_BYTES];
     erasure_step_hash(&step, hash);
     if (erasure_step_find(view_erasure_by_key(p->v, key), hash) != SIZE_MAX ||
-        rows_rev(&p->c->rows, &r) || map_put(&p->marks.erasure_steps, r.cell[META_NAME].b, p))
+        rows_rev(&p->c->rows, &r) || map_put(&p->erasure_steps, r.cell[META_NAME].b, p))
         return false;
     facts_put(&p->facts, &r, 0);
     return true;
@@ -91,25 +91,24 @@ struct erasure_topic erasure_topic_of(struct plan *p, const struct view_topic *t
 
 static void set_target(struct plan *p, int64_t id)
 {
-    p->target = slice_str(arena_printf(&p->arena, "Erasure/%" PRId64, id));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Erasure/%" PRId64, id)));
 }
 
-static void put_report(const struct view_erasure *e, struct bytes *out)
+static void put_report(struct json_writer *w, const struct view_erasure *e)
 {
-    struct json_writer w;
-    bytes_add_str(out, "\"erasure\":");
-    json_writer_init(&w, out);
-    json_begin_object(&w);
-    erasure_put_summary(&w, e);
-    erasure_put_topics(&w, e);
-    json_end_object(&w);
+    json_begin_object(w);
+    erasure_put_summary(w, e);
+    erasure_put_topics(w, e);
+    json_end_object(w);
 }
 
 static void audit(struct plan *p, const struct view_erasure *e)
 {
     set_target(p, e->id);
-    bytes_add_u8(&p->detail, ',');
-    put_report(e, &p->detail);
+    struct json_writer w;
+    plan_add_detail(p, ",\"erasure\":");
+    plan_detail_writer(p, &w);
+    put_report(&w, e);
 }
 
 static bool reject_step(struct plan *p, const char *problem)
@@ -207,7 +206,7 @@ void erasure_ask_approval(struct plan *p, const struct erasure_topic *topic, str
     bool has_more = p->r->kind != REQUEST_ERASE || p->r->erasure.more_records > 0;
     bool overrides = has_minimum &&
                      (has_more || has_record_since(topic, p->r->now_ms - policy.retention_min_ms));
-    p->policies_checked = true;
+    plan_note_policies_checked(p);
     if (policy.deletion_approval < APPROVAL_SECOND && !overrides)
         return;
     plan_impact(p, IMPACT_NEEDS_CONSENT, DOCUMENT_TOPIC, name, -1,
@@ -232,7 +231,7 @@ static void check_topic(struct plan *p, const struct erasure_topic *topic)
     const struct view_topic *t = view_topic_by_id(p->v, &topic->id);
     int64_t records = erasure_topic_records(topic);
     struct slice team = t->deleted ? SLICE_NULL : view_topic_team(p->v, t);
-    p->about = arena_printf(&p->arena, "records of %.*s", SLICE_FMT(topic->name));
+    plan_set_about(p, arena_printf(&p->arena, "records of %.*s", SLICE_FMT(topic->name)));
     if (!plan_owner(p, -1, team) || t->deleted)
         return;
     if (records)
@@ -326,7 +325,7 @@ void decide_erase(struct plan *p)
 {
     const struct request_erasure *asked = &p->r->erasure;
     struct erasure_step step;
-    p->action = "erasure.begun";
+    plan_set_action(p, "erasure.begun");
     if (!take_step(p, &step) || !is_valid_request(p, &step))
         return;
     struct erasure_head head = {.e = {.id = erasure_next_id(p),
@@ -347,7 +346,7 @@ void decide_erase(struct plan *p)
     }
     for (size_t i = 0; i < step.topics_n; i++)
         check_topic(p, &step.topic[i]);
-    p->about = NULL;
+    plan_set_about(p, NULL);
     check_guards(p, e);
     if (e->has_digest)
         add_skipped_gaps(p, &step);
@@ -357,12 +356,15 @@ void decide_erase(struct plan *p)
     (void)erasure_put_step(p, e->key, step);
     audit(p, e);
     if (asked->more_records)
-        bytes_printf(&p->detail, ",\"more_records\":%" PRId64, asked->more_records);
+        plan_add_detail(p, ",\"more_records\":%" PRId64, asked->more_records);
     if (p->r->dry_run) {
-        put_report(e, &p->body);
-        bytes_printf(&p->body, ",\"more_records\":%" PRId64 "}", asked->more_records);
+        struct json_writer w;
+        plan_add_body(p, "\"erasure\":");
+        plan_body_writer(p, &w);
+        put_report(&w, e);
+        plan_add_body(p, ",\"more_records\":%" PRId64 "}", asked->more_records);
     } else {
-        bytes_printf(&p->body, "\"erasure\":{\"id\":%" PRId64 "}}", e->id);
+        plan_add_body(p, "\"erasure\":{\"id\":%" PRId64 "}}", e->id);
     }
 }
 
@@ -371,7 +373,7 @@ void decide_erase(struct plan *p)
 static void note_clean_search(struct plan *p, const struct view_erasure *e)
 {
     struct erasure_head head = erasure_head_of(e);
-    p->action = "erasure.checked";
+    plan_set_action(p, "erasure.checked");
     if (e->is_checked || erasure_home_of(e)->is_packed)
         return;
     /* A clean search counts only for the newest step, and only while all nodes confirm that. */
@@ -414,7 +416,7 @@ void decide_erasure_extend(struct plan *p)
     const struct view_erasure *e = view_erasure_by_id(p->v, p->r->erasure.id);
     int64_t if_sequence = p->r->erasure.if_sequence;
     struct erasure_step step;
-    p->action = "erasure.extended";
+    plan_set_action(p, "erasure.extended");
     if (!e) {
         outcome_set(p->out, ERR_NOT_FOUND, "erasure.unknown", "there is no erasure %" PRId64,
                     p->r->erasure.id);
@@ -453,7 +455,7 @@ void decide_erasure_confirm(struct plan *p)
     struct erasure_confirmation c = view_erasure_confirmation(p->v, asked->node_id);
     bool is_standby = asked->node_id == ERASURE_STANDBY;
     enum erasure_part part = is_standby ? ERASURE_LOGS : asked->part;
-    p->action = "erasure.confirmed";
+    plan_set_action(p, "erasure.confirmed");
     if (part >= ERASURE_PARTS || asked->sequence < 0 || asked->sequence > INT64_MAX / 2) {
         (void)reject_step(p, "the part or the sequence is out of range");
         return;
@@ -474,14 +476,14 @@ void decide_erasure_confirm(struct plan *p)
     c.sequence[part] = asked->sequence; /* a lower one withdraws a confirmation */
     put_if_unchanged(p, erasure_confirmation_row(&c, plan_level(p), &p->arena));
     if (n)
-        p->target = slice_str(arena_printf(&p->arena, "Node/%d", n->id));
-    bytes_printf(&p->detail, ",\"part\":\"%s\"", is_standby ? "standby" : erasure_part_name(part));
+        plan_set_target(p, slice_str(arena_printf(&p->arena, "Node/%d", n->id)));
+    plan_add_detail(p, ",\"part\":\"%s\"", is_standby ? "standby" : erasure_part_name(part));
 }
 
 void decide_erasure_finish(struct plan *p)
 {
     const struct view_erasure *e = view_finished_erasure(p->v);
-    p->action = e ? "erasure.done" : "erasure.archived";
+    plan_set_action(p, e ? "erasure.done" : "erasure.archived");
     if (!e) {
         if (view_erasures_need_archiving(p->v))
             archive_continue(p);

@@ -274,5 +274,5 @@ void archive_continue(struct plan *p)
         erasure_settle_packs(p);
     else
         packed = pack_finished(p);
-    bytes_printf(&p->detail, ",\"packed\":%zu,\"summarized\":%zu", packed, summarized);
+    plan_add_detail(p, ",\"packed\":%zu,\"summarized\":%zu", packed, summarized);
 }

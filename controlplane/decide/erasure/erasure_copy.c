@@ -6,7 +6,7 @@
 #include "decide/erasure/decide_erasure.h"
 #include "decide/erasure/erasure_archive.h"
 
-/* Values of plan_marks.erasure_steps: what the copy says about a step. */
+/* Values of plan.erasure_steps: what the copy says about a step. */
 static const char step_exists, step_is_gone;
 
 static void set_surplus(struct plan *p, const struct row *step, bool is_surplus)
@@ -37,7 +37,7 @@ static void copy_step(struct plan *p, struct row *r, bool exists)
     uint8_t key[ERASURE_KEY_BYTES], hash[ERASURE_HASH_BYTES];
     if (!erasure_step_name_read(r, key, hash))
         return;
-    map_put(&p->marks.erasure_steps, r->cell[META_NAME].b,
+    map_put(&p->erasure_steps, r->cell[META_NAME].b,
             (void *)(exists ? &step_exists : &step_is_gone));
     if (!exists)
         return;
@@ -206,7 +206,7 @@ bool erasure_copy_row(struct plan *p, struct row *r, bool exists)
     uint8_t key[ERASURE_KEY_BYTES];
     enum erasure_row kind = erasure_row_kind(r, key);
     if (kind != ERASURE_ROW_NONE)
-        p->marks.copy_has_erasures = true;
+        p->copy_has_erasures = true;
     if (kind == ERASURE_ROW_STEP)
         copy_step(p, r, exists);
     else if (kind == ERASURE_ROW_PACK)
@@ -249,7 +249,7 @@ static void keep_local(struct plan *p, const struct view_erasure *e)
     const struct row first =
         erasure_body_of(e)->steps_n ? step_row_at(p, e, 0) : row_new(TABLE_META);
     bool is_gone =
-        leaves_pack || map_get(&p->marks.erasure_steps, first.cell[META_NAME].b) == &step_is_gone;
+        leaves_pack || map_get(&p->erasure_steps, first.cell[META_NAME].b) == &step_is_gone;
     if (is_obsolete(p, e, is_gone)) {
         erasure_take_out(p, e);
         return;
@@ -261,7 +261,7 @@ static void keep_local(struct plan *p, const struct view_erasure *e)
     }
     for (size_t i = 0; i < erasure_body_of(e)->steps_n; i++) {
         const struct row r = step_row_at(p, e, i);
-        const char *said = map_get(&p->marks.erasure_steps, r.cell[META_NAME].b);
+        const char *said = map_get(&p->erasure_steps, r.cell[META_NAME].b);
         /* A packed step had no row, so the copy does not report that it is gone. */
         bool primary_lacks = said == &step_is_gone || (leaves_pack && !said);
         if (primary_lacks)
@@ -271,7 +271,7 @@ static void keep_local(struct plan *p, const struct view_erasure *e)
 
 void erasure_copy_end(struct plan *p)
 {
-    if (!p->marks.copy_has_erasures)
+    if (!p->copy_has_erasures)
         return;
     for (size_t i = 0; i < view_erasures_n(p->v); i++) {
         const struct view_erasure *e = view_erasure_at(p->v, i);

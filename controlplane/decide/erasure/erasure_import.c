@@ -244,9 +244,9 @@ void erasure_import(struct plan *p, struct slice list)
     }
     const char *counts =
         arena_printf(&p->arena, "\"added\":%zu,\"extended\":%zu", x.added, x.extended);
-    bytes_printf(&p->detail, ",\"erasures\":{%s}", counts);
+    plan_add_detail(p, ",\"erasures\":{%s}", counts);
     if (p->r->kind == REQUEST_ERASURE_IMPORT)
-        bytes_printf(&p->body, "%s}", counts);
+        plan_add_body(p, "%s}", counts);
     map_free(&x.by_origin);
     map_free(&x.ids);
     erasure_list_free(x.list);
@@ -254,7 +254,7 @@ void erasure_import(struct plan *p, struct slice list)
 
 void decide_erasure_import(struct plan *p)
 {
-    p->action = "erasure.imported";
+    plan_set_action(p, "erasure.imported");
     if (p->r->owner_checked)
         outcome_set(p->out, ERR_DENIED, "access.denied",
                     "only an administrator may import erasures");

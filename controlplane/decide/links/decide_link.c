@@ -83,8 +83,8 @@ static void update(struct plan *p)
         put_item(p, t, &asked->item[i]);
         rows_n += asked->item[i].rows_n;
     }
-    p->action = p->updated ? "link.state" : "link.commit";
-    bytes_printf(&p->detail, ",\"partitions\":%zu", rows_n);
+    plan_set_action(p, p->updated ? "link.state" : "link.commit");
+    plan_add_detail(p, ",\"partitions\":%zu", rows_n);
 }
 
 /* --- the whole link --- */
@@ -93,7 +93,7 @@ static void set_secret(struct plan *p, const struct link_document *l)
 {
     struct slice secret = p->r->link.text;
     struct row r = link_meta_row(META_KEY_LINK_SECRET, l->name, secret, &p->arena);
-    p->action = "link.set-secret";
+    plan_set_action(p, "link.set-secret");
     if (!link_needs_secret(&l->source))
         outcome_set(p->out, ERR_CONFLICT, "link.no-login",
                     "the link needs no secret: it has neither source.login nor "
@@ -111,14 +111,14 @@ static void pin(struct plan *p)
     struct slice id = p->r->link.text;
     struct row r = link_meta_row(link_pin_key(p->v, p->r->name), p->r->name, id, &p->arena);
     struct json_writer w;
-    p->action = "link.pin";
+    plan_set_action(p, "link.pin");
     if (id.n == 0 || id.n > CLUSTER_ID_MAX_BYTES) {
         outcome_set(p->out, ERR_INVALID, "value.invalid",
                     "the source's cluster ID must have 1 to %d bytes", CLUSTER_ID_MAX_BYTES);
     } else if (!view_link_of(p->v, p->r->name).cluster_id.n) {
         facts_put(&p->facts, &r, rows_rev(&p->c->rows, &r));
-        bytes_add_str(&p->detail, ",\"source_cluster\":");
-        json_writer_init(&w, &p->detail);
+        plan_add_detail(p, ",\"source_cluster\":");
+        plan_detail_writer(p, &w);
         json_put_string(&w, id);
     }
 }
@@ -154,7 +154,8 @@ void decide_link(struct plan *p)
                     SLICE_FMT(r->name));
     if (!d || !may_proceed(p, d))
         return;
-    p->strict = r->link.action != LINK_UPDATE;
+    if (r->link.action != LINK_UPDATE)
+        plan_require_same_version(p);
     if (r->link.action == LINK_UPDATE)
         update(p);
     else if (r->link.action == LINK_FOLLOW)
@@ -166,5 +167,5 @@ void decide_link(struct plan *p)
     else
         decide_link_command(p);
     if (!p->target.n)
-        p->target = slice_str(arena_printf(&p->arena, "Link/%.*s", SLICE_FMT(r->name)));
+        plan_set_target(p, slice_str(arena_printf(&p->arena, "Link/%.*s", SLICE_FMT(r->name))));
 }

@@ -114,7 +114,7 @@ static void follow_source(struct plan *p, const struct view_document *d)
         decide_link_subject(p, l, &doc);
     else
         follow_documents(p, l, rule == LINK_ACLS ? DOCUMENT_GRANT : DOCUMENT_QUOTA, &doc);
-    p->action = rule < LINK_RULES ? actions[rule] : "";
+    plan_set_action(p, rule < LINK_RULES ? actions[rule] : "");
     json_free(&doc);
 }
 
@@ -131,8 +131,8 @@ static void set_registry_secret(struct plan *p, const struct link_document *l)
 {
     struct slice secret = p->r->link_rules.text;
     struct row r = link_meta_row(META_KEY_LINK_REGISTRY_SECRET, l->name, secret, &p->arena);
-    p->action = "link.set-secret";
-    bytes_add_str(&p->detail, ",\"for\":\"registry\"");
+    plan_set_action(p, "link.set-secret");
+    plan_add_detail(p, ",\"for\":\"registry\"");
     if (l->registry.n == 0)
         outcome_set(p->out, ERR_CONFLICT, "link.no-login", "the Link names no registry");
     else if (!is_registry_secret(secret))
@@ -152,11 +152,11 @@ void decide_link_rules(struct plan *p)
                     SLICE_FMT(p->r->name));
     if (!d || !plan_owner(p, -1, SLICE_NULL))
         return;
-    p->strict = true;
+    plan_require_same_version(p);
     if (p->r->link_rules.sets_secret)
         set_registry_secret(p, &d->document->link);
     else
         follow_source(p, d);
     if (!p->target.n)
-        p->target = slice_str(arena_printf(&p->arena, "Link/%.*s", SLICE_FMT(d->name)));
+        plan_set_target(p, slice_str(arena_printf(&p->arena, "Link/%.*s", SLICE_FMT(d->name))));
 }

@@ -443,9 +443,9 @@ static bool has_valid_options(struct plan *p)
 void decide_link_command(struct plan *p)
 {
     const struct request_link *asked = &p->r->link;
-    p->action = asked->action == LINK_PROMOTE  ? "link.promote"
-                : asked->action == LINK_REVERT ? "link.revert"
-                                               : "link.resync";
+    plan_set_action(p, asked->action == LINK_PROMOTE  ? "link.promote"
+                       : asked->action == LINK_REVERT ? "link.revert"
+                                                      : "link.resync");
     if (asked->timeout_ms < 0 || asked->timeout_ms > TIMEOUT_MAX_MS) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the timeout must be at most 7d");
         return;

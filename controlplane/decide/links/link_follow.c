@@ -121,12 +121,12 @@ static void follow_without_contract(struct plan *p, const struct view_topic *t)
                                             .config = r->link.config,
                                             .config_n = r->link.config_n};
     choose_min_insync(p, &as_kafka.topic, rules.min_insync_min);
-    p->r = &as_kafka;
+    plan_substitute_request(p, &as_kafka);
     if (t)
         topic_alter_linked(p, t);
     else
         topic_create_linked(p);
-    p->r = r;
+    plan_substitute_request(p, r);
 }
 
 void decide_link_follow(struct plan *p, const struct link_document *l)
@@ -135,7 +135,7 @@ void decide_link_follow(struct plan *p, const struct link_document *l)
     const struct view_topic *t = view_topic_live(p->v, asked->text);
     const struct topic_link *old = t ? t->link : NULL;
     bool grows = t && asked->partitions > t->partitions_n;
-    p->action = "link.follow";
+    plan_set_action(p, "link.follow");
     if (!may_follow(p, l, t) || (t && t->contract && !old && !may_link_contract(p, t)))
         return;
     if (!t || !t->contract)
@@ -149,9 +149,10 @@ void decide_link_follow(struct plan *p, const struct link_document *l)
     memcpy(now.source_id, asked->source_id, sizeof now.source_id);
     /* A promotion that is under way must not end without the new partitions. */
     bool is_overtaken = grows && now.status.state != LINK_FOLLOWING;
+    const struct topic_id *created = &p->topic_id;
     if (!old || is_overtaken || has_source_id(old) != has_source_id(&now))
-        link_put(p, t ? &t->id : &p->topic_id, &now);
+        link_put(p, t ? &t->id : created, &now);
     if (t && !old)
         link_tell_state(p, t->name, NULL, &now.status);
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(asked->text)));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(asked->text))));
 }

@@ -47,11 +47,11 @@ static void forget_registry_secret(struct plan *p, struct slice link)
 
 static struct link_scopes *scopes_of_plan(struct plan *p)
 {
-    struct link_scopes *all = p->marks.link_scopes;
+    struct link_scopes *all = p->link_scopes;
     if (!all) {
         all = arena_zalloc(&p->arena, 1, sizeof *all);
         *all = (struct link_scopes){.view = p->v, .arena = &p->arena};
-        p->marks.link_scopes = all;
+        p->link_scopes = all;
     }
     return all;
 }

@@ -315,7 +315,7 @@ static void follow_subject(struct subject_follow *f, struct slice link, bool is_
     row.cell[META_CONTENT].b = bytes_slice(&f->owned);
     if (ownership_changes(f))
         facts_put_any(&p->facts, &row);
-    bytes_printf(&p->detail, ",\"added_ids\":[%s]", bytes_cstr(&f->added));
+    plan_add_detail(p, ",\"added_ids\":[%s]", bytes_cstr(&f->added));
 }
 
 /* Of a contract's subjects, the link may add only to the one for its writers' schemas. */
@@ -368,7 +368,8 @@ void decide_link_subject(struct plan *p, const struct link_document *l, const st
         return;
     if (f.name.n > 0) {
         follow_subject(&f, l->name, is_complete);
-        p->target = slice_str(arena_printf(&p->arena, "Subject/%.*s", SLICE_FMT(qualified)));
+        plan_set_target(p,
+                        slice_str(arena_printf(&p->arena, "Subject/%.*s", SLICE_FMT(qualified))));
     }
     if (f.name.n == 0 || f.listed_n > 0)
         reserve_source_ids(&f);

@@ -111,7 +111,7 @@ static void check_site_link(struct plan *p, int index, const struct document *d,
         plan_violation(p, index, VIOLATION_LINK_KIND, "/source/kind",
                        "the kind of a source cannot change; delete the Link first");
     else if (is_site_link(d) &&
-             (!mark_once(&p->marks.has_site_link) ||
+             (!mark_once(&p->has_site_link) ||
               (other && other != old && !plan_goes(p, DOCUMENT_LINK, other->name))))
         plan_violation(p, index, VIOLATION_LIMIT_LINKS, "/source/kind",
                        "a cluster can have only one Link of the kind writ");

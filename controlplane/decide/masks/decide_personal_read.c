@@ -9,16 +9,16 @@ void decide_personal_read(struct plan *p)
     const struct request_audit *topics = &p->r->audit;
     struct json_writer w;
     struct row now;
-    p->action =
-        slice_eq_str(p->r->name, "personal.searched") ? "personal.searched" : "personal.exported";
+    plan_set_action(p, slice_eq_str(p->r->name, "personal.searched") ? "personal.searched"
+                                                                     : "personal.exported");
     size_t n = topics->values_n;
     for (; n > 0 && topics->value[n - 1].value.n > 0; n--) {
-        bytes_printf(&p->detail, ",\"%.*s\":", SLICE_FMT(topics->value[n - 1].name));
-        json_writer_init(&w, &p->detail);
+        plan_add_detail(p, ",\"%.*s\":", SLICE_FMT(topics->value[n - 1].name));
+        plan_detail_writer(p, &w);
         json_put_string(&w, topics->value[n - 1].value);
     }
-    bytes_printf(&p->detail, ",\"topic_count\":%zu,\"topics\":", n);
-    json_writer_init(&w, &p->detail);
+    plan_add_detail(p, ",\"topic_count\":%zu,\"topics\":", n);
+    plan_detail_writer(p, &w);
     json_begin_array(&w);
     for (size_t i = 0; i < n && i < NAMED_TOPICS_MAX; i++)
         json_put_string(&w, topics->value[i].name);

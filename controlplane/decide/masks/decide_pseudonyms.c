@@ -16,7 +16,7 @@ void pseudonyms_provide_secret(struct plan *p, const struct contract *k)
     const struct slice purpose = SLICE_LIT("the secret of pseudonyms");
     uint8_t secret[PSEUDONYM_SECRET_BYTES];
     if (k->personal.pseudonym_places.n == 0 || view_pseudonym_secret(p->v) ||
-        !mark_once(&p->marks.has_pseudonym_secret))
+        !mark_once(&p->has_pseudonym_secret))
         return;
     crypto_generichash(secret, sizeof secret, purpose.p, purpose.n, p->r->random,
                        sizeof p->r->random);
@@ -29,8 +29,8 @@ void decide_pseudonym_secret(struct plan *p)
     struct slice secret = p->r->admin_token.secrets;
     const uint8_t *own = view_pseudonym_secret(p->v);
     const struct view_topic *user = view_topic_with_pseudonyms(p->v);
-    p->action = secret.n ? "personal.secret-restored" : "personal.secret-saved";
-    p->target = SLICE_LIT("Cluster/pseudonyms");
+    plan_set_action(p, secret.n ? "personal.secret-restored" : "personal.secret-saved");
+    plan_set_target(p, SLICE_LIT("Cluster/pseudonyms"));
     if (!plan_owner(p, -1, SLICE_NULL))
         return;
     if (secret.n == 0) { /* an entry without a fact would not be audited */

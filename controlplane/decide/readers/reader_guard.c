@@ -12,20 +12,20 @@ enum { CONTACT_SHOWN_MAX_BYTES = 80, FIELDS_NAMED_MAX = 10 };
 
 struct declared_reads readers_declared(struct plan *p)
 {
-    struct declared_reads *all = p->marks.declared_reads;
+    struct declared_reads *all = p->declared_reads;
     if (!all) {
         all = arena_alloc(&p->arena, sizeof *all);
         *all = declared_reads_of(p->v, SLICE_NULL, &p->arena);
-        p->marks.declared_reads = all;
+        p->declared_reads = all;
     }
     return *all;
 }
 
 const struct reader_access *readers_access(struct plan *p)
 {
-    if (!p->marks.reader_access)
-        p->marks.reader_access = reader_access_new(p->v, p->v->access, &p->arena);
-    return p->marks.reader_access;
+    if (!p->reader_access)
+        p->reader_access = reader_access_new(p->v, p->v->access, &p->arena);
+    return p->reader_access;
 }
 
 struct slice readers_owner(struct plan *p, struct slice topic)

@@ -32,15 +32,15 @@ static void put_detail(struct plan *p, const struct request_partition *asked)
 {
     const struct request *r = p->r;
     struct json_writer w;
-    bytes_printf(&p->detail, ",\"node\":%d", r->damage.node_id);
+    plan_add_detail(p, ",\"node\":%d", r->damage.node_id);
     if (asked->replicas_n == 1)
-        bytes_printf(&p->detail, ",\"%s\":%d",
-                     r->damage.event == DAMAGE_EVENT_HAND_OVER ? "leader" : "copied_from",
-                     asked->replica[0]);
+        plan_add_detail(p, ",\"%s\":%d",
+                        r->damage.event == DAMAGE_EVENT_HAND_OVER ? "leader" : "copied_from",
+                        asked->replica[0]);
     for (size_t i = 0; i < r->damage.values_n; i++) {
         bool is_file = slice_eq_str(r->damage.value[i].name, "file");
-        bytes_add_str(&p->detail, is_file ? ",\"file\":" : ",\"offsets\":");
-        json_writer_init(&w, &p->detail);
+        plan_add_detail(p, "%s", is_file ? ",\"file\":" : ",\"offsets\":");
+        plan_detail_writer(p, &w);
         json_put_string(&w, r->damage.value[i].value);
     }
 }
@@ -77,7 +77,7 @@ void decide_damage(struct plan *p)
         outcome_set(p->out, ERR_INVALID, "request.invalid", "the report of damage is malformed");
         return;
     }
-    p->action = actions[r->damage.event];
+    plan_set_action(p, actions[r->damage.event]);
     put_detail(p, r->damage.partition);
     if (r->damage.event == DAMAGE_EVENT_HAND_OVER) {
         hand_over(p, r->damage.partition);
@@ -88,6 +88,6 @@ void decide_damage(struct plan *p)
     }
     if (r->damage.event == DAMAGE_EVENT_SKIPPED)
         note_skip(p, &r->damage);
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(r->name),
-                                       r->damage.partition->partition));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(r->name),
+                                              r->damage.partition->partition)));
 }

@@ -177,8 +177,8 @@ static void put_nodes(struct plan *p)
         facts_put(&p->facts, &row, row.rev);
     }
     history_note_lost(p, LOST_BY_RECOVERY, 0);
-    bytes_printf(&p->detail, ",\"survivors\":[%s],\"lost\":[%s]", bytes_cstr(&lists[1]),
-                 bytes_cstr(&lists[0]));
+    plan_add_detail(p, ",\"survivors\":[%s],\"lost\":[%s]", bytes_cstr(&lists[1]),
+                    bytes_cstr(&lists[0]));
     bytes_free(&lists[0]);
     bytes_free(&lists[1]);
 }
@@ -324,8 +324,9 @@ void decide_recover(struct plan *p)
         decide_salvage(p);
         return;
     }
-    p->action = "cluster.recover";
-    p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id)));
+    plan_set_action(p, "cluster.recover");
+    plan_set_target(
+        p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id))));
     plan_note_accepted(p, GUARD_LOSES_RECORDS);
     put_nodes(p);
     for (size_t i = 0; i < p->v->topics_all_n; i++)
@@ -337,8 +338,8 @@ void decide_recover(struct plan *p)
         hold_after_recovery(p);
     if (r->awaits_restore)
         await_restore(p);
-    bytes_printf(
-        &p->detail, ",\"partitions\":{\"in_sync\":%zu,\"behind\":%zu,\"lost\":%zu,\"first\":[%s]}",
+    plan_add_detail(
+        p, ",\"partitions\":{\"in_sync\":%zu,\"behind\":%zu,\"lost\":%zu,\"first\":[%s]}",
         y.of[RECOVER_IN_SYNC], y.of[RECOVER_BEHIND], y.of[RECOVER_LOST], bytes_cstr(&y.told));
     bytes_free(&y.told);
 }

@@ -71,8 +71,9 @@ void decide_salvage(struct plan *p)
 {
     const struct view_node *node = &p->r->recovery->salvage->node;
     const struct recover_node *own = p->r->recovery->survivor;
-    p->action = "catalogue.salvage";
-    p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id)));
+    plan_set_action(p, "catalogue.salvage");
+    plan_set_target(
+        p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id))));
     if (!view_node_by_id(p->v, node->id))
         node_awaited(p, node);
     for (size_t i = 0; i < own->replicas_n; i++) {

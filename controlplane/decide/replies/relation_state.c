@@ -49,7 +49,7 @@ struct reported_end {
 /* By the topic's index and the partition. A topic without a report has NULL. */
 static struct reported_end *const *reported_ends(struct plan *p)
 {
-    struct reported_end **all = p->marks.reported_ends;
+    struct reported_end **all = p->reported_ends;
     if (all)
         return all;
     all = arena_zalloc(&p->arena, p->v->topics_n + 1, sizeof(struct reported_end *));
@@ -67,7 +67,7 @@ static struct reported_end *const *reported_ends(struct plan *p)
         if (x->leads && !x->has_stale_watermark)
             end->exact = max_i64(end->exact, x->high_watermark);
     }
-    return p->marks.reported_ends = all;
+    return p->reported_ends = all;
 }
 
 /* Appends the places of one topic to `starts`, as far as the change has room for them. It does no
@@ -78,9 +78,9 @@ static void add_starts(struct plan *p, const struct view_topic *t, bool has_repl
     const struct reported_end *end = reported_ends(p)[topic_index(p->v, t->name)];
     for (int32_t i = 0; end && i < t->partitions_n; i++) {
         struct relation_place place = {t->id, i, has_replies ? end[i].any : end[i].exact};
-        if (place.offset < 0 || p->marks.relation_starts_n == RELATION_STARTS_MAX)
+        if (place.offset < 0 || p->relation_starts_n == RELATION_STARTS_MAX)
             continue;
-        p->marks.relation_starts_n++;
+        p->relation_starts_n++;
         bytes_add(starts, &place, sizeof place);
     }
 }
@@ -182,7 +182,7 @@ void decide_relation_save(struct plan *p)
     const struct request_relation *r = &p->r->relation;
     const struct view_relation *was = view_relation_by_key(p->v, r->key);
     struct view_relation now = {.key = r->key};
-    p->action = ""; /* it has no audit record */
+    plan_set_action(p, ""); /* it has no audit record */
     if (!relation_read_content(r->data, &p->arena, &now)) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the progress is malformed or too large");
     } else if (!was) {
@@ -275,12 +275,11 @@ void decide_overdue_dismiss(struct plan *p)
         if (slice_eq(view_relation_at(p->v, i)->reply->to, d->topic))
             dismiss_in(p, view_relation_at(p->v, i),
                        &(struct relation_place){t->id, d->partition, d->offset});
-    p->action = "overdue.dismiss";
+    plan_set_action(p, "overdue.dismiss");
     /* A proof of a signed record would include every audit record that targets its Producer. */
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(d->topic)));
-    bytes_add_str(&p->detail, ",\"service\":");
-    json_writer_init(&w, &p->detail);
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(d->topic))));
+    plan_add_detail(p, ",\"service\":");
+    plan_detail_writer(p, &w);
     json_put_string(&w, p->r->name);
-    bytes_printf(&p->detail, ",\"partition\":%d,\"offset\":%lld", d->partition,
-                 (long long)d->offset);
+    plan_add_detail(p, ",\"partition\":%d,\"offset\":%lld", d->partition, (long long)d->offset);
 }

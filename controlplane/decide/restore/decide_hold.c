@@ -146,8 +146,9 @@ bool hold_surplus(struct plan *p)
 
 void hold_open(struct plan *p)
 {
-    p->action = "restore.open";
-    p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id)));
+    plan_set_action(p, "restore.open");
+    plan_set_target(
+        p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id))));
     if (p->v->restore != RESTORE_NONE) {
         outcome_set(p->out, ERR_CONFLICT, "restore.unfinished",
                     "a restore is in progress: finish it, or end it with writ restore --give-up");

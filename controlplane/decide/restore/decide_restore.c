@@ -72,7 +72,7 @@ static void begin_or_end(struct plan *p)
     enum view_restore wanted = !begins                ? RESTORE_NONE
                                : r->restore.exclusive ? RESTORE_ALONE
                                                       : RESTORE_BESIDE;
-    p->action = begins ? "restore.begin" : "restore.end";
+    plan_set_action(p, begins ? "restore.begin" : "restore.end");
     if (begins && !may_begin(p, &now, state))
         return;
     bool named = state && now.cell[META_CONTENT].b.n;
@@ -86,9 +86,9 @@ static void begin_or_end(struct plan *p)
         hold_end_restore(p);
     struct row row = meta_row(row_key, wanted, begins ? r->restore.backup_id : SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);
-    p->target = slice_str(
-        arena_printf(&p->arena, "Backup/%.*s",
-                     SLICE_FMT(begins ? r->restore.backup_id : now.cell[META_CONTENT].b)));
+    plan_set_target(p, slice_str(arena_printf(
+                           &p->arena, "Backup/%.*s",
+                           SLICE_FMT(begins ? r->restore.backup_id : now.cell[META_CONTENT].b))));
     /* The saved cluster counts as upgraded now, unless a unit brings its own time. */
     if (wanted == RESTORE_ALONE)
         plan_put_upgraded(p, r->now_ms);
@@ -157,7 +157,7 @@ static void add_units(struct plan *p)
                           .fresh =
                               v->restore ? v->restore == RESTORE_ALONE : p->r->restore.exclusive};
     struct map *maps[] = {&x.written, &x.texts, &x.parents};
-    p->action = "restore.catalogue";
+    plan_set_action(p, "restore.catalogue");
     if (v->restore == RESTORE_NONE && !p->r->dry_run) {
         outcome_set(p->out, ERR_CONFLICT, "restore.none", "no restore is open: begin one first");
         return;
@@ -170,9 +170,9 @@ static void add_units(struct plan *p)
         restore_units(&x);
     else
         outcome_set(p->out, ERR_INVALID, "units.invalid", "the units are not a JSON array");
-    bytes_printf(&p->body, "\"governance\":\"%s\",\"items\":[%.*s]}", governances[v->governance],
-                 SLICE_FMT(bytes_slice(&x.items)));
-    bytes_printf(&p->detail, ",\"items\":[%.*s]", SLICE_FMT(bytes_slice(&x.items)));
+    plan_add_body(p, "\"governance\":\"%s\",\"items\":[%.*s]}", governances[v->governance],
+                  SLICE_FMT(bytes_slice(&x.items)));
+    plan_add_detail(p, ",\"items\":[%.*s]", SLICE_FMT(bytes_slice(&x.items)));
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_free(maps[i]);
     bytes_free(&x.items);
@@ -181,7 +181,7 @@ static void add_units(struct plan *p)
 
 static void note_backup(struct plan *p)
 {
-    p->action = "backup.complete";
+    plan_set_action(p, "backup.complete");
     put_backup_time(p);
     saved_secrets_note_backup(p);
 }

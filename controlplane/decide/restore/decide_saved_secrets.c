@@ -26,12 +26,13 @@ static void restore_saved_secret(struct plan *p)
 {
     struct slice content = p->r->restore.units;
     struct secret_place s;
-    p->action = "restore.secret";
+    plan_set_action(p, "restore.secret");
     if (!saved_secret_find(p->v, p->r->restore.backup_id, &s) ||
         saved_secret_content(p->v, s, &p->arena).n > 0)
         return;
-    p->target = slice_str(arena_printf(&p->arena, "%s/%.*s", document_kind_name(s.document->kind),
-                                       SLICE_FMT(s.document->name)));
+    plan_set_target(
+        p, slice_str(arena_printf(&p->arena, "%s/%.*s", document_kind_name(s.document->kind),
+                                  SLICE_FMT(s.document->name))));
     if (s.key == META_KEY_WEBHOOK ? !merge_webhook_state(p, s.document->name, &content)
                                   : content.n == 0 || content.n > LINK_SECRET_MAX_BYTES) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the request contains no secret");
@@ -47,7 +48,7 @@ void saved_secrets_decide(struct plan *p)
         restore_saved_secret(p);
         return;
     }
-    p->action = "backup.secrets"; /* an entry without a fact would not be audited */
+    plan_set_action(p, "backup.secrets"); /* an entry without a fact would not be audited */
     struct row row = meta_row(META_KEY_AUDITED, p->r->now_ms, slice_str(p->action));
     facts_put_any(&p->facts, &row);
 }

@@ -309,8 +309,9 @@ static void put_document(struct restoring *x, struct row *r, struct document *d)
     document_row_text(r)->b = bytes_slice(&text);
     restoring_put(x, r);
     bytes_free(&text);
-    x->p->policies_moved |= d->kind == DOCUMENT_POLICY;
-    x->p->created_of[d->kind]++;
+    if (d->kind == DOCUMENT_POLICY)
+        plan_note_policies_moved(x->p);
+    plan_count_restored(x->p, d->kind);
 }
 
 /* Grants outlive the teams that they name. Returns NULL unless the team revives one. */

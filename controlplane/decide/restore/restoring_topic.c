@@ -415,7 +415,7 @@ static bool put_topic(struct returning *t)
     t->row->cell[TOPIC_ID].b = slice_of(id->bytes, sizeof id->bytes);
     put_identity(t, saved_id);
     topic_put_claim(p, t->name);
-    p->first_epoch = history_unused_epoch(p);
+    plan_set_first_epoch(p, history_unused_epoch(p));
     topic_put_partitions(p, t->row->cell[TOPIC_ID].b, NULL, (int32_t)t->partitions,
                          (int32_t)t->replicas);
     if (t->replicas_wanted)

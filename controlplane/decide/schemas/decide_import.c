@@ -125,7 +125,7 @@ static void keep_number(struct import *im, const struct row *r, struct slice tex
     id.cell[SCHEMA_ID_KEY].b = slice_of(key, DIGEST_BYTES);
     id.cell[SCHEMA_ID_ID].i = r->cell[SCHEMA_ID].i;
     if (!rows_rev(&im->p->c->rows, &id) && !map_get(&im->p->schemas, id.cell[SCHEMA_ID_KEY].b)) {
-        map_put(&im->p->schemas, id.cell[SCHEMA_ID_KEY].b, im->p);
+        plan_note_schema(im->p, id.cell[SCHEMA_ID_KEY].b, im->p);
         facts_put(&im->p->facts, &id, 0);
     }
 }
@@ -411,15 +411,15 @@ static void put_next(struct import *im)
 static void put_counts(const struct import *im)
 {
     struct json_writer w;
-    bytes_printf(&im->p->body,
-                 "\"restored\":%zu,\"left\":%zu,\"missing\":%zu,\"left_subjects\":", im->restored,
-                 im->left_n, im->missing);
-    json_writer_init(&w, &im->p->body);
+    plan_add_body(im->p,
+                  "\"restored\":%zu,\"left\":%zu,\"missing\":%zu,\"left_subjects\":", im->restored,
+                  im->left_n, im->missing);
+    plan_body_writer(im->p, &w);
     json_begin_array(&w);
     for (size_t i = 0; i < im->left_n; i++)
         json_put_string(&w, im->left[i]);
     json_end_array(&w);
-    bytes_add_str(&im->p->body, "}");
+    plan_add_body(im->p, "}");
 }
 
 void subjects_import(struct plan *p)

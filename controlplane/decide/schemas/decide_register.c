@@ -11,8 +11,8 @@ static void answer(struct plan *p, int32_t id, int32_t version, const uint8_t gu
     struct bytes hex = {0};
     hex_add(&hex, slice_of(guid, 16));
     const char *h = bytes_cstr(&hex);
-    bytes_printf(&p->body, "\"id\":%d,\"subject_version\":%d,\"guid\":\"%.8s-%.4s-%.4s-%.4s-%s\"}",
-                 id, version, h, h + 8, h + 12, h + 16, h + 20);
+    plan_add_body(p, "\"id\":%d,\"subject_version\":%d,\"guid\":\"%.8s-%.4s-%.4s-%.4s-%s\"}", id,
+                  version, h, h + 8, h + 12, h + 16, h + 20);
     bytes_free(&hex);
 }
 
@@ -32,13 +32,6 @@ static int32_t id_of_text(struct plan *p, const struct request_subject *r)
     return id && !schema_leaf(p->v, r->context, id) ? id : 0;
 }
 
-/* Ensures that an ID imported from another registry is not assigned again. */
-static void note_given(struct plan *p, int32_t id)
-{
-    int64_t next = plan_schema_number(p);
-    p->next_schema_id = next > id ? next : (int64_t)id + 1;
-}
-
 void subjects_reserve(struct plan *p)
 {
     const char *name = schema_numbers_name(p, p->schema_context);
@@ -47,8 +40,8 @@ void subjects_reserve(struct plan *p)
     bool found = meta_get(p->c, name, &now);
     if (!found || now.cell[META_NUMBER].i <= id)
         facts_put(&p->facts, &next, found ? now.rev : 0);
-    bytes_printf(&p->detail, ",\"max_id\":%d", id);
-    bytes_add_str(&p->body, "\"set\":true}");
+    plan_add_detail(p, ",\"max_id\":%d", id);
+    plan_add_body(p, "\"set\":true}");
 }
 
 static bool pick_number(struct plan *p, const struct request_subject *r,
@@ -63,7 +56,7 @@ static bool pick_number(struct plan *p, const struct request_subject *r,
     }
     *id = *known ? (*known)->v.id : r->id ? r->id : id_of_text(p, r);
     if (*id && !*known)
-        note_given(p, *id);
+        plan_reserve_schema_number(p, *id);
     int64_t number = *id ? *id : plan_schema_number(p);
     if (number > INT32_MAX || p->next_schema_id > INT32_MAX) {
         outcome_set(p->out, ERR_LIMIT, "limit.schemas", "no schema ids are left");

@@ -92,7 +92,7 @@ static void delete_versions(struct plan *p)
         return;
     }
     size_t left = s.is->versions_n;
-    bytes_add_str(&p->body, "\"versions\":[");
+    plan_add_body(p, "\"versions\":[");
     for (size_t i = 0, n = 0; i < s.is->versions_n; i++) {
         const struct view_version *v = &s.is->version[i];
         if (!is_meant(r, v))
@@ -101,7 +101,7 @@ static void delete_versions(struct plan *p)
             return;
         struct row row = version_row(&s, v);
         row.cell[VERSION_DELETED].i = 1;
-        bytes_printf(&p->body, "%s%d", n++ ? "," : "", v->version);
+        plan_add_body(p, "%s%d", n++ ? "," : "", v->version);
         if (!r->permanent) {
             facts_put_any(&p->facts, &row);
             continue;
@@ -110,7 +110,7 @@ static void delete_versions(struct plan *p)
         schema_let_go(p, v->schema, s.is, r->version);
         left--;
     }
-    bytes_add_str(&p->body, "]}");
+    plan_add_body(p, "]}");
     subject_close(p, &s, left);
 }
 
@@ -123,7 +123,7 @@ static void set_level(struct plan *p)
     struct subject_edit s = subject_open(p, r->context, r->subject);
     int64_t level = r->remove ? -1 : r->level;
     struct slice config = !r->remove && r->config.n ? r->config : SLICE_LIT("");
-    bytes_add_str(&p->body, "\"set\":true}");
+    plan_add_body(p, "\"set\":true}");
     if (s.row.cell[SUBJECT_LEVEL].i == level && slice_eq(s.row.cell[SUBJECT_SETTINGS].b, config))
         return;
     s.row.cell[SUBJECT_LEVEL].i = level;
@@ -149,7 +149,7 @@ static void set_mode(struct plan *p)
     const struct request_subject *r = p->r->subject;
     struct subject_edit s = subject_open(p, r->context, r->subject);
     enum subject_mode mode = r->remove ? SUBJECT_UNSET : r->mode;
-    bytes_add_str(&p->body, "\"set\":true}");
+    plan_add_body(p, "\"set\":true}");
     if (s.row.cell[SUBJECT_MODE_CELL].i == mode)
         return;
     if (mode == SUBJECT_IMPORT && !r->force && has_versions(p->v, r)) {
@@ -254,11 +254,12 @@ void decide_subject(struct plan *p)
     bool named = r->change <= SUBJECT_MODE;
     if (!is_ready(p) || (named && !may_change(p)))
         return;
-    p->schema_context = r->context;
-    p->action = changes[r->change].action;
-    p->target =
+    plan_set_schema_context(p, r->context);
+    plan_set_action(p, changes[r->change].action);
+    plan_set_target(
+        p,
         slice_str(r->context.n ? arena_printf(&p->arena, "Subject/:%.*s:%.*s",
                                               SLICE_FMT(r->context), SLICE_FMT(r->subject))
-                               : arena_printf(&p->arena, "Subject/%.*s", SLICE_FMT(r->subject)));
+                               : arena_printf(&p->arena, "Subject/%.*s", SLICE_FMT(r->subject))));
     changes[r->change].decide(p);
 }

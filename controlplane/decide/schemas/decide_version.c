@@ -61,7 +61,7 @@ bool registry_is_on(struct plan *p)
  * version needs the schema, or this marker if its text is being dropped. */
 static void *let_go(struct plan *p)
 {
-    return &p->schemas;
+    return &p->arena; /* any address that no other value has */
 }
 
 static struct slice number_key(struct plan *p, int32_t id)
@@ -72,7 +72,7 @@ static struct slice number_key(struct plan *p, int32_t id)
 static void put_schema(struct plan *p, const struct contract_schema *s)
 {
     const struct leaf_schema *known = schema_leaf(p->v, SLICE_NULL, s->id);
-    const void *before = map_put(&p->schemas, number_key(p, s->id), p);
+    const void *before = plan_note_schema(p, number_key(p, s->id), p);
     if (before == p || (known && known->text.n && before != let_go(p)))
         return;
     uint8_t guid[16];
@@ -192,8 +192,8 @@ int32_t contract_schema_id(struct plan *p, enum schema_format format, struct sli
     facts_put(&p->facts, &r, rev);
     struct row *kept = arena_alloc(&p->arena, sizeof *kept);
     *kept = r;
-    map_put(&p->schemas, r.cell[SCHEMA_ID_KEY].b, kept);
-    map_put(&p->schemas, same, kept);
+    plan_note_schema(p, r.cell[SCHEMA_ID_KEY].b, kept);
+    plan_note_schema(p, same, kept);
     return (int32_t)r.cell[SCHEMA_ID_ID].i;
 }
 
@@ -207,7 +207,7 @@ static void drop_version(struct plan *p, const struct subject_edit *s, const str
     struct row row = version_row(s, v);
     facts_delete_any(&p->facts, &row);
     if (map_get(&p->schemas, key) != p && schema_let_go(p, v->schema, s->is, v->version))
-        map_put(&p->schemas, key, let_go(p));
+        plan_note_schema(p, key, let_go(p));
 }
 
 /* At the version limit, drops the oldest unreferenced version, so that a contract can always
@@ -645,6 +645,5 @@ void subjects_adopt(struct plan *p)
     struct row row = meta_row(row_key, complete ? REGISTRY_COMPLETE : REGISTRY_BEGINS,
                               complete ? SLICE_LIT("") : view_topic_at(p->v, i)->name);
     facts_put(&p->facts, &row, begun ? now.rev : 0);
-    bytes_printf(&p->body, "\"adopted\":%zu,\"complete\":%s}", written,
-                 complete ? "true" : "false");
+    plan_add_body(p, "\"adopted\":%zu,\"complete\":%s}", written, complete ? "true" : "false");
 }

@@ -9,7 +9,7 @@
 /* A shell that keeps an audit log responds by itself. Without one, the result has no page. */
 void decide_audit_read(struct plan *p)
 {
-    p->action = "site.audit";
+    plan_set_action(p, "site.audit");
 }
 
 static struct audit_copy *copy_of_page(struct plan *p, struct audit_copies *all,
@@ -64,7 +64,7 @@ void decide_audit_copy(struct plan *p)
 {
     struct audit_copies all;
     struct audit_page page;
-    p->action = "site.audit";
+    plan_set_action(p, "site.audit");
     if (!audit_page_unpack(p->r->name, &page)) {
         outcome_set(p->out, ERR_INVALID, "link.audit", "a page of the audit log is malformed");
         return;
@@ -74,8 +74,10 @@ void decide_audit_copy(struct plan *p)
     if (!copy || !extend_copy(p, copy, page.lines))
         return;
     put_copies(p, &all);
-    p->target = slice_str(arena_printf(&p->arena, "Site/%s", copy->name));
-    bytes_printf(&p->detail, ",\"records\":%llu,\"head\":\"", (unsigned long long)copy->head.seq);
-    hex_add(&p->detail, slice_of(copy->head.hash, sizeof copy->head.hash));
-    bytes_add_u8(&p->detail, '"');
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Site/%s", copy->name)));
+    struct bytes head = {0};
+    hex_add(&head, slice_of(copy->head.hash, sizeof copy->head.hash));
+    plan_add_detail(p, ",\"records\":%llu,\"head\":\"%s\"", (unsigned long long)copy->head.seq,
+                    bytes_cstr(&head));
+    bytes_free(&head);
 }

@@ -205,7 +205,7 @@ void decide_checkpoint(struct plan *p)
     static const char *const step_names[CHECKPOINT_STEPS] = {"await", "advance", "decide",
                                                              "release"};
     struct checkpoint_change change;
-    p->action = "site.checkpoint";
+    plan_set_action(p, "site.checkpoint");
     if (!checkpoint_change_unpack(p->r->site.data, &p->arena, &change)) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the checkpoint is malformed");
         return;
@@ -216,7 +216,7 @@ void decide_checkpoint(struct plan *p)
         return;
     }
     sort_change(&change);
-    bytes_printf(&p->detail, ",\"step\":\"%s\"", step_names[change.step]);
+    plan_add_detail(p, ",\"step\":\"%s\"", step_names[change.step]);
     if (change.step == CHECKPOINT_AWAIT)
         put_checkpoint(p, &(struct site_checkpoint){.state = CHECKPOINT_AWAITED});
     else if (change.step == CHECKPOINT_ADVANCE)

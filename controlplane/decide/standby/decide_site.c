@@ -195,8 +195,8 @@ static void lead_topic(struct placing *g, const struct view_topic *t, int64_t st
         (void)placing_put(g, t, i, &old, &now);
         if (p->v->site.status.role == SITE_TAKING_OVER)
             history_failed_over(p, t, i, now.leader_epoch,
-                                map_get(&p->marks.site_ends, end_key(&(struct request_site_end){
-                                                                 .topic = t->id, .partition = i})));
+                                map_get(&p->site_ends, end_key(&(struct request_site_end){
+                                                           .topic = t->id, .partition = i})));
     }
 }
 
@@ -215,7 +215,7 @@ static void take_over(struct plan *p)
     }
     for (size_t i = 0; i < asked->ends_n; i++)
         if (asked->end[i].offset >= 0 && asked->end[i].offset < INT64_MAX)
-            map_put(&p->marks.site_ends, end_key(&asked->end[i]), (void *)&asked->end[i]);
+            map_put(&p->site_ends, end_key(&asked->end[i]), (void *)&asked->end[i]);
     put_status(p, status_in(p, SITE_PRIMARY, is_failover ? 0 : 1), false);
     placing_open(&g, p);
     for (size_t i = 0; i < p->v->topics_all_n; i++)
@@ -229,14 +229,14 @@ static void take_over(struct plan *p)
         skip_ids(p, steps);
         hold_after_failover(p);
     }
-    bytes_printf(&p->detail, ",\"copied_version\":%" PRIu64, site->copied_version);
+    plan_add_detail(p, ",\"copied_version\":%" PRIu64, site->copied_version);
 }
 
 static void put_note(struct plan *p, struct slice note)
 {
     struct json_doc doc = {0};
     if (note.n > 0 && !slice_find(note, '\n') && json_parse(&doc, note, NULL, NULL) == 0)
-        bytes_printf(&p->detail, ",\"site\":%.*s", SLICE_FMT(note));
+        plan_add_detail(p, ",\"site\":%.*s", SLICE_FMT(note));
     json_free(&doc);
 }
 
@@ -262,7 +262,7 @@ void decide_site(struct plan *p)
     } else if (r->site.version != p->v->site.version && (!is_command || r->site.version > 0)) {
         reject(p, "site.changed", "its state has changed meanwhile");
     } else if (plan_owner(p, -1, SLICE_NULL)) {
-        p->action = actions[r->site.action].name;
+        plan_set_action(p, actions[r->site.action].name);
         actions[r->site.action].decide(p);
         put_note(p, r->site.data);
     }

@@ -19,7 +19,7 @@ void decide_site_addresses(struct plan *p)
     struct row r =
         link_meta_row(META_KEY_LINK_ADDRESSES, SLICE_LIT(SITE_ADDRESSES_ROW), list, &p->arena);
     facts_put_any(&p->facts, &r);
-    p->target = slice_str(arena_printf(&p->arena, "Link/%.*s", SLICE_FMT(link->name)));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Link/%.*s", SLICE_FMT(link->name))));
 }
 
 static bool joins_sites(const struct document *d)

@@ -238,15 +238,15 @@ static bool finish(struct importing *x)
     r = meta_row(META_KEY_REWOUND, 0, SLICE_LIT(""));
     if (x->rewinds || (x->renames && p->facts.ops_n > RENAMING_WRITES_MAX))
         facts_put_any(&p->facts, &r);
-    p->action = "site.copy";
-    p->target = slice_str(arena_printf(&p->arena, "Link/%.*s", SLICE_FMT(p->r->name)));
-    bytes_printf(
-        &p->detail,
+    plan_set_action(p, "site.copy");
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Link/%.*s", SLICE_FMT(p->r->name))));
+    plan_add_detail(
+        p,
         ",\"term\":%" PRId64 ",\"from_version\":%" PRIu64 ",\"to_version\":%" PRIu64
         ",\"rows_written\":%zu,\"rows_deleted\":%zu,\"topics_retained\":%zu,\"source_cluster\":",
         page->term, page->next.base_version, page->next.version, x->written, x->deleted,
         x->retained);
-    json_writer_init(&w, &p->detail);
+    plan_detail_writer(p, &w);
     json_put_string(&w, page->cluster_id);
     return false;
 }

@@ -83,7 +83,7 @@ static void add_partitions(struct importing *x, const struct imported_topic *t,
                     "no node of this site can take new partitions");
         return;
     }
-    p->first_epoch = (int32_t)shape->cell[SHAPE_EPOCH].i + EPOCH_SLACK;
+    plan_set_first_epoch(p, (int32_t)shape->cell[SHAPE_EPOCH].i + EPOCH_SLACK);
     topic_put_partitions(p, t->id, t->old, (int32_t)shape->cell[SHAPE_PARTITIONS].i,
                          (int32_t)min_i64(wanted, nodes));
 }

@@ -86,10 +86,11 @@ static size_t put_items(struct plan *p)
         put_item(p, t, item);
         n++;
         if (n == 1)
-            p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s/%d",
-                                               SLICE_FMT(view_topic_name(t)), item->partition));
+            plan_set_target(
+                p, slice_str(arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(view_topic_name(t)),
+                                          item->partition)));
         else
-            p->target = SLICE_NULL;
+            plan_set_target(p, SLICE_NULL);
     }
     struct row node = row_new(TABLE_NODE);
     node.cell[NODE_ID].i = asked->sender_id;
@@ -105,7 +106,7 @@ static void put_store_id(struct plan *p)
     if (!id || p->v->tier_store_id)
         return;
     facts_put(&p->facts, &r, 0);
-    bytes_printf(&p->detail, ",\"store\":\"%016" PRIx64 "\"", (uint64_t)id);
+    plan_add_detail(p, ",\"store\":\"%016" PRIx64 "\"", (uint64_t)id);
 }
 
 static void delete_purged(struct plan *p)
@@ -119,7 +120,7 @@ static void delete_purged(struct plan *p)
         n++;
     }
     if (n)
-        bytes_printf(&p->detail, ",\"purged\":%zu", n);
+        plan_add_detail(p, ",\"purged\":%zu", n);
 }
 
 /* A site that ran an earlier release when a topic returned still has its purge. The controller asks
@@ -139,7 +140,7 @@ static void delete_obsolete_purges(struct plan *p)
 void decide_tier(struct plan *p)
 {
     const struct request_tier *asked = &p->r->tier;
-    p->action = "tier.commit";
+    plan_set_action(p, "tier.commit");
     if (asked->n > REQUEST_TIER_ITEMS_MAX || asked->purged_n > REQUEST_TIER_ITEMS_MAX) {
         outcome_set(p->out, ERR_LIMIT, "partitions.too-many",
                     "at most %d partitions and %d topics can be in one request",
@@ -149,7 +150,7 @@ void decide_tier(struct plan *p)
     size_t committed_n = 0;
     if (sender_is_current(p))
         committed_n = put_items(p);
-    bytes_printf(&p->detail, ",\"node\":%d,\"partitions\":%zu", asked->sender_id, committed_n);
+    plan_add_detail(p, ",\"node\":%d,\"partitions\":%zu", asked->sender_id, committed_n);
     put_store_id(p);
     delete_obsolete_purges(p);
     delete_purged(p);

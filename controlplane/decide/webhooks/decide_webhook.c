@@ -161,14 +161,14 @@ void decide_webhook(struct plan *p)
     const struct view_document *d = view_document_by_name(p->v, DOCUMENT_WEBHOOK, r->name);
     const struct view_webhook *old = view_webhook_by_name(p->v, r->name);
     struct view_webhook state = old ? *old : (struct view_webhook){0};
-    p->action = r->webhook.action == WEBHOOK_ROTATE        ? "webhook.rotate"
-                : r->webhook.action == WEBHOOK_RESUME      ? "webhook.resume"
-                : r->webhook.action == WEBHOOK_PAUSE       ? "webhook.pause"
-                : r->webhook.action == WEBHOOK_HOLD        ? "webhook.hold"
-                : r->webhook.action == WEBHOOK_SET_HEADERS ? "webhook.set-headers"
-                : r->webhook.action == WEBHOOK_READ_SECRET ? "webhook.read-secret"
-                                                           : "webhook.disable";
-    p->target = slice_str(arena_printf(&p->arena, "Webhook/%.*s", SLICE_FMT(r->name)));
+    plan_set_action(p, r->webhook.action == WEBHOOK_ROTATE        ? "webhook.rotate"
+                       : r->webhook.action == WEBHOOK_RESUME      ? "webhook.resume"
+                       : r->webhook.action == WEBHOOK_PAUSE       ? "webhook.pause"
+                       : r->webhook.action == WEBHOOK_HOLD        ? "webhook.hold"
+                       : r->webhook.action == WEBHOOK_SET_HEADERS ? "webhook.set-headers"
+                       : r->webhook.action == WEBHOOK_READ_SECRET ? "webhook.read-secret"
+                                                                  : "webhook.disable");
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Webhook/%.*s", SLICE_FMT(r->name))));
     if (!d) {
         outcome_set(p->out, ERR_NOT_FOUND, "not-found", "there is no Webhook %.*s",
                     SLICE_FMT(r->name));

@@ -111,7 +111,7 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
                     "end that, delete the webhook and the group " WEBHOOK_GROUP_PREFIX
                     "%.*s, and create the webhook again",
                     SLICE_FMT(w->name));
-    p->policies_checked = true;
+    plan_note_policies_checked(p);
     enum destination_verdict verdict = plan_webhook_verdict(p->policy, p->policies_n, w);
     if (verdict != DESTINATION_ALLOWED)
         plan_violation(p, index, VIOLATION_POLICY_WEBHOOKS, "/url", "the destination %s",

@@ -9,9 +9,9 @@ void plant_set(enum plant plant)
     planted = plant;
 }
 
-static bool is_overlooked(const struct access_shift *s)
+static bool is_overlooked(const struct access_item *s)
 {
-    if (s->direction != SHIFT_GAINS)
+    if (s->direction != DIRECTION_GAINS)
         return false;
     if (planted == PLANT_FURTHER_WRITER)
         return s->change->kind == DOCUMENT_PRODUCER && s->change->was &&
@@ -26,10 +26,10 @@ void __wrap_access_difference(const struct access_transition *t, struct access_d
     size_t n = 0;
     __real_access_difference(t, out);
     for (size_t i = 0; i < out->n; i++) {
-        struct access_shift s = out->item[i];
+        struct access_item s = out->item[i];
         if (planted == PLANT_NEW_TOPIC && s.cause == CAUSE_DELIVERY &&
             !view_topic_by_name(t->before, s.name))
-            s.operations &= ~(uint32_t)SHIFT_UNMASKED;
+            s.operations &= ~(uint32_t)OPERATION_UNMASKED;
         if (!is_overlooked(&s))
             out->item[n++] = s;
     }

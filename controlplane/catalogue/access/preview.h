@@ -1,12 +1,12 @@
 /* The view that a change would produce, so that a plan can put to it the same questions about
  * access as the brokers will. Only documents, and the contracts and teams of topics, are updated.
  */
-#ifndef CATALOGUE_SUPPOSED_H
-#define CATALOGUE_SUPPOSED_H
+#ifndef CATALOGUE_PREVIEW_H
+#define CATALOGUE_PREVIEW_H
 
 #include "catalogue/view.h"
 
-struct supposition {
+struct preview_change {
     enum document_kind kind;
     struct slice name;
     const struct document *now; /* NULL: it is deleted, unless it gets an `internal_team` */
@@ -17,7 +17,8 @@ struct supposition {
 
 /* Each name occurs at most once. `before` must have access control. It and the documents are
  * borrowed for the life of the result, which is not for view_ref. */
-const struct view *view_suppose(const struct view *before, const struct supposition *s, size_t n);
-void view_supposed_free(const struct view *v);
+const struct view *view_preview(const struct view *before, const struct preview_change *s,
+                                size_t n);
+void view_preview_free(const struct view *v);
 
 #endif

@@ -1,11 +1,11 @@
-#include "catalogue/access/supposed.h"
+#include "catalogue/access/preview.h"
 
 #include "access/rules.h"
 #include "base/mem.h"
 #include "catalogue/access/authors.h"
 #include "catalogue/leaf.h"
 
-struct supposed {
+struct preview {
     struct view_full full; /* first; it borrows all parts that this file does not replace */
     struct part_topics topics;
     struct arena arena;
@@ -29,8 +29,8 @@ static struct leaf_topic *copy_topic(struct arena *a, const struct view_topic *o
 }
 
 /* Writes at most two changes, and returns their number. */
-static size_t change_topic(struct arena *a, const struct view *before, const struct supposition *s,
-                           struct sorted_change *out)
+static size_t change_topic(struct arena *a, const struct view *before,
+                           const struct preview_change *s, struct sorted_change *out)
 {
     const struct view_topic *old = view_topic_live(before, s->name);
     const struct view_topic *kept = view_topic_kept(before, s->name);
@@ -67,11 +67,11 @@ static struct leaf_document *copy_document(const struct document *d)
     return leaf;
 }
 
-const struct view *view_suppose(const struct view *before, const struct supposition *s, size_t n)
+const struct view *view_preview(const struct view *before, const struct preview_change *s, size_t n)
 {
     const struct view_full *old = full_of(before);
     const struct sorted_kind borrowed = borrowed_topics();
-    struct supposed *x = MEM_NEW(struct supposed);
+    struct preview *x = MEM_NEW(struct preview);
     struct view_parts *parts = &x->full.parts;
     struct view *v = &x->full.v;
     arena_init(&x->arena, 0);
@@ -104,10 +104,10 @@ const struct view *view_suppose(const struct view *before, const struct supposit
     return v;
 }
 
-void view_supposed_free(const struct view *v)
+void view_preview_free(const struct view *v)
 {
     const struct sorted_kind borrowed = borrowed_topics();
-    struct supposed *x = (struct supposed *)(uintptr_t)v;
+    struct preview *x = (struct preview *)(uintptr_t)v;
     access_unref(x->full.parts.access);
     part_documents_unref(x->full.parts.documents);
     part_authors_free(x->full.parts.meta.authors);
