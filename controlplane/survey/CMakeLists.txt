@@ -1,5 +1,5 @@
 writ_room(NAME survey PURE
-  SOURCES contract.c contract_schema.c directory.c exam.c framed.c metadata.c page.c plain.c report.c survey.c writers.c
+  SOURCES analysis.c contract.c contract_schema.c directory.c framed.c metadata.c page.c plain.c report.c survey.c writers.c
   USES base cel draft policy schema)
 
 add_executable(survey_codes codes_page.c)

@@ -25,7 +25,7 @@ struct needs {
     struct key_tally keys;
 };
 
-static struct needs needs_of(const struct exam *x)
+static struct needs needs_of(const struct analysis *x)
 {
     struct needs n = {.keys.partitions_n = x->topic->partitions};
     for (size_t i = 0; i < x->records_n; i++) {
@@ -41,13 +41,14 @@ static struct needs needs_of(const struct exam *x)
     }
     n.has_tombstones |= x->use == USE_FAILURES;
     n.has_future = x->finding[FOUND_FUTURE].count > 0;
-    n.has_append_time = slice_eq_str(exam_setting(x, "message.timestamp.type"), "LogAppendTime");
+    n.has_append_time =
+        slice_eq_str(analysis_setting(x, "message.timestamp.type"), "LogAppendTime");
     return n;
 }
 
-static bool has_cleanup(const struct exam *x, const char *word)
+static bool has_cleanup(const struct analysis *x, const char *word)
 {
-    struct slice policy = exam_setting(x, "cleanup.policy");
+    struct slice policy = analysis_setting(x, "cleanup.policy");
     return policy.n > 0 && memmem(policy.p, policy.n, word, strlen(word)) != NULL;
 }
 
@@ -57,11 +58,11 @@ static void begin_group(struct json_writer *w, const char *name)
     json_begin_object(w);
 }
 
-static void put_retention(const struct exam *x, const struct needs *n, struct json_writer *w)
+static void put_retention(const struct analysis *x, const struct needs *n, struct json_writer *w)
 {
-    struct slice time = exam_setting(x, "retention.ms");
+    struct slice time = analysis_setting(x, "retention.ms");
     int64_t time_ms = slice_to_int(time, CENTURY_MS);
-    int64_t size_bytes = slice_to_int(exam_setting(x, "retention.bytes"), INT64_C(1) << 50);
+    int64_t size_bytes = slice_to_int(analysis_setting(x, "retention.bytes"), INT64_C(1) << 50);
     bool compacts = has_cleanup(x, "compact"), deletes = has_cleanup(x, "delete") || !compacts;
     char text[TIME_TEXT_SIZE] = "forever";
     if (time.n == 0 && !compacts)
@@ -87,9 +88,10 @@ struct duration_field {
 };
 
 /* Omits the field if the setting is unknown or the default. Returns what it has written, or 0. */
-static int64_t put_duration(const struct exam *x, struct duration_field f, struct json_writer *w)
+static int64_t put_duration(const struct analysis *x, struct duration_field f,
+                            struct json_writer *w)
 {
-    int64_t ms = slice_to_int(exam_setting(x, f.setting), INT64_MAX);
+    int64_t ms = slice_to_int(analysis_setting(x, f.setting), INT64_MAX);
     char text[TIME_TEXT_SIZE];
     if (ms < 0 || ms == f.default_ms)
         return 0;
@@ -99,9 +101,9 @@ static int64_t put_duration(const struct exam *x, struct duration_field f, struc
     return ms;
 }
 
-static void put_compaction(struct exam *x, struct json_writer *w)
+static void put_compaction(struct analysis *x, struct json_writer *w)
 {
-    struct slice ratio = exam_setting(x, "min.cleanable.dirty.ratio");
+    struct slice ratio = analysis_setting(x, "min.cleanable.dirty.ratio");
     struct json_doc doc = {0};
     double dirty = 0.5;
     if (ratio.n > 0 && json_parse(&doc, ratio, NULL, NULL) == 0 &&
@@ -122,7 +124,7 @@ static void put_compaction(struct exam *x, struct json_writer *w)
     json_end_object(w);
 }
 
-static void put_timestamp(const struct exam *x, const struct needs *n, struct json_writer *w)
+static void put_timestamp(const struct analysis *x, const struct needs *n, struct json_writer *w)
 {
     static const char future[] = "message.timestamp.after.max.ms";
     begin_group(w, "timestamp");
@@ -131,7 +133,7 @@ static void put_timestamp(const struct exam *x, const struct needs *n, struct js
     else
         json_member_cstr(w, "past", "forever");
     if (!n->has_append_time &&
-        (n->has_future || slice_to_int(exam_setting(x, future), INT64_MAX) > CENTURY_MS))
+        (n->has_future || slice_to_int(analysis_setting(x, future), INT64_MAX) > CENTURY_MS))
         json_member_cstr(w, "future", "forever");
     else if (!n->has_append_time)
         (void)put_duration(x, (struct duration_field){future, "future", HOUR_MS, RETENTION_MIN_MS},
@@ -139,10 +141,10 @@ static void put_timestamp(const struct exam *x, const struct needs *n, struct js
     json_end_object(w);
 }
 
-static void put_limits(const struct exam *x, const struct needs *n, struct json_writer *w)
+static void put_limits(const struct analysis *x, const struct needs *n, struct json_writer *w)
 {
     /* Kafka limits compressed batches, so a record can be larger than the setting. */
-    int64_t allowed = slice_to_int(exam_setting(x, "max.message.bytes"), INT32_MAX);
+    int64_t allowed = slice_to_int(analysis_setting(x, "max.message.bytes"), INT32_MAX);
     int64_t units = max_i64(allowed / RECORD_DEFAULT_BYTES,
                             ((int64_t)n->largest_bytes - 1) / RECORD_DEFAULT_BYTES + 1);
     char text[TIME_TEXT_SIZE];
@@ -154,7 +156,7 @@ static void put_limits(const struct exam *x, const struct needs *n, struct json_
     json_end_object(w);
 }
 
-static void put_schema(struct exam *x, struct slice text, struct json_writer *w)
+static void put_schema(struct analysis *x, struct slice text, struct json_writer *w)
 {
     static const struct json_limits limits = {.max_depth = INLINE_DEPTH_MAX};
     struct json_doc doc = {0};
@@ -173,7 +175,7 @@ static const char *framing_word(enum framing framing)
     return framing == FRAMING_HEADER ? "header" : "confluent";
 }
 
-static void put_key(struct exam *x, const struct needs *n, struct json_writer *w)
+static void put_key(struct analysis *x, const struct needs *n, struct json_writer *w)
 {
     enum contract_partitioner found = key_tally_result(&n->keys);
     if (found == PARTITIONER_MURMUR2 && x->key == NULL)
@@ -189,7 +191,7 @@ static void put_key(struct exam *x, const struct needs *n, struct json_writer *w
     json_end_object(w);
 }
 
-static void put_value(struct exam *x, const struct needs *n, const struct contract_choice *c,
+static void put_value(struct analysis *x, const struct needs *n, const struct contract_choice *c,
                       struct json_writer *w)
 {
     begin_group(w, "value");
@@ -212,7 +214,7 @@ static void put_value(struct exam *x, const struct needs *n, const struct contra
     json_end_object(w);
 }
 
-static void put_contract(struct exam *x, const struct needs *n, const struct contract_choice *c,
+static void put_contract(struct analysis *x, const struct needs *n, const struct contract_choice *c,
                          struct bytes *out)
 {
     struct json_writer w;
@@ -235,7 +237,7 @@ static void put_contract(struct exam *x, const struct needs *n, const struct con
 }
 
 /* Returns false if a node would not accept the document. */
-static bool write_draft(struct exam *x, const struct contract_choice *c,
+static bool write_draft(struct analysis *x, const struct contract_choice *c,
                         struct survey_result *result)
 {
     const struct needs n = needs_of(x);
@@ -273,7 +275,7 @@ static bool write_draft(struct exam *x, const struct contract_choice *c,
     return is_accepted;
 }
 
-void contract_draft(struct exam *x, struct survey_result *result)
+void contract_draft(struct analysis *x, struct survey_result *result)
 {
     bool is_unseen = x->topic->access != SURVEY_READ && x->records_n == 0;
     result->holds_state = x->use == USE_STATE;

@@ -35,7 +35,7 @@ static struct contract_choice no_schema(const char *comment)
 
 /* ---- Plain JSON ---- */
 
-static bool accepts_values(struct exam *x, const struct contract_choice *c)
+static bool accepts_values(struct analysis *x, const struct contract_choice *c)
 {
     struct schema *s = compile(c);
     bool accepts = s != NULL;
@@ -46,7 +46,7 @@ static bool accepts_values(struct exam *x, const struct contract_choice *c)
     return accepts;
 }
 
-static struct contract_choice choose_inferred(struct exam *x)
+static struct contract_choice choose_inferred(struct analysis *x)
 {
     struct contract_choice c = {
         .format = SCHEMA_JSON,
@@ -87,7 +87,7 @@ static bool accepts_type(const struct contract_choice *c, const struct schema *s
             schema_type_relates(s, writer, t->name, TYPE_IS_READ));
 }
 
-static bool accepts_types(const struct exam *x, const struct contract_choice *c)
+static bool accepts_types(const struct analysis *x, const struct contract_choice *c)
 {
     struct schema *s = compile(c);
     bool accepts = s != NULL;
@@ -100,7 +100,7 @@ static bool accepts_types(const struct exam *x, const struct contract_choice *c)
     return accepts && (c->lists_types || writers_n <= VERSIONS_MAX);
 }
 
-static bool is_newest_of_type(const struct exam *x, size_t i)
+static bool is_newest_of_type(const struct analysis *x, size_t i)
 {
     for (size_t k = i + 1; k < x->types_n; k++)
         if (slice_eq(x->type[k].name, x->type[i].name))
@@ -108,7 +108,7 @@ static bool is_newest_of_type(const struct exam *x, size_t i)
     return true;
 }
 
-static void join_avro(const struct exam *x, struct bytes *out)
+static void join_avro(const struct analysis *x, struct bytes *out)
 {
     struct bytes all = {0};
     for (size_t i = 0; i < x->types_n; i++)
@@ -120,7 +120,7 @@ static void join_avro(const struct exam *x, struct bytes *out)
     bytes_free(&all);
 }
 
-static void join_json(struct exam *x, bool lists_types, struct bytes *out)
+static void join_json(struct analysis *x, bool lists_types, struct bytes *out)
 {
     struct schema_reference *refs = arena_zalloc(&x->arena, x->types_n, sizeof *refs);
     struct bytes root = {0};
@@ -145,7 +145,7 @@ static void join_json(struct exam *x, bool lists_types, struct bytes *out)
     bytes_free(&root);
 }
 
-static void join_protobuf(struct exam *x, struct bytes *out)
+static void join_protobuf(struct analysis *x, struct bytes *out)
 {
     struct schema_reference *refs = arena_zalloc(&x->arena, FILES_MAX, sizeof *refs);
     struct schema_file *file = arena_zalloc(&x->arena, FILES_MAX, sizeof *file);
@@ -177,7 +177,7 @@ static void join_protobuf(struct exam *x, struct bytes *out)
 }
 
 /* One schema of the registry if that will do, the newest first, and otherwise all in one. */
-static bool find_schema(struct exam *x, struct contract_choice *c)
+static bool find_schema(struct analysis *x, struct contract_choice *c)
 {
     for (size_t i = x->types_n + 1, tried = 0; i-- > 0 && tried++ <= VERSIONS_MAX;) {
         const struct writer *w = i == x->types_n ? x->latest : x->type[i].writer;
@@ -200,7 +200,7 @@ static bool find_schema(struct exam *x, struct contract_choice *c)
     return c->text.n > 0 && accepts_types(x, c);
 }
 
-static void add_version(struct exam *x, const struct contract_choice *c,
+static void add_version(struct analysis *x, const struct contract_choice *c,
                         const struct written_type *t, struct survey_result *result)
 {
     struct slice suffix = c->lists_types ? t->name : SLICE_LIT("value");
@@ -214,7 +214,7 @@ static void add_version(struct exam *x, const struct contract_choice *c,
 }
 
 /* The version that the contract has comes last, because a contract takes over the earlier ones. */
-static void list_versions(struct exam *x, const struct contract_choice *c,
+static void list_versions(struct analysis *x, const struct contract_choice *c,
                           struct survey_result *result)
 {
     for (int is_own = 0; is_own < 2; is_own++)
@@ -226,7 +226,7 @@ static void list_versions(struct exam *x, const struct contract_choice *c,
 }
 
 /* The first level that the registry has for a subject of the values, or else its own. */
-static void find_level(struct exam *x, struct contract_choice *c)
+static void find_level(struct analysis *x, struct contract_choice *c)
 {
     const struct survey_registry *registry = &x->survey->source.registry;
     struct slice type = x->types_n > 0 ? x->type[x->types_n - 1].name : SLICE_NULL;
@@ -248,7 +248,7 @@ static void find_level(struct exam *x, struct contract_choice *c)
                               c->comment);
 }
 
-static bool reuses_ids(const struct exam *x)
+static bool reuses_ids(const struct analysis *x)
 {
     for (size_t i = 0; i < x->types_n; i++)
         if (x->type[i].writer->source->reuses_id)
@@ -256,7 +256,7 @@ static bool reuses_ids(const struct exam *x)
     return x->latest != NULL && x->latest->source->reuses_id;
 }
 
-static struct contract_choice choose_registered(struct exam *x, struct survey_result *result)
+static struct contract_choice choose_registered(struct analysis *x, struct survey_result *result)
 {
     if (reuses_ids(x))
         return no_schema(
@@ -288,7 +288,7 @@ static struct contract_choice choose_registered(struct exam *x, struct survey_re
         "# Move the producers to compatible versions, and then add the schema.\n");
 }
 
-struct contract_choice contract_choose_schema(struct exam *x, struct survey_result *result)
+struct contract_choice contract_choose_schema(struct analysis *x, struct survey_result *result)
 {
     result->version = arena_zalloc(&x->survey->arena, x->types_n + 2, sizeof *result->version);
     if (x->key != NULL)

@@ -1,7 +1,7 @@
 /* Examines values and keys that name a registered schema.
  *
  * Much binary data begins with a zero byte, as Confluent's prefix does. A record is therefore
- * accused only after the topic as a whole has shown that its records name schemas. */
+ * reported as invalid only after the topic as a whole has shown that its records name schemas. */
 #include "base/minmax.h"
 #include "policy/frameworks.h"
 #include "schema/record_types.h"
@@ -42,7 +42,7 @@ static struct slice header_of(const struct survey_record *r, bool is_key)
     return SLICE_NULL;
 }
 
-static enum schema_verdict validate(struct exam *x, const struct reading *r,
+static enum schema_verdict validate(struct analysis *x, const struct reading *r,
                                     struct schema_problem *problem)
 {
     struct frame frame = r->frame;
@@ -50,7 +50,7 @@ static enum schema_verdict validate(struct exam *x, const struct reading *r,
                                    &frame.payload, x->survey->scratch, problem);
 }
 
-static struct reading read_as(struct exam *x, struct slice header, struct slice data)
+static struct reading read_as(struct analysis *x, struct slice header, struct slice data)
 {
     struct reading r = {.outcome = UNNAMED};
     r.framing = frame_choose(FRAMING_HEADER, header, data, &r.frame);
@@ -69,7 +69,7 @@ static struct reading read_as(struct exam *x, struct slice header, struct slice 
 
 /* A stream processor may forward the header of the record that it has read, so a record with a
  * header and a prefix gets the better of the two readings. */
-static struct reading read_data(struct exam *x, struct slice header, struct slice data)
+static struct reading read_data(struct analysis *x, struct slice header, struct slice data)
 {
     struct reading first = read_as(x, header, data);
     if (header.p == NULL || first.outcome == VALID)
@@ -91,7 +91,7 @@ static void count_id(struct profile *c, int32_t id)
         c->id[c->ids_n++] = id;
 }
 
-static struct profile take_profile(const struct exam *x, bool is_key)
+static struct profile take_profile(const struct analysis *x, bool is_key)
 {
     struct profile c = {.has_one_size = true};
     struct json_doc doc = {0};
@@ -120,7 +120,7 @@ static struct profile take_profile(const struct exam *x, bool is_key)
 
 /* ---- Values ---- */
 
-static bool names_schemas(const struct exam *x, const struct profile *c)
+static bool names_schemas(const struct analysis *x, const struct profile *c)
 {
     size_t valid_n = c->outcome_n[VALID];
     size_t decoded_n = valid_n + c->outcome_n[INVALID] + c->outcome_n[MALFORMED];
@@ -143,7 +143,7 @@ static struct written_type type_of(const struct reading *r)
                                  schema_value_type(r->writer->compiled, *frame_index(&frame))};
 }
 
-static void note_emails(struct exam *x, size_t i, const struct reading *r)
+static void note_emails(struct analysis *x, size_t i, const struct reading *r)
 {
     struct frame frame = r->frame;
     const struct written_type type = type_of(r);
@@ -155,14 +155,14 @@ static void note_emails(struct exam *x, size_t i, const struct reading *r)
         doc.n = 0;
     for (uint32_t k = 0, found_n = 0; k < doc.n && found_n <= SURVEY_DETAILS_MAX; k++) {
         if (json_type(&doc, k) != JSON_STRING || doc.node[k].is_name ||
-            !exam_is_email(x, json_verbatim(&doc, k)))
+            !analysis_is_email(x, json_verbatim(&doc, k)))
             continue;
         found_n++;
         bytes_clear(&pointer);
         bytes_clear(&place);
         json_pointer(&doc, k, &pointer);
         writer_put_pointer(&type, slice_str(bytes_cstr(&pointer)), &place);
-        exam_note_email(x, &x->record[i], bytes_cstr(&place));
+        analysis_note_email(x, &x->record[i], bytes_cstr(&place));
     }
     json_free(&doc);
     bytes_free(&text);
@@ -170,7 +170,7 @@ static void note_emails(struct exam *x, size_t i, const struct reading *r)
     bytes_free(&place);
 }
 
-static void note_type(struct exam *x, const struct reading *r)
+static void note_type(struct analysis *x, const struct reading *r)
 {
     struct slice name = type_of(r).name;
     bool is_new = true;
@@ -183,12 +183,12 @@ static void note_type(struct exam *x, const struct reading *r)
     if (x->types_n < SURVEY_WRITERS_MAX)
         x->type[x->types_n++] = (struct written_type){r->writer, name};
     if (is_new && name.n > 0 && x->types_n < SURVEY_WRITERS_MAX) {
-        exam_count(x, FOUND_TYPES, NULL);
-        exam_detail(x, FOUND_TYPES, arena_strdup(&x->arena, name));
+        analysis_count(x, FOUND_TYPES, NULL);
+        analysis_detail(x, FOUND_TYPES, arena_strdup(&x->arena, name));
     }
 }
 
-static void accept_value(struct exam *x, size_t i, const struct reading *r)
+static void accept_value(struct analysis *x, size_t i, const struct reading *r)
 {
     r->writer->valid_n++;
     r->writer->newest_ms = max_i64(r->writer->newest_ms, x->record[i].timestamp_ms);
@@ -202,7 +202,8 @@ static void accept_value(struct exam *x, size_t i, const struct reading *r)
         note_emails(x, i, r);
 }
 
-static void accuse(struct exam *x, size_t i, const struct reading *r, enum survey_code code)
+static void mark_invalid(struct analysis *x, size_t i, const struct reading *r,
+                         enum survey_code code)
 {
     struct bytes detail = {0};
     struct schema_problem problem = {0};
@@ -218,12 +219,12 @@ static void accuse(struct exam *x, size_t i, const struct reading *r, enum surve
         const struct written_type type = type_of(r);
         writer_describe(&type, &problem, &detail);
     }
-    exam_mark(x, i, code);
-    exam_detail(x, code, bytes_cstr(&detail));
+    analysis_mark(x, i, code);
+    analysis_detail(x, code, bytes_cstr(&detail));
     bytes_free(&detail);
 }
 
-static void record_outcomes(struct exam *x, const struct reading *reading)
+static void record_outcomes(struct analysis *x, const struct reading *reading)
 {
     static const enum survey_code codes[OUTCOMES] = {[UNNAMED] = FOUND_UNDECODABLE,
                                                      [UNKNOWN] = FOUND_UNKNOWN_SCHEMA,
@@ -240,12 +241,13 @@ static void record_outcomes(struct exam *x, const struct reading *reading)
         else if (r->outcome == UNCHECKED)
             x->state[i] = RECORD_UNCHECKED;
         else
-            accuse(x, i, r, codes[r->outcome]);
+            mark_invalid(x, i, r, codes[r->outcome]);
     }
 }
 
 /* Without their schemas, values can only be compared with each other. */
-static bool compare_values(struct exam *x, const struct profile *c, const struct reading *reading)
+static bool compare_values(struct analysis *x, const struct profile *c,
+                           const struct reading *reading)
 {
     bool is_json = c->json_n * 2 > c->n;
     bool is_certain = is_json || c->header_n * 2 > c->n;
@@ -253,7 +255,8 @@ static bool compare_values(struct exam *x, const struct profile *c, const struct
         (!is_certain && (c->has_many_ids || c->named_n * 10 < c->n * 9)))
         return false;
     size_t usual_n = is_json ? c->json_n : c->named_n;
-    bool accuses = is_great_majority(usual_n, c->n - usual_n) && (is_json || !c->has_one_size);
+    bool reports_others =
+        is_great_majority(usual_n, c->n - usual_n) && (is_json || !c->has_one_size);
     struct json_doc doc = {0};
     x->format = is_json ? "json" : "unknown";
     for (size_t i = 0; i < x->records_n; i++) {
@@ -261,11 +264,11 @@ static bool compare_values(struct exam *x, const struct profile *c, const struct
         if (x->record[i].value.p == NULL)
             continue;
         x->state[i] = RECORD_UNCHECKED;
-        if (accuses &&
+        if (reports_others &&
             (is_unnamed || (is_json && !plain_is_json(&doc, reading[i].frame.payload)))) {
-            exam_mark(x, i, FOUND_UNUSUAL_FORMAT);
-            exam_detail(x, FOUND_UNUSUAL_FORMAT,
-                        is_unnamed ? "no schema ID" : "not a JSON object or array");
+            analysis_mark(x, i, FOUND_UNUSUAL_FORMAT);
+            analysis_detail(x, FOUND_UNUSUAL_FORMAT,
+                            is_unnamed ? "no schema ID" : "not a JSON object or array");
         }
     }
     json_free(&doc);
@@ -275,7 +278,7 @@ static bool compare_values(struct exam *x, const struct profile *c, const struct
 }
 
 /* A topic without values is what its subject says. */
-static bool follow_subject(struct exam *x)
+static bool follow_subject(struct analysis *x)
 {
     if (x->latest == NULL || x->is_internal)
         return false;
@@ -284,7 +287,7 @@ static bool follow_subject(struct exam *x)
     return true;
 }
 
-bool framed_examine_values(struct exam *x)
+bool framed_examine_values(struct analysis *x)
 {
     struct profile c = take_profile(x, false);
     writers_begin(x, "value");
@@ -319,7 +322,7 @@ bool framed_examine_values(struct exam *x)
 
 /* ---- Keys ---- */
 
-static struct reading read_key(struct exam *x, const struct survey_record *r)
+static struct reading read_key(struct analysis *x, const struct survey_record *r)
 {
     struct slice header = header_of(r, true), inner;
     struct reading whole = read_data(x, header, r->key);
@@ -332,7 +335,7 @@ static struct reading read_key(struct exam *x, const struct survey_record *r)
 }
 
 /* A draft has no window, and chooses no message of a Protobuf file. */
-static void choose_key_schema(struct exam *x, const struct reading *reading)
+static void choose_key_schema(struct analysis *x, const struct reading *reading)
 {
     const struct reading *first = NULL;
     for (size_t i = 0; i < x->records_n; i++) {
@@ -351,7 +354,7 @@ static void choose_key_schema(struct exam *x, const struct reading *reading)
     x->key_framing = first->framing;
 }
 
-void framed_examine_keys(struct exam *x)
+void framed_examine_keys(struct analysis *x)
 {
     struct profile c = take_profile(x, true);
     bool mixes_framings = x->mixes_framings; /* that is about the values */
@@ -371,6 +374,6 @@ void framed_examine_keys(struct exam *x)
     for (size_t i = 0; i < x->records_n && x->has_framed_keys; i++)
         if (x->record[i].key.p != NULL && reading[i].outcome != VALID &&
             reading[i].outcome != UNCHECKED)
-            accuse(x, i, &reading[i], FOUND_KEY_INVALID);
+            mark_invalid(x, i, &reading[i], FOUND_KEY_INVALID);
     x->mixes_framings = mixes_framings;
 }

@@ -124,7 +124,7 @@ enum topic_use {
     USE_CLUSTER,  /* the source's own data */
 };
 
-struct exam {
+struct analysis {
     struct survey *survey;
     const struct survey_topic *topic;
     struct survey_record *record; /* by partition and offset */
@@ -162,59 +162,60 @@ static inline bool is_great_majority(size_t usual_n, size_t others_n)
     return usual_n >= SURVEY_MAJORITY_MIN && usual_n >= 9 * others_n;
 }
 
-/* ---- exam.c ---- */
+/* ---- analysis.c ---- */
 /* Counts one occurrence. `r` may be NULL, and counts once if it is given twice in a row. */
-void exam_count(struct exam *x, enum survey_code code, const struct survey_record *r);
+void analysis_count(struct analysis *x, enum survey_code code, const struct survey_record *r);
 /* The text must not come from a record. */
-void exam_detail(struct exam *x, enum survey_code code, const char *text);
-void exam_mark(struct exam *x, size_t i, enum survey_code code);   /* counts, and sets the state */
-struct slice exam_setting(const struct exam *x, const char *name); /* SLICE_NULL: unknown */
-bool exam_is_email(struct exam *x, struct slice json_string);
-void exam_note_email(struct exam *x, const struct survey_record *r, const char *place);
+void analysis_detail(struct analysis *x, enum survey_code code, const char *text);
+void analysis_mark(struct analysis *x, size_t i,
+                   enum survey_code code); /* counts, and sets the state */
+struct slice analysis_setting(const struct analysis *x, const char *name); /* SLICE_NULL: unknown */
+bool analysis_is_email(struct analysis *x, struct slice json_string);
+void analysis_note_email(struct analysis *x, const struct survey_record *r, const char *place);
 /* Copies text into the survey, with "?" for control characters and malformed UTF-8. */
 const char *survey_keep_text(struct survey *s, struct slice text);
 
 /* ---- writers.c ---- */
 /* Call before the lookups for values, and before those for keys. `part` is "value" or "key". */
-void writers_begin(struct exam *x, const char *part);
-void writers_find_latest(struct exam *x);
-struct writer *writers_find(struct exam *x, const struct frame_name *name); /* NULL: too many */
+void writers_begin(struct analysis *x, const char *part);
+void writers_find_latest(struct analysis *x);
+struct writer *writers_find(struct analysis *x, const struct frame_name *name); /* NULL: too many */
 /* Where and how a payload violates the schema, without anything that comes from the payload. */
 void writer_describe(const struct written_type *of, const struct schema_problem *problem,
                      struct bytes *out);
 /* Appends the pointer, with an asterisk for each step that the schema does not declare. */
 void writer_put_pointer(const struct written_type *of, struct slice pointer, struct bytes *out);
 void writer_guid_text(const struct frame_name *name, char out[SURVEY_GUID_SIZE]);
-void writers_free(struct exam *x);
+void writers_free(struct analysis *x);
 
 /* ---- metadata.c: everything but the values ---- */
-enum topic_use metadata_use(const struct exam *x);
-void metadata_examine(struct exam *x); /* after the values, as it counts their addresses too */
+enum topic_use metadata_use(const struct analysis *x);
+void metadata_examine(struct analysis *x); /* after the values, as it counts their addresses too */
 
 /* ---- framed.c ---- */
-bool framed_examine_values(struct exam *x); /* false: the values name no schemas */
-void framed_examine_keys(struct exam *x);
+bool framed_examine_values(struct analysis *x); /* false: the values name no schemas */
+void framed_examine_keys(struct analysis *x);
 
 /* ---- plain.c ---- */
-void plain_examine_values(struct exam *x);
+void plain_examine_values(struct analysis *x);
 /* Compares JSON values with each other, after the first `skip_bytes` of each. */
-void plain_examine_json(struct exam *x, size_t skip_bytes);
+void plain_examine_json(struct analysis *x, size_t skip_bytes);
 bool plain_is_json(struct json_doc *doc, struct slice value); /* an object or an array */
 
 /* ---- contract_schema.c ---- */
 struct contract_choice {
     enum schema_format format;
-    struct slice text; /* in the exam's arena */
+    struct slice text; /* in the analysis's arena */
     bool lists_types;
     enum schema_level level; /* of a registered schema */
     const char *comment;     /* lines of YAML for the draft's reader */
 };
 /* Chooses a schema that accepts all valid records, and sets the versions that it needs. */
-struct contract_choice contract_choose_schema(struct exam *x, struct survey_result *result);
+struct contract_choice contract_choose_schema(struct analysis *x, struct survey_result *result);
 
 /* ---- contract.c ---- */
 #define SURVEY_TEAM "survey"
-void contract_draft(struct exam *x, struct survey_result *result);
+void contract_draft(struct analysis *x, struct survey_result *result);
 
 /* ---- report.c ---- */
 struct survey_totals {

@@ -31,7 +31,7 @@ static bool is_connect_key(struct slice key)
 }
 
 /* Connect's operator chooses the names of its three topics, so their keys have to fit too. */
-static bool is_of_connect(const struct exam *x)
+static bool is_of_connect(const struct analysis *x)
 {
     const char *name = x->topic->name;
     size_t fitting_n = 0;
@@ -54,7 +54,7 @@ static bool has_failure_header(const struct survey_record *r)
 }
 
 /* Such a topic may be empty, so the name suffices. Spring appends a number or a delay to it. */
-static bool holds_failures(const struct exam *x)
+static bool holds_failures(const struct analysis *x)
 {
     static const char *const words[] = {"retry", "dlt", "dlq"};
     struct slice name = slice_str(x->topic->name);
@@ -72,7 +72,7 @@ static bool holds_failures(const struct exam *x)
     return marked_n * 2 > x->records_n;
 }
 
-enum topic_use metadata_use(const struct exam *x)
+enum topic_use metadata_use(const struct analysis *x)
 {
     struct slice name = slice_str(x->topic->name);
     if (slice_starts(name, SLICE_LIT("__")) || slice_starts(name, SLICE_LIT("_confluent")) ||
@@ -83,30 +83,30 @@ enum topic_use metadata_use(const struct exam *x)
     return holds_failures(x) ? USE_FAILURES : USE_NONE;
 }
 
-static void examine_settings(struct exam *x)
+static void examine_settings(struct analysis *x)
 {
     if (x->topic->replicas == 1 && x->survey->source.brokers_n > 1)
-        exam_count(x, FOUND_ONE_REPLICA, NULL);
-    if (slice_eq_nocase(exam_setting(x, "unclean.leader.election.enable"), SLICE_LIT("true")))
-        exam_count(x, FOUND_UNCLEAN, NULL);
-    if (x->topic->replicas > 1 && slice_eq_str(exam_setting(x, "min.insync.replicas"), "1"))
-        exam_count(x, FOUND_MIN_INSYNC, NULL);
+        analysis_count(x, FOUND_ONE_REPLICA, NULL);
+    if (slice_eq_nocase(analysis_setting(x, "unclean.leader.election.enable"), SLICE_LIT("true")))
+        analysis_count(x, FOUND_UNCLEAN, NULL);
+    if (x->topic->replicas > 1 && slice_eq_str(analysis_setting(x, "min.insync.replicas"), "1"))
+        analysis_count(x, FOUND_MIN_INSYNC, NULL);
 }
 
-static void examine_timestamp(struct exam *x, const struct survey_record *r)
+static void examine_timestamp(struct analysis *x, const struct survey_record *r)
 {
     int64_t now_ms = x->topic->now_ms;
     if (r->is_append_time)
         return;
     if (r->timestamp_ms > now_ms + FUTURE_MS)
-        exam_count(x, FOUND_FUTURE, r);
+        analysis_count(x, FOUND_FUTURE, r);
     else if (r->timestamp_ms >= SECONDS_MIN && r->timestamp_ms <= now_ms / 1000 + YEAR_S)
-        exam_count(x, FOUND_SECONDS, r);
+        analysis_count(x, FOUND_SECONDS, r);
 }
 
-static void examine_partitions(struct exam *x)
+static void examine_partitions(struct analysis *x)
 {
-    struct map first = {0}; /* by a key's digest; the exam itself once the key is counted */
+    struct map first = {0}; /* by a key's digest; the analysis itself once the key is counted */
     for (size_t i = 0; i < x->records_n; i++) {
         struct survey_record *r = &x->record[i];
         if (r->key.n == 0)
@@ -117,14 +117,14 @@ static void examine_partitions(struct exam *x)
         if (known == NULL) {
             map_put(&first, key, r);
         } else if (known != x && ((const struct survey_record *)known)->partition != r->partition) {
-            exam_count(x, FOUND_SPLIT_KEYS, r);
+            analysis_count(x, FOUND_SPLIT_KEYS, r);
             map_put(&first, key, x);
         }
     }
     map_free(&first);
 }
 
-static void examine_address(struct exam *x, const struct survey_record *r, struct slice text,
+static void examine_address(struct analysis *x, const struct survey_record *r, struct slice text,
                             const char *place)
 {
     struct bytes json = {0};
@@ -133,19 +133,19 @@ static void examine_address(struct exam *x, const struct survey_record *r, struc
         return;
     json_writer_init(&w, &json);
     json_put_string(&w, text);
-    if (exam_is_email(x, bytes_slice(&json)))
-        exam_note_email(x, r, place);
+    if (analysis_is_email(x, bytes_slice(&json)))
+        analysis_note_email(x, r, place);
     bytes_free(&json);
 }
 
-void metadata_examine(struct exam *x)
+void metadata_examine(struct analysis *x)
 {
     if (x->topic->access == SURVEY_DENIED)
-        exam_count(x, FOUND_DENIED, NULL);
+        analysis_count(x, FOUND_DENIED, NULL);
     if (x->topic->access == SURVEY_FAILED)
-        exam_count(x, FOUND_FAILED, NULL);
+        analysis_count(x, FOUND_FAILED, NULL);
     if (x->topic->access == SURVEY_FAILED && x->topic->failure != NULL)
-        exam_detail(x, FOUND_FAILED, x->topic->failure);
+        analysis_detail(x, FOUND_FAILED, x->topic->failure);
     examine_settings(x);
     examine_partitions(x);
     for (size_t i = 0; i < x->records_n; i++) {
@@ -154,6 +154,6 @@ void metadata_examine(struct exam *x)
         examine_address(x, r, r->key, "the key");
         examine_address(x, r, r->value, "the value");
         if (x->has_email[i])
-            exam_count(x, FOUND_EMAIL, r);
+            analysis_count(x, FOUND_EMAIL, r);
     }
 }

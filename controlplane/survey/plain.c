@@ -31,7 +31,7 @@ struct place {
 };
 
 struct comparison {
-    struct exam *x;
+    struct analysis *x;
     struct bytes text; /* an array of the values */
     struct json_doc doc;
     size_t *record; /* for each value */
@@ -47,7 +47,7 @@ bool plain_is_json(struct json_doc *doc, struct slice value)
 
 /* ---- Places ---- */
 
-static struct place *place_new(struct exam *x, const struct json_doc *schema, uint32_t node,
+static struct place *place_new(struct analysis *x, const struct json_doc *schema, uint32_t node,
                                const char *pointer)
 {
     if (node == JSON_NONE)
@@ -222,8 +222,8 @@ static void note_absent_fields(struct comparison *c, const struct place *p, uint
             !(kinds_at(m) >> c->kind[c->at] & 1) ||
             json_get_slice(&c->doc, node, m->name) != JSON_NONE)
             continue;
-        exam_count(c->x, FOUND_ABSENT, &c->x->record[c->record[c->at]]);
-        exam_detail(c->x, FOUND_ABSENT, m->pointer);
+        analysis_count(c->x, FOUND_ABSENT, &c->x->record[c->record[c->at]]);
+        analysis_detail(c->x, FOUND_ABSENT, m->pointer);
     }
 }
 
@@ -235,10 +235,10 @@ static void compare_with_majority(struct comparison *c, struct place *p, uint32_
                                         [JSON_STRING] = "a string",
                                         [JSON_ARRAY] = "an array",
                                         [JSON_OBJECT] = "an object"};
-    struct exam *x = c->x;
+    struct analysis *x = c->x;
     enum json_type type = type_at(c, node), usual = JSON_TRUE;
-    if (type == JSON_STRING && exam_is_email(x, json_verbatim(&c->doc, node)))
-        exam_note_email(x, &x->record[c->record[c->at]], p->pointer);
+    if (type == JSON_STRING && analysis_is_email(x, json_verbatim(&c->doc, node)))
+        analysis_note_email(x, &x->record[c->record[c->at]], p->pointer);
     if (x->is_internal || type == JSON_NULL)
         return;
     if (type == JSON_OBJECT)
@@ -249,8 +249,8 @@ static void compare_with_majority(struct comparison *c, struct place *p, uint32_
         !is_great_majority(p->n[usual], place_total(p) - p->n[JSON_NULL] - p->n[usual]) ||
         !is_great_majority(c->n - p->values_n[type], p->values_n[type]))
         return;
-    exam_mark(x, c->record[c->at], FOUND_UNUSUAL_TYPE);
-    exam_detail(
+    analysis_mark(x, c->record[c->at], FOUND_UNUSUAL_TYPE);
+    analysis_detail(
         x, FOUND_UNUSUAL_TYPE,
         arena_printf(&x->arena, "%s is %s instead of %s", p->pointer, names[type], names[usual]));
 }
@@ -261,7 +261,7 @@ static void compare_with_majority(struct comparison *c, struct place *p, uint32_
 static void collect(struct comparison *c, size_t skip_bytes)
 {
     static const struct json_limits limits = {.max_depth = JSON_DEPTH_DEFAULT + 1};
-    struct exam *x = c->x;
+    struct analysis *x = c->x;
     size_t nodes_n = 0;
     c->n = x->uncompared_n = 0;
     bytes_clear(&c->text);
@@ -288,7 +288,7 @@ static void collect(struct comparison *c, size_t skip_bytes)
         infer_schema_of_topic(&c->doc, &x->inferred);
 }
 
-void plain_examine_json(struct exam *x, size_t skip_bytes)
+void plain_examine_json(struct analysis *x, size_t skip_bytes)
 {
     static const struct json_limits limits = {.max_depth = 4 * JSON_DEPTH_DEFAULT};
     struct comparison c = {.x = x};
@@ -332,7 +332,7 @@ static enum form form_of(struct json_doc *doc, struct slice value)
     return value.n > 1 && value.p[0] == '\n' ? FORM_CONTROLS : FORM_TEXT;
 }
 
-void plain_examine_values(struct exam *x)
+void plain_examine_values(struct analysis *x)
 {
     enum form *form = arena_zalloc(&x->arena, x->records_n + 1, sizeof *form);
     size_t n[FORMS] = {0};
@@ -344,15 +344,16 @@ void plain_examine_values(struct exam *x)
     json_free(&doc);
     size_t values_n = x->records_n - n[FORM_NULL], text_n = n[FORM_JSON] + n[FORM_TEXT];
     bool is_json = n[FORM_JSON] * 2 > values_n, is_text = text_n * 10 >= values_n * 9;
-    bool accuses = is_json ? is_great_majority(n[FORM_JSON], values_n - n[FORM_JSON])
-                           : n[FORM_CONTROLS] == 0 && is_great_majority(text_n, n[FORM_BINARY]);
+    bool reports_others = is_json
+                              ? is_great_majority(n[FORM_JSON], values_n - n[FORM_JSON])
+                              : n[FORM_CONTROLS] == 0 && is_great_majority(text_n, n[FORM_BINARY]);
     x->format = values_n == 0 ? "unknown" : is_json ? "json" : is_text ? "text" : "bytes";
-    for (size_t i = 0; i < x->records_n && accuses && !x->is_internal; i++) {
+    for (size_t i = 0; i < x->records_n && reports_others && !x->is_internal; i++) {
         if (is_json ? form[i] <= FORM_JSON : form[i] != FORM_BINARY)
             continue;
-        exam_mark(x, i, FOUND_UNUSUAL_FORMAT);
-        exam_detail(x, FOUND_UNUSUAL_FORMAT,
-                    is_json ? "not a JSON object or array" : "not UTF-8 text");
+        analysis_mark(x, i, FOUND_UNUSUAL_FORMAT);
+        analysis_detail(x, FOUND_UNUSUAL_FORMAT,
+                        is_json ? "not a JSON object or array" : "not UTF-8 text");
     }
     if (is_json)
         plain_examine_json(x, 0);

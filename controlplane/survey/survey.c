@@ -44,9 +44,9 @@ static int compare_positions(const void *a, const void *b)
     return (r->offset > q->offset) - (r->offset < q->offset);
 }
 
-static struct exam *exam_new(struct survey *s, const struct survey_topic *topic)
+static struct analysis *analysis_new(struct survey *s, const struct survey_topic *topic)
 {
-    struct exam *x = MEM_NEW(struct exam);
+    struct analysis *x = MEM_NEW(struct analysis);
     x->survey = s;
     x->topic = topic;
     x->records_n = topic->records_n;
@@ -61,7 +61,7 @@ static struct exam *exam_new(struct survey *s, const struct survey_topic *topic)
     return x;
 }
 
-static void exam_free(struct exam *x)
+static void analysis_free(struct analysis *x)
 {
     writers_free(x);
     bytes_free(&x->inferred);
@@ -69,7 +69,7 @@ static void exam_free(struct exam *x)
     mem_free(x);
 }
 
-static struct survey_result result_of(struct exam *x)
+static struct survey_result result_of(struct analysis *x)
 {
     struct survey_result r = {.name = survey_keep_text(x->survey, slice_str(x->topic->name)),
                               .format = x->format,
@@ -99,7 +99,7 @@ static struct survey_result result_of(struct exam *x)
 
 struct survey_outcome survey_add(struct survey *s, const struct survey_topic *topic)
 {
-    struct exam *x = exam_new(s, topic);
+    struct analysis *x = analysis_new(s, topic);
     bool is_unseen = topic->access != SURVEY_READ && topic->records_n == 0;
     if (is_unseen || !framed_examine_values(x))
         plain_examine_values(x);
@@ -107,7 +107,7 @@ struct survey_outcome survey_add(struct survey *s, const struct survey_topic *to
     metadata_examine(x);
     struct survey_result r = result_of(x);
     contract_draft(x, &r);
-    exam_free(x);
+    analysis_free(x);
     MEM_ROOM(s->result, s->results_n, s->results_cap, 16);
     s->result[s->results_n++] = r;
     struct survey_outcome outcome = {r.format, r.sampled_n, r.invalid_n, 0};

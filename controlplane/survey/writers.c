@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-static struct slice whole_text(struct exam *x, const struct survey_schema *found)
+static struct slice whole_text(struct analysis *x, const struct survey_schema *found)
 {
     struct schema_reference *refs = arena_zalloc(&x->arena, found->refs_n + 1, sizeof *refs);
     struct slice text = found->text;
@@ -39,7 +39,7 @@ static struct source_schema *missing_source(struct arena *a, enum survey_lookup 
 
 /* Topics share the source_schema of an ID, whether they find it by that, its GUID or its subject.
  * Only another text, as in another context of the registry, gets its own. */
-static struct source_schema *share_source(struct exam *x, const struct survey_schema *found)
+static struct source_schema *share_source(struct analysis *x, const struct survey_schema *found)
 {
     struct survey *s = x->survey;
     struct slice key = slice_of(&found->id, sizeof found->id), text = whole_text(x, found);
@@ -58,7 +58,7 @@ static struct source_schema *share_source(struct exam *x, const struct survey_sc
     return source;
 }
 
-static struct source_schema *request_by_guid(struct exam *x, const struct frame_name *name)
+static struct source_schema *request_by_guid(struct analysis *x, const struct frame_name *name)
 {
     const struct survey_registry *registry = &x->survey->source.registry;
     struct survey_schema found = {0};
@@ -75,7 +75,7 @@ static struct source_schema *request_by_guid(struct exam *x, const struct frame_
     return source;
 }
 
-static struct source_schema *request_schema(struct exam *x, const struct frame_name *name)
+static struct source_schema *request_schema(struct analysis *x, const struct frame_name *name)
 {
     const struct survey_registry *registry = &x->survey->source.registry;
     struct survey_schema found = {0};
@@ -99,7 +99,7 @@ void writer_guid_text(const struct frame_name *name, char out[SURVEY_GUID_SIZE])
                               i >= 4 && i <= 10 && i % 2 == 0 ? "-" : "", name->guid[i]);
 }
 
-static struct writer *writer_of(struct exam *x, struct source_schema *source)
+static struct writer *writer_of(struct analysis *x, struct source_schema *source)
 {
     for (size_t i = 0; i < x->writers_n; i++)
         if (x->writer[i].source == source)
@@ -108,7 +108,8 @@ static struct writer *writer_of(struct exam *x, struct source_schema *source)
         return NULL;
     struct writer *w = &x->writer[x->writers_n++];
     w->source = source;
-    /* JSON Schema's `format` is an annotation by its specification, so it accuses nobody. */
+    /* JSON Schema's `format` is an annotation by its specification, so it makes no record invalid.
+     */
     const struct schema_options options = {.bounded = true, .lenient = true};
     if (source->status != SURVEY_SCHEMA_FOUND)
         x->misses_n++;
@@ -118,7 +119,7 @@ static struct writer *writer_of(struct exam *x, struct source_schema *source)
     return w;
 }
 
-struct writer *writers_find(struct exam *x, const struct frame_name *name)
+struct writer *writers_find(struct analysis *x, const struct frame_name *name)
 {
     struct source_schema *source =
         map_get(name->id ? &x->by_id : &x->survey->schemas, key_of(name));
@@ -129,14 +130,14 @@ struct writer *writers_find(struct exam *x, const struct frame_name *name)
     return writer_of(x, source ? source : request_schema(x, name));
 }
 
-void writers_begin(struct exam *x, const char *part)
+void writers_begin(struct analysis *x, const char *part)
 {
     x->subject = arena_printf(&x->arena, "%s-%s", x->topic->name, part);
     map_free(&x->by_id);
     x->by_id = (struct map){0};
 }
 
-void writers_find_latest(struct exam *x)
+void writers_find_latest(struct analysis *x)
 {
     const struct survey_registry *registry = &x->survey->source.registry;
     struct survey_schema found = {0};
@@ -219,7 +220,7 @@ void writer_describe(const struct written_type *of, const struct schema_problem 
     bytes_printf(out, " %s", v.detail);
 }
 
-void writers_free(struct exam *x)
+void writers_free(struct analysis *x)
 {
     map_free(&x->by_id);
     for (size_t i = 0; i < x->writers_n; i++) {

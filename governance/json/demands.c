@@ -21,7 +21,7 @@ const struct demand *demands_empty(void)
 static const struct demand *push(struct solver *s, const struct demand *list, struct demand d)
 {
     struct demand *added = arena_alloc(&s->arena, sizeof *added);
-    uint64_t what = (uint64_t)d.kind << 2 | (uint64_t)d.part.side << 1 | d.is_aimed;
+    uint64_t what = (uint64_t)d.kind << 2 | (uint64_t)d.part.side << 1 | d.is_for_conflict;
     uint64_t which = (uint64_t)d.part.rule << 32 | d.number;
     *added = d;
     added->next = list;
@@ -112,12 +112,13 @@ static bool has_only_types(const struct rule *r)
 }
 
 const struct demand *demands_invalid(struct solver *s, const struct demand *list, struct part p,
-                                     bool is_aimed)
+                                     bool is_for_conflict)
 {
     if (p.rule == RULE_NONE || list->types == 0)
         return list;
     const struct rule *r = solver_rule(s, p);
-    struct demand d = {.kind = DEMAND_INVALID, .part = p, .is_aimed = is_aimed, .types = TYPE_ANY};
+    struct demand d = {
+        .kind = DEMAND_INVALID, .part = p, .is_for_conflict = is_for_conflict, .types = TYPE_ANY};
     if (has_only_types(r))
         d.types &= (uint8_t)~types_of(r->types);
     if (has_equivalent(s, list, DEMAND_VALID, p))
@@ -184,7 +185,7 @@ const struct demand *demands_of_member(struct solver *s, const struct demand *li
         if (d->kind == DEMAND_VALID && solver_rule(s, d->part)->object)
             add_member_rules(s, d->part, name, &m);
         else if (d->kind == DEMAND_MEMBER && slice_eq(d->name, name))
-            m.list = demands_invalid(s, m.list, d->part, d->is_aimed);
+            m.list = demands_invalid(s, m.list, d->part, d->is_for_conflict);
         else if (d->kind == DEMAND_ABSENT && slice_eq(d->name, name))
             m.list = demands_types(s, m.list, 0);
     }
@@ -217,7 +218,7 @@ const struct demand *demands_of_item(struct solver *s, const struct demand *list
             if (a->unevaluated != RULE_NONE)
                 unevaluated = (struct part){d->part.side, a->unevaluated};
         } else if (d->kind == DEMAND_ITEM && (d->number == index || d->number == EVERY_ITEM)) {
-            item = demands_invalid(s, item, d->part, d->is_aimed);
+            item = demands_invalid(s, item, d->part, d->is_for_conflict);
         } else if (d->kind == DEMAND_MATCHES) {
             item = demands_valid(s, item, d->part);
         }

@@ -44,7 +44,7 @@ static bool solve_roots(struct solver *s, uint32_t valid, uint32_t invalid, stru
     s->out = &value;
     const struct demand *list = demands_valid(s, demands_empty(), (struct part){WRITER, valid});
     bool is_solved = solve_value(
-        s, demands_invalid(s, list, (struct part){READER, invalid}, s->bearing[READER] != NULL));
+        s, demands_invalid(s, list, (struct part){READER, invalid}, s->relevance[READER] != NULL));
     if (is_solved)
         json_squeeze(bytes_slice(&value), out); /* constants keep the white space of the schema */
     s->out = NULL;
@@ -122,7 +122,7 @@ static uint32_t node_at_path(struct side *side, uint32_t source, struct slice pa
 }
 
 /* Marks the rules at the path, and returns their number. */
-static uint32_t mark_targets(struct side *side, struct slice path, uint8_t *bearing,
+static uint32_t mark_targets(struct side *side, struct slice path, uint8_t *relevance,
                              uint32_t *queue)
 {
     const struct json_program *p = side->program;
@@ -131,7 +131,7 @@ static uint32_t mark_targets(struct side *side, struct slice path, uint8_t *bear
         uint32_t node = node_at_path(side, source, path);
         for (uint32_t i = 0; node != JSON_NONE && i < p->rules_n; i++) {
             if (p->rules[i].document == source && p->rules[i].node == node) {
-                bearing[i] = BEARING_TARGET;
+                relevance[i] = RELEVANCE_TARGET;
                 queue[n++] = i;
             }
         }
@@ -141,32 +141,32 @@ static uint32_t mark_targets(struct side *side, struct slice path, uint8_t *bear
 
 /* For each rule, how it relates to the path, which is that of a rule or of its keyword. NULL: there
  * is no such rule, as when the path was truncated. */
-static uint8_t *find_bearings(struct json_search *search, uint32_t side, const char *path,
-                              const char *keyword)
+static uint8_t *find_relevance(struct json_search *search, uint32_t side, const char *path,
+                               const char *keyword)
 {
     const struct json_program *p = search->side[side].program;
     const struct edges *e = &search->edges[side];
     const char *last = strrchr(path, '/');
-    uint8_t *bearing = mem_zalloc(p->rules_n, 1);
+    uint8_t *relevance = mem_zalloc(p->rules_n, 1);
     uint32_t *queue = mem_zalloc(p->rules_n, sizeof *queue), n = 0;
     if (last && strcmp(last + 1, keyword) == 0)
-        n = mark_targets(&search->side[side], slice_of(path, (size_t)(last - path)), bearing,
+        n = mark_targets(&search->side[side], slice_of(path, (size_t)(last - path)), relevance,
                          queue);
     if (n == 0)
-        n = mark_targets(&search->side[side], slice_str(path), bearing, queue);
+        n = mark_targets(&search->side[side], slice_str(path), relevance, queue);
     for (uint32_t i = 0; i < n; i++) {
         for (uint32_t k = e->first[queue[i]]; k != RULE_NONE; k = e->edge[k].next) {
-            if (bearing[e->edge[k].parent] == BEARING_NONE) {
-                bearing[e->edge[k].parent] = BEARING_LEADS;
+            if (relevance[e->edge[k].parent] == RELEVANCE_NONE) {
+                relevance[e->edge[k].parent] = RELEVANCE_LEADS;
                 queue[n++] = e->edge[k].parent;
             }
         }
     }
     mem_free(queue);
     generation_charge(search->solver.g, p->rules_n / 16);
-    if (bearing[search->root[side]] != BEARING_NONE)
-        return bearing;
-    mem_free(bearing);
+    if (relevance[search->root[side]] != RELEVANCE_NONE)
+        return relevance;
+    mem_free(relevance);
     return NULL;
 }
 
@@ -239,10 +239,10 @@ void json_search_run(struct json_search *search, const struct schema_conflict *c
     struct solver *s = &search->solver;
     const uint32_t *root = search->root;
     s->conflict = conflict;
-    s->bearing[READER] =
-        conflict ? find_bearings(search, READER, conflict->path, conflict->rule) : NULL;
-    s->bearing[WRITER] =
-        conflict ? find_bearings(search, WRITER, conflict->other_path, conflict->rule) : NULL;
+    s->relevance[READER] =
+        conflict ? find_relevance(search, READER, conflict->path, conflict->rule) : NULL;
+    s->relevance[WRITER] =
+        conflict ? find_relevance(search, WRITER, conflict->other_path, conflict->rule) : NULL;
     s->allows_undeclared = false;
     if (solve_roots(s, root[WRITER], root[READER], &out->json)) {
         out->result = COUNTEREXAMPLE_FOUND;
@@ -256,7 +256,7 @@ void json_search_run(struct json_search *search, const struct schema_conflict *c
         bytes_clear(&out->json);
     }
     for (int i = 0; i < 2; i++) {
-        mem_free(s->bearing[i]);
-        s->bearing[i] = NULL;
+        mem_free(s->relevance[i]);
+        s->relevance[i] = NULL;
     }
 }

@@ -180,8 +180,9 @@ static struct slice invent_name(struct object_fill *o, const struct rule_object 
     struct bytes text = {0}, *out = t->out;
     struct slice name = SLICE_NULL;
     if (r->patterns_n > 0) {
-        t->steps -= regex_sample(r->patterns[0].pattern->source, (struct sample_wish){0, i, 1, 0},
-                                 t->match, t->match_context, &text);
+        t->steps -=
+            regex_sample(r->patterns[0].pattern->source, (struct sample_options){0, i, 1, 0},
+                         t->match, t->match_context, &text);
         name = slice_str(bytes_cstr(&text));
     } else if (r->names != RULE_NONE) {
         struct applied names = {r->names, NULL};

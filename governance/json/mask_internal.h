@@ -66,12 +66,12 @@ bool trial_put_scalar(struct value_trial *t, const struct applied *rules, uint8_
 
 /* regex_sample.c: appends a text that the pattern probably matches. Attempts differ in their
  * alternatives and characters, and variants in their characters. Returns the work that it took. */
-struct sample_wish {
+struct sample_options {
     uint32_t attempt, variant;
     uint64_t length; /* in code points, which repetitions try to reach */
     uint64_t seed;   /* not 0: repetitions and characters are random */
 };
-int64_t regex_sample(struct slice pattern, struct sample_wish wish, pcre2_match_data *match,
+int64_t regex_sample(struct slice pattern, struct sample_options options, pcre2_match_data *match,
                      pcre2_match_context *context, struct bytes *out);
 
 /* mask_fill.c: appends a value that all the rules accept, with the target's inner values. */

@@ -178,15 +178,17 @@ static bool put_matching(struct string_trial *s, struct slice neutral, uint32_t 
     bool is_found = false;
     for (uint32_t attempt = 0; attempt < FILL_ATTEMPTS && !is_found && t->steps >= 0; attempt++) {
         /* Assertions often demand several kinds of character, and those need room. */
-        struct sample_wish wish = {attempt, variant, attempt == FILL_ATTEMPTS - 1 ? 12 : 0, 0};
-        wish.length = s->length > wish.length ? s->length : wish.length;
+        struct sample_options options = {attempt, variant, attempt == FILL_ATTEMPTS - 1 ? 12 : 0,
+                                         0};
+        options.length = s->length > options.length ? s->length : options.length;
         bytes_clear(&all);
         for (const struct applied *a = s->rules; a && !is_found; a = a->next) {
             const struct rule_string *r = t->program.rules[a->rule].string;
             if (!r || !r->pattern)
                 continue;
             bytes_clear(&sample);
-            t->steps -= regex_sample(r->pattern->source, wish, t->match, t->match_context, &sample);
+            t->steps -=
+                regex_sample(r->pattern->source, options, t->match, t->match_context, &sample);
             is_found = put_around_sample(s, slice_str(bytes_cstr(&sample)), neutral);
             bytes_add_slice(&all, bytes_slice(&sample));
         }

@@ -14,11 +14,11 @@ enum {
 
 struct sampler {
     const uint8_t *p, *end;
-    struct sample_wish wish;
+    struct sample_options options;
     uint64_t missing;  /* repetitions that may still be added */
     uint32_t variant;  /* what the characters so far have not expressed of it */
     uint32_t position; /* of the character, for attempts that mix them */
-    uint64_t random;   /* if the wish has a seed */
+    uint64_t random;   /* if the options have a seed */
     pcre2_match_data *match;
     pcre2_match_context *context;
     struct bytes *out;
@@ -87,7 +87,7 @@ static void put_characters(struct sampler *s, struct slice atom, uint64_t n)
                                     "vVwWxXyYzZ +/:=,;?~^|<>()[]{}'`\"\\\t\n";
     uint8_t choice[SAMPLE_CHOICES_MAX], wide[4];
     uint32_t choices_n = 0;
-    uint32_t wanted = s->variant > 0 || s->wish.attempt > 1 ? SAMPLE_CHOICES_MAX : 1;
+    uint32_t wanted = s->variant > 0 || s->options.attempt > 1 ? SAMPLE_CHOICES_MAX : 1;
     struct err ignored;
     pcre2_code *code = n > 0 ? regex_compile(atom, &ignored) : NULL;
     if (!code)
@@ -104,8 +104,8 @@ static void put_characters(struct sampler *s, struct slice atom, uint64_t n)
             continue;
         }
         /* Attempts 2 and 3 avoid a leading zero. Later ones mix the kinds of character. */
-        uint32_t shift = s->wish.attempt > 3 ? s->position++ : s->wish.attempt > 1;
-        if (s->wish.seed)
+        uint32_t shift = s->options.attempt > 3 ? s->position++ : s->options.attempt > 1;
+        if (s->options.seed)
             shift = (uint32_t)random_below(&s->random, choices_n);
         bytes_add_u8(s->out, choice[(shift + s->variant) % choices_n]);
         s->variant /= choices_n;
@@ -143,7 +143,7 @@ static uint64_t read_repetitions(struct sampler *s)
     s->p += s->p < s->end && *s->p == '?';
     uint64_t room = most > least ? most - least : 0, more = s->missing < room ? s->missing : room;
     s->missing -= more;
-    if (s->wish.seed && more == 0) {
+    if (s->options.seed && more == 0) {
         bool is_longest = room <= SAMPLE_RANDOM_REPETITIONS_MAX && random_below(&s->random, 4) == 0;
         more = is_longest ? room : random_below(&s->random, (room < 3 ? room : 3) + 1);
     }
@@ -197,14 +197,14 @@ static void put_sequence(struct sampler *s, int depth)
 static uint64_t choose_alternative(struct sampler *s, struct slice body)
 {
     uint64_t n = 1;
-    if (!s->wish.seed && s->wish.attempt % 2 == 0)
+    if (!s->options.seed && s->options.attempt % 2 == 0)
         return 0;
     for (const uint8_t *p = body.p; p < slice_end(body); p = after_atom(p, slice_end(body)))
         n += *p == '|';
-    if (!s->wish.seed)
+    if (!s->options.seed)
         return n - 1;
     s->work += (int64_t)body.n / 64;
-    return s->wish.attempt % 2 ? random_below(&s->random, n) : s->wish.attempt / 2 % n;
+    return s->options.attempt % 2 ? random_below(&s->random, n) : s->options.attempt / 2 % n;
 }
 
 static void put_alternatives(struct sampler *s, struct slice body, int depth)
@@ -223,24 +223,24 @@ static void put_alternatives(struct sampler *s, struct slice body, int depth)
     s->end = end;
 }
 
-int64_t regex_sample(struct slice pattern, struct sample_wish wish, pcre2_match_data *match,
+int64_t regex_sample(struct slice pattern, struct sample_options options, pcre2_match_data *match,
                      pcre2_match_context *context, struct bytes *out)
 {
-    struct sampler s = {.wish = wish,
-                        .variant = wish.variant,
-                        .random = wish.seed,
+    struct sampler s = {.options = options,
+                        .variant = options.variant,
+                        .random = options.seed,
                         .match = match,
                         .context = context,
                         .out = out,
                         .start = out->n};
     put_alternatives(&s, pattern, 0);
     uint64_t length = out->n > s.start ? utf8_length(slice_from(bytes_slice(out), s.start)) : 0;
-    if (length >= wish.length && s.variant == 0)
+    if (length >= options.length && s.variant == 0)
         return s.work;
-    s.missing = length < wish.length ? wish.length - length : 0;
+    s.missing = length < options.length ? options.length - length : 0;
     for (uint32_t rest = s.variant; rest > 0; rest /= 10)
         s.missing++;
-    s.variant = wish.variant;
+    s.variant = options.variant;
     s.position = 0;
     out->n = s.start;
     put_alternatives(&s, pattern, 0);

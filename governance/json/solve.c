@@ -1,6 +1,6 @@
-/* Solves a list of demands. Unions and aimed demands are split into cases first. Conditions and
- * other demands for an invalid value are split only if a candidate fails them, because most are
- * met anyway, and their combinations are too many to try. */
+/* Solves a list of demands. Unions and demands for the conflict are split into cases first.
+ * Conditions and other demands for an invalid value are split only if a candidate fails them,
+ * because most are met anyway, and their combinations are too many to try. */
 #include "json/solver.h"
 
 enum { REFERENCES_FOLLOWED_MAX = 4 };
@@ -92,7 +92,8 @@ static bool solve_union(struct solver *s, const struct demand *list, uint32_t si
     for (int pass = 0; pass < 2; pass++) {
         for (uint32_t i = 0; i < op->branches_n && generation_charge(s->g, 1); i++) {
             uint32_t branch = (first + i) % op->branches_n;
-            bool leads = s->bearing[side] && s->bearing[side][op->branches[branch]] != BEARING_NONE;
+            bool leads =
+                s->relevance[side] && s->relevance[side][op->branches[branch]] != RELEVANCE_NONE;
             if (leads == (pass == 0) && solve_branch(s, list, side, op, branch))
                 return true;
         }
@@ -205,7 +206,7 @@ static bool solve_choices(struct solver *s, const struct demand *list)
     if (next_open(s, list, is_union, &at))
         return solve_union(s, list, at.demand->part.side, at.op);
     for (const struct demand *d = list; d; d = d->next)
-        if (d->kind == DEMAND_INVALID && d->is_aimed && !demands_have_decided(s, list, d))
+        if (d->kind == DEMAND_INVALID && d->is_for_conflict && !demands_have_decided(s, list, d))
             return solve_invalid(s, list, d);
     const struct demand *constants = demands_constants(s, list);
     if (constants)

@@ -1,5 +1,5 @@
-/* Enumerates the ways in which a value can violate a rule. If the demand is aimed, only those are
- * tried that lead to the conflict's keyword. */
+/* Enumerates the ways in which a value can violate a rule. If the demand is for the conflict, only
+ * those are tried that lead to the conflict's keyword. */
 #include "json/solver.h"
 
 struct violation {
@@ -7,18 +7,19 @@ struct violation {
     const struct demand *list, *negated;
     const struct rule *rule;
     uint32_t side;
-    bool is_aimed, is_target;
+    bool is_for_conflict, is_target;
 };
 
 /* May the value violate this keyword of the rule? */
 static bool may_violate(const struct violation *v, const char *keyword)
 {
-    return !v->is_aimed || (v->is_target && strcmp(v->s->conflict->rule, keyword) == 0);
+    return !v->is_for_conflict || (v->is_target && strcmp(v->s->conflict->rule, keyword) == 0);
 }
 
 static bool leads_to_conflict(const struct violation *v, uint32_t rule)
 {
-    return v->is_aimed && rule != RULE_NONE && v->s->bearing[v->side][rule] != BEARING_NONE;
+    return v->is_for_conflict && rule != RULE_NONE &&
+           v->s->relevance[v->side][rule] != RELEVANCE_NONE;
 }
 
 /* May the value or one of its parts violate `rule`, the subschema under this keyword? */
@@ -67,7 +68,7 @@ static bool try_invalid_member(const struct violation *v, struct slice name, con
     if (!may_violate_inner(v, keyword, rule))
         return false;
     struct demand d = {.kind = DEMAND_MEMBER, .name = name, .part = {v->side, rule}};
-    d.is_aimed = leads_to_conflict(v, rule) && !may_violate(v, keyword);
+    d.is_for_conflict = leads_to_conflict(v, rule) && !may_violate(v, keyword);
     const struct demand *list = demands_add(v->s, v->list, d);
     return is_solvable(v->s, demands_of_member(v->s, list, name)) && solve_rest(v->s, list);
 }
@@ -187,7 +188,7 @@ static bool try_invalid_item(const struct violation *v, uint32_t index, const ch
     if (!may_violate_inner(v, keyword, rule))
         return false;
     struct demand d = {.kind = DEMAND_ITEM, .number = index, .part = {v->side, rule}};
-    d.is_aimed = leads_to_conflict(v, rule) && !may_violate(v, keyword);
+    d.is_for_conflict = leads_to_conflict(v, rule) && !may_violate(v, keyword);
     const struct demand *list = demands_add(v->s, v->list, d);
     return is_solvable(v->s, demands_of_item(v->s, list, index)) && solve_rest(v->s, list);
 }
@@ -240,12 +241,13 @@ static bool try_array(struct violation v)
 
 /* ---- subschemas that apply to the same value ---- */
 
-/* No branch accepts the value, and the one at `aimed` rejects it because of the conflict. */
-static bool try_no_branch(const struct violation *v, const struct rule_op *op, uint32_t aimed)
+/* No branch accepts the value, and the one at `conflicting` rejects it because of the conflict. */
+static bool try_no_branch(const struct violation *v, const struct rule_op *op, uint32_t conflicting)
 {
     const struct demand *list = v->list;
     for (uint32_t i = 0; i < op->branches_n && list->types; i++)
-        list = demands_invalid(v->s, list, (struct part){v->side, op->branches[i]}, i == aimed);
+        list =
+            demands_invalid(v->s, list, (struct part){v->side, op->branches[i]}, i == conflicting);
     return solve_rest(v->s, list);
 }
 
@@ -328,7 +330,8 @@ static bool concerns_whole_rule(const char *keyword)
 /* A container differs from a constant if it has more or fewer parts. */
 static bool try_other_container(const struct violation *v)
 {
-    for (uint32_t n = 1; (v->rule->values || v->rule->constant) && !v->is_aimed && n <= 3; n++)
+    for (uint32_t n = 1; (v->rule->values || v->rule->constant) && !v->is_for_conflict && n <= 3;
+         n++)
         if (try_demand(v, (struct demand){.kind = DEMAND_AT_LEAST, .number = n}))
             return true;
     return false;
@@ -342,8 +345,8 @@ bool solve_invalid(struct solver *s, const struct demand *list, const struct dem
                           .negated = negated,
                           .rule = solver_rule(s, p),
                           .side = p.side,
-                          .is_aimed = negated->is_aimed};
-    v.is_target = v.is_aimed && s->bearing[p.side][p.rule] == BEARING_TARGET;
+                          .is_for_conflict = negated->is_for_conflict};
+    v.is_target = v.is_for_conflict && s->relevance[p.side][p.rule] == RELEVANCE_TARGET;
     if (v.rule->never)
         return solve_rest(s, v.list);
     if (may_violate(&v, "type") &&

@@ -57,13 +57,14 @@ struct text_trial {
 void solver_sample(struct solver *s, const struct pattern *pattern, uint32_t attempt,
                    uint64_t length, struct bytes *out)
 {
-    struct sample_wish wish = {.attempt = attempt, .length = length};
+    struct sample_options options = {.attempt = attempt, .length = length};
     size_t before = out->n;
     if (attempt >= FILL_ATTEMPTS)
-        wish.seed = random_next(&s->g->random) | 1;
+        options.seed = random_next(&s->g->random) | 1;
     if (s->g->steps < 0)
         return;
-    int64_t work = regex_sample(pattern->source, wish, s->scratch->match, s->scratch->context, out);
+    int64_t work =
+        regex_sample(pattern->source, options, s->scratch->match, s->scratch->context, out);
     generation_charge(s->g, (size_t)work + (out->n - before) / SOLVER_BYTES_PER_STEP);
 }
 

@@ -42,20 +42,20 @@ struct demand {
     uint32_t number;
     struct slice name;
     const void *subject;
-    bool is_aimed;   /* the value must be invalid because of the conflict */
-    bool is_implied; /* by an older demand, so it needs no check of its own */
+    bool is_for_conflict; /* the value must be invalid because of the conflict */
+    bool is_implied;      /* by an older demand, so it needs no check of its own */
     /* Of the whole list: */
     uint8_t types; /* that remain possible; TYPE_NUMBER: a non-integer */
     uint64_t hash;
 };
 
 /* How a rule relates to the location of the conflict. */
-enum bearing { BEARING_NONE, BEARING_LEADS, BEARING_TARGET };
+enum relevance { RELEVANCE_NONE, RELEVANCE_LEADS, RELEVANCE_TARGET };
 
 struct solver {
     struct json_program program[2]; /* shallow copies, whose root is the rule being tried */
     const uint64_t *classes[2];     /* NULL: unknown */
-    uint8_t *bearing[2];            /* for each rule; NULL: there is no conflict to aim at */
+    uint8_t *relevance[2];          /* for each rule; NULL: there is no conflict */
     const struct schema_conflict *conflict;
     bool allows_undeclared; /* members that the writer's schema does not declare */
     bool wanted_undeclared; /* the search has rejected such a member */
@@ -79,7 +79,7 @@ const struct demand *demands_add(struct solver *s, const struct demand *list, st
 /* These two do nothing for RULE_NONE. */
 const struct demand *demands_valid(struct solver *s, const struct demand *list, struct part p);
 const struct demand *demands_invalid(struct solver *s, const struct demand *list, struct part p,
-                                     bool is_aimed);
+                                     bool is_for_conflict);
 const struct demand *demands_types(struct solver *s, const struct demand *list, unsigned types);
 const struct demand *demands_decided(struct solver *s, const struct demand *list,
                                      const void *subject);

@@ -17,25 +17,33 @@ MEANINGS = {
                    r"node/(log|auditstore|disk|runtime|broker|kafka|wire|mirror|commands/recover)/|controlplane/(catalogue|decide|api/standby)/"),
     "place": ("a position, such as a field of a record; a backup has a location",
               r"(?!node/commands/backup/location/|node/commands/(backup|restore)/(?!erased_places).*:place(_(?!set)|$))"),
+    "shift": ("a move by some bits, positions or time; a difference in access has items", r"(?!controlplane/decide/access/)"),
     "link": ("a Link, or the module of that name; a history has steps", r"(?!.*/(history_chain|histories)\.|.*:history_link)"),
 }
 # An older word, the usual one, and the number of different identifiers that have it. The numbers only fall.
 OLDER_WORDS = {
+    "accuse": ("report as invalid", 0),
+    "aimed": ("for, or selected", 0),
     "answer": ("response", 174),
     "ask": ("request", 245),
+    "bearing": ("relevance", 0),
     "clockwork": ("controller", 1),
     "doom": ("force to abort", 4),
     "door": ("listener", 25),
+    "exam": ("analysis", 0),
     "folder": ("directory", 38),
     "hear": ("receive", 15),
     "homeless": ("without a subject", 2),
     "judge": ("validate", 93),
     "ladder": ("retry topics", 56),
-    "look": ("check", 91),
+    "look": ("check", 90),
     "rung": ("retry topic", 7),
     "sighting": ("sample", 2),
+    "suppose": ("preview", 0),
+    "supposition": ("previewed change", 0),
     "tell": ("print or report", 281),
     "wing": ("layer", 0),
+    "wish": ("request or options", 10),
 }
 
 
@@ -69,6 +77,7 @@ def changed_counts(uses):
 
 def self_test():
     uses = uses_in({"node/commands/backup/location/a.c": 'struct place *WINGS_MAX, census, history_link, standing, checkpoint; "a_census"',
+                    "controlplane/decide/access/a.c": "struct access_shift s;",
                     "node/mirror/a.c": "int census, place, link, outstanding; /* standing */"})
     assert len(list(second_meanings(uses))) == len(MEANINGS)
     assert any("write 'layer'" in line for line in changed_counts(uses))

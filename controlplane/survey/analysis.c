@@ -30,7 +30,7 @@ const char *survey_keep_text(struct survey *s, struct slice text)
     return copy;
 }
 
-void exam_count(struct exam *x, enum survey_code code, const struct survey_record *r)
+void analysis_count(struct analysis *x, enum survey_code code, const struct survey_record *r)
 {
     struct survey_finding *f = &x->finding[code];
     if (r != NULL && x->counted[code] == r)
@@ -41,7 +41,7 @@ void exam_count(struct exam *x, enum survey_code code, const struct survey_recor
         f->at[f->at_n++] = (struct survey_position){r->partition, r->offset};
 }
 
-void exam_detail(struct exam *x, enum survey_code code, const char *text)
+void analysis_detail(struct analysis *x, enum survey_code code, const char *text)
 {
     struct survey_finding *f = &x->finding[code];
     struct slice detail = slice_str(text);
@@ -58,15 +58,15 @@ void exam_detail(struct exam *x, enum survey_code code, const char *text)
     f->detail[f->details_n++] = survey_keep_text(x->survey, detail);
 }
 
-void exam_mark(struct exam *x, size_t i, enum survey_code code)
+void analysis_mark(struct analysis *x, size_t i, enum survey_code code)
 {
-    exam_count(x, code, &x->record[i]);
+    analysis_count(x, code, &x->record[i]);
     if (x->state[i] != RECORD_INVALID)
         x->state[i] =
             survey_codes[code].level == SURVEY_LEVEL_INVALID ? RECORD_INVALID : RECORD_UNUSUAL;
 }
 
-struct slice exam_setting(const struct exam *x, const char *name)
+struct slice analysis_setting(const struct analysis *x, const char *name)
 {
     for (size_t i = 0; x->topic->has_settings && i < x->topic->settings_n; i++)
         if (slice_eq_str(x->topic->setting[i].name, name))
@@ -74,7 +74,7 @@ struct slice exam_setting(const struct exam *x, const char *name)
     return SLICE_NULL;
 }
 
-bool exam_is_email(struct exam *x, struct slice json_string)
+bool analysis_is_email(struct analysis *x, struct slice json_string)
 {
     const uint8_t *at = slice_find(json_string, '@');
     /* The format also allows a host without a dot, as in "root@db1". */
@@ -82,8 +82,8 @@ bool exam_is_email(struct exam *x, struct slice json_string)
            schema_validate(x->survey->email, json_string, x->survey->scratch, NULL) == SCHEMA_VALID;
 }
 
-void exam_note_email(struct exam *x, const struct survey_record *r, const char *place)
+void analysis_note_email(struct analysis *x, const struct survey_record *r, const char *place)
 {
     x->has_email[r - x->record] = true;
-    exam_detail(x, FOUND_EMAIL, place);
+    analysis_detail(x, FOUND_EMAIL, place);
 }
