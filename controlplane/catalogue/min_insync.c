@@ -19,23 +19,26 @@ static int32_t complete_replicas(const struct view_partition *p)
     return p->replicas_n - p->adding_n;
 }
 
-/* An eligible leader replica beside an in-sync one has all acknowledged records only as long as the
- * in-sync one cannot acknowledge alone. So the value does not fall while a partition has one, even
- * if another partition gives up replicas. */
 int32_t min_insync_unstated(const struct view_topic *t)
 {
-    if (!t->has_default_min_insync)
-        return 1;
-    bool has_replicas = true;
     for (int32_t i = 0; i < t->partitions_n; i++) {
         const struct view_partition *p = &t->partition[i];
-        if (p->elr_n > 0 && p->isr_n == 1)
-            return DURABLE_MIN_INSYNC;
         bool shrinks = p->target_n > 0 && p->target_n < DURABLE_REPLICAS;
         if (complete_replicas(p) < DURABLE_REPLICAS || shrinks)
-            has_replicas = false;
+            return 1;
     }
-    return has_replicas ? DURABLE_MIN_INSYNC : 1;
+    return t->has_default_min_insync ? DURABLE_MIN_INSYNC : 1;
+}
+
+/* An eligible leader replica beside a single in-sync one has all acknowledged records only as long
+ * as that one cannot acknowledge alone. So the default does not fall while a partition is in this
+ * state, even if another partition gives up replicas. */
+static bool relies_on_two(const struct view_topic *t)
+{
+    for (int32_t i = 0; t->has_default_min_insync && i < t->partitions_n; i++)
+        if (t->partition[i].elr_n > 0 && t->partition[i].isr_n == 1)
+            return true;
+    return false;
 }
 
 static bool is_stated(const struct view_topic *t)
@@ -51,7 +54,7 @@ int32_t min_insync_replicas_needed(const struct view_topic *t)
 void min_insync_settle(struct view_topic *t)
 {
     if (!is_stated(t)) {
-        t->min_insync_replicas = min_insync_unstated(t);
+        t->min_insync_replicas = relies_on_two(t) ? DURABLE_MIN_INSYNC : min_insync_unstated(t);
         return;
     }
     int64_t in_force = t->min_insync_wanted;

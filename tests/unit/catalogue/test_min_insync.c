@@ -1,6 +1,8 @@
 /* The default of min.insync.replicas in topics without a contract. */
 #include "cluster.h"
 
+#include "catalogue/internal.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -16,15 +18,20 @@ static int32_t in_force(struct world *w, const char *topic)
     return value;
 }
 
+static void lower_level(struct world *w)
+{
+    struct row level = meta_row(META_KEY_LEVEL, VIEW_LEVEL_SEVENTH, SLICE_LIT(""));
+    struct facts facts = {0};
+    facts_put_any(&facts, &level);
+    world_commit(w, &facts);
+    facts_free(&facts);
+}
+
 static void upgrade(struct world *w)
 {
     catalogue_allow_level(w->a, NULL, 0);
     catalogue_allow_level(w->b, NULL, 0);
-    for (int i = 0; i < 2; i++) { /* the first may only migrate */
-        struct result out = world_do(w, world_request(w, REQUEST_LEVEL));
-        assert_int_equal(out.code, ERR_OK);
-        result_free(&out);
-    }
+    cluster_do(w, world_request(w, REQUEST_LEVEL), true);
 }
 
 /* A NULL value removes the setting. */
@@ -45,6 +52,7 @@ static void test_existing_topics_get_it_with_the_level(void **state)
     struct world w;
     (void)state;
     cluster_open(&w, 3);
+    lower_level(&w);
     cluster_topic(&w, "old", 2, 3, 0);
     cluster_topic(&w, "stated", 2, 3, 1);
     cluster_topic(&w, "small", 2, 2, 0);
@@ -65,7 +73,6 @@ static void test_it_follows_the_replicas(void **state)
     struct world w;
     (void)state;
     cluster_open(&w, 3);
-    upgrade(&w);
     cluster_topic(&w, "t", 1, 1, 0);
     cluster_place(&w, "t", "1");
     cluster_outcome(&w, cluster_ask(&w, REQUEST_REASSIGN, "t", 0, "1,2,3"), ERR_OK, "");
@@ -83,7 +90,6 @@ static void test_it_does_not_fall_beside_eligible_replicas(void **state)
     struct world w;
     (void)state;
     cluster_open(&w, 3);
-    upgrade(&w);
     cluster_topic(&w, "t", 2, 3, 0);
     cluster_place(&w, "t", "1,2,3");
     cluster_outcome(&w, cluster_alter(&w, "t", "1"), ERR_OK, "");

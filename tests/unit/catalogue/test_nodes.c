@@ -110,7 +110,7 @@ static void test_fence(void **state)
     (void)state;
     struct world w;
     cluster_open(&w, 3);
-    cluster_topic(&w, "t", 1, 3, 0);
+    cluster_topic(&w, "t", 1, 3, 1);
     cluster_place(&w, "t", "1,2,3");
     cluster_is(&w, "t", "leader 1 isr 1,2,3 replicas 1,2,3");
     struct view_partition before = *cluster_partition(&w, "t", 0);
@@ -174,10 +174,11 @@ static void test_min_insync_lowered(void **state)
     cluster_fence(&w, 2);
     cluster_fence(&w, 3);
     cluster_is(&w, "t", "leader 1 isr 1 elr 2,3 replicas 1,2,3");
-    static const char *const values[] = {"2", NULL};
+    static const char *const values[] = {"2", NULL, "1"};
     static const char *const then[] = {"leader 1 isr 1 elr 2,3 replicas 1,2,3",
+                                       "leader 1 isr 1 elr 2,3 replicas 1,2,3",
                                        "leader 1 isr 1 replicas 1,2,3"};
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; i < 3; i++) {
         struct request *r = world_request(&w, REQUEST_CONFIG_SET);
         struct view_config *c = arena_zalloc(&r->arena, 1, sizeof *c);
         r->name = request_text(r, "t");
@@ -477,7 +478,7 @@ static void test_an_emptied_folder_does_not_lead(void **state)
     (void)state;
     struct world w;
     cluster_open(&w, 3);
-    cluster_topic(&w, "t", 1, 3, 0);
+    cluster_topic(&w, "t", 1, 3, 1);
     cluster_place(&w, "t", "3,1,2");
     for (int32_t id = 1; id <= 3; id++)
         cluster_fence(&w, id);
