@@ -34,7 +34,7 @@ def test_a_paused_group_misses_nothing() -> None:
             n.produce("orders", [f"order-{partition}"], "-p", str(partition))
 
         def listed() -> Any:
-            [group] = json.loads(writ(n, "get", "groups", "-o", "json"))["items"]
+            [group] = json.loads(writ(n, "get", "groups", "-o", "json"))
             return group["lag"], group["health"]["label"]
 
         wait(lambda: listed() == (3, "unused"), seen=listed)
@@ -48,7 +48,7 @@ def test_the_oldest_idle_groups_make_room() -> None:
         declare(n, partitions=1)
         assert "GroupsExpiredEarly" not in str(n.http("GET", "/v1/status")[1])
         abandon_groups(n, "orders")
-        names = [group["name"][:7] for group in json.loads(writ(n, "get", "groups", "-o", "json"))["items"]]
+        names = [group["name"][:7] for group in json.loads(writ(n, "get", "groups", "-o", "json"))]
         assert 200 < len(names) < 400 and names == [f"job-{i:03}" for i in range(400 - len(names), 400)], names
         wait(lambda: "GroupsExpiredEarly" in str(n.http("GET", "/v1/status")[1]))
         assert "anonymous@127.0.0.1 has filled the memory for groups" in str(n.http("GET", "/v1/status")[1])

@@ -39,9 +39,14 @@ static struct scene open_scene(uint64_t memory_bytes)
     return s;
 }
 
+/* The node is down meanwhile, so that its timers are not played. */
 static void sleep_days(struct scene *s, int days)
 {
+    world_kill(s->w);
     world_sleep_ms(s->w, days * DAY);
+    assert_int_equal(world_start(s->w, NULL), 0);
+    world_run_ms(s->w, 500);
+    world_sleep_ms(s->w, GROUP_EXPIRE_EVERY_MS);
     world_run_ms(s->w, 100);
     s->c = world_connect(s->w);
 }
@@ -110,7 +115,9 @@ static void test_offsets_outlast_the_records(void **state)
     sleep_days(&s, 6);
     assert_false(is_dormant(&s, "g"));
     sleep_days(&s, 7);
-    assert_true(is_dormant(&s, "g"));
+    put_topic(&s, "t", 2, "");
+    world_run_ms(s.w, 100);
+    assert_true(is_stored(&s, "g", 1) && is_dormant(&s, "g"));
     assert_int_equal(fetched(&s, "g", "t", 0), 5);
     sleep_days(&s, 2);
     assert_int_equal(fetched(&s, "g", "t", 0), -1);
@@ -197,15 +204,11 @@ static void test_readers_start_at_the_beginning_of_added_partitions(void **state
     }
 }
 
-static void test_added_partitions_need_no_memory_and_revive_no_group(void **state)
+static void test_added_partitions_are_read_although_the_memory_is_full(void **state)
 {
     struct scene s = open_scene(16 << 10);
     (void)state;
     assert_int_equal(commit(&s, "g", "t", 5), 0);
-    sleep_days(&s, 8);
-    put_topic(&s, "t", 2, "");
-    world_run_ms(s.w, 100);
-    assert_true(is_stored(&s, "g", 1) && is_dormant(&s, "g"));
     put_topic(&s, "t", 100, "");
     world_run_ms(s.w, 100);
     assert_false(is_stored(&s, "g", 99));
@@ -218,7 +221,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_offsets_outlast_the_records),
         cmocka_unit_test(test_readers_start_at_the_beginning_of_added_partitions),
-        cmocka_unit_test(test_added_partitions_need_no_memory_and_revive_no_group),
+        cmocka_unit_test(test_added_partitions_are_read_although_the_memory_is_full),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
