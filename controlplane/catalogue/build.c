@@ -416,6 +416,8 @@ static void load_meta(struct catalogue *c, struct view_full *full)
                               ? slice_to_int(r.cell[META_CONTENT].b, INT64_MAX)
                               : INT64_MAX;
     build_restore(c, &full->v);
+    if (meta_get(c, meta_name(META_KEY_RETURNS), &r))
+        bytes_add_slice(&full->returns, r.cell[META_CONTENT].b);
     full->v.site = site_read(c);
     full->v.tier_store_id = (uint64_t)meta_number(c, meta_name(META_KEY_TIER_STORE), 0);
     full->lost_history = lost_history_read(c);

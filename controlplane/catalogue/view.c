@@ -212,6 +212,7 @@ void view_unref(const struct view *v)
     erasures_unref(full->parts.erasures);
     part_tokens_unref(full->parts.tokens);
     bytes_free(&full->sessions_ended);
+    bytes_free(&full->returns);
     mem_free(full->load);
     mem_free(full);
 }

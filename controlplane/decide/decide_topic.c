@@ -292,23 +292,6 @@ static int32_t put_topic(struct plan *p, const struct request_document *rd,
     return id;
 }
 
-/* Retention goes by the records' own timestamps. */
-static void tell_times(struct plan *p, const struct contract *k, const struct document *was)
-{
-    if (was && was->topic.timestamp.past_ms == k->timestamp.past_ms &&
-        was->topic.retention.time_ms == k->retention.time_ms &&
-        was->topic.retention.cleanup == k->retention.cleanup)
-        return;
-    if (!p->r->dry_run || k->retention.time_ms < 0 || k->retention.cleanup == CLEANUP_COMPACT ||
-        k->timestamp.past_ms <= k->retention.time_ms ||
-        !plan_lists(p, IMPACT_TIMESTAMP_PAST, SLICE_NULL, &p->times_told, 1))
-        return;
-    plan_impact(p, IMPACT_TIMESTAMP_PAST, DOCUMENT_TOPIC, k->name, -1,
-                "records with a timestamp older than retention.time are accepted and deleted "
-                "minutes later; a shorter timestamp.past rejects them, or timestamp.source: append "
-                "gives them the cluster's time");
-}
-
 static void adopted(struct plan *p, const struct contract *k, const struct view_topic *old)
 {
     struct record_facts f = plan_records(p, old);
@@ -494,7 +477,6 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     plan_once(p, &d->topic, old);
     deferral_plan(p, &d->topic, old);
     plan_tell_queues(p, &d->topic, old);
-    tell_times(p, &d->topic, was);
     plan_future_limit(p, old, &d->topic);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_TOPICS, "", "more than %d topics",

@@ -174,7 +174,6 @@ struct plan {
     size_t digests_n;
     struct map grants; /* a producer's topic, or prefix and '*' -> anything */
     bool grants_known;
-    size_t times_told; /* one warning about old times is enough for a directory */
 
     /* Topics, with or without a contract.
      * Owner: topic.c */

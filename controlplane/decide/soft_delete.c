@@ -266,6 +266,7 @@ void decide_undelete(struct plan *p)
     if (misfit)
         plan_impact(p, IMPACT_PRODUCERS_REJECTED, DOCUMENT_TOPIC, p->r->name, -1, "%s", misfit);
     soft_delete_undo(p, t);
+    returns_put_topic(p, t);
     q = view_object_store(p->v, t);
     if (q)
         soft_delete_undo(p, q);

@@ -127,15 +127,15 @@ static void put_compaction(struct analysis *x, struct json_writer *w)
 static void put_timestamp(const struct analysis *x, const struct needs *n, struct json_writer *w)
 {
     static const char future[] = "message.timestamp.after.max.ms";
+    int64_t future_ms = slice_to_int(analysis_setting(x, future), INT64_MAX);
+    if (!n->has_append_time && !n->has_future && (future_ms < 0 || future_ms == HOUR_MS))
+        return;
     begin_group(w, "timestamp");
     if (n->has_append_time)
         json_member_cstr(w, "source", "append");
-    else
-        json_member_cstr(w, "past", "forever");
-    if (!n->has_append_time &&
-        (n->has_future || slice_to_int(analysis_setting(x, future), INT64_MAX) > CENTURY_MS))
+    else if (n->has_future || future_ms > CENTURY_MS)
         json_member_cstr(w, "future", "forever");
-    else if (!n->has_append_time)
+    else
         (void)put_duration(x, (struct duration_field){future, "future", HOUR_MS, RETENTION_MIN_MS},
                            w);
     json_end_object(w);

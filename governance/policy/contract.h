@@ -23,7 +23,7 @@ enum document_kind {
     DOCUMENT_LINK,    /* since 0.4.0 */
     DOCUMENT_KINDS,
 };
-/* `timestamp.past: forever`. If the field is unset, the retention is the limit. */
+/* `timestamp.past: forever`, which overrides the default of a Policy. */
 #define CONTRACT_PAST_FOREVER INT64_MAX
 
 enum contract_event { CONTRACT_EVENT, CONTRACT_COMMAND, CONTRACT_CHANGE };
@@ -193,8 +193,9 @@ struct contract {
     } compaction;
     struct {
         enum contract_timestamp source;
-        int64_t past_ms;   /* -1: unset; see contract_past_ms */
-        int64_t future_ms; /* how far it may lie ahead; -1: any */
+        int64_t past_ms;       /* -1: unset; see contract_past_ms */
+        int64_t future_ms;     /* how far it may lie ahead; -1: any */
+        bool had_past_default; /* a node of 0.7.0 reads an unset `past` as the retention */
     } timestamp;
     struct {
         int64_t max_bytes;         /* of an uploaded object; -1: no uploads */

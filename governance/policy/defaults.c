@@ -8,7 +8,6 @@
 #include "policy/parse.h"
 #include "policy/partitioner.h"
 #include "policy/policy.h"
-#include "policy/record_age.h"
 
 #include <stdio.h>
 
@@ -374,13 +373,13 @@ static bool has_standard(const struct contract *c, const char *path)
     return !contract_states(c, contract_field(path)) && contract_default_entry(c, path).n == 0;
 }
 
-/* Three defaults would stop the producers of an existing topic, move its keys or give access to it.
+/* Two defaults would stop the producers of an existing topic, move its keys or give access to it.
  * Omitting the field does not keep its value, because the file would then mean something else on a
  * test node. */
 static void check_existing_topic(const struct completion *c, const struct contract *now,
                                  struct document_errors *errors)
 {
-    static const struct contract without = {.timestamp.past_ms = CONTRACT_PAST_FOREVER};
+    static const struct contract without = {0};
     const struct defaults_source *source = c->source;
     if (!c->stored &&
         !(source->precedes_upgrade && source->precedes_upgrade(source->arg, c->topic)))
@@ -393,12 +392,6 @@ static void check_existing_topic(const struct completion *c, const struct contra
                             "of them use that hash",
                             was->key.partitioner ? partitioner_name(was->key.partitioner) : "any",
                             partitioner_name(now->key.partitioner));
-    if (now->timestamp.past_ms < 0 && contract_past_ms(now) >= 0 &&
-        was->timestamp.past_ms == CONTRACT_PAST_FOREVER)
-        document_errors_add(errors, VIOLATION_FIELD_MISSING, "/timestamp/past",
-                            "the default would begin to reject records that are older "
-                            "than retention.time, such as reprocessed ones: state timestamp.past: "
-                            "forever to accept them, or a maximum age");
     if (was->access == CONTRACT_ACCESS_LISTED && has_standard(now, "access"))
         document_errors_add(errors, VIOLATION_FIELD_MISSING, "/access",
                             "the default would let the topic's team and all its logins read and "

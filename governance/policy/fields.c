@@ -422,13 +422,11 @@ static const struct field topic_fields[] = {
               "uncompacted. Default: 50."},
     {"timestamp.source", FIELD_CHOICE, AT(contract, timestamp.source), .choices = timestamps,
      .standard = "null", .later = true,
-     .about = "The source of record timestamps, which are used for lookups and retention. Default: "
-              "`create`."},
+     .about = "The source of record timestamps. Default: `create`."},
     {"timestamp.past", FIELD_DURATION, AT(contract, timestamp.past_ms), .least = 1000,
      .most = INT64_MAX, .standard = "null", .later = true, .may_be_forever = true,
-     .about = "Maximum age of a record's timestamp; older records are rejected. With `forever`, "
-              "records older than `retention.time` are deleted within minutes. Default: "
-              "`retention.time`, or no limit if `retention.cleanup` is `compact`."},
+     .about =
+         "Maximum age of a record's timestamp; older records are rejected. Default: `forever`."},
     {"timestamp.future", FIELD_DURATION, AT(contract, timestamp.future_ms), .least = 1000,
      .most = INT64_MAX, .standard = "1h", .later = true,
      .about = "How far a record's timestamp may be ahead of the cluster's clock; `forever` means "

@@ -121,17 +121,32 @@ static bool looks_like_seconds(int64_t time_ms, int64_t now_ms)
     return time_ms > now_s - 3650 * day_s && time_ms < now_s + day_s;
 }
 
+/* During an upgrade, a topic goes on rejecting the records that a node of 0.7.0 would reject,
+ * because that node would delete them as soon as it leads the partition. */
+static bool would_expire(const struct judge *j)
+{
+    const struct contract *c = j->ctx->contract;
+    if (!j->ctx->expires_by_timestamp || !c->timestamp.had_past_default ||
+        c->timestamp.past_ms >= 0)
+        return false;
+    if (c->retention.cleanup == CLEANUP_COMPACT || c->retention.time_ms < 0)
+        return false;
+    return j->rec->timestamp_ms >= 0 &&
+           j->ctx->now_ms - j->rec->timestamp_ms > c->retention.time_ms;
+}
+
 static enum outcome rule_time(struct judge *j)
 {
     const struct contract *c = j->ctx->contract;
     if (c->timestamp.source == TIMESTAMP_APPEND || j->ctx->handed_back)
         return skip(j, "the broker sets the timestamp");
     int64_t past_ms = contract_past_ms(c), time = j->rec->timestamp_ms;
-    bool follows_retention = c->timestamp.past_ms < 0;
-    /* Retention goes by the current time, also for a redriven record that arrived earlier. */
-    int64_t now = follows_retention ? j->ctx->now_ms : judge_came_ms(j->ctx);
-    if (past_ms < 0 || (time >= 0 && now - time <= past_ms) ||
-        (follows_retention && (time < 0 || j->ctx->is_copy)))
+    int64_t now = judge_came_ms(j->ctx);
+    if (would_expire(j))
+        return fail(j, VERDICT_TIMESTAMP_PAST, "timestamp.past", SLICE_NULL,
+                    "the record is older than retention.time, and would be deleted; such records "
+                    "are accepted once every node runs release 0.8.0 or a later one");
+    if (past_ms < 0 || (time >= 0 && now - time <= past_ms))
         return PASS;
     if (time < 0)
         return fail(j, VERDICT_TIMESTAMP_PAST, "timestamp.past", SLICE_NULL,
@@ -139,13 +154,11 @@ static enum outcome rule_time(struct judge *j)
     char when[TIME_TEXT_SIZE], most[TIME_TEXT_SIZE];
     time_text(time, when);
     duration_text(past_ms, most);
-    return fail(
-        j, VERDICT_TIMESTAMP_PAST, "timestamp.past", SLICE_NULL,
-        "the record's time is %s; at most %s ago is allowed%s", when, most,
-        looks_like_seconds(time, now) ? "; this looks like seconds, but Kafka uses milliseconds"
-        : follows_retention ? ", because retention would delete it: raise retention.time, or set "
-                              "timestamp.source: append or timestamp.past: forever"
-                            : "");
+    return fail(j, VERDICT_TIMESTAMP_PAST, "timestamp.past", SLICE_NULL,
+                "the record's time is %s; at most %s ago is allowed%s", when, most,
+                looks_like_seconds(time, now)
+                    ? "; this looks like seconds, but Kafka uses milliseconds"
+                    : "");
 }
 
 static enum outcome rule_tombstone(struct judge *j)

@@ -57,7 +57,8 @@ struct judge_context {
     /* A consumer hands it back, any time after it was stored: its times are not judged again, and
      * those of its key by when it was signed. */
     bool handed_back;
-    bool is_copy; /* another cluster has accepted it, and it may have expired since */
+    /* The cluster may have nodes of 0.7.0, which delete a record by its timestamp alone. */
+    bool expires_by_timestamp;
     /* Does the connection's principal belong to a granted producer? For unsigned records. */
     bool principal_granted;
     struct slice principal;

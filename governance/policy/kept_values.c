@@ -5,7 +5,6 @@
 #include "policy/defaults.h"
 #include "policy/delivery/retry.h"
 #include "policy/parse.h"
-#include "policy/record_age.h"
 #include "protovalidate/protovalidate.h"
 #include "schema/gaps.h"
 
@@ -28,7 +27,7 @@ struct circumstances {
 struct earlier_default {
     const char *path, *value;
     enum treatment (*treat)(const struct contract *c, struct slice schema);
-    const char *line;                              /* NULL: it is made from the retention */
+    const char *line;                              /* that ends a risk */
     const char *risk;                              /* NULL: the value is no risk */
     bool (*matters)(const struct circumstances *); /* NULL: the risk always exists */
     bool is_not_of_policies; /* a null in `policy_defaults` never selected this value */
@@ -96,12 +95,6 @@ static enum treatment treat_derived(const struct contract *c, struct slice schem
     return has_some ? KEEP : AT_ONCE;
 }
 
-static enum treatment treat_past(const struct contract *c, struct slice schema)
-{
-    (void)schema;
-    return contract_past_ms(c) >= 0 ? KEEP : AT_ONCE;
-}
-
 /* ---- Risks ---- */
 
 static bool has_room(const struct circumstances *x)
@@ -135,11 +128,6 @@ static bool has_partitions(const struct circumstances *x)
     return x->c->partitions > 1;
 }
 
-static bool expires(const struct circumstances *x)
-{
-    return x->c->retention.time_ms >= 0 && x->c->retention.cleanup != CLEANUP_COMPACT;
-}
-
 static const struct earlier_default rows[KEPT_VALUES_MAX] = {
     {"replicas", "1", .treat = keep, .risk = "one disk holds the only copy of a record",
      .line = "replicas: 3", .matters = has_room},
@@ -163,10 +151,6 @@ static const struct earlier_default rows[KEPT_VALUES_MAX] = {
     {"key.partitioner", "any", .treat = keep,
      .risk = "different clients can put one key into different partitions",
      .line = "key: {partitioner: murmur2}", .matters = has_partitions},
-    {"timestamp.past", "forever", .treat = treat_past,
-     .risk =
-         "a record that is older than the retention is acknowledged, and deleted within minutes",
-     .matters = expires, .is_not_of_policies = true},
     {"derived_topics", "listed", .treat = treat_derived,
      .risk = "subscriptions by pattern also get quarantined records, retries and dead letters",
      .line = "derived_topics: unlisted"},
@@ -260,10 +244,10 @@ static bool has_earlier_default(const struct parse *p, const struct contract *c,
 
 void kept_values_read(struct parse *p, struct contract *c)
 {
+    c->timestamp.had_past_default = p->has_marker;
     for (const struct earlier_default *row = rows; row < rows + KEPT_VALUES_MAX; row++) {
         const struct field *f = contract_field(row->path);
-        bool is_in_tag = strcmp(row->path, "timestamp.past") == 0 && c->timestamp.past_ms >= 0;
-        if (is_in_tag || !has_earlier_default(p, c, row))
+        if (!has_earlier_default(p, c, row))
             continue;
         switch (row->treat(c, p->cut ? p->schema : c->value.schema_text)) {
         case KEEP:
@@ -278,17 +262,6 @@ void kept_values_read(struct parse *p, struct contract *c)
             break;
         }
     }
-}
-
-static void write_line(const struct earlier_default *row, const struct contract *c,
-                       char out[KEPT_LINE_SIZE])
-{
-    char retention[TIME_TEXT_SIZE];
-    duration_text(c->retention.time_ms, retention);
-    if (row->line != NULL)
-        (void)snprintf(out, KEPT_LINE_SIZE, "%s", row->line);
-    else
-        (void)snprintf(out, KEPT_LINE_SIZE, "timestamp: {past: %s}", retention);
 }
 
 bool contract_has_provisional(const struct contract *c, const char *path)
@@ -311,7 +284,7 @@ size_t contract_kept_values(const struct contract *c, const struct schema *value
             continue;
         ASSERT(has_value_of(row, c));
         out[n] = (struct kept_value){.path = row->path, .value = row->value, .risk = row->risk};
-        write_line(row, c, out[n++].line);
+        (void)snprintf(out[n++].line, KEPT_LINE_SIZE, "%s", row->line);
     }
     return n;
 }

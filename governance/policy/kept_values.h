@@ -9,7 +9,7 @@
 
 #include "policy/contract.h"
 
-enum { KEPT_VALUES_MAX = 13, KEPT_LINE_SIZE = 64 };
+enum { KEPT_VALUES_MAX = 12, KEPT_LINE_SIZE = 64 };
 
 struct kept_value {
     const char *path;          /* "value.formats" */

@@ -7,8 +7,7 @@ int64_t contract_past_ms(const struct contract *c)
 {
     if (c->timestamp.source == TIMESTAMP_APPEND || c->timestamp.past_ms == CONTRACT_PAST_FOREVER)
         return -1;
-    bool follows_retention = c->timestamp.past_ms < 0 && c->retention.cleanup != CLEANUP_COMPACT;
-    return follows_retention ? c->retention.time_ms : c->timestamp.past_ms;
+    return c->timestamp.past_ms;
 }
 
 int64_t contract_unfinished_ms(const struct contract *c, int64_t retention_ms, int64_t most_ms)

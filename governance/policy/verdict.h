@@ -82,7 +82,7 @@
       "Use timestamps in milliseconds; check the clock.")                                          \
     X(TIMESTAMP_PAST, "timestamp.past",                                                            \
       "The record's timestamp is older than the contract allows.",                                 \
-      "Use timestamps in milliseconds; for old events, set timestamp.source: append.")             \
+      "Use timestamps in milliseconds; for old events, raise timestamp.past.")                     \
     X(ACCESS_DENIED, "access.denied",                                                              \
       "Access control denied a write, or a request that precedes one. Only the ledger shows this " \
       "code; the client receives Kafka's authorization error.",                                    \

@@ -110,7 +110,7 @@ struct admit_job {
     struct key_layout layout; /* by which records count as misplaced; zero: none does */
     struct layout_history earlier_layouts;
     bool rejects_misplaced;
-    bool is_copy; /* as in struct judge_context */
+    bool is_copy; /* another cluster has accepted it, and it may have expired since */
     /* A record that would fail the batch is left out of `kept` instead, because the producer would
      * not send the others again. The batch fails only if no record remains. */
     bool drops_invalid;

@@ -328,7 +328,8 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
         return;
     }
     job->principal_granted = judging.ctx.principal_granted;
-    judging.ctx.is_copy = job->is_copy;
+    judging.ctx.expires_by_timestamp =
+        !job->is_copy && !view_allows(job->view, FEATURE_RETENTION_FROM_ARRIVAL);
     judging.ctx.missing_objects = bytes_slice(&job->missing);
     job->signatures_n = (size_t)batch->records_count;
     job->signature = mem_zalloc(job->signatures_n, sizeof *job->signature);

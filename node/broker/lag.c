@@ -9,6 +9,7 @@
 #include "broker/partitions/unread.h"
 #include "catalogue/groups/view_groups.h"
 #include "group/share.h"
+#include "log/arrival.h"
 
 int16_t broker_group(struct broker *b, struct slice group_id, const struct group_shard **out)
 {
@@ -154,13 +155,23 @@ bool broker_lag_place(const struct broker *b, struct slice topic, int32_t partit
     return true;
 }
 
-/* A retry has been waiting for its consumer since it became due. */
+/* A record with an old timestamp has been waiting for its consumer only since its arrival, and a
+ * retry since it became due. */
 static int64_t waiting_since_ms(struct broker *b, struct partition *p, int64_t offset)
 {
     int64_t time_ms;
     if (plog_time_at(b->store, p->log, offset, &time_ms, NULL))
         return -1;
-    return time_ms + retry_wait_ms(b, p);
+    return plog_retention_time(p->log, offset, time_ms) + retry_wait_ms(b, p);
+}
+
+static bool find_tiered_since(struct broker *b, struct partition *p, int64_t offset,
+                              int64_t *time_ms)
+{
+    if (partition_time_at(b, p, offset, time_ms) != TIER_FOUND)
+        return false;
+    *time_ms = plog_retention_time(p->log, offset, *time_ms);
+    return true;
 }
 
 /* Without a committed offset no result is remembered, so only such partitions are searched. */
@@ -199,7 +210,7 @@ bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t parti
     if (unread.offset >= out->end)
         out->end = out->first;
     else if (tier_serves(p, unread.offset))
-        unread.settled &= partition_time_at(b, p, unread.offset, &out->time_ms) == TIER_FOUND;
+        unread.settled &= find_tiered_since(b, p, unread.offset, &out->time_ms);
     else if (offset >= 0)
         out->time_ms = waiting_since_ms(b, p, unread.offset);
     if (!unread.settled)

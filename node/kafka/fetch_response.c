@@ -11,7 +11,10 @@
 #include "broker/sessions/quotas.h"
 #include "kafka/fetch.h"
 #include "kafka/reader_flows.h"
+#include "log/arrival.h"
 #include "log/clean.h"
+
+#include "base/minmax.h"
 
 /* Used in two passes: first to count the aborted transactions, then to store them. */
 static void aborted_add(void *arg, int64_t producer_id, int64_t first_offset, int64_t last_offset)
@@ -80,6 +83,31 @@ static void fetch_tell_leaders(const struct broker *b, struct request_row *row,
     }
 }
 
+/* Whoever copies the records needs their arrival times. A copy that begins at the local start also
+ * needs those of the tiered records below it, because it may come to lead the partition. */
+static struct slice fetch_arrivals(const struct fetch_part *part)
+{
+    const struct partition *p = part->partition;
+    struct request_row *row = fetch_row(part);
+    const struct wire_fetch_request *req = row->request;
+    bool copies =
+        part->work->follower >= 0 || req->needs_real || (row->conn && row->conn->backs_up);
+    if (!copies || plog_arrivals(p->log)->n == 0)
+        return SLICE_NULL;
+
+    int64_t start = max_i64(p->start_wish, plog_start_wanted(p->log));
+    int64_t first = part->offset > start ? part->offset : 0;
+    int64_t end = part->range.size_bytes > 0 ? part->range.next_offset : start;
+    if (first >= end)
+        return SLICE_NULL;
+
+    struct bytes encoded = {0};
+    arrivals_encode(plog_arrivals(p->log), first, end, &encoded);
+    struct slice copy = encoded.n > 0 ? arena_copy(&row->arena, bytes_slice(&encoded)) : SLICE_NULL;
+    bytes_free(&encoded);
+    return copy;
+}
+
 static void fetch_fill(const struct broker *b, const struct fetch_part *part,
                        struct wire_fetch_response_partition *o, int32_t index)
 {
@@ -127,6 +155,8 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
         o->log_generation = plog_generation(p->log);
         o->schemas_revision = view_schemas_revision(b->view, p->topic->view);
     }
+    if (!part->error || part->error == WIRE_E_OFFSET_OUT_OF_RANGE)
+        o->arrivals = fetch_arrivals(part);
     uint64_t size_bytes = fetch_size_bytes(part);
     if (size_bytes == 0)
         return;

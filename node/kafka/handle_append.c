@@ -137,7 +137,8 @@ static void append_request_begin(struct broker *b, struct request_row *row)
     *a = writes_new_append(row, row->conn);
     a->timeout_ms = req->timeout_ms;
     a->catalogue_version = (uint64_t)req->catalogue_version;
-    a->link = (struct append_link){req->session, req->start_offset, req->opens_session, req->term};
+    a->link = (struct append_link){req->session, req->start_offset, req->opens_session, req->term,
+                                   req->arrivals};
     a->done = append_finish;
     const char *why_not = choose_origin(b, row, &a->origin);
     if (req->purpose == WIRE_PURPOSE_UNCONVERTED) {

@@ -69,17 +69,22 @@ int64_t clean_segment_ms(const struct clean_rules *rules)
 }
 
 /* Does min_lag_ms protect any of its records? It does if their timestamps are not known. */
-static bool is_young(const struct log_segment *g, const struct clean_rules *rules, int64_t time_ms)
+static bool is_young(const struct plog *p, const struct log_segment *g,
+                     const struct clean_rules *rules, int64_t time_ms)
 {
+    if (!rules->min_lag_ms) {
+        return false;
+    }
     int64_t newest = g->max_timestamp < 0 ? g->appended_ms : g->max_timestamp;
-    return rules->min_lag_ms && (!g->timed || time_ms - newest < rules->min_lag_ms);
+    return !g->timed || time_ms - newest < rules->min_lag_ms ||
+           log_arrived_since(p, time_ms - rules->min_lag_ms + 1) < log_segment_end(p, g);
 }
 
 int plog_clean_reach(struct plog *p, const struct clean_rules *rules, int64_t now_ms, int64_t *end)
 {
     int64_t time_ms = log_time_ms(p->store, now_ms), young = -1;
     const struct log_segment *g = &p->segment[log_segment_at(p, max_i64(p->cleaned, p->start))];
-    while (g <= log_active(p) && !(g->size && is_young(g, rules, time_ms))) {
+    while (g <= log_active(p) && !(g->size && is_young(p, g, rules, time_ms))) {
         g++;
     }
     if (g > log_active(p)) {
@@ -90,6 +95,7 @@ int plog_clean_reach(struct plog *p, const struct clean_rules *rules, int64_t no
     if (g->timed && !g->belied && g->max_timestamp >= 0) {
         e = plog_find_batch_time(p->store, p, time_ms - rules->min_lag_ms + 1, &young, NULL);
     }
+    young = min_i64(young, log_arrived_since(p, time_ms - rules->min_lag_ms + 1));
     *end = min_i64(*end, min_i64(max_i64(young, g->base), log_segment_end(p, g)));
     return e;
 }
@@ -125,7 +131,7 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
             clean_bytes += g->size;
             need.purges |=
                 g->horizon_ms && g->horizon_ms <= time_ms && g[1].base <= rules->purge_below;
-        } else if (is_young(g, rules, time_ms)) {
+        } else if (is_young(p, g, rules, time_ms)) {
             /* The first young segment ends the round. A forced one takes its older keys too. */
             if (p->clean_forced > need.end) {
                 need.dirty_bytes += g->size;

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "log/arrival.h"
 #include "log/internal.h"
 
 #include <errno.h>
@@ -181,6 +182,7 @@ struct discarded_copy plog_plan_discarded(struct plog *p, int64_t from, int64_t 
     ASSERT(p->start_wanted <= from && from < end && end <= p->stable.offset);
     const struct log_segment *g = &p->segment[log_segment_at(p, end - 1)];
     int64_t newest_ms = g->timed && g->max_timestamp >= 0 ? g->max_timestamp : time_ms;
+    newest_ms = plog_retention_time(p, end - 1, newest_ms);
     struct discarded_copy copy = {.name = {.id = p->id,
                                            .first = max_i64(from, g->base),
                                            .end = end,

@@ -64,7 +64,7 @@ enum log_record_kind {
     LOG_TRUNCATE = 6,
     LOG_RESET = 7,     /* value: the empty log's start and end */
     LOG_EPOCH = 8,     /* value: its start offset */
-    LOG_WATERMARK = 9, /* value: the high watermark */
+    LOG_WATERMARK = 9, /* value: the high watermark; inline: nothing, or see arrival.c */
     LOG_STORED = 10,   /* a BATCH without its body: that was synced in its segment before */
     LOG_CLEANED = 11,  /* value: how many segments compaction has replaced; inline: swap.c */
 };

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/map.h"
+#include "log/arrivals.h"
 #include "log/batch.h"
 #include "log/batch_reader.h"
 #include "log/commit.h"
@@ -120,9 +121,11 @@ struct plog {
     int64_t start_wanted; /* what has been asked for */
     int64_t start_packed; /* what the group under way holds */
     struct log_overdue overdue;
-    int64_t aged[LOG_AGES_N]; /* end offsets at least so many LOG_AGE_STEP_MS ago */
-    int64_t hole_start;       /* the log start for which a hole was last considered */
-    uint64_t hole_serial;     /* of the entry with a hole that is not synced yet; 0: none */
+    struct arrivals arrivals;
+    int64_t deferred_until_ms; /* plog_defer_expiry */
+    int64_t aged[LOG_AGES_N];  /* end offsets at least so many LOG_AGE_STEP_MS ago */
+    int64_t hole_start;        /* the log start for which a hole was last considered */
+    uint64_t hole_serial;      /* of the entry with a hole that is not synced yet; 0: none */
     bool hole_packed;
     bool watermark_waits; /* `watermark` waits for the next group */
     /* RESET: wanted and packed run ahead of `start` and `stable` until the journal has it. */
@@ -495,6 +498,13 @@ void log_row_issue(const struct log_row *r, struct disk_ops *ops);
 bool log_row_is_void(const struct log_row *r);
 void log_store_fail(struct store *s, const char *what, int status);
 extern const uint8_t log_zeros[16384]; /* to fill up with */
+
+/* ---- arrival.c ---- */
+/* For a producer's batch that is about to be appended. */
+void log_arrival_note(struct store *s, struct plog *p, const struct log_batch *b, int64_t time_ms);
+void log_arrivals_tick(struct store *s, struct plog *p, int64_t time_ms, bool thins);
+void log_arrivals_replay(struct arrivals *a, struct slice inline_bytes); /* of a WATERMARK record */
+int64_t log_arrived_since(const struct plog *p, int64_t time_ms); /* an offset, or INT64_MAX */
 
 /* ---- plog.c: the books of one partition, and where to find it ---- */
 struct plog *log_plog_new(struct store *s, const struct plog_id *id, uint32_t no);

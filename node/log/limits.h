@@ -58,7 +58,12 @@ enum {
      * topic's retention; but a few seconds within a minute, and one largest batch, are allowed. */
     LOG_RETENTION_PARTS = 12,
     LOG_RETENTION_SPAN_MS = 50 * 1000,
-    LOG_AGE_STEP_MS = 30 * 1000, /* how often a replica notes its end offset (plog.aged) */
+    LOG_ARRIVALS_MAX = 512, /* marks of one plog; thinning leaves fewer for a hundred years */
+    LOG_ARRIVAL_PRECISION_PARTS = 100, /* arrival times are exact to this part of the retention, */
+    LOG_ARRIVAL_PRECISION_MIN_MS = 1000, /* within these limits */
+    LOG_ARRIVAL_PRECISION_MAX_MS = 30 * 1000,
+    LOG_ARRIVAL_AHEAD_MS = 5 * 60 * 1000, /* a mark further ahead comes from a wrong clock */
+    LOG_AGE_STEP_MS = 30 * 1000,          /* how often a replica notes its end offset (plog.aged) */
     LOG_AGES_N = LOG_RETENTION_LEAST_MS / LOG_AGE_STEP_MS + 1,
     LOG_LOOKS_PER_TICK = 64, /* look-ups within segments, for retention and for holes each */
     LOG_OVERDUE_STEPS = 100, /* a segment is cut again when this part of retention_bytes has come */

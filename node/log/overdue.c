@@ -1,6 +1,7 @@
 /* Retention within a segment. Deleting whole segments keeps a topic within its tolerance only if
  * they were sized for its limits. After a limit is lowered, the oldest segment may hold far more
  * than the topic retains, so the cut point is searched for inside it. */
+#include "log/arrival.h"
 #include "log/internal.h"
 
 #include "base/minmax.h"
@@ -89,16 +90,19 @@ void log_ages_note(struct plog *p, bool step)
     }
 }
 
-/* Records below this offset were appended long enough ago to delete, whatever their timestamps. */
-static int64_t aged_offset(const struct plog *p, const struct log_segment *g, int64_t time_ms)
+/* Records below this offset have arrived long enough ago to delete, whatever their timestamps. */
+static int64_t aged_offset(const struct plog *p, const struct log_segment *g, int64_t now_ms)
 {
     ASSERT(p->settings.retention_ms >= 0);
+    int64_t time_ms = log_time_ms(p->store, now_ms);
+    int64_t end =
+        min_i64(segment_end(p, g), plog_unexpired_offset(p, p->settings.retention_ms, now_ms));
     int64_t least_ms = min_i64(p->settings.retention_ms, LOG_RETENTION_LEAST_MS);
     if (time_ms - g->appended_ms > least_ms) {
-        return segment_end(p, g);
+        return end;
     }
     int64_t aged = p->aged[(least_ms + LOG_AGE_STEP_MS - 1) / LOG_AGE_STEP_MS];
-    return min_i64(aged, segment_end(p, g));
+    return min_i64(aged, end);
 }
 
 /* Cuts at the first batch that has a record within retention_ms, but not beyond aged_offset. */
@@ -111,7 +115,7 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
     if (keep_ms < 0 || s->time_doubted || !g->timed || g->max_timestamp < 0) {
         return;
     }
-    if (now_ms < o->again_ms || aged_offset(p, g, time_ms) <= from) {
+    if (now_ms < o->again_ms || aged_offset(p, g, now_ms) <= from) {
         return;
     }
     if (!o->timed || o->first != from) {
@@ -130,7 +134,7 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
     if (!is_overdue || !may_look(s)) {
         return;
     }
-    int64_t aged = aged_offset(p, g, time_ms);
+    int64_t aged = aged_offset(p, g, now_ms);
     o->again_ms = now_ms + LOG_OVERDUE_AGAIN_MS;
     /* The exact search verifies the batches that the header search skips. A damaged timestamp
      * must not cause a deletion, because all replicas would follow it. */

@@ -76,6 +76,7 @@ void log_plog_free(struct plog *p)
     mem_free(p->reader);
     mem_free(p->segment);
     mem_free(p->epoch);
+    arrivals_free(&p->arrivals);
     log_cursors_drop(p);
     mem_free(p->gone);
     mem_free(p->replaced);

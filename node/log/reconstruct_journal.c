@@ -67,6 +67,8 @@ static void take_checkpoint(struct reading *r, struct slice image,
         hint->watermark = p->watermark;
         hint->cleaned = p->cleaned;
         hint->purged = p->purged;
+        hint->arrivals = p->arrivals;
+        p->arrivals = (struct arrivals){0};
         hint->generation_base = log_active(p)->base;
         hint->generation = log_active(p)->generation;
     }
@@ -192,6 +194,7 @@ static int note_record(struct reading *r, const struct log_record *rec, const ui
         hint->start = max_i64(hint->start, rec->value);
     } else if (rec->kind == LOG_WATERMARK) {
         hint->watermark = max_i64(hint->watermark, rec->value);
+        log_arrivals_replay(&hint->arrivals, rec->inline_bytes);
     } else if (rec->kind == LOG_TRUNCATE && rec->segment != -1) {
         hint->end = hint->generation_base = rec->base_offset;
         hint->generation = rec->next_generation;
@@ -281,8 +284,10 @@ int log_hints_read(struct disk *disk, struct journal_hints *h, struct err *err)
 
 void log_hints_free(struct journal_hints *h)
 {
-    for (size_t i = 0; i < h->n; i++)
+    for (size_t i = 0; i < h->n; i++) {
+        arrivals_free(&h->hint[i]->arrivals);
         mem_free(h->hint[i]);
+    }
     mem_free((void *)h->hint);
     map_free(&h->by_no);
     map_free(&h->by_id);

@@ -257,6 +257,8 @@ static void finish(struct adoption *a, bool unreadable_tail)
     log_segment_add(p, p->end.offset);
     p->cleaned = hint->cleaned;
     p->purged = hint->purged;
+    for (uint32_t i = 0; i < hint->arrivals.n; i++)
+        (void)arrivals_raise(&p->arrivals, hint->arrivals.mark[i]);
     p->watermark = hint->watermark < p->end.offset ? hint->watermark : p->end.offset;
     p->watermark = p->watermark < p->start ? -1 : p->watermark;
     log_plog_trim(p->store, p, NULL, NULL);

@@ -14,6 +14,7 @@ struct replica_hint {
     /* Where the newest generation begins. It has no file until something is appended. */
     int64_t generation_base;
     uint32_t generation;
+    struct arrivals arrivals; /* owned */
 };
 
 struct journal_hints {

@@ -373,6 +373,7 @@ static int apply(struct log_replay *r, const struct log_record *rec, const uint8
     case LOG_WATERMARK:
         p->watermark = rec->value > p->watermark ? rec->value : p->watermark;
         p->held = p->held_saved = rec->held > p->held ? rec->held : p->held;
+        log_arrivals_replay(&p->arrivals, rec->inline_bytes);
         return 0;
     default:
         return disagree(r, err, rec->plog_no, "a record of an unknown kind");

@@ -1,9 +1,11 @@
 /* What retention asks for, by whole segments; rolling by age, log start offsets, retries. */
+#include "log/arrival.h"
 #include "log/internal.h"
 #include "log/tail_internal.h"
 #include "log/watermark.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 
 static void raise_start(struct store *s, struct plog *p, int64_t offset)
 {
@@ -46,7 +48,8 @@ void plog_advance_start(struct store *s, struct plog *p, int64_t offset)
 /* By the newest timestamp in it, as Kafka does; where no record has one, by the time at which the
  * next segment began. Clients choose timestamps, so also records from long ago stay for a while
  * (Kafka looks every five minutes): those who wrote them can read them. A segment that was begun
- * later than now was begun while the clock was wrong: nobody knows when. */
+ * later than now was begun while the clock was wrong: nobody knows when. Arrival times can keep it
+ * longer (plog_unexpired_offset). */
 static bool expired(const struct plog *p, const struct log_segment *g, int64_t keep_ms,
                     int64_t time_ms)
 {
@@ -59,17 +62,19 @@ static bool expired(const struct plog *p, const struct log_segment *g, int64_t k
     return time_ms - newest > keep_ms && (time_ms - last_ms > least_ms || last_ms > time_ms);
 }
 
-static void roll(struct plog *p, int64_t time_ms)
+static void roll(struct plog *p, int64_t now_ms)
 {
+    int64_t time_ms = log_time_ms(p->store, now_ms), keep_ms = p->settings.retention_ms;
     struct log_segment *active = log_active(p);
     bool whole = p->stable.offset == p->end.offset;
     if (active->created_ms > time_ms && !p->store->time_doubted) {
         active->created_ms =
             time_ms; /* begun by a clock that was ahead: else it stays for as long */
     }
+    bool has_expired = expired(p, active, keep_ms, time_ms) &&
+                       plog_unexpired_offset(p, keep_ms, now_ms) >= p->end.offset;
     if (active->size && whole && log_segment_may_add(p) &&
-        (expired(p, active, p->settings.retention_ms, time_ms) ||
-         time_ms - active->created_ms >= log_segment_most_ms(p))) {
+        (has_expired || time_ms - active->created_ms >= log_segment_most_ms(p))) {
         log_roll(p);
         log_active(p)->created_ms = time_ms; /* until it has a batch */
     }
@@ -94,7 +99,8 @@ static int64_t retention_offset(const struct plog *p, const struct plog_settings
     if (set->retention_ms < 0 && set->retention_bytes < 0) {
         return start;
     }
-    int64_t most = log_removable(p);
+    int64_t removable = log_removable(p);
+    int64_t unexpired = plog_unexpired_offset(p, set->retention_ms, now_ms);
     uint64_t total = plog_size_bytes(p) + p->segment[0].hole;
     for (uint32_t i = 0; i + 1 < p->segments_n; i++) {
         const struct log_segment *g = &p->segment[i];
@@ -108,8 +114,10 @@ static int64_t retention_offset(const struct plog *p, const struct plog_settings
             (spares && is_spared(p, g, total + g->size, time_ms))) {
             break;
         }
-        if (end > most) { /* a batch that is not replicated yet keeps only itself */
-            return most > start ? most : start;
+        /* A batch that is not replicated yet, or has arrived late, keeps no earlier ones. */
+        int64_t most = much ? removable : min_i64(removable, unexpired);
+        if (end > most) {
+            return max_i64(most, start);
         }
         start = end;
         *bytes += g->size - g->hole;
@@ -198,7 +206,8 @@ void store_tick(struct store *s, int64_t now_ms, struct disk_ops *ops, store_mov
     s->aged_ms = step ? now_ms : s->aged_ms;
     s->hole_looks_left = s->overdue_looks_left = LOG_LOOKS_PER_TICK;
     for (struct plog *p = s->first; p; p = p->next) {
-        roll(p, log_time_ms(s, now_ms));
+        log_arrivals_tick(s, p, log_time_ms(s, now_ms), step);
+        roll(p, now_ms);
         log_ages_note(p, step);
         log_hole_tick(s, p, now_ms, ops);
         log_tail_tick(s, p, now_ms);

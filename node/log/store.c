@@ -170,6 +170,9 @@ int64_t store_append(struct store *s, struct plog *p, const struct store_batch *
     struct log_batch head; /* whole only now: producers leave anything in these two fields */
     ASSERT(log_batch_parse(b->bytes.p, &head) && head.size_bytes == b->bytes.n &&
            head.last_delta == b->records_n - 1);
+    if (!b->is_copy) {
+        log_arrival_note(s, p, &head, log_time_ms(s, now_ms));
+    }
     append(s, p, b->buf, b->bytes, b->records_n, b->max_timestamp_ms, leader_epoch, now_ms);
     return base;
 }

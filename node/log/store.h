@@ -89,6 +89,7 @@ struct plog_settings {
     /* A batch outside transactions is stable once it is written to the journal and its segment. It
      * survives the end of the process, and is synced after LOG_DEFERRED_SYNC_MS. */
     bool defers_sync;
+    bool counts_arrival; /* see arrival.h */
 };
 void plog_set_settings(struct plog *p, const struct plog_settings *settings);
 const struct plog_id *plog_id(const struct plog *p);
@@ -108,6 +109,7 @@ struct store_batch {
     int64_t producer_id;
     int16_t producer_epoch;
     int32_t base_sequence;
+    bool is_copy; /* it has arrived elsewhere first: plog_add_arrivals */
 };
 /* Returns the base offset. Asserts that the journal has room: ask store_room first; and that
  * leader_epoch >= plog_last_epoch. */

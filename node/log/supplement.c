@@ -9,6 +9,9 @@
  * In a store that has carried out an erasure, each replica also has plog_erased (16) before its
  * segments, and store_wiped (8) follows the last one.
  *
+ * Then each replica that has arrival times lists them: its number (4), the number of marks (4), and
+ * the marks (arrivals.h).
+ *
  * A later release may add fields. The sizes in the header tell a reader how much to skip. */
 #include "log/internal.h"
 
@@ -16,6 +19,7 @@
 
 enum { HEAD_BYTES = 24, PLOG_BYTES = 24, SEGMENT_BYTES = 32 };
 enum { PLOG_ERASED_BYTES = 40, WIPED_BYTES = 8 };
+enum { ARRIVALS_HEAD_BYTES = 8 };
 enum { SEGMENT_HORIZON_BYTES = 20 };                     /* size before holes were added */
 enum { PLOG_LEAST_BYTES = 8, SEGMENT_LEAST_BYTES = 12 }; /* sizes before compaction was added */
 enum { FLAG_TIMED = 1, FLAG_BELIED = 2, FLAG_SPARED = 4, FLAG_DAMAGED = 8 };
@@ -45,8 +49,41 @@ size_t log_supplement_bytes(const struct store *s)
     }
     for (const struct plog *p = s->first; p; p = p->next) {
         n += (erased ? PLOG_ERASED_BYTES : PLOG_BYTES) + (size_t)p->segments_n * SEGMENT_BYTES;
+        if (p->arrivals.n > 0) {
+            n += ARRIVALS_HEAD_BYTES + (size_t)p->arrivals.n * ARRIVAL_MARK_BYTES;
+        }
     }
     return n;
+}
+
+static uint8_t *arrivals_put(uint8_t *at, const struct store *s)
+{
+    for (const struct plog *p = s->first; p; p = p->next) {
+        if (p->arrivals.n == 0) {
+            continue;
+        }
+        be32_put(at, p->no);
+        be32_put(at + 4, p->arrivals.n);
+        at += ARRIVALS_HEAD_BYTES;
+        for (uint32_t i = 0; i < p->arrivals.n; i++, at += ARRIVAL_MARK_BYTES) {
+            arrival_mark_put(at, p->arrivals.mark[i]);
+        }
+    }
+    return at;
+}
+
+static void arrivals_get(struct store *s, struct slice rest)
+{
+    while (rest.n >= ARRIVALS_HEAD_BYTES) {
+        struct plog *p = log_plog_by_no(s, be32_get(rest.p));
+        uint64_t n = (uint64_t)be32_get(rest.p + 4) * ARRIVAL_MARK_BYTES;
+        rest = slice_from(rest, ARRIVALS_HEAD_BYTES);
+        if (!p || n > rest.n) {
+            return;
+        }
+        arrivals_raise_all(&p->arrivals, slice_of(rest.p, n));
+        rest = slice_from(rest, n);
+    }
 }
 
 uint8_t *log_supplement_put(uint8_t *at, const struct store *s)
@@ -86,7 +123,7 @@ uint8_t *log_supplement_put(uint8_t *at, const struct store *s)
         be64_put(at, (uint64_t)s->wipe.sequence);
         at += WIPED_BYTES;
     }
-    return at;
+    return arrivals_put(at, s);
 }
 
 static void segment_get(struct store *s, struct plog *p, struct log_segment *g, const uint8_t *at,
@@ -142,5 +179,7 @@ void log_supplement_get(struct store *s, struct slice rest)
     }
     if (plog_n >= PLOG_ERASED_BYTES && n + WIPED_BYTES <= rest.n) {
         s->wipe.sequence = (int64_t)be64_get(at);
+        n += WIPED_BYTES;
     }
+    arrivals_get(s, slice_from(rest, n));
 }

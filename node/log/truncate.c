@@ -82,6 +82,7 @@ void log_plog_cut(struct store *s, struct plog *p, const struct log_cut *cut, bo
         cut_segment(p, g, cut);
     }
     log_epochs_cut(p, cut->offset);
+    arrivals_cut(&p->arrivals, cut->offset);
     begin_again(p, cut->offset, cut->next_generation);
     p->watermark = p->watermark < cut->offset ? p->watermark : cut->offset;
     p->watermark_saved = p->watermark_saved < p->watermark ? p->watermark_saved : p->watermark;
@@ -92,6 +93,7 @@ void log_plog_empty(struct store *s, struct plog *p, int64_t offset, uint32_t ge
 {
     drop_segments(s, p, 0, generation, keep_gone);
     p->epochs_n = 0;
+    arrivals_free(&p->arrivals);
     p->cleaned = p->purged = 0;
     begin_again(p, offset, generation);
     if (p->note_offset >= 0) {

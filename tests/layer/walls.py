@@ -87,7 +87,7 @@ ROOMS = {
     "kafkaclient": ("node", False, ["base", "os", "httpclient", "apiclient", "wire", "group"]),
     "backup": ("node", False, ["base", "bodies", "schema", "sign", "policy", "audit", "httpclient", "cli", "wire", "kafkaclient",
                                "txn", "group", "queue", "catalogue", "decide", "os", "apiclient", "documents", "s3", "events",
-                               "admit", "attachments", "tier", "tierstore"]),
+                               "admit", "attachments", "log", "tier", "tierstore"]),
     "commands": ("node", False, ["base", "bodies", "schema", "sign", "policy", "catalogue", "cli", "wire", "events", "kafkaclient", "os", "apiclient",
                                  "documents", "csv"]),
     "surveyor": ("node", False, ["base", "schema", "sasl", "os", "httpclient", "apiclient", "cli", "survey", "wire", "mirror", "kafkaclient", "backup"]),

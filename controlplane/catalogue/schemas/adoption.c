@@ -322,7 +322,9 @@ static void put_timestamps(const struct view *v, const struct view_topic *t,
     bool has_source = t->log_append_time || (has_setting(t, "message.timestamp.type") &&
                                              view_has_default(v, t->name, "timestamp.source"));
     bool has_future = !t->log_append_time && future_ms != standard->timestamp_after_max_ms;
-    bool has_past = !t->log_append_time && t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
+    /* A node of 0.7.0 would otherwise reject records that are older than the retention. */
+    bool has_past = !view_allows(v, FEATURE_RETENTION_FROM_ARRIVAL) && !t->log_append_time &&
+                    t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
                     !view_has_default(v, t->name, "timestamp.past");
     if (!has_source && !has_future && !has_past)
         return;

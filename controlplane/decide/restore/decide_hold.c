@@ -8,6 +8,22 @@
 #include "catalogue/values.h"
 #include "decide/decisions.h"
 
+void returns_put(struct plan *p, const struct topic_return *added, size_t n)
+{
+    struct bytes text = {0};
+    if (n == 0 || !view_allows(p->v, FEATURE_RETENTION_FROM_ARRIVAL))
+        return;
+    returns_write(p->v, added, n, p->r->now_ms, &text);
+    struct row row = meta_row(META_KEY_RETURNS, 0, bytes_slice(&text));
+    facts_put_any(&p->facts, &row);
+    bytes_free(&text);
+}
+
+void returns_put_topic(struct plan *p, const struct view_topic *t)
+{
+    returns_put(p, &(struct topic_return){topic_id_slice(&t->id), p->r->now_ms}, 1);
+}
+
 static void put_hold(struct plan *p, struct view_hold hold)
 {
     struct bytes content = {0};
@@ -102,6 +118,7 @@ void hold_end_restore(struct plan *p)
     enum hold_scope old = scope_of_restore(v, v->restore, mark);
     if (old == HOLD_ALL)
         return;
+    returns_put(p, &(struct topic_return){slice_of(mark, sizeof mark), p->r->now_ms}, 1);
     enum hold_scope scope = has_restored_refusing_topic(v) ? HOLD_REFUSING : HOLD_NOTHING;
     if (scope != old)
         set_scope(p, v->restore, mark, scope);
@@ -144,6 +161,19 @@ bool hold_surplus(struct plan *p)
     return true;
 }
 
+static void put_opened(struct plan *p)
+{
+    const struct view_hold *h = &p->v->hold;
+    struct topic_return opened[HOLD_RESTORES_MAX + 1];
+    size_t n = 0;
+    for (; n < h->restores_n; n++)
+        opened[n] =
+            (struct topic_return){slice_of(h->restore[n].mark, RESTORE_MARK_BYTES), p->r->now_ms};
+    if (h->cluster == HOLD_ALL)
+        opened[n++] = (struct topic_return){SLICE_LIT(""), p->r->now_ms};
+    returns_put(p, opened, n);
+}
+
 void hold_open(struct plan *p)
 {
     plan_set_action(p, "restore.open");
@@ -153,6 +183,7 @@ void hold_open(struct plan *p)
         outcome_set(p->out, ERR_CONFLICT, "restore.unfinished",
                     "a restore is in progress: finish it, or end it with writ restore --give-up");
     } else if (hold_exists(&p->v->hold)) {
+        put_opened(p);
         put_hold(p, (struct view_hold){0});
     }
 }

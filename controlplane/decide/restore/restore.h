@@ -2,6 +2,7 @@
 #ifndef DECIDE_RESTORE_RESTORE_H
 #define DECIDE_RESTORE_RESTORE_H
 
+#include "catalogue/retention.h"
 #include "decide/plan.h"
 #include "decide/restore/restoring.h"
 
@@ -14,6 +15,11 @@ void hold_after_recovery(struct plan *p);
 void hold_after_failover(struct plan *p);
 bool hold_surplus(struct plan *p); /* returns whether that begins to keep clients out */
 void hold_open(struct plan *p);    /* RESTORE_STEP_OPEN */
+
+/* Records that clients can read these topics again, so that their expired records stay for a while
+ * (catalogue/retention.h). A decision may do so once. */
+void returns_put(struct plan *p, const struct topic_return *added, size_t n);
+void returns_put_topic(struct plan *p, const struct view_topic *t);
 
 /* ---- decide_saved_secrets.c: Saves and restores the secrets of
  * catalogue/restore/saved_secrets.h. */

@@ -104,6 +104,8 @@ static bool release(struct restoring *x, const struct view_topic *t, uint32_t li
         else
             history_release(x->p, t, k, adopts ? 0 : end, (int32_t)epoch);
     }
+    if (is_held(t))
+        returns_put_topic(x->p, t);
     if (adopts)
         restoring_put_origin(x->p, id, &origin);
     if (adopts && x->p->history_topic != t)

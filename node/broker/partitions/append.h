@@ -29,6 +29,7 @@ struct append_link {
     int64_t session, start_offset;
     bool opens_session;
     int64_t term;
+    struct slice arrivals; /* also for APPEND_RESTORE; borrowed from the request */
 };
 
 /* Client libraries that need a rejection in a form of their own (rejected.h). */

@@ -16,6 +16,7 @@
 
 #include "base/log.h"
 #include "base/minmax.h"
+#include "log/arrival.h"
 #include "log/clean.h"
 #include "log/limits.h"
 
@@ -412,6 +413,7 @@ static void fetched_one(struct broker *b, struct partition *p,
     }
     switch (d.step) {
     case REPLICA_APPEND:
+        plog_add_arrivals(b->store, p->log, in->arrivals);
         fetched_keep(p, fetched_append(b, p, in->records, frame, in->unsigned_from), frame,
                      in->unsigned_from);
         offsets_note_leader(p, in->high_watermark);
@@ -427,6 +429,7 @@ static void fetched_one(struct broker *b, struct partition *p,
         break;
     case REPLICA_RESET:
         fetched_reset(b, p, d.offset, in->producers);
+        plog_add_arrivals(b->store, p->log, in->arrivals);
         break;
     case REPLICA_WAIT:
         fetched_waits(b, p, in->error_code);

@@ -15,6 +15,8 @@
 
 #include "base/log.h"
 #include "catalogue/restore/view_hold.h"
+#include "catalogue/retention.h"
+#include "log/arrival.h"
 
 int64_t start_told(const struct partition *p)
 {
@@ -127,10 +129,13 @@ void start_retain(struct broker *b)
     struct map_iter it = {0};
     while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
+        int64_t deferred_until_ms =
+            view_expiry_deferred_until(b->view, t->view, t->longest_retention_ms, b->time_ms);
         for (int32_t i = 0; i < t->partitions_n; i++) {
             struct partition *p = t->partition[i];
             if (!p || !p->lead)
                 continue;
+            plog_defer_expiry(p->log, deferred_until_ms);
             if (!site_originates(&b->view->site)) {
                 start_wish(b, p, plog_start_wanted(p->log)); /* a coordinator may have raised it */
             } else if (!p->tier) {                           /* else tier/retain.c decides */

@@ -18,8 +18,8 @@
 
 #include "base/log.h"
 #include "catalogue/deferral.h"
-#include "catalogue/retention.h"
 #include "catalogue/kept_records.h"
+#include "catalogue/retention.h"
 
 /* ---- partitions ---- */
 
@@ -51,7 +51,7 @@ static void partition_apply(struct broker *b, struct partition *p)
                     .segment_ms = cleaner_segment_ms(b, t),
                     .batch_bytes = (uint64_t)t->max_message_bytes,
                     .defers_sync = deferred_sync_choose(b, p),
-            .counts_arrival = view_counts_arrival(t),
+                    .counts_arrival = view_counts_arrival(t),
                 });
     rebuild_replay(b, p);
     once_memory_apply(b, p);

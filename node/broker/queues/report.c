@@ -5,6 +5,7 @@
 #include "broker/partitions/tier/read.h"
 #include "broker/queues/led_queue.h"
 #include "broker/queues/queues.h"
+#include "log/arrival.h"
 #include "policy/delivery/dead_letters.h"
 
 #include <stdio.h>
@@ -21,6 +22,7 @@ static int64_t record_age_ms(const struct broker *b, const struct led_queue *q, 
     if (offset >= q->partition->high_watermark ||
         !partition_time_near(b, q->partition, offset, &time_ms))
         return 0;
+    time_ms = plog_retention_time(q->partition->log, offset, time_ms);
     return time_ms >= 0 && time_ms < b->time_ms ? b->time_ms - time_ms : 0;
 }
 

@@ -101,8 +101,9 @@ void kept_expire_cut(struct manifest *m, struct manifest_partition *p, int64_t b
     for (; n < cut->chunks_n; n++) {
         const struct manifest_chunk *c = &cut->chunk[n];
         bytes -= size_added(cut, n);
-        if ((c->newest_ms == 0 || c->newest_ms >= before_ms) &&
-            (retention_bytes < 0 || bytes < (uint64_t)retention_bytes))
+        bool has_expired = c->newest_ms > 0 && c->newest_ms < before_ms &&
+                           arrivals_time_at(&p->arrivals, c->end - 1) < before_ms;
+        if (!has_expired && (retention_bytes < 0 || bytes < (uint64_t)retention_bytes))
             break;
         manifest_throw(m, c->file.name);
     }

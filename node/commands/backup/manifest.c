@@ -17,6 +17,7 @@ static void free_lists(struct manifest_partition *p)
 {
     mem_free(p->chunk);
     mem_free(p->withheld);
+    arrivals_free(&p->arrivals);
 }
 
 static void free_partition(struct manifest_partition *first)

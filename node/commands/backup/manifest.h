@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "catalogue/features.h"
 #include "commands/backup/location/location.h"
+#include "log/arrivals.h"
 
 enum {
     MANIFEST_FORMAT = 1,
@@ -58,10 +59,11 @@ struct manifest_partition {
     struct manifest_withheld *withheld;
     size_t withheld_n, withheld_cap;
     struct manifest_tip tip;
-    const char *history; /* as history_chain_write gives it; NULL: unknown */
-    int64_t cut_before;  /* the highest offset that writ topic cut was given */
-    int64_t cut_ms;      /* when that was; 0: unknown */
-    int64_t replaced_ms; /* when a run began `next`; 0: unknown */
+    struct arrivals arrivals; /* owned; also of the offsets in `cut` */
+    const char *history;      /* as history_chain_write gives it; NULL: unknown */
+    int64_t cut_before;       /* the highest offset that writ topic cut was given */
+    int64_t cut_ms;           /* when that was; 0: unknown */
+    int64_t replaced_ms;      /* when a run began `next`; 0: unknown */
     /* The topic was restored, and no run has saved this partition from the log's start since. */
     bool restored;
     /* Owned, or NULL: the files with records that a cut removed. They may overlap or leave gaps. */

@@ -96,11 +96,26 @@ static void put_chunks(struct json_writer *w, const struct manifest_partition *p
     json_end_array(w);
 }
 
+static void put_arrivals(struct json_writer *w, const struct arrivals *a)
+{
+    json_name(w, "arrivals");
+    json_begin_array(w);
+    for (uint32_t i = 0; i < a->n; i++) {
+        json_begin_object(w);
+        json_member_int(w, "first", a->mark[i].offset);
+        json_member_int(w, "time_ms", a->mark[i].time_ms);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
 static void put_history(struct json_writer *w, const struct manifest_partition *p)
 {
     put_chunks(w, p);
     if (p->withheld_n > 0)
         put_withheld(w, p);
+    if (p->arrivals.n > 0)
+        put_arrivals(w, &p->arrivals);
     if (p->tip.end > 0 && p->tip.end == p->end && p->tip.epoch >= 0) {
         json_name(w, "tip");
         json_begin_object(w);
@@ -399,6 +414,10 @@ static void get_history(struct reader *r, uint32_t object, struct manifest_parti
         p->withheld[p->withheld_n++] =
             (struct manifest_withheld){get_int(r, i, "producer_id"), get_int(r, i, "first")};
     }
+    list = member(r, object, "arrivals");
+    for (uint32_t i = optional_first(r, list); i != JSON_NONE; i = json_sibling(d, list, i))
+        (void)arrivals_raise(
+            &p->arrivals, (struct arrival_mark){get_int(r, i, "first"), get_int(r, i, "time_ms")});
 }
 
 static void get_partition(struct reader *r, uint32_t object, struct manifest_partition *p)

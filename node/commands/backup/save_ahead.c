@@ -16,7 +16,7 @@ enum {
 };
 
 struct response {
-    struct wire_fetch_response_partition got; /* with its own records and aborted transactions */
+    struct wire_fetch_response_partition got; /* with its own copies of what it points to */
     int64_t offset, next;                     /* that was asked for, and after its last batch */
     int32_t epoch;                            /* of its first batch */
     struct save_tip tip;                      /* asked for after it had arrived */
@@ -45,7 +45,7 @@ struct save_ahead {
 
 static size_t size_of(const struct response *r)
 {
-    return sizeof *r + r->got.records.n +
+    return sizeof *r + r->got.records.n + r->got.arrivals.n +
            (size_t)r->got.aborted_transactions_n * sizeof *r->got.aborted_transactions;
 }
 
@@ -76,6 +76,7 @@ static bool keep(struct save_ahead *a, struct upcoming *u,
     head.got.partition_index = got->partition_index;
     head.got.purged_offset = got->purged_offset;
     head.got.records.n = got->records.n;
+    head.got.arrivals.n = got->arrivals.n;
     head.got.aborted_transactions_n =
         got->aborted_transactions_n > 0 ? got->aborted_transactions_n : 0;
     struct response *r = memcpy(mem_alloc(size_of(&head)), &head, sizeof head);
@@ -83,8 +84,10 @@ static bool keep(struct save_ahead *a, struct upcoming *u,
     for (int32_t i = 0; i < r->got.aborted_transactions_n; i++)
         aborted[i] = got->aborted_transactions[i];
     r->got.aborted_transactions = aborted;
-    r->got.records.p =
-        memcpy(aborted + r->got.aborted_transactions_n, got->records.p, got->records.n);
+    uint8_t *records = (uint8_t *)(aborted + r->got.aborted_transactions_n);
+    r->got.records.p = memcpy(records, got->records.p, got->records.n);
+    if (got->arrivals.n > 0)
+        r->got.arrivals.p = memcpy(records + got->records.n, got->arrivals.p, got->arrivals.n);
     STAILQ_INSERT_TAIL(&u->responses, r, link);
     u->next = r->next;
     u->delivered_bytes += got->records.n;

@@ -74,11 +74,21 @@ bool save_cut_is_undone(const struct manifest_partition *p, const struct bound *
            ((p->cut != NULL && start <= p->cut->start) || (p->restored && p->chunks_n > 0));
 }
 
+/* As a node does with its own (log/arrival.c). */
+static void settle_arrivals(struct arrivals *a, int64_t now_ms)
+{
+    if (arrivals_are_ahead(a, now_ms))
+        arrivals_cap(a, now_ms);
+    arrivals_thin(a, now_ms);
+}
+
 void save_follow_start(struct save *s, const struct manifest_topic *t, const struct bound *b)
 {
     struct manifest_partition *p = kept_latest(&t->partition[b->partition]);
     int64_t start = b->offset[BOUND_START], now_ms = s->cluster_ms, time_ms = -1, bytes = -1;
     bool by_cut = start <= p->cut_before || s->audit_incomplete;
+    if (now_ms > 0)
+        settle_arrivals(&p->arrivals, now_ms);
     if (save_cut_is_undone(p, b))
         return;
     if (!by_cut || save_forgets(s, t, KEPT_CUT))

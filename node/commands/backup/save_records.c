@@ -349,6 +349,8 @@ static int read_on(struct copy *c, struct err *err)
         }
         c->purged = k->purged_offset;
     }
+    arrivals_raise_all(&kept_latest(&c->t->partition[c->bound->partition])->arrivals,
+                       read.got->arrivals);
     rc = take_batches(c, read.got, err);
     c->s->done += (uint64_t)(c->chunk.end - next);
     return rc;

@@ -161,11 +161,17 @@ int records_append(struct kafka *k, enum wire_append_purpose purpose, struct sli
                    int32_t partition, struct slice batches,
                    const struct wire_append_response **response, struct err *err)
 {
-    struct wire_append_request req = {.purpose = (int8_t)purpose,
-                                      .timeout_ms = APPEND_TIMEOUT_MS,
-                                      .topic = topic,
-                                      .partition = partition,
-                                      .records = batches};
+    struct wire_append_request req = {
+        .purpose = (int8_t)purpose, .topic = topic, .partition = partition, .records = batches};
+    return records_append_request(k, req, response, err);
+}
+
+int records_append_request(struct kafka *k, struct wire_append_request req,
+                           const struct wire_append_response **response, struct err *err)
+{
+    struct slice topic = req.topic;
+    int32_t partition = req.partition;
+    req.timeout_ms = APPEND_TIMEOUT_MS;
     void *decoded = NULL;
     int32_t node;
     *response = NULL;
@@ -175,7 +181,7 @@ int records_append(struct kafka *k, enum wire_append_purpose purpose, struct sli
     if (rc != 0)
         return rc;
     const struct wire_append_response *r = *response = decoded;
-    bool restores = purpose == WIRE_PURPOSE_RESTORE;
+    bool restores = req.purpose == WIRE_PURPOSE_RESTORE;
     rc =
         kafka_error_of(restores ? "write" : "alter", r->error_code, "topic", topic, partition, err);
     if ((rc != ERR_CONFLICT && rc != ERR_DENIED) || r->error_message.n == 0)

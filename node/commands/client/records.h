@@ -65,6 +65,9 @@ int records_produce(struct kafka *k, struct slice topic, int32_t partition, stru
 int records_append(struct kafka *k, enum wire_append_purpose purpose, struct slice topic,
                    int32_t partition, struct slice batches,
                    const struct wire_append_response **response, struct err *err);
+/* The same for a request with further fields. It sets the timeout. */
+int records_append_request(struct kafka *k, struct wire_append_request req,
+                           const struct wire_append_response **response, struct err *err);
 
 /* Like kafka_error, for one partition of a Fetch. It names the Grant if clearance is missing. */
 int records_error(const struct wire_fetch_response_partition *got, struct slice topic,

@@ -42,8 +42,8 @@ static bool may_repeat(struct load *l, int rc, const struct wire_append_response
     return kafka_again(&l->k, rc, since_ms);
 }
 
-static int send_batches(struct load *l, const struct bound *at, struct slice records,
-                        struct err *err)
+static int send_batches(struct load *l, const struct manifest_partition *p, const struct bound *at,
+                        struct slice records, struct err *err)
 {
     int64_t since_ms = 0;
     l->send_bytes = l->send_bytes > 0 ? l->send_bytes : SEND_BYTES;
@@ -52,8 +52,9 @@ static int send_batches(struct load *l, const struct bound *at, struct slice rec
         uint64_t count;
         size_t batches;
         struct slice run = next_run(l, records, &count, &batches);
-        int rc = records_append(&l->k, WIRE_PURPOSE_RESTORE, at->topic, at->partition, run,
-                                &response, err);
+        struct bytes arrivals = {0};
+        int rc = records_append_request(&l->k, load_request(p, at, run, &arrivals), &response, err);
+        bytes_free(&arrivals);
         bool too_large = response != NULL && response->error_code == WIRE_E_MESSAGE_TOO_LARGE;
         if (rc == 0) {
             records = slice_of(records.p + run.n, records.n - run.n);
@@ -169,7 +170,8 @@ static bool defer(struct load *l, const struct manifest_topic *t, const struct b
 static int complete(struct load *l, const struct load_item *item, struct err *err)
 {
     struct slice records = bytes_slice(&item->records);
-    int rc = item->step == LOAD_APPEND ? send_batches(l, &item->at, records, err) : 0;
+    const struct manifest_partition *p = &item->topic->partition[item->at.partition];
+    int rc = item->step == LOAD_APPEND ? send_batches(l, p, &item->at, records, err) : 0;
     l->sent -= rc == 0 && item->step == LOAD_APPEND ? item->deleted_n : 0;
     return rc != 0 || item->step == LOAD_DONE ? rc
                                               : set_start(l, &item->at, records, item->start, err);
@@ -208,7 +210,7 @@ static int load_empty(struct load *l, const struct manifest_topic *t, const stru
     wire_batch_put_empty(filler, p->end - 1, p->end - 1, 0);
     if (defer(l, t, now, batch, p->end, 0))
         return 0;
-    int rc = now->offset[BOUND_END] == 0 ? send_batches(l, now, batch, err) : 0;
+    int rc = now->offset[BOUND_END] == 0 ? send_batches(l, p, now, batch, err) : 0;
     return rc != 0 ? rc : set_start(l, now, batch, p->end, err);
 }
 
@@ -230,7 +232,7 @@ int load_gap(struct load *l, const struct manifest_partition *p, struct bound *n
     bytes_clear(&l->data);
     salvage_add_empty(end, first, &l->data);
     now->offset[BOUND_END] = first;
-    return send_batches(l, now, bytes_slice(&l->data), err);
+    return send_batches(l, p, now, bytes_slice(&l->data), err);
 }
 
 /* The records before `start` in the first batch, if the log lacks that batch. */
@@ -252,7 +254,8 @@ static uint64_t count_deleted(struct slice records, int64_t start, const struct 
 }
 
 /* Sends what the log lacks. Compaction may have extended a saved batch over the end of the log. */
-static int send_rest(struct load *l, const struct bound *now, struct slice records, struct err *err)
+static int send_rest(struct load *l, const struct manifest_partition *p, const struct bound *now,
+                     struct slice records, struct err *err)
 {
     int64_t end = now->offset[BOUND_END];
     uint8_t rest[WIRE_BATCH_HEADER_BYTES] = {0};
@@ -261,10 +264,10 @@ static int send_rest(struct load *l, const struct bound *now, struct slice recor
     records = skip_before(records, end);
     if (l->splits && records.n > 0 && wire_batch_parse(records, &b, NULL) == 0 &&
         wire_batch_rest(&b, end, RECORDS_MAX_BYTES, rest)) {
-        rc = send_batches(l, now, slice_of(rest, sizeof rest), err);
+        rc = send_batches(l, p, now, slice_of(rest, sizeof rest), err);
         records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
     }
-    return rc != 0 ? rc : send_batches(l, now, records, err);
+    return rc != 0 ? rc : send_batches(l, p, now, records, err);
 }
 
 int load_partition(struct load *l, const struct manifest_topic *t, const struct bound *now,
@@ -291,7 +294,7 @@ int load_partition(struct load *l, const struct manifest_topic *t, const struct 
         struct slice records = skip_before(bytes_slice(&l->data), p->start);
         uint64_t deleted_n = rc == 0 ? count_deleted(records, p->start, now) : 0;
         if (rc == 0 && !(p->chunks_n == 1 && defer(l, t, now, records, p->start, deleted_n))) {
-            rc = send_rest(l, now, records, err);
+            rc = send_rest(l, p, now, records, err);
             l->sent -= rc == 0 ? deleted_n : 0;
             if (rc == 0 && has_start)
                 rc = set_start(l, now, records, p->start, err);

@@ -38,13 +38,29 @@ static struct wire_batch first_batch(const struct load_item *item)
 
 /* ---- the steps ---- */
 
+/* Each request has all arrival times, so that an interrupted restore can continue anywhere. */
+struct wire_append_request load_request(const struct manifest_partition *p, const struct bound *at,
+                                        struct slice batches, struct bytes *scratch)
+{
+    bytes_clear(scratch);
+    arrivals_encode(&p->arrivals, 0, p->end, scratch);
+    return (struct wire_append_request){.purpose = WIRE_PURPOSE_RESTORE,
+                                        .timeout_ms = TIMEOUT_MS,
+                                        .topic = at->topic,
+                                        .partition = at->partition,
+                                        .records = batches,
+                                        .arrivals =
+                                            scratch->n > 0 ? bytes_slice(scratch) : SLICE_NULL};
+}
+
 static void ask_append(struct pipeline *p, const struct load_item *item)
 {
-    pipeline_add(p, &(struct wire_append_request){.purpose = WIRE_PURPOSE_RESTORE,
-                                                  .timeout_ms = TIMEOUT_MS,
-                                                  .topic = item->at.topic,
-                                                  .partition = item->at.partition,
-                                                  .records = bytes_slice(&item->records)});
+    struct bytes arrivals = {0};
+    struct wire_append_request req =
+        load_request(&item->topic->partition[item->at.partition], &item->at,
+                     bytes_slice(&item->records), &arrivals);
+    pipeline_add(p, &req);
+    bytes_free(&arrivals);
 }
 
 static void appended(void *asked, size_t i, const void *response)

@@ -29,6 +29,10 @@ struct load_queue {
     size_t n, cap, size_bytes;
 };
 
+/* A request that restores these batches of the partition. *scratch holds its arrival times. */
+struct wire_append_request load_request(const struct manifest_partition *p, const struct bound *at,
+                                        struct slice batches, struct bytes *scratch);
+
 void load_queue_add(struct load_queue *q, struct load_item item, struct slice records); /* copies */
 bool load_queue_is_full(const struct load_queue *q);
 void load_queue_send(struct load_queue *q, struct kafka *k);

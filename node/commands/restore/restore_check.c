@@ -4,6 +4,9 @@
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
+#include "catalogue/kept_records.h"
+#include "catalogue/retention.h"
 #include "commands/restore/steps.h"
 
 enum {
@@ -93,8 +96,8 @@ static void warn_unmatched(const struct restore *r)
     }
 }
 
-/* Lowers *oldest_ms to the time of the partition's oldest batch. Release 0.2.0 did not record
- * that time, so the first file is read in that case. */
+/* Lowers *oldest_ms to the earliest time from which retention counts in the partition. Release
+ * 0.2.0 did not record that time, so the first file is read in that case. */
 static int find_oldest(struct restore *r, const struct manifest_partition *p, int64_t *oldest_ms,
                        struct err *err)
 {
@@ -103,6 +106,8 @@ static int find_oldest(struct restore *r, const struct manifest_partition *p, in
     for (size_t i = 0; i < p->chunks_n; i++) {
         int64_t ms = p->chunk[i].oldest_ms;
         noted |= i == 0 && ms > 0;
+        if (ms > 0)
+            ms = max_i64(ms, arrivals_time_at(&p->arrivals, max_i64(p->chunk[i].first, p->start)));
         *oldest_ms = ms > 0 && ms < *oldest_ms ? ms : *oldest_ms;
     }
     bytes_clear(&r->l.data);
@@ -117,16 +122,20 @@ static int find_oldest(struct restore *r, const struct manifest_partition *p, in
     return rc;
 }
 
-static void tell_expiring(const struct view_topic *t, int64_t oldest_ms, bool hold)
+static void tell_expiring(const struct view_topic *t, int64_t retention_ms, int64_t oldest_ms,
+                          bool hold)
 {
-    char retention[TIME_TEXT_SIZE];
-    duration_text(t->retention_ms, retention);
+    char retention[TIME_TEXT_SIZE], grace[TIME_TEXT_SIZE];
+    duration_text(return_grace_ms(retention_ms), grace);
+    duration_text(retention_ms, retention);
     if (hold)
         (void)fprintf(stderr, "Retention held: %.*s gets unlimited retention instead of %s.\n",
                       SLICE_FMT(t->name), retention);
     else
-        (void)fprintf(stderr, "Warning: %.*s has records from %s, and a retention of %s.\n",
-                      SLICE_FMT(t->name), TIME_TEXT(oldest_ms), retention);
+        (void)fprintf(
+            stderr,
+            "Warning: %.*s has records from %s, and a retention of %s. Its grace period is %s.\n",
+            SLICE_FMT(t->name), TIME_TEXT(oldest_ms), retention, grace);
 }
 
 static void check_retention(struct restore *r)
@@ -139,26 +148,29 @@ static void check_retention(struct restore *r)
         const struct view_topic *t = view_topic_by_name(r->saved.view, slice_str(saved->name));
         int64_t oldest_ms = INT64_MAX;
         struct err ignored; /* a damaged file is reported when its topic is restored */
-        if (t == NULL || t->deleted || t->retention_ms < 0 || t->cleanup == CLEANUP_COMPACT ||
+        if (t == NULL || t->deleted || t->cleanup == CLEANUP_COMPACT ||
             kafka_topic(&r->l.k, t->name) != NULL)
+            continue;
+        int64_t retention_ms = view_longest_retention_ms(r->saved.view, t);
+        if (retention_ms < 0)
             continue;
         for (size_t k = 0; k < saved->partitions_n; k++)
             (void)find_oldest(r, &saved->partition[k], &oldest_ms, &ignored);
         if (oldest_ms == INT64_MAX ||
-            now_ms + (hold ? EXPIRES_SOON_MS : 0) - oldest_ms <= t->retention_ms)
+            now_ms + (hold ? EXPIRES_SOON_MS : 0) - oldest_ms <= retention_ms)
             continue;
         if (hold)
             archive_hold(r->saved.archive, t->name);
         if (n++ < EXPIRING_TOLD_MAX || hold)
-            tell_expiring(t, oldest_ms, hold);
+            tell_expiring(t, retention_ms, oldest_ms, hold);
     }
     if (n > 0 && hold)
         (void)fprintf(stderr,
                       "To release them, apply their contracts again or set retention.ms.\n");
     else if (n > 0)
         (void)fprintf(stderr,
-                      "Retention will delete the expired records of %zu %s within minutes of %s. "
-                      "--hold-retention keeps them.\n",
+                      "Retention will delete the expired records of %zu %s after a grace period "
+                      "that begins with %s. --hold-retention keeps them.\n",
                       n, n == 1 ? "topic" : "topics",
                       r->beside ? "the restore" : "writ restore --open");
 }

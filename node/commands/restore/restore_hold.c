@@ -1,7 +1,9 @@
 #include "commands/restore/steps.h"
 
 #include "base/codec.h"
+#include "catalogue/kept_records.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/retention.h"
 #include "commands/backup/backup.h"
 #include "commands/restore/restore.h"
 #include "decide/restore/archive_trial.h"
@@ -19,22 +21,38 @@ static bool tell_unmasked(const struct view *v, const struct view_topic *t)
     return why != NULL;
 }
 
-/* Whether the partition begins with a record from before that time. */
-static int has_expired(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,
-                       bool *out, struct err *err)
+static int find_arrival(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                        int64_t *time_ms, struct err *err)
 {
-    int64_t first = -1, kept = -1;
-    int rc = kafka_offset(k, topic, partition, 0, &first, err);
-    if (rc == 0 && first >= 0)
-        rc = kafka_offset(k, topic, partition, time_ms, &kept, err);
-    *out = rc == 0 && kept != first;
+    const struct wire_fetch_response_partition *got = NULL;
+    struct arrivals arrivals = {0};
+    int rc = records_fetch_up_to(k, topic, partition, offset, 1, &got, err);
+    if (rc == 0)
+        arrivals_raise_all(&arrivals, got->arrivals);
+    *time_ms = arrivals_time_at(&arrivals, offset);
+    arrivals_free(&arrivals);
     return rc;
 }
 
-static bool tell_expired(struct kafka *k, const struct view_topic *t)
+/* Whether the partition begins with a record that was stamped and has arrived before that time. */
+static int has_expired(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,
+                       bool *out, struct err *err)
 {
-    int64_t time_ms = t->retention_ms < 0 ? 0 : clock_now_ms() - t->retention_ms;
-    char retention[TIME_TEXT_SIZE];
+    int64_t first = -1, kept = -1, arrived_ms = -1;
+    int rc = kafka_offset(k, topic, partition, 0, &first, err);
+    if (rc == 0 && first >= 0)
+        rc = kafka_offset(k, topic, partition, time_ms, &kept, err);
+    if (rc == 0 && kept != first)
+        rc = find_arrival(k, topic, partition, first, &arrived_ms, err);
+    *out = rc == 0 && kept != first && arrived_ms < time_ms;
+    return rc;
+}
+
+static bool tell_expired(struct kafka *k, const struct view *v, const struct view_topic *t)
+{
+    int64_t retention_ms = view_longest_retention_ms(v, t);
+    int64_t time_ms = retention_ms < 0 ? 0 : clock_now_ms() - retention_ms;
+    char retention[TIME_TEXT_SIZE], grace[TIME_TEXT_SIZE];
     bool expires = false;
     struct err err;
     int rc = 0;
@@ -42,13 +60,15 @@ static bool tell_expired(struct kafka *k, const struct view_topic *t)
         return false;
     for (int32_t i = 0; i < t->partitions_n && rc == 0 && !expires; i++)
         rc = has_expired(k, t->name, i, time_ms, &expires, &err);
-    duration_text(t->retention_ms, retention);
+    duration_text(retention_ms, retention);
+    duration_text(return_grace_ms(retention_ms), grace);
     if (rc != 0)
         (void)printf("May expire: %.*s has a retention of %s, and could not be checked: %s.\n",
                      SLICE_FMT(t->name), retention, err.msg);
     else if (expires)
-        (void)printf("Will expire: %.*s has records that are older than its retention of %s.\n",
-                     SLICE_FMT(t->name), retention);
+        (void)printf("Will expire: %.*s has records that are older than its retention of %s. They "
+                     "stay for %s after the cluster is opened.\n",
+                     SLICE_FMT(t->name), retention, grace);
     return rc != 0 || expires;
 }
 
@@ -63,7 +83,7 @@ static int tell_topics(const struct cli *c, const struct view *v)
         exit = parts_fail(&err);
     for (size_t i = 0; i < v->topics_n && exit == 0; i++) {
         const struct view_topic *t = view_topic_at(v, i);
-        n += !t->internal && tell_expired(&k, t);
+        n += !t->internal && tell_expired(&k, v, t);
         n += tell_unmasked(v, t);
     }
     if (exit == 0 && n == 0)

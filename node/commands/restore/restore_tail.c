@@ -4,8 +4,6 @@
 
 #include "base/minmax.h"
 
-enum { TAIL_TIMEOUT_MS = 30000 };
-
 /* *out is valid until the next request. ERR_LIMIT: the log has no such batch. */
 static int fetch_batch_at(struct load *l, const struct bound *now, int64_t offset,
                           struct wire_batch *out, struct err *err)
@@ -95,16 +93,14 @@ static int send_rewind(struct restore *r, const struct bound *now, int64_t from,
 
 /* Once these batches are acknowledged, no replica that can lead has the replaced ones. The history
  * is rewound only when the leader waits for nothing else. ERR_LIMIT: the log stays as it is. */
-static int send_replacement(struct restore *r, const struct bound *now, int64_t from, int32_t epoch,
-                            struct slice batches, struct err *err)
+static int send_replacement(struct restore *r, const struct manifest_partition *p,
+                            const struct bound *now, int64_t from, struct slice batches,
+                            struct err *err)
 {
     struct load *l = &r->l;
-    struct wire_append_request req = {.purpose = WIRE_PURPOSE_RESTORE,
-                                      .timeout_ms = TAIL_TIMEOUT_MS,
-                                      .topic = now->topic,
-                                      .partition = now->partition,
-                                      .records = batches,
-                                      .opens_session = true};
+    struct bytes arrivals = {0};
+    struct wire_append_request req = load_request(p, now, batches, &arrivals);
+    req.opens_session = true;
     int64_t since_ms = 0;
     int rc;
     do {
@@ -116,12 +112,15 @@ static int send_replacement(struct restore *r, const struct bound *now, int64_t 
         if (rc != 0)
             continue;
         int16_t code = ((const struct wire_append_response *)response)->error_code;
-        if (code == WIRE_E_OFFSET_OUT_OF_RANGE)
-            return ERR_LIMIT;
+        if (code == WIRE_E_OFFSET_OUT_OF_RANGE) {
+            rc = ERR_LIMIT;
+            break;
+        }
         if (code == WIRE_E_OFFSET_NOT_AVAILABLE)
-            rc = send_rewind(r, now, from, epoch, false, err);
+            rc = send_rewind(r, now, from, p->tip.epoch, false, err);
         rc = rc != 0 ? rc : kafka_error(code, "topic", now->topic, now->partition, err);
     } while (kafka_again(&l->k, rc, &since_ms));
+    bytes_free(&arrivals);
     return rc;
 }
 
@@ -136,7 +135,7 @@ static int replace_from(struct restore *r, const struct manifest_topic *t, struc
     if (rc == 0 && erases)
         rc = erasing_filter(&l->erasing, batches, true, err);
     rc = rc != 0 ? rc
-                 : send_replacement(r, now, from, t->partition[now->partition].tip.epoch,
+                 : send_replacement(r, &t->partition[now->partition], now, from,
                                     bytes_slice(batches), err);
     for (struct slice rest = bytes_slice(batches);
          rc == 0 && rest.n > 0 && wire_batch_parse(rest, &b, NULL) == 0;

@@ -50,6 +50,7 @@ struct copy_partition {
     int64_t next;         /* the end of the local log after all appends in flight */
     int64_t acknowledged; /* its replicated end */
     int64_t start_sent;
+    struct slice arrivals; /* of the response that is being taken, until an append has sent them */
     LIST_HEAD(, copy_append) appends;
 
     int32_t source_leader, source_epoch; /* -1: unknown */

@@ -40,7 +40,9 @@ static void read_partition(struct copy_partition *p,
     } else if (LIST_EMPTY(&p->appends)) {
         copy_set_problem(p, NULL);
     }
+    p->arrivals = got->arrivals;
     c->kind->take(p, got);
+    p->arrivals = SLICE_NULL;
     lag_observe(&p->lag, got->high_watermark, at_ms);
     lag_advance(&p->lag, p->acknowledged);
 }

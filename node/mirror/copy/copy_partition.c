@@ -170,6 +170,10 @@ void copy_append(struct copy_partition *p, struct slice batches, int64_t end, ui
 {
     struct wire_append_request body = run_append(p->topic->view, p->index);
     body.records = batches;
+    if (batches.n > 0) {
+        body.arrivals = p->arrivals;
+        p->arrivals = SLICE_NULL;
+    }
     send_append(p, body, records_n);
     p->next = end;
 }

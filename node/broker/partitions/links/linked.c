@@ -17,6 +17,7 @@
 #include "broker/partitions/transactions/stable.h"
 
 #include "base/minmax.h"
+#include "log/arrival.h"
 #include "wire/append.h"
 
 static bool is_copied(const struct broker *b, const struct produce_part *part)
@@ -151,6 +152,8 @@ bool linked_decide(struct broker *b, struct produce_part *part)
         error = WIRE_E_NOT_ENOUGH_REPLICAS;
         why = WIRE_APPEND_AWAITS_UPLOADS;
     }
+    if (!error && part->batch.bytes.n > 0)
+        plog_add_arrivals(b->store, p->log, part->append->link.arrivals);
     while (!error && part->batch.bytes.n > 0) {
         error = linked_check_batch(b, part, &batch, &why);
         if (error)

@@ -1,8 +1,8 @@
 /* Restores a backup. While the catalogue shows a restore in progress (view.h), an append of
- * origin APPEND_RESTORE writes batches as they were stored, with their original offsets and
- * timestamps. They were validated when first produced and are not validated again, since their
- * signatures would have expired. The replay memory is still filled, so that a record from the last
- * few minutes is not accepted twice.
+ * origin APPEND_RESTORE writes batches as they were stored, with their original offsets,
+ * timestamps and arrival times. They were validated when first produced and are not validated
+ * again, since their signatures would have expired. The replay memory is still filled, so that a
+ * record from the last few minutes is not accepted twice.
  *
  * A log has no gaps, so a batch can only go at its own offset. The first batch sets the start of
  * an empty log, a batch that is already stored is acknowledged, and any other misplaced batch is
@@ -28,6 +28,7 @@
 
 #include "base/log.h"
 #include "base/minmax.h"
+#include "log/arrival.h"
 #include "log/clean.h"
 #include "log/place.h"
 #include "txn/marker.h"
@@ -187,6 +188,7 @@ void restore_append_batch(struct broker *b, const struct produce_part *part,
         .producer_id = batch->producer_id,
         .producer_epoch = batch->producer_epoch,
         .base_sequence = -1,
+        .is_copy = true,
     };
     if (batch->base_offset < plog_end_offset(p->log)) { /* starts_within_batch */
         wire_batch_set_leader_epoch(in.buf->data + (in.bytes.p - in.buf->data), p->leader_epoch);
@@ -305,6 +307,7 @@ bool restore_decide(struct broker *b, struct produce_part *part)
 
     if (first > next)
         begin_at(b, p, first);
+    plog_add_arrivals(b->store, p->log, part->append->link.arrivals);
     append_run(b, part);
     await_replicas(b, part, first, end);
     return true;

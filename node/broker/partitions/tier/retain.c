@@ -40,6 +40,8 @@
 
 #include "base/minmax.h"
 #include "catalogue/restore/view_hold.h"
+#include "catalogue/retention.h"
+#include "log/arrival.h"
 #include "policy/contract.h"
 
 /* ---- the log start ---- */
@@ -85,11 +87,15 @@ void tier_retain(struct broker *b, struct tier_leader *l)
      * retention. */
     bool originates = site_originates(&b->view->site);
     int64_t keep_ms = -1, keep_bytes = -1;
+    plog_defer_expiry(p->log, view_expiry_deferred_until(b->view, t, t->retention_ms, b->time_ms));
     if (originates && !view_suspends_retention(b->view, t)) {
         keep_ms = time_to_keep(b, p);
         keep_bytes = t->retention_bytes;
     }
-    int64_t aged = plog_retention_within(p->log, keep_ms, -1, b->now_ms);
+
+    /* The log's arrival times also cover the records that only the tier has. */
+    int64_t aged = min_i64(plog_retention_within(p->log, keep_ms, -1, b->now_ms),
+                           plog_unexpired_offset(p->log, keep_ms, b->now_ms));
     int64_t excess = plog_retention_within(p->log, -1, keep_bytes, b->now_ms);
     plog_place_find(b->store, p->log, tier_upload_base(l), &l->end_place);
     int64_t untiered_bytes = (int64_t)plog_least_bytes_from(p->log, &l->end_place);
