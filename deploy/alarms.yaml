@@ -193,6 +193,14 @@ groups:
         expr: max by (job, team) (writ_team_storage_full) > 0
         labels: {severity: ticket}
         annotations: {summary: "the topics of the team {{ $labels.team }} reject records: it has reached its storage quota"}
+      - alert: WritKeptRecordsNearlyFull
+        expr: max by (job, team) (100 * writ_team_kept_bytes / writ_team_kept_limit_bytes) >= 80 < 100
+        labels: {severity: ticket}
+        annotations: {summary: "the quarantined records and dead letters of the team {{ $labels.team }} have nearly used up their room"}
+      - alert: WritKeptRecordsFull
+        expr: max by (job, team) (writ_team_kept_bytes / writ_team_kept_limit_bytes) >= 1
+        labels: {severity: page}
+        annotations: {summary: "the team {{ $labels.team }} has no room for more quarantined records and dead letters"}
       - alert: WritOnceMemoryNearlyFull
         expr: writ_once_memory_bytes / writ_once_memory_limit_bytes > 0.8
         for: 5m
@@ -352,6 +360,10 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} has unread records and no members"}
+      - alert: GroupsExpiredEarly
+        expr: increase(writ_groups_expired_early_total[60m]) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "idle groups have lost their offsets on {{ $labels.instance }}, because their holder has filled the memory for groups"}
       - alert: GroupRebalances
         expr: max by (job, group) (writ_group_size{state=~"PreparingRebalance|CompletingRebalance|Assigning|Reconciling"}) > 0
         for: 5m
@@ -395,6 +407,11 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations: {summary: "retention will soon remove quarantined records of {{ $labels.topic }}"}
+      - alert: DeadLettersAtRisk
+        expr: sum by (job, topic) (writ_retry_at_risk_partitions) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "retention will soon remove unprocessed records of {{ $labels.topic }}"}
       - alert: WebhookStalled
         expr: writ_webhook_stalled > 0
         for: 5m

@@ -88,9 +88,6 @@ static void add_properties(const struct connect_client *c, const struct properti
     struct connect_settings s = {0};
     connect_java_settings(c, section->parts, a, &s);
     for (size_t i = 0; i < s.n; i++) {
-        if (section->format == CONNECT_JAVA && strcmp(s.item[i].name, "isolation.level") == 0)
-            bytes_add_str(out,
-                          "# Remove the next line for a KafkaShareConsumer, which rejects it.\n");
         if (is_spring)
             add_spring_name(out, s.item[i].name);
         else
@@ -147,8 +144,6 @@ static int add_lines(const struct connect_client *c, bool is_kcat, struct arena 
     }
     if (is_kcat)
         bytes_add_str(out, "isolation.level=" CONNECT_ISOLATION "\n");
-    else
-        bytes_add_str(out, "# isolation.level is " CONNECT_ISOLATION " by default.\n");
     return 0;
 }
 

@@ -1,7 +1,6 @@
 /* Gives group coordinators access to the view's topics and group settings. */
 #include "base/minmax.h"
 #include "broker/coordinators/groups.h"
-#include "catalogue/features.h"
 #include "catalogue/kept_records.h"
 
 static const struct view *view_of(const void *arg)

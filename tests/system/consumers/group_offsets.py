@@ -3,6 +3,7 @@ import json
 import sys
 from typing import Any
 
+from support.abandoned_groups import abandon_groups
 from support.command_line import apply, writ
 from support.raw_client import Client
 
@@ -16,13 +17,6 @@ def declare(n: Node, **more: Any) -> None:
     apply(n, {"kind": "Team", "name": "shop"},
           {"kind": "Producer", "name": "shop", "team": "shop", "topics": ["orders"], "principals": ["anonymous"]},
           {"kind": "Topic", "name": "orders", "team": "shop", "value": {"format": "bytes"}, **more})
-
-
-def abandon_groups(n: Node, topic: str) -> None:
-    """Creates more groups than fit into 1 MiB. A refused commit is repeated until an older group has become idle."""
-    with Client(n) as c:
-        for i in range(400):
-            c.commit(f"job-{i:03}-" + "x" * 990, topic, 0, 0)
 
 
 def test_a_paused_group_misses_nothing() -> None:

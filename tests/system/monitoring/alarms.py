@@ -16,7 +16,6 @@ from pathlib import Path
 from typing import Any
 
 from cluster import Cluster
-from consumers.group_offsets import abandon_groups
 from faults import DAY, Clocks, Faulty
 from groups import Member
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
@@ -28,6 +27,7 @@ from membership.fitness import Stallable
 from storage.damage import LINES, change
 from storage.snapshots import Snapshots, outdated_node_is_elected
 from suites import needs, suite
+from support.abandoned_groups import abandon_groups
 from support.command_line import apply, writ
 from support.issuer import Issuer
 from support.link_node import LinkNode
@@ -254,6 +254,21 @@ def test_queues() -> set[str]:
 
 
 @suite("soak")
+@fires("DeadLettersAtRisk", "WritKeptRecordsNearlyFull", "WritKeptRecordsFull")
+def test_kept_records() -> set[str]:
+    with node.Node(*settings()) as n, watch(n) as p:
+        declare(n, topic("jobs", retry=["1s"], retention={"time": "1s"}),
+                {"kind": "Quota", "name": "shop", "principal": "team:shop", "storage": "100KiB"})
+        p.fire("WritKeptRecordsNearlyFull", by=lambda: n.produce("jobs.dead.g", ["x" * 80000], *REASON))
+        p.fire("WritKeptRecordsFull", by=lambda: n.produce("jobs.dead.g", ["x" * 15000], *REASON))
+        writ(n, "topic", "cut", "jobs.dead.g", "--before", "end", "--accept", "loses-records")
+        p.end("WritKeptRecordsFull")
+        apply(n, {"kind": "Policy", "name": "brief", "prefix": "jobs", "retention": {"max": "60s"}})
+        p.fire("DeadLettersAtRisk", by=lambda: n.produce("jobs.dead.g", ["x"], *REASON))
+        return p.fired
+
+
+@suite("soak")
 @fires("QuarantineRecordsAtRisk", "RecordsRejected", "ValidRecordsRejected", "RecordsQuarantined")
 def test_quarantines() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p, contextlib.closing(KafkaAdminClient(bootstrap_servers=n.kafka)) as admin:
@@ -263,7 +278,8 @@ def test_quarantines() -> set[str]:
         assert p.value('writ_quarantine_records{topic="keyed"}') == 1
         limit = ConfigResource("topic", "keyed.quarantine", {"retention.bytes": "100000"})
         p.fire("QuarantineRecordsAtRisk", by=lambda: admin.alter_configs([limit]))
-        node.wait(lambda: "WARNING: quarantined records expire soon" in str(writ(n, "status", "--check")))
+        node.wait(lambda: "records of keyed.quarantine will soon be deleted" in str(n.http("GET", "/v1/status")[1]["alarms"]))
+        assert "WARNING: quarantined records expire soon" in writ(n, "status")
         writ(n, "topic", "cut", "keyed.quarantine", "--before", "end", "--accept", "loses-records")
         p.end("QuarantineRecordsAtRisk")
         p.fire("RecordsQuarantined", by=lambda: send(n, "keyed", [[]] * 5))

@@ -84,7 +84,7 @@ def test_frameworks_get_the_settings_of_java_for_each_client(s):
     assert read("connect") == {
         "bootstrap.servers": java["bootstrap.servers"], "producer.enable.idempotence": "true", **producer,
         **under(("", "producer.", "consumer.", "admin."), "security.", "sasl.", "ssl.", "request."),
-        **under(("producer.",), "partitioner."), **under(("", "consumer."), "fetch."),
+        **under(("producer.",), "partitioner."), **under(("", "consumer."), "fetch.", "isolation."),
         **under(("key.converter.", "value.converter."), "schema.registry.", "basic.auth.")}
 
 
