@@ -6,18 +6,27 @@
 #include "policy/masks/personal.h"
 #include "policy/policy.h"
 
+int64_t kept_records_contract_limit_ms(const struct contract *k,
+                                       const struct policy *const *policies, size_t policies_n)
+{
+    int64_t limit_ms = policy_resolve(policies, policies_n, k->name).retention_max_ms;
+    if (contract_has_personal_data(k))
+        limit_ms = quota_lower_limit(limit_ms, k->retention.time_ms);
+    return limit_ms;
+}
+
 int64_t kept_records_limit_ms(const struct view_topic *t, const struct contract *parent,
                               const struct policy *const *policies, size_t policies_n)
 {
     ASSERT(view_keeps_records(t) && parent);
-    int64_t limit_ms = policy_resolve(policies, policies_n, parent->name).retention_max_ms;
-    if (contract_has_personal_data(parent))
-        limit_ms = quota_lower_limit(limit_ms, parent->retention.time_ms);
-    if (limit_ms < 0 || view_is_quarantine(t))
+    int64_t limit_ms = kept_records_contract_limit_ms(parent, policies, policies_n);
+    if (limit_ms < 0 || t->retention_ms < 0)
+        return -1;
+    if (view_is_quarantine(t))
         return limit_ms;
 
     /* A waiting retry never goes before a processed one would, whose time includes the delay. */
-    return t->retention_ms < 0 ? -1 : max_i64(limit_ms, t->retention_ms);
+    return max_i64(limit_ms, t->retention_ms);
 }
 
 int64_t view_longest_retention_ms(const struct view *v, const struct view_topic *t)

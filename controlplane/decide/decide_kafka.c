@@ -3,6 +3,7 @@
  * partitions.invalid 37, replication.invalid and replicas.too-many 38, config.invalid 40. */
 #include "base/check.h"
 #include "catalogue/config.h"
+#include "catalogue/kept_records.h"
 #include "catalogue/min_insync.h"
 #include "decide/access/access.h"
 #include "decide/access/plan_internal.h"
@@ -440,6 +441,20 @@ static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct 
     return true;
 }
 
+/* Of a quarantine's retention.ms, only "unlimited" has an effect: it ends the limit. */
+static bool lifts_kept_limit(struct plan *p, const struct view_topic *t,
+                             const struct view_config *config)
+{
+    if (!view_is_quarantine(t) || view_longest_retention_ms(p->v, t) < 0 ||
+        retention_after(p, t, config).retention_ms >= 0)
+        return false;
+    outcome_set(p->out, ERR_DENIED, "topic.governed",
+                "a Policy's retention.max or personal data limits the retention of %.*s: redrive "
+                "its records in time",
+                SLICE_FMT(t->name));
+    return true;
+}
+
 static void set_configs(struct plan *p)
 {
     const struct request *r = p->r;
@@ -447,7 +462,8 @@ static void set_configs(struct plan *p)
     const struct view_config *config = t && ladder_is_not(p, t) ? read_configs(p) : NULL;
     if (!config || !check_min_insync(p, config, t, placing_replicas_of(p, t)) ||
         contradicts_link(p, t, config) || cuts_alone(p, t, config) ||
-        !compaction_may_begin(p, t, config) || !tiering_check_settings(p, t, config))
+        lifts_kept_limit(p, t, config) || !compaction_may_begin(p, t, config) ||
+        !tiering_check_settings(p, t, config))
         return;
     struct bytes fields = {0};
     struct view_config mark = compaction_mark(p, t, config);

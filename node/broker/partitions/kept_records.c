@@ -73,9 +73,10 @@ int64_t kept_records_estimate_first(const struct broker *b, const struct partiti
     int64_t first = committed_since(p, INT64_MIN);
 
     /* Most records of a retry topic have been processed. A new leader that has not heard so yet
-     * would otherwise raise alarms and reject records. */
+     * would otherwise raise alarms and reject records. A coordinator of release 0.7.0 never says
+     * so. */
     if (first == 0 && view_is_rung(p->topic->view)) {
-        if (!p->lead)
+        if (!p->lead || b->view->level < VIEW_LEVEL_EIGHTH)
             first = p->high_watermark;
         else if (b->now_ms - p->led_since_ms < COMMITTED_VALID_MS)
             first = replica_leader_epoch_start(p->lead);

@@ -15,6 +15,7 @@
 #include "broker/partitions/sequence.h"
 #include "catalogue/access/team_quotas.h"
 #include "catalogue/kept_records.h"
+#include "wire/client_ids.h"
 
 #define KEPT_MARK "/" /* no team's name begins with it */
 
@@ -391,15 +392,24 @@ void team_storage_add_kept(struct broker *b, const struct topic_row *t, size_t b
         storage_want_round(b);
 }
 
+/* Must a consumer's retry or dead letter be sent again later? The consumer then waits with its
+ * record. A full Quota is a final error, except for Kafka Connect, which would drop the record. */
+static bool part_waits_for_room(const struct broker *b, const struct produce_part *part)
+{
+    const struct topic_row *t = part->partition->topic;
+    if (part_needs_storage(b, part) && t->storage->is_full)
+        return slice_starts(part->append->client_id, SLICE_LIT(WIRE_CLIENT_CONNECT_DLQ_PRODUCER));
+    return !team_storage_can_keep(t);
+}
+
 enum storage_decision team_storage_check(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
 
-    /* The error is retriable, so that a consumer waits with its record. Some would drop it after a
-     * final error. The senders of quarantined records and of a queue's dead letters have asked for
-     * room themselves, and a redrive must pass, because it makes room. */
+    /* The senders of quarantined records and of a queue's dead letters have asked for room
+     * themselves, and a redrive must pass, because it makes room. */
     bool is_kept = view_is_ladder(p->topic->view) && part->append->origin == APPEND_CLIENT;
-    if (is_kept && !team_storage_can_keep(p->topic)) {
+    if (is_kept && part_waits_for_room(b, part)) {
         sequence_put_off(b, p, &part->batch, WIRE_E_NOT_ENOUGH_REPLICAS);
         produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
                        "the team has no room for more retries and dead letters: redrive or cut "

@@ -169,11 +169,27 @@ static void check_limit_of_days(struct shop *s, int64_t days)
     "{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"shop.\",\"retention\":{\"max\":\"" max "\"}" \
     "}"
 
+static int set_quarantine_retention(struct shop *s, const char *ms)
+{
+    struct view_config setting = {SLICE_LIT("retention.ms"), slice_str(ms)};
+    struct request *r = request_new(REQUEST_CONFIG_SET);
+    r->name = SLICE_LIT(QUARANTINE);
+    r->topic.config = &setting;
+    r->topic.config_n = 1;
+    struct result *result = world_request(s->w, r);
+    int code = result->code;
+    result_free(result);
+    mem_free(result);
+    return code;
+}
+
 static void test_a_policy_limits_them_after_an_alarm(void **state)
 {
     (void)state;
     struct shop s = open_with_records(STRICT);
     world_apply(s.w, "[" POLICY("30d") "]");
+    assert_int_equal(set_quarantine_retention(&s, "-1"), ERR_DENIED);
+    assert_int_equal(set_quarantine_retention(&s, "1000"), 0); /* without effect */
     check_limit_of_days(&s, 30);
 }
 
