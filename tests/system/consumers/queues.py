@@ -56,13 +56,13 @@ def test_a_backup_has_the_queue_and_a_redrive_returns_its_dead_letters() -> None
             assert gauge(new, "waiting_records", "mail") == 1
             writ(new, "topic", "cut", JOBS, "--partition", "0", "--before", "1", "--accept", "loses-records")
             asked = json.loads(writ(new, "redrive", JOBS, "--group", "mail", "--dry-run", "-o", "json"))
-            assert (asked["topic"], asked["accepted"], asked["refused"]) == (JOBS, 1, 1) and mail.take() == {}, asked
+            assert (asked["topic"], asked["accepted"], asked["refused"]) == (JOBS, 2, 0) and mail.take() == {}, asked
             told = writ(new, "redrive", JOBS, "--group", "mail")
-            assert "1 record went back to the group mail, 1 is still refused" in told and "no longer has the record" in told, told
+            assert "2 records went back to the group mail" in told, told
             new.produce(JOBS, ["new"])
-            assert mail.process({3: ACCEPT, 4: ACCEPT}) == {3: 1, 4: 1}
+            assert mail.process({0: ACCEPT, 3: ACCEPT, 4: ACCEPT}) == {0: 1, 3: 1, 4: 1}
             assert other.process({4: ACCEPT}) == {4: 1}
-            assert dead_letters(new) == ["cut"] and "the topic no longer has the record" in writ(new, "read", DEAD, "--from", "start")
+            assert dead_letters(new) == []
 
             records = ("group", "records", "mail", "--topic", JOBS)
             [item] = json.loads(writ(new, *records, "-o", "json"))["items"]
@@ -71,7 +71,7 @@ def test_a_backup_has_the_queue_and_a_redrive_returns_its_dead_letters() -> None
             assert " ready " in writ(new, *records)
             started = new.http("POST", "/v1/groups/mail/records", {"topic": JOBS, "give_up": "0:2", "message": "obsolete"})
             assert started[0] == 202, started
-            node.wait(lambda: dead_letters(new) == ["cut", "later"])
+            node.wait(lambda: dead_letters(new) == ["later"])
             assert "obsolete" in writ(new, "read", DEAD, "--from", "start")
 
 

@@ -32,7 +32,7 @@ import node
 
 CASE_DEFAULTS = suite("gate")
 DAY_MS = 86400000
-DELETE_TOPICS, TOPIC_RESOURCE = 20, 2
+DELETE_TOPICS = 20
 INVALID_TIMESTAMP, INVALID_RECORD = 32, 87
 COMPACT = {"partitions": 2, "retention": {"cleanup": "compact"}}
 HOME = (murmur2(b"k") & 0x7fffffff) % 2
@@ -120,32 +120,27 @@ def test_client_settings_and_generated_code(n: EventsNode) -> None:
         assert "partitioner" not in module.read_text()
 
 
-def test_expired_records(n: EventsNode) -> None:
+def test_old_records(n: EventsNode) -> None:
     old = 30 * DAY_MS
     apply(n, topic("week"), topic("both", retention={"cleanup": "compact,delete"}), topic("latest", retention={"cleanup": "compact"}),
           topic("stamped", timestamp={"source": "append"}), topic("ageless", timestamp={"past": "forever"}),
-          topic("watched", mode="shadow"), topic("parked", mode="quarantine"))
-    assert [produce(n, name, age_ms=old) for name in ("week", "both")] == [INVALID_TIMESTAMP] * 2
-    assert [produce(n, name, age_ms=old) for name in ("latest", "stamped", "ageless", "watched", "parked")] == [0] * 5
-    assert produce(n, "week", age_ms=6 * DAY_MS) == 0 and produce(n, "week", age_ms=old, client="writ-link") == 0
+          topic("recent", timestamp={"past": "7d"}))
+    assert [produce(n, name, age_ms=old) for name in ("week", "both", "latest", "stamped", "ageless")] == [0] * 5
+    assert [produce(n, "recent", age_ms=age_ms) for age_ms in (old, 6 * DAY_MS)] == [INVALID_TIMESTAMP, 0]
     body = [{"value": 1, "time": "2020-01-01T00:00:00Z"}]
-    reply = n.events("POST", "/v1/topics/week/records", body, {"Content-Type": "application/vnd.writ.records+json"})
-    assert reply.status == 422 and b"timestamp.past: forever" in reply.body, reply
-    assert "timestamp.past" in json.dumps(n.http("POST", "/v1/topics/week/explain", {"value": "1", "timestamp_ms": now_ms() - old})[1])
-    assert stored(n, "parked") == []
-    apply(n, topic("parked", mode="quarantine", retention={"time": "60d"}))
-    writ(n, "redrive", "parked")
-    assert len(stored(n, "parked")) == 1
+    for name, is_rejected in ("week", False), ("recent", True):
+        reply = n.events("POST", f"/v1/topics/{name}/records", body, {"Content-Type": "application/vnd.writ.records+json"})
+        assert (reply.status == 422) == is_rejected and len(stored(n, name)) == 2 - is_rejected, reply
+        told = n.http("POST", f"/v1/topics/{name}/explain", {"value": "1", "timestamp_ms": now_ms() - old})[1]
+        assert ("timestamp.past" in json.dumps(told)) == is_rejected, told
 
 
-def test_a_redrive_leaves_a_record_that_has_expired_meanwhile(n: EventsNode) -> None:
+def test_a_redrive_moves_a_record_that_is_older_than_the_retention(n: EventsNode) -> None:
     apply(n, topic("late", mode="quarantine", retention={"time": "1h"}, headers={"required": ["h"]}))
-    assert produce(n, "late", age_ms=3599000) == 0
-    time.sleep(1.1)
-    for retention, redriven in ("1h", 0), ("2h", 1):
-        apply(n, topic("late", mode="quarantine", retention={"time": retention}))
-        writ(n, "redrive", "late")
-        assert (len(stored(n, "late")), len(stored(n, "late.quarantine"))) == (redriven, 1 - redriven)
+    assert produce(n, "late", age_ms=DAY_MS) == 0
+    apply(n, topic("late", mode="quarantine", retention={"time": "1h"}))
+    writ(n, "redrive", "late")
+    assert (len(stored(n, "late")), len(stored(n, "late.quarantine"))) == (1, 0)
 
 
 def test_queues_keep_dead_letters(n: EventsNode) -> None:
@@ -166,17 +161,14 @@ def test_queues_keep_dead_letters(n: EventsNode) -> None:
 def test_unfinished_records_get_a_second_retention_period(n: EventsNode) -> None:
     retention_s = 5
     retention = {"time": f"{retention_s}s"}
-    apply(n, topic("unread", retention=retention), topic("tiered", retention={**retention, "local": "1s"}),
-          topic("strict", mode="quarantine", headers={"required": ["h"]}))
-    with raw_client.Client(n) as c:
-        c.configure(TOPIC_RESOURCE, "strict.quarantine", "retention.ms", str(retention_s * 1000))
+    apply(n, topic("unread", retention=retention), topic("tiered", retention={**retention, "local": "1s"}))
     for name in "unread", "tiered":
         writ(n, "group", "reset", "of-" + name, "--share", "--topic", name, "--to", "earliest", "--execute")
         writ(n, "group", "records", "of-" + name, "--topic", name)  # opens the queue
     time.sleep(retention_s)  # for so long, a new leader keeps everything
     began = time.time()
-    assert [produce(n, name) for name in ("unread", "tiered", "strict")] == [0] * 3
-    left = {"unread", "tiered", "strict.quarantine"}
+    assert [produce(n, name) for name in ("unread", "tiered")] == [0] * 2
+    left = {"unread", "tiered"}
 
     def all_are_removed() -> bool:
         for name in [name for name in left if log_start(n, name) > 0]:
@@ -196,7 +188,7 @@ def test_adopted_topics_take_what_frameworks_write(n: EventsNode) -> None:
         value = register(n, name + "-value", record(ID)) + b"\2"
         assert [produce(n, name, partition, age_ms=30 * DAY_MS, value=value) for partition in (0, 1)] == [0, 0]
     adopted = document(n, "app-windows-changelog")
-    assert (adopted["key"]["partitioner"], adopted["timestamp"]["past"]) == ("any", "forever")
+    assert adopted["key"]["partitioner"] == "any" and "past" not in adopted.get("timestamp", {})
     for schema, payload in (record(ID, NOTE), b"\2\0"), (record(NOTE), b"\0"):  # a column is added, and a required one dropped
         assert produce(n, "app-windows-changelog", value=register(n, "app-windows-changelog-value", schema) + payload) == 0
 

@@ -1,0 +1,119 @@
+"""Quarantined records and dead letters outlast their topic's retention, and a redrive still delivers them."""
+import json
+import os
+import sys
+from typing import Any
+
+from suites import suite
+from support.command_line import apply, writ
+from support.events_node import EventsNode
+from support.events_worker import numbers_of, report, send, take, take_exactly
+from support.share_worker import ACCEPT, REJECT, Worker
+from support.standby_node import SiteNode, pair
+from support.team_member import MEMBER, MemberNode
+from support.users import user, writ_as
+from support.webhook_receiver import POLICY, Receiver
+
+import node
+
+CASE_DEFAULTS = suite("gate")
+JOBS = "shop.jobs"
+FLAGS = ("--set", "groups-partitions=3")
+OWNERS = ({"kind": "Team", "name": "shop"},
+          {"kind": "Producer", "name": "shop", "team": "shop", "topics": [JOBS], "principals": ["anonymous"]})
+
+
+def jobs(**fields: Any) -> dict[str, Any]:
+    return {"kind": "Topic", "name": JOBS, "team": "shop", "partitions": 1, "retention": {"time": "3s"},
+            "value": {"format": "json", "schema": {"type": "object"}}, **fields}
+
+
+def offset(n: node.Node, topic: str, which: int) -> int:
+    words = n.kcat("-Q", "-t", f"{topic}:0:{which}", check=False).stdout.split()
+    return int(words[-1]) if words else -1
+
+
+def await_expiry(n: node.Node, end: int, topic: str = JOBS) -> None:
+    node.wait(lambda: offset(n, topic, -2) == end, 120)
+
+
+def test_a_queue_gets_its_dead_letters_alone() -> None:
+    with EventsNode(*FLAGS) as n:
+        apply(n, *OWNERS, jobs(mode="quarantine", key={"required": True}))
+        assert take(n, "mail") == take(n, "print") == []
+        n.produce(JOBS, ['a|{"n": 1}', 'b|{"n": 2}', '{"n": 3}'], "-K", "|")
+        assert report(n, "mail", "reject", take_exactly(n, "mail", 2)).status < 300
+        assert report(n, "print", "acknowledge", take_exactly(n, "print", 2)).status < 300
+        await_expiry(n, 3)
+
+        assert json.loads(writ(n, "redrive", JOBS, "--group", "mail", "--dry-run", "-o", "json"))["accepted"] == 2
+        assert "2 records went back to the group mail" in writ(n, "redrive", JOBS, "--group", "mail")
+        items = take_exactly(n, "mail", 2)
+        assert [(item["offset"], item["key"], item["value"]) for item in items] == [(0, "a", {"n": 1}), (1, "b", {"n": 2})], items
+        assert "__dlq" not in json.dumps(items) and take(n, "print") == []
+        assert report(n, "mail", "acknowledge", items).status < 300
+        await_expiry(n, 2, f"{JOBS}.retry-1.mail")
+        assert "0 records went" in writ(n, "redrive", JOBS, "--group", "mail")
+
+        apply(n, jobs(mode="quarantine"))
+        assert f"1 record went into {JOBS}" in writ(n, "redrive", JOBS)
+        assert numbers_of(take_exactly(n, "print", 1)) == [3]
+        assert "ALARM" not in writ(n, "status", "--check")
+
+
+def test_a_member_redrives_a_webhook_of_another_teams_topic() -> None:
+    with MemberNode(*FLAGS) as n, Receiver() as receiver:
+        receiver.respond["/hook"] = lambda _: 500
+        apply(n, *OWNERS, POLICY, {"kind": "Team", "name": "web"}, jobs(access="listed"),
+              {"kind": "Grant", "name": "web", "principals": ["team:web"], "role": "consumer", "topics": [JOBS], "groups": ["web.*"]},
+              receiver.hook("hook", JOBS, team="web", retry=["100ms"]))
+        send(n, [1])
+        node.wait(lambda: offset(n, f"{JOBS}.dead.webhook.hook", -1) == 1)
+        await_expiry(n, 1)
+        n.admit("web")
+        del receiver.respond["/hook"]
+        done = writ_as(n, user(MEMBER), "redrive", JOBS, "--group", "webhook.hook")
+        assert done.returncode == 0 and "1 record went back" in done.stdout, done
+        node.wait(lambda: receiver.numbers("hook") == {1})
+
+
+def leave_dead_letters(n: node.Node, **fields: Any) -> None:
+    apply(n, *OWNERS, jobs(**fields))
+    with Worker(n, JOBS, "mail") as mail:
+        n.produce(JOBS, ["{}", "{}"])
+        mail.process({0: REJECT, 1: REJECT})
+    node.wait(lambda: offset(n, f"{JOBS}.dead.mail", -1) == 2)
+    await_expiry(n, 2)
+
+
+@suite("soak")
+def test_copies_survive_the_death_of_each_node() -> None:
+    with node.Node("--nodes", "3", *FLAGS) as c:
+        leave_dead_letters(c, replicas=3)
+        with Worker(c, JOBS, "mail") as mail:
+            writ(c, "redrive", JOBS, "--group", "mail")
+            for number in "123":
+                c.call("kill", number)
+                c.call("start", number, "--wait")
+            assert mail.process({0: ACCEPT, 1: ACCEPT}) == {0: 1, 1: 1}
+        await_expiry(c, 2, f"{JOBS}.retry-1.mail")
+
+
+@suite("soak")
+def test_a_standby_and_a_backup_have_them() -> None:
+    with pair(SiteNode, SiteNode, *FLAGS) as (a, b), node.Node(*FLAGS) as new:
+        leave_dead_letters(a)
+        b.await_records(a, f"{JOBS}.dead.mail")
+        a.switch_over(b)
+        directory = os.path.join(b.base, "backup")
+        writ(b, "backup", directory, "--topic", JOBS)
+        writ(new, "restore", directory)
+        writ(new, "restore", "--open")
+        for n in b, new:
+            with Worker(n, JOBS, "mail") as mail:
+                assert "2 records went back" in writ(n, "redrive", JOBS, "--group", "mail")
+                assert mail.process({0: ACCEPT, 1: ACCEPT}) == {0: 1, 1: 1}
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
