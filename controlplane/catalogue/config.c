@@ -1,4 +1,5 @@
 #include "catalogue/config.h"
+#include "catalogue/min_insync.h"
 
 #include "base/check.h"
 
@@ -327,6 +328,13 @@ void config_defaults(struct view_topic *t)
     t->tiering.on = false;
     t->compaction.on = t->compaction.held = false;
     t->compaction.dirty_ratio = 0.5;
+}
+
+int32_t config_default_min_insync(const struct view *v, int32_t replicas)
+{
+    if (view_allows(v, FEATURE_DEFAULT_MIN_INSYNC) && replicas >= MIN_INSYNC_SAFE_REPLICAS)
+        return MIN_INSYNC_SAFE;
+    return 1;
 }
 
 static double fraction_of(struct slice value)

@@ -48,6 +48,8 @@ int config_read(const struct view_config *given, struct arena *a, struct view_co
                 struct err *err);
 /* Kafka's defaults (server defaults of 4.x) into the topic's settings. */
 void config_defaults(struct view_topic *t);
+/* The min.insync.replicas of a new topic with so many replicas that states none. */
+int32_t config_default_min_insync(const struct view *v, int32_t replicas);
 /* One setting that config_read gave into the topic's settings. */
 void config_apply(const struct view_config *config, struct view_topic *t);
 /* Does this setting have another effect in `now`? A higher max.message.bytes does not count. */

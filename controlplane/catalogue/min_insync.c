@@ -2,16 +2,6 @@
 
 #include "base/minmax.h"
 #include "catalogue/config.h"
-#include "catalogue/features.h"
-
-/* As in a contract: with three replicas, two copies still leave room for one failure. */
-enum { DURABLE_REPLICAS = 3, DURABLE_MIN_INSYNC = 2 };
-
-int32_t min_insync_default(const struct view *v, int32_t replicas)
-{
-    bool is_durable = view_allows(v, FEATURE_DEFAULT_MIN_INSYNC) && replicas >= DURABLE_REPLICAS;
-    return is_durable ? DURABLE_MIN_INSYNC : 1;
-}
 
 /* Replicas that are still being copied do not count, or writes would stop until they are done. */
 static int32_t complete_replicas(const struct view_partition *p)
@@ -23,11 +13,11 @@ int32_t min_insync_unstated(const struct view_topic *t)
 {
     for (int32_t i = 0; i < t->partitions_n; i++) {
         const struct view_partition *p = &t->partition[i];
-        bool shrinks = p->target_n > 0 && p->target_n < DURABLE_REPLICAS;
-        if (complete_replicas(p) < DURABLE_REPLICAS || shrinks)
+        bool shrinks = p->target_n > 0 && p->target_n < MIN_INSYNC_SAFE_REPLICAS;
+        if (complete_replicas(p) < MIN_INSYNC_SAFE_REPLICAS || shrinks)
             return 1;
     }
-    return t->has_default_min_insync ? DURABLE_MIN_INSYNC : 1;
+    return t->has_default_min_insync ? MIN_INSYNC_SAFE : 1;
 }
 
 /* An eligible leader replica beside a single in-sync one has all acknowledged records only as long
@@ -54,7 +44,7 @@ int32_t min_insync_replicas_needed(const struct view_topic *t)
 void min_insync_settle(struct view_topic *t)
 {
     if (!is_stated(t)) {
-        t->min_insync_replicas = relies_on_two(t) ? DURABLE_MIN_INSYNC : min_insync_unstated(t);
+        t->min_insync_replicas = relies_on_two(t) ? MIN_INSYNC_SAFE : min_insync_unstated(t);
         return;
     }
     int64_t in_force = t->min_insync_wanted;

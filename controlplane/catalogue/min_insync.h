@@ -4,8 +4,9 @@
 
 #include "catalogue/view.h"
 
-/* The value for a topic with so many replicas that has no contract and states none. */
-int32_t min_insync_default(const struct view *v, int32_t replicas);
+/* As in a contract: with three replicas, two copies still leave room for one failure. */
+enum { MIN_INSYNC_SAFE_REPLICAS = 3, MIN_INSYNC_SAFE = 2 };
+
 /* The value that this topic has without a contract and without the setting. */
 int32_t min_insync_unstated(const struct view_topic *t);
 /* The lowest number of replicas to which the topic's setting lets a partition be reassigned. */

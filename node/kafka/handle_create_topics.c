@@ -1,7 +1,6 @@
 /* CreateTopics (19): topics without contract, where governance is off. Elsewhere the answer is 44
  * with the command that registers a contract. */
 #include "broker/sessions/nodes.h"
-#include "catalogue/min_insync.h"
 #include "catalogue/view_defaults.h"
 #include "kafka/access/checks.h"
 #include "kafka/admin.h"
@@ -137,6 +136,8 @@ static struct request *create_request(const struct broker *b, const struct reque
     r->name = arena_copy(&r->arena, t->name);
     r->topic.partitions = create_partitions_wanted(b, t);
     r->topic.replicas = create_replicas_wanted(b, t);
+    r->topic.leaves_replicas = t->assignments_n <= 0 && t->replication_factor <= 0 &&
+                               default_replicas_may_grow(b, t->name);
     r->dry_run = req->validate_only;
     struct view_config *config = arena_alloc(&r->arena, (size_t)t->configs_n * sizeof *config);
     for (int32_t k = 0; k < t->configs_n; k++) {
@@ -183,7 +184,7 @@ static void create_describe(struct broker *b, struct request_row *row,
         o->num_partitions = create_partitions_wanted(b, in);
         o->replication_factor = (int16_t)create_replicas_wanted(b, in);
         if (config_own_number(t, "min.insync.replicas") == 0)
-            preview.min_insync_replicas = min_insync_default(b->view, o->replication_factor);
+            preview.min_insync_replicas = config_default_min_insync(b->view, o->replication_factor);
     } else if (t) {
         o->num_partitions = t->partitions_n;
         o->replication_factor = (int16_t)(t->partitions_n ? t->partition[0].replicas_n : -1);

@@ -62,8 +62,7 @@ async def run_aiokafka(text, subscriptions):
         except aiokafka.errors.KafkaError as error:
             report("failed", number, type(error).__name__)
 
-    # With its default of acks=1, an acknowledgement would promise nothing.
-    producers = {topic: aiokafka.AIOKafkaProducer(acks="all", **settings["producer"]) for topic in {words[0] for words in subscriptions}}
+    producers = {topic: aiokafka.AIOKafkaProducer(**settings["producer"]) for topic in {words[0] for words in subscriptions}}
     for producer in producers.values():
         await producer.start()
     commands = asyncio.StreamReader()
