@@ -63,7 +63,7 @@ static const char help[] =
     "instead of starting a new cluster.\n";
 
 /* What a configuration is written from. */
-struct wish {
+struct init_options {
     char host[LINK_VOTERS_MAX][HOST_MAX]; /* as it stands in an address: [::1] */
     size_t hosts_n;                       /* 0: --voters says it, and little is written */
     char data[TEXT_MAX], governance[16], out[TEXT_MAX];
@@ -101,8 +101,8 @@ static void put_first_lines(struct bytes *out, const struct link_bundle *b,
 }
 
 /* All that the node needs, with what it means. */
-static void put_all_lines(struct bytes *out, const struct link_bundle *b, const struct wish *w,
-                          size_t i)
+static void put_all_lines(struct bytes *out, const struct link_bundle *b,
+                          const struct init_options *w, size_t i)
 {
     static const struct {
         const char *key;
@@ -141,7 +141,7 @@ static void put_all_lines(struct bytes *out, const struct link_bundle *b, const 
 }
 
 static int write_conf(int dir_fd, const struct link_bundle *b, const struct link_voter *self,
-                      const struct wish *w, size_t i, struct err *err)
+                      const struct init_options *w, size_t i, struct err *err)
 {
     char name[64];
     struct bytes text = {0};
@@ -177,7 +177,8 @@ static int take_token(const char *path, struct link_bundle *b, size_t n, struct 
     return 0;
 }
 
-static int make(const struct link_voter *voter, size_t n, const struct wish *w, struct err *err)
+static int make(const struct link_voter *voter, size_t n, const struct init_options *w,
+                struct err *err)
 {
     const char *out = w->out;
     if (mkdir(out, 0700) < 0 && errno != EEXIST)
@@ -252,7 +253,7 @@ static bool known(int argc, char **argv)
     return true;
 }
 
-/* ---- what is wished ---- */
+/* ---- The options ---- */
 
 /* It stands in quotes in the configuration. */
 static bool is_folder(const char *text)
@@ -285,7 +286,7 @@ static bool ask(const char *question, const char *fallback, char *out, size_t ca
     return true;
 }
 
-static bool ask_host(struct wish *w, size_t i, size_t n)
+static bool ask_host(struct init_options *w, size_t i, size_t n)
 {
     char question[64], text[HOST_MAX];
     struct err err;
@@ -300,8 +301,8 @@ static bool ask_host(struct wish *w, size_t i, size_t n)
     return false;
 }
 
-/* The wish by questions; false: it was broken off. */
-static bool converse(struct wish *w)
+/* Asks for the options. Returns false if the user cancels. */
+static bool converse(struct init_options *w)
 {
     char text[16] = "";
     size_t n = 0;
@@ -332,7 +333,7 @@ static bool converse(struct wish *w)
 
 /* ---- the command ---- */
 
-static void tell_next(const struct wish *w)
+static void tell_next(const struct init_options *w)
 {
     fprintf(stderr, "\nOn each machine, from %s:\n", w->out);
     for (size_t i = 0; i < w->hosts_n; i++)
@@ -347,7 +348,7 @@ static void tell_next(const struct wish *w)
 }
 
 /* Voters from the hosts, or from --voters. */
-static int take_voters(const struct wish *w, const char *voters, struct link_voter *voter,
+static int take_voters(const struct init_options *w, const char *voters, struct link_voter *voter,
                        size_t *n, struct err *err)
 {
     struct bytes text = {0};
@@ -365,7 +366,7 @@ static int refuse(const struct err *err, int status)
 }
 
 /* What the flags say; 0, or the exit status after a message. */
-static int take_flags(int argc, char **argv, struct wish *w, const char **voters,
+static int take_flags(int argc, char **argv, struct init_options *w, const char **voters,
                       const char **hosts)
 {
     const char *out = flag(argc, argv, "--out"), *data = flag(argc, argv, "--data");
@@ -404,7 +405,7 @@ static bool are_on_loopback(const struct link_voter *voter, size_t n)
 }
 
 /* Passes on the flags, or the answers that were given in their place. */
-static int run_production(const struct wish *w)
+static int run_production(const struct init_options *w)
 {
     struct bytes hosts = {0};
     for (size_t i = 0; i < w->hosts_n; i++)
@@ -437,7 +438,7 @@ static const char *production_flag(int argc, char **argv)
 int init_run(int argc, char **argv)
 {
     struct link_voter voter[LINK_VOTERS_MAX];
-    struct wish w = {.hosts_n = 0};
+    struct init_options w = {.hosts_n = 0};
     const char *voters, *hosts, *of_production = production_flag(argc, argv);
     struct err err;
     size_t n;
