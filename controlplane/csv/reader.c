@@ -130,8 +130,7 @@ static const char *take_cell(struct csv_reader *r, struct arena *a, struct slice
             n++;
         *cell = slice_of(s.p, n);
         r->rest = slice_from(s, n);
-        bool has_separator = n < s.n && !is_line_end(s.p[n]);
-        while (r->padding.before && has_separator && cell->n > 0 && cell->p[cell->n - 1] == ' ')
+        while (r->padding.before && cell->n > 0 && cell->p[cell->n - 1] == ' ')
             cell->n--;
         return NULL;
     }
