@@ -13,27 +13,34 @@
  * which saves rounded numbers but adds the exact ones. */
 #define EXACT_TOLERANCE   1e-12
 #define ROUNDED_TOLERANCE 2e-3
+/* The absolute error of a sum that should be 0. */
+#define ZERO_TOLERANCE 1e-6
 
-enum { MARKS = 2 }; /* 1,234 is added both with a decimal point and with a decimal comma */
+enum {
+    MARKS = 2,                /* 1,234 is added both with a decimal point and a decimal comma */
+    UNMARKED_ROW_MAX = 10000, /* a later row is compared only if it has a label or an empty cell */
+};
 
 struct number {
     double by_mark[MARKS];
 };
 
-/* What the rows above the last one show of a column. */
+/* What the rows above the candidate show of a column. */
 struct column {
     struct number sum;
-    uint64_t filled_n;
+    uint64_t filled_n, numbers_n;
 };
 
-/* How the last row differs from those above it. */
+/* How a candidate differs from the rows above it. */
 struct evidence {
-    uint64_t rows_n;                        /* above it, without subtotals */
-    size_t texts_n, numbers_n;              /* its cells */
-    size_t exact_sums_n, rounded_sums_n;    /* its numbers that are the sum of their column */
-    size_t gaps_n;                          /* its empty cells, in columns that have no other */
-    bool begins_with_gap, begins_with_word; /* such a cell; a cell that is only "Total" */
-    bool has_word;                          /* also as in "Total 2026" */
+    uint64_t rows_n;                     /* above it, without subtotals */
+    size_t texts_n, numbers_n;           /* its cells */
+    size_t exact_sums_n, rounded_sums_n; /* its numbers that are the sum of their column */
+    size_t empty_sums_n;                 /* see is_empty_sum */
+    size_t gaps_n;                       /* its empty cells, in columns that have no other */
+    bool begins_with_gap;
+    bool begins_with_label, has_label; /* a cell that is only "Total" */
+    bool begins_with_word, has_word;   /* also as in "Total 2026" */
 };
 
 /* ---- Cells ---- */
@@ -120,6 +127,19 @@ static bool has_total_word(struct slice cell)
     return is_total_label(cell);
 }
 
+static struct slice without_currency(struct slice cell)
+{
+    static const char *const signs[] = {"$", "€", "£", "¥", "₹"};
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
+        const struct slice sign = slice_str(signs[i]);
+        if (slice_starts(cell, sign))
+            return ascii_trim(slice_from(cell, sign.n));
+        if (cell.n > sign.n && slice_eq(slice_from(cell, cell.n - sign.n), sign))
+            return ascii_trim(slice_of(cell.p, cell.n - sign.n));
+    }
+    return cell;
+}
+
 /* The field's type does not matter, because amounts are also kept as strings. A text that only one
  * decimal mark can read has that value for both. */
 static bool read_number(struct slice cell, struct bytes *scratch, struct number *out)
@@ -127,6 +147,7 @@ static bool read_number(struct slice cell, struct bytes *scratch, struct number 
     static const struct csv_notation notations[MARKS] = {{.decimal_mark = '.'},
                                                          {.decimal_mark = ','}};
     bool is_number = false;
+    cell = without_currency(cell);
     for (size_t i = 0; i < MARKS; i++) {
         bytes_clear(scratch);
         if (cell_convert(cell, PLACE_NUMBER, &notations[i], scratch) == CELL_MISMATCH)
@@ -146,6 +167,14 @@ static bool is_sum(struct number cell, struct number sum, double tolerance)
         if (fabs(cell.by_mark[i] - sum.by_mark[i]) < tolerance * fabs(cell.by_mark[i]))
             return true;
     return false;
+}
+
+/* The total of numbers that cancel out is 0, and that of a column of texts is their count. */
+static bool is_empty_sum(struct number cell, const struct column *column, uint64_t rows_n)
+{
+    if (column->numbers_n == 0)
+        return cell.by_mark[0] == (double)rows_n;
+    return cell.by_mark[0] == 0 && fabs(column->sum.by_mark[0]) < ZERO_TOLERANCE;
 }
 
 /* ---- Rows ---- */
@@ -190,6 +219,15 @@ static bool has_number(struct scan *s)
     return false;
 }
 
+/* Subtotals, rules and notes of a single cell are none. */
+static bool is_record(struct scan *s)
+{
+    if (is_total_label(first_filled_cell(s)))
+        return false;
+    return has_number(s) ||
+           (layout_count_filled(&s->reader) > 1 && !layout_row_is_filler(&s->reader));
+}
+
 static void add_row(struct scan *s)
 {
     for (size_t i = s->first_column; i < s->columns_n; i++) {
@@ -198,6 +236,7 @@ static void add_row(struct scan *s)
         column->filled_n += cell_at(s, i).n > 0;
         if (!read_number(cell_at(s, i), &s->scratch, &number))
             continue;
+        column->numbers_n++;
         for (size_t k = 0; k < MARKS; k++)
             column->sum.by_mark[k] += number.by_mark[k];
     }
@@ -205,7 +244,8 @@ static void add_row(struct scan *s)
 
 static void compare_row(struct scan *s, struct evidence *e)
 {
-    e->begins_with_word = is_total_label(first_filled_cell(s));
+    e->begins_with_label = is_total_label(first_filled_cell(s));
+    e->begins_with_word = has_total_word(first_filled_cell(s));
     for (size_t i = s->first_column; i < s->columns_n; i++) {
         struct slice cell = cell_at(s, i);
         struct number number;
@@ -217,11 +257,29 @@ static void compare_row(struct scan *s, struct evidence *e)
             e->numbers_n++;
             e->exact_sums_n += is_sum(number, s->column[i].sum, EXACT_TOLERANCE);
             e->rounded_sums_n += is_sum(number, s->column[i].sum, ROUNDED_TOLERANCE);
+            e->empty_sums_n += is_empty_sum(number, &s->column[i], e->rows_n);
         } else {
             e->texts_n++;
+            e->has_label |= is_total_label(cell);
             e->has_word |= has_total_word(cell);
         }
     }
+}
+
+/* Does it name itself a total, and have a sum? A word within a later cell, as in "Dim sum", does
+ * not suffice if the row is otherwise like a record, because small numbers add up by chance. */
+static bool has_label_and_sum(const struct evidence *e)
+{
+    if (e->begins_with_label && e->texts_n == 1 && e->empty_sums_n == e->numbers_n)
+        return true;
+    if (!e->has_word || e->rounded_sums_n == 0)
+        return false;
+    if (e->begins_with_label || e->gaps_n > 0)
+        return true;
+    if (e->rows_n == 1) /* any repeated number is a sum */
+        return false;
+    return e->begins_with_word || (e->has_label && e->texts_n == 1) ||
+           e->rounded_sums_n == e->numbers_n;
 }
 
 /* No single sign suffices: a customer may be called Total, 30 may follow 10 and 20, and a record
@@ -229,47 +287,58 @@ static void compare_row(struct scan *s, struct evidence *e)
 static bool are_totals(const struct evidence *e)
 {
     ASSERT(e->numbers_n > 0 && e->exact_sums_n <= e->rounded_sums_n);
-    /* A single row is a record. Below one row, any repeated number is a sum. */
-    if (e->rows_n == 0)
+    if (e->rows_n == 0) /* a single row is a record */
         return false;
     bool has_several_rows = e->rows_n > 1;
 
-    /* "Total 2026,,150": a label, and a sum. */
-    if (e->has_word && e->rounded_sums_n > 0 &&
-        (has_several_rows || e->begins_with_word || e->gaps_n > 0))
+    /* "Total 2026,,150" */
+    if (has_label_and_sum(e))
         return true;
     /* "Total,,140": only a label and numbers, where records have more. It may add filtered rows. */
-    if (e->begins_with_word && e->texts_n == 1 && e->gaps_n > 0)
+    if (e->begins_with_label && e->texts_n == 1 && e->gaps_n > 0)
         return true;
     /* ",,150": a sum, and nothing where every record begins. */
     if (e->begins_with_gap && e->exact_sums_n > 0 && (has_several_rows || e->gaps_n > 1))
         return e->texts_n == 0 || (has_several_rows && e->exact_sums_n > 1);
     /* "All,,12,150": every number is a sum, and the label is unknown or missing. The IDs 1, 2 and 3
-     * also add up, so this needs three rows. */
-    return e->rows_n > 2 && e->gaps_n > 0 && e->exact_sums_n == e->numbers_n &&
-           (e->texts_n == 0 || (e->texts_n == 1 && e->exact_sums_n > 1));
+     * also add up, so this needs further signs. */
+    if (!has_several_rows || e->exact_sums_n < e->numbers_n || e->texts_n > 1)
+        return false;
+    bool has_many_rows = e->rows_n > 2, has_several_sums = e->exact_sums_n > 1;
+    if (e->texts_n == 0)
+        return has_many_rows && e->gaps_n > 0;
+    return has_several_sums && (has_many_rows || e->gaps_n > 0);
 }
 
-/* The sums of a large file take time, so they are made only if are_totals could use them. */
-static bool has_label_or_empty_cell(const struct scan *s)
+/* The sums of a large file take time, so they are made only for a row that stands out. */
+static bool is_worth_sums(const struct scan *s)
 {
     for (size_t i = s->first_column; i < s->columns_n; i++)
         if (cell_at(s, i).n == 0 || has_total_word(cell_at(s, i)))
             return true;
-    return false;
+    return s->reader.row <= UNMARKED_ROW_MAX;
 }
 
-static bool is_row_of_totals(struct scan *s, struct csv_reader start, uint64_t row)
+struct candidate {
+    struct csv_reader before; /* its next row is the candidate */
+    uint64_t row;             /* 0: there is none */
+};
+
+static bool is_row_of_totals(struct scan *s, struct csv_reader start, const struct candidate *c)
 {
     struct evidence e = {0};
+    s->reader = c->before;
+    if (c->row == 0 || !next_row(s) || !is_worth_sums(s))
+        return false;
+    memset(s->column, 0, s->columns_n * sizeof *s->column);
     s->reader = start;
-    while (next_row(s) && s->reader.row < row) {
-        if (has_number(s) && !is_total_label(first_filled_cell(s))) {
+    while (next_row(s) && s->reader.row < c->row) {
+        if (is_record(s)) {
             add_row(s);
             e.rows_n++;
         }
     }
-    ASSERT(s->reader.row == row);
+    ASSERT(s->reader.row == c->row);
     compare_row(s, &e);
     return are_totals(&e);
 }
@@ -278,20 +347,22 @@ uint64_t totals_find_row(struct csv_reader start, size_t first_column, size_t co
 {
     ASSERT(first_column < columns_n);
     struct scan s = {.reader = start, .first_column = first_column, .columns_n = columns_n};
-    struct csv_reader before = start, before_last = {0};
-    uint64_t row = 0;
+    struct candidate last = {0}, labelled = {0};
     s.column = mem_zalloc(columns_n, sizeof *s.column);
-    for (; next_row(&s); before = s.reader) {
-        if (has_number(&s)) {
-            before_last = before;
-            row = s.reader.row;
-        }
+    for (struct csv_reader before = start; next_row(&s); before = s.reader) {
+        if (!has_number(&s))
+            continue;
+        last = (struct candidate){before, s.reader.row};
+        if (is_total_label(first_filled_cell(&s)))
+            labelled = last;
     }
-    s.reader = before_last;
-    bool is_found =
-        row > 0 && next_row(&s) && has_label_or_empty_cell(&s) && is_row_of_totals(&s, start, row);
+    uint64_t row = 0;
+    if (is_row_of_totals(&s, start, &last))
+        row = last.row;
+    else if (labelled.row != last.row && is_row_of_totals(&s, start, &labelled))
+        row = labelled.row;
     mem_free(s.column);
     arena_free(&s.arena);
     bytes_free(&s.scratch);
-    return is_found ? row : 0;
+    return row;
 }

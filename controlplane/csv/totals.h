@@ -4,8 +4,9 @@
 
 #include "csv/reader.h"
 
-/* Returns the number of the last row that has a number, if it is probably a row of totals, or else
- * 0. `start` is after the titles, and its cells are overwritten. The columns before `first_column`
+/* Returns the number of a probable row of totals, or 0. It examines the last row that has a number,
+ * and the last that also begins with a label such as "Total", because counts and notes may follow
+ * it. `start` is after the titles, and its cells are overwritten. The columns before `first_column`
  * only number the rows. */
 uint64_t totals_find_row(struct csv_reader start, size_t first_column, size_t columns_n);
 

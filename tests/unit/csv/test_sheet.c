@@ -250,6 +250,7 @@ static void test_padding_around_separators_is_left_out(void **state)
     for (size_t i = 0; i < sizeof padded / sizeof *padded; i++)
         expect_rows(SCHEMA_JSON, SALES_SCHEMA, padded[i],
                     "{\"id\":\"a\",\"who\":\"b,;c\",\"n\":1}{\"id\":\"d\",\"n\":2}$");
+    expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id | who\na  | b  \n", "\"who\":\"b\"}$");
     expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id, who\na, \" b\"\n", "\"who\":\" b\"}$");
     expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id,who,n\na , b,1\n", "\"a \",\"who\":\" b\",");
 }
@@ -266,10 +267,13 @@ static void test_a_last_row_of_totals_is_refused(void **state)
         "Q1 total,x,9,60.51",
         "All,,6,60.5",
         "Total,,6,60.5\n,,\nPrinted today,,,\n",
+        "Total,,6,60.5\nCount,,3,\n",
+        "Total,,,60.5\nd,z,1,5\n",
+        "Total,3,,",
     };
     static const char *const records[] = {
-        "d,Total,1,5", "Total,z,1,5", "d,z,6,60.5", "d,,1,60.5",
-        "d,,,60.5",    ",z,1,60.5",   ",,1,5",      "d,Total Oil,,7",
+        "d,Total,1,5", "Total,z,1,5", "d,z,6,60.5",     "d,,1,60.5",       "d,,,60.5",
+        ",z,1,60.5",   ",,1,5",       "d,Total Oil,,7", "d,Total Oil,6,7", "d,Dim sum,6,7",
     };
     struct bytes csv = {0};
     const char *rows = "id,who,n,sum\na,x,1,10\nb,y,2,20.5\nc,y,3,30\n";
@@ -289,6 +293,17 @@ static void test_a_last_row_of_totals_is_refused(void **state)
     expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id,n\nTotal,3\n", "3}$");
     expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id,n\nTotal,3\na,1\nb,2\n", "2}$");
     expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id,n\na,1\nb,2\nTotal,3\n", "row 4: looks like");
+    static const char *const sheets[] = {
+        "id,n\na,10\nb,-10\nTotal,0\n",
+        "id,who\na,x\nb,y\nTotal,2\n",
+        "id,who\na,$10.00\nb,$15.50\nTotal,$25.50\n",
+        "id,who,n,sum\na,x,2,120.5\nb,y,3,30\nAll,,5,150.5\n",
+        "id,n,sum\na,1,10\nb,4,25\nc,2,7\nAll regions,7,42\n",
+    };
+    for (size_t i = 0; i < sizeof sheets / sizeof *sheets; i++)
+        expect_rows(SCHEMA_JSON, SALES_SCHEMA, sheets[i], "looks like a row of totals");
+    expect_rows(SCHEMA_JSON, SALES_SCHEMA, "id,n,sum\na,1,10\nb,2,20\nc,3,30\n", "30}$");
+    expect_rows(SCHEMA_JSON, SALES_SCHEMA, "n,who,sum\n1,Tea,4\n2,Rice,5\n3,Dim sum,7\n", "7}$");
 }
 
 static void test_the_places_of_each_format(void **state)
