@@ -45,6 +45,8 @@ static void conn_emit_close(struct broker *b, struct conn *c, const char *why)
 
 void conn_end(struct broker *b, struct conn *c, const char *why)
 {
+    if (c->closing)
+        return;
     b->metrics.conns_refused++;
     conn_emit_close(b, c, why);
 }
