@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/minmax.h"
 #include "catalogue/access/team_quotas.h"
+#include "catalogue/internal.h"
 #include "policy/masks/personal.h"
 #include "policy/policy.h"
 
@@ -37,4 +38,21 @@ int64_t view_longest_retention_ms(const struct view *v, const struct view_topic 
     /* A deleted topic loses nothing while it can be brought back. */
     const struct view_topic *parent = view_parent(v, t);
     return parent ? kept_records_limit_ms(t, parent->contract, v->policy, v->policies_n) : -1;
+}
+
+int64_t view_kept_since_ms(const struct view *v)
+{
+    return full_of(v)->kept_since_ms;
+}
+
+int64_t view_retention_in_force_ms(const struct view *v, const struct view_topic *t,
+                                   int64_t limit_ms, int64_t now_ms)
+{
+    if (!view_is_quarantine(t) || limit_ms < 0 || limit_ms >= t->retention_ms)
+        return limit_ms;
+    if (v->level < VIEW_LEVEL_EIGHTH)
+        return t->retention_ms;
+    int64_t since_ms = view_kept_since_ms(v);
+    bool has_earlier_records = t->created_ms < since_ms && now_ms - since_ms <= t->retention_ms;
+    return has_earlier_records ? t->retention_ms : limit_ms;
 }

@@ -49,8 +49,8 @@ static void tell_retention(struct plan *p, const struct contract *k, const struc
     duration_text(total_delay_ms(k), delays);
     duration_text(k->retention.time_ms, retention);
     plan_impact(p, IMPACT_QUEUE_RETENTION, DOCUMENT_TOPIC, k->name, -1,
-                "the retry delays add up to %s and the retention is %s, so %s can lose a record "
-                "that waits for a retry",
+                "the retry delays add up to %s and the retention is %s, so %s can give up a "
+                "record before its last attempt",
                 delays, retention,
                 webhook ? arena_printf(&p->arena, "the webhook %.*s", SLICE_FMT(webhook->name))
                         : "a share group, an HTTP queue or a webhook");

@@ -29,6 +29,7 @@
 #include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/superseded.h"
 #include "broker/partitions/team_storage.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/tiering.h"
@@ -76,6 +77,8 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_LEAD_CHECK] = lead_check_serve,
     [PEER_CALL_COMMITTED] = kept_records_serve_committed,
     [PEER_CALL_COPIES] = kept_records_serve_copies,
+    [PEER_CALL_QUEUE_LIST] = queue_shard_serve_list,
+    [PEER_CALL_COMPACTION] = superseded_serve_limits,
 };
 
 /* ---- life ---- */
@@ -237,6 +240,7 @@ static void broker_tick(struct broker *b)
             committed_send(b);
             start_retain(b);
             cuts_forget_deleted(b);
+            superseded_send_limits(b);
             cleaner_tick(b);
             (void)discard_expire(b);
         }

@@ -31,6 +31,8 @@ enum peer_call_kind {
     PEER_CALL_LEAD_CHECK = 17,    /* is this the newest leader epoch? (lead_check.h) */
     PEER_CALL_COMMITTED = 18,     /* one-way: groups have committed so far (committed_call.h) */
     PEER_CALL_COPIES = 19,        /* read or delete a queue's redriven letters (copies_call.h) */
+    PEER_CALL_QUEUE_LIST = 20,    /* which queues must this leader open? (queue_calls.h) */
+    PEER_CALL_COMPACTION = 21,    /* one-way: followers may compact so far (superseded.h) */
     PEER_CALL_KINDS,
 };
 

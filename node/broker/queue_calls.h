@@ -15,7 +15,10 @@
  *               many of first offset (8), last offset (8) and verdict (1), and the member's ID. The
  *               response (1) says whether the member still has inherited locks.
  *   QUEUE_ALONE To any node: the ID of a claim (8), a queue_holder (8) and the group. The response
- *               is a queue_alone (1). A one-way call ends the claim. */
+ *               is a queue_alone (1). A one-way call ends the claim.
+ *   QUEUE_LIST  To a node with coordinators: the caller's ID (4), its view's version (8), and the
+ *               partitions of the groups' topic (4 each). The response has the names of their
+ * queues that the caller leads and must have open. It fails unless the list is complete. */
 #ifndef BROKER_QUEUE_CALLS_H
 #define BROKER_QUEUE_CALLS_H
 
@@ -31,6 +34,7 @@ enum queue_alone {
     QUEUE_ALONE_REFUSED = 2, /* it is reserved for another claim */
 };
 
+enum { QUEUE_LIST_HEAD_BYTES = 12 };
 enum { QUEUE_CALL_MS = 3000, QUEUE_OPEN_EXISTING = 0, QUEUE_SAVE_ASKS_MEMBERS = 0 };
 #define QUEUE_E_NO_STATE WIRE_E_RESOURCE_NOT_FOUND
 

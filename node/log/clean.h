@@ -19,6 +19,7 @@ struct clean_rules {
     double dirty_ratio;          /* a round is due above this fraction of bytes */
     int64_t below;               /* limit: records from here on are unreplicated or undecided */
     int64_t purge_below; /* tombstones and markers from here on are kept: a replica lacks them */
+    bool lists_removed;  /* for clean_round_removals */
 };
 
 /* Returns how long a segment may stay open if max_lag_ms is to be met. */
@@ -77,6 +78,17 @@ void clean_round_aborted(struct clean_round *r, int64_t producer_id, int64_t fir
 void clean_round_producer(struct clean_round *r, int64_t producer_id, int64_t oldest_offset);
 
 void clean_round_step(struct clean_round *r, struct disk *disk); /* any thread */
+
+/* The records that the next store_clean_stepped would remove, except aborted ones. */
+struct clean_removals {
+    struct slice rest;   /* borrowed from the round */
+    int64_t first, last; /* of the current range */
+};
+/* Call between steps. Returns false if the next store_clean_stepped removes nothing. Without
+ * lists_removed, *out has no ranges. */
+bool clean_round_removals(const struct clean_round *r, struct clean_removals *out);
+bool clean_round_lists_removed(const struct clean_round *r);
+bool clean_removals_next(struct clean_removals *it); /* in ascending order */
 
 struct clean_counts {
     uint64_t read_bytes, written_bytes;

@@ -3,6 +3,7 @@
  * tombstones and markers may be purged is stored in their batch's header (KIP-534). */
 #include "log/clean_round.h"
 
+#include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "wire/batch_filter.h"
@@ -159,6 +160,51 @@ static bool is_over(const struct clean_round *r, const struct wire_batch *b, int
            offset < r->purge_below;
 }
 
+static void list_removed(struct clean_output *o, int64_t offset)
+{
+    ASSERT(offset >= o->removed_end);
+    if (o->removed.n > 0 && offset == o->removed_end) {
+        o->removed.n = o->length_at;
+    } else {
+        bytes_add_varint(&o->removed, (uint64_t)(offset - o->removed_end));
+        o->length_at = o->removed.n;
+        o->removed_from = offset;
+    }
+    o->removed_end = offset + 1;
+    bytes_add_varint(&o->removed, (uint64_t)(o->removed_end - o->removed_from));
+}
+
+bool clean_round_removals(const struct clean_round *r, struct clean_removals *out)
+{
+    *out = (struct clean_removals){.rest = bytes_slice(&r->out.removed), .last = -1};
+    return r->phase == PHASE_MADE && !r->code && r->out.removed_records > 0;
+}
+
+bool clean_round_lists_removed(const struct clean_round *r)
+{
+    return r->lists_removed;
+}
+
+static int64_t take_number(struct slice *rest)
+{
+    enum { VARINT_MAX_BYTES = 10 };
+    uint64_t number = 0;
+    size_t n = varint_get(rest->p, slice_end(*rest), VARINT_MAX_BYTES, &number);
+    ASSERT(n > 0);
+    *rest = slice_from(*rest, n);
+    return (int64_t)number;
+}
+
+bool clean_removals_next(struct clean_removals *it)
+{
+    if (it->rest.n == 0) {
+        return false;
+    }
+    it->first = it->last + 1 + take_number(&it->rest);
+    it->last = it->first + take_number(&it->rest) - 1;
+    return true;
+}
+
 static int sift(struct clean_round *r, const struct wire_batch *b, bool pinned, struct sifted *out)
 {
     struct walk w;
@@ -187,6 +233,8 @@ static int sift(struct clean_round *r, const struct wire_batch *b, bool pinned, 
             out->n++;
             out->deletes |= deletes;
             out->newest = max_i64(out->newest, time);
+        } else if (r->lists_removed && offset >= r->out.removed_end) {
+            list_removed(&r->out, offset);
         }
     }
     if (out->n && (b->attributes & WIRE_BATCH_LOG_APPEND_TIME)) {

@@ -73,6 +73,11 @@ struct clean_output {
     int64_t horizon_ms; /* earliest purge time of its tombstones or markers; 0: none */
     int64_t purged;     /* offset after the last one purged */
     uint64_t removed_records, purged_records;
+    /* With lists_removed: two varints for each range of removed records, its distance from the
+     * previous one and its length. The last range may still grow. */
+    struct bytes removed;
+    size_t length_at;                  /* of the last range's length */
+    int64_t removed_from, removed_end; /* the last range */
 };
 
 enum clean_phase {
@@ -98,6 +103,7 @@ struct clean_round {
     int64_t from, keys_end;      /* offsets whose keys go into the map */
     int64_t young_from;          /* batches from here on are copied as they are */
     int64_t purge_below;
+    bool lists_removed;
     uint64_t segment_bytes, batch_bytes; /* maximum size of an output and of a batch */
     int64_t span_ms;                     /* maximum span of append times in one output */
     uint32_t index_interval;

@@ -122,6 +122,7 @@ static void output_begin(struct clean_round *r, bool changed)
     struct clean_output *o = &r->out;
     struct bytes tail = o->tail;
     log_index_free(o->index);
+    bytes_free(&o->removed);
     bytes_clear(&tail);
     *o = (struct clean_output){.first = r->at,
                                .changed = changed,
@@ -389,6 +390,7 @@ void clean_round_free(struct clean_round *r)
     wire_codec_scratch_free(r->codec);
     log_index_free(r->out.index);
     bytes_free(&r->out.tail);
+    bytes_free(&r->out.removed);
     bytes_free(&r->records);
     bytes_free(&r->stays);
     bytes_free(&r->made);

@@ -30,7 +30,8 @@ struct queue_policy {
     bool needs_attempt_alone;
 };
 
-/* How a record's last attempt ended. These numbers are stored. */
+/* How a record's last attempt ended. These numbers are stored. A record that is given up has
+ * QUEUE_UNTRIED if that happened because it was about to leave the log (queue_evict). */
 enum queue_cause { QUEUE_UNTRIED, QUEUE_RELEASED, QUEUE_EXPIRED, QUEUE_REJECTED };
 
 struct queue_stats {

@@ -75,6 +75,44 @@ bool queue_keep_failed(struct queue *q, int64_t first, int64_t last)
     return any;
 }
 
+static bool is_evictable(const struct queue_span *span, bool ends_locks)
+{
+    return span->state != SPAN_GIVEN_UP && (span->state != SPAN_HELD || ends_locks);
+}
+
+static bool span_evict(struct queue *q, struct queue_span *span, int64_t base, void *ends_locks)
+{
+    bool keeps = true;
+    if (!is_evictable(span, *(const bool *)ends_locks))
+        return false;
+    span->is_behind |= span->state == SPAN_BEHIND;
+    (void)span_give_up(q, span, base, &keeps);
+    span->cause = QUEUE_UNTRIED;
+    return true;
+}
+
+void queue_evict(struct queue *q, int64_t first, int64_t last, bool ends_locks,
+                 struct queue_remainder *remainder)
+{
+    ASSERT(first >= 0);
+    bool has_evictable = false;
+    size_t at = queue_page_place(q, first / QUEUE_PAGE_OFFSETS);
+
+    /* Most calls change nothing, and looking is much cheaper than dividing spans. */
+    for (; first <= last && at < q->pages_n && page_base(q->page[at]) <= last; at++) {
+        const struct queue_page *page = q->page[at];
+        uint32_t i = queue_span_place(page, first);
+        for (; i < page->spans_n && page_base(page) + page->span[i].first <= last; i++) {
+            bool stays_held = page->span[i].state == SPAN_HELD && !ends_locks;
+            has_evictable |= is_evictable(&page->span[i], ends_locks);
+            remainder->has_held |= stays_held;
+            remainder->has_given_up |= !stays_held;
+        }
+    }
+    if (has_evictable)
+        queue_spans_each(q, first, last, span_evict, &ends_locks);
+}
+
 bool queue_record_from(const struct queue *q, int64_t offset, struct queue_record *out)
 {
     static const char *const states[SPAN_STATES] = {"ready", "held", "waiting", "blocked",

@@ -16,6 +16,15 @@ bool queue_give_up(struct queue *q, const struct queue_policy *policy, int64_t o
  * there were any. */
 bool queue_keep_failed(struct queue *q, int64_t first, int64_t last);
 
+/* What is still unfinished in a range. */
+struct queue_remainder {
+    bool has_held, has_given_up;
+};
+/* Gives up the unfinished records of a range that is about to leave the log, so that they become
+ * dead letters. Held ones are left to their holders unless `ends_locks`. Adds to *remainder. */
+void queue_evict(struct queue *q, int64_t first, int64_t last, bool ends_locks,
+                 struct queue_remainder *remainder);
+
 struct queue_record {
     int64_t offset;
     int64_t due_ms;    /* the end of its delay or lock; 0: it has neither */

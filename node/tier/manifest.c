@@ -103,6 +103,8 @@ static enum tier_result load(struct draft *d, const struct partition_tier *row)
 static bool is_passed(const struct tier_retention *r, const struct tier_entry *first,
                       int64_t total_bytes)
 {
+    if (r->has_needed && first->end > r->needed_from)
+        return false;
     /* By time, all its records must have expired, also by the rules of the local log. */
     if (first->newest_ms < r->expired_ms && first->end <= r->expirable)
         return true;

@@ -9,6 +9,8 @@ struct tier_retention {
     int64_t expired_ms; /* objects whose newest timestamp is below it go; INT64_MIN: none */
     int64_t expirable;  /* but only those that end at or below this offset */
     int64_t keep_bytes; /* the oldest go as long as this many remain; -1: no limit */
+    bool has_needed;    /* those that have records from needed_from on stay regardless */
+    int64_t needed_from;
 };
 
 /* `with` has the offsets of `old`, except for those below the log start. */

@@ -62,11 +62,12 @@ foreach(name IN ITEMS idempotency_stamp wire_batch_set_producer once_memory_find
 endforeach()
 
 # Queues and their workers.
-target_sources(cluster_sim PRIVATE jobs.c jobs_check.c jobs_log.c jobs_manage.c jobs_operator.c share.c http_workers.c
+target_sources(cluster_sim PRIVATE jobs.c jobs_check.c jobs_log.c jobs_manage.c jobs_operator.c jobs_removal.c share.c http_workers.c
                webhook_owner.c webhook_receiver.c)
 foreach(name IN ITEMS queue_acquire queue_apply_ack queue_retry_now queue_acknowledge queue_letters queue_open queue_key
         gateway_acknowledge queue_call_leader endpoint_note webhook_message_of queue_manage queue_give_up
-        queue_resume outbox_init suspects_note_rejected view_group_start)
+        queue_resume outbox_init suspects_note_rejected view_group_start queue_evict queue_skip
+        unfinished_limit_start superseded_check)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
@@ -202,6 +203,18 @@ foreach(name IN ITEMS kept_records_limit_start view_longest_retention_ms committ
 endforeach()
 add_test(NAME cluster_sim_kept COMMAND cluster_sim --kept --count 6 --quiet)
 set_tests_properties(cluster_sim_kept PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
+# Records with old timestamps, whose retention counts from their arrival.
+target_sources(cluster_sim PRIVATE backfill.c)
+target_link_options(cluster_sim PRIVATE "LINKER:--wrap=plog_add_arrivals" "LINKER:--wrap=log_arrivals_replay")
+add_test(NAME cluster_sim_backfill COMMAND cluster_sim --backfill --count 4 --quiet)
+set_tests_properties(cluster_sim_backfill PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
+# Topics of a single node that get their replicas in a larger cluster.
+target_sources(cluster_sim PRIVATE growth.c)
+target_link_options(cluster_sim PRIVATE "LINKER:--wrap=replica_growth_applies" "LINKER:--wrap=replica_growth_is_complete")
+add_test(NAME cluster_sim_growth COMMAND cluster_sim --growth --count 3 --quiet)
+set_tests_properties(cluster_sim_growth PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # some of them once more with sanitizers. The others are divided so that they run side by side.

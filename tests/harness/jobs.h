@@ -21,6 +21,8 @@ enum jobs_plant {
     PLANT_DELAYS_NOT_LOADED,
     PLANT_KEYS_IGNORED,
     PLANT_GIVEN_UP_IS_DROPPED,
+    PLANT_RETENTION_IGNORES_QUEUES,
+    PLANT_COMPACTION_IGNORES_QUEUES,
     PLANT_UNCONFIRMED_IS_APPLIED = 630,
     PLANT_RELEASE_DELAY_DROPPED,
     PLANT_TAKES_UNCOMMITTED,
@@ -45,6 +47,8 @@ struct job {
     const struct job *earlier; /* with its key */
     bool is_excused;           /* it may be removed or skipped before it is finished */
     bool is_redriven, is_before_start;
+    bool is_superseded, is_expiring;              /* compaction, or retention, may remove it */
+    bool was_begun_too_late;                      /* some replica may have removed it by then */
     bool was_accepted, was_given_up;              /* as below, in any round */
     int32_t acquisitions, letters, extra_letters; /* a redrive or a reset allows a further one */
     bool has_had_last;                            /* attempt */
@@ -91,6 +95,7 @@ struct jobs_partition {
     int64_t start, end, letters_end; /* how far the logs have been removed, and read */
     struct bytes letters;            /* the last batch */
     int32_t history_epoch;           /* of the last change of history that a queue has seen */
+    int64_t expiring_end, cleaned;   /* the highest that any replica has had */
     bool has_open_transaction;
 };
 
@@ -138,7 +143,8 @@ struct jobs {
     struct table_txn txn;
     int32_t numbers, batches;
     struct jobs_operator admin;
-    unsigned resumptions; /* of its webhook, that the owner has asked for */
+    bool was_short_of_space; /* on some node, which then need not wait for dead letters */
+    unsigned resumptions;    /* of its webhook, that the owner has asked for */
     unsigned deliveries, letters, operations;
     struct jobs *next;
 };

@@ -189,7 +189,9 @@ static void observe_acquired(void *arg, struct queue_acquired range)
                   (long long)range.last, range.deliveries);
     for (int64_t offset = range.first; offset <= range.last; offset++) {
         struct job *job = job_at(o->jobs, o->queue->name.partition, offset);
-        job->acquisitions++;
+        if (job->acquisitions++ == 0 || range.deliveries == 1)
+            job->was_begun_too_late |=
+                job->is_expiring || offset < o->jobs->partition[o->queue->name.partition].cleaned;
         const char *fault = fault_of_leader(o, job, range.deliveries);
         fault = fault ? fault : fault_of_history(o, job, range.deliveries);
         if (fault)

@@ -4,7 +4,10 @@
 #include "harness/jobs.h"
 #include "harness/tiered.h"
 
+#include "base/minmax.h"
+#include "broker/partitions/tier/space.h"
 #include "broker/queue_calls.h"
+#include "log/clean.h"
 
 struct jobs_scan {
     struct cluster *c;
@@ -71,7 +74,7 @@ static void read_job(const struct jobs_scan *s, const struct wire_batch *b,
     p->has_open_transaction |= job->kind == JOB_OPEN;
     job->earlier = job->key ? p->last_of[job->key] : NULL;
     if (job->earlier && s->jobs->is_compacted)
-        p->last_of[job->key]->is_excused = true;
+        p->last_of[job->key]->is_excused = p->last_of[job->key]->is_superseded = true;
     p->last_of[job->key] = job;
 }
 
@@ -135,14 +138,28 @@ static void scan_jobs(struct jobs_scan s, struct sim_node *n, const struct parti
         cluster_violation(s.c, "node %d cannot read its log", n->at + 1);
 }
 
+/* A queue skips the records that retention is about to remove, unless it has begun them. */
+static void follow_removals(struct jobs *j, const struct partition *replica)
+{
+    struct jobs_partition *p = &j->partition[replica->index];
+    while (p->expiring_end < replica->unfinished.expiring_end) {
+        struct job *job = job_at(j, replica->index, p->expiring_end++);
+        job->is_excused = job->is_expiring = true;
+    }
+    p->cleaned = max_i64(p->cleaned, plog_cleaned_offset(replica->log));
+}
+
 void jobs_follow(struct cluster *c, struct jobs *j, struct sim_node *n)
 {
     const struct topic_row *t = topic_by_name(n->broker, slice_str(j->topic));
     const struct topic_row *dead = topic_by_name(n->broker, slice_str(j->letters_topic));
+    j->was_short_of_space |= tier_space_is_short(n->broker);
     for (int32_t i = 0; t && i < JOBS_PARTITIONS; i++) {
         struct jobs_partition *p = &j->partition[i];
         if (t->partition[i])
             scan_jobs((struct jobs_scan){c, j, i, &p->end, .read = read_job}, n, t->partition[i]);
+        if (t->partition[i])
+            follow_removals(j, t->partition[i]);
         while (t->partition[i] && p->start < tiered_log_start(c, t->partition[i]->log))
             job_at(j, i, p->start++)->is_excused = true;
         if (dead && dead->partition[i])

@@ -347,6 +347,8 @@ static const struct cluster_plant share_plants[] = {
     {PLANT_KEYS_IGNORED, "safety 69", "a record does not wait for an earlier one with its key"},
     {PLANT_GIVEN_UP_IS_DROPPED, "safety 84",
      "a record that an operator gives up has no dead letter"},
+    {PLANT_RETENTION_IGNORES_QUEUES, "safety 283", "retention does not wait for dead letters"},
+    {PLANT_COMPACTION_IGNORES_QUEUES, "safety 283", "compaction does not wait for dead letters"},
     {0},
 };
 

@@ -74,21 +74,33 @@ void queue_shard_tell_leader(struct broker *b, const struct queue_name *name, en
     bytes_free(&payload);
 }
 
-/* Returns true if it has asked the leader. A queue whose records the partition has lost is left
- * closed, because a restore may bring them back. */
-static bool reopen_queue(struct broker *b, const struct coordinator *c, size_t at)
+/* Returns the queue's partition if its leader must have it open. A queue whose records the
+ * partition has lost is left closed, because a restore may bring them back. */
+static const struct view_partition *must_be_open(const struct broker *b,
+                                                 const struct coordinator *c, size_t at,
+                                                 struct queue_name *name)
 {
     struct queue_progress progress;
     if (!queue_store_progress(c->queues, at, &progress))
-        return false;
-    struct queue_name name = {progress.group, progress.topic, progress.partition};
-    const struct queue_head *head = queue_store_head(c->queues, &name);
+        return NULL;
+    *name = (struct queue_name){progress.group, progress.topic, progress.partition};
+    const struct queue_head *head = queue_store_head(c->queues, name);
     const struct topic_row *t = topic_by_id_live(b, head->topic_id);
-    if (!t || name.partition >= t->view->partitions_n || progress.front < head->front)
-        return false;
+    if (!t || name->partition >= t->view->partitions_n || progress.front < head->front)
+        return NULL;
     if (progress.unfinished == 0 && !unfinished_are_kept(t->view))
+        return NULL;
+    return &t->view->partition[name->partition];
+}
+
+/* Returns true if it has asked the leader. */
+static bool reopen_queue(struct broker *b, const struct coordinator *c, size_t at)
+{
+    struct queue_name name;
+    const struct view_partition *p = must_be_open(b, c, at, &name);
+    if (!p)
         return false;
-    const struct view_partition *p = &t->view->partition[name.partition];
+    const struct queue_head *head = queue_store_head(c->queues, &name);
     bool was_opened = head->token && head->leader_epoch == p->leader_epoch;
     if (p->leader < 0 || (was_opened && !c->reopening.asks_all))
         return false;
@@ -122,6 +134,42 @@ void queue_shard_reopen(struct broker *b, struct coordinator *c)
     c->reopening.timer.fire = reopen_fire;
     if (!broker_timer_is_set(&c->reopening.timer))
         broker_timer_set(b, &c->reopening.timer, REOPEN_MS);
+}
+
+/* Returns false unless this node certainly has the shard's latest state. */
+static bool list_shard(struct broker *b, int32_t shard, int32_t leader, struct bytes *out)
+{
+    const struct coordinator *c = b->coordinators.first;
+    while (c && c->partition->index != shard)
+        c = c->next;
+    if (!c || c->state != COORDINATOR_SERVES || groups_may_be_old(b, c))
+        return false;
+    for (size_t at = 0; at < queue_store_count(c->queues); at++) {
+        struct queue_name name;
+        const struct view_partition *p = must_be_open(b, c, at, &name);
+        if (p && p->leader == leader)
+            queue_name_put(out, &name);
+    }
+    return true;
+}
+
+void queue_shard_serve_list(struct broker *b, struct peer_incoming *in)
+{
+    const struct slice request = in->payload;
+    struct bytes names = {0};
+
+    /* An older view might not show what the caller leads. */
+    bool is_complete = b->view && request.n >= QUEUE_LIST_HEAD_BYTES &&
+                       b->view->version >= be64_get(request.p + sizeof(int32_t));
+    for (size_t at = QUEUE_LIST_HEAD_BYTES; is_complete && at + sizeof(int32_t) <= request.n;
+         at += sizeof(int32_t))
+        is_complete =
+            list_shard(b, (int32_t)be32_get(request.p + at), (int32_t)be32_get(request.p), &names);
+    if (is_complete)
+        peer_reply(b, in, 0, bytes_slice(&names));
+    else
+        peer_reply(b, in, WIRE_E_NOT_COORDINATOR, SLICE_NULL);
+    bytes_free(&names);
 }
 
 /* ---- life ---- */

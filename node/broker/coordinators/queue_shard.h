@@ -33,6 +33,7 @@ void queue_shard_tell_leader(struct broker *b, const struct queue_name *name, en
 int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group,
                           struct holder *holder);
 
+void queue_shard_serve_list(struct broker *b, struct peer_incoming *in);
 void queue_shard_serve_open(struct broker *b, struct peer_incoming *in);
 void queue_shard_serve_save(struct broker *b, struct peer_incoming *in);
 

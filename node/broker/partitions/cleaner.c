@@ -4,6 +4,7 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/superseded.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/transactions/stable.h"
 #include "broker/partitions/transactions/txn_cuts.h"
@@ -29,8 +30,9 @@ struct cleaner_work {
 struct cleaner {
     struct cleaner_turn *line; /* owned */
     size_t line_n, line_cap, line_at;
-    bool busy; /* compacting line[line_at - 1] */
-    int64_t began_ms;
+    bool busy;                   /* compacting line[line_at - 1] */
+    struct cleaner_work *paused; /* owned; its round waits for queues (superseded.h) */
+    int64_t began_ms, stepped_ms;
     uint64_t left_bytes;
     struct clean_counts before; /* the counts when the round began */
 
@@ -43,8 +45,16 @@ struct cleaner *cleaner_new(void)
     return MEM_NEW(struct cleaner);
 }
 
+static void work_free(struct work *w)
+{
+    clean_round_free(((struct cleaner_work *)w)->round);
+    mem_free(w);
+}
+
 void cleaner_free(struct cleaner *c)
 {
+    if (c->paused)
+        work_free(&c->paused->work);
     mem_free(c->line);
     mem_free(c);
 }
@@ -115,6 +125,7 @@ static struct clean_rules partition_rules(const struct broker *b, const struct p
     /* A record may supersede others only when no truncation or abort can remove it. */
     rules.below = min_i64(partition_stable_offset(p), transactions_kept_from(b, p));
     rules.purge_below = purge_below(b, p);
+    superseded_adjust_rules(b, p, &rules);
     return rules;
 }
 
@@ -161,12 +172,6 @@ static struct partition *partition_of(const struct broker *b, const struct clean
 static void work_run(struct work *w)
 {
     clean_round_step(((struct cleaner_work *)w)->round, w->disk);
-}
-
-static void work_free(struct work *w)
-{
-    clean_round_free(((struct cleaner_work *)w)->round);
-    mem_free(w);
 }
 
 static void step(struct broker *b, struct cleaner_work *w)
@@ -240,26 +245,33 @@ static void tell_done(const struct broker *b, const struct partition *p)
               LOG_I("ms", b->now_ms - c->began_ms));
 }
 
-void cleaner_worked(struct broker *b, struct work *work)
+/* Applies the result of a step, unless the round must pause. */
+static void apply_step(struct broker *b, struct cleaner_work *w)
 {
     ASSERT(b->partitions.cleaner->busy && b->partitions.cleaner->line_at > 0);
     struct cleaner *c = b->partitions.cleaner;
-    struct cleaner_work *w = (struct cleaner_work *)work;
     struct partition *p = partition_of(b, &c->line[c->line_at - 1]);
     struct err err = {0};
-    enum clean_state state =
-        store_clean_stepped(b->store, w->round, may_clean(b, p), &b->ops, &c->counts, &err);
+    enum superseded_decision decision = SUPERSEDED_GIVE_UP;
+    if (may_clean(b, p))
+        decision = superseded_check(b, p, w->round, b->now_ms - c->stepped_ms);
+    c->paused = decision == SUPERSEDED_PAUSE ? w : NULL;
+    if (c->paused)
+        return;
+    enum clean_state state = store_clean_stepped(
+        b->store, w->round, decision == SUPERSEDED_CONTINUE, &b->ops, &c->counts, &err);
     if (state == CLEAN_GOES_ON) {
         step(b, w);
         return;
     }
-    work_free(work);
+    work_free(&w->work);
     c->busy = false;
     c->left_bytes = 0;
     c->busy_ms += (uint64_t)(b->now_ms - c->began_ms);
     if (state == CLEAN_DONE) {
         c->rounds++;
         p->clean_again_ms = 0;
+        superseded_round_done(p);
         tell_done(b, p);
     } else if (state == CLEAN_FAILED && p) {
         c->failures++;
@@ -269,6 +281,12 @@ void cleaner_worked(struct broker *b, struct work *work)
                   LOG_T("why", err.msg));
     }
     begin_next(b);
+}
+
+void cleaner_worked(struct broker *b, struct work *work)
+{
+    b->partitions.cleaner->stepped_ms = b->now_ms;
+    apply_step(b, (struct cleaner_work *)work);
 }
 
 /* ---- the queue ---- */
@@ -282,13 +300,13 @@ static int by_urgency(const void *a, const void *b)
     return order ? order : (x->index > y->index) - (x->index < y->index);
 }
 
-static void line_up(struct broker *b, const struct partition *p)
+static void line_up(struct broker *b, struct partition *p)
 {
     ASSERT(!b->partitions.cleaner->busy);
     struct cleaner *c = b->partitions.cleaner;
     struct clean_rules rules = partition_rules(b, p);
     struct clean_need need = plog_clean_need(p->log, &rules, b->now_ms);
-    if (!need.supersedes && !need.purges)
+    if ((!need.supersedes && !need.purges) || !superseded_may_begin(b, p))
         return;
     MEM_ROOM(c->line, c->line_n, c->line_cap, 16);
     c->line[c->line_n++] =
@@ -299,6 +317,8 @@ void cleaner_tick(struct broker *b)
 {
     struct cleaner *c = b->partitions.cleaner;
     struct map_iter it = {0};
+    if (c->paused)
+        apply_step(b, c->paused);
     if (!c->busy && c->line_at == c->line_n) {
         c->line_n = c->line_at = 0;
         while (map_next(&b->partitions.topics_by_id, &it)) {

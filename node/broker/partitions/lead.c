@@ -5,6 +5,7 @@
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/unfinished.h"
 
 #include "base/log.h"
 
@@ -40,6 +41,7 @@ void lead_begin(struct broker *b, struct partition *p)
                            plog_written_offset(p->log), deferred_sync_committable(p), b->now_ms);
     p->led_since_ms = b->now_ms;
     start_lead(p);
+    unfinished_lead(b, p);
     cleaner_lead(b, p);
     log_event(LOG_DEBUG, "broker", "leads", LOG_S("topic", p->topic->name),
               LOG_I("partition", p->index), LOG_I("epoch", a.leader_epoch), LOG_I("end", end),

@@ -118,6 +118,24 @@ struct partition_kept {
     struct plog_place place; /* of the first kept record */
 };
 
+/* On a leader: what retention waits for, on behalf of queues (unfinished.h). */
+struct partition_unfinished {
+    int64_t doubted_ms; /* a queue that was stored by then may not be open */
+    int64_t asked_ms;   /* since when a list of the queues has been needed; 0: it is not */
+    /* Retention is about to delete the records below expiring_end. Those from expiring_from on
+     * become dead letters if they are begun. */
+    int64_t expiring_from, expiring_end;
+    bool ends_locks;                       /* also those that a worker holds */
+    int64_t awaited_end, awaited_since_ms; /* the oldest deletion that still waits; 0: none */
+};
+
+/* What compaction waits for, on behalf of queues (superseded.h). */
+struct partition_superseded {
+    int64_t blocked_since_ms;   /* on a leader: when it gave up a round; 0: the last one finished */
+    int64_t again_ms;           /* the earliest time of the next round */
+    int64_t below, purge_below; /* the followers' limits, as last sent or received */
+};
+
 /* The time of the first kept record, remembered to spare the disk (quarantine_report.c). */
 struct partition_oldest {
     int64_t offset, time_ms;
@@ -386,6 +404,18 @@ struct partition {
      * New leader: its versions are outdated.
      * Cut: likewise. */
     struct partition_kept kept;
+
+    /* Retention of the records that queues have not finished.
+     * Owner: unfinished.c
+     * New leader: it begins anew if this node leads.
+     * Cut: likewise. */
+    struct partition_unfinished unfinished;
+
+    /* Compaction of such records.
+     * Owner: superseded.c
+     * New leader: no change.
+     * Cut: no change. */
+    struct partition_superseded superseded;
 
     /* A cache of the age of kept records.
      * Owner: broker/quarantine_report.c

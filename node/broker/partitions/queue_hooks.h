@@ -4,12 +4,28 @@
 
 #include "broker/partitions/partition.h"
 
+struct clean_removals;
+
+enum unfinished_kind {
+    UNFINISHED_ANY,    /* also one that no worker has reached */
+    UNFINISHED_NEEDED, /* likewise, but only in the queues that keep dead letters */
+    UNFINISHED_BEGUN,  /* of those, one that the queue has begun */
+};
+
+/* What keeps some records in the log. */
+enum eviction { EVICTION_DONE, EVICTION_AWAITS_LETTERS, EVICTION_AWAITS_LOCKS };
+
 struct queue_hooks {
     void (*moved)(struct broker *b, struct partition *p); /* the high watermark or the log start */
     void (*resign)(struct broker *b, struct partition *p, int16_t error); /* clears p->queues */
     void (*deleted)(struct broker *b, struct partition *p); /* its topic is soft-deleted */
-    /* The first offset that some queue has not finished; INT64_MAX: no queue counts. */
-    int64_t (*first_unfinished)(const struct broker *b, const struct partition *p);
+    /* The first such record from this offset on; INT64_MAX: there is none. */
+    int64_t (*first_unfinished)(const struct broker *b, const struct partition *p,
+                                enum unfinished_kind kind, int64_t from);
+    void (*expiring)(struct broker *b, struct partition *p); /* p->unfinished has changed */
+    /* Compaction is about to remove these records. Call it again each tick until it is done. */
+    enum eviction (*evict)(struct broker *b, struct partition *p,
+                           const struct clean_removals *removals, bool ends_locks);
 };
 
 #endif

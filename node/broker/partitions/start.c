@@ -14,6 +14,7 @@
 #include "broker/partitions/unfinished.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "catalogue/restore/view_hold.h"
 #include "catalogue/retention.h"
 #include "log/arrival.h"
@@ -129,22 +130,23 @@ void start_retain(struct broker *b)
     struct map_iter it = {0};
     while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
-        int64_t deferred_until_ms =
-            view_expiry_deferred_until(b->view, t->view, t->longest_retention_ms, b->time_ms);
+        bool defers_expiry =
+            view_defers_expiry(b->view, t->view, t->longest_retention_ms, b->time_ms);
         for (int32_t i = 0; i < t->partitions_n; i++) {
             struct partition *p = t->partition[i];
             if (!p || !p->lead)
                 continue;
-            plog_defer_expiry(p->log, deferred_until_ms);
+            plog_defer_expiry(p->log, defers_expiry);
+            unfinished_tick(b, p);
             if (!site_originates(&b->view->site)) {
                 start_wish(b, p, plog_start_wanted(p->log)); /* a coordinator may have raised it */
             } else if (!p->tier) {                           /* else tier/retain.c decides */
                 int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
-                offset = unfinished_limit_start(b, p, offset);
                 offset = kept_records_limit_start(b, p, offset);
-                int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
-                if (!view_suspends_retention(b->view, t->view))
-                    start_wish(b, p, offset < stable ? offset : stable);
+                offset = min_i64(offset, partition_stable_offset(p)); /* transactions stay whole */
+                if (view_suspends_retention(b->view, t->view))
+                    offset = 0;
+                start_wish(b, p, unfinished_limit_start(b, p, offset));
                 start_wish(b, p, start_cut(p));
             }
             start_raise(b, p); /* the ISR may be another one */

@@ -116,6 +116,11 @@ struct partitions {
     struct comparisons comparisons;
     struct positions_inquiry positions;
 
+    /* Queues (unfinished.c, superseded.c). */
+    int64_t queues_listed_ms; /* those that were stored before this time have been opened */
+    bool needs_queue_list;
+    int64_t limits_send_ms; /* when followers get all limits of compaction again */
+
     struct usage_state usage;
     struct storage_rounds *storage;  /* owned; NULL: no team has had a limit (team_storage.h) */
     uint64_t storage_definitions;    /* view_definitions_version, when the limits were read */

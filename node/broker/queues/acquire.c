@@ -145,13 +145,15 @@ static bool has_nothing(const struct acquisition *a, const struct wire_batch *ba
            (a->part->take->settings.committed && queue_reader_is_aborted(&a->reader));
 }
 
-/* Tells the queue of each gap from `offset` on, and of at most `most` new records. */
+/* Tells the queue of each gap from `offset` to `last`, and of at most `most` new records. */
 static void admit_records(struct led_queue *q, const struct queue_decoded *d, int64_t offset,
-                          int64_t most)
+                          int64_t last, int64_t most)
 {
     int64_t front = queue_front(q->core);
     for (size_t i = queue_decoded_place(d, offset); i < d->records_n; i++) {
         int64_t at = wire_record_offset(&d->batch, &d->record[i]);
+        if (at > last)
+            break;
         if (led_queue_is_erased(q, &d->batch, &d->record[i]))
             continue;
         (void)queue_skip(q->core, offset, at - 1);
@@ -161,16 +163,17 @@ static void admit_records(struct led_queue *q, const struct queue_decoded *d, in
             queue_admit(q->core, at, at, q->ordered ? queue_key(d->record[i].key) : 0);
         offset = at + 1;
     }
-    (void)queue_skip(q->core, offset, wire_batch_last_offset(&d->batch));
+    (void)queue_skip(q->core, offset, last);
 }
 
 /* Admits no more new records than are about to be acquired. With ordering it is not known how many
  * that takes. */
-static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset, int64_t most)
+static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset, int64_t last,
+                        int64_t most)
 {
     struct led_queue *q = a->queue;
     const struct wire_batch *batch = &a->reader.batch;
-    int64_t last = wire_batch_last_offset(batch), front = queue_front(q->core);
+    int64_t front = queue_front(q->core);
     if (batch->records_count == 0) {
         led_queue_skip_empty_batch(b, q, offset, last);
         return;
@@ -186,7 +189,7 @@ static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset,
     const struct queue_decoded *d =
         has_gaps || (q->ordered && has_new) ? queue_reader_decode(b, &a->reader) : NULL;
     if (d)
-        admit_records(q, d, offset, q->ordered && has_new ? INT64_MAX : most);
+        admit_records(q, d, offset, last, q->ordered && has_new ? INT64_MAX : most);
     else if (has_new) /* also one that cannot be decoded: its holder will reject it */
         queue_admit(q->core, front, min_i64(last, front + most - 1), 0);
 }
@@ -212,7 +215,7 @@ static bool acquire_batch(struct broker *b, struct acquisition *a, struct queue_
     ASSERT(most > 0);
     const struct wire_batch *batch = &a->reader.batch;
     struct led_queue *q = a->queue;
-    int64_t last = wire_batch_last_offset(batch);
+    int64_t last = queue_reader_last(&a->reader, offset);
     struct queue_take_part *part = a->part;
     uint64_t before_bytes = part->size_bytes;
     if (budget->records_n > 0 && (int64_t)a->reader.size_bytes > budget->bytes)
@@ -222,12 +225,12 @@ static bool acquire_batch(struct broker *b, struct acquisition *a, struct queue_
     int64_t had_n = budget->records_n + part->take->has_records;
     a->request.records_n = had_n;
     if (offset < queue_front(q->core)) {
-        admit_batch(b, a, offset, 0);
+        admit_batch(b, a, offset, last, 0);
         queue_acquire(q->core, &q->policy, &a->request, offset, last);
     }
     int64_t front = queue_front(q->core);
     if (front <= last && a->request.remaining > 0) {
-        admit_batch(b, a, front, a->request.remaining);
+        admit_batch(b, a, front, last, a->request.remaining);
         queue_acquire(q->core, &q->policy, &a->request, front, last);
     }
     int64_t n = a->request.records_n - had_n;
@@ -243,6 +246,35 @@ static bool acquire_batch(struct broker *b, struct acquisition *a, struct queue_
         budget->records = 0; /* a record goes alone */
     part->take->is_closed |= a->request.is_closed && n > 0 && a->request.records_n == 1;
     return a->request.remaining > 0 && part->pieces_n < QUEUE_PIECES_MAX;
+}
+
+static void acquire_batches(struct broker *b, struct acquisition *a, struct queue_budget *budget)
+{
+    struct queue_take_part *part = a->part;
+    struct led_queue *q = a->queue;
+    struct queue_stats stats = queue_stats(q->core);
+    int64_t wanted = fair_share(a, &stats, budget->records);
+    int64_t locks = (q->settings.held_max > 0 ? q->settings.held_max : QUEUE_HELD) - stats.held;
+    budget->could_acquire |= part->take->max_records == 0 && locks > 0;
+    while (part->records_n < min_i64(wanted, locks)) {
+        int64_t offset = queue_next(q->core);
+        bool was_copy = a->reader.is_copy;
+        enum queue_read found = queue_reader_seek(b, &a->reader, offset);
+        if (found == QUEUE_READ_FAILED && part->records_n == 0)
+            part->error = WIRE_E_KAFKA_STORAGE_ERROR;
+        if (found != QUEUE_READ_FOUND)
+            break;
+        /* A copy may lie within a batch of the log, but the batches of a response must ascend. */
+        if (part->records_n > 0 && a->reader.is_copy != was_copy &&
+            queue_copies_fill_gaps(q->partition))
+            break;
+        /* As in Kafka, only a new batch is acquired beyond the limit of a take. */
+        bool whole =
+            !part->take->strict && offset >= stats.front && offset <= a->reader.batch.base_offset;
+        if (!acquire_batch(b, a, budget, offset,
+                           (whole ? locks : min_i64(wanted, locks)) - part->records_n))
+            break;
+    }
 }
 
 /* Returns true if the queue may deliver: it needs no keys, or has read them all. */
@@ -286,6 +318,10 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
     }
     if (q->writer.lacks_room)
         return;
+    if (b->now_ms < q->paused_until_ms && queue_next(q->core) < q->paused_end) {
+        led_queue_wake_in(b, q, q->paused_until_ms - b->now_ms);
+        return;
+    }
     /* Only a worker's take knows whether the group asks for ordering. */
     if (!q->ordered && !take->settings.ordered && !take->settings.must_exist)
         queue_clear_keys(q->core, b->now_ms);
@@ -305,21 +341,5 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
         return;
     if (!read_missing_keys(b, &a))
         return;
-    struct queue_stats stats = queue_stats(q->core);
-    int64_t wanted = fair_share(&a, &stats, budget->records);
-    int64_t locks = (q->settings.held_max > 0 ? q->settings.held_max : QUEUE_HELD) - stats.held;
-    budget->could_acquire |= take->max_records == 0 && locks > 0;
-    while (part->records_n < min_i64(wanted, locks)) {
-        int64_t offset = queue_next(q->core);
-        enum queue_read found = queue_reader_seek(b, &a.reader, offset);
-        if (found == QUEUE_READ_FAILED && part->records_n == 0)
-            part->error = WIRE_E_KAFKA_STORAGE_ERROR;
-        if (found != QUEUE_READ_FOUND)
-            break;
-        /* As in Kafka, only a new batch is acquired beyond the limit of a take. */
-        bool whole = !take->strict && offset >= stats.front && offset <= a.reader.batch.base_offset;
-        if (!acquire_batch(b, &a, budget, offset,
-                           (whole ? locks : min_i64(wanted, locks)) - part->records_n))
-            break;
-    }
+    acquire_batches(b, &a, budget);
 }

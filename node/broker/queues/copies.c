@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
+#include "log/clean.h"
 #include "policy/delivery/quarantine.h"
 #include "queue/retry.h"
 #include "wire/record_identity.h"
@@ -27,6 +28,7 @@ struct queue_copies {
     bool is_scanned;     /* that was its end, after the last redrive */
     bool has_others;     /* it has records that are no copies, so nothing is deleted there */
     int64_t needed_end;  /* of the last batch that had a copy of an unfinished record */
+    int64_t last_origin; /* the highest offset in by_origin */
     int64_t trimmed;     /* the unfinished records below this offset were found to have copies */
     int64_t wanted;      /* the ID of a copy that must be loaded; 0: none */
 
@@ -190,6 +192,7 @@ static void copies_load(struct queue_copies *c, const struct view_topic *t, stru
         *copy = (struct queue_copy){it.batch.base_offset, batch_of_copy(q, &it)};
         MEM_ROOM(c->loaded, c->loaded_n, c->loaded_cap, 16);
         c->loaded[c->loaded_n++] = id;
+        c->last_origin = max_i64(c->last_origin, it.origin);
         c->needed_end = max_i64(c->needed_end, wire_batch_last_offset(&it.batch) + 1);
     }
     c->has_others |= it.has_others;
@@ -297,7 +300,9 @@ void queue_copies_step(struct broker *b, struct led_queue *q)
     }
     /* A copy goes only when no leader can find its record unfinished. Later copies stay, because
      * their redrive may not have reached the queue yet. */
-    if (queue_stats(q->core).start < partition_start(q->partition) ||
+    int64_t start = partition_start(q->partition);
+    if (queue_stats(q->core).start < start ||
+        queue_copies_next(q, start, c->last_origin) <= c->last_origin ||
         queue_saved(q->core) < queue_changes(q->core))
         return;
     if (c->needed_end > 0 && !c->has_others)
@@ -319,6 +324,37 @@ void queue_copies_rescan(struct broker *b, struct led_queue *q)
 }
 
 /* ---- the queue's questions ---- */
+
+bool queue_copies_fill_gaps(const struct partition *p)
+{
+    return p->topic->view->compaction.on || plog_cleaned_offset(p->log) > partition_start(p);
+}
+
+void queue_copies_opened(struct broker *b, struct led_queue *q)
+{
+    if (queue_copies_fill_gaps(q->partition) && queue_stats(q->core).unfinished > 0)
+        (void)copies_open(b, q);
+}
+
+int64_t queue_copies_next(const struct led_queue *q, int64_t first, int64_t last)
+{
+    const struct queue_copies *c = q->copies;
+    struct queue_record r;
+    if (!c || !queue_copies_fill_gaps(q->partition))
+        return last + 1;
+
+    /* Until the scan has ended, any unfinished record may have a copy. */
+    for (; queue_record_from(q->core, first, &r) && r.offset <= last; first = r.offset + 1)
+        if (!c->is_scanned || idmap_get(&c->by_origin, (uint64_t)r.offset + 1))
+            return r.offset;
+    return last + 1;
+}
+
+bool queue_copies_cover(const struct led_queue *q, int64_t offset)
+{
+    return q->copies && (offset < partition_start(q->partition) ||
+                         queue_copies_next(q, offset, offset) == offset);
+}
 
 int64_t queue_copies_trim(struct broker *b, struct led_queue *q, int64_t start)
 {

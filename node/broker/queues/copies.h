@@ -1,9 +1,9 @@
 /* A dead letter outlasts its record. To return such a letter to its queue, a redrive stores a
  * *copy* in the group's first retry topic, and makes the record's offset unfinished again, although
- * it is below the log start. The queue delivers the copy at that offset, so its workers notice
- * nothing.
+ * it is below the log start or compaction has removed it. The queue delivers the copy at that
+ * offset, so its workers notice nothing.
  *
- * Nothing else is stored. A queue that has unfinished offsets below the log start scans the retry
+ * Nothing else is stored. A queue that may have such unfinished offsets scans the retry
  * topic, and forgets those that have no copy. When the others are finished, it deletes the copies.
  */
 #ifndef BROKER_QUEUES_COPIES_H
@@ -47,10 +47,17 @@ bool queue_letter_next_header(struct wire_header_iter *it, struct wire_record_he
 
 /* Call after offsets that have copies were made unfinished. */
 void queue_copies_rescan(struct broker *b, struct led_queue *q);
+/* Can the log lack a record above its start that a copy may replace? */
+bool queue_copies_fill_gaps(const struct partition *p);
+void queue_copies_opened(struct broker *b, struct led_queue *q); /* call when it has its core */
+/* Is this offset read from a copy, or may it be? */
+bool queue_copies_cover(const struct led_queue *q, int64_t offset);
+/* The first such offset of a range above the log start; last + 1: there is none. */
+int64_t queue_copies_next(const struct led_queue *q, int64_t first, int64_t last);
 /* Forgets the unfinished records below the log start, unless they have copies or may have some.
  * Returns their number. */
 int64_t queue_copies_trim(struct broker *b, struct led_queue *q, int64_t start);
-/* For an unfinished offset below the log start: a batch with only its record, borrowed for this
+/* For an offset that a copy covers: a batch with only its record, borrowed for this
  * step. NULL: the queue is notified when it is worth asking again. */
 struct buf *queue_copies_read(struct broker *b, struct led_queue *q, int64_t offset);
 void queue_copies_step(struct broker *b, struct led_queue *q);

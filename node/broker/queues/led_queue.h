@@ -3,7 +3,7 @@
 #ifndef BROKER_QUEUES_LED_QUEUE_H
 #define BROKER_QUEUES_LED_QUEUE_H
 
-#include "broker/partitions/partition.h"
+#include "broker/partitions/queue_hooks.h"
 #include "broker/queues/acknowledge.h"
 #include "broker/queues/copies.h"
 #include "broker/queues/take.h"
@@ -60,6 +60,7 @@ struct queue_letter_writer {
     int64_t again_ms;
     int64_t failing_ms;          /* since when it has been failing; 0: it is not */
     bool lacks_room;             /* its team can keep no more, so the queue delivers nothing */
+    bool is_urgent;              /* retention or compaction waits for letters, which need no room */
     struct queue_reason *reason; /* owned */
     size_t reasons_n, reasons_cap;
 };
@@ -102,11 +103,12 @@ struct led_queue {
     int64_t erased_sequence;     /* of the partition's erasures, when they were last looked at */
     int64_t erased_again_ms; /* not 0: an erased record was held then; look again at this time */
     int64_t history_offset;  /* of the newest change when it was opened */
-    int64_t lost_ms;         /* when retention last took an unfinished record; 0: never */
-    int64_t ready_ms;        /* since when some record has been ready; 0: none is */
-    bool had_webhook;        /* at some time since it was opened */
-    bool has_worker;         /* its last consumer was not a webhook */
-    bool is_unrequested;     /* only its coordinator has asked for it */
+    int64_t paused_end, paused_until_ms; /* for compaction, it delivers nothing below this offset */
+    int64_t lost_ms;     /* when retention last took an unfinished record; 0: never */
+    int64_t ready_ms;    /* since when some record has been ready; 0: none is */
+    bool had_webhook;    /* at some time since it was opened */
+    bool has_worker;     /* its last consumer was not a webhook */
+    bool is_unrequested; /* only its coordinator has asked for it */
 
     TAILQ_HEAD(take_parts, queue_take_part) takes;
     TAILQ_HEAD(, queue_ack_item) acks;
@@ -206,10 +208,26 @@ void led_queue_call(struct broker *b, struct led_queue *q); /* opens or saves, i
 /* Before the queue of a replaced leader is closed. The save is sent at the end of the step. */
 void led_queue_save_last(struct broker *b, struct led_queue *q);
 void led_queues_send_last_saves(struct broker *b);
-/* Forgets the records that retention has removed, unless a redrive has copied them. */
+/* Begins to open a queue that its coordinator has named, if it is not open. */
+void led_queue_reopen(struct broker *b, const struct queue_name *name);
+
+/* ---- listing.c: asking the coordinators which queues must be open ---- */
+
+bool queues_listing_step(struct broker *b); /* false if there was nothing to do */
+void queues_listing_free(struct broker *b);
+
+/* ---- removal.c: records that leave the log ---- */
+
+/* Gives up or skips the records that retention is about to remove, and forgets those that it has
+ * removed, unless a redrive has copied them. */
 void led_queue_trim(struct broker *b, struct led_queue *q);
 /* Forgets the offsets of an empty batch, and reports the loss of unfinished records. */
 void led_queue_skip_empty_batch(struct broker *b, struct led_queue *q, int64_t first, int64_t last);
+/* These two do for one queue what the hooks of the same name do (queue_hooks.h). */
+int64_t led_queue_first_unfinished(const struct broker *b, struct led_queue *q,
+                                   enum unfinished_kind kind, int64_t from);
+enum eviction led_queue_evict(struct broker *b, struct led_queue *q,
+                              const struct clean_removals *removals, bool ends_locks);
 
 /* ---- reader.c: the batches of the partition ---- */
 
@@ -228,6 +246,7 @@ struct queue_reader {
     struct buf *tiered;      /* if not NULL, the range is in this borrowed buffer, */
     struct slice aborted;    /* and these are its aborted transactions */
     struct wire_batch batch; /* the header of the current one */
+    bool is_copy;            /* that is a redrive's copy (copies.h) */
     uint64_t position, size_bytes;
     uint32_t batches;
     uint64_t decoded_bytes;
@@ -238,6 +257,8 @@ struct queue_reader {
 void queue_reader_init(struct queue_reader *r, struct led_queue *q, int64_t limit);
 /* Moves to the batch that covers the offset. */
 enum queue_read queue_reader_seek(struct broker *b, struct queue_reader *r, int64_t offset);
+/* The last offset from this one on that the current batch stands for: copies may fill its gaps. */
+int64_t queue_reader_last(const struct queue_reader *r, int64_t offset);
 bool queue_reader_is_aborted(const struct queue_reader *r); /* the current batch */
 /* Decodes the current batch. NULL: it cannot be read. */
 const struct queue_decoded *queue_reader_decode(struct broker *b, struct queue_reader *r);

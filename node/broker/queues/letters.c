@@ -82,6 +82,20 @@ static const char *cause_text(enum queue_cause cause)
                : "the consumer released the record on its last attempt";
 }
 
+/* Which of the two it was is not stored, so the topic's settings must tell. */
+static const char *eviction_text(const struct led_queue *q, int64_t offset,
+                                 char text[QUEUE_REASON_MAX_BYTES])
+{
+    const struct view_topic *t = q->partition->topic->view;
+    const char *release = queue_releases_find(&q->releases, offset), *remover = "retention";
+    if (t->compaction.on)
+        remover = t->cleanup == CLEANUP_COMPACT ? "compaction" : "retention or compaction";
+    (void)snprintf(text, QUEUE_REASON_MAX_BYTES,
+                   "%s was about to remove the record before the group had finished it%s%s",
+                   remover, *release ? "; it was last released with the reason: " : "", release);
+    return text;
+}
+
 struct wire_record queue_letters_without_failure(const struct wire_record *record,
                                                  const struct wire_record_header *own, size_t own_n,
                                                  struct bytes *kept)
@@ -109,6 +123,11 @@ static void letter_add(struct led_queue *q, const struct queue_letter *letter,
 {
     struct queue_reason reason = reason_of(&q->writer, letter->offset);
     struct slice why = slice_str(reason.text ? reason.text : cause_text(letter->cause));
+    char eviction[QUEUE_REASON_MAX_BYTES];
+    if (letter->cause == QUEUE_UNTRIED) {
+        why = slice_str(eviction_text(q, letter->offset, eviction));
+        reason.principal = NULL;
+    }
     if (!record)
         why = SLICE_LIT("the record's batch cannot be decoded, so the record was not copied");
     char partition[NUMBER_SIZE], offset[NUMBER_SIZE], attempts[NUMBER_SIZE];
@@ -155,7 +174,7 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
     if (r->batch.records_count == 0) {
         led_queue_skip_empty_batch(
             b, q, letter->offset,
-            min_i64(wire_batch_last_offset(&r->batch), queue_front(q->core) - 1));
+            min_i64(queue_reader_last(r, letter->offset), queue_front(q->core) - 1));
         return QUEUE_READ_FOUND;
     }
     const struct queue_decoded *d = queue_reader_decode(b, r);
@@ -227,6 +246,7 @@ static void batch_build(struct broker *b, struct led_queue *q)
     if (!has_letters) {
         reasons_drop(writer, NULL);
         writer->failing_ms = 0;
+        writer->is_urgent = false;
         return;
     }
     queue_reader_init(&reader, q, visible_offset(b, AUDIENCE_TOOL, q->partition, false));
@@ -341,6 +361,19 @@ void queue_letters_send(struct broker *b, struct peer_call *call, const struct v
     bytes_free(&payload);
 }
 
+/* A queue that has found no room waits for it, even if its letters were urgent and are written. */
+static void await_room(struct broker *b, struct led_queue *q)
+{
+    if (!q->writer.lacks_room)
+        return;
+    const struct view_topic *t = queue_letters_topic(b, q->name.topic, q->name.group);
+    q->writer.lacks_room = t && !team_storage_can_keep(topic_by_id(b, t->id.bytes));
+    if (q->writer.lacks_room)
+        led_queue_wake_in(b, q, ROOM_AGAIN_MS);
+    else
+        q->notified = true;
+}
+
 void queue_letters_step(struct broker *b, struct led_queue *q)
 {
     ASSERT(q->core);
@@ -348,8 +381,7 @@ void queue_letters_step(struct broker *b, struct led_queue *q)
     if (peer_call_is_pending(&writer->call) || b->now_ms < writer->again_ms)
         return;
     writer->again_ms = 0;
-    q->notified |= writer->lacks_room;
-    writer->lacks_room = false;
+    await_room(b, q);
     if (writer->is_outdated) { /* it is built again with the same sequence number */
         writer->is_outdated = false;
         builder_clear(writer);
@@ -363,10 +395,11 @@ void queue_letters_step(struct broker *b, struct led_queue *q)
     if (!t)
         return;
 
-    /* Without room the records stay unfinished, and the queue waits so that no more fail. */
+    /* Without room the records stay unfinished, and the queue waits so that no more fail. The
+     * topic must not grow meanwhile, so urgent letters exceed the room by what was begun. */
     const struct topic_row *dead = topic_by_id(b, t->id.bytes);
     writer->lacks_room = !team_storage_can_keep(dead);
-    if (writer->lacks_room) {
+    if (writer->lacks_room && !writer->is_urgent) {
         write_failed(b, q, ROOM_AGAIN_MS);
         return;
     }

@@ -40,11 +40,13 @@ void led_queue_locks_opened(const struct broker *b, struct led_queue *q)
 void led_queue_locking(const struct broker *b, struct led_queue *q, int64_t lock_ms)
 {
     int64_t at_ms = b->now_ms + (lock_ms > QUEUE_LOCK_MS ? 0 : QUEUE_LOCK_SAVE_MS);
-    if (b->view->nodes_n == 1)
-        return; /* no other node can become the leader */
-    if (!stores_locks(q->name.group))
-        return;
-    store_locks(q);
+
+    /* A single node has no successor for its locks. The save still shows that the records are
+     * begun, which is less urgent. */
+    if (b->view->nodes_n > 1 && stores_locks(q->name.group))
+        store_locks(q);
+    else
+        at_ms = b->now_ms + QUEUE_LOCK_SAVE_MS;
     if (!q->locks_ms || at_ms < q->locks_ms)
         q->locks_ms = at_ms;
 }

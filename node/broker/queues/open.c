@@ -3,10 +3,10 @@
 #include "broker/catalogue_wait.h"
 #include "broker/partitions/record_time.h"
 #include "broker/partitions/tier/read.h"
+#include "broker/partitions/unfinished.h"
 #include "broker/partitions/visible.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
-#include "broker/site.h"
 #include "catalogue/development.h"
 
 #include "base/codec.h"
@@ -23,15 +23,8 @@ struct partition *led_queue_partition(const struct broker *b, const struct topic
     struct topic_row *t = topic_by_id_live(b, topic->bytes);
     *error = WIRE_E_UNKNOWN_TOPIC_ID;
     struct partition *p = t ? partition_find(b, t, index, error) : NULL;
-    if (p && !broker_originates(b)) {
-        *error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
-        return NULL;
-    }
-    if (!p || b->view->restore == RESTORE_NONE ||
-        (b->view->restore == RESTORE_BESIDE && !view_topic_is_restoring(b->view, t->view) &&
-         !view_history(t->view, index).refilling))
+    if (!p || unfinished_serves_queues(b, p))
         return p;
-    /* A queue that opened now would take the place of the one in the backup. */
     *error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
     return NULL;
 }
@@ -83,41 +76,6 @@ bool led_queue_keeps_dead_letters(const struct broker *b, struct led_queue *q)
     return led_queue_policy(b, q)->dead_letters;
 }
 
-static void report_loss(struct broker *b, struct led_queue *q, int64_t lost)
-{
-    if (lost == 0 || led_queue_is_abandoned(b, q))
-        return;
-    b->queues.lost += (uint64_t)lost;
-    q->lost_ms = b->now_ms;
-    log_event(LOG_WARN, "queues", "unfinished records were removed from the log",
-              LOG_S("group", q->name.group), LOG_S("topic", q->name.topic),
-              LOG_I("partition", q->name.partition), LOG_I("records", lost));
-}
-
-void led_queue_trim(struct broker *b, struct led_queue *q)
-{
-    ASSERT(q->core);
-    int64_t start = partition_start(q->partition);
-    q->trimmed = start;
-    if (queue_stats(q->core).start >= start) /* a held record stays until its attempt ends */
-        return;
-    int64_t unreached = max_i64(0, start - queue_front(q->core));
-    (void)queue_skip(q->core, queue_front(q->core), start - 1);
-    int64_t skipped = queue_copies_trim(b, q, start);
-    if (start > q->partition->emptied_offset) /* a reset is no loss */
-        report_loss(b, q, unreached + skipped);
-}
-
-/* Unless compaction or an erasure has emptied the batch, its records were skipped as damaged. */
-void led_queue_skip_empty_batch(struct broker *b, struct led_queue *q, int64_t first, int64_t last)
-{
-    const struct view_topic *topic = q->partition->topic->view;
-    int64_t forgotten = queue_skip(q->core, first, last);
-    if (forgotten == 0 || topic->compaction.on)
-        return;
-    report_loss(b, q, max_i64(0, forgotten - led_queue_count_erased(b, q, first, last)));
-}
-
 /* ---- calls ---- */
 
 static struct queue_time time_of(const struct broker *b)
@@ -134,6 +92,7 @@ static int16_t opened(struct broker *b, struct led_queue *q, struct slice respon
     q->core =
         queue_open(&state, plog_end_offset(q->partition->log), time_of(b), &b->queues.counters);
     led_queue_locks_opened(b, q);
+    queue_copies_opened(b, q);
     led_queue_follow_webhook(b, q);
     for (struct queue_take_part *part = TAILQ_FIRST(&q->takes); part; part = TAILQ_NEXT(part, link))
         broker_timer_set(b, &part->take->timer, 0); /* some have waited only for this */
@@ -419,4 +378,20 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
     q->is_unrequested = false;
     led_queue_mark(b, q);
     return q;
+}
+
+/* Half of the node's limit is left for the queues that workers ask for. */
+void led_queue_reopen(struct broker *b, const struct queue_name *name)
+{
+    int16_t error;
+    const struct topic_row *t = topic_by_name(b, name->topic);
+    struct partition *p = t ? led_queue_partition(b, &t->id, name->partition, &error) : NULL;
+    if (!p || led_queue_find(p, name->group) || b->queues.n >= QUEUES_MAX / 2)
+        return;
+    struct view_share share = view_group_of(b->view, name->group).share;
+    struct queue_settings settings = queue_settings_of(b, &share);
+    settings.must_exist = true;
+    struct led_queue *q = led_queue_get(b, p, name->group, &settings, &error);
+    if (q)
+        q->is_unrequested = true;
 }

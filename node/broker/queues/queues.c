@@ -30,6 +30,9 @@ static void led_queue_close(struct broker *b, struct led_queue *q, int16_t error
 {
     ASSERT(b->queues.n > 0);
     struct led_queue **at = &q->partition->queues;
+    /* It was fenced, its stored state was replaced, or its coordinator has not responded. */
+    if (error == WIRE_E_NOT_LEADER_OR_FOLLOWER || (!error && !q->core))
+        unfinished_doubt(b, q->partition);
     queue_takes_fail(b, q, error);
     queue_acks_complete(b, q, error);
     queue_claims_end(b, q);
@@ -66,6 +69,7 @@ void queues_free(struct broker *b)
         q->partition->queues = NULL;
         led_queue_free(b, q);
     }
+    queues_listing_free(b);
     share_free(b->queues.open);
     mem_free(b->queues.reservation);
     bytes_free(&b->queues.last_saves);
@@ -125,34 +129,49 @@ static void hook_deleted(struct broker *b, struct partition *p)
     }
 }
 
-static int64_t hook_first_unfinished(const struct broker *b, const struct partition *p)
+static int64_t hook_first_unfinished(const struct broker *b, const struct partition *p,
+                                     enum unfinished_kind kind, int64_t from)
 {
     int64_t first = INT64_MAX;
-    for (const struct led_queue *q = p->queues; q; q = q->sibling)
-        if (!led_queue_is_abandoned(b, q))
-            first = min_i64(first, q->core ? queue_stats(q->core).start : 0);
+    for (struct led_queue *q = p->queues; q; q = q->sibling)
+        first = min_i64(first, led_queue_first_unfinished(b, q, kind, from));
     return first;
+}
+
+static void led_queue_fire(struct broker *b, struct broker_timer *timer)
+{
+    led_queue_notify(b, OWNER_OF(timer, struct led_queue, timer));
+}
+
+/* It may be called after the queues' part of a step. */
+static void hook_expiring(struct broker *b, struct partition *p)
+{
+    for (struct led_queue *q = p->queues; q; q = q->sibling) {
+        if (!q->core || queue_stats(q->core).start >= p->unfinished.expiring_end)
+            continue;
+        q->timer.fire = led_queue_fire;
+        broker_timer_set(b, &q->timer, 0);
+    }
+}
+
+static enum eviction hook_evict(struct broker *b, struct partition *p,
+                                const struct clean_removals *removals, bool ends_locks)
+{
+    enum eviction all = EVICTION_DONE;
+    for (struct led_queue *q = p->queues; q; q = q->sibling) {
+        enum eviction one = led_queue_evict(b, q, removals, ends_locks);
+        all = one > all ? one : all;
+        led_queue_notify(b, q);
+    }
+    return all;
 }
 
 const struct queue_hooks queue_hooks = {.moved = hook_moved,
                                         .resign = hook_resign,
                                         .deleted = hook_deleted,
-                                        .first_unfinished = hook_first_unfinished};
-
-/* Half of the node's limit is left for the queues that workers ask for. */
-static void reopen(struct broker *b, const struct partition *p, struct slice group)
-{
-    int16_t error;
-    struct partition *served = led_queue_partition(b, &p->topic->id, p->index, &error);
-    struct view_share share = view_group_of(b->view, group).share;
-    struct queue_settings settings = queue_settings_of(b, &share);
-    settings.must_exist = true;
-    if (!served || b->queues.n >= QUEUES_MAX / 2)
-        return;
-    struct led_queue *q = led_queue_get(b, served, group, &settings, &error);
-    if (q)
-        q->is_unrequested = true;
-}
+                                        .first_unfinished = hook_first_unfinished,
+                                        .expiring = hook_expiring,
+                                        .evict = hook_evict};
 
 void queues_serve_ask(struct broker *b, struct peer_incoming *in)
 {
@@ -172,16 +191,11 @@ void queues_serve_ask(struct broker *b, struct peer_incoming *in)
     if (q && in->payload.p[0] == QUEUE_ASK_CLOSE)
         led_queue_close(b, q, WIRE_E_NOT_LEADER_OR_FOLLOWER);
     else if (!q && in->payload.p[0] == QUEUE_ASK_OPEN)
-        reopen(b, p, name.group);
+        led_queue_reopen(b, &name);
     peer_reply(b, in, 0, slice_of(end, sizeof end));
 }
 
 /* ---- the step ---- */
-
-static void led_queue_fire(struct broker *b, struct broker_timer *timer)
-{
-    led_queue_notify(b, OWNER_OF(timer, struct led_queue, timer));
-}
 
 /* One with work or a recent loss stays open, for its locks, its metrics and its alarms. */
 static bool is_idle(const struct broker *b, const struct led_queue *q)
@@ -261,7 +275,8 @@ static void led_queue_step(struct broker *b, struct led_queue *q)
 bool queues_step(struct broker *b)
 {
     struct queues *all = &b->queues;
-    bool any = all->last_saves.n > 0 || all->marked || !TAILQ_EMPTY(&all->takes);
+    bool any =
+        queues_listing_step(b) || all->last_saves.n > 0 || all->marked || !TAILQ_EMPTY(&all->takes);
     while (all->marked || !TAILQ_EMPTY(&all->takes)) {
         struct led_queue *q = all->marked;
         if (!TAILQ_EMPTY(&all->takes)) {

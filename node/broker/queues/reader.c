@@ -116,7 +116,8 @@ static enum queue_read range_find(struct broker *b, struct queue_reader *r, int6
     struct err err = {0};
     bool is_retry = offset < queue_head(q->core)->front;
     r->tiered = NULL;
-    if (q->copies && offset < partition_start(q->partition))
+    r->is_copy = queue_copies_cover(q, offset);
+    if (r->is_copy)
         return range_find_copy(b, r, offset);
     if (tier_serves(q->partition, offset))
         return range_find_tiered(b, r, offset, is_retry);
@@ -170,7 +171,7 @@ enum queue_read queue_reader_seek(struct broker *b, struct queue_reader *r, int6
         led_queue_wake_in(b, r->queue, 1); /* other requests get their turn */
         return QUEUE_READ_LATER;
     }
-    if (!has_batch || offset >= r->range.next_offset) {
+    if (!has_batch || offset >= r->range.next_offset || queue_copies_cover(r->queue, offset)) {
         r->size_bytes = r->chunk_n = 0;
         enum queue_read found = range_find(b, r, offset);
         if (found != QUEUE_READ_FOUND)
@@ -183,6 +184,11 @@ enum queue_read queue_reader_seek(struct broker *b, struct queue_reader *r, int6
         if (!header_read(b, r, r->position + r->size_bytes))
             return read_failed(r->queue, offset, "the header of a batch cannot be read");
     return QUEUE_READ_FOUND;
+}
+
+int64_t queue_reader_last(const struct queue_reader *r, int64_t offset)
+{
+    return queue_copies_next(r->queue, offset + 1, wire_batch_last_offset(&r->batch)) - 1;
 }
 
 bool queue_reader_is_aborted(const struct queue_reader *r)

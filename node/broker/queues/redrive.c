@@ -6,6 +6,7 @@
 
 #include "admit/selection.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/groups/view_groups.h"
 #include "policy/delivery/dead_letter_reasons.h"
@@ -165,8 +166,14 @@ static enum tier_result records_find(struct broker *b, struct queue_redrive *r, 
 /* The letter of a batch that could not be decoded has nothing to deliver. */
 static bool has_expired(const struct returning *one, const struct partition *p)
 {
-    return one->fate == FATE_MISSING && one->offset < partition_start(p) &&
-           (one->letter.key.p || one->letter.value.p);
+    if (one->fate != FATE_MISSING || (!one->letter.key.p && !one->letter.value.p))
+        return false;
+    if (one->offset < partition_start(p))
+        return true;
+
+    /* Compaction has removed it, unless its offset has been lost or assigned again. */
+    return queue_copies_fill_gaps(p) && one->offset < plog_end_offset(p->log) &&
+           one->offset < history_reused_from(view_history(p->topic->view, p->index));
 }
 
 /* Gives the letters that can return as copies their fates. Returns whether there are any. */
@@ -330,6 +337,13 @@ static int16_t revive(struct broker *b, struct queue_redrive *r, struct led_queu
     for (const struct returning *one = r->record; one < end; one++)
         if (one->fate == FATE_RETURNS && queue_is_given_up(q->core, one->offset))
             return WIRE_E_REQUEST_TIMED_OUT;
+    /* A record that has expired since it was found needs a copy, which the next attempt makes. */
+    bool has_copies = r->request->can_copy && r->request->copies_offset >= 0;
+    int64_t kept_from =
+        max_i64(partition_start(q->partition), q->partition->unfinished.expiring_end);
+    for (const struct returning *one = r->record; one < end && !has_copies; one++)
+        if (one->fate == FATE_RETURNS && one->offset < kept_from)
+            return WIRE_E_REQUEST_TIMED_OUT;
     if (queue_stats(q->core).unfinished >= QUEUE_UNFINISHED_MAX)
         return WIRE_E_POLICY_VIOLATION;
     (void)led_queue_policy(b, q);
@@ -341,7 +355,7 @@ static int16_t revive(struct broker *b, struct queue_redrive *r, struct led_queu
     for (const struct returning *one = r->record; one < end; one++)
         if (one->fate == FATE_RETURNS)
             queue_revive(q->core, one->offset, sets_keys ? queue_key(one->letter.key) : 0);
-    if (r->request->can_copy && r->request->copies_offset >= 0)
+    if (has_copies)
         queue_copies_rescan(b, q);
     queue_set_redrive(q->core, id);
     r->response.last_batch = (int64_t)id;
@@ -439,7 +453,7 @@ static void copies_responded(struct broker *b, struct peer_call *call, int16_t e
     fates_known(b, r);
 }
 
-/* An offset below the log start becomes unfinished only when its copy has been seen. */
+/* An offset without its record becomes unfinished only when its copy has been seen. */
 static void records_found(struct broker *b, struct queue_redrive *r, const struct partition *p)
 {
     const struct wire_queue_redrive_request *req = r->request;

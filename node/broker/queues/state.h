@@ -9,6 +9,7 @@
 #include <sys/queue.h>
 
 struct led_queue;
+struct queue_listing;
 struct queue_reservation;
 struct queue_take;
 struct wire_codec_scratch;
@@ -25,7 +26,9 @@ struct queues {
     size_t decoded_bytes;
     struct queue_reservation *reservation; /* owned; see alone.c */
     size_t reservations_n, reservations_cap;
-    struct bytes last_saves; /* of closed queues, each after its length (4 bytes) */
+    struct bytes last_saves;       /* of closed queues, each after its length (4 bytes) */
+    struct queue_listing *listing; /* owned; NULL: none is under way (listing.c) */
+    int64_t listing_again_ms;
 
     uint32_t turn;                    /* rotates the partition with which a take begins */
     int64_t ask_ms;                   /* earliest time to ask for the coordinators' topic again */

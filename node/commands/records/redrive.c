@@ -122,7 +122,7 @@ static int select_letters(struct redrive *r, const struct wire_batch *b, int32_t
         bool superseded =
             superseded_applies(&r->letters) && superseded_has(&r->letters, b, &letter);
         *left_out += superseded;
-        if (superseded && r->letters.keeps)
+        if (superseded ? r->letters.keeps : superseded_is_forgotten(&r->letters, &letter))
             req->superseded[req->superseded_n++] = rest.records_count;
         if (!superseded || r->letters.keeps)
             wire_batch_builder_copy(&rest, b, &letter, NULL, 0);
@@ -169,6 +169,8 @@ static int hand_to_queue(struct redrive *r, int32_t partition, const struct wire
     if (rc != 0 || q->was_taken)
         return rc;
     redrive_refusals_add_staying(&r->refused, &q->response);
+    redrive_refusals_add_forgotten(&r->refused,
+                                   q->request.superseded_n - (r->letters.keeps ? left_out : 0));
     r->seen += (uint64_t)b->records_count;
     r->left_out += (uint64_t)left_out;
     return 0;
@@ -584,6 +586,19 @@ static void tell(const struct redrive *r)
                      r->undecided);
 }
 
+/* Returns the exit code. The work is done when nothing that was there at the start remains. A
+ * superseded or repeated record that was removed needs nothing more. */
+static int fail_if_incomplete(const struct redrive *r)
+{
+    uint64_t kept = keeps_some(r) ? r->left_out : 0;
+    if (r->asks || r->refused.n + kept + r->undecided == 0)
+        return 0;
+    return cli_fail(CLI_REFUSED,
+                    "the redrive is incomplete, and records remain in %s: %" PRIu64
+                    " refused, %" PRIu64 " superseded, %" PRIu64 " behind an open transaction",
+                    r->quarantine, r->refused.n, kept, r->undecided);
+}
+
 /* Determines the source and destination topics. */
 static int find_names(struct redrive *r)
 {
@@ -604,7 +619,7 @@ static int find_names(struct redrive *r)
     return 0;
 }
 
-int redrive_run(struct cli *c)
+static int run(struct cli *c, bool fails_if_incomplete)
 {
     struct redrive r = {.c = c, .topic = slice_str(c->argument[0]), .asks = cli_flag(c, "dry-run")};
     struct sigaction act = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
@@ -645,6 +660,8 @@ int redrive_run(struct cli *c)
             (void)fprintf(stderr, STILL_REFUSED_ADVICE, r.quarantine);
         if (rc != 0 && stopped == 0)
             rc = cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
+        else if (stopped == 0 && fails_if_incomplete)
+            rc = fail_if_incomplete(&r);
     }
     if (stopped != 0) {
         (void)fprintf(stderr, "Stopped. Run the same command to resume.\n");
@@ -657,4 +674,14 @@ int redrive_run(struct cli *c)
     bytes_free(&r.batch);
     mem_free(r.quarantine);
     return rc;
+}
+
+int redrive_run(struct cli *c)
+{
+    return run(c, true);
+}
+
+int redrive_run_operation(struct cli *c)
+{
+    return run(c, false);
 }

@@ -39,6 +39,11 @@ void redrive_refusals_add_staying(struct redrive_refusals *all,
     refusals_add(all, SLICE_LIT(DEAD_LETTER_FILTERED), got->filtered);
 }
 
+void redrive_refusals_add_forgotten(struct redrive_refusals *all, int32_t n)
+{
+    refusals_add(all, SLICE_LIT(DEAD_LETTER_SUPERSEDED "; to deliver it, add --overwrite"), n);
+}
+
 void redrive_refusals_free(struct redrive_refusals *all)
 {
     for (size_t i = 0; i < all->reasons_n; i++)

@@ -20,6 +20,7 @@ void redrive_refusals_add_rejected(struct redrive_refusals *all,
                                    const struct wire_append_response *answer);
 void redrive_refusals_add_staying(struct redrive_refusals *all,
                                   const struct wire_queue_redrive_response *got);
+void redrive_refusals_add_forgotten(struct redrive_refusals *all, int32_t n); /* superseded.h */
 void redrive_refusals_free(struct redrive_refusals *all);
 
 #endif

@@ -333,8 +333,11 @@ int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
     if (rc != 0)
         return rc;
     int64_t *from = arena_zalloc(&s->arena, (size_t)s->topic.partitions_n + 1, sizeof *from);
-    for (int32_t i = 0; i < s->topic.partitions_n; i++)
+    s->start = arena_zalloc(&s->arena, (size_t)s->topic.partitions_n + 1, sizeof *s->start);
+    for (int32_t i = 0; i < s->topic.partitions_n; i++) {
         from[i] = s->topic.partition[i].end;
+        s->start[i] = s->topic.partition[i].next;
+    }
     progress_start(&progress, "looking for newer values");
     rc = read_quarantine(s, quarantine, from, err);
     if (s->windowed_from_bytes > 0) /* otherwise the redrive would wait for transactions in vain */
@@ -444,6 +447,16 @@ bool superseded_has(struct superseded *s, const struct wire_batch *b,
             (w->redriven.present && rejected_again && has_overtaken(&w->redriven, &o, time_ms)) ||
             is_later_elsewhere(s, record, o, time_ms) ||
             is_later_at_destination(s, record, o, time_ms));
+}
+
+bool superseded_is_forgotten(struct superseded *s, const struct wire_record *letter)
+{
+    struct origin o = letter_origin_of(letter);
+    if (!s->compacted || !s->start || !letter->key.p || !letter->value.p || o.partition < 0 ||
+        o.partition >= s->topic.partitions_n || o.offset < s->start[o.partition])
+        return false;
+    const struct writes *w = map_get(&s->keys, key_of(s, o.partition, letter->key));
+    return w != NULL && !w->produced.present && !w->redriven.present;
 }
 
 int superseded_filter(struct superseded *s, const struct wire_batch *b, bool marks,

@@ -25,6 +25,7 @@ struct superseded {
     struct history_list *history; /* owned; for each partition */
     int32_t histories_n;
     struct reader topic;
+    int64_t *start;  /* of each partition, at the scan; in the arena */
     struct map keys; /* partition and key of each quarantined record -> its last writes */
     struct arena arena;
     struct bytes key;
@@ -47,6 +48,9 @@ int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
 int superseded_catch_up(struct superseded *s, int32_t partition, bool *undecided, struct err *err);
 bool superseded_has(struct superseded *s, const struct wire_batch *b,
                     const struct wire_record *record);
+/* For a queue's dead letter that is not superseded: has compaction removed its record all the same?
+ * Its key was then deleted, and the tombstone has expired. */
+bool superseded_is_forgotten(struct superseded *s, const struct wire_record *letter);
 /* Appends the quarantine's batch without its superseded records, or nothing if none is left, and
  * sets *left_out to their number. With `marks`, they remain and get QUARANTINE_KEEP_HEADER. */
 int superseded_filter(struct superseded *s, const struct wire_batch *b, bool marks,

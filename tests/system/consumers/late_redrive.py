@@ -1,4 +1,5 @@
 """Quarantined records and dead letters outlast their topic's retention, and a redrive still delivers them."""
+import base64
 import json
 import os
 import sys
@@ -8,7 +9,7 @@ from suites import suite
 from support.command_line import apply, writ
 from support.events_node import EventsNode
 from support.events_worker import numbers_of, report, send, take, take_exactly
-from support.share_worker import ACCEPT, REJECT, Worker
+from support.share_worker import ACCEPT, REJECT, RELEASE, Worker
 from support.standby_node import SiteNode, pair
 from support.team_member import MEMBER, MemberNode
 from support.users import user, writ_as
@@ -75,6 +76,75 @@ def test_a_member_redrives_a_webhook_of_another_teams_topic() -> None:
         done = writ_as(n, user(MEMBER), "redrive", JOBS, "--group", "webhook.hook")
         assert done.returncode == 0 and "1 record went back" in done.stdout, done
         node.wait(lambda: receiver.numbers("hook") == {1})
+
+
+def test_begun_records_outlast_retention_and_a_restart() -> None:
+    with EventsNode(*FLAGS) as n, Receiver() as receiver:
+        receiver.respond["/hook"] = lambda _: 500
+        apply(n, *OWNERS, POLICY, jobs(retention={"time": "1h"}), receiver.hook("hook", JOBS, team="shop", retry=["1d"]))
+        assert take(n, "mail") == []
+        with Worker(n, JOBS, "print") as share:
+            send(n, [1])
+            assert report(n, "mail", "release", take_exactly(n, "mail", 1)).status < 300
+            share.process({0: RELEASE})
+        node.wait(lambda: "waiting" in writ(n, "group", "records", "webhook.hook", "--topic", JOBS))
+        n.kill()
+        n.start()
+        n.change("POST", "/v1/apply", {"documents": [jobs()], "accept": ["loses-records"]})
+        await_expiry(n, 1)
+        del receiver.respond["/hook"]
+        for group in "mail", "print", "webhook.hook":
+            assert "retention was about to remove" in n.kcat("-C", "-e", "-t", f"{JOBS}.dead.{group}", "-f", "%h").stdout
+            assert "1 record went back" in writ(n, "redrive", JOBS, "--group", group)
+        assert numbers_of(take_exactly(n, "mail", 1)) == [1]
+        with Worker(n, JOBS, "print") as share:
+            assert share.process({0: ACCEPT}) == {0: 1}
+        node.wait(lambda: receiver.numbers("hook") == {1})
+
+
+@suite("soak")
+def test_a_compacted_record_returns_only_with_overwrite() -> None:
+    with EventsNode(*FLAGS) as n:
+        apply(n, *OWNERS, jobs(retention={"cleanup": "compact"}, compaction={"max_lag": "1s", "delete_retention": "1s"},
+                               key={"format": "string"}, retry=["1d"]))
+        with Worker(n, JOBS, "mail") as mail:
+            n.produce(JOBS, ['a|{"n": 1}', 'b|{"n": 2}'], "-K", "|")
+            mail.process({0: RELEASE, 1: ACCEPT})
+            n.produce(JOBS, ["a|"], "-K", "|", "-Z")
+            mail.process({2: ACCEPT})
+            node.wait(lambda: n.kcat("-C", "-e", "-t", JOBS, "-f", "%k").stdout == "b", 120)
+            assert "add --overwrite" in writ(n, "redrive", JOBS, "--group", "mail", code=1)
+            assert "1 record went back" in writ(n, "redrive", JOBS, "--group", "mail", "--overwrite")
+            assert mail.process({0: ACCEPT}) == {0: 1}
+
+
+def test_the_copies_belong_to_the_team_of_the_dead_letters() -> None:
+    """The group's name suggests the topic's team, but its worker is a member of another."""
+    with MemberNode(*FLAGS) as n:
+        reader = {"kind": "Grant", "name": "web", "principals": ["team:web"], "role": "consumer", "topics": [JOBS], "groups": ["shop-*"]}
+        apply(n, *OWNERS, {"kind": "Team", "name": "web"}, reader)
+        n.admit("web")
+        schema = {"type": "object", "properties": {"n": {"type": "integer"}}}
+        apply(n, jobs(value={"format": "json", "schema": schema}, personal={"mode": "mask", "show": []}, retention={"time": "7d"}))
+        member = {"headers": {"Authorization": "Basic " + base64.b64encode(user(MEMBER).encode()).decode()}}
+        assert take(n, "shop-mail", **member) == []
+        apply(n, {**OWNERS[1], "principals": ["admin"]})
+        assert n.events("POST", f"/v1/topics/{JOBS}/records", {"n": 4711}, token=n.status["token"]).status < 300
+        assert report(n, "shop-mail", "reject", take_exactly(n, "shop-mail", 1, **member), **member).status < 300
+        node.wait(lambda: n.kcat_as(MEMBER, "-Q", "-t", f"{JOBS}.dead.shop-mail:0:-1", check=False).stdout.endswith(" 1\n"))
+        writ(n, "topic", "cut", JOBS, "--before", "end", "--accept", "loses-records")
+        node.wait(lambda: n.kcat_as(MEMBER, "-Q", "-t", f"{JOBS}:0:-2").stdout.endswith(" 1\n"))
+
+        # Without clearance, a member can neither redrive the letter nor see more of its copy.
+        refused = writ_as(n, user(MEMBER), "redrive", JOBS, "--group", "shop-mail")
+        assert refused.returncode != 0 and "personal: true" in refused.stderr, refused
+        told = writ(n, "redrive", JOBS, "--group", "shop-mail")
+        assert "1 record went back" in told, told
+        copies = f"{JOBS}.retry-1.shop-mail"
+        for shown in (take_exactly(n, "shop-mail", 1, **member)[0]["value"], n.kcat_as(MEMBER, "-C", "-t", copies, "-c", "1", "-q").stdout):
+            assert shown not in (None, "") and "4711" not in str(shown), shown
+        usage = {team["name"]: team["usage"]["partitions"] for team in json.loads(writ(n, "get", "teams", "-o", "json"))}
+        assert (usage["shop"], usage["web"]) == (1, 2), usage
 
 
 def leave_dead_letters(n: node.Node, **fields: Any) -> None:

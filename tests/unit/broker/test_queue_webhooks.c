@@ -89,11 +89,29 @@ static void test_losing_its_retry_drops_no_record(void **state)
     world_free(s.w);
 }
 
+static void test_a_paused_webhook_keeps_what_it_has_begun(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"retention\":{\"time\":\"1h\"}");
+    struct worker k;
+    hold_first(&s, &k, "");
+    assert_int_equal(answer(&k, 0, 0, QUEUE_RETURN), 0);
+    change_hook(&s, (struct request_webhook){.action = WEBHOOK_PAUSE});
+    world_crash(s.w);
+    world_set_time(s.w, 3 * 3600000);
+    world_start(s.w, NULL);
+    world_run_ms(s.w, 10000);
+    s.conn = world_connect(s.w);
+    assert_int_equal(client_list_offset(s.w, s.conn, JOBS, 0, -2), 1);
+    assert_int_equal(client_list_offset(s.w, s.conn, JOBS ".dead.webhook.h", 0, -1), 1);
+    world_free(s.w);
+}
+
 static void test_a_former_topic_reports_no_loss(void **state)
 {
     (void)state;
     for (int moves = 0; moves < 2; moves++) {
-        struct shop s = open_jobs(1, ",\"retention\":{\"time\":\"1m\"}");
+        struct shop s = open_jobs(1, ",\"retention\":{\"time\":\"1m\"}" DROPS);
         struct worker k;
         hold_first(&s, &k, "");
         apply_hook(&s, moves ? OTHER : JOBS, "");
@@ -277,6 +295,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_resume_ends_delays_once),
         cmocka_unit_test(test_losing_its_retry_drops_no_record),
+        cmocka_unit_test(test_a_paused_webhook_keeps_what_it_has_begun),
         cmocka_unit_test(test_a_former_topic_reports_no_loss),
         cmocka_unit_test(test_no_redrive_goes_to_a_former_topic),
         cmocka_unit_test(test_a_redrive_that_is_overtaken_returns_nothing),

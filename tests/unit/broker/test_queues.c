@@ -297,7 +297,7 @@ static void test_offsets_are_described_altered_and_deleted(void **state)
 static void test_records_that_leave_the_log_are_counted_as_lost(void **state)
 {
     (void)state;
-    struct shop s = open_jobs(1, ",\"retry\":[\"1h\"],\"retention\":{\"time\":\"10s\"}");
+    struct shop s = open_jobs(1, ",\"retry\":[\"1h\"],\"retention\":{\"time\":\"10s\"}" DROPS);
     struct worker a = worker_of(s.w, "a");
     put_jobs(&s, 0, "abc");
     assert_string_equal(take(&a, 2), "0-1x1");
@@ -505,6 +505,8 @@ static void test_a_record_that_leaves_the_log_while_it_is_held_blocks_no_other(v
     a.settings.lock_ms = 2 * BRIEF_IS_GONE_MS;
     put_jobs(&s, 0, "ab");
     assert_string_equal(take(&a, 9), "0-1x1");
+    world_apply(s.w, "[{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"" JOBS "\","
+                     "\"retention\":{\"max\":\"10s\"}}]");
     world_run_ms(s.w, BRIEF_IS_GONE_MS);
     s.conn = world_connect(s.w);
     put_jobs(&s, 0, "ab");
@@ -559,9 +561,9 @@ static void test_dead_letters_that_leave_the_log_are_not_kept_for_the_next_batch
     wire_batch_builder_add(&writer->builder, 0, SLICE_NULL, SLICE_LIT("a"), NULL, 0);
     bytes_free(&writer->batch);
     writer->last = 0;
-    writer->again_ms = world_broker(s.w)->now_ms + BRIEF_IS_GONE_MS;
-    for (int half = 0; half < 2; half++) {
-        world_run_ms(s.w, BRIEF_IS_GONE_MS / 2 - 500);
+    writer->again_ms = world_broker(s.w)->now_ms + 2 * BRIEF_IS_GONE_MS;
+    for (int quarter = 0; quarter < 4; quarter++) { /* retention waits for them at first */
+        world_run_ms(s.w, BRIEF_IS_GONE_MS / 2 - 250);
         assert_string_equal(take(&a, 0), ""); /* keeps the queue open */
     }
     s.conn = world_connect(s.w);

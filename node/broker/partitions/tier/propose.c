@@ -295,6 +295,11 @@ static bool wants_manifest(const struct broker *b, struct tier_leader *l)
     l->is_routine = is_due && (l->is_routine || b->partitions.tiering->is_routine);
     if (l->is_routine || l->skip.end > 0 || l->renews_root)
         return true;
+
+    /* Retention passes a queue by one object for each manifest (retain.c), and must keep up. */
+    if (l->retention.has_needed && l->row.root.size_bytes > 0 &&
+        l->row.oldest_end <= max_i64(l->start_wish, l->row.start))
+        return true;
     if (!has_objects)
         return false;
 

@@ -47,26 +47,42 @@
 /* ---- the log start ---- */
 
 /* While an unfinished record is only in the tier, or has expired, all records wait with it. */
-static int64_t time_to_keep(const struct broker *b, const struct partition *p)
+static int64_t time_to_keep(struct broker *b, struct partition *p)
 {
-    int64_t keep_ms = once_memory_retention_ms(p->topic->view), first = unfinished_first(b, p);
+    int64_t keep_ms = once_memory_retention_ms(p->topic->view), first = INT64_MAX;
+    if (unfinished_are_kept(p->topic->view))
+        first = unfinished_first(b, p, UNFINISHED_ANY);
     if (first == INT64_MAX || first >= plog_retention_within(p->log, keep_ms, -1, b->now_ms))
         return keep_ms;
     return max_i64(keep_ms, unfinished_retention_ms(b, p->topic->view));
 }
 
+/* The limit of time by which a manifest drops whole objects. What is still local expires no sooner
+ * than it would without the tier, and nothing ages while the clock is in doubt. The log's arrival
+ * times also cover the records that only the tier has. */
+static struct tier_retention retention_by_time(const struct broker *b, const struct partition *p,
+                                               int64_t keep_ms)
+{
+    struct tier_retention r = {.expired_ms = INT64_MIN, .keep_bytes = -1};
+    r.expirable = min_i64(plog_retention_within(p->log, keep_ms, -1, b->now_ms),
+                          plog_unexpired_offset(p->log, keep_ms, b->now_ms));
+    if (keep_ms >= 0 && !b->group_time.doubted)
+        r.expired_ms = b->time_ms - keep_ms;
+    return r;
+}
+
 /* The log start that the retention limits demand without a reading of the manifest; 0: none.
  * `aged` and `excess` are the starts that the limits of time and size give for the local log. A
  * start deletes all that is below it, so they count only if the tiered records may go too. */
-static int64_t start_by_local_log(const struct tier_leader *l, int64_t aged, int64_t excess)
+static int64_t start_by_local_log(const struct tier_leader *l, const struct tier_retention *r,
+                                  int64_t excess)
 {
     int64_t local = plog_start_wanted(l->partition->log), base = tier_upload_base(l);
-    int64_t offset = 0;
+    int64_t aged = r->expirable, offset = 0;
 
     /* By time, the newest tiered record must have expired. If no local segment has, `aged` is just
      * the local start, and is used only if the tier ends exactly there. */
-    bool tier_has_expired =
-        l->row.root.size_bytes == 0 || l->row.newest_ms < l->retention.expired_ms;
+    bool tier_has_expired = l->row.root.size_bytes == 0 || l->row.newest_ms < r->expired_ms;
     if (tier_has_expired && (aged > local || aged == base))
         offset = aged;
 
@@ -75,6 +91,39 @@ static int64_t start_by_local_log(const struct tier_leader *l, int64_t aged, int
     if (excess > local && excess >= base)
         offset = max_i64(offset, excess);
     return offset;
+}
+
+/* The end of the oldest object if these limits drop it; otherwise 0. */
+static int64_t start_by_oldest_object(const struct tier_leader *l, const struct tier_retention *r)
+{
+    return tier_retention_is_due(&l->row, r) ? l->row.oldest_end : 0;
+}
+
+/* A manifest drops no object that a queue needs. Such objects go one at a time, by a log start that
+ * waits for the queues (unfinished.h). `offset` is the start that retention asks for so far, and
+ * the result is the one that is permitted. */
+static int64_t await_queues(struct broker *b, struct tier_leader *l, int64_t offset)
+{
+    struct partition *p = l->partition;
+    struct unfinished_expiry expiry = {.start = max_i64(partition_start(p), l->start_wish),
+                                       .end = offset};
+    int64_t oldest_end = start_by_oldest_object(l, &l->retention);
+    int64_t needed_from = unfinished_first(b, p, UNFINISHED_NEEDED);
+    l->retention.has_needed = needed_from != INT64_MAX;
+    l->retention.needed_from = needed_from;
+    if (oldest_end > needed_from)
+        expiry.end = max_i64(expiry.end, oldest_end);
+
+    /* An outdated row says nothing about the age of the records that the store really has. */
+    if (l->is_detached)
+        expiry.end = 0;
+    int64_t limit_ms = expiry.end > expiry.start ? unfinished_limit_ms(b, p->topic->view) : -1;
+    if (limit_ms >= 0) {
+        struct tier_retention limit = retention_by_time(b, p, limit_ms);
+        expiry.overdue =
+            max_i64(start_by_local_log(l, &limit, 0), start_by_oldest_object(l, &limit));
+    }
+    return unfinished_expire(b, p, expiry);
 }
 
 void tier_retain(struct broker *b, struct tier_leader *l)
@@ -87,34 +136,27 @@ void tier_retain(struct broker *b, struct tier_leader *l)
      * retention. */
     bool originates = site_originates(&b->view->site);
     int64_t keep_ms = -1, keep_bytes = -1;
-    plog_defer_expiry(p->log, view_expiry_deferred_until(b->view, t, t->retention_ms, b->time_ms));
+    plog_defer_expiry(p->log, view_defers_expiry(b->view, t, t->retention_ms, b->time_ms));
     if (originates && !view_suspends_retention(b->view, t)) {
         keep_ms = time_to_keep(b, p);
         keep_bytes = t->retention_bytes;
     }
 
-    /* The log's arrival times also cover the records that only the tier has. */
-    int64_t aged = min_i64(plog_retention_within(p->log, keep_ms, -1, b->now_ms),
-                           plog_unexpired_offset(p->log, keep_ms, b->now_ms));
     int64_t excess = plog_retention_within(p->log, -1, keep_bytes, b->now_ms);
     plog_place_find(b->store, p->log, tier_upload_base(l), &l->end_place);
     int64_t untiered_bytes = (int64_t)plog_least_bytes_from(p->log, &l->end_place);
 
-    /* The limits by which the next manifest drops whole objects, oldest first. What is still local
-     * expires no sooner than it would without the tier, and nothing ages while the clock is in
-     * doubt. The size limit is for the whole partition, so untiered records count against it. */
-    l->retention =
-        (struct tier_retention){.expired_ms = INT64_MIN, .expirable = aged, .keep_bytes = -1};
-    if (keep_ms >= 0 && !b->group_time.doubted)
-        l->retention.expired_ms = b->time_ms - keep_ms;
+    /* The limits by which the next manifest drops whole objects, oldest first. The size limit is
+     * for the whole partition, so untiered records count against it. */
+    l->retention = retention_by_time(b, p, keep_ms);
     if (keep_bytes >= 0)
         l->retention.keep_bytes = max_i64(keep_bytes - untiered_bytes, 0);
 
     /* Retention leaves an open transaction whole, but an operator's cut does not wait for one. */
-    int64_t offset = min_i64(start_by_local_log(l, aged, excess), partition_stable_offset(p));
-    offset = max_i64(offset, start_cut(p));
+    int64_t offset =
+        min_i64(start_by_local_log(l, &l->retention, excess), partition_stable_offset(p));
+    offset = max_i64(await_queues(b, l, offset), start_cut(p));
 
-    /* An outdated row says nothing about the age of the records that the store really has. */
     if (originates && !l->is_detached && offset > partition_start(p))
         l->start_wish = max_i64(l->start_wish, offset);
 }
