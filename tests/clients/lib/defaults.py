@@ -22,10 +22,7 @@ RECORDS = 10000
 LINE_RECORDS = 100
 PAUSE_S = 0.5  # of the followers; well below a leader's lease
 SILENT_LINE_S = 0.02  # spreads the input of a program that reports nothing over the failure
-CONTRACT = """{{kind: Producer, name: defaults, team: clients, topics: [clients.defaults-*], principals: [alice]}}
----
-{{kind: Topic, name: {topic}, team: clients, partitions: 1,
-  value: {{format: json, schema: {{type: object, properties: {{total: {{type: number, minimum: 0}}}}}}}}}}"""
+PRODUCER = "{kind: Producer, name: defaults, team: clients, topics: [clients.defaults-*], principals: [alice]}"
 
 
 class Scene(rejection.Scene):
@@ -111,7 +108,7 @@ def play(client: dict[str, Any], command: list[str], env: dict[str, str], cluste
     if not cluster.dir:
         return {"skip": "no contracts here"}
     topic, began = f"clients.defaults-{client['name'].replace('.', '-')}", time.monotonic()
-    cluster.writ("apply", "-f", "-", text=CONTRACT.format(topic=topic))
+    cluster.writ("apply", "-f", "-", text=f"{PRODUCER}\n---\n{rejection.CONTRACT.format(topic=topic)}")
     with rejection.relaying(client, command, {**env, "CLIENTS_DEFAULTS": "1"}, topic, log) as process:
         scene = Scene(cluster, topic, process, not client.get("relays_silently"))
         try:
