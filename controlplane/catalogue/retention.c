@@ -58,13 +58,13 @@ static bool is_among(const struct view_topic *t, struct slice suffix)
     return slice_eq(slice_of(id + sizeof id - suffix.n, suffix.n), suffix);
 }
 
-int64_t view_expiry_deferred_until(const struct view *v, const struct view_topic *t,
-                                   int64_t retention_ms, int64_t now_ms)
+bool view_defers_expiry(const struct view *v, const struct view_topic *t, int64_t retention_ms,
+                        int64_t now_ms)
 {
     if (t->internal || retention_ms < 0)
-        return 0;
+        return false;
     if (view_topic_is_closed(v, t))
-        return INT64_MAX;
+        return true;
 
     /* Derived topics return with their parent. */
     struct slice text = bytes_slice(&full_of(v)->returns);
@@ -74,7 +74,7 @@ int64_t view_expiry_deferred_until(const struct view *v, const struct view_topic
         if (r.time_ms > now_ms + AHEAD_MAX_MS)
             continue;
         if (is_among(t, r.suffix) || (view_is_derived(t) && is_among(view_parent(v, t), r.suffix)))
-            return r.time_ms + grace_ms;
+            return true;
     }
-    return 0;
+    return false;
 }

@@ -31,9 +31,9 @@ void returns_write(const struct view *v, const struct topic_return *added, size_
 
 /* How long nothing expires after a return, under this retention. */
 int64_t return_grace_ms(int64_t retention_ms);
-/* Until this time, no record of the topic expires by age. INT64_MAX: it is closed to clients.
+/* Is the topic closed to clients, or in its grace period? No record then expires by age.
  * `retention_ms` is its view_longest_retention_ms. */
-int64_t view_expiry_deferred_until(const struct view *v, const struct view_topic *t,
-                                   int64_t retention_ms, int64_t now_ms);
+bool view_defers_expiry(const struct view *v, const struct view_topic *t, int64_t retention_ms,
+                        int64_t now_ms);
 
 #endif

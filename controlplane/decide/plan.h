@@ -177,11 +177,14 @@ struct plan {
 
     /* Topics, with or without a contract.
      * Owner: topic.c */
-    struct map claims;  /* a new topic's name, with '_' for '.' -> char *name */
-    struct map texts;   /* the digest of a text that the plan writes -> anything */
-    struct map records; /* topic -> struct record_facts, of the report */
-    bool records_known;
+    struct map claims; /* a new topic's name, with '_' for '.' -> char *name */
+    struct map texts;  /* the digest of a text that the plan writes -> anything */
     size_t partitions_added;
+
+    /* What the leaders have reported, by topic.
+     * Owner: record_counts.c */
+    struct map records;
+    bool records_known;
 
     /* The tombstones of topics that the plan deletes.
      * Owner: soft_delete.c */
@@ -483,13 +486,5 @@ void *plan_note_schema(struct plan *p, struct slice key, void *value);
 const char *schema_numbers_name(struct plan *p, struct slice context);
 /* Puts a row of topic that differs from `t` only in rev, version and time. */
 struct row topic_row_of(struct plan *p, const struct view_topic *t);
-
-struct record_facts {
-    bool known;
-    int64_t records, bytes;
-};
-/* How old the report is: it may have been made after the request. */
-int64_t plan_report_age_ms(struct plan *p);
-struct record_facts plan_records(struct plan *p, const struct view_topic *t);
 
 #endif

@@ -242,9 +242,18 @@ static bool has_earlier_default(const struct parse *p, const struct contract *c,
     return f->later ? !contract_states(c, f) : has_value_of(row, c);
 }
 
-void kept_values_read(struct parse *p, struct contract *c)
+/* Without the marker, a text did not have the value `forever` that a Policy had supplied. */
+static void read_past(const struct parse *p, struct contract *c)
 {
     c->timestamp.had_past_default = p->has_marker;
+    if (c->timestamp.past_ms < 0 && c->timestamp.source != TIMESTAMP_APPEND &&
+        slice_eq_str(contract_default_entry(c, "timestamp.past"), "\"forever\""))
+        c->timestamp.past_ms = CONTRACT_PAST_FOREVER;
+}
+
+void kept_values_read(struct parse *p, struct contract *c)
+{
+    read_past(p, c);
     for (const struct earlier_default *row = rows; row < rows + KEPT_VALUES_MAX; row++) {
         const struct field *f = contract_field(row->path);
         if (!has_earlier_default(p, c, row))

@@ -94,9 +94,9 @@ void log_arrivals_tick(struct store *s, struct plog *p, int64_t time_ms, bool th
 
 /* ---- the rule ---- */
 
-void plog_defer_expiry(struct plog *p, int64_t until_ms)
+void plog_defer_expiry(struct plog *p, bool defers)
 {
-    p->deferred_until_ms = until_ms;
+    p->defers_expiry = defers;
 }
 
 int64_t log_arrived_since(const struct plog *p, int64_t time_ms)
@@ -109,7 +109,7 @@ int64_t plog_unexpired_offset(const struct plog *p, int64_t keep_ms, int64_t now
     int64_t time_ms = log_time_ms(p->store, now_ms);
     if (keep_ms < 0)
         return INT64_MAX;
-    if (time_ms < p->deferred_until_ms)
+    if (p->defers_expiry)
         return 0;
     return log_arrived_since(p, time_ms - keep_ms);
 }

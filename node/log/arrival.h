@@ -12,8 +12,8 @@ const struct arrivals *plog_arrivals(const struct plog *p); /* borrowed until th
  * the batches that they describe, so that no batch is durable without its mark. */
 void plog_add_arrivals(struct store *s, struct plog *p, struct slice encoded);
 
-/* Nothing expires by age before this time of the day. It is kept only in memory. */
-void plog_defer_expiry(struct plog *p, int64_t until_ms);
+/* While it is set, nothing expires by age. It is kept only in memory. */
+void plog_defer_expiry(struct plog *p, bool defers);
 /* The first offset that has to stay for another reason than its timestamp, under a limit of keep_ms
  * (-1: none); INT64_MAX: none has. It may be below the log's start, among the tiered records. */
 int64_t plog_unexpired_offset(const struct plog *p, int64_t keep_ms, int64_t now_ms);

@@ -103,11 +103,11 @@ struct log_gone {
 /* What overdue.c has found out under the present settings. */
 struct log_overdue {
     uint32_t generation; /* of the plog */
-    bool timed;          /* first_ms is the time of the record at `first` */
-    int64_t offset;      /* retention asks for this log start */
-    uint64_t segment;    /* handle and position of the last look by size */
-    uint64_t position;
-    int64_t first, first_ms, again_ms;
+    uint32_t position;   /* of the last look by size, in the segment with this handle */
+    uint64_t segment;
+    int64_t offset;              /* retention asks for this log start */
+    int64_t first_end, first_ms; /* the record before first_end has this time; 0: none is known */
+    int64_t again_ms;
 };
 
 struct plog {
@@ -122,10 +122,9 @@ struct plog {
     int64_t start_packed; /* what the group under way holds */
     struct log_overdue overdue;
     struct arrivals arrivals;
-    int64_t deferred_until_ms; /* plog_defer_expiry */
-    int64_t aged[LOG_AGES_N];  /* end offsets at least so many LOG_AGE_STEP_MS ago */
-    int64_t hole_start;        /* the log start for which a hole was last considered */
-    uint64_t hole_serial;      /* of the entry with a hole that is not synced yet; 0: none */
+    int64_t aged[LOG_AGES_N]; /* end offsets at least so many LOG_AGE_STEP_MS ago */
+    int64_t hole_start;       /* the log start for which a hole was last considered */
+    uint64_t hole_serial;     /* of the entry with a hole that is not synced yet; 0: none */
     bool hole_packed;
     bool watermark_waits; /* `watermark` waits for the next group */
     /* RESET: wanted and packed run ahead of `start` and `stable` until the journal has it. */
@@ -133,14 +132,14 @@ struct plog {
     uint32_t touched_at;    /* its place in commits.touched, while a group is packed */
     uint64_t touched_lsn;   /* the end of the last group with one of its records */
     uint64_t strict_lsn;    /* ... and with one whose sync cannot be deferred */
-    int32_t unsynced_epoch; /* plog_epoch_is_unsynced; 0: none */
     int64_t durable_offset; /* synced in the journal; valid until touched_lsn is synced */
     struct log_mark end, synced, written, stable; /* `synced` includes deferred batches */
     uint32_t generation; /* rises with each truncation, so that no file name comes twice */
     uint32_t generation_packed, generation_durable;
-    uint32_t rewinds;      /* see struct plog_segments */
-    uint32_t holds;        /* rows, entries and the group under way that point here */
-    struct log_gone *gone; /* owned; in order of cut */
+    uint32_t rewinds;       /* see struct plog_segments */
+    uint32_t holds;         /* rows, entries and the group under way that point here */
+    int32_t unsynced_epoch; /* plog_epoch_is_unsynced; 0: none */
+    struct log_gone *gone;  /* owned; in order of cut */
     uint32_t gone_n, gone_cap;
     /* Owned: segments that compaction took, until the journal has it; so many are in its group. */
     struct log_gone *replaced;
@@ -172,6 +171,7 @@ struct plog {
     bool deleted;     /* gone for the caller */
     bool delete_packed;
     bool files_removed;
+    bool defers_expiry;
     struct log_row *row_first, *row_last; /* segment writes under way, in order */
     struct log_row *row_pack;             /* of the group being packed */
     /* A run under way (large.c): entries from this serial on wait for it, up to the other they are

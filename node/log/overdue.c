@@ -67,7 +67,7 @@ static void look_by_size(struct store *s, struct plog *p, struct log_segment *g)
         return;
     }
     o->segment = log_segment_handle(p, g);
-    o->position = f.position;
+    o->position = (uint32_t)f.position;
     const struct log_index_entry *at = log_index_by_position(x, (uint32_t)f.position);
     if (f.position == readable) {
         cut_at(p, g->size == readable ? segment_end(p, g) : g->base);
@@ -118,15 +118,18 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
     if (now_ms < o->again_ms || aged_offset(p, g, now_ms) <= from) {
         return;
     }
-    if (!o->timed || o->first != from) {
+    if (o->first_end != from + 1) {
         if (!may_look(s)) {
             return;
         }
-        o->first = from;
-        o->timed = !plog_time_at(s, p, from, &o->first_ms, NULL);
-        o->again_ms = o->timed ? 0 : now_ms + LOG_OVERDUE_AGAIN_MS;
+        if (plog_time_at(s, p, from, &o->first_ms, NULL)) {
+            o->first_end = 0;
+            o->again_ms = now_ms + LOG_OVERDUE_AGAIN_MS;
+            return;
+        }
+        o->first_end = from + 1;
     }
-    if (!o->timed || o->first_ms < 0 || o->first_ms > time_ms) {
+    if (o->first_ms < 0 || o->first_ms > time_ms) {
         return;
     }
     /* No record gets this old in a segment that was sized for the current limit. */

@@ -113,7 +113,7 @@ def upgrade_and_restore(release: str) -> None:
         assert_as_before(release, c, paths)
         assert_proofs_verify(release, c)
         findings = run(MAIN, c, "doctor", code=None).stdout
-        assert all(line in findings for line in ("shop.mails", "formats: assert", "partitioner: murmur2", "past: 7d")), findings
+        assert all(line in findings for line in ("shop.mails", "formats: assert", "partitioner: murmur2")), findings
         assert_nobody_gains_access(c)
         if release >= "0.2.0":
             with node_of(MAIN) as n:

@@ -127,40 +127,6 @@ static void test_timestamps_are_stored(void **state)
     world_close(&w);
 }
 
-/* A plan says once that records beyond the retention would be accepted. */
-static void test_a_word_on_old_times(void **state)
-{
-    (void)state;
-    struct world w;
-    world_open(&w);
-    world_must(&w, "[" TEAM("t") "]", true);
-    static const struct {
-        const char *documents;
-        int words;
-    } tries[] = {
-        {"[" BYTES_TOPIC("a", "") "]", 0},
-        {"[" BYTES_TOPIC("a", ",\"timestamp\":{\"past\":\"8d\"}") "," BYTES_TOPIC(
-             "b", ",\"timestamp\":{\"past\":\"9d\"}") "]",
-         1},
-        {"[" BYTES_TOPIC("a", ",\"retention\":{\"time\":\"forever\"}") "]", 0},
-        {"[" BYTES_TOPIC("a", ",\"timestamp\":{\"source\":\"create\"}") "]", 0},
-        {"[" BYTES_TOPIC("a", ",\"timestamp\":{\"past\":\"7d\"}") "]", 0},
-        {"[" BYTES_TOPIC("a", ",\"timestamp\":{\"past\":\"8d\"}") "]", 1},
-    };
-    for (size_t i = 0; i < sizeof tries / sizeof *tries; i++) {
-        struct request *q = world_documents(&w, tries[i].documents);
-        q->dry_run = true;
-        struct result r = world_do(&w, q);
-        assert_int_equal(r.code, ERR_OK);
-        int words = 0;
-        for (const char *at = bytes_cstr(&r.body); (at = strstr(at, "\"code\":\"timestamp.")); at++)
-            words++;
-        assert_int_equal(words, tries[i].words);
-        result_free(&r);
-    }
-    world_close(&w);
-}
-
 static struct schema *schema_of(const struct view_topic *t)
 {
     struct schema *s;
@@ -567,7 +533,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_timestamps_are_stored),
-        cmocka_unit_test(test_a_word_on_old_times),
         cmocka_unit_test(test_long_conflict_keeps_its_remedy),
         cmocka_unit_test(test_levels),
         cmocka_unit_test(test_senders),

@@ -320,7 +320,11 @@ static void test_times(void **state)
     b.rec.headers_n = 1;
     b.rec.timestamp_ms = 1;
     b.ctx.principal_granted = true;
-    expect(&b, VERDICT_TIMESTAMP_PAST); /* unset: the retention is the limit */
+    expect(&b, VERDICT_ACCEPTED);
+    b.ctx.expires_by_timestamp = true; /* during an upgrade, it decides as a node of 0.7.0 does */
+    expect(&b, VERDICT_ACCEPTED);
+    b.topic->topic.timestamp.had_past_default = true;
+    expect(&b, VERDICT_TIMESTAMP_PAST);
     b.topic->topic.timestamp.past_ms = CONTRACT_PAST_FOREVER;
     expect(&b, VERDICT_ACCEPTED);
     b.topic->topic.timestamp.past_ms = 3600000;

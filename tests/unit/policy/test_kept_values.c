@@ -41,7 +41,7 @@ static void test_earlier_contract_keeps_what_clients_rely_on(void **state)
     assert_string_equal(listed(&c.stored->topic, 3),
                         "replicas: 3; value: {formats: assert}; value: {compatibility: FULL}; "
                         "value: {accept: compatible}; key: {partitioner: murmur2}; "
-                        "timestamp: {past: 7d}; derived_topics: unlisted");
+                        "derived_topics: unlisted");
     const struct contract *k = apply(&c, FILE_OF(EMAIL, ",'partitions':3,'mode':'quarantine'"));
     assert_true(c.is_changed && k->replicas == 1 && !k->value.check_formats);
     assert_true(k->value.accept == ACCEPT_LATEST && k->key.partitioner == PARTITIONER_UNSET);
@@ -103,8 +103,7 @@ static void test_defaults_of_an_earlier_policy_stay(void **state)
                   "'min_insync_replicas':1,'behaviour':{'decoding':'newest'},'policy_defaults':{"
                   "'behaviour.decoding':'newest','replicas':3,'value.compatibility':'BACKWARD',"
                   "'value.formats':'assert'}"));
-    assert_string_equal(listed(k, 3), "min_insync_replicas: 2; value: {accept: compatible}; "
-                                      "timestamp: {past: 7d}");
+    assert_string_equal(listed(k, 3), "min_insync_replicas: 2; value: {accept: compatible}");
     assert_stable(&c, FILE_OF(EMAIL, ""));
     release(&c);
 }
@@ -116,6 +115,7 @@ static void test_earlier_policy_without_a_limit_of_age(void **state)
     (void)state;
     set_stored(&c, EARLIER(PLAIN, ",'policy_defaults':{'timestamp.past':'forever'}"));
     assert_int_equal(contract_past_ms(&c.stored->topic), -1);
+    assert_false(c.stored->topic.timestamp.had_past_default);
     assert_stable(&c, FILE_OF(PLAIN, ""));
     release(&c);
 }
@@ -130,7 +130,8 @@ static void test_value_after_a_withdrawn_default_is_kept(void **state)
                     ",'edition':2027,'signing':{'foreign':'ignore'},'derived_topics':'unlisted',"
                     "'queue':{'dead_letters':'keep'},'policy_defaults':{'key.partitioner':null,"
                     "'timestamp.past':null,'value.compatibility':null,'value.formats':null}"));
-    assert_true(k->access == CONTRACT_ACCESS_TEAM && contract_past_ms(k) == k->retention.time_ms);
+    assert_true(k->access == CONTRACT_ACCESS_TEAM && contract_past_ms(k) == -1);
+    assert_true(k->timestamp.had_past_default);
     assert_true(!k->value.check_formats && k->key.partitioner == PARTITIONER_UNSET);
     assert_stable(&c, FILE_OF(EMAIL, ",'edition':2027"));
     release(&c);

@@ -529,7 +529,7 @@ static void test_drafts_keep_the_hash(void **state)
         }
         EXPECT("text");
         EXPECT_IN(draft, p == PARTITIONER_MURMUR2
-                             ? "past: forever\nvalue:" /* the default is not stated */
+                             ? "partitions: 2\nvalue:" /* the default is not stated */
                              : arena_printf(&w.arena, "partitioner: %s", partitioner_name(p)));
         w.topic.records_n = 5; /* they could fit by accident */
         EXPECT("text");
