@@ -6,6 +6,7 @@
 #include "catalogue/development.h"
 #include "catalogue/internal.h"
 #include "catalogue/replies/relation_rows.h"
+#include "catalogue/schemas/adoption.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/standby/site_copy.h"
 #include "catalogue/standby/site_journal.h"
@@ -93,35 +94,64 @@ void catalogue_set_report(struct catalogue *c, const struct report *r)
     }
 }
 
-/* May the document end a schema version whose offsets are recorded (schema_history.h)? */
-static bool may_end_version(const struct view_topic *t, const struct request_document *d)
+/* Any change of an existing topic's contract may have a guard that depends on its records. */
+static bool changes_topic(const struct view *v, const struct request_document *d)
 {
-    return (schema_is_needed_to_decode(t->contract->value.format) ||
-            schema_is_needed_to_decode(contract_key_schema(t->contract))) &&
-           (!d->prepared || memcmp(d->prepared->content, leaf_of(t)->content, DIGEST_BYTES) != 0);
+    const struct view_topic *t = view_topic_live(v, d->document->name);
+    if (!t)
+        return false;
+    return !t->contract || !d->prepared ||
+           memcmp(d->prepared->content, leaf_of(t)->content, DIGEST_BYTES) != 0;
 }
 
-/* Deleting, a shorter retention, a first contract and a new schema ask for a topic's records. */
-bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
+static bool documents_want_report(const struct view *v, const struct request_apply *apply)
 {
-    if (r->kind != REQUEST_APPLY || r->apply.prune)
-        return r->kind == REQUEST_APPLY || r->kind == REQUEST_CUT ||
-               (r->kind == REQUEST_DELETE && r->deletion.kind == DOCUMENT_TOPIC);
-    for (size_t i = 0; i < r->apply.documents_n; i++) {
-        const struct document *d = r->apply.documents[i].document;
+    for (size_t i = 0; i < apply->documents_n; i++) {
+        const struct document *d = apply->documents[i].document;
         if (d->kind == DOCUMENT_WEBHOOK && !d->webhook.from_earliest)
             return true;
-        if (d->kind == DOCUMENT_PRODUCER && relations_are_added(cat_view(c), &d->producer))
+        if (d->kind == DOCUMENT_PRODUCER && relations_are_added(v, &d->producer))
             return true;
-        const struct view_topic *t =
-            d->kind == DOCUMENT_TOPIC ? view_topic_live(cat_view(c), d->name) : NULL;
-        if (t && (!t->contract || t->retention_ms != d->topic.retention.time_ms ||
-                  t->cleanup != d->topic.retention.cleanup ||
-                  t->retention_bytes != d->topic.retention.size_bytes ||
-                  may_end_version(t, &r->apply.documents[i])))
+        if (d->kind == DOCUMENT_POLICY && d->policy.retention_max_ms >= 0)
+            return true;
+        if (d->kind == DOCUMENT_TOPIC && changes_topic(v, &apply->documents[i]))
             return true;
     }
     return false;
+}
+
+static bool is_compacted(const struct view *v, struct slice topic)
+{
+    const struct view_topic *t = view_topic_live(v, topic);
+    return t && t->cleanup != CLEANUP_DELETE;
+}
+
+static bool registers_compacted_keys(const struct view *v, const struct request_subject *r)
+{
+    struct slice topic;
+    bool is_key;
+    return r->change == SUBJECT_REGISTER && r->id == 0 &&
+           adoption_topic_of(r->context, r->subject, &topic, &is_key) && is_key &&
+           is_compacted(v, topic);
+}
+
+bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
+{
+    const struct view *v = cat_view(c);
+    switch (r->kind) {
+    case REQUEST_APPLY:
+        return r->apply.prune || documents_want_report(v, &r->apply);
+    case REQUEST_CUT:
+        return true;
+    case REQUEST_DELETE:
+        return r->deletion.kind == DOCUMENT_TOPIC;
+    case REQUEST_PARTITIONS_ADD:
+        return is_compacted(v, r->name);
+    case REQUEST_SUBJECT:
+        return registers_compacted_keys(v, r->subject);
+    default:
+        return false;
+    }
 }
 
 static void older_nodes_set(struct older_nodes *older, const int32_t *id, size_t n)

@@ -77,6 +77,7 @@ enum { REQUEST_GROUP_TOPIC = -1001 };
 struct request_topic {
     int32_t partitions; /* the new total */
     int32_t replicas;
+    bool leaves_replicas; /* nobody has chosen that number: it follows from the cluster's size */
     const struct view_config *config; /* a NULL value resets the setting */
     size_t config_n;
     bool replace_configs; /* settings that are not named are reset */

@@ -30,6 +30,7 @@ LAYOUT(key, FIELD(key, key));
 LAYOUT(topic,
        FIELD(topic.partitions, partitions),
        FIELD(topic.replicas, replicas),
+       FIELD(topic.leaves_replicas, enable),
        FIELD(topic.config, config),
        FIELD(topic.config_n, config_n),
        FIELD(topic.replace_configs, replace_configs),

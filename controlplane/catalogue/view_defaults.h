@@ -12,6 +12,12 @@ static inline const struct contract *view_stored_contract(const void *view, stru
     return t && !t->deleted ? t->contract : NULL;
 }
 
+static inline bool view_topic_exists(const void *view, struct slice topic)
+{
+    const struct view_topic *t = view_topic_by_name(view, topic);
+    return t && !t->deleted;
+}
+
 static inline bool view_topic_precedes_upgrade(const void *view, struct slice topic)
 {
     const struct view *v = view;
@@ -34,6 +40,8 @@ static inline int32_t view_awaited_nodes(const void *view, struct slice topic)
     return awaited_n;
 }
 
+bool view_adds_replicas(const void *view, struct slice topic);
+
 static inline struct defaults_source view_defaults(const struct view *v)
 {
     struct defaults_source source = {.policies = v->policy,
@@ -41,7 +49,9 @@ static inline struct defaults_source view_defaults(const struct view *v)
                                      .stored = view_stored_contract,
                                      .arg = v,
                                      .precedes_upgrade = view_topic_precedes_upgrade,
-                                     .awaited_nodes = view_awaited_nodes};
+                                     .exists = view_topic_exists,
+                                     .awaited_nodes = view_awaited_nodes,
+                                     .adds_replicas = view_adds_replicas};
     for (size_t i = 0; i < v->nodes_n && !v->development; i++) /* none: as in production */
         source.nodes_n += view_node_takes_replicas(&v->node[i]);
     return source;

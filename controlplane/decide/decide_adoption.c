@@ -3,11 +3,13 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "catalogue/config.h"
 #include "catalogue/schemas/adoption.h"
 #include "catalogue/schemas/conditions.h"
 #include "catalogue/view_defaults.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
+#include "policy/fields.h"
 
 static const char action[] = "topic.adopt";
 
@@ -25,9 +27,27 @@ static void fail(struct plan *p, struct slice name, const struct document_error 
                   LOG_T("why", why->detail));
 }
 
+/* The contract has no author, so only its numbers of replicas can count as stated. */
+static void infer_stated(struct contract *k, const struct defaults_source *defaults,
+                         const struct adoption *of)
+{
+    int32_t usual = defaults_replicas(defaults, k->name, NULL);
+    if (of->replica_choice == REPLICAS_LEFT)
+        usual = k->replicas;
+    else if (of->replica_choice == REPLICAS_CHOSEN)
+        usual = DEFAULT_REPLICAS;
+    contract_read_stated(k, SLICE_NULL, usual);
+
+    /* A setting that equals today's default must not rise with the replicas. */
+    if (k->replicas < DEFAULT_REPLICAS &&
+        config_own_number(of->settings, "min.insync.replicas") > 0 &&
+        !contract_has_policy_default(k, "min_insync_replicas"))
+        field_set_add(&k->stated, contract_field_index(contract_field("min_insync_replicas")));
+}
+
 /* Runs all checks that are possible before writing to the plan. The caller frees out's members. */
-static void prepare(struct plan *p, struct slice text, struct request_document *out,
-                    struct document_errors *errors)
+static void prepare(struct plan *p, struct slice text, const struct adoption *of,
+                    struct request_document *out, struct document_errors *errors)
 {
     struct json_doc doc = {0};
     struct bytes whole = {0};
@@ -39,8 +59,8 @@ static void prepare(struct plan *p, struct slice text, struct request_document *
     json_free(&doc);
     if (!d)
         return;
-    if (!view_stored_contract(p->v, d->name)) /* it has no author, who could state anything */
-        contract_read_stated(&d->topic, SLICE_NULL, defaults_replicas(&defaults, d->name, NULL));
+    if (of)
+        infer_stated(&d->topic, &defaults, of);
     document_compile(d, &out->schema, errors);
     document_compile_key(d, &key, errors);
     schema_unref(key);
@@ -102,15 +122,15 @@ static bool needs_schema(const struct document_error *e)
 }
 
 /* Applies the contract if it has a value schema, and otherwise only checks it. Returns true if
- * this decides the request. */
-static bool adopt(struct plan *p, struct slice name, struct slice text)
+ * this decides the request. `of` is NULL if the topic has a contract already. */
+static bool adopt(struct plan *p, struct slice name, struct slice text, const struct adoption *of)
 {
     struct request_document d = {0};
     struct document_errors errors = {0};
     bool complete = adoption_version(p->v, name, false) && adoption_is_allowed(p->v, name);
     bool required = !view_name_ungoverned(p->v, name);
     size_t first = 0;
-    prepare(p, text, &d, &errors);
+    prepare(p, text, of, &d, &errors);
     if (complete && !required && !errors.n)
         rehearse(p, &d, &errors);
     while (!complete && first < errors.n && needs_schema(&errors.item[first]))
@@ -149,7 +169,7 @@ static bool adopt_topic(struct plan *p, struct adoption of)
     of.rules = copy_conditions(p, of.settings->name);
     json_writer_init(&w, &text);
     adoption_write(p->v, &of, &p->arena, &w);
-    bool decided = adopt(p, of.settings->name, bytes_slice(&text));
+    bool decided = adopt(p, of.settings->name, bytes_slice(&text), &of);
     bytes_free(&text);
     return decided;
 }
@@ -199,7 +219,10 @@ bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *co
     settings.config_n = *config_n;
     return adopt_topic(p, (struct adoption){.settings = &settings,
                                             .partitions = r->topic.partitions,
-                                            .replicas = r->topic.replicas});
+                                            .replicas = r->topic.replicas,
+                                            .replica_choice = r->topic.leaves_replicas
+                                                                  ? REPLICAS_LEFT
+                                                                  : REPLICAS_UNRECORDED});
 }
 
 static void adopt_key(struct plan *p, const struct view_topic *t)
@@ -215,7 +238,7 @@ static void adopt_key(struct plan *p, const struct view_topic *t)
     d.topic.key.framing = FRAMING_CONFLUENT;
     d.topic.key.schema_text = adoption_schema(p->v, key, &p->arena);
     document_write(&d, &text);
-    adopt(p, t->name, bytes_slice(&text));
+    adopt(p, t->name, bytes_slice(&text), NULL);
     bytes_free(&text);
 }
 

@@ -14,29 +14,20 @@
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
 #include "decide/readers/plan_readers.h"
+#include "decide/record_counts.h"
 #include "decide/soft_delete.h"
 #include "decide/sponsors.h"
 #include "decide/webhooks/decide_webhook.h"
 
-#include <inttypes.h>
-
 static void guard_records(struct plan *p, int index, const struct view_topic *t)
 {
-    struct record_facts f = plan_records(p, t);
-    if (!f.known) {
-        plan_guard(p, index, GUARD_LOSES_RECORDS, "",
-                   "the number of records in %.*s has not been reported yet", SLICE_FMT(t->name));
-    } else if (f.records > 0) {
-        plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, t->name, f.records,
-                    "its records are deleted with it");
-        plan_guard(p, index, GUARD_LOSES_RECORDS, "",
-                   "%.*s holds %s%" PRId64 " records (as reported %" PRId64 " ms ago)",
-                   SLICE_FMT(t->name), t->cleanup == CLEANUP_DELETE ? "" : "up to ", f.records,
-                   plan_report_age_ms(p));
-    }
-    if (!f.known || f.records > 0)
-        consent_ask_second(
-            p, t, soft_delete_waived(p) ? "permanently delete the topic" : "delete the topic");
+    if (!plan_may_have_records(p, t))
+        return;
+    plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, t->name,
+                plan_count_records(p, t).most_records, "its records are deleted with it");
+    plan_guard(p, index, GUARD_LOSES_RECORDS, "", "%s", plan_describe_records(p, t));
+    consent_ask_second(p, t,
+                       soft_delete_waived(p) ? "permanently delete the topic" : "delete the topic");
 }
 
 void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bool guarded)

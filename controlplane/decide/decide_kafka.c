@@ -2,6 +2,7 @@
  * answer: topic.exists 36, topic.unknown 3, topic.governed 44, name.invalid and name.collision 17,
  * partitions.invalid 37, replication.invalid and replicas.too-many 38, config.invalid 40. */
 #include "base/check.h"
+#include "base/minmax.h"
 #include "catalogue/config.h"
 #include "catalogue/kept_records.h"
 #include "catalogue/min_insync.h"
@@ -13,9 +14,11 @@
 #include "decide/masks/plan_personal.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_keys.h"
 #include "decide/plan_steps.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/tier.h"
+#include "policy/defaults.h"
 #include "policy/delivery/quarantine.h"
 
 #include <stdio.h>
@@ -204,6 +207,8 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
     topic_put_claim(p, name);
     internal_mark_topic(p, name, t.cell[TOPIC_ID].b);
     topic_put_partitions(p, t.cell[TOPIC_ID].b, NULL, r->topic.partitions, replicas);
+    if (r->topic.leaves_replicas && replicas < DEFAULT_REPLICAS)
+        growth_record_choice(p, &p->topic_id, false);
     for (size_t i = 0; i < config_n; i++)
         if (config[i].value.p)
             put_config(p, t.cell[TOPIC_ID].b, &config[i]);
@@ -277,7 +282,7 @@ void decide_partitions_add(struct plan *p)
         return;
     }
     int32_t replicas = partition_replicas_wanted(&t->partition[0]);
-    if (!placeable(p, t->partitions_n, replicas))
+    if (!placeable(p, t->partitions_n, replicas) || !keys_allow_partitions(p, t))
         return;
     struct row row = topic_row_of(p, t);
     facts_put(&p->facts, &row, leaf_of(t)->rev);
@@ -441,12 +446,13 @@ static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct 
     return true;
 }
 
-/* Of a quarantine's retention.ms, only "unlimited" has an effect: it ends the limit. */
+/* A longer retention.ms must neither lift a quarantine's limit nor seem to. */
 static bool lifts_kept_limit(struct plan *p, const struct view_topic *t,
                              const struct view_config *config)
 {
-    if (!view_is_quarantine(t) || view_longest_retention_ms(p->v, t) < 0 ||
-        retention_after(p, t, config).retention_ms >= 0)
+    int64_t limit_ms = view_is_quarantine(t) ? view_longest_retention_ms(p->v, t) : -1;
+    int64_t wanted_ms = retention_after(p, t, config).retention_ms;
+    if (limit_ms < 0 || (wanted_ms >= 0 && wanted_ms <= max_i64(limit_ms, t->retention_ms)))
         return false;
     outcome_set(p->out, ERR_DENIED, "topic.governed",
                 "a Policy's retention.max or personal data limits the retention of %.*s: redrive "

@@ -1,5 +1,6 @@
 /* Members of the cluster: they register, are fenced and serve again, are drained and go. */
 #include "base/check.h"
+#include "catalogue/replica_growth.h"
 #include "decide/chosen_role.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
@@ -314,6 +315,8 @@ static bool has_room(struct plan *p, int32_t node)
             const struct view_partition *x = &t->partition[k];
             const int32_t *list = x->target_n ? x->target : x->replicas;
             int32_t n = partition_replicas_wanted(x);
+            if (left >= 1 && replica_growth_may_undo(p->v, t, x))
+                continue;
             if (n > replicas && view_ids_have(list, n, node)) {
                 most = t;
                 replicas = n;

@@ -345,6 +345,8 @@ static void reassign(struct placing *g, struct judged *j)
         placing_want(g->p, j->t, target.n); /* or the controller would add the replica again */
         placing_touch(g->p, j->t);
     }
+    if (target.n && target.n < j->old.replicas.n - j->old.adding)
+        growth_note_removal(g->p, j->t);
     partition_complete(&j->now, min_insync);
     partition_elect(&j->now, &g->members, min_insync);
     deferral_elect(g, j->t, j->asked->partition, &j->now);

@@ -1,8 +1,8 @@
 /* Decides a change to a contract's schema: which producers and consumers it breaks, and whether
  * the contract and the policies allow it. */
-#include "base/log.h"
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/decisions.h"
+#include "decide/plan_keys.h"
 #include "decide/plan_steps.h"
 #include "decide/schemas/constant_headers.h"
 #include "decide/schemas/incompatibility.h"
@@ -432,22 +432,6 @@ static void tell_writers(const struct change *of, const struct view_topic *old)
     }
 }
 
-/* Partitioning and compaction use the bytes of a key, including a schema id in front. */
-static void tell_keys_move(const struct change *of, const char *why)
-{
-    plan_impact(of->p, IMPACT_KEY_MOVES, DOCUMENT_TOPIC, of->at.contract->name, -1,
-                "%s, so the same key is written as other bytes: its new records may go to another "
-                "partition, lose their order relative to the old ones, and do not replace them in "
-                "compaction",
-                why);
-    if (!of->p->apply->keeps_versions)
-        return;
-    /* A policy applies this change, so nobody sees its plan. */
-    log_event(
-        LOG_WARN, "catalogue", "a policy applies a key schema that moves keys to other partitions",
-        LOG_S("topic", of->at.contract->name), LOG_T("impact", "key.moves"), LOG_T("why", why));
-}
-
 /* For a change that producers of bytes survive. JSON is converted by the new schema if it fits, and
  * otherwise by the old one if that is still accepted. */
 static void tell_json_senders(const struct change *of)
@@ -626,9 +610,11 @@ static void plan_keys(struct change of, const struct view_topic *old)
     if (old && contract_key_schema(old->contract) == SCHEMA_BYTES)
         old = NULL;
     bool has_id = of.at.contract->key.framing == FRAMING_CONFLUENT;
+    /* Partitioning and compaction use the bytes of a key, including a schema ID in front. */
     bool reframed = old && has_id != (old->contract->key.framing == FRAMING_CONFLUENT);
     if (reframed)
-        tell_keys_move(&of, "key.framing changes");
+        keys_report_other_bytes(of.p, of.at.index, of.at.contract, "/key/framing",
+                                "key.framing changes");
     if (old ? !contract_key_changes(old->contract, of.at.contract) : !latest)
         return;
     struct schema *now = parsed_key_schema(of.p->apply->parsed, of.at.contract);
@@ -636,7 +622,9 @@ static void plan_keys(struct change of, const struct view_topic *old)
     if (old || latest->schema->id != contract_key_id(of.p, of.subject, of.at.contract, now))
         plan_change_of(&of, old);
     if (now && of.was.schema && !reframed && (has_id || !schema_takes(now, of.was.schema, NULL)))
-        tell_keys_move(&of, has_id ? "the key's schema gets a new id" : "the key's schema changes");
+        keys_report_other_bytes(of.p, of.at.index, of.at.contract, "/key/schema",
+                                has_id ? "the key's schema gets a new id"
+                                       : "the key's schema changes");
     if (!old)
         tell_registered(&of);
     schema_unref(now);
@@ -654,7 +642,7 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
     values.subject = view_topic_subject(p->v, &named, false);
     keys.subject = view_topic_subject(p->v, &named, true);
     keys.at.is_key = true;
-    plan_partitioner(p, &d->topic, old);
+    keys_check_contract(p, index, &d->topic, old);
     if (old && !old->contract)
         old = NULL;
     plan_signed_headers(p, &d->topic);

@@ -22,6 +22,7 @@
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
 #include "decide/readers/plan_readers.h"
+#include "decide/record_counts.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/tier.h"
 #include "policy/stated.h"
@@ -168,29 +169,20 @@ static void check_retention(struct plan *p, int index, const struct contract *k,
 {
     bool time = cuts(old->retention_ms, k->retention.time_ms);
     bool size = cuts(old->retention_bytes, k->retention.size_bytes);
-    if (!time && !size)
+    if ((!time && !size) || !plan_may_have_records(p, old))
         return;
-    const char *pointer = time ? "/retention/time" : "/retention/bytes";
-    struct record_facts f = plan_records(p, old);
-    if (f.known && f.records == 0)
+
+    /* The oldest record's time is not reported, so a shorter time may delete any record. */
+    struct record_count count = plan_count_records(p, old);
+    if (!time && count.uncounted < 0 && count.bytes <= k->retention.size_bytes)
         return;
-    if (!f.known) {
-        plan_guard(p, index, GUARD_LOSES_RECORDS, pointer,
-                   "a shorter retention may delete records, and the topic's record count has not "
-                   "been reported");
-        consent_ask_second(p, old, "shorten the retention of");
-        return;
-    }
-    /* The oldest record's time is not reported: with a shorter time any may go. */
-    bool fits = !time && f.bytes <= k->retention.size_bytes;
-    if (fits)
-        return;
-    plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, old->name, f.records,
-                "a shorter retention may delete up to %" PRId64 " records", f.records);
-    plan_guard(p, index, GUARD_LOSES_RECORDS, pointer,
-               "a shorter retention may delete up to %" PRId64 " records (%" PRId64
-               " bytes, as reported %" PRId64 " ms ago)",
-               f.records, f.bytes, plan_report_age_ms(p));
+    const char *amount = "records that cannot be counted now";
+    if (count.uncounted < 0)
+        amount = arena_printf(&p->arena, "up to %" PRId64 " records", count.most_records);
+    plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, old->name, count.most_records,
+                "a shorter retention may delete %s", amount);
+    plan_guard(p, index, GUARD_LOSES_RECORDS, time ? "/retention/time" : "/retention/bytes",
+               "a shorter retention may delete records: %s", plan_describe_records(p, old));
     consent_ask_second(p, old, "shorten the retention of");
 }
 
@@ -285,16 +277,30 @@ static int32_t put_topic(struct plan *p, const struct request_document *rd,
     contract_version(p, rd, old, &pre->schema, id);
     put_history(p, &r, old != NULL);
     audit_digest(p, d->name, r.cell[TOPIC_CONTENT].b);
-    topic_put_partitions(p, r.cell[TOPIC_ID].b, old, d->topic.partitions, d->topic.replicas);
-    bool resized = old && (!old->contract || old->contract->replicas != d->topic.replicas);
-    if (resized || (old && old->min_insync_replicas != d->topic.min_insync_replicas))
-        placing_topic(p, old, d->topic.min_insync_replicas, resized ? d->topic.replicas : 0);
     return id;
+}
+
+/* Call it after put_topic. */
+static void put_placement(struct plan *p, const struct contract *k, const struct view_topic *old)
+{
+    struct slice id = arena_copy(&p->arena, topic_id_slice(&p->topic_id));
+    topic_put_partitions(p, id, old, k->partitions, k->replicas);
+    bool resized = old && (!old->contract || old->contract->replicas != k->replicas);
+    if (resized || (old && old->min_insync_replicas != k->min_insync_replicas))
+        placing_topic(p, old, k->min_insync_replicas, resized ? k->replicas : 0);
+}
+
+void topic_put_contract(struct plan *p, const struct document *d, const struct view_topic *old)
+{
+    ASSERT(old->contract && d->topic.partitions == old->contract->partitions);
+    struct document borrowed = *d;
+    struct request_prepared *pre = prepared_new(d);
+    (void)put_topic(p, &(struct request_document){.document = &borrowed}, old, pre);
+    prepared_free(pre);
 }
 
 static void adopted(struct plan *p, const struct contract *k, const struct view_topic *old)
 {
-    struct record_facts f = plan_records(p, old);
     struct view_topic now = *old;
     struct bytes changes = {0};
     now.contract = k;
@@ -306,7 +312,8 @@ static void adopted(struct plan *p, const struct contract *k, const struct view_
                          changes.n ? ", " : "; the contract replaces its settings ",
                          SLICE_FMT(own->name), SLICE_FMT(own->value));
     }
-    plan_impact(p, IMPACT_TOPIC_ADOPTED, DOCUMENT_TOPIC, old->name, f.known ? f.records : -1,
+    plan_impact(p, IMPACT_TOPIC_ADOPTED, DOCUMENT_TOPIC, old->name,
+                plan_count_records(p, old).most_records,
                 "the topic gets a contract; its existing records were never validated%s",
                 bytes_cstr(&changes));
     bytes_free(&changes);
@@ -457,6 +464,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     logins_report_opened(p, &d->topic, old);
     approval_note(p, NULL, d);
     int32_t schema_id = put_topic(p, rd, old, pre);
+    put_placement(p, &d->topic, old);
     put_stated(p, &d->topic, was);
     plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name, was, d);
     if (old && !old->contract)

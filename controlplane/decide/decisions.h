@@ -26,6 +26,13 @@ void conflict_begin(struct plan *p, const struct view_topic *t, int32_t partitio
  * caller writes the topic's row or deletes the topic. */
 int64_t conflict_end(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end);
 
+/* ---- decide_growth.c: Topics that leave their replicas to the cluster (replica_growth.h). */
+/* For a topic without a contract. The view has the choice only if the topic's row is written too.
+ */
+void growth_record_choice(struct plan *p, const struct topic_id *id, bool is_chosen);
+/* The request takes a replica away from a partition of the topic. */
+void growth_note_removal(struct plan *p, const struct view_topic *t);
+
 /* ---- decide_kafka.c: The decisions of Kafka's requests, for a link. p->r must have the payload
  * `topic`. Policies do not apply, because the source has already made the change. Internal to the
  * module. */
@@ -48,5 +55,9 @@ struct plan;
 
 /* Reports the impact on producers. */
 void plan_once(struct plan *p, const struct contract *k, const struct view_topic *old);
+
+/* ---- decide_topic.c */
+/* Writes a new version of the topic's contract, without any check, and leaves its partitions. */
+void topic_put_contract(struct plan *p, const struct document *d, const struct view_topic *old);
 
 #endif

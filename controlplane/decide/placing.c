@@ -2,7 +2,9 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "catalogue/outage.h"
+#include "catalogue/replica_growth.h"
 #include "decide/assign.h"
 #include "decide/exclusion.h"
 
@@ -230,6 +232,9 @@ int32_t placing_replicas_here(struct plan *p, int32_t replicas)
 int32_t placing_replicas_of(const struct plan *p, const struct view_topic *t)
 {
     int32_t placed = partition_replicas_wanted(&t->partition[0]);
+    /* Replicas that the cluster has added ahead of the contract must not be taken away again. */
+    if (view_is_derived(t) && replica_growth_applies(p->v, t))
+        placed = (int32_t)min_i64(placed, replica_growth_base(p->v, t));
     bool may_lack = p->v->site.status.term > 0 || p->v->development;
     return may_lack && t->replicas_wanted > placed ? t->replicas_wanted : placed;
 }

@@ -129,7 +129,7 @@ static bool is_accepted(const struct plan *p, enum plan_code guard)
         if (slice_eq_str(p->r->accept.item[i], plan_code_name(guard)))
             return true;
     return (guard == GUARD_BREAKS_SCHEMA || guard == GUARD_REVERTS_SCHEMA ||
-            guard == GUARD_LOWERS_REPLICAS) &&
+            guard == GUARD_LOWERS_REPLICAS || guard == GUARD_MOVES_KEYS) &&
            plan_approves_earlier_change(p);
 }
 

@@ -3,8 +3,7 @@
 #include "catalogue/config.h"
 #include "decide/decisions.h"
 #include "decide/plan_consent.h"
-
-#include <inttypes.h>
+#include "decide/record_counts.h"
 
 static const struct view_config *given(const struct plan *p, const struct view_config *config,
                                        const char *name)
@@ -77,17 +76,16 @@ void compaction_check_contract(struct plan *p, int index, const struct contract 
     bool compacts = old && now.cleanup != CLEANUP_DELETE && !old->compaction.on;
     if (!old || (!compacts && !compaction_keeps_less(old, &now)))
         return;
-    struct record_facts f = plan_records(p, old);
-    if (f.known && f.records == 0)
+    if (!plan_may_have_records(p, old))
         return;
     bool sooner = !compacts && !begins_to_expire(old, &now);
     const char *what = compacts
                            ? "compaction deletes records that have a newer record with the same key"
                        : sooner ? "compaction deletes younger records than before"
                                 : "retention deletes records, including the newest of each key";
-    plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, old->name, f.known ? f.records : -1, "%s",
-                what);
+    plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, old->name,
+                plan_count_records(p, old).most_records, "%s", what);
     plan_guard(p, index, GUARD_LOSES_RECORDS, sooner ? "/compaction/min_lag" : "/retention/cleanup",
-               "from now on %s", what);
+               "from now on %s; %s", what, plan_describe_records(p, old));
     consent_ask_second(p, old, sooner ? "shorten the compaction lag of" : "change the cleanup of");
 }

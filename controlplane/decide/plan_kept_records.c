@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/kept_records.h"
 #include "decide/plan_consent.h"
+#include "decide/record_counts.h"
 
 /* An alarm precedes the deletion of records that grow old. It cannot precede a change that lowers
  * the limit below their age, so such a change needs a guard. */
@@ -17,15 +18,14 @@ static void guard_limit(struct plan *p, int index, const struct contract *k,
     /* No record is older than its topic. */
     if (p->r->now_ms - t->created_ms <= limit_ms)
         return;
-    struct record_facts f = plan_records(p, t);
-    if (f.known && f.records == 0)
+    if (!plan_may_have_records(p, t))
         return;
     char limit[TIME_TEXT_SIZE];
     duration_text(limit_ms, limit);
     plan_guard(p, index, GUARD_LOSES_RECORDS, "/retention",
                "records of %.*s that are older than %s will be deleted, although nobody has "
-               "processed them: redrive them first",
-               SLICE_FMT(t->name), limit);
+               "processed them: redrive them first; %s",
+               SLICE_FMT(t->name), limit, plan_describe_records(p, t));
     consent_ask_second(p, t, "shorten the retention of");
 }
 

@@ -198,11 +198,6 @@ bool plan_is_judged(const struct plan *p, const struct contract *k)
 void plan_producers(struct plan *p, const struct contract *was, const struct contract *now)
 {
     const struct tightening t = {p, was, now};
-    if (was->key.canonical != now->key.canonical && contract_key_schema(now) <= SCHEMA_JSON)
-        plan_impact(p, IMPACT_KEY_MOVES, DOCUMENT_TOPIC, now->name, -1,
-                    "key.canonical changes, so a JSON key that is sent over HTTP may be written as "
-                    "other bytes: its new records may go to another partition, and do not replace "
-                    "the old ones in compaction");
     if (!plan_is_judged(p, now))
         return;
     if (now->mode != was->mode &&

@@ -8,6 +8,7 @@
 #include "decide/decisions.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
+#include "decide/record_counts.h"
 #include "decide/soft_delete.h"
 #include "policy/delivery/dead_letters.h"
 
@@ -116,11 +117,10 @@ static void guard_retention(struct plan *p, int index, const struct view_topic *
 {
     if (now_ms < 0 || (t->retention_ms >= 0 && now_ms >= t->retention_ms))
         return;
-    struct record_facts f = plan_records(p, t);
-    if (f.known && f.records == 0)
+    if (!plan_may_have_records(p, t))
         return;
     plan_guard(p, index, GUARD_LOSES_RECORDS, "/retention/time",
-               "a shorter retention may delete retry records of %.*s", SLICE_FMT(t->name));
+               "a shorter retention may delete retry records: %s", plan_describe_records(p, t));
     consent_ask_second(p, t, "shorten the retention of the topic");
 }
 
@@ -253,6 +253,11 @@ static struct slice creating_team(struct plan *p, const struct ladder_name *l)
     struct slice principal = has_worker ? asked->config[0].value : p->r->principal;
     struct slice named = view_retry_team(p->v, l, SLICE_NULL);
     bool is_consumer = has_worker || p->r->owner_checked || !p->v->access;
+
+    /* A node adds a retry topic for the copies of dead letters, whose team is already known. */
+    const struct view_topic *dead = view_ladder_topic(p->v, l, LADDER_DEAD);
+    if (dead && !p->r->owner_checked && leaf_of(dead)->body->retry_team.n > 0)
+        return leaf_of(dead)->body->retry_team;
     if (named.n && (!is_consumer || team_includes(p->v, named, principal) ||
                     view_group_webhook(p->v, ladder_group(l, room), l->topic)))
         return named;

@@ -51,11 +51,6 @@ bool object_store_is_not(struct plan *p, const struct view_topic *t);
 /* Returns why a topic of this name cannot have an object store, or NULL if it can. */
 const char *object_store_obstacle(struct plan *p, struct slice topic);
 
-/* ---- plan_partitioner.c: What it means for an existing topic that `key.partitioner` is set,
- * changed or removed. */
-/* `old` is NULL for a new topic, and may have no contract. */
-void plan_partitioner(struct plan *p, const struct contract *now, const struct view_topic *old);
-
 /* ---- plan_producers.c: Changes of a contract, other than of its schemas, that affect running
  * producers. */
 /* Adds an impact for each field by which `now` rejects records that `was` accepted. */

@@ -1,5 +1,5 @@
-/* Helpers for topics created by contracts and by Kafka requests: names, IDs, rows, new
- * partitions, and what is known about their records. */
+/* Helpers for topics created by contracts and by Kafka requests: names, IDs, rows and new
+ * partitions. */
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/minmax.h"
@@ -302,72 +302,4 @@ struct row topic_row_of(struct plan *p, const struct view_topic *t)
     r.cell[TOPIC_VERSION].i++;
     r.cell[TOPIC_UPDATED].i = p->r->now_ms;
     return r;
-}
-
-int64_t plan_report_age_ms(struct plan *p)
-{
-    int64_t age_ms = p->r->now_ms - p->report.made_at_ms;
-    return age_ms > 0 ? age_ms : 0;
-}
-
-/* Adds what a partition holds beyond its records in the object store. */
-static void add_reported(struct record_facts *f, const struct report_partition *x,
-                         struct partition_tier tier)
-{
-    if (!tier.version) {
-        f->records += x->log_end_offset - x->log_start_offset;
-        f->bytes += x->size_bytes;
-    } else if (x->log_end_offset > tier.end) {
-        f->records += x->log_end_offset - tier.end;
-        f->bytes += x->unuploaded_bytes ? x->unuploaded_bytes : x->size_bytes;
-    }
-}
-
-/* Indexes the report by topic, since one request may look up thousands of them. */
-static void load_records(struct plan *p)
-{
-    struct reported {
-        struct record_facts facts; /* first: plan.records points to it */
-        const struct view_topic *topic;
-    };
-    for (size_t i = 0; i < p->report.partitions_n; i++) {
-        const struct report_partition *x = &p->report.partition[i];
-        struct reported *of = map_get(&p->records, x->topic);
-        if (!of) {
-            of = arena_alloc(&p->arena, sizeof *of);
-            *of = (struct reported){{.known = true}, view_topic_row(p->v, x->topic)};
-            map_put(&p->records, x->topic, of);
-        }
-        add_reported(&of->facts, x,
-                     of->topic ? view_tier(of->topic, x->partition) : (struct partition_tier){0});
-    }
-    p->records_known = true;
-}
-
-static struct record_facts reported_records(struct plan *p, const struct view_topic *t)
-{
-    struct record_facts f = {0};
-    if (!p->report_known)
-        return f;
-    if (!p->records_known)
-        load_records(p);
-    const struct record_facts *told = map_get(&p->records, t->name);
-    if (told)
-        return *told;
-    struct row row = row_new(TABLE_TOPIC);
-    row.cell[TOPIC_NAME].b = t->name;
-    bool found = rows_get(&p->c->rows, &row, &p->arena);
-    /* A topic that existed at the time of the report, but that no broker mentioned, is empty. */
-    f.known = found && row.cell[TOPIC_CREATED].i < p->report.made_at_ms;
-    return f;
-}
-
-struct record_facts plan_records(struct plan *p, const struct view_topic *t)
-{
-    struct record_facts f = reported_records(p, t);
-    for (int32_t i = 0; t->tier && i < t->partitions_n; i++) {
-        f.records += t->tier[i].end - t->tier[i].start;
-        f.bytes += t->tier[i].size_bytes;
-    }
-    return f;
 }

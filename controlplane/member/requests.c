@@ -133,12 +133,6 @@ void requests_proposed(struct member *m, const struct member_event *ev)
 
 /* ---- Deciding ---- */
 
-/* Requests that are checked for loss of records. Kafka's DeleteTopics is not. */
-static bool may_lose_records(const struct request *r)
-{
-    return r->kind == REQUEST_CUT || r->kind == REQUEST_APPLY || r->kind == REQUEST_DELETE;
-}
-
 static void propose(struct member *m)
 {
     struct member_effect *e = do_put(m, MEMBER_DO_PROPOSE);
@@ -254,18 +248,14 @@ static void take_slow(struct member *m)
 /* Starts the request at the head of the queue. False: it waits for the brokers' report. */
 static bool begin(struct member *m)
 {
-    static const struct report nothing;
-    const struct request *r = m->queue.first->request;
+    struct request *r = m->queue.first->request;
     m->busy = true;
-    give_entropy(m, m->queue.first->request);
-    if (!m->data_runs || !may_lose_records(r)) {
-        decide(m, NULL);
-    } else if (!catalogue_wants_report(m->catalogue, r)) {
-        decide(m, &nothing);
-    } else {
+    give_entropy(m, r);
+    if (m->data_runs && catalogue_wants_report(m->catalogue, r)) {
         m->report = do_put(m, MEMBER_DO_REPORT)->id = who_next_id(m);
         return false;
     }
+    decide(m, NULL);
     return true;
 }
 

@@ -74,7 +74,7 @@ static void look(const struct controller *c, int32_t node, struct waiting *w)
                 note(&w->leaderless, t, k, -1);
             else if (p->target_n && (away = awaited_node(c, t, k)) >= 0)
                 note(&w->away, t, k, away);
-            else if (!p->target_n && !has_destination(c, p) && !replica_may_drop(t, p))
+            else if (!p->target_n && !has_destination(c, p) && !replica_may_drop(c->view, t, p))
                 note(&w->nowhere, t, k, -1);
         }
     }

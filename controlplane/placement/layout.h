@@ -88,6 +88,7 @@ struct layout_partition {
     uint8_t behind;  /* the replica that is out of sync, LAYOUT_NONE or LAYOUT_SEVERAL */
     uint8_t stalled; /* a node of the target that must be given up, or LAYOUT_NONE */
     bool is_moving, is_small;
+    bool needs_room;    /* nobody has asked for `wanted`, so it must not fill a disk */
     bool is_endangered; /* at most one replica is in sync, or too few to accept records */
     bool may_redirect;  /* another node may take the place of `stalled` */
     bool may_give_up;   /* without another node, the replica is dropped or the move is canceled */
@@ -103,6 +104,7 @@ struct layout {
     int32_t moves_per_node;
     bool has_moves;    /* some are in progress */
     bool is_outage;    /* a rack is away: only endangered partitions are rebuilt */
+    bool is_measured;  /* no settled node has yet to report its usage */
     bool may_spread;   /* pursue the goals for racks and disks */
     bool may_balance;  /* pursue the goals for load and counts */
     bool is_balancing; /* balancing has begun, and continues to a lower threshold */

@@ -21,7 +21,7 @@ struct watched_node {
     int64_t outage_ms;      /* the last time that it was down as part of an outage */
     int32_t replicas;       /* the most that it has held since it was fenced */
     /* At the last plan. */
-    double planned_held_bytes, planned_used_bytes, planned_rate;
+    double planned_held_bytes, planned_used_bytes, planned_disk_bytes, planned_rate;
 };
 
 struct placement_loop {
@@ -52,6 +52,11 @@ struct placement_loop {
         bool is_due;     /* the last check found leaders to move */
         bool is_waiting; /* for a preferred replica to catch up */
     } leaders;
+
+    struct {
+        uint64_t version; /* no contract of this version awaits its new replicas */
+        size_t next;      /* the topic at which the search continues */
+    } growth;
 };
 
 /* absence.c */
@@ -88,7 +93,8 @@ struct stall stall_of(const struct controller *c, const struct view_topic *t,
                       const struct view_partition *p, enum move_reason reason);
 bool replica_is_added(const struct view_partition *p, int32_t node); /* by the move in progress */
 /* May a drain drop a replica for which there is no other node? */
-bool replica_may_drop(const struct view_topic *t, const struct view_partition *p);
+bool replica_may_drop(const struct view *v, const struct view_topic *t,
+                      const struct view_partition *p);
 
 /* survey.c */
 struct survey {

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "base/random.h"
+#include "catalogue/replica_growth.h"
 #include "placement/planner.h"
 
 enum {
@@ -107,16 +108,19 @@ static bool usage_has_drifted(struct controller *c, bool record)
         struct watched_node *w = node_watched(c, u->id);
         struct usage_traffic traffic = usage_rates(u->traffic, clock);
         double held = (double)u->held_bytes, used = held + (double)u->other_bytes;
+        double disk = (double)u->disk_bytes;
         double rate = (double)(traffic.written + traffic.read);
         if (!w)
             continue;
-        has_drifted |= differs(held, w->planned_held_bytes, held / DRIFT_SHARE + DRIFT_BYTES) ||
-                       differs(used, w->planned_used_bytes,
-                               (double)u->disk_bytes / DRIFT_DISK_SHARE + DRIFT_BYTES) ||
-                       differs(rate, w->planned_rate, rate / DRIFT_SHARE + DRIFT_RATE);
+        has_drifted |=
+            differs(held, w->planned_held_bytes, held / DRIFT_SHARE + DRIFT_BYTES) ||
+            differs(used, w->planned_used_bytes, disk / DRIFT_DISK_SHARE + DRIFT_BYTES) ||
+            differs(disk, w->planned_disk_bytes, disk / DRIFT_SHARE) ||
+            differs(rate, w->planned_rate, rate / DRIFT_SHARE + DRIFT_RATE);
         if (record) {
             w->planned_held_bytes = held;
             w->planned_used_bytes = used;
+            w->planned_disk_bytes = disk;
             w->planned_rate = rate;
         }
     }
@@ -297,6 +301,26 @@ static bool is_pending(const struct controller *c, enum request_kind kind)
     return false;
 }
 
+/* Asks for the new numbers of one contract whose added replicas are in sync. The search continues
+ * where it has stopped, so that a request which fails does not block the other topics. */
+static struct request *next_grown_contract(struct controller *c)
+{
+    const struct view *v = c->view;
+    if (c->loop.growth.version == v->version)
+        return NULL;
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(v, c->loop.growth.next++ % v->topics_n);
+        if (!replica_growth_is_complete(v, t))
+            continue;
+        struct request *r = controller_request(c, REQUEST_REPLICAS_GROWN, 0);
+        if (r)
+            r->name = arena_copy(&r->arena, t->name);
+        return r;
+    }
+    c->loop.growth.version = v->version;
+    return NULL;
+}
+
 struct request *moves_next(struct controller *c)
 {
     int64_t earliest_ms = c->loop.planned_ms + c->view->partitions_n / PARTITIONS_PER_MS;
@@ -304,7 +328,8 @@ struct request *moves_next(struct controller *c)
     earliest_ms =
         max_i64(earliest_ms, min_i64(c->loop.held_until_ms, c->loop.planned_ms + SCAN_MS));
     bool is_reassigning = is_pending(c, REQUEST_REASSIGN),
-         is_electing = is_pending(c, REQUEST_ELECT);
+         is_electing = is_pending(c, REQUEST_ELECT),
+         is_growing = is_pending(c, REQUEST_REPLICAS_GROWN);
     struct request *r = NULL;
     absence_update(c);
     bool is_due = !is_reassigning && plan_is_due(c);
@@ -314,7 +339,10 @@ struct request *moves_next(struct controller *c)
     }
     if (!r && !is_electing)
         r = leaders_next(c);
+    if (!r && !is_growing)
+        r = next_grown_contract(c);
+    bool is_busy = is_due || is_reassigning || is_electing || is_growing;
     if (!r)
-        c->scan_ms = c->now_ms + (is_due || is_reassigning || is_electing ? TICK_MS : SCAN_MS);
+        c->scan_ms = c->now_ms + (is_busy ? TICK_MS : SCAN_MS);
     return r;
 }

@@ -144,11 +144,16 @@ void planner_add_replicas(struct planner *s)
         if (p->n >= p->wanted || p->n >= s->settled_n || p->is_moving || s->is_planned[i] ||
             p->leader == LAYOUT_NONE || !planner_can_send(s, p))
             continue;
-        /* The topic has asked for the replica, so it is added even if no disk has room. */
+        if (p->needs_room && !s->l->is_measured)
+            continue;
+
+        /* A replica for which the topic has asked is added even if no disk has room. */
         struct node_mask all = mask_without(s->receivers, p->holders), nodes = with_room(s, p, all);
+        if (mask_is_empty(nodes) && !p->needs_room)
+            nodes = all;
         move_to_best(
             s, (struct layout_move){.partition = i, .from = LAYOUT_NONE, .reason = MOVE_REPLICAS},
-            mask_is_empty(nodes) ? all : nodes);
+            nodes);
     }
 }
 

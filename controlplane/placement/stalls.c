@@ -1,5 +1,6 @@
 /* Moves that cannot finish, and what may be done about them. A move that an operator may have
  * requested waits for its nodes, unless a drain or a rebuild depends on it. */
+#include "catalogue/replica_growth.h"
 #include "placement/internal.h"
 
 bool replica_is_added(const struct view_partition *p, int32_t node)
@@ -7,9 +8,12 @@ bool replica_is_added(const struct view_partition *p, int32_t node)
     return view_ids_have(p->replicas + p->replicas_n - p->adding_n, p->adding_n, node);
 }
 
-bool replica_may_drop(const struct view_topic *t, const struct view_partition *p)
+bool replica_may_drop(const struct view *v, const struct view_topic *t,
+                      const struct view_partition *p)
 {
-    return t->internal && p->replicas_n > 1 && p->replicas_n > t->min_insync_replicas;
+    if (t->internal)
+        return p->replicas_n > 1 && p->replicas_n > t->min_insync_replicas;
+    return replica_growth_may_undo(v, t, p);
 }
 
 static bool is_draining(const struct controller *c, int32_t node)

@@ -5,6 +5,8 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "base/random.h"
+#include "catalogue/replica_growth.h"
+#include "policy/defaults.h"
 
 enum { INTERNAL_REPLICAS = 3 }; /* that internal topics have as soon as there are nodes for them */
 
@@ -55,6 +57,7 @@ static void survey_nodes(struct layout *l, const struct controller *c)
         is_unreported |= l->node[i].is_settled && usage->nodes_n && !(u && u->is_complete);
     }
     l->is_outage = c->loop.is_outage;
+    l->is_measured = !is_unreported;
     l->may_spread = c->config.rebalance_ms && !is_unreported;
     l->may_balance = !is_restarting; /* the means would change for the duration of the restart */
 }
@@ -140,7 +143,9 @@ static void survey_topic(struct survey *s, struct controller *c, const struct vi
 {
     struct layout *l = &s->layout;
     struct usage_partition *usage = usage_partitions(&c->loop.usage, t);
-    int64_t wanted = t->internal ? INTERNAL_REPLICAS : t->replicas_wanted;
+    int64_t asked = t->internal ? INTERNAL_REPLICAS : t->replicas_wanted, wanted = asked;
+    if (replica_growth_applies(c->view, t) && replica_growth_is_open(c->view))
+        wanted = max_i64(asked, DEFAULT_REPLICAS);
     uint32_t topic_first = (uint32_t)l->partitions_n;
     for (int32_t k = 0; k < t->partitions_n; k++, l->partitions_n++) {
         const struct view_partition *p = &t->partition[k];
@@ -160,9 +165,10 @@ static void survey_topic(struct survey *s, struct controller *c, const struct vi
             .behind = LAYOUT_NONE,
             .stalled = LAYOUT_NONE,
             .is_moving = p->target_n > 0,
+            .needs_room = p->replicas_n >= asked,
             .is_small = u->is_known && u->bytes < LAYOUT_SMALL_BYTES,
             .is_endangered = p->isr_n < 2 || p->isr_n < t->min_insync_replicas,
-            .may_give_up = replica_may_drop(t, p)};
+            .may_give_up = replica_may_drop(c->view, t, p)};
         survey_replicas(l, c->view, p);
         if (p->target_n)
             survey_move(l, c, t, p, u);

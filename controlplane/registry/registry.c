@@ -60,6 +60,7 @@ static enum registry_error code_of(const struct result *r)
                  {"version.not-deleted", VERSION_NOT_DELETED},
                  {"schema.referenced", REFERENCED},
                  {"id.taken", ID_WRONG},
+                 {"moves-keys", INCOMPATIBLE},
                  {"entry.too-large", SCHEMA_TOO_LARGE}};
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
         if (strcmp(r->reason, codes[i].reason) == 0)

@@ -359,6 +359,8 @@ static void collect(struct completion *c)
 int32_t defaults_replicas(const struct defaults_source *source, struct slice topic,
                           const struct contract *stored)
 {
+    if (stored && source->adds_replicas && source->adds_replicas(source->arg, topic))
+        return stored->replicas;
     int32_t nodes_n = source->nodes_n;
     if (source->awaited_nodes)
         nodes_n += source->awaited_nodes(source->arg, topic);
@@ -371,6 +373,19 @@ int32_t defaults_replicas(const struct defaults_source *source, struct slice top
 static bool has_standard(const struct contract *c, const char *path)
 {
     return !contract_states(c, contract_field(path)) && contract_default_entry(c, path).n == 0;
+}
+
+/* A new topic gives JSON keys one spelling. In an existing topic that would move them, so it keeps
+ * what it has. */
+static void choose_key_spelling(const struct completion *c, struct contract *now)
+{
+    const struct defaults_source *source = c->source;
+    if (contract_key_schema(now) != SCHEMA_JSON || !has_standard(now, "key.canonical"))
+        return;
+    if (c->stored)
+        now->key.canonical = c->stored->key.canonical;
+    else
+        now->key.canonical = !(source->exists && source->exists(source->arg, c->topic));
 }
 
 /* Two defaults would stop the producers of an existing topic, move its keys or give access to it.
@@ -608,6 +623,8 @@ struct document *document_parse_with_defaults(const struct json_doc *doc, uint32
         unstate_supplied(&d->topic, &c);
         note_supplied(d, &c.list);
     }
+    if (d)
+        choose_key_spelling(&c, &d->topic);
     name_origins(&c.list, &own);
     if (d)
         check_existing_topic(&c, &d->topic, &own);

@@ -19,9 +19,13 @@ struct defaults_source {
     const void *arg;
     /* Did the topic exist before the cluster had today's defaults? May be NULL: none did. */
     bool (*precedes_upgrade)(const void *arg, struct slice topic);
-    int32_t nodes_n; /* that can take replicas; 0: enough */
+    bool (*exists)(const void *arg,
+                   struct slice topic); /* may be NULL: only those with `stored` do */
+    int32_t nodes_n;                    /* that can take replicas; 0: enough */
     /* The further nodes that count for this topic. May be NULL. */
     int32_t (*awaited_nodes)(const void *arg, struct slice topic);
+    /* Does the cluster itself add replicas to the stored contract? May be NULL. */
+    bool (*adds_replicas)(const void *arg, struct slice topic);
 };
 
 /* Like document_parse, but completes a Topic with the defaults of its Policies. */
@@ -30,7 +34,8 @@ struct document *document_parse_with_defaults(const struct json_doc *doc, uint32
                                               struct document_errors *errors);
 
 /* The replicas of a contract for which neither it nor a Policy has a number. They grow with the
- * cluster, but do not shrink with it. `stored` is the contract in force, or NULL. */
+ * cluster, but do not shrink with it. Where the cluster adds them, an apply does not. `stored` is
+ * the contract in force, or NULL. */
 int32_t defaults_replicas(const struct defaults_source *source, struct slice topic,
                           const struct contract *stored);
 

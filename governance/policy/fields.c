@@ -346,7 +346,8 @@ static const struct field topic_fields[] = {
      .standard = "none", .later = true, .about = "How a key identifies its schema, as for values."},
     {"key.canonical", FIELD_BOOL, AT(contract, key.canonical), .standard = "false", .later = true,
      .about = "Whether HTTP routes write JSON keys in [one spelling](events.md#json-keys), as "
-              "Confluent's REST Proxy does."},
+              "Confluent's REST Proxy does. If it is omitted, a new topic with `key.format: json` "
+              "gets true, and an existing one keeps its value."},
     {"key.partitioner", FIELD_CHOICE, AT(contract, key.partitioner), .choices = partitioners,
      .standard = "murmur2", .later = true, .otherwise = "any",
      .about = "The hash that [maps a key to its "
@@ -446,7 +447,8 @@ static const struct field topic_fields[] = {
     {"replicas", FIELD_INT, AT(contract, replicas), .least = 1, .most = POLICY_REPLICAS_MAX,
      .standard = "3", .otherwise = "1",
      .about = "Number of nodes that hold each partition. In a cluster of fewer than three nodes, "
-              "the default is one on each."},
+              "the default is one on each, and [grows with the "
+              "cluster](../how-to/change-a-contract.md#change-the-replication-factor)."},
     {"limits.record", FIELD_SIZE, AT(contract, record_limit_bytes), .least = 1,
      .most = POLICY_RECORD_MAX_BYTES, .standard = "1MiB",
      .about =

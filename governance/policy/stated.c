@@ -58,7 +58,7 @@ static bool has_default(const struct field *f, const struct contract *c, int32_t
 
 /* ---- The stored text: a comma before each path, and one at the end ---- */
 
-static bool text_lists(struct slice text, const char *path)
+bool stated_text_lists(struct slice text, const char *path)
 {
     char item[64];
     int n = snprintf(item, sizeof item, ",%s,", path);
@@ -72,7 +72,7 @@ void contract_read_stated(struct contract *c, struct slice text, int32_t default
     c->stated = (struct field_set){0};
     for (size_t i = 0; i < t->n; i++) {
         const struct field *f = &t->field[i];
-        if (text.n > 0 ? text_lists(text, f->path)
+        if (text.n > 0 ? stated_text_lists(text, f->path)
                        : field_is_count(slice_str(f->path)) && !has_default(f, c, default_replicas))
             field_set_add(&c->stated, i);
     }
@@ -123,6 +123,11 @@ bool contract_leaves_count(const struct contract *c, const char *path)
 {
     ASSERT(field_is_count(slice_str(path)));
     return !contract_states(c, contract_field(path));
+}
+
+bool contract_has_policy_default(const struct contract *c, const char *path)
+{
+    return contract_default_entry(c, path).n > 0;
 }
 
 /* The list without its numbers of replicas, which concern only this cluster. */

@@ -140,6 +140,7 @@ static const struct {
     {"topic.unknown", WIRE_E_UNKNOWN_TOPIC_OR_PARTITION},
     {"topic.governed", WIRE_E_POLICY_VIOLATION},
     {"topic.internal", WIRE_E_POLICY_VIOLATION},
+    {"moves-keys", WIRE_E_POLICY_VIOLATION},
     {"quota.partitions", WIRE_E_POLICY_VIOLATION},
     {"quarantine.in-use", WIRE_E_POLICY_VIOLATION},
     {"topic.ungoverned", WIRE_E_POLICY_VIOLATION},

@@ -227,6 +227,7 @@ static struct request *metadata_create_request(const struct broker *b, struct sl
     r->topic.partitions =
         view_default_count(b->view, name, "partitions", b->config.default_partitions);
     r->topic.replicas = view_default_count(b->view, name, "replicas", default_replicas(b));
+    r->topic.leaves_replicas = default_replicas_may_grow(b, name);
     return r;
 }
 

@@ -416,7 +416,7 @@ bool everything_in_sync(struct cluster *c)
     }
     char why[1];
     bool has_more_topics =
-        c->exact || c->table || c->options.modes % (1u << WORKLOADS) > MODE_BIT(losses);
+        c->exact || c->table || c->options.modes % (UINT64_C(1) << WORKLOADS) > MODE_BIT(losses);
     return damage_is_healed(c, why, sizeof why) && raft_is_whole(c) && ladder_is_in_sync(c) &&
            (!has_more_topics || exact_is_in_sync(c));
 }

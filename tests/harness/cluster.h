@@ -33,7 +33,7 @@ enum cluster_mode {
     MODE_calls,              /* peer calls are lost, delayed and repeated */
     MODES,
 };
-#define MODE_BIT(name) (1u << MODE_##name)
+#define MODE_BIT(name) (UINT64_C(1) << MODE_##name)
 
 struct cluster_options {
     uint64_t seed;
@@ -44,7 +44,7 @@ struct cluster_options {
     unsigned retention_bytes;                                /* of t.data; 0: everything is kept */
     unsigned loss_ppm;                                       /* of heartbeats */
     unsigned drift_ppm; /* clocks run fast or slow by up to this */
-    uint32_t modes;     /* of MODE_BIT */
+    uint64_t modes;     /* of MODE_BIT */
     unsigned plant;     /* number of a planted bug, 0: none; cluster_plants */
     bool trace;         /* every fault and change of leadership on standard error */
 };
@@ -54,7 +54,7 @@ struct cluster_result {
     char what[400];
     char report[2048]; /* lines from the workloads */
     uint64_t hash;
-    uint32_t effective_modes; /* workload_took_effect */
+    uint64_t effective_modes; /* workload_took_effect */
     uint64_t call_kinds;      /* a bit for each peer_call_kind that was sent to another node */
     uint64_t acked, read, elections, controllers, crashes, power_cuts, cuts, stalls, wipes, revokes,
         jumps;

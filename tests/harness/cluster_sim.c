@@ -37,7 +37,7 @@ enum { EXIT_AS_EXPECTED = CLUSTER_EXIT_VIOLATED + 1 }; /* violated by the fault 
 struct arguments {
     uint64_t seed, count;
     unsigned plant, nodes;
-    uint32_t modes;
+    uint64_t modes;
     enum known_fault expected;
     const struct fixed_case *fixed;
     bool trace, twice, plants, quiet, mix, all_calls, all_pairs;
@@ -46,7 +46,7 @@ struct arguments {
 /* Shared with the processes of all histories. */
 static struct coverage {
     uint64_t call_kinds;
-    uint32_t met[MODES];             /* the modes that took effect together with each */
+    uint64_t met[MODES];             /* the modes that took effect together with each */
     uint64_t exempted[KNOWN_FAULTS]; /* histories in which each has occurred */
 } * coverage;
 
@@ -67,7 +67,7 @@ static int usage(const char *what)
 static bool add_modes_of_plant(struct arguments *a)
 {
     const struct cluster_plant *p;
-    uint32_t modes = 0;
+    uint64_t modes = 0;
     unsigned place = 0;
     while ((p = modes_plant_at(place, &modes)) && p->number != a->plant)
         place++;
@@ -85,9 +85,9 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
             {"--trace", &a->trace},        {"--twice", &a->twice}, {"--plants", &a->plants},
             {"--quiet", &a->quiet},        {"--mix", &a->mix},     {"--all-calls", &a->all_calls},
             {"--all-pairs", &a->all_pairs}};
-        uint32_t mode = 0;
+        uint64_t mode = 0;
         for (int k = 0; k < MODES; k++)
-            mode |= strcmp(argv[i], mode_option(k)) ? 0 : 1u << k;
+            mode |= strcmp(argv[i], mode_option(k)) ? 0 : UINT64_C(1) << k;
         a->modes |= mode;
         bool known = mode != 0;
         for (size_t k = 0; k < sizeof flags / sizeof flags[0]; k++)
@@ -255,7 +255,7 @@ static void tell_again(const struct arguments *a, uint64_t seed)
     if (a->fixed)
         printf(" --script %s", a->fixed->name);
     for (int i = 0; i < MODES; i++)
-        if (a->modes & 1u << i)
+        if (a->modes & UINT64_C(1) << i)
             printf(" %s", mode_option(i));
     printf(" --trace\n");
 }
@@ -276,12 +276,12 @@ static bool has_sent_all_calls(void)
 }
 
 /* Counts the pairs among these modes that have not met, and can print them. */
-static unsigned pairs_missing(uint32_t modes, bool prints)
+static unsigned pairs_missing(uint64_t modes, bool prints)
 {
     unsigned missing = 0;
     for (int i = 0; i < MODES; i++) {
         for (int k = 0; k < i; k++) {
-            uint32_t pair = 1U << i | 1U << k;
+            uint64_t pair = UINT64_C(1) << i | UINT64_C(1) << k;
             if ((modes & MODES_OF_COPIES & pair) != pair || coverage->met[i] >> k & 1)
                 continue;
             missing++;

@@ -163,7 +163,7 @@ static void consume(struct cluster *c, struct erasing_reader *reader)
 
 static void erasing_open(struct cluster *c)
 {
-    uint32_t others = c->options.modes & ~(MODE_BIT(erase) | MODE_BIT(calls) | MODE_BIT(schemas));
+    uint64_t others = c->options.modes & ~(MODE_BIT(erase) | MODE_BIT(calls) | MODE_BIT(schemas));
     erasing = MEM_NEW(struct erasing);
     arena_init(&erasing->arena, 0);
     erasing->moves = !others;

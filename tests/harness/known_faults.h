@@ -13,7 +13,7 @@ enum known_fault {
 };
 
 struct fault_case {
-    uint32_t modes;
+    uint64_t modes;
     const char *report; /* a part of the violation's text */
     /* Plays the faults in place of the random ones. The seed still chooses all delays and what the
      * clients send. NULL: the random faults of these modes often show it. */
@@ -23,7 +23,7 @@ struct fault_case {
 /* The script of a fault that has been fixed. found_seeds.txt plays it with --script NAME. */
 struct fixed_case {
     const char *name;
-    uint32_t modes;
+    uint64_t modes;
     void (*script)(struct cluster *c);
 };
 const struct fixed_case *fixed_case_named(const char *name); /* NULL: there is none */

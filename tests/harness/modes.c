@@ -34,19 +34,19 @@ const char *mode_option(int mode)
     return mode < WORKLOADS ? workloads[mode]->option : option[mode];
 }
 
-uint32_t modes_complete(uint32_t modes)
+uint64_t modes_complete(uint64_t modes)
 {
-    return !(modes & ANY_WORKLOAD & ~(uint32_t)NEED_OTHERS) ||
+    return !(modes & ANY_WORKLOAD & ~(uint64_t)NEED_OTHERS) ||
                    modes & (MODE_BIT(ladder) | MODE_BIT(illness))
                ? modes | MODE_BIT(basic)
                : modes;
 }
 
-bool modes_go_together(uint32_t modes)
+bool modes_go_together(uint64_t modes)
 {
     modes = modes_complete(modes);
     for (int i = 0; i < WORKLOADS; i++)
-        if (modes & 1u << i && modes & workloads[i]->excludes)
+        if (modes & UINT64_C(1) << i && modes & workloads[i]->excludes)
             return false;
     if (modes & MODE_BIT(losses) &&
         (modes & ANY_WORKLOAD & ~(MODE_BIT(tier) | WITHOUT_RECORDS)) != MODE_BIT(losses))
@@ -54,7 +54,7 @@ bool modes_go_together(uint32_t modes)
     /* The checks of damage remember the bytes of a disk, which accidents replace. */
     if (modes & MODE_BIT(damage) && modes & (MODE_BIT(snapshots) | MODE_BIT(losses)))
         return false;
-    return __builtin_popcount(modes & MAIN_WORKLOADS) <= 1;
+    return __builtin_popcountll(modes & MAIN_WORKLOADS) <= 1;
 }
 
 static uint64_t choose(uint64_t seed, const char *choice, uint64_t values)
@@ -67,21 +67,21 @@ static uint64_t choose(uint64_t seed, const char *choice, uint64_t values)
     return x % values;
 }
 
-static uint32_t perhaps_add(uint32_t modes, uint64_t seed, int mode, uint64_t one_in)
+static uint64_t perhaps_add(uint64_t modes, uint64_t seed, int mode, uint64_t one_in)
 {
-    uint32_t more = modes | 1u << mode;
+    uint64_t more = modes | UINT64_C(1) << mode;
     bool is_drawn = choose(seed, mode_option(mode) + strlen("--"), one_in) == 0;
     return is_drawn && modes_go_together(more) ? more : modes;
 }
 
-uint32_t modes_mix(uint32_t modes, uint64_t seed)
+uint64_t modes_mix(uint64_t modes, uint64_t seed)
 {
     static const int main_mode[] = {MODE_exact,  MODE_exact,  MODE_compact, MODE_compact,
                                     MODE_ladder, MODE_ladder, MODE_losses,  MODE_basic};
     bool has_main = choose(seed, "main", WITHOUT_MAIN_ONE_IN) != 0;
     int drawn = main_mode[choose(seed, "clients", sizeof main_mode / sizeof *main_mode)];
     for (int i = 0; i < WORKLOADS; i++)
-        if (MODES_OF_COPIES & 1u << i)
+        if (MODES_OF_COPIES & UINT64_C(1) << i)
             modes = perhaps_add(modes, seed, i, i == MODE_standby ? STANDBY_ONE_IN : COPIES_ONE_IN);
     if (has_main)
         modes = modes_complete(perhaps_add(modes, seed, drawn, 1));
@@ -94,11 +94,11 @@ uint32_t modes_mix(uint32_t modes, uint64_t seed)
     return perhaps_add(modes, seed, MODE_calls, 3);
 }
 
-static uint32_t modes_of_plant(unsigned number)
+static uint64_t modes_of_plant(unsigned number)
 {
     static const struct {
         unsigned first, end;
-        uint32_t modes;
+        uint64_t modes;
     } range[] = {
         {PLANT_SUBJECT_MOVED, PLANT_SUBJECT_MOVED + 1, MODE_BIT(schemas)},
         {PLANT_EXACT_FIRST, PLANT_EXACT_END, MODE_BIT(exact)},
@@ -125,14 +125,14 @@ static uint32_t modes_of_plant(unsigned number)
     return cluster_plant_is_of_ladder(number) ? MODE_BIT(ladder) : 0;
 }
 
-const struct cluster_plant *modes_plant_at(unsigned place, uint32_t *modes)
+const struct cluster_plant *modes_plant_at(unsigned place, uint64_t *modes)
 {
     for (int i = -1; i < WORKLOADS; i++) {
         const struct cluster_plant *p = i < 0 ? cluster_plants : workloads[i]->plants;
         for (; p && p->rule; p++) {
             if (place-- > 0)
                 continue;
-            *modes = modes_of_plant(p->number) | (i < 0 ? 0 : 1u << i);
+            *modes = modes_of_plant(p->number) | (i < 0 ? 0 : UINT64_C(1) << i);
             return p;
         }
     }

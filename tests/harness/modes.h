@@ -11,11 +11,11 @@
      MODE_BIT(backup))
 
 const char *mode_option(int mode);
-bool modes_go_together(uint32_t modes);
-uint32_t modes_complete(uint32_t modes); /* adds --basic where it is implied */
+bool modes_go_together(uint64_t modes);
+uint64_t modes_complete(uint64_t modes); /* adds --basic where it is implied */
 /* Adds what the seed chooses. A new mode does not change whether a seed draws another. */
-uint32_t modes_mix(uint32_t modes, uint64_t seed);
+uint64_t modes_mix(uint64_t modes, uint64_t seed);
 /* The planted bug at this place among all, and the modes that can find it. NULL after the last. */
-const struct cluster_plant *modes_plant_at(unsigned place, uint32_t *modes);
+const struct cluster_plant *modes_plant_at(unsigned place, uint64_t *modes);
 
 #endif

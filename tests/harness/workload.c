@@ -36,10 +36,10 @@ void workloads_open(struct cluster *c)
 {
     bool is_pair = c->options.modes & MODE_BIT(standby);
     for (int i = 0; i < WORKLOADS && c->site == 0; i++)
-        if (c->options.modes & 1u << i && !(is_pair && workloads[i]->in_pair))
+        if (c->options.modes & UINT64_C(1) << i && !(is_pair && workloads[i]->in_pair))
             open_workload(c, workloads[i]);
     for (int i = 0; i < WORKLOADS && is_pair; i++)
-        if (c->options.modes & 1u << i && workloads[i]->in_pair)
+        if (c->options.modes & UINT64_C(1) << i && workloads[i]->in_pair)
             open_workload(c, workloads[i]->in_pair);
 }
 

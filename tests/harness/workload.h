@@ -11,7 +11,7 @@ struct workload {
     const char *option;
     /* Ends with a zeroed row. `--plant` with one of these selects the workload. */
     const struct cluster_plant *plants;
-    uint32_t excludes; /* MODE_BIT of what it cannot be played with, beside MODE_losses */
+    uint64_t excludes; /* MODE_BIT of what it cannot be played with, beside MODE_losses */
     /* With --standby, this is played in its place, at both sites. Only the first site is asked
      * about the end. */
     const struct workload *in_pair;
@@ -47,7 +47,7 @@ void workload_report(struct cluster *c, const char *format, ...)
 /* Notes that the mode has made a difference in this history, for --all-pairs. */
 static inline void workload_took_effect(struct cluster *c, enum cluster_mode mode)
 {
-    c->result->effective_modes |= 1U << mode;
+    c->result->effective_modes |= UINT64_C(1) << mode;
 }
 
 /* Each of these calls all workloads that are played. */

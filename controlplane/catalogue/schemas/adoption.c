@@ -156,7 +156,8 @@ struct adoption adoption_of(const struct view *v, struct slice name, struct aren
     if (t && !t->deleted)
         return (struct adoption){.settings = t,
                                  .partitions = t->partitions_n,
-                                 .replicas = partition_replicas_wanted(&t->partition[0])};
+                                 .replicas = partition_replicas_wanted(&t->partition[0]),
+                                 .replica_choice = replica_choice_of(t)};
     struct view_topic *settings = arena_alloc(a, sizeof *settings);
     int32_t nodes = 0;
     adoption_defaults(v, name, settings);
@@ -346,7 +347,7 @@ static void put_settings(const struct view *v, const struct adoption *of,
     struct view_topic standard = {0};
     config_defaults(&standard);
     json_member_int(w, "partitions", of->partitions);
-    if (of->by_policy || view_topic_live(v, t->name))
+    if (of->by_policy || (view_topic_live(v, t->name) && of->replica_choice != REPLICAS_LEFT))
         json_member_int(w, "replicas", of->replicas);
     if (min_insync_of(v, of) != standard.min_insync_replicas ||
         has_setting(t, "min.insync.replicas"))

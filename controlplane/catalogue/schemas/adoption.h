@@ -4,6 +4,7 @@
 #ifndef CATALOGUE_ADOPTION_H
 #define CATALOGUE_ADOPTION_H
 
+#include "catalogue/replica_growth.h"
 #include "catalogue/schemas/subjects.h"
 
 /* Was the topic's contract created by a policy? */
@@ -33,6 +34,7 @@ struct slice adoption_schema(const struct view *v, const struct view_version *of
 struct adoption {
     const struct view_topic *settings; /* the topic's name and Kafka settings */
     int32_t partitions, replicas;
+    enum replica_choice replica_choice;
     struct slice team, mode; /* empty: the policy's; without one, no team and `enforce` */
     struct rule_list rules;  /* copied conditions (conditions.h) */
     bool by_policy;          /* false: it is for a person to read and edit */

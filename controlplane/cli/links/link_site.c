@@ -85,7 +85,7 @@ void cli_site_print_pair(const struct body_link_status *link_status)
     else if (cli_role_is(site->role, "standby"))
         bytes_add_str(&text, "unknown");
     if (link_status->lag_records >= 0)
-        bytes_printf(&text, ", %lld records", (long long)link_status->lag_records);
+        bytes_printf(&text, ", %lld offsets", (long long)link_status->lag_records);
     print_and_clear("Lag", &text);
     table_fact("Waiting", site->waiting.detail);
     bytes_free(&text);

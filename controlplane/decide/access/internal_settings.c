@@ -129,8 +129,10 @@ bool internal_complete_request(struct plan *p, const struct view_topic *t, struc
         c.config[i] = out->topic.config[i];
     out->topic.config = c.config;
     plan_note_policies_checked(p);
-    if (!t && out->topic.assignments_n == 0 && out->topic.replicas > 0)
+    if (!t && out->topic.assignments_n == 0 && out->topic.replicas > 0) {
         out->topic.replicas = view_replicas_for(p->v, out->name, out->topic.replicas);
+        out->topic.leaves_replicas = default_of(&c, "replicas", 0) == 0;
+    }
     supply_settings(&c, t ? placing_replicas_of(p, t) : out->topic.replicas);
     const char *why = forbidden_setting(&c);
     if (why)

@@ -2,12 +2,14 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/replica_growth.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/assign.h"
 #include "decide/decisions.h"
 #include "decide/links/links.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
+#include "decide/record_counts.h"
 #include "decide/soft_delete.h"
 #include "policy/name_list.h"
 
@@ -161,19 +163,12 @@ static void tell_idle_webhook(struct plan *p, const struct webhook *w)
                 SLICE_FMT(w->topic));
 }
 
-/* The name of a derived topic begins with its parent's. */
 static void tell_derived(struct plan *p, const struct view_topic *t)
 {
-    struct slice prefix = slice_str(arena_printf(&p->arena, "%.*s.", SLICE_FMT(t->name)));
-    for (size_t i = view_topic_find(p->v, prefix);
-         i < p->v->topics_n && slice_starts(view_topic_at(p->v, i)->name, prefix); i++) {
-        const struct view_topic *derived = view_topic_at(p->v, i);
-        if (view_parent(p->v, derived) != t)
-            continue;
-        struct record_facts f = plan_records(p, derived);
-        if (!f.known || f.records > 0)
+    const struct view_topic *derived;
+    for (size_t at = 0; (derived = view_next_derived(p->v, t, &at));)
+        if (plan_may_have_records(p, derived))
             tell_not_reverted(p, derived);
-    }
 }
 
 static bool revert_merges(const struct plan *p, const struct link_status *s)

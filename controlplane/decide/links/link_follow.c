@@ -120,6 +120,7 @@ static void follow_without_contract(struct plan *p, const struct view_topic *t)
     as_kafka.name = r->link.text;
     as_kafka.topic = (struct request_topic){.partitions = r->link.partitions,
                                             .replicas = (int32_t)min_i64(replicas, nodes),
+                                            .leaves_replicas = replicas >= DEFAULT_REPLICAS,
                                             .config = r->link.config,
                                             .config_n = r->link.config_n};
     choose_min_insync(p, &as_kafka.topic, rules.min_insync_min);

@@ -265,6 +265,8 @@ static bool put_plain(struct returning *t)
     c[TOPIC_TEAM].b = c[TOPIC_CONTENT].b = SLICE_LIT("");
     c[TOPIC_SCHEMA].b = c[TOPIC_EXAMPLES].b = SLICE_LIT("");
     restoring_put(t->x, t->row);
+    if (view_allows(t->x->p->v, FEATURE_REPLICA_GROWTH))
+        put_saved_state(t, TOPIC_STATE_STATED, STATED_TEXT_MAX_BYTES);
     return put_settings(t);
 }
 

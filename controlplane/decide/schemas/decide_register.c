@@ -2,6 +2,7 @@
  * one. */
 #include "base/codec.h"
 #include "decide/decisions.h"
+#include "decide/plan_keys.h"
 #include "decide/schemas/schemas.h"
 
 #include <stdio.h>
@@ -228,8 +229,8 @@ void subject_register(struct plan *p)
         answer(p, same->schema->id, same->version, same->schema->guid);
         return;
     }
-    if (!may_register(p, r, s.is) || !check_references(p, r) || !pick_version(p, r, &s, &version) ||
-        !pick_number(p, r, &known, &id))
+    if (!may_register(p, r, s.is) || !keys_allow_registration(p) || !check_references(p, r) ||
+        !pick_version(p, r, &s, &version) || !pick_number(p, r, &known, &id))
         return;
     pick_guid(p, r, known, guid);
     if (!known || !known->text.n)

@@ -1,6 +1,7 @@
 /* The nodes of the cluster, as clients are told of them. */
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/conn.h"
+#include "catalogue/view_defaults.h"
 
 void nodes_note_left(struct broker *b, const struct view *next)
 {
@@ -120,6 +121,13 @@ int32_t default_replicas(const struct broker *b)
         if ((size_t)view_topic_at(b->view, i)->replicas_wanted > n)
             n = (size_t)view_topic_at(b->view, i)->replicas_wanted;
     return (int32_t)(n < most ? n : most);
+}
+
+bool default_replicas_may_grow(const struct broker *b, struct slice topic)
+{
+    int32_t configured = b->config.default_replicas;
+    return (configured == 0 || configured >= DEFAULT_REPLICAS) &&
+           view_default_count(b->view, topic, "replicas", 0) == 0;
 }
 
 int32_t replicas_offline(const struct broker *b, const struct view_partition *p, struct arena *a,

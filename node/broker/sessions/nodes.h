@@ -26,6 +26,8 @@ void nodes_note_left(struct broker *b, const struct view *next);
 size_t nodes_members(const struct broker *b); /* number of nodes, up or down; at least 1 */
 /* The default replication factor: the configured one, or the number of nodes up to 3. */
 int32_t default_replicas(const struct broker *b);
+/* Is the default of this new topic limited only by the nodes, and not by a Policy or a setting? */
+bool default_replicas_may_grow(const struct broker *b, struct slice topic);
 /* The replicas on nodes that are fenced or unknown; in the arena. Returns their number. */
 int32_t replicas_offline(const struct broker *b, const struct view_partition *p, struct arena *a,
                          int32_t **out);

@@ -226,7 +226,7 @@ static void print_losses(const struct remains *r, const struct recovery *plan)
            "Partitions: %zu in sync, %zu behind, %zu without a replica\n",
            y.of[RECOVER_IN_SYNC], y.of[RECOVER_BEHIND], y.of[RECOVER_LOST]);
     if (y.from_store)
-        printf("Kept from the tier store: %lld records that no survivor has.\n",
+        printf("Kept from the tier store: up to %lld records that no survivor has.\n",
                (long long)y.from_store);
     if (y.weaker)
         printf("Until nodes are added, %zu topics acknowledge records with fewer replicas than "

@@ -101,9 +101,9 @@ def send(n: node.Node, topic: str, value: bytes | None, key: bytes | None = None
     return "" if code == 0 else message or f"error {code}"
 
 
-def create(n: node.Node, name: str, partitions: int = 1, **configs: object) -> tuple[int, str | None]:
+def create(n: node.Node, name: str, partitions: int = 1, replicas: int = 1, **configs: object) -> tuple[int, str | None]:
     settings = b"".join(raw_client.text(k.replace("_", ".")) + raw_client.text(str(v)) for k, v in configs.items())
-    body = struct.pack(">i", 1) + raw_client.text(name) + struct.pack(">ihii", partitions, 1, 0, len(configs)) + settings
+    body = struct.pack(">i", 1) + raw_client.text(name) + struct.pack(">ihii", partitions, replicas, 0, len(configs)) + settings
     with raw_client.Client(n) as c:
         r = Response(c.send(CREATE_TOPICS, 2, body + struct.pack(">i?", 60000, False))[8:])
     r.text()

@@ -334,17 +334,23 @@ const char *world_key(unsigned n, char out[64])
 void world_report(struct world *w, const char *topic, int64_t records)
 {
     const struct view *v = catalogue_view(w->a);
-    const struct view_topic *t = view_topic_by_name(v, slice_str(topic));
-    assert_non_null(t);
-    struct report_partition p[8] = {0};
-    struct report report = {.made_at_ms = w->now_ms, .partition = p};
-    for (int32_t i = 0; i < t->partitions_n && i < 8; i++)
-        p[report.partitions_n++] = (struct report_partition){.topic = t->name,
-                                                             .partition = i,
-                                                             .log_start_offset = 10,
-                                                             .log_end_offset = 10 + records,
-                                                             .high_watermark = 10 + records,
-                                                             .size_bytes = 100 * records};
+    assert_non_null(view_topic_by_name(v, slice_str(topic)));
+    struct report report = {.made_at_ms = w->now_ms};
+    report.partition = mem_zalloc((size_t)v->partitions_n + 1, sizeof *report.partition);
+    for (size_t at = 0; at < v->topics_all_n; at++) {
+        const struct view_topic *t = view_topic_at(v, at);
+        int64_t n = slice_eq_str(t->name, topic) ? records : 0;
+        for (int32_t i = 0; i < t->partitions_n; i++)
+            report.partition[report.partitions_n++] =
+                (struct report_partition){.topic = t->name,
+                                          .partition = i,
+                                          .leads = true,
+                                          .log_start_offset = 10,
+                                          .log_end_offset = 10 + n,
+                                          .high_watermark = 10 + n,
+                                          .size_bytes = 100 * n};
+    }
     catalogue_set_report(w->a, &report);
+    mem_free(report.partition);
     view_unref(v);
 }

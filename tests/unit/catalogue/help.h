@@ -48,7 +48,8 @@ struct result world_purge(struct world *w, const char *topic);
 /* base64url of the n-th test key. */
 const char *world_key(unsigned n, char out[64]);
 void world_key_bytes(unsigned n, uint8_t out[32]);
-/* Reports that every partition of the topic holds so many records of 100 bytes. */
+/* Reports that every partition of the topic holds so many records of 100 bytes, and that all other
+ * topics are empty. */
 void world_report(struct world *w, const char *topic, int64_t records);
 
 struct slice request_text(struct request *r, const char *s);

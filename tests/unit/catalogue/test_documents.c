@@ -411,7 +411,7 @@ static void test_guards(void **state)
     world_report(&w, "a", 5);
     r = world_delete(&w, DOCUMENT_TOPIC, "a", NULL);
     assert_string_equal(r.violations.item[0].code, "loses-records");
-    assert_non_null(strstr(r.violations.item[0].detail, "holds 5 records"));
+    assert_non_null(strstr(r.violations.item[0].detail, "holds up to 5 records"));
     result_free(&r);
     world_refused(&w, "[" BYTES_TOPIC("a", ",\"retention\":{\"time\":\"1h\"}") "]", "loses-records",
                   "/documents/0/retention/time");
@@ -423,10 +423,14 @@ static void test_guards(void **state)
     assert_int_equal(r.code, ERR_OK);
     assert_true(body_has(&r, "\"records\":5"));
     result_free(&r);
-    /* A topic that was there when the brokers reported, and that none of them named, is empty. */
+    /* A topic that none of the brokers has named is not empty. */
     world_must(&w, "[" BYTES_TOPIC("quiet", "") "]", true);
     struct report silent = {.made_at_ms = w.now_ms + 1};
     catalogue_set_report(w.a, &silent);
+    r = world_delete(&w, DOCUMENT_TOPIC, "quiet", NULL);
+    assert_string_equal(r.violations.item[0].code, "loses-records");
+    result_free(&r);
+    world_report(&w, "quiet", 0);
     r = world_delete(&w, DOCUMENT_TOPIC, "quiet", NULL);
     assert_int_equal(r.code, ERR_OK);
     result_free(&r);

@@ -16,3 +16,5 @@ writ_test(NAME placement_probation SOURCES test_probation.c ../catalogue/cluster
           USES placement decide catalogue sign base LIBS libsodium)
 writ_test(NAME placement_fitness SOURCES test_fitness.c ../catalogue/cluster.c ../catalogue/help.c
           USES placement decide catalogue sign base LIBS libsodium)
+writ_test(NAME placement_growth SOURCES test_growth.c ../catalogue/cluster.c ../catalogue/help.c
+          USES placement decide catalogue sign base LIBS libsodium)

@@ -527,11 +527,11 @@ static void test_guards_count_tiered_records(void **state)
     open_tiered(&w);
     send(&w, next_row(&w, 2, 10), true);
     world_report(&w, "t", 0); /* the local logs begin and end at 10 */
-    expect_deletion_loses(&w, "holds 8 records");
+    expect_deletion_loses(&w, "holds up to 8 records");
     world_report(&w, "t", 5);
-    expect_deletion_loses(&w, "holds 18 records");
+    expect_deletion_loses(&w, "holds up to 18 records");
     catalogue_set_report(w.a, &(struct report){.made_at_ms = w.now_ms + 1000});
-    expect_deletion_loses(&w, "holds 8 records");
+    expect_deletion_loses(&w, "is assumed to hold records");
     world_report(&w, "t", 0);
     world_refused(&w, "[" TIERED(",\"retention\":{\"time\":\"7y\",\"bytes\":799}") "]",
                   "loses-records", "/documents/0/retention/bytes");
