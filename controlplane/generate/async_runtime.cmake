@@ -1,6 +1,6 @@
 # The runtime of packages for asyncio, as the table runtime_files.
 file(GLOB async_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/python/aio/*.py)
-foreach(shared avro messages validation values)
+foreach(shared avro exit_status messages validation values)
   list(APPEND async_files ${CMAKE_CURRENT_LIST_DIR}/python/${shared}.py)
 endforeach()
 set(async_arrays "")
@@ -9,7 +9,7 @@ foreach(file IN LISTS async_files ITEMS ${CMAKE_SOURCE_DIR}/governance/clients/p
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
   get_filename_component(name ${file} NAME_WE)
   string(REGEX REPLACE "^writ" "" name ${name})
-  string(REGEX REPLACE "^(avro|messages|validation|values)$" "_\\1" name ${name})
+  string(REGEX REPLACE "^(avro|exit_status|messages|validation|values)$" "_\\1" name ${name})
   file(READ ${file} hex HEX)
   string(REGEX REPLACE "(..)" "0x\\1," array "${hex}")
   string(APPEND async_arrays "static const uint8_t async_text${name}[] = {${array}};\n")

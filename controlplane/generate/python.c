@@ -16,6 +16,9 @@ static const uint8_t avro_text[] = {
 static const uint8_t registry_text[] = {
 #include "registry.inc"
 };
+static const uint8_t exit_status_text[] = {
+#include "exit_status.inc"
+};
 static const uint8_t fields_text[] = {
 #include "fields.inc"
 };
@@ -350,9 +353,10 @@ static const char package_text[] =
 bool generated_is_runtime_file(const char *name)
 {
     static const char *const names[] = {
-        "_avro.py",     "_behaviour.py", "_behaviour.txt", "_fields.py",   "_loops.py",
-        "_messages.py", "_outbox.py",    "_progress.py",   "_registry.py", "_routing.py",
-        "_sending.py",  "_sign.py",      "_validation.py", "_values.py",   "_writ.py"};
+        "_avro.py",     "_behaviour.py",  "_behaviour.txt", "_exit_status.py",
+        "_fields.py",   "_loops.py",      "_messages.py",   "_outbox.py",
+        "_progress.py", "_registry.py",   "_routing.py",    "_sending.py",
+        "_sign.py",     "_validation.py", "_values.py",     "_writ.py"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(name, names[i]) == 0)
             return true;
@@ -366,6 +370,7 @@ static void put_rest(struct package *p)
     add_file(p, "__init__.py", slice_str(package_text));
     add_file(p, "py.typed", SLICE_LIT(""));
     add_file(p, "_writ.py", slice_of(runtime_text, sizeof runtime_text));
+    add_file(p, "_exit_status.py", slice_of(exit_status_text, sizeof exit_status_text));
     add_file(p, "_fields.py", slice_of(fields_text, sizeof fields_text));
     add_file(p, "_messages.py", slice_of(messages_text, sizeof messages_text));
     add_file(p, "_outbox.py", slice_of(outbox_text, sizeof outbox_text));

@@ -10,7 +10,6 @@ import ctypes
 import dataclasses
 import logging
 import math
-import multiprocessing.util
 import os
 import threading
 import time
@@ -18,6 +17,7 @@ import weakref
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from ._exit_status import fail_at_exit, run_at_child_exit
 from ._sending import Outgoing, Sender
 from ._sign import Refusal
 
@@ -71,8 +71,10 @@ class StillSending(TimeoutError):
 
 
 def _log_unsent(records: Sequence[Unsent]) -> None:
+    """Reports records for which no exception can be raised."""
     for record in records:
         if record.refusal:
+            _process.has_lost = True
             _log.error("not sent: %s: %s", record, record.refusal)
         else:
             _log.error("not confirmed in time: %s", record)
@@ -156,7 +158,7 @@ class Outbox:
         name = _PARTITIONERS[partitioner] if partitioner else self._partitioner
         with self._changed:
             if not self._count:
-                _process.watch()
+                run_at_child_exit(_process.end)
             if name not in self._senders:  # a client has one partitioner for all topics
                 self._senders[name] = Sender({**self._settings, "partitioner": name}, self._changed, _weakly(self))
             sender, caller = self._senders[name], self._caller()
@@ -223,6 +225,8 @@ class Outbox:
             self._wait_while_stored(self._numbers(concerns, last))
             failed, pending = self._collect(concerns, last)
         _log_unsent(failed + pending)
+        if failed or pending:
+            _process.has_lost = True
 
     @property
     def is_given_up(self) -> bool:
@@ -329,9 +333,9 @@ class _Process:
         self.unfinished: set[Outbox] = set()
         self.outboxes: weakref.WeakSet[Outbox] = weakref.WeakSet()
         self.exiting = False
-        self._watched = 0
+        self.has_lost = False  # a record that no exception has reported
         self._exit_wait_s: float = FLUSH_S  # what is left of it, for all outboxes together
-        atexit.register(self._exit)
+        atexit.register(self.end)
         if hasattr(os, "register_at_fork"):
             os.register_at_fork(after_in_child=self._forked)
 
@@ -339,12 +343,7 @@ class _Process:
         for outbox in list(self.outboxes):
             outbox.leave_to_parent()
         self.unfinished.clear()
-
-    def watch(self) -> None:
-        """A child of multiprocessing does not run the functions of atexit."""
-        if multiprocessing.parent_process() and self._watched != os.getpid():
-            self._watched = os.getpid()
-            multiprocessing.util.Finalize(None, self._exit, exitpriority=0)
+        self.has_lost = False
 
     def limit_dropped(self) -> None:
         """A service with a Producer for each request would run out of threads and descriptors during an outage."""
@@ -356,11 +355,15 @@ class _Process:
         start = time.monotonic()
         outbox.finish(self._exit_wait_s)
         self._exit_wait_s -= time.monotonic() - start
+        if self.has_lost:
+            fail_at_exit()
 
-    def _exit(self) -> None:
+    def end(self) -> None:
         self.exiting = True
         for outbox in list(self.unfinished):
             self.finish(outbox)
+        if self.has_lost:
+            fail_at_exit()
 
 
 _process = _Process()

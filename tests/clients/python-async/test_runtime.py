@@ -3,6 +3,7 @@ import asyncio
 import functools
 import importlib
 import json
+import pathlib
 import subprocess
 import sys
 import threading
@@ -234,3 +235,47 @@ def test_json_has_defaults_and_keeps_what_it_read(m):
 
 def test_names_of_retry_topics(m):
     assert m.t.TOPIC.retry_topics("my group--2F") == [f"t.retry-{n}.my--20group--2D-2F" for n in range(1, 10)]
+
+
+JOB = """
+import asyncio, contextlib
+from unittest import mock
+import unit
+from unit import _errors, _producer, t
+
+def write(key, *_):
+    result = asyncio.get_running_loop().create_future()
+    if key == b"bad":
+        result.set_exception(_errors.NotSent("away"))
+    elif key == b"good":
+        result.set_result(0)
+    return result
+
+_producer.Sender = lambda *_: mock.AsyncMock(**{"open.return_value.write": write})
+p, tasks = unit.Producer({"bootstrap.servers": "127.0.0.1:1"}), []
+
+def send(key):
+    return p.send(t.Order(id="a"), key=key)
+
+async def main():
+    await p.start()
+    await send("good")
+    %s
+asyncio.run(main())
+"""
+
+
+@pytest.mark.parametrize(("ending", "status"), [
+    ("pass", 0),
+    ("with contextlib.suppress(_errors.NotSent): await send('bad')", 0),
+    ("await asyncio.gather(send('bad'), return_exceptions=True)", 0),
+    ("with contextlib.suppress(TimeoutError): await asyncio.wait_for(send('slow'), 0.01)", 0),
+    ("await send('bad')", 1),
+    ("await asyncio.wait([asyncio.create_task(send('bad'))])", 120),
+    ("tasks.append(asyncio.create_task(send('bad'))); await asyncio.wait(tasks)", 120),
+    ("tasks.append(asyncio.create_task(send('slow')))", 120),
+    ("tasks.append(asyncio.create_task(send('good'))); await p.stop()", 120)])
+def test_a_job_fails_if_nobody_has_seen_that_a_record_is_not_stored(m, ending, status):
+    done = subprocess.run([sys.executable, "-c", JOB % ending], cwd=pathlib.Path(m.t.__file__).parents[1], capture_output=True,
+                          text=True, timeout=100, check=False)
+    assert done.returncode == status, done.stderr

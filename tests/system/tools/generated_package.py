@@ -23,7 +23,7 @@ CASE_DEFAULTS = needs("generated")
 ORDER = {"type": "object", "properties": {"id": {"type": "integer"}, "totalCents": {"type": "integer"}, "nextOrder": {"$ref": "#"}}}
 TOPICS = [{"kind": "Topic", "name": name, "team": "t", "type": "com.example.Order", "partitions": partitions,
            "value": {"format": "json", "schema": ORDER}, "rules": [{"name": "limit", "expression": "value.totalCents <= 1000"}]}
-          for name, partitions in (("read", 1), ("spread", 7), ("late", 1))]
+          for name, partitions in (("read", 1), ("spread", 7), ("late", 1), ("jobs", 1))]
 OWNERS = [{"kind": "Team", "name": "t"}, {"kind": "Producer", "name": "p", "team": "t", "topics": ["*"], "principals": ["anonymous"]}]
 GOOD, BAD = 5, 5000
 _packages = itertools.count()
@@ -142,6 +142,21 @@ p.flush(0)
 """)
     assert "StillSending" in done.stderr and done.stderr.count("not sent: ") == 2, done.stderr
     assert sorted(i for _, _, i in stored(n, "late", [0])) == [0, 2, 3, 5]
+
+
+def test_a_job_fails_unless_its_records_are_stored_or_an_exception_has_named_them(n):
+    good, bad = f"p.send(TOPIC, Order(id=1, total_cents={GOOD}))", f"p.send(TOPIC, Order(id=1, total_cents={BAD}))"
+    child = ("import multiprocessing\ndef job():\n    {}\n"
+             "c = multiprocessing.get_context('fork').Process(target=job)\nc.start()\nc.join()\nprint(c.exitcode)")
+    endings = {good: (0, ""), bad: (120, ""), f"{bad}\ndel p": (120, ""), f"{bad}\nraise KeyError": (1, ""),
+               f"with p:\n    {bad}\n    sys.exit(0)": (120, ""),
+               f"try:\n    {bad}\n    p.flush()\nexcept NotSent:\n    pass": (0, ""),
+               f"{bad}\nout = open(1, 'w', closefd=False)\nout.write('kept')": (120, "kept"),
+               child.format(bad): (0, "120\n"), child.format(good): (0, "0\n")}
+    head = f"from {n.package.__name__}.jobs import *\np = Producer(SERVERS)\n"
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        for expected, done in zip(endings.values(), pool.map(lambda ending: script(n, head + ending), endings), strict=True):
+            assert (done.returncode, done.stdout) == expected, done
 
 
 def test_dropped_producers_are_limited(n):

@@ -11,13 +11,14 @@ from collections.abc import AsyncIterator, Iterable, Mapping
 from typing import Any, NamedTuple, Self, TypeAlias, TypeVar
 
 from . import _config, _tracing
-from ._errors import NotSent, Rejected
+from ._errors import NotSent, Rejected, SendError
 from ._framing import Encoder, Registry
 from ._own import OwnModel
 from ._partition import Offset
 from ._sender import Sender, TopicWriter, codec_number
 from ._sign import SIGNATURE_HEADER, Signer
 from ._topic import Header, Topic, topic_of
+from ._unawaited import sends
 
 T = TypeVar("T")
 Headers: TypeAlias = Mapping[str, str | bytes | None] | Iterable[tuple[str, str | bytes | None]]
@@ -76,6 +77,7 @@ class Producer:
         self._source, self._key_file, self._timeout, self._options = config, key_file, timeout, options
         self._connection: tuple[Sender, Registry] | None = None
         self._signer: Signer | None = None
+        self._idle: asyncio.Task[Any] | None = None  # while started; only the end of the event loop cancels it
         self._routes: dict[Topic[Any], _Route] = {}
         self._openings: dict[Topic[Any], _Opening] = {}
 
@@ -88,10 +90,15 @@ class Producer:
         sender, registry = Sender(config.aiokafka() | self._options, self._timeout), Registry(config)
         await sender.start()
         self._connection = sender, registry
+        self._idle = asyncio.create_task(asyncio.Event().wait())
+        sends.watch_process()
 
     async def stop(self) -> None:
         """Waits for the outcomes of the records that are being sent, and disconnects."""
         connection, self._connection = self._connection, None
+        if self._idle:
+            self._idle.cancel()
+            self._idle = None
         self._routes.clear()
         for opening in self._openings.values():
             opening.task.cancel()
@@ -119,7 +126,23 @@ class Producer:
         those. `once_id` is the ID by which the contract's `once` recognizes a repeated record. Records of one
         partition are stored in the order of the calls. If the call is cancelled, the record may still be stored.
         """
-        topic = topic or topic_of(value)
+        call = object()
+        sends.unfinished.add(call)
+        try:
+            offset = await self._send(value, topic or topic_of(value), key, headers, once_id)
+        except asyncio.CancelledError:
+            if not (self._idle and self._idle.cancelling()):  # the program itself has given up the record
+                sends.unfinished.discard(call)
+            raise
+        except Exception as error:
+            sends.unfinished.discard(call)
+            if isinstance(error, SendError):
+                sends.note_failure()
+            raise
+        sends.unfinished.discard(call)
+        return offset
+
+    async def _send(self, value: object, topic: Topic[Any], key: object, headers: Headers | None, once_id: str | None) -> Offset:
         route = self._routes.get(topic) or await self._wait_for_route(topic)
         sent = _headers(headers) if headers else []
         if topic.messages:
