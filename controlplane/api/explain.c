@@ -182,7 +182,7 @@ static void put_value(struct api_ctx *x, struct explaining *e, struct json_write
     if (value.n < e->rec.value.n && schema_format_of(schema) == SCHEMA_JSON &&
         schema_validate(schema, value, x->api->schema_scratch, NULL) != SCHEMA_MALFORMED)
         bytes_add_slice(&text, value);
-    if (text.n || schema_print(schema, value, x->api->schema_scratch, &text)) {
+    if (text.n || schema_print_indexed(schema, NULL, &value, x->api->schema_scratch, &text)) {
         json_name(w, "value");
         json_put_raw(w, bytes_slice(&text));
     }

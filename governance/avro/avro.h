@@ -63,6 +63,8 @@ bool avro_print(const struct avro_schema *s, struct slice value, struct avro_scr
                 struct bytes *out);
 bool avro_print_readable(const struct avro_schema *s, struct slice value,
                          struct avro_scratch *scratch, struct bytes *out);
+/* Avro's JSON encoding, except that a decimal is a number instead of its bytes. */
+bool avro_print_numbers(const void *schema, struct slice value, void *scratch, struct bytes *out);
 /* The readable form, in which a union of null and one type does not name its branch. */
 bool avro_print_plain(const void *schema, struct slice value, void *scratch, struct bytes *out);
 enum schema_verdict avro_encode(const struct avro_schema *s, struct slice json, struct bytes *out,

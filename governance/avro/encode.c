@@ -456,10 +456,13 @@ static bool encode_root(struct encoder *e)
     if (!e->converts || (e->dialect != DIALECT_NATIVE && !e->lenient)) {
         e->steps = AVRO_ENCODE_STEPS;
         bool ok = encode_value(e, e->schema->root, 0);
-        if (ok || !e->converts)
+        if (ok && e->unclear.why && !e->took_number)
+            return fail(e, e->unclear.node, "logicalType", "%s", e->unclear.why);
+        if ((ok && !e->unclear.why) || !e->converts)
             return ok;
     }
     e->out->n = before;
+    e->unclear.why = NULL;
     e->readable = true;
     e->steps = AVRO_STEPS_BASE + AVRO_READABLE_STEPS_PER_BYTE * (int64_t)e->doc->text.n;
     if (!encode_value(e, e->schema->root, 0))
@@ -485,6 +488,7 @@ static enum schema_verdict encode_whole(const struct avro_schema *s, const struc
                         .out = c->out,
                         .converts = converts,
                         .lenient = c->lenient,
+                        .is_generated = c->is_generated,
                         .dialect = c->dialect,
                         .ambiguous = JSON_NONE,
                         .problem = c->problem};
@@ -499,10 +503,6 @@ static enum schema_verdict encode_whole(const struct avro_schema *s, const struc
         verdict = SCHEMA_MALFORMED;
     } else if (!encode_root(&e)) {
         verdict = SCHEMA_INVALID;
-    } else if (e.ambiguous != JSON_NONE && c->ambiguous && !c->ambiguous->rule[0]) {
-        e.problem = c->ambiguous;
-        fail(&e, e.ambiguous, "logicalType", "the string \"%.*s\" is sent as that number",
-             SLICE_FMT(json_raw(&doc, e.ambiguous)));
     }
     json_free(&doc);
     arena_free(&arena);

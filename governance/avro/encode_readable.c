@@ -331,13 +331,15 @@ static void note_unclear(struct encoder *e, uint32_t node, const char *why)
     }
 }
 
-static bool is_number_and_bytes(struct encoder *e, const struct avro_type *t, struct slice text)
+/* Is called for a string that is about to be read as the bytes of a decimal. Only the generator is
+ * known to mean the bytes of "12.50", which are 2112952865.76 at scale 2. */
+static void note_if_like_number(struct encoder *e, uint32_t node, struct slice text)
 {
     struct decimal d;
-    size_t before = e->out->n;
-    bool is_both = are_valid_bytes(t, text) && decimal_parse(text, &d) && !put_decimal(e, t, &d);
-    e->out->n = before;
-    return is_both;
+    if (!e->is_generated && (decimal_parse(text, &d) || is_untidy_number(text)))
+        note_unclear(
+            e, node,
+            "could be a number or the bytes of another one; send the number without quotes");
 }
 
 static bool take_decimal(struct encoder *e, const struct avro_type *t, uint32_t node,
@@ -348,10 +350,7 @@ static bool take_decimal(struct encoder *e, const struct avro_type *t, uint32_t 
     struct decimal d;
     if (is_string &&
         (e->lenient ? is_bytes_by_content(e, t, node, text) : is_bytes_by_dialect(e, t, text))) {
-        if (is_number_and_bytes(e, t, text))
-            note_unclear(e, node,
-                         "could be a number or the bytes of another one; send the number without "
-                         "quotes, or the whole value in Avro's JSON encoding");
+        note_if_like_number(e, node, text);
         return false;
     }
     if (!decimal_parse(text, &d)) {
@@ -376,7 +375,7 @@ static bool take_fixed(struct encoder *e, const struct avro_type *t, uint32_t no
         if (!is_uuid && put_duration(e, text))
             note_unclear(e, node,
                          "could be a duration or the bytes of another one; add a leading zero to a "
-                         "number, or send the whole value in Avro's JSON encoding");
+                         "number");
         e->out->n = before;
         return false;
     }
@@ -393,15 +392,21 @@ bool readable_encode(struct encoder *e, const struct avro_type *t, uint32_t node
         return false;
     struct slice logical = slice_str(logical_name(t));
     /* "P0M0DT0.000S" would pass for the 12 bytes of Avro's own JSON. */
-    if (t->kind == AVRO_FIXED && type == JSON_STRING && slice_eq_str(logical, "duration") &&
-        (e->readable || e->dialect != DIALECT_CONFLUENT))
+    if (t->kind == AVRO_FIXED && type == JSON_STRING && slice_eq_str(logical, "duration"))
         return take_fixed(e, t, node, why);
-    if (!e->readable)
+    /* writ read prints decimals as numbers within Avro's own JSON. */
+    if (readable_is_decimal_bytes(t) && type == JSON_NUMBER && e->dialect == DIALECT_PRINTED) {
+        e->took_number = true;
+        return take_decimal(e, t, node, why);
+    }
+    if (!e->readable) {
+        if (readable_is_decimal_bytes(t) && type == JSON_STRING)
+            note_if_like_number(e, node, text_of(e, node));
         return false;
+    }
     if (t->kind == AVRO_INT || t->kind == AVRO_LONG)
         return !e->doc->node[node].integer && take_whole(e, t, node, why);
-    if (t->logical == LOGICAL_DECIMAL || slice_eq_str(logical, "big-decimal") ||
-        readable_is_scaled_decimal(t))
+    if (readable_is_decimal_bytes(t) || readable_is_scaled_decimal(t))
         return take_decimal(e, t, node, why);
     return t->kind == AVRO_FIXED && t->logical == LOGICAL_UUID && type == JSON_STRING &&
            take_fixed(e, t, node, why);

@@ -116,6 +116,7 @@ struct avro_clock {
 /* The kind of date or time that an int or long holds, or NULL. */
 const struct avro_clock *readable_clock(const struct avro_schema *s, const struct avro_type *t);
 bool readable_is_scaled_decimal(const struct avro_type *t); /* Debezium's record */
+bool readable_is_decimal_bytes(const struct avro_type *t);  /* decimal or big-decimal */
 
 /* resolve.c: the position of the writer's field for the reader's i-th, or w->n. */
 uint32_t resolve_field(const struct avro_schema *reader, const struct avro_type *r, uint32_t i,
@@ -137,7 +138,9 @@ struct encoder {
     bool readable;      /* also accept the human-readable form */
     bool in_union;      /* the value is being tried as a branch that it does not name */
     bool lacked_branch; /* Avro's own JSON was rejected for a missing branch name */
+    bool took_number;   /* a decimal was a number, which it never is in Avro's own JSON */
     bool lenient;       /* see struct conversion */
+    bool is_generated;  /* see struct conversion */
     struct {
         bool number;     /* one is a number, and not valid as bytes */
         bool bytes;      /* one is not text, or names its branch as Avro's own JSON does */
@@ -145,9 +148,9 @@ struct encoder {
     } decimal_strings;   /* what the strings for decimals show about their sender's notation */
     uint32_t named_node; /* the last value that has named its branch; 0: none */
     enum dialect dialect;
-    uint32_t ambiguous; /* the node for conversion.ambiguous, or JSON_NONE */
-    /* A string that the dialect reads as bytes, although it is valid in the readable form, which
-     * other parts of the value use. */
+    uint32_t
+        ambiguous; /* a string that was read as a number, but is valid as bytes too; or JSON_NONE */
+    /* A string that the dialect reads as bytes, although it looks like the readable form. */
     struct {
         uint32_t node;
         const char *why; /* NULL: there is none */

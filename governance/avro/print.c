@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum form { FORM_STANDARD, FORM_READABLE, FORM_PLAIN };
+enum form { FORM_STANDARD, FORM_NUMBERS, FORM_READABLE, FORM_PLAIN };
 
 struct printer {
     struct reader r;
@@ -15,8 +15,8 @@ struct printer {
     struct bytes text;
     size_t end; /* limit on the output's length */
     bool stopped;
-    const struct avro_schema *readable; /* NULL: Avro's own JSON encoding */
-    bool plain;                         /* optional values do not name their branch */
+    const struct avro_schema *schema;
+    enum form form;
 };
 
 static bool stop(struct printer *p)
@@ -71,7 +71,9 @@ static void print_bytes(struct printer *p, struct slice s)
 
 static bool print_readable(struct printer *p, const struct avro_type *t)
 {
-    bool found = p->readable && readable_put(p->readable, t, &p->r, &p->text);
+    if (p->form == FORM_STANDARD || (p->form == FORM_NUMBERS && !readable_is_decimal_bytes(t)))
+        return false;
+    bool found = readable_put(p->schema, t, &p->r, &p->text);
     if (found)
         json_put_raw(&p->w, bytes_slice(&p->text));
     return found;
@@ -139,9 +141,9 @@ static void print_union(struct printer *p, const struct avro_type *t)
         json_put_null(&p->w);
         return;
     }
-    if (print_readable(p, branch)) /* {"bytes": 12.34} would mislead */
+    if (p->form >= FORM_READABLE && print_readable(p, branch))
         return;
-    if (p->plain && is_optional(t) && !resembles_wrapper(branch, p->r)) {
+    if (p->form == FORM_PLAIN && is_optional(t) && !resembles_wrapper(branch, p->r)) {
         print_value(p, branch);
         return;
     }
@@ -217,8 +219,8 @@ static bool print_whole(const struct avro_schema *s, struct slice value,
     size_t before = out->n;
     struct printer p = {.r = {value.p, slice_end(value)},
                         .end = before + AVRO_PRINT_MAX,
-                        .readable = form != FORM_STANDARD ? s : NULL,
-                        .plain = form == FORM_PLAIN};
+                        .schema = s,
+                        .form = form};
     json_writer_init(&p.w, out);
     print_value(&p, s->root);
     bytes_free(&p.text);
@@ -237,6 +239,11 @@ bool avro_print_readable(const struct avro_schema *s, struct slice value,
                          struct avro_scratch *scratch, struct bytes *out)
 {
     return print_whole(s, value, scratch, FORM_READABLE, out);
+}
+
+bool avro_print_numbers(const void *schema, struct slice value, void *scratch, struct bytes *out)
+{
+    return print_whole(schema, value, scratch, FORM_NUMBERS, out);
 }
 
 bool avro_print_plain(const void *schema, struct slice value, void *scratch, struct bytes *out)

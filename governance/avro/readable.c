@@ -45,6 +45,11 @@ bool readable_is_scaled_decimal(const struct avro_type *t)
            t->part[0]->kind == AVRO_INT && t->part[1]->kind == AVRO_BYTES;
 }
 
+bool readable_is_decimal_bytes(const struct avro_type *t)
+{
+    return t->logical == LOGICAL_DECIMAL || slice_eq_str(slice_str(logical_name(t)), "big-decimal");
+}
+
 /* False: the year is outside 0 to 9999, or the value is not a valid time of day. */
 static bool put_clock(const struct avro_clock *c, int64_t v, struct bytes *out)
 {

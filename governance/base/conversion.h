@@ -7,8 +7,8 @@
 /* Where JSON comes from. It decides between two meanings of a text, as for the Avro decimal "2". */
 enum dialect {
     DIALECT_NATIVE,    /* an application wrote it: "2" is the number */
-    DIALECT_PRINTED,   /* Writ printed it, in any of its forms: "2" is one byte */
-    DIALECT_CONFLUENT, /* a client of the REST Proxy wrote it: "2" is one byte */
+    DIALECT_PRINTED,   /* Writ printed it, in any of its forms: "2" is ambiguous */
+    DIALECT_CONFLUENT, /* a client of the REST Proxy wrote it: "2" is ambiguous */
 };
 
 /* Everything is borrowed. */
@@ -17,9 +17,7 @@ struct conversion {
     enum dialect dialect;
     struct bytes *out;              /* the payload is appended */
     struct schema_problem *problem; /* may be NULL */
-    /* If its rule is empty, it receives the location of the first string that was read as a number
-     * although its bytes are a valid value too. May be NULL. */
-    struct schema_problem *ambiguous;
+    bool is_generated; /* the generator wrote it in the format's own JSON: "2" is one byte */
     /* The dialect's own reading has failed, so accept another one if it is the only possible one.
      */
     bool lenient;

@@ -138,12 +138,58 @@ static bool respell(struct converter *c, struct slice *json, struct schema_probl
     return true;
 }
 
+bool converter_is_container(struct slice json)
+{
+    while (json.n > 0 && json.p[0] <= ' ')
+        json = slice_from(json, 1);
+    return json.n > 0 && (json.p[0] == '{' || json.p[0] == '[');
+}
+
+/* A string stands for the exact text of a JSON key, if the schema takes that text and not the
+ * string. Replaces *json by the text then. */
+static bool take_spelled_key(struct converter *c, struct slice *json)
+{
+    const struct schema *schema = c->current.schema ? c->current.schema : c->text_schema;
+    if (!c->is_key || c->format != SCHEMA_JSON || !schema || converter_is_container(*json) ||
+        json_parse(&c->doc, *json, NULL, NULL) != 0 || json_type(&c->doc, 0) != JSON_STRING)
+        return false;
+    struct arena arena = {0};
+    struct slice text = json_string(&c->doc, 0, &arena);
+    bool is_spelled = converter_is_container(text);
+    if (is_spelled) {
+        struct schema_scratch *scratch = schema_scratch_new();
+        is_spelled = schema_validate(schema, *json, scratch, NULL) != SCHEMA_VALID &&
+                     schema_validate(schema, text, scratch, NULL) == SCHEMA_VALID;
+        schema_scratch_free(scratch);
+    }
+    if (is_spelled) {
+        bytes_clear(&c->respelled);
+        bytes_add_slice(&c->respelled, text);
+        *json = bytes_slice(&c->respelled);
+    }
+    arena_free(&arena);
+    return is_spelled;
+}
+
+/* A key that Writ has printed is respelled in every topic, because the script that returns it has
+ * chosen its white space. Writ adds the bytes to a key that has another spelling. */
+static bool has_one_spelling(const struct converter *c, enum dialect dialect)
+{
+    if (c->format == SCHEMA_JSON && c->is_key && dialect == DIALECT_PRINTED)
+        return true;
+    return c->canonical && c->format <= SCHEMA_JSON;
+}
+
 enum schema_verdict converter_json(struct converter *c, struct slice json, enum dialect dialect,
                                    struct schema_problem *problem)
 {
-    if (c->canonical && c->format <= SCHEMA_JSON && !respell(c, &json, problem))
+    if (!take_spelled_key(c, &json) && has_one_spelling(c, dialect) && !respell(c, &json, problem))
         return SCHEMA_MALFORMED;
-    const struct conversion job = {json, dialect, &c->out, problem, c->ambiguous, false};
+    const struct conversion job = {.json = json,
+                                   .dialect = dialect,
+                                   .out = &c->out,
+                                   .problem = problem,
+                                   .is_generated = c->is_generated};
     enum schema_verdict verdict = convert_by(c, &c->current, &job);
     if (verdict == SCHEMA_MALFORMED || (verdict == SCHEMA_VALID && !needs_other_id(c)))
         return verdict;

@@ -30,7 +30,7 @@ struct converter {
      * is called once, when they are first needed. May be NULL. */
     size_t (*list_older)(const struct converter *c, struct converter_version *out);
     void *arg;
-    struct schema_problem *ambiguous; /* see struct conversion; may be NULL */
+    bool is_generated; /* see struct conversion */
 
     /* The last result, valid until the next call and as long as the input: */
     struct slice data;
@@ -45,6 +45,8 @@ struct converter {
 };
 
 void converter_free(struct converter *c);
+
+bool converter_is_container(struct slice json); /* does it begin as an object or an array? */
 
 /* Converts by the current schema, or else by the newest older one that fits. A problem is that of
  * the current schema. The result has yet to be validated. */

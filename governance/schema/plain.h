@@ -4,7 +4,7 @@
 
 #include "schema/schema.h"
 
-/* Like schema_print_indexed, but index may be NULL. Avro is in its readable form, with optional
+/* Like schema_print_indexed, but Avro is in its readable form, with optional
  * values unwrapped, and Protobuf includes zero values. The result can be encoded again. */
 bool schema_print_plain(const struct schema *s, struct slice *index, struct slice *payload,
                         struct schema_scratch *scratch, struct bytes *out);

@@ -34,18 +34,19 @@ static const struct {
     const char *name;
     const struct record_format *room; /* NULL: bytes, or not built yet */
     print_function *print_plain;      /* NULL: the format's print */
+    print_function *print_numbers;    /* NULL: the format's print */
     /* NULL: payloads are the JSON itself */
     enum schema_verdict (*from_json)(const void *compiled, const struct conversion *c);
     /* NULL: the conversion does not depend on the schema */
     void (*compare_json)(const void *newer, const void *older, struct conversion_difference *out);
 } formats[FORMATS_N] = {
-    [SCHEMA_BYTES] = {"bytes", NULL, NULL, NULL, NULL},
-    [SCHEMA_JSON] = {"json", &json_record_format, NULL, NULL, NULL},
-    [SCHEMA_AVRO] = {"avro", &avro_record_format, avro_print_plain, avro_from_json,
-                     avro_compare_json},
-    [SCHEMA_PROTOBUF] = {"protobuf", &proto_record_format, proto_print_plain, proto_from_json,
+    [SCHEMA_BYTES] = {"bytes", NULL, NULL, NULL, NULL, NULL},
+    [SCHEMA_JSON] = {"json", &json_record_format, NULL, NULL, NULL, NULL},
+    [SCHEMA_AVRO] = {"avro", &avro_record_format, avro_print_plain, avro_print_numbers,
+                     avro_from_json, avro_compare_json},
+    [SCHEMA_PROTOBUF] = {"protobuf", &proto_record_format, proto_print_plain, NULL, proto_from_json,
                          proto_compare_json},
-    [SCHEMA_MSGPACK] = {"msgpack", &msgpack_record_format, NULL, msgpack_from_json, NULL},
+    [SCHEMA_MSGPACK] = {"msgpack", &msgpack_record_format, NULL, NULL, msgpack_from_json, NULL},
 };
 
 typedef bool compare_function(const void *a, const void *b, struct schema_conflicts *found);
@@ -508,9 +509,7 @@ bool schema_print_plain(const struct schema *s, struct slice *index, struct slic
 bool schema_print_indexed(const struct schema *s, struct slice *index, struct slice *payload,
                           struct schema_scratch *scratch, struct bytes *out)
 {
-    const void *compiled = indexed(s, index, NULL);
-    return compiled && s->room->print &&
-           print_framed(s, s->room->print, compiled, *payload, scratch, out);
+    return print_with(s, formats[s->format].print_numbers, index, payload, scratch, out);
 }
 
 bool schema_skip_index(const struct schema *s, struct slice *index)

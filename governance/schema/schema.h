@@ -101,6 +101,7 @@ enum schema_verdict schema_validate_indexed(const struct schema *s, struct slice
                                             struct slice *index, struct slice *payload,
                                             struct schema_scratch *scratch,
                                             struct schema_problem *problem);
+/* Unlike schema_print, this prints an Avro decimal as a number. */
 bool schema_print_indexed(const struct schema *s, struct slice *index, struct slice *payload,
                           struct schema_scratch *scratch, struct bytes *out);
 /* Like these, with decimals, dates, times and UUIDs as people write them. index may be NULL. */

@@ -172,6 +172,8 @@ static bool has_key(const struct filter_term *t, struct item_ref r)
         return false;
     if (t->kind == FILTER_KEY_BYTES || item_key(r, &text) != SHOWN_JSON)
         return slice_eq(key, t->value) || term_denotes(t, key);
+    if (shown_key_spells(t->value, key))
+        return true;
     return json_parse(doc, text, &values_limits, NULL) == 0 &&
            equals(t, r.decoder->values.key.schema, doc, 0);
 }

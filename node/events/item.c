@@ -1,6 +1,7 @@
 #include "events/item.h"
 
 #include "base/codec.h"
+#include "catalogue/schemas/subjects.h"
 #include "catalogue/view.h"
 
 struct item_part {
@@ -12,6 +13,8 @@ struct item_part {
 
 struct item {
     struct item_part key, value;
+    bool has_shown_key;
+    struct shown_key shown_key;
     const char *kid; /* NULL: the signature has not been checked */
     enum signer_state signer;
     struct json_doc *doc; /* of a value that is JSON; NULL: not parsed */
@@ -63,6 +66,31 @@ enum shown item_key(struct item_ref r, struct slice *out)
     return key->kind;
 }
 
+static struct key_rules key_rules_of(const struct values *v)
+{
+    struct key_rules rules = {.schema = v->key.schema};
+    if (v->topic == NULL)
+        return rules;
+    rules.contract = v->topic->contract;
+    if (v->key.framing == FRAMING_CONFLUENT) {
+        const struct view_version *current =
+            view_contract_version(view_topic_subject(v->view, v->topic, true));
+        rules.schema_id = current != NULL ? current->schema->id : 0;
+    }
+    return rules;
+}
+
+struct shown_key item_shown_key(struct item_ref r)
+{
+    const struct item_part *key = decode(r, true);
+    struct item *item = item_of(r);
+    if (!item->has_shown_key)
+        item->shown_key = shown_key_of(key_rules_of(&r.decoder->values), r.record->wire.key,
+                                       key->kind, key->text, &r.chunk->arena);
+    item->has_shown_key = true;
+    return item->shown_key;
+}
+
 enum shown item_value_text(struct item_ref r, struct slice *out)
 {
     const struct item_part *value = decode(r, false);
@@ -109,7 +137,10 @@ static struct slice write_item(struct item_ref r, struct item_part key, struct i
     json_member_int(&w, "partition", r.chunk->partition);
     json_member_int(&w, "offset", r.record->offset);
     json_member_time(&w, "time", r.record->time_ms);
-    values_put(&w, "key", key.kind, key.text);
+    if (key.known)
+        shown_key_put(&w, item_shown_key(r), record.key);
+    else
+        values_put(&w, "key", key.kind, key.text);
     record.headers_n = has_headers ? record.headers_n : 0;
     values_put_headers(&w, &record);
     signer_put(&w, item->signer, item->kid);

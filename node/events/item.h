@@ -4,6 +4,7 @@
 #define EVENTS_ITEM_H
 
 #include "events/chunk.h"
+#include "events/shown_key.h"
 #include "events/signer.h"
 #include "events/value.h"
 
@@ -28,6 +29,7 @@ struct item_ref {
 
 /* These results last as long as the chunk. */
 enum shown item_key(struct item_ref r, struct slice *out);
+struct shown_key item_shown_key(struct item_ref r);
 enum shown item_value_text(struct item_ref r, struct slice *out);
 const struct json_doc *item_value(struct item_ref r); /* NULL: the value is not JSON */
 struct slice item_json(struct item_ref r);

@@ -108,8 +108,7 @@ static bool print_by(struct values *v, const struct schema *schema, struct slice
         (v->readable || (v->readable_avro && schema_format_of(schema) == SCHEMA_AVRO)))
         return schema_print_readable(schema, index, s, v->scratch, out);
     if (schema_format_of(schema) != SCHEMA_JSON)
-        return index != NULL ? schema_print_indexed(schema, index, s, v->scratch, out)
-                             : schema_print(schema, *s, v->scratch, out);
+        return schema_print_indexed(schema, index, s, v->scratch, out);
     if (!is_json(v, *s))
         return false;
     json_squeeze(*s, out);

@@ -214,8 +214,9 @@ static void write_event(const struct webhook *w, const struct view_topic *t, str
                         struct webhook_message *m)
 {
     struct attributes a = {0};
-    struct slice value, key;
-    enum shown kind = item_value_text(r, &value), key_kind = item_key(r, &key);
+    struct slice value;
+    enum shown kind = item_value_text(r, &value);
+    struct shown_key key = item_shown_key(r);
     bool keeps_event = !w->decodes_cloudevents;
     if (keeps_event && (kind == SHOWN_JSON || kind == SHOWN_TEXT) &&
         is_structured_event(r, value)) {
@@ -228,7 +229,7 @@ static void write_event(const struct webhook *w, const struct view_topic *t, str
     put_own_attributes(&a, &r.record->wire);
     put_defaults(&a, w, m->id, t->contract && t->contract->type.n ? t->contract->type : t->name,
                  r.record->time_ms);
-    put_attribute(&a, SLICE_LIT("partitionkey"), key_kind == SHOWN_BINARY ? SLICE_NULL : key);
+    put_attribute(&a, SLICE_LIT("partitionkey"), key.kind == SHOWN_BINARY ? SLICE_NULL : key.text);
     put_attribute(&a, SLICE_LIT("traceparent"), last_header(&r.record->wire, "traceparent"));
     if (last_header(&r.record->wire, "traceparent").n > 0)
         put_attribute(&a, SLICE_LIT("tracestate"), last_header(&r.record->wire, "tracestate"));

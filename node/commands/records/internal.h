@@ -12,13 +12,6 @@
 #include "csv/sheet.h"
 #include "schema/place.h"
 
-/* ---- key_copy.c: Determines whether a printed key is stored with the same bytes when it is sent
- * again. */
-/* `kind` and `text` are the result of values_show for the key `stored`. The destination is assumed
- * to have the current contract of the source. */
-bool key_copy_is_exact(struct sources *s, const struct values *v, struct slice stored,
-                       enum shown kind, struct slice text);
-
 /* ---- last.c: Finds where the last records of a topic begin. */
 /* The partitions must be open over their whole range. Moves their `next` so that reading returns
  * the last n records that `wanted` accepts, along with the records between them. */
@@ -51,10 +44,9 @@ struct printer {
     struct values values;
     struct sources sources;
     struct bytes line;
-    struct arena warnings; /* of one record */
+    struct arena warnings; /* and other texts of one record */
     bool skipped_doubtful; /* printer_has_key has rejected a key that has a warning */
     bool raw;              /* print the stored bytes of keys and values */
-    bool checks_copies;    /* warn once if sending the output would change a key */
 };
 
 void printer_record(struct printer *p, const struct reader_record *r);

@@ -1,6 +1,7 @@
 #include "commands/records/internal.h"
 
 #include "base/codec.h"
+#include "commands/records/byte_literal.h"
 #include "events/signer.h"
 #include "policy/delivery/quarantine.h"
 
@@ -16,22 +17,17 @@ static enum shown show(struct printer *p, const struct values_part *part,
     return out->p == NULL ? SHOWN_NULL : SHOWN_BINARY;
 }
 
-/* ---- human-readable output ---- */
-
-/* Writes a byte string literal, b"...". Each \xNN is one byte, so the bytes can be recovered. */
-static void add_bytes(struct bytes *out, struct slice s)
+static struct shown_key show_key(struct printer *p, const struct sign_record *s)
 {
-    bytes_add_str(out, "b\"");
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] == '\\' || s.p[i] == '"')
-            bytes_printf(out, "\\%c", s.p[i]);
-        else if (s.p[i] >= 0x20 && s.p[i] < 0x7F)
-            bytes_add_u8(out, s.p[i]);
-        else
-            bytes_printf(out, "\\x%02x", s.p[i]);
-    }
-    bytes_add_u8(out, '"');
+    struct slice text = SLICE_NULL;
+    enum shown kind = show(p, &p->values.key, s, &text);
+    if (kind == SHOWN_NULL || kind == SHOWN_BINARY)
+        return (struct shown_key){.kind = kind, .text = text};
+    return shown_key_of(sources_key_rules(&p->sources, &p->values, s->key), s->key, kind, text,
+                        &p->warnings);
 }
+
+/* ---- human-readable output ---- */
 
 /* Terminals interpret DEL and U+0080 to U+009F as controls. Values with lower control characters
  * are already classified as binary. */
@@ -85,7 +81,7 @@ static void add_shown(struct bytes *out, enum shown kind, struct slice s)
     else if (kind == SHOWN_JSON)
         add_escaped(out, part);
     else if (kind == SHOWN_BINARY || is_obeyed(part))
-        add_bytes(out, part);
+        byte_literal_add(out, part);
     else
         add_lines(out, part);
     if (part.n < s.n) {
@@ -144,6 +140,25 @@ static void add_warning(struct printer *p)
         bytes_printf(&p->line, " (%s)", warning);
 }
 
+/* Appends what writ send --key takes for the same bytes, wherever a key replaces a value. */
+static void add_key(struct printer *p, const struct sign_record *s)
+{
+    const struct document *d = p->sources.document;
+    bool is_compacted = d != NULL && d->topic.retention.cleanup != CLEANUP_DELETE;
+    struct shown_key key = show_key(p, s);
+    struct bytes unused = {0};
+    if (key.kind == SHOWN_TEXT && byte_literal_read(key.text, &unused))
+        key.kind = SHOWN_BINARY;
+    bytes_free(&unused);
+    bytes_add_str(&p->line, "  key ");
+    add_short(&p->line, key.kind, key.text);
+    if (key.is_changed && is_compacted) {
+        bytes_add_str(&p->line, " stored as ");
+        add_short(&p->line, SHOWN_BINARY, s->key);
+    }
+    add_warning(p);
+}
+
 static void add_for_people(struct printer *p, const struct reader_record *r,
                            const struct sign_record *s)
 {
@@ -151,12 +166,8 @@ static void add_for_people(struct printer *p, const struct reader_record *r,
     struct bytes *out = &p->line;
     bytes_printf(out, "%s  partition %d  offset %lld", TIME_TEXT(r->time_ms), r->partition,
                  (long long)r->offset);
-    if (s->key.p != NULL) {
-        bytes_add_str(out, "  key ");
-        enum shown kind = show(p, &p->values.key, s, &text);
-        add_short(out, kind, text);
-        add_warning(p);
-    }
+    if (s->key.p != NULL)
+        add_key(p, s);
     add_signer(p, r, s);
     bytes_add_u8(out, '\n');
     for (size_t i = 0; i < s->headers_n; i++) {
@@ -178,27 +189,6 @@ static void add_for_people(struct printer *p, const struct reader_record *r,
 
 /* ---- machine-readable output ---- */
 
-/* Only the reader can notice this: the output does not tell writ send what was stored. */
-static void warn_if_copy_differs(struct printer *p, const struct reader_record *r, enum shown kind,
-                                 struct slice key)
-{
-    if (!p->checks_copies)
-        return;
-    struct bytes printed = {0};
-    if (kind == SHOWN_JSON)
-        add_escaped(&printed, key);
-    p->checks_copies =
-        key_copy_is_exact(&p->sources, &p->values, r->wire.key, kind, bytes_slice(&printed));
-    bytes_free(&printed);
-    if (!p->checks_copies)
-        (void)fprintf(
-            stderr,
-            "writ: warning: the key at partition %d, offset %lld is not printed exactly "
-            "as it is stored, so compaction and partitioning can treat a copy as another "
-            "key. To copy records, use writ read --raw. Further cases are not reported.\n",
-            r->partition, (long long)r->offset);
-}
-
 static void add_json(struct printer *p, const struct reader_record *r, const struct sign_record *s)
 {
     struct json_writer w;
@@ -210,14 +200,12 @@ static void add_json(struct printer *p, const struct reader_record *r, const str
     json_member_int(&w, "partition", r->partition);
     json_member_int(&w, "offset", r->offset);
     json_member_time(&w, "time", r->time_ms);
-    enum shown kind = show(p, &p->values.key, s, &text);
+    shown_key_put(&w, show_key(p, s), s->key);
     const char *key_warning = values_warning(&p->values, &p->warnings);
-    values_put(&w, "key", kind, text);
-    warn_if_copy_differs(p, r, kind, text);
     values_put_headers(&w, s);
     check_signer(p, r, s, &signer);
     signer_put(&w, signer.state, signer.kid);
-    kind = show(p, &p->values.value, s, &text);
+    enum shown kind = show(p, &p->values.value, s, &text);
     values_put(&w, "value", kind, text);
     if (kind == SHOWN_NULL)
         json_member_bool(&w, "tombstone", true);
@@ -266,7 +254,9 @@ static bool has_key(struct printer *p, const struct reader_record *r, struct sli
 {
     if (r->wire.key.p == NULL)
         return false;
-    if (slice_eq(r->wire.key, key))
+    if (slice_eq(r->wire.key, key) || shown_key_spells(key, r->wire.key))
+        return true;
+    if (byte_literal_read(key, &p->line) && slice_eq(bytes_slice(&p->line), r->wire.key))
         return true;
     struct sign_record s = select_record(p, r);
     struct slice text = SLICE_NULL;
@@ -281,7 +271,7 @@ static bool has_key(struct printer *p, const struct reader_record *r, struct sli
     }
     bytes_clear(&p->line);
     if (slice_starts(key, SLICE_LIT("b\"")))
-        add_bytes(&p->line, r->wire.key);
+        byte_literal_add(&p->line, r->wire.key);
     else if (kind == SHOWN_BINARY)
         base64_add(&p->line, text);
     return p->line.n > 0 && slice_eq(bytes_slice(&p->line), key);

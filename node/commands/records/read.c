@@ -70,7 +70,6 @@ static int take_options(struct look *l)
     if (l->follow && cli_value(l->c, "to") != NULL)
         return cli_usage(l->c, "--to cannot be combined with --follow");
     l->p.raw = cli_flag(l->c, "raw");
-    l->p.checks_copies = l->c->format == CLI_JSON;
     if (l->p.raw && cli_flag(l->c, "readable"))
         return cli_usage(l->c, "give only one of --raw and --readable");
     if (key != NULL)

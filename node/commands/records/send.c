@@ -170,6 +170,17 @@ static void print_summary(const struct sending *s)
 
 /* ---- Requests ---- */
 
+static void add_key(const struct sending *s, struct bytes *path)
+{
+    struct bytes encoded = {0};
+    base64_add(&encoded, bytes_slice(&s->writer.key_bytes));
+    if (s->writer.has_key_bytes)
+        query_add(path, "key_base64", bytes_cstr(&encoded));
+    else
+        query_add(path, "key", cli_value(s->cli, "key"));
+    bytes_free(&encoded);
+}
+
 static void request_path(const struct sending *s, struct bytes *path)
 {
     const char *key = cli_value(s->cli, "idempotency-key");
@@ -179,7 +190,7 @@ static void request_path(const struct sending *s, struct bytes *path)
     bytes_add_str(path, "/records");
     query_add(path, "envelope", "true");
     if (!s->writer.converts_here) {
-        query_add(path, "key", cli_value(s->cli, "key"));
+        add_key(s, path);
         query_add(path, "key_field", cli_value(s->cli, "key-field"));
     }
     query_add(path, "partition", cli_value(s->cli, "partition"));

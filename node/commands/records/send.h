@@ -16,12 +16,12 @@ struct send_writer {
     struct values values;    /* the contract's schemas */
     struct record given;     /* the headers of the command line */
     struct slice record_key; /* --key, or the generator's; SLICE_NULL: none */
+    struct bytes key_bytes;  /* of --key, if has_key_bytes */
+    bool has_key_bytes;      /* --key has the notation b"..." */
     bool raw;
     bool generates;                /* the values are in DIALECT_PRINTED */
     bool converts_here;            /* and not on the node */
     struct converter converter[2]; /* of the value [0] and the key [1] */
-    struct schema_problem ambiguous;
-    bool may_warn; /* about an ambiguous decimal, which is done once */
     /* For signing: */
     const char *kid; /* NULL: records are not signed */
     struct key_file key;

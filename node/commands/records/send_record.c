@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/json_write.h"
+#include "commands/records/byte_literal.h"
 
 #include <sodium.h>
 
@@ -81,14 +82,11 @@ static int open_converter(struct send_writer *w, bool is_key)
     if (!has_schema(w, is_key))
         return 0;
     const struct contract *k = &w->sources.document->topic;
-    struct slice text = is_key ? k->key.schema_text : k->value.schema_text;
     *c = contract_converter(k, is_key);
     c->current.schema = part_of(w, is_key)->schema;
     c->list_older = list_older;
     c->arg = w;
-    c->ambiguous = &w->ambiguous;
-    w->may_warn |= !w->generates && c->format == SCHEMA_AVRO &&
-                   memmem(text.p, text.n, "decimal", strlen("decimal"));
+    c->is_generated = w->generates;
     if (!w->converts_here || c->framing == FRAMING_NONE ||
         ask_version(w, is_key, 0, &c->current.name))
         return 0;
@@ -151,6 +149,7 @@ int send_writer_open(struct send_writer *w, const struct cli *c)
                               .raw = cli_flag(c, "raw"),
                               .generates = generates,
                               .converts_here = key_file || generates};
+    w->has_key_bytes = byte_literal_read(w->record_key, &w->key_bytes);
     int rc = record_take(c, &w->given);
     if (rc == 0 && key_file)
         rc = take_signer(w, key_file);
@@ -170,6 +169,7 @@ void send_writer_close(struct send_writer *w)
         sources_close(&w->sources, &w->values);
     converter_free(&w->converter[0]);
     converter_free(&w->converter[1]);
+    bytes_free(&w->key_bytes);
 }
 
 static bool reject(struct verdict *why, enum verdict_code code, const char *path,
@@ -207,27 +207,12 @@ static bool convert(struct send_writer *w, bool is_key, struct slice *data, stru
 
 bool send_writer_convert(struct send_writer *w, struct sign_record *r, struct verdict *why)
 {
+    if (w->has_key_bytes) {
+        r->key = w->key_bytes.n > 0 ? bytes_slice(&w->key_bytes) : SLICE_LIT("");
+        return convert(w, false, &r->value, why);
+    }
     r->key = w->record_key;
     return convert(w, true, &r->key, why) && convert(w, false, &r->value, why);
-}
-
-/* writ read -o json prints the bytes of an Avro decimal, which can look like another number. */
-static void warn_if_ambiguous(struct send_writer *w, struct slice value)
-{
-    const struct schema_problem *found = &w->ambiguous;
-    struct slice key = w->record_key;
-    struct verdict unused;
-    if (!w->kid && convert(w, true, &key, &unused))
-        (void)convert(w, false, &value, &unused);
-    if (!found->rule[0])
-        return;
-    w->may_warn = false;
-    (void)fprintf(
-        stderr,
-        "writ: warning: %s%s%s, but it could also be the bytes of another decimal, as "
-        "writ read prints them. To copy records, send whole ones with --envelope, or take "
-        "the values from writ read --readable. Further cases are not reported.\n",
-        found->path, found->path[0] ? ": " : "", found->message);
 }
 
 static void put_base64(struct json_writer *j, const char *name, struct slice data)
@@ -272,8 +257,6 @@ bool send_writer_put(struct send_writer *w, struct slice value, struct bytes *ou
         bytes_free(&signature);
         return false;
     }
-    if (w->may_warn)
-        warn_if_ambiguous(w, value);
     json_writer_init(&j, out);
     json_begin_object(&j);
     if (is_json && !w->converts_here) {

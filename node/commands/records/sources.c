@@ -167,6 +167,22 @@ int sources_open(struct sources *s, struct values *v, const struct cli *c, struc
     return rc;
 }
 
+struct key_rules sources_key_rules(struct sources *s, const struct values *v, struct slice key)
+{
+    struct key_rules rules = {.contract = s->document ? &s->document->topic : NULL,
+                              .schema = v->key.schema};
+    struct frame_name name = {0};
+    if (!rules.contract || !rules.schema || v->key.framing != FRAMING_CONFLUENT ||
+        !frame_has_prefix(key, &name.id))
+        return rules;
+    if (s->key_identity == 0)
+        s->key_identity =
+            named_identity(schema_format_of(rules.schema), rules.contract->key.schema_text);
+    if (named_find(&s->named, &name).identity == s->key_identity)
+        rules.schema_id = name.id;
+    return rules;
+}
+
 void sources_close(struct sources *s, struct values *v)
 {
     drop_contract(s, v);

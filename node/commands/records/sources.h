@@ -4,7 +4,7 @@
 #define COMMANDS_SOURCES_H
 
 #include "commands/records/schema_cache.h"
-#include "events/value.h"
+#include "events/shown_key.h"
 #include "policy/contract.h"
 
 struct signer_key {
@@ -29,6 +29,8 @@ int sources_open(struct sources *s, struct values *v, const struct cli *c, struc
                  bool may_lack);
 /* Fetches the contract again if records cannot be decoded without it. A failure changes nothing. */
 void sources_refresh(struct sources *s, struct values *v);
+/* The schema's ID is known only if `key` has it in its prefix. */
+struct key_rules sources_key_rules(struct sources *s, const struct values *v, struct slice key);
 void sources_close(struct sources *s, struct values *v);
 const struct producer_key *sources_find_key(void *arg, const char *kid); /* a signer_find_key */
 

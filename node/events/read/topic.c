@@ -32,9 +32,8 @@ static struct schema *compiled(struct read_topic *t, const struct view_schema *s
 static struct schema *find_schema(void *arg, const struct frame_name *name)
 {
     struct read_topic *t = arg;
-    const struct view_schema *s = name->id ? view_schema_by_id(t->view, SLICE_LIT(""), name->id)
-                                           : view_schema_by_guid(t->view, name->guid, 0);
-    return s != NULL && topic_may_use_schema(t->view, t->origin, s) ? compiled(t, s) : NULL;
+    const struct view_schema *s = topic_find_schema(t->view, t->origin, name);
+    return s != NULL ? compiled(t, s) : NULL;
 }
 
 static const struct producer_key *find_key(void *arg, const char *kid)

@@ -2,6 +2,7 @@
 #include "events/send/parse.h"
 
 #include "catalogue/schemas/view_converter.h"
+#include "events/shown_key.h"
 #include "events/topic_schema.h"
 #include "schema/from_json.h"
 
@@ -13,6 +14,9 @@ struct converting {
     struct schema *named[2];        /* that schema, owned */
     struct slice given_text[2];     /* of the last schema that a record gave as text */
     struct schema *given[2];        /* that schema, owned; NULL: it is not Avro */
+    struct values keys;             /* decodes keys that were read; prepared when first needed */
+    const struct view_schema *key_writer; /* the last schema that such a key named */
+    struct schema *compiled_key_writer;   /* owned */
     size_t total_bytes;
 };
 
@@ -204,6 +208,40 @@ static void keep_without_schema(struct converting *c, struct send_record *r, boo
         convert_to(c, r, is_key, t);
 }
 
+/* A key that names a schema of another topic must be converted to this topic's. */
+static struct schema *find_key_writer(void *arg, const struct frame_name *name)
+{
+    struct converting *c = arg;
+    const struct send_input *in = c->p->in;
+    const struct view_schema *s = topic_find_schema(in->view, in->topic, name);
+    if (!s || (c->keys.key.schema && !topic_has_key_schema(in->view, in->topic, s)))
+        return NULL;
+    if (s != c->key_writer) {
+        schema_unref(c->compiled_key_writer);
+        c->compiled_key_writer = view_schema_compile(in->view, s);
+        c->key_writer = s;
+    }
+    return c->compiled_key_writer;
+}
+
+/* A read shows some keys both decoded and as bytes. The bytes count only while the two agree, so
+ * that a script can change the decoded key, or copy it to a topic with another format. */
+static void choose_key(struct converting *c, struct send_record *r)
+{
+    if (r->state != SEND_WAITING || !r->key.shown.p)
+        return;
+    if (!c->keys.scratch) {
+        values_init(&c->keys, find_key_writer, c);
+        values_use_topic(&c->keys, c->p->in->view, c->p->in->topic);
+    }
+    const struct wire_record_header *h = send_find_header(r, SLICE_LIT(FRAME_KEY_HEADER));
+    const struct sign_header header = {SLICE_LIT(FRAME_KEY_HEADER), h ? h->value : SLICE_NULL};
+    const struct sign_record record = {
+        .key = r->key.bytes, .headers = &header, .headers_n = h != NULL};
+    if (!shown_key_matches(&c->keys, &record, r->key.shown))
+        r->key = (struct send_data){.bytes = r->key.shown, .form = FORM_READ};
+}
+
 static bool convert(struct converting *c, struct send_record *r, bool is_key)
 {
     const struct send_data *d = is_key ? &r->key : &r->value;
@@ -232,9 +270,14 @@ bool send_convert(struct send_parser *p)
 {
     struct converting c = {.p = p};
     bool ok = true;
-    for (size_t i = 0; ok && i < p->request->records_n; i++)
-        ok =
-            convert(&c, &p->request->record[i], true) && convert(&c, &p->request->record[i], false);
+    for (size_t i = 0; ok && i < p->request->records_n; i++) {
+        struct send_record *r = &p->request->record[i];
+        choose_key(&c, r);
+        ok = convert(&c, r, true) && convert(&c, r, false);
+    }
+    if (c.keys.scratch)
+        values_free(&c.keys);
+    schema_unref(c.compiled_key_writer);
     for (int i = 0; i < 2; i++) {
         converter_free(&c.contract[i].converter);
         converter_free(&c.registered[i]);

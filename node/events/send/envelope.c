@@ -125,6 +125,9 @@ void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t
     if (!was_read)
         check_members(p, r, object);
     take_data(p, r, object, true, form);
+    uint32_t key = json_get(doc, object, "key");
+    if (was_read && r->key.form == FORM_BYTES && json_type(doc, key) != JSON_NULL)
+        r->key.shown = json_verbatim(doc, key);
     bool has_value = take_data(p, r, object, false, form);
     if (tombstone > JSON_TRUE || (tombstone == JSON_TRUE && r->value.bytes.p))
         send_fail_member(p, r, "tombstone", "false, or true for a record without a value");

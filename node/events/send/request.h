@@ -65,6 +65,7 @@ enum send_form {
 struct send_data {
     struct slice bytes;  /* p == NULL: null */
     struct slice source; /* the JSON, if it was converted to other bytes */
+    struct slice shown;  /* the JSON that a key which was read has beside these bytes */
     enum send_form form;
     int32_t schema_id;        /* the sender's schema in the registry, for FORM_SCHEMA; 0: none */
     int32_t version_id;       /* or the ID of the version that it names; 0: none */

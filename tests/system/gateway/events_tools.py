@@ -332,21 +332,18 @@ def put_key(n, topic, key):
     assert command(n, "send", topic, "--envelope", json.dumps(record), json.dumps(record | {"value": None}))[0] == 0
 
 
-def check_copies(n, topic, exact):
-    """Copies the last two records. There is one warning if and only if their key changes, and --raw changes nothing."""
+def check_copies(n, topic, is_decoded_exactly):
+    """Copies the last two records. A decoded key comes with its bytes if it needs them."""
     def last():
         return [item | {"offset": 0} for item in page(n, topic, raw="true")["items"][-2:]]
     original = last()
     for options in ["--raw"], []:
-        words = "read", topic, "-n", "2", "-o", "json", *options
-        code, printed, said = command(n, *words)
-        warnings = int(not options and not exact)
-        assert (code, len(said.splitlines()), said.count("writ read --raw")) == (0, warnings, warnings), (original, said)
+        code, printed, said = command(n, "read", topic, "-n", "2", "-o", "json", *options)
+        has_both = {"key", "key_base64"} <= json.loads(printed.splitlines()[0]).keys()
+        assert (code, said, has_both) == (0, "", not options and not is_decoded_exactly), (printed, said)
         assert command(n, "send", topic, "--envelope", *printed.splitlines())[0] == 0
-        if options:
-            assert last() == original
-        else:
-            assert (last()[0].get("key_base64") == original[0]["key_base64"]) == exact, original
+        assert [item.get("key_base64") for item in last()] == [item["key_base64"] for item in original]
+        assert not options or last() == original
 
 
 def test_copied_keys(n):
@@ -354,8 +351,8 @@ def test_copied_keys(n):
     proto = {"format": "protobuf", "schema": 'syntax = "proto3"; message K { int32 a = 1; int32 b = 2; }'}
     for i, (contract, kept, changed) in enumerate([
             ({}, [b'{"id": 1}', b"", b"\xff"], []),
-            (any_json, [b'{"id":1.0}'], [b'{"id": 1}', b"null", b'"\x7f"']),
-            (any_json | {"canonical": True}, [b"1000.0"], [b"1E3"]),
+            (any_json, [b'{"id":1.5}', b'"\x7f"'], [b'{"id":1.0}', b'{"id": 1}', b"null"]),
+            (any_json | {"canonical": True}, [b"1000"], [b"1000.0", b"1E3"]),
             ({"format": "msgpack", "schema": {}}, [b"\x01"], [b"\xcd\x00\x01", b"\xc4\x01a"]),
             (proto, [b"", b"\x08\x01\x10\x02"], [b"\x10\x02\x08\x01"])]):
         topic = f"shop.copied{i}"
@@ -374,7 +371,7 @@ def test_copied_keys_with_a_schema_id(n):
     check_copies(n, "shop.framed", True)
     fields = [*AVRO["schema"]["fields"], {"name": "none", "type": "null", "default": None}]
     n.make_topic("shop.framed", key=key | {"schema": AVRO["schema"] | {"fields": fields}}, value=value)
-    assert command(n, "read", "shop.framed", "-o", "json")[2].count("writ read --raw") == 1
+    check_copies(n, "shop.framed", False)
 
 
 def test_export_to_a_full_disk(n):

@@ -69,7 +69,7 @@ def test_values() -> None:
         shown = "{" + ",".join(f'"f{i}":{text}' for i, (_, _, text) in enumerate(FIELDS)) + "}"
         for told in on_terminal(80, *read), piped(*read, "--readable"), piped(*read, "--readable", "--key", "20484"):
             assert shown in told and 'key "2026-01-31"' in told, told
-        assert '"f0":"\\u0004â"' in piped(*read, "--key", "2026-01-31")
+        assert '"f4":1' + "0" * 43 + '.01,"f5":{"bytes":1.28}' in piped(*read, "--key", "2026-01-31")
         assert json.loads(on_terminal(80, *read, "-o", "json"))["value"]["f9"] == 20484
         assert '{"sum":12.50,"day":"2026-01-31"}' in on_terminal(80, "read", "proto", "--data", n.data)
         assert '"value":"BOI="' in piped("read", "proto", "--data", n.data)

@@ -50,6 +50,13 @@ test("a copy keeps bytes, tombstones and every header of the application", () =>
   });
 });
 
+test("a copy keeps the bytes that come with a decoded key", () => {
+  const key_base64 = btoa('{"id": 7}');
+  const contract = { key: { format: "json", schema: "{}" } };
+  const record = { headers: [], key: { id: 7 }, key_base64, tombstone: true } as unknown as StoredRecord;
+  assert.deepEqual(recordOf(copyDraft(record, record, contract), contract), { headers: [], key_base64 });
+});
+
 test("binary keys are read as they were written", () => {
   for (const [form, text] of [
     ["int32", "-2"],

@@ -19,3 +19,4 @@ writ_test(NAME schema_json_strings SOURCES test_json_strings.c USES schema json 
 writ_test(NAME schema_protobuf_json SOURCES test_protobuf_json.c USES schema base)
 writ_test(NAME schema_record_types SOURCES test_record_types.c USES schema base)
 writ_test(NAME schema_field_change SOURCES test_field_change.c USES schema base)
+writ_test(NAME schema_round_trip SOURCES test_round_trip.c USES schema base)

@@ -151,7 +151,7 @@ export function RecordDetail({ record, onResend }: { record: StoredRecord; onRes
               form === "auto" || record.key == null ? (
                 <Datum
                   text={record.key == null ? null : partText(record, "key")}
-                  base64={record.key_base64}
+                  base64={record.key == null ? record.key_base64 : undefined}
                   form={form}
                 />
               ) : (

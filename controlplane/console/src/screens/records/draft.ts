@@ -73,9 +73,9 @@ function copyPart(
   if (base64 === undefined) return { form: "text", text: "" };
   const text = toText(base64);
   const fitsField = text !== undefined && !(part === "key" ? /^$|\p{Cc}/u : /[^\P{Cc}\n\t]/u).test(text);
-  // The spelling of a JSON key decides its partition, and which records it replaces.
-  const keepsSpelling = part === "key" && textAt(contract, part, "format") === "json" && !text?.startsWith("\0");
-  if (hasSchema(contract, part) && decoded !== undefined && decoded !== text && !(keepsSpelling && text))
+  // A decoded key comes with its bytes if it would be encoded differently, and so become another key.
+  if (part === "key" && decoded !== undefined && record.key_base64 !== undefined) return readBinary(base64);
+  if (hasSchema(contract, part) && decoded !== undefined && decoded !== text)
     return { form: "text", text: stringifyJson(decoded, part === "value") };
   if (fitsField) return { form: "text", text };
   return part === "key" ? readBinary(base64) : { form: "hex", text: toHex(base64) };

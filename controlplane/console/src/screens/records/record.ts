@@ -15,7 +15,7 @@ export function parseRecordPage(text: string) {
 /** Null if the record has no such part. With a limit, the text may end anywhere after that many characters. */
 export function partText(record: StoredRecord, part: "key" | "value", pretty = false, limit = Infinity): string | null {
   const [value, base64] = [record[part], record[`${part}_base64`]];
-  if (base64 !== undefined) {
+  if (base64 !== undefined && value == null) {
     const start = base64.slice(0, 4 * limit);
     return part === "key" ? readBinary(start).text : toHex(start);
   }
@@ -26,7 +26,7 @@ export function partText(record: StoredRecord, part: "key" | "value", pretty = f
 /** The same columns for every record. */
 export function csvRow(record: StoredRecord) {
   const { topic, partition, offset, time, headers, tombstone = false, signed_by = null, signature = null } = record;
-  const binary = record.key_base64 === undefined ? undefined : readBinary(record.key_base64);
+  const binary = record.key_base64 === undefined || record.key != null ? undefined : readBinary(record.key_base64);
   const key = binary?.form.startsWith("int") ? new Exact(binary.text) : partText(record, "key");
   const value = record.value_base64 === undefined ? partText(record, "value") : null;
   const { key_base64 = null, value_base64 = null } = record;
