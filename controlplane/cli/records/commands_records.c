@@ -101,7 +101,7 @@ static const struct cli_option send_options[] = {
     {"tombstone", 0, NULL, "send a record with a null value"},
     {"generate", 0, "N", "send this many records that are made from the contract's schema"},
     {"seed", 0, "NUMBER", "with --generate: another number gives other records (default: 0)"},
-    {"key", 'k', "KEY", "key of the records (default: none)"},
+    {"key", 'k', "KEY", "key of the records, as writ read shows it (default: none)"},
     {"key-field", 0, "POINTER", "take each key from this field of the value, such as /id"},
     {"header", 'H', "NAME=VALUE", "header of the records; repeat for several, in order"},
     {"partition", 'p', "N", "partition of the records (default: chosen by the key)"},
@@ -214,7 +214,8 @@ static const struct cli_command records[] = {
      "schema version that wrote them. If that is in doubt, a warning follows the key or value "
      "(key_warning and value_warning in JSON).\n\n"
      "-o json prints one object per line with topic, partition, offset, time, key, headers and "
-     "value. Data that is neither JSON nor text appears as key_base64 or value_base64. A record "
+     "value. Data that is neither JSON nor text appears as key_base64 or value_base64, and so do "
+     "the bytes of a key that would be encoded differently. A record "
      "without a value has \"tombstone\": true. A signed record also has signed_by and signature "
      "(valid, invalid, unknown-key, revoked-key or inactive-key).\n\n"
      "  writ read shop.orders --from today -o json | jq -r .value.id\n"},
@@ -236,7 +237,7 @@ static const struct cli_command records[] = {
      "rejections, quarantined records, retries, dead letters, log lines and audit records, and "
      "when each "
      "consumer group committed past each record. What could not be searched is listed on standard "
-     "error.\n\n"
+     "error. The exit code is then 1, unless you only lack permissions.\n\n"
      "  writ trace 4bf92f3577b34da6a3ce929d0e0e4736\n"
      "  writ trace order-1042 --since 2d -o json\n"},
     {"overdue", "[SERVICE]", 0, 1, overdue_options, true, true, cli_overdue,
@@ -252,7 +253,7 @@ static const struct cli_command records[] = {
      "Validates the quarantined records against the current contract and writes those that pass to "
      "the topic. Time rules use the time at which a record first arrived; the signer's key and "
      "grants are checked as they are now. Records that still fail are appended to TOPIC.quarantine "
-     "with their new reasons.\n\n"
+     "with their new reasons. The exit code is 1 if any record remains, except with --dry-run.\n\n"
      "In a compacted topic, a record whose key has been written or deleted since is left out, "
      "counted and removed from the quarantine. It stays there if a policy "
      "requires an approval for deletions.\n\n"

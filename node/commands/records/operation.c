@@ -125,7 +125,7 @@ static int run(struct cli *c, const char *directory, struct slice input)
         return run_sample(c, slice_of(end + 1, input.n - n - 1));
     if (strcmp(c->command->path, "group records") == 0)
         return group_records_run(c);
-    return strcmp(c->command->path, "redrive") == 0 ? redrive_run(c) : group_reset_run(c);
+    return strcmp(c->command->path, "redrive") == 0 ? redrive_run_operation(c) : group_reset_run(c);
 }
 
 int operation_main(int argc, char **argv)

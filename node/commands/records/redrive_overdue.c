@@ -27,6 +27,7 @@ struct overdue_redrive {
     struct body_group_offset_array offsets; /* of the group */
     bool is_dry_run;
     uint64_t sent, refused;
+    uint64_t gone;      /* listed, but no longer in the topic */
     int64_t not_due;    /* unanswered records, as of the last page */
     bool lacks_records; /* a page has left out overdue records that could not be read */
     struct err refusal; /* the first */
@@ -135,6 +136,7 @@ static int add_copy(struct overdue_redrive *r, const struct body_overdue_item *i
         return 0;
     struct reader_partition *p = &r->reader.partition[item->partition];
     int rc = read_at(r, p, item->offset, err);
+    r->gone += rc == 0;
     if (rc != 1)
         return rc;
     const struct wire_record_header added[] = {
@@ -347,6 +349,11 @@ int redrive_overdue(struct cli *c, struct slice retry_topic)
         rc = redrive_pages(&r);
     if (rc == 0 || r.sent > 0)
         print_result(&r);
+    if (rc == 0 && !r.is_dry_run && r.refused + r.gone > 0)
+        rc = cli_fail(CLI_REFUSED,
+                      "the redrive is incomplete: %" PRIu64 " rejected, %" PRIu64
+                      " no longer in the topic",
+                      r.refused, r.gone);
     wire_batch_builder_free(&r.copies);
     reader_close(&r.reader);
     kafka_close(&r.k);

@@ -139,6 +139,15 @@ static int finish(struct restore *r, int exit)
         exit = cli_fail(r->unreachable == r->failures ? CLI_UNREACHABLE : CLI_REFUSED,
                         "the restore is incomplete: %zu %s named above %s be restored", r->failures,
                         r->failures == 1 ? "part" : "parts", r->dry_run ? "cannot" : "could not");
+    else if (exit == 0 && r->beside && r->left_out > 0)
+        exit = cli_fail(CLI_REFUSED, "the restore is incomplete: %zu %s named above %s left out",
+                        r->left_out, r->left_out == 1 ? "part" : "parts",
+                        r->dry_run         ? "would be"
+                        : r->left_out == 1 ? "was"
+                                           : "were");
+    else if (exit == 0 && stays_open)
+        exit = cli_fail(CLI_REFUSED,
+                        "the restore is incomplete: clients are kept out of some partitions");
     if ((stays_open || ended != 0) && !r->was_ended)
         (void)fprintf(stderr,
                       "The restore is still open%s. Run the command again to continue it, "

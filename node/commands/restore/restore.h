@@ -39,6 +39,7 @@ struct restore {
     size_t documents, topics, groups;
     size_t failures;    /* things that could not be restored; each has been reported */
     size_t unreachable; /* failures because a node or the backup was unreachable */
+    size_t left_out;    /* things that the cluster's own state keeps out; each has been reported */
     size_t tolerable;   /* failures that do not keep clients out */
 };
 

@@ -168,7 +168,7 @@ static int send_piece(struct restore *r, enum archive_piece kind, const struct b
 }
 
 /* Lists what was restored, because only the operator knows what was revoked after the backup. */
-static void tell_lists(const struct restore *r, struct report_lists *l)
+static void tell_lists(struct restore *r, struct report_lists *l)
 {
     char when[TIME_TEXT_SIZE];
     time_text(r->m.began_ms, when);
@@ -232,6 +232,7 @@ static void tell_lists(const struct restore *r, struct report_lists *l)
                       "their records, register the schemas or apply the contracts again; they get "
                       "their saved ids.\n",
                       l->versions_missing);
+    r->left_out += l->subjects_left + l->versions_missing;
 }
 
 int restore_catalogue(struct restore *r)

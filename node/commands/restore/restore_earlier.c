@@ -115,6 +115,7 @@ void restore_warn_earlier(struct restore *r)
     for (size_t i = r->m.earlier_n; i-- > 0;)
         if (is_left_out(r, &r->m.earlier[i]) && n++ < EARLIER_WARNINGS_MAX)
             warn_left_out(r, &r->m.earlier[i]);
+    r->left_out += n;
     if (n > EARLIER_WARNINGS_MAX)
         (void)fprintf(stderr,
                       "In all, %zu older topics were left out; writ backup --verify lists them.\n",

@@ -193,6 +193,24 @@ static int prepare_topic(struct restore *r, size_t i, const struct target *to, s
     return rc != 0 || !r->held[i] ? rc : compare_topic(r, i, to, c, err);
 }
 
+static void tell_left_out(struct restore *r, const struct manifest_topic *t,
+                          const struct target *to, const struct comparison *c)
+{
+    if (!c->accepts) {
+        (void)fprintf(stderr, "Left as it is: %s, which has other records than the backup.\n",
+                      t->name);
+        r->left_out++;
+        return;
+    }
+    for (size_t k = 0; k < t->partitions_n; k++) {
+        if (c->fits[k] || to->bound[k].unreachable != NULL)
+            continue;
+        (void)fprintf(stderr, "Left as it is: %s/%zu, which has other records than the backup.\n",
+                      t->name, k);
+        r->left_out++;
+    }
+}
+
 static void fail_unfilled(struct restore *r, const struct manifest_topic *t,
                           const struct target *to, const struct comparison *c)
 {
@@ -247,12 +265,8 @@ static int load_topic(struct restore *r, size_t i, const struct target *to,
     r->l.defers = !r->held[i] && (!r->beside || r->state[i] == TOPIC_CREATED);
     for (size_t k = 0; k < t->partitions_n && rc == 0 && r->state[i] != TOPIC_FAILED; k++) {
         struct bound now = to->bound[k];
-        if (!c->fits[k]) {
-            (void)fprintf(stderr,
-                          "Left as it is: %s/%zu, which has other records than the backup.\n",
-                          t->name, k);
+        if (!c->fits[k])
             continue;
-        }
         bool outdated = must_refill(r, c);
         if (!outdated && c->unproven)
             rc = check_outdated(r, i, &now, &outdated, err);
@@ -329,12 +343,11 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to,
                            .fits = mem_zalloc(to->n + t->partitions_n + 1, sizeof *c.fits),
                            .settled = mem_zalloc(to->n + t->partitions_n + 1, sizeof *c.settled)};
     int rc = imagined ? 0 : prepare_topic(r, i, to, &c, err);
-    if (rc == 0 && !c.accepts)
-        (void)fprintf(stderr, "Left as it is: %s, which has other records than the backup.\n",
-                      t->name);
-    else if (rc == 0 && r->dry_run)
+    if (rc == 0 && !imagined)
+        tell_left_out(r, t, to, &c);
+    if (rc == 0 && c.accepts && r->dry_run)
         count_lacking(r, t, to);
-    else if (rc == 0)
+    else if (rc == 0 && c.accepts)
         rc = load_topic(r, i, to, &c, err);
     if (rc == 0 && c.accepts && r->dry_run)
         rc = tell_refill(r, i, to, &c, groups, err);

@@ -222,7 +222,7 @@ def test_a_redrive_discards_nothing_without_approval(n: EventsNode) -> None:
         apply(n, None, contract(name, ["object", "number"]))
     assert [redrive("shop.one") for _ in range(2)] == [(1, 1, 0), (0, 0, 0)]
     assert [redrive("shop.two") for _ in range(2)] == [(1, 1, 1), (0, 1, 1)]
-    assert "writ topic cut shop.two.quarantine" in writ(n, "redrive", "shop.two").stdout
+    assert "writ topic cut shop.two.quarantine" in writ(n, "redrive", "shop.two", check=False).stdout
     wait(lambda: "change accept" in writ_as(n, user("sam"), "topic", "cut", "shop.two.quarantine", "--before", "end", "--accept", "loses-records").stderr)
     assert accept(n, "ada", n.http("GET", "/v1/changes")[1]["items"][-1]["id"]) == "done"
     wait(lambda: redrive("shop.two", "--dry-run") == (0, 0, 0))

@@ -290,7 +290,8 @@ def test_a_schema_id_keeps_its_meaning() -> None:
 
         restore(new, place / "older")
         assert register(new, "other", "credit") > contract_id(old)
-        assert "Left out: 3 versions" in restore(new, place / "newer", "--beside").stderr
+        done = restore(new, place / "newer", "--beside", check=False)
+        assert done.returncode == 1 and "Left out: 3 versions" in done.stderr, done
         assert "tax" in new.http("GET", f"/schemas/ids/{shared}")[1]["schema"]
         assert register(new, "pay", "amount", "debit") == debit
         apply(new, contract("second"))
@@ -299,8 +300,8 @@ def test_a_schema_id_keeps_its_meaning() -> None:
 
         with node.Node() as rebuilt:
             register(rebuilt, "pay", "credit")
-            told = restore(rebuilt, place / "older", "--beside").stderr
-            assert "Left out: 1 subjects" in told and "These subjects are: pay." in told, told
+            done = restore(rebuilt, place / "older", "--beside", check=False)
+            assert done.returncode == 1 and "Left out: 1 subjects" in done.stderr and "These subjects are: pay." in done.stderr, done
 
 
 @suite("soak")

@@ -44,7 +44,8 @@ def test_each_topic_of_a_name_is_saved_and_can_return() -> None:
         assert json.loads(Path(where, "unfinished.json").read_text(encoding="utf-8")) == {"writ_backup": 3}
         assert "has no topic" in restore(n, where, "--beside", "--topic", "orders@none", check=False).stderr
         for generation, name in (3, "orders"), (2, second), (1, first):
-            restore(n, where, "--beside", "--topic", name)
+            done = restore(n, where, "--beside", "--topic", name, check=False)
+            assert done.returncode == ("older topic" in done.stderr) == (generation == 3), done
             assert n.consume("orders") == [f"of-{generation}"] * generation
             assert position(n, "readers") == generation
             assert "no new records" in backup(n, where).stdout
@@ -77,7 +78,7 @@ def test_a_restore_names_older_topics_with_commands_that_restore_them() -> None:
         n.produce("shop.used", ['{"id":2}', "also invalid"])
         backup(n, where)
 
-        assert list(advice(restore(n, where, "--beside", "--dry-run", "--topic", "shop.used"))) == ["shop.used"]
+        assert list(advice(restore(n, where, "--beside", "--dry-run", "--topic", "shop.used", check=False))) == ["shop.used"]
         commands = advice(restore(other, where, "--governance", "on"))
         assert other.consume("shop.used") == ['{"id":2}'] and other.consume("shop.empty") == []
         assert {name: [words[0] for words in each] for name, each in commands.items()} == {
@@ -136,7 +137,7 @@ def test_an_earlier_quarantine_is_forgotten_with_its_restored_topic() -> None:
         assert earlier(where, "shop.orders.quarantine")
         n.produce("shop.orders", ["second invalid"])
         backup(n, where)
-        [words] = advice(restore(n, where, "--beside"))["shop.orders.quarantine"]
+        [words] = advice(restore(n, where, "--beside", check=False))["shop.orders.quarantine"]
         with node.Node() as other:
             writ(*words, "--data", other.data)
             assert other.consume("shop.orders") == ['{"id":1}'] and other.consume("shop.orders.quarantine") == ["first invalid"]

@@ -111,7 +111,8 @@ def test_a_refill_that_cannot_add_the_records_fails() -> None:
         backup(n, place / "b")
         roll_back(n, place / "disk")
         n.produce("t", ["new"])
-        assert "Left as it is" in restore(n, place / "b", "--beside").stderr
+        done = restore(n, place / "b", "--beside", check=False)
+        assert done.returncode == 1 and "Left as it is" in done.stderr and "is incomplete" in done.stderr, done
         done = restore(n, place / "b", "--beside", "--topic", "t", "--accept", "loses-records", check=False)
         assert done.returncode == 1 and "other records" in done.stderr, done
 

@@ -136,8 +136,8 @@ def test_after_a_recovery_from_an_outdated_survivor() -> None:
         writ("recover", "--data", data, "--accept", "loses-records")
         c.call("start", "1", "--wait")
         c.produce(TOPIC, lines(range(100, 110)))
-        done = writ("restore", old, "--beside", "--data", data)
-        assert f"Left as it is: {TOPIC}/0" in done.stderr, done
+        done = writ("restore", old, "--beside", "--data", data, check=False)
+        assert done.returncode == 1 and f"Left as it is: {TOPIC}/0" in done.stderr, done
         wait(lambda: writ("backup", new, "--data", data, check=False).returncode == 0)
         writ("backup", new, "--verify")
 

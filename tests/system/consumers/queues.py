@@ -4,6 +4,7 @@ import fcntl
 import json
 import os
 import subprocess
+import re
 import sys
 import time
 from typing import Any
@@ -231,7 +232,8 @@ def test_a_redrive_leaves_out_the_deleted_letters_of_a_batch() -> None:
 
 def test_a_redrive_keeps_the_dead_letters_that_cannot_return() -> None:
     def redrive(*flags: str) -> Any:
-        return json.loads(writ(n, "redrive", JOBS, "--group", "mail", "-o", "json", *flags))
+        told = writ(n, "redrive", JOBS, "--group", "mail", "-o", "json", *flags, code=int("--dry-run" not in flags))
+        return json.loads(re.sub(r"(?m)^writ: the redrive is incomplete.*$", "", told))
 
     with node.Node(*FLAGS) as n:
         declare(n, retry=["1d"], event="change", key={"format": "string"})

@@ -40,11 +40,15 @@ def send(n: node.Node, *batches: list[tuple[Any, ...]], **settings: Any) -> None
 def writ(n: node.Node, *words: str, status: int = 0) -> str:
     done = subprocess.run([node.BINARY, *words, "--data", n.data], text=True, capture_output=True, timeout=120, check=False)
     assert done.returncode == status, done
-    return done.stdout if status == 0 else done.stderr
+    return done.stdout if status == 0 else done.stdout + done.stderr
 
 
 def redrive(n: node.Node, *words: str) -> dict[str, int]:
-    told = json.loads(writ(n, "redrive", "state", "-o", "json", *words))
+    done = subprocess.run([node.BINARY, "redrive", "state", "-o", "json", *words, "--data", n.data], text=True,
+                          capture_output=True, timeout=120, check=False)
+    told = json.loads(done.stdout)
+    is_incomplete = bool(told["refused"] or told.get("kept")) and not told["dry_run"]
+    assert (done.returncode, "the redrive is incomplete" in done.stderr) == (is_incomplete, is_incomplete), done
     return {name: told[name] for name in ("accepted", "refused", "superseded", "kept", "repeats") if told.get(name)}
 
 
@@ -91,7 +95,7 @@ def test_superseded_changes_stay_in_the_quarantine() -> None:
         assert "2 would stay in the quarantine" in writ(n, "redrive", "state", "--dry-run")
         assert redrive(n) == {"accepted": 2, "refused": 1, "superseded": 2, "kept": 2}
         allow(-9, "io.debezium.connector.postgresql.Source")  # as release 0.3.0 adopted it
-        assert "3 stay in the quarantine" in writ(n, "redrive", "state")
+        assert "3 stay in the quarantine" in writ(n, "redrive", "state", status=1)
         allow(-9, event="change", **COMPACT)
         assert redrive(n) == {"superseded": 3, "kept": 3} and quarantined()[:2] == before[:2]
         assert state(n) == {"older": -1, "newer": 1, "deleted": None, "overtaken": -1}
@@ -136,7 +140,7 @@ def test_an_open_transaction_may_have_the_key() -> None:
             writer.stdin.write(b"a:5\n" * 5000)  # more than kcat's input buffer
             writer.stdin.flush()
             node.wait(lambda: n.kcat("-C", "-t", "state", "-e", "-c", "1", "-X", "isolation.level=read_uncommitted").stdout)
-            assert "Up to 2 more are waiting for an open transaction" in writ(n, "redrive", "state")
+            assert "Up to 2 more are waiting for an open transaction" in writ(n, "redrive", "state", status=1)
         assert redrive(n) == {"accepted": 1, "superseded": 1} and state(n) == {"a": 5, "b": -1}
 
 

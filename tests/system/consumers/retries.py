@@ -112,7 +112,7 @@ def test_up_the_ladder_and_back() -> None:
             assert 'writ_retry_dead_records{topic="shop.orders",group="billing"} 2' in n.http("GET", "/metrics")[1]
 
             apply(n, ["300ms", "600ms", "200ms"], most=8)
-            told = writ(n, "redrive", TOPIC, "--group", "billing", by=by)
+            told = writ(n, "redrive", TOPIC, "--group", "billing", by=by, code=1)
             assert f"1 record went into {RUNG[0]}, 1 is still refused" in told, told
             node.wait(lambda: "writ-retry-redrives" in Path(a.path).read_text("utf-8"))
         assert [(r["key"], r["writ-retry-refused"].split()[0].rstrip(":")) for r in read(n, DEAD)] == [
@@ -181,7 +181,7 @@ def test_transactions() -> None:
                     left_open.stdin.flush()
                     node.wait(lambda t=topic: "has an open transaction" in writ(n, "read", t, "--from", "start"))
                     if topic == DEAD:
-                        told = writ(n, "redrive", TOPIC, "--group", "billing")
+                        told = writ(n, "redrive", TOPIC, "--group", "billing", code=1)
                         assert "1 record went" in told and "more are waiting for an open transaction" in told, told
                 finally:
                     left_open.kill()

@@ -278,8 +278,9 @@ def test_dead_letters_outside_the_filter_stay(n: EventsNode, r: Receiver) -> Non
     wait(lambda: n.http("GET", "/v1/topics/" + dead)[0] == 200 and len(n.consume(dead)) == 3)
     del r.respond["/narrow"]
     apply(n, POLICY, r.hook("narrow", "shop.narrow", filter={"where": ["/n=1"]}))
-    told = writ(n, *redrive)
+    told = writ(n, *redrive, "--dry-run")
     assert "widen the filter" in told, told
+    assert "2 refused" in writ(n, *redrive, code=1)
     assert sorted(json.loads(v)["n"] for v in n.consume(dead)) == [0, 2]
     wait(lambda: r.numbers("narrow") == {1})
     writ(n, "webhook", "pause", "narrow")

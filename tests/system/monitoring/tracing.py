@@ -103,12 +103,15 @@ def test_a_request_through_three_services() -> None:
 
         for wanted in (PARENT, TRACE, "o-1"):
             wait(lambda w=wanted: is_whole(trace(c, w)), seen=lambda w=wanted: trace(c, w))
-        told = json.loads(c.writ("trace", PARENT, "-o", "json").stdout)
+        done = c.writ("trace", PARENT, "-o", "json", check=False)
+        assert done.returncode == 1 and f"Not covered: node {victim} did not respond" in done.stderr, done
+        told = json.loads(done.stdout)
         first, again = told["items"][:2]
         assert told["missing"] == [victim] and told["total"] == 5 and told["id"] == TRACE, told
         assert (first["signed_by"], first["signature"], again["reason"]) == ("web/k1", "valid", "bank is down"), told
         assert first["time"] <= first["groups"][0]["time"] <= again["time"] and first["groups"][0]["exact"], told
-        done = c.writ("trace", TRACE)
+        done = c.writ("trace", TRACE, check=False)
+        assert done.returncode == 1 and "the trace is incomplete" in done.stderr, done
         for text in ("t.orders/0@0", "signed by web/k1", "group billing", "bank is down", "payload.invalid at /total"):
             assert text in done.stdout, done.stdout
         assert f"node {victim} did not respond" in done.stderr and "failed attempts" in done.stderr, done.stderr

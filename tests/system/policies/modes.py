@@ -52,8 +52,9 @@ def totals(n: Any, topic: str) -> list[int]:
 
 
 def redrive(n: Any, *words: str) -> dict[str, Any]:
-    done = n.writ("redrive", "shop.orders", "-o", "json", *words)
+    done = n.writ("redrive", "shop.orders", "-o", "json", *words, check=False)
     told: dict[str, Any] = json.loads(done.stdout)
+    assert done.returncode == (told["refused"] > 0 and not told["dry_run"]), done
     return told
 
 
@@ -75,7 +76,7 @@ def test_redrive_needs_no_second_person() -> None:
         assert n.http("POST", "/v1/apply", {"documents": documents})[0] == 200
         n.produce("shop.orders", ['{"total": -1}', '{"total": -9}'])
         assert n.http("POST", "/v1/apply", {"documents": [judged(-5, mode="quarantine") | one]})[0] == 200
-        assert "1 record went into shop.orders, 1 is still refused" in writ(n, "redrive", "shop.orders")
+        assert "1 record went into shop.orders, 1 is still refused" in writ(n, "redrive", "shop.orders", code=1)
         assert delete_records(n, b"shop.orders.quarantine") == 44, "POLICY_VIOLATION"
         assert totals(n, "shop.orders") == [-1]
         assert totals(n, "shop.orders.quarantine") == [-9]

@@ -132,7 +132,7 @@ def test_quarantine_beside_shadow(n: Any) -> None:
     wait_counted(n, "shop.held", "rules#positive", "quarantined", 2)
     wait_counted(n, "shop.held", "rules#small", "shadow", 1)
     apply(n, topic("shop.held", sender, mode="quarantine"))
-    assert "sender: must satisfy" in writ(n, "redrive", "shop.held")
+    assert "sender: must satisfy" in writ(n, "redrive", "shop.held", code=1)
     assert [r["value"]["n"] for r in read(n, "shop.held")] == [11, 1, -1]
 
 

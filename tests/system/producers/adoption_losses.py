@@ -73,7 +73,7 @@ def test_a_sink_does_not_start_without_a_place_for_dead_letters() -> None:
 
 def test_windowed_keys() -> None:
     def redrive(name: str, *flags: str) -> tuple[int, int]:
-        done = json.loads(writ(n, "redrive", name, *flags, "-o", "json").stdout)
+        done = json.loads(writ(n, "redrive", name, *flags, "-o", "json", code=int(not flags)).stdout)
         return done["accepted"], done.get("kept", 0)
 
     def records(name: str) -> int:

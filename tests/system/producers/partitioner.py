@@ -183,8 +183,8 @@ def quarantining(n, topic, least, **spec):
     wait(lambda: all(leader is not None and leader >= 0 for leader in n.leaders(topic) + n.leaders(topic + ".quarantine")))
 
 
-def redrive(n, topic):
-    told = json.loads(writ(n, "redrive", topic, "-o", "json").stdout)
+def redrive(n, topic, code=0):
+    told = json.loads(writ(n, "redrive", topic, "-o", "json", code=code).stdout)
     return told["accepted"], told["refused"], told.get("superseded", 0)
 
 
@@ -200,7 +200,7 @@ def test_a_redrive_follows_the_contract(n):
             assert send(n, topic, [{"key": key, "value": value, "partition": partition} for key, value, partition in records], ENVELOPE).status < 300
             time.sleep(0.01)  # the partitions are compared by time
         quarantining(n, topic, -5, **spec)
-        assert redrive(n, topic) == (len(KEYS) - 1, 1, 2)
+        assert redrive(n, topic, code=1) == (len(KEYS) - 1, 1, 2)
         quarantining(n, topic, -9, **spec)
         assert redrive(n, topic)[:2] == (1, 0)
         assert places(n, topic) == set(home.items()) and misplaced(n, topic) == 0

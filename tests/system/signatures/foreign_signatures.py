@@ -67,7 +67,7 @@ def test_a_forwarded_signature_counts_as_absent() -> None:
             producer.send(OUT, key=b"k", value=VALUE, headers=headers, partition=0).get(120)
         producer.close()
         apply(n, contract(OUT, signing=IGNORE, mode="quarantine"))
-        assert "signature.duplicate" in writ(n, "redrive", OUT)
+        assert "signature.duplicate" in writ(n, "redrive", OUT, code=1)
         assert len(read(n, OUT)) == 5
         check_contracts(n)
 

@@ -313,7 +313,7 @@ def test_redrive_and_restores() -> None:
         record = (ORDERS, b"k", b"{}")
         post(n, (*record, [(writ_sign.SIGNATURE_HEADER, new_key(n).sign(*record))]))
         apply(n, unsigned(ORDERS, mode="quarantine", headers={"required": ["tenant"]}))
-        writ(n, "redrive", ORDERS)
+        writ(n, "redrive", ORDERS, code=1)
         assert prove(n, ORDERS + ".quarantine", 1)["contract_version"] == 2
         apply(n, unsigned(ORDERS, mode="quarantine"))
         writ(n, "redrive", ORDERS)

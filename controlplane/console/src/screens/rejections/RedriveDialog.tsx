@@ -78,6 +78,7 @@ export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name"
     return operate<Outcome>(path, body, { signal: stop.current.signal, onProgress: setProgress });
   });
   const { accepted = 0, superseded = 0, kept = 0, repeats = 0 } = preview.data ?? {};
+  const isIncomplete = Boolean(redrive.result?.refused || redrive.result?.kept || redrive.result?.undecided);
   const footer = (
     <>
       {redrive.busy && <Button onClick={() => stop.current?.abort()}>Stop</Button>}
@@ -106,7 +107,11 @@ export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name"
         Each record is validated against the current contract. A redrive can be stopped and repeated; no record is
         written twice.
       </p>
-      {redrive.result && <Notice tone="good" title="The redrive has finished." />}
+      {redrive.result && (
+        <Notice tone={isIncomplete ? "warning" : "good"} title="The redrive has finished.">
+          {isIncomplete && "Some records were not redriven, and remain."}
+        </Notice>
+      )}
       <Loaded resource={redrive.result ? { ...preview, data: redrive.result } : preview} what="a dry run">
         {(outcome) => <Summary outcome={outcome} />}
       </Loaded>
