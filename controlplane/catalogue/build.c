@@ -415,6 +415,8 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     full->v.upgraded_ms = meta_get(c, meta_name(META_KEY_EDITION), &r)
                               ? slice_to_int(r.cell[META_CONTENT].b, INT64_MAX)
                               : INT64_MAX;
+    if (meta_get(c, meta_name(META_KEY_LEVEL), &r) && r.cell[META_CONTENT].b.n > 0)
+        full->kept_since_ms = slice_to_int(r.cell[META_CONTENT].b, INT64_MAX / 16);
     build_restore(c, &full->v);
     if (meta_get(c, meta_name(META_KEY_RETURNS), &r))
         bytes_add_slice(&full->returns, r.cell[META_CONTENT].b);

@@ -7,6 +7,7 @@
 #include "decide/decisions.h"
 
 #include "base/check.h"
+#include "catalogue/kept_records.h"
 #include "catalogue/proofs/retired_keys.h"
 #include "catalogue/schemas/legacy.h"
 
@@ -23,7 +24,13 @@ void plan_put_upgraded(struct plan *p, int64_t upgraded_ms)
 static void put_level(struct plan *p, enum view_level level)
 {
     ASSERT(level > p->v->level && level >= VIEW_LEVEL_LIVE);
+    int64_t kept_since_ms = view_kept_since_ms(p->v);
+    if (p->v->level < VIEW_LEVEL_EIGHTH && level >= VIEW_LEVEL_EIGHTH)
+        kept_since_ms = p->r->now_ms;
     struct row row = meta_row(META_KEY_LEVEL, level, SLICE_LIT(""));
+    if (kept_since_ms > 0)
+        row.cell[META_CONTENT].b =
+            slice_str(arena_printf(&p->arena, "%lld", (long long)kept_since_ms));
     plan_raise_level(p, level);
     facts_put_any(&p->facts, &row);
     if (p->v->upgraded_ms == INT64_MAX)

@@ -33,6 +33,7 @@ static struct quarantine_report report_quarantine(const struct broker *b, const 
 {
     struct quarantine_report r = {.expires_ms = INT64_MAX};
     int64_t limit_ms = t->longest_retention_ms;
+    int64_t in_force_ms = view_retention_in_force_ms(b->view, t->view, limit_ms, b->time_ms);
     int64_t delay_ms = view_ladder_delay_ms(t->view); /* nobody can process a retry before that */
     (void)snprintf(r.topic, sizeof r.topic, "%.*s", SLICE_FMT(t->name));
     for (int32_t i = 0; i < t->partitions_n; i++) {
@@ -49,8 +50,8 @@ static struct quarantine_report report_quarantine(const struct broker *b, const 
         int64_t came_ms = limit_ms >= 0 ? oldest_arrival_ms(b, p, first) : -1;
         if (came_ms > 0) {
             is_at_risk |= is_mostly_used(b->time_ms - came_ms - delay_ms, limit_ms - delay_ms);
-            if (limit_ms < r.expires_ms - came_ms)
-                r.expires_ms = came_ms + limit_ms;
+            if (in_force_ms < r.expires_ms - came_ms)
+                r.expires_ms = came_ms + in_force_ms;
         }
         r.at_risk += is_at_risk && site_originates(&b->view->site); /* only there can one redrive */
     }

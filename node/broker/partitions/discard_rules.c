@@ -165,7 +165,8 @@ static bool may_expire(const struct broker *b, const struct view_topic *t)
 static bool exceeds_retention(const struct broker *b, const struct view_topic *t,
                               const struct discarded_name *name)
 {
-    int64_t retention_ms = view_longest_retention_ms(b->view, t);
+    int64_t retention_ms =
+        view_retention_in_force_ms(b->view, t, view_longest_retention_ms(b->view, t), b->time_ms);
     return t->cleanup != CLEANUP_COMPACT && retention_ms >= 0 &&
            b->time_ms - name->newest_ms > retention_ms && may_expire(b, t);
 }

@@ -52,6 +52,10 @@ int64_t kept_records_limit_start(const struct broker *b, const struct partition 
     const struct view_topic *t = p->topic->view;
     int64_t limit_ms = p->topic->longest_retention_ms;
     ASSERT(p->lead);
+    int64_t in_force_ms = view_retention_in_force_ms(b->view, t, limit_ms, b->time_ms);
+    if (in_force_ms != limit_ms)
+        return min_i64(offset,
+                       plog_retention_within(p->log, in_force_ms, t->retention_bytes, b->now_ms));
     if (!view_is_ladder(t) || limit_ms == t->retention_ms)
         return offset;
 
