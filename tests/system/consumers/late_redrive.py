@@ -93,12 +93,12 @@ def test_begun_records_outlast_retention_and_a_restart() -> None:
         n.change("POST", "/v1/apply", {"documents": [jobs()], "accept": ["loses-records"]})
         await_expiry(n, 1)
         del receiver.respond["/hook"]
-        for group in "mail", "print", "webhook.hook":
-            assert "retention was about to remove" in n.kcat("-C", "-e", "-t", f"{JOBS}.dead.{group}", "-f", "%h").stdout
-            assert "1 record went back" in writ(n, "redrive", JOBS, "--group", group)
-        assert numbers_of(take_exactly(n, "mail", 1)) == [1]
         with Worker(n, JOBS, "print") as share:
+            for group in "mail", "print", "webhook.hook":
+                assert "retention was about to remove" in n.kcat("-C", "-e", "-t", f"{JOBS}.dead.{group}", "-f", "%h").stdout
+                assert "1 record went back" in writ(n, "redrive", JOBS, "--group", group)
             assert share.process({0: ACCEPT}) == {0: 1}
+        assert numbers_of(take_exactly(n, "mail", 1)) == [1]
         node.wait(lambda: receiver.numbers("hook") == {1})
 
 
