@@ -121,20 +121,6 @@ static bool looks_like_seconds(int64_t time_ms, int64_t now_ms)
     return time_ms > now_s - 3650 * day_s && time_ms < now_s + day_s;
 }
 
-/* During an upgrade, a topic goes on rejecting the records that a node of 0.7.0 would reject,
- * because that node would delete them as soon as it leads the partition. */
-static bool would_expire(const struct judge *j)
-{
-    const struct contract *c = j->ctx->contract;
-    if (!j->ctx->expires_by_timestamp || !c->timestamp.had_past_default ||
-        c->timestamp.past_ms >= 0)
-        return false;
-    if (c->retention.cleanup == CLEANUP_COMPACT || c->retention.time_ms < 0)
-        return false;
-    return j->rec->timestamp_ms >= 0 &&
-           j->ctx->now_ms - j->rec->timestamp_ms > c->retention.time_ms;
-}
-
 static enum outcome rule_time(struct judge *j)
 {
     const struct contract *c = j->ctx->contract;
@@ -142,7 +128,7 @@ static enum outcome rule_time(struct judge *j)
         return skip(j, "the broker sets the timestamp");
     int64_t past_ms = contract_past_ms(c), time = j->rec->timestamp_ms;
     int64_t now = judge_came_ms(j->ctx);
-    if (would_expire(j))
+    if (j->ctx->expires_by_timestamp && contract_rejected_as_expired(c, time, j->ctx->now_ms))
         return fail(j, VERDICT_TIMESTAMP_PAST, "timestamp.past", SLICE_NULL,
                     "the record is older than retention.time, and would be deleted; such records "
                     "are accepted once every node runs release 0.8.0 or a later one");

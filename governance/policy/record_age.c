@@ -10,6 +10,15 @@ int64_t contract_past_ms(const struct contract *c)
     return c->timestamp.past_ms;
 }
 
+bool contract_rejected_as_expired(const struct contract *c, int64_t timestamp_ms, int64_t now_ms)
+{
+    if (!c->timestamp.had_past_default || c->timestamp.past_ms >= 0)
+        return false;
+    if (c->retention.cleanup == CLEANUP_COMPACT || c->retention.time_ms < 0)
+        return false;
+    return timestamp_ms >= 0 && now_ms - timestamp_ms > c->retention.time_ms;
+}
+
 int64_t contract_unfinished_ms(const struct contract *c, int64_t retention_ms, int64_t most_ms)
 {
     if (retention_ms < 0 || c == NULL)

@@ -13,7 +13,7 @@ EXEMPT_KINDS = {
     "Only an upgrade or a restore adds them, at most one for each existing object.": "EARLIER RESTORED_KEY",
     "They end with the Link of a migration.": "LINK_SECRET LINK_SOURCE LINK_SKIP LINK_REGISTRY_SECRET LINK_OWNER SUBJECT_OWNER",
     "They are added only when a new standby cluster is built.": "LINK_AUDIT",
-    "Each is one row that drops its oldest content.": "LINEAGE AUDIT_PAGE",
+    "Each is one row that drops its oldest content.": "LINEAGE AUDIT_PAGE RETURNS",
     "There is at most one for each Grant, Policy or Webhook, and it ends with that.": "TEAM_AUTHOR",
     "They are kept for each team's last 1,000 deleted topics that a Grant or Producer named.": "FORMER_ACCESS",
     "There is one for each item of a Producer's replies, and it ends with that.": "RELATION",

@@ -114,9 +114,6 @@ def generate(seed, scale):
 def install(company):
     """Creates everything but the groups, which exist once the traffic has committed their offsets."""
     catalogue = generate(company.seed, company.scale)
-    for topic in catalogue.topics.values():
-        if topic.is_expiring:  # the first records are older than the retention
-            topic.fields = {**topic.fields, "timestamp": {"past": "forever"}}
     for user in *USERS, *(team + "-owner" for team in catalogue.teams):
         company.add_user(user)
     company.apply(list(catalogue.documents()))

@@ -1,18 +1,16 @@
 """Queues with real nodes: dead letters and writ redrive, backups, and the failure of a node."""
-import contextlib
 import fcntl
 import json
 import os
 import subprocess
 import re
 import sys
-import time
 from typing import Any
 
 from cluster import Cluster
-from kafka import KafkaProducer
 from suites import suite
 from support.command_line import apply, writ
+from support.old_records import create_without_contract, send_old
 from support.share_worker import ACCEPT, REJECT, RELEASE, Worker
 from support.standby_node import SiteNode, pair
 
@@ -103,12 +101,13 @@ def backlog_alarms(n: node.Node, words: str = "retention") -> list[str]:
 
 def leave_backlog(n: node.Node, groups: list[str], partitions: int = 1) -> None:
     """Each partition gets a record that has used 90% of its retention, and that no worker has reached."""
+    hour_ms = 3600000
+    create_without_contract(n, JOBS, 10 * hour_ms, partitions)
+    for partition in range(partitions):
+        send_old(n, JOBS, 9 * hour_ms, partition)
     declare(n, retention={"time": "10h"}, partitions=partitions)
     for group in groups:
         writ(n, "group", "reset", group, "--share", "--topic", JOBS, "--to", "earliest", "--execute")
-    with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka, acks="all", retries=100)) as producer:
-        for partition in range(partitions):
-            producer.send(JOBS, b"old", partition=partition, timestamp_ms=int((time.time() - 9 * 3600) * 1000)).get(60)
 
 
 @suite("soak")

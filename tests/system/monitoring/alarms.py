@@ -32,6 +32,7 @@ from support.command_line import apply, writ
 from support.issuer import Issuer
 from support.link_node import LinkNode
 from support.object_stores import SmallStore
+from support.old_records import create_without_contract, send_old
 from support.ports import port_stem
 from support.prometheus import TESTED, Altered, Prometheus, fires, rule_groups
 from support.raw_client import Client, Transactions, text
@@ -78,11 +79,11 @@ def commit(n: node.Node, group: str, offsets: dict[str, int]) -> None:
         consumer.commit({TopicPartition(name, 0): OffsetAndMetadata(offset, "") for name, offset in offsets.items()})
 
 
-def send(n: node.Node, name: str, headers: list[list[tuple[str, bytes]]], time_ms: int | None = None) -> None:
+def send(n: node.Node, name: str, headers: list[list[tuple[str, bytes]]]) -> None:
     """One record for each list of headers. The node may reject them."""
     with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka.split(","), acks="all", linger_ms=20)) as producer:
         for some in headers:
-            producer.send(name, b"v", headers=some, timestamp_ms=time_ms)
+            producer.send(name, b"v", headers=some)
         producer.flush()
 
 
@@ -168,7 +169,8 @@ def test_a_healthy_cluster_is_silent() -> None:
        "GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate")
 def test_consumers() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p, Client(n) as client, Client(n) as joiner:
-        declare(n, topic("old"), topic("busy"), topic("retried", retry=["1h"]),
+        create_without_contract(n, "old", 10 * HOUR_MS)
+        declare(n, topic("busy"), topic("retried", retry=["1h"]),
                 topic("compacted", retention={"cleanup": "compact"}, compaction={"max_lag": "1s"}))
         commit(n, "g", {"old": 0, "busy": 0})
         n.produce("retried.retry-1.g", ["creates the group's topics"], *REASON)
@@ -176,7 +178,7 @@ def test_consumers() -> set[str]:
         transactions.produce("compacted", b"v")
         transactions.end()
         p.scrape()
-        p.fire("GroupFallsBehind", "GroupHasNobody", by=lambda: send(n, "old", [[]], int(time.time() * 1000) - HOUR_MS))
+        p.fire("GroupFallsBehind", "GroupHasNobody", by=lambda: send_old(n, "old", HOUR_MS))
         member = Member(n, "stuck", "busy", "-X", "enable.auto.commit=false")
         try:
             p.fire("GroupNeverCatchesUp", "GroupNeverCommits", by=lambda: n.produce("busy", ["v"] * 200), repeat=True)
@@ -236,12 +238,13 @@ def test_queues_of_webhooks() -> set[str]:
 @fires("QueueFull", "QueueRecordsAtRisk", "QueueRecordsDropped", "QueueRecordsLost")
 def test_queues() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p:
+        create_without_contract(n, "old", 10 * HOUR_MS)
+        send_old(n, "old", 9 * HOUR_MS)
         declare(n, topic("old", retention={"time": "10h"}), topic("ordered", queue={"ordering": "key"}),
                 topic("brief"), topic("dropping", queue={"dead_letters": "drop"}))
-        with Worker(n, "old", "g") as old, Worker(n, "ordered", "g") as ordered:
+        with contextlib.ExitStack() as workers, Worker(n, "ordered", "g") as ordered:
             p.scrape()
-            send(n, "old", [[]], int(time.time() * 1000) - 9 * HOUR_MS)
-            p.fire("QueueRecordsAtRisk", by=old.take)
+            p.fire("QueueRecordsAtRisk", by=lambda: workers.enter_context(Worker(n, "old", "g")).take())
             node.wait(lambda: "retention will soon remove" in json.dumps(n.http("GET", "/v1/status")[1]))
             n.produce("ordered", ["v"] * 260000, "-k", "same")
             p.fire("QueueFull", by=ordered.take, repeat=True)
