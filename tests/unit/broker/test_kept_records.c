@@ -214,8 +214,8 @@ static void test_a_limit_below_their_age_needs_a_guard(void **state)
     world_run_ms(s.w, 6000);
     struct result *result = world_request(s.w, r);
     assert_int_not_equal(result->code, 0);
-    assert_non_null(strstr(bytes_cstr(&result->body), QUARANTINE));
-    assert_non_null(strstr(bytes_cstr(&result->body), "those older than 5s will be deleted"));
+    assert_non_null(
+        strstr(bytes_cstr(&result->body), "records of " QUARANTINE " that are older than 5s"));
     result_free(result);
     mem_free(result);
     json_free(&doc);
