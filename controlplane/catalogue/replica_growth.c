@@ -25,7 +25,7 @@ static const struct view_topic *deciding_topic(const struct view *v, const struc
 
 bool replica_growth_applies(const struct view *v, const struct view_topic *t)
 {
-    if (t->deleted || t->kept_until_ms)
+    if (!view_allows(v, FEATURE_REPLICA_GROWTH) || t->deleted || t->kept_until_ms)
         return false;
     t = deciding_topic(v, t);
     if (t->contract && t->contract->replicas >= DEFAULT_REPLICAS)
@@ -36,8 +36,7 @@ bool replica_growth_applies(const struct view *v, const struct view_topic *t)
 /* A standby follows the numbers of its primary, and a restore has to finish first. */
 bool replica_growth_is_open(const struct view *v)
 {
-    return view_allows(v, FEATURE_REPLICA_GROWTH) && site_accepts_writes(&v->site) &&
-           v->restore == RESTORE_NONE;
+    return site_accepts_writes(&v->site) && v->restore == RESTORE_NONE;
 }
 
 static bool has_all_copies(const struct view_topic *t)

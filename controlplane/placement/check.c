@@ -16,7 +16,9 @@ static void check_requests(const struct controller *c)
             continue;
         const struct member *m = controller_member_of(c, a->node);
         ASSERT(c->config.term << 20 < a->id && a->id <= c->next_id);
-        ASSERT(a->node ? m && m->asking : a->kind == REQUEST_REASSIGN || a->kind == REQUEST_ELECT);
+        bool is_about_topics = a->kind == REQUEST_REASSIGN || a->kind == REQUEST_ELECT ||
+                               a->kind == REQUEST_REPLICAS_GROWN;
+        ASSERT(a->node ? m && m->asking : is_about_topics);
         for (const struct asked *b = c->asked; b < a; b++)
             ASSERT(!b->id ||
                    (b->id != a->id && (b->node != a->node || (!a->node && b->kind != a->kind))));

@@ -13,7 +13,7 @@
 #define GROWTH_PLAIN    "growth.plain"
 
 enum {
-    GROWTH_ASK_AGAIN_US = 300000,
+    GROWTH_REQUEST_AGAIN_US = 300000,
     PLANT_STATED_REPLICAS_GROW = 3100,
     PLANT_MINIMUM_RISES_EARLY,
     PLANT_UNSTATED_REPLICAS_STAY,
@@ -23,7 +23,7 @@ static const char *const growing[] = {GROWTH_CONTRACT, GROWTH_CONTRACT ".quarant
 enum { GROWING_N = sizeof growing / sizeof *growing };
 
 static struct growth {
-    int64_t ask_us;
+    int64_t request_us;
     unsigned applied_n;
     bool has_minimum; /* the contract has got its min_insync_replicas of 2 */
 } * growth;
@@ -91,9 +91,9 @@ static struct request *growth_create(void)
 static void growth_tick(struct cluster *c)
 {
     struct sim_node *n = c->leader < 0 ? NULL : &c->node[c->leader];
-    if (c->now_us < growth->ask_us || !n || !n->core || !node_runs(c, n))
+    if (c->now_us < growth->request_us || !n || !n->core || !node_runs(c, n))
         return;
-    growth->ask_us = c->now_us + GROWTH_ASK_AGAIN_US;
+    growth->request_us = c->now_us + GROWTH_REQUEST_AGAIN_US;
     const struct view *v = catalogue_view(c->truth);
     if (!view_topic_by_name(v, SLICE_LIT(GROWTH_PLAIN)))
         control_ask(c, n, growth_create(), ASK_UNHEARD);
@@ -162,8 +162,10 @@ static bool growth_is_done(struct cluster *c, char *why, size_t size)
 
 static const char *growth_documents(struct cluster *c)
 {
-    return quoted(c, "[{'kind':'Topic','name':'" GROWTH_STATED "','team':'ops','replicas':1,"
-                     "'value':{'format':'bytes'}}]");
+    return quoted(c,
+                  "[{'kind':'Policy','name':'growth','prefix':'growth.','governance':'optional'},"
+                  "{'kind':'Topic','name':'" GROWTH_STATED "','team':'ops','replicas':1,"
+                  "'value':{'format':'bytes'}}]");
 }
 
 static void growth_open(struct cluster *c)

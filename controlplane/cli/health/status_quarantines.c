@@ -41,7 +41,7 @@ static void add_quarantine(const cJSON *item, struct quarantine_sum *sums, size_
 static void tell_quarantine(const struct quarantine_sum *q)
 {
     const char *suffix = strrchr(q->topic, '.');
-    table_note("%s%s has %.0f record%s%s%s: see writ redrive %.*s --dry-run",
+    table_note("%s%s has up to %.0f record%s%s%s: see writ redrive %.*s --dry-run",
                q->at_risk ? "WARNING: quarantined records expire soon. " : "", q->topic, q->records,
                q->records > 1 ? "s" : "", *q->expires_at ? "; the oldest expires at " : "",
                q->expires_at, suffix ? (int)(suffix - q->topic) : 0, q->topic);

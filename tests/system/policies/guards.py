@@ -105,7 +105,7 @@ def test_unstated_replicas_follow_the_cluster() -> None:
         def counts(name: str) -> set[int]:
             return {len(p["isr"]) for p in n.http("GET", f"/v1/topics/{name}/partitions")[1]["items"]}
 
-        avro = {"format": "avro", "framing": "confluent", "schema": record(ID)}
+        avro = {"format": "avro", "framing": "confluent", "schema": json.dumps(record(ID))}
         files = [contract("open", partitions=2), contract("typed", key=avro, value=avro), contract("stated", replicas=1)]
         apply(n, *files)
         assert create(n, "created", replicas=-1)[0] == create(n, "single", replicas=1)[0] == 0
@@ -118,7 +118,8 @@ def test_unstated_replicas_follow_the_cluster() -> None:
         node.wait(lambda: document(n, "open")["min_insync_replicas"] == document(n, "typed")["min_insync_replicas"] == 2)
         assert [n.http("GET", f"/subjects/typed-{part}/versions")[1] for part in ("key", "value")] == [[1], [1]]
         assert counts("stated") == counts("single") == {1}
-        assert "Nothing to change" in writ(n, "plan", "-f", "-", stdin="\n---\n".join(map(json.dumps, files))).stdout
+        plan = writ(n, "plan", "-f", "-", stdin="\n---\n".join(map(json.dumps, files))).stdout
+        assert "Nothing to change" in plan, plan
         assert writ(n, "export").stdout.count("replicas") == 1
 
 

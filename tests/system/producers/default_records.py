@@ -93,7 +93,8 @@ def test_only_a_compacted_topic_rejects_a_misplaced_key(n: EventsNode) -> None:
     assert b"partitioner=murmur2_random" in reply.body and b"key.partitioner: any" in reply.body, reply
     assert [produce(n, name, AWAY) for name in ("log", "free", "shadowed")] == [0] * 3
     assert produce(n, "table", AWAY, client="writ-link") == 0
-    apply(n, topic("table", **{**COMPACT, "partitions": 3}), topic("free", **COMPACT, key={"partitioner": "murmur2"}))
+    for moved in topic("table", **{**COMPACT, "partitions": 3}), topic("free", **COMPACT, key={"partitioner": "murmur2"}):
+        writ(n, "apply", "-f", "-", "--accept", "moves-keys", stdin=json.dumps(moved))
     assert [produce(n, name, partition) for name in ("table", "free") for partition in (0, 1)] == [0] * 4
 
 
@@ -219,7 +220,7 @@ def test_the_sample_counts_every_misplaced_key(n: EventsNode) -> None:
     apply(n, {**table, "key": {"partitioner": "any"}})
     n.produce("sampled", [f"k{i}:1" for i in range(20)], "-K:")
     for partitions in 3, 6:
-        text = plan(n, {**table, "partitions": partitions, "key": {"partitioner": "murmur2"}}, "--sample", "100")
+        text = plan(n, {**table, "partitions": partitions, "key": {"partitioner": "murmur2"}}, "--sample", "100", "--accept", "moves-keys")
         assert "would refuse 15:" in text and "key.window" not in text and "were added" not in text, text
 
 
@@ -274,7 +275,7 @@ def test_the_plan_of_stricter_values_names_the_clients(n: EventsNode) -> None:
         c.commit("sink", "moving.quarantine", AWAY, 0)
     produce(n, "moving", client="broken")
     moved = {**before, "value": JSON, "derived_topics": "unlisted", "key": {"partitioner": "murmur2"}, "timestamp": {"past": "7d"}}
-    told = plan(n, moved, "--sample", "10", "--accept", "breaks-schema")
+    told = plan(n, moved, "--sample", "10", "--accept", "breaks-schema", "--accept", "moves-keys")
     assert {line.split("client ID ")[1]: " wrote," in line for line in told.splitlines() if "client ID" in line} == {"till": True, "broken": False}, told
     for words in ("value.formats: ", "value.fallback: ", "timestamp.past: ", "key.partitioner: records in another", "with the client ID till",
                   "the key belongs in partition", "the group sink reads moving.quarantine"):

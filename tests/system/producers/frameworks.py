@@ -99,9 +99,9 @@ def test_status_shows_quarantines() -> None:
         rows = {**contract("rows", record(ID)), "mode": "quarantine"}
         apply(n, rows, {**rows, "name": "unused"})
         assert produce(n, "rows", (None, b"bad"), (None, b"worse"))[0] == 0
-        node.wait(lambda: "rows.quarantine has 2 records: see" in status())
+        node.wait(lambda: "rows.quarantine has up to 2 records: see" in status())
         apply(n, {"kind": "Policy", "name": "brief", "prefix": "rows", "retention": {"max": "14d"}})
-        node.wait(lambda: "rows.quarantine has 2 records; the oldest expires at" in status())
+        node.wait(lambda: "rows.quarantine has up to 2 records; the oldest expires at" in status())
         assert "unused" not in (told := status()) and "WARNING" not in told, told
         expires = datetime.fromisoformat(n.http("GET", "/v1/status")[1]["quarantines"][0]["expires_at"])
         assert timedelta(days=13.9) < expires - datetime.now(UTC) < timedelta(days=14.1)

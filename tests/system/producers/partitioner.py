@@ -202,7 +202,7 @@ def test_a_redrive_follows_the_contract(n):
         quarantining(n, topic, -5, **spec)
         assert redrive(n, topic, code=1) == (len(KEYS) - 1, 1, 2)
         quarantining(n, topic, -9, **spec)
-        assert redrive(n, topic)[:2] == (1, 0)
+        assert redrive(n, topic, code=int(name == "changes"))[:2] == (1, 0)
         assert places(n, topic) == set(home.items()) and misplaced(n, topic) == 0
         assert {r["key"]: int(r["payload"]) for r in stored(n, topic)} == {**dict.fromkeys(KEYS, -1), "a": -9, first: -2, last: -2, other: 5}
 
@@ -220,16 +220,16 @@ def test_settings_that_cannot_be_given(n):
 
 
 def test_a_plan_tells_which_keys_move(n):
-    def impacts(partitioner):
+    def impacts(partitioner, command="plan"):
         document = {"kind": "Topic", "name": "shop.planned", "team": "shop", "partitions": 3, "replicas": 1, "value": {"format": "bytes"},
                     "key": {"partitioner": partitioner}, **COMPACT}
-        return writ(n, "plan", "-f", "-", stdin=json.dumps(document)).stdout
+        return writ(n, command, "-f", "-", "--accept", "moves-keys", stdin=json.dumps(document)).stdout
 
     n.make_topic("shop.planned", 3, key={"partitioner": "any"}, **COMPACT)
     by_librdkafka(n, "shop.planned")
     wait(lambda: "written with crc32 (librdkafka's default)" in impacts("murmur2"))
     assert "partitioner=murmur2_random" in impacts("murmur2") and "tombstones do not replace" in impacts("crc32")
-    n.make_topic("shop.planned", 3, key={"partitioner": "murmur2"}, **COMPACT)
+    impacts("murmur2", "apply")
     assert "written with murmur2 may" in impacts("crc32") and "stored records" not in impacts("murmur2")
     assert "no longer counted" in impacts("any") and "stored records" not in impacts("any")
 

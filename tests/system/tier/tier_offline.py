@@ -119,7 +119,7 @@ def test_a_recovery_keeps_partitions_that_only_the_store_has() -> None:
         adopted = re.findall(r"(recovered-\w+): a topic whose name", preview)
         assert len(adopted) == 1, preview
         report = c.sh(3, command + " --accept loses-records")
-        assert "Kept from the tier store: 12 records" in report, report
+        assert "Kept from the tier store: up to 12 records" in report, report
         c.call("start", 3)
         c.await_ready(3)
         for topic in "t", adopted[0]:

@@ -450,7 +450,12 @@ static struct topic_id create_tiered(const int32_t *id)
                                               {.partition = 1, .replica = id, .replicas_n = 1}};
     struct request *r = request_of(REQUEST_TOPIC_CREATE);
     r->name = SLICE_LIT("tiered");
-    r->topic = (struct request_topic){2, 1, &on, 1, false, place, 2};
+    r->topic = (struct request_topic){.partitions = 2,
+                                      .replicas = 1,
+                                      .config = &on,
+                                      .config_n = 1,
+                                      .assignment = place,
+                                      .assignments_n = 2};
     struct result out = ask_and_wait(&node[*id - 1], r);
     assert_int_equal(out.code, ERR_OK);
     struct topic_id topic = out.topic_id;
