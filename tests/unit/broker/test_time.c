@@ -1,5 +1,6 @@
 /* The time of the day moves by any amount, in doubt or for good, and back: what waits goes on
  * waiting as long as it should, and nothing is lost to a clock that was wrong. */
+#include "catalogue/request.h"
 #include "governed.h"
 
 #define MINUTE INT64_C(60000)
@@ -95,6 +96,20 @@ static int64_t committed(struct world *w, uint64_t c)
     return r->topics[0].partitions[0].committed_offset;
 }
 
+/* Offsets stay for their topic's retention too, which must not hide their own. */
+static void keep_records_for_an_hour(struct world *w)
+{
+    struct view_config setting = {SLICE_LIT("retention.ms"), SLICE_LIT("3600000")};
+    struct request *r = request_new(REQUEST_CONFIG_SET);
+    r->name = SLICE_LIT("t");
+    r->topic.config = &setting;
+    r->topic.config_n = 1;
+    struct result *result = world_request(w, r);
+    assert_int_equal(result->code, 0);
+    result_free(result);
+    mem_free(result);
+}
+
 /* What was committed under one clock and judged by another: it stays for its 7 days, by whichever,
  * counted from the moment when the clock was set; also when the log is read again. */
 static void test_offsets(void **state)
@@ -104,6 +119,7 @@ static void test_offsets(void **state)
     for (size_t i = 0; i < sizeof off_ms / sizeof *off_ms; i++) {
         uint64_t c;
         struct world *w = open_world(10 + i, &c);
+        keep_records_for_an_hour(w);
         assert_int_equal(client_produce_text(w, c, "t", 0, "x").error, 0);
         world_set_time(w, off_ms[i]);
         assert_int_equal(commit(w, c), 0);
