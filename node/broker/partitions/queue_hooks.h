@@ -2,15 +2,9 @@
 #ifndef BROKER_PARTITIONS_QUEUE_HOOKS_H
 #define BROKER_PARTITIONS_QUEUE_HOOKS_H
 
-#include "broker/partitions/partition.h"
+#include "broker/partitions/unfinished.h"
 
 struct clean_removals;
-
-enum unfinished_kind {
-    UNFINISHED_ANY,    /* also one that no worker has reached */
-    UNFINISHED_NEEDED, /* likewise, but only in the queues that keep dead letters */
-    UNFINISHED_BEGUN,  /* of those, one that the queue has begun */
-};
 
 /* What keeps some records in the log. */
 enum eviction { EVICTION_DONE, EVICTION_AWAITS_LETTERS, EVICTION_AWAITS_LOCKS };

@@ -1,4 +1,5 @@
 #include "broker/partitions/superseded.h"
+#include "broker/partitions/queue_hooks.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/unfinished.h"
 

@@ -1,4 +1,5 @@
 #include "broker/partitions/unfinished.h"
+#include "broker/partitions/queue_hooks.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/site.h"
 

@@ -12,12 +12,18 @@
 #ifndef BROKER_PARTITIONS_UNFINISHED_H
 #define BROKER_PARTITIONS_UNFINISHED_H
 
-#include "broker/partitions/queue_hooks.h"
+#include "broker/partitions/partition.h"
 
 enum {
     UNFINISHED_WAIT_MS = 15 * 60000,  /* for the list of queues, or for dead letters */
     UNFINISHED_WAIT_SHORT_MS = 10000, /* while the disk is short of space */
     UNFINISHED_LOCK_WAIT_MS = 60000,  /* for a worker that holds such a record */
+};
+
+enum unfinished_kind {
+    UNFINISHED_ANY,    /* also one that no worker has reached */
+    UNFINISHED_NEEDED, /* likewise, but only in the queues that keep dead letters */
+    UNFINISHED_BEGUN,  /* of those, one that the queue has begun */
 };
 
 /* ---- which queues there are ---- */

@@ -208,13 +208,6 @@ void led_queue_call(struct broker *b, struct led_queue *q); /* opens or saves, i
 /* Before the queue of a replaced leader is closed. The save is sent at the end of the step. */
 void led_queue_save_last(struct broker *b, struct led_queue *q);
 void led_queues_send_last_saves(struct broker *b);
-/* Begins to open a queue that its coordinator has named, if it is not open. */
-void led_queue_reopen(struct broker *b, const struct queue_name *name);
-
-/* ---- listing.c: asking the coordinators which queues must be open ---- */
-
-bool queues_listing_step(struct broker *b); /* false if there was nothing to do */
-void queues_listing_free(struct broker *b);
 
 /* ---- removal.c: records that leave the log ---- */
 
@@ -337,5 +330,11 @@ void queue_take_existing(struct broker *b, struct queue_take *take);
 void queue_take_mark(struct broker *b, struct queue_take *take);
 void queue_takes_fail(struct broker *b, struct led_queue *q, int16_t error);
 void queue_take_serve(struct broker *b, struct queue_take *take);
+
+/* ---- listing.c: the queues that coordinators want open ---- */
+
+void led_queue_reopen(struct broker *b, const struct queue_name *name); /* if it is not open */
+bool queues_listing_step(struct broker *b); /* false if there was nothing to do */
+void queues_listing_free(struct broker *b);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/groups/view_groups.h"
 
 enum {
     LISTING_AGAIN_MS = 500,
@@ -25,6 +26,22 @@ void queues_listing_free(struct broker *b)
     b->queues.listing = NULL;
 }
 
+/* Half of the node's limit is left for the queues that workers ask for. */
+void led_queue_reopen(struct broker *b, const struct queue_name *name)
+{
+    int16_t error;
+    const struct topic_row *t = topic_by_name(b, name->topic);
+    struct partition *p = t ? led_queue_partition(b, &t->id, name->partition, &error) : NULL;
+    if (!p || led_queue_find(p, name->group) || b->queues.n >= QUEUES_MAX / 2)
+        return;
+    struct view_share share = view_group_of(b->view, name->group).share;
+    struct queue_settings settings = queue_settings_of(b, &share);
+    settings.must_exist = true;
+    struct led_queue *q = led_queue_get(b, p, name->group, &settings, &error);
+    if (q)
+        q->is_unrequested = true;
+}
+
 static void listed(struct broker *b, struct peer_call *call, int16_t error, struct slice names)
 {
     struct queue_listing *l = call->arg;
@@ -40,7 +57,7 @@ static void listed(struct broker *b, struct peer_call *call, int16_t error, stru
 }
 
 /* Returns the number of the groups' partitions that the node was asked for. */
-static int32_t ask_node(struct broker *b, const struct view_topic *groups, size_t node_at)
+static int32_t request_list(struct broker *b, const struct view_topic *groups, size_t node_at)
 {
     struct queue_listing *l = b->queues.listing;
     int32_t node = b->view->node[node_at].id, shards_n = 0;
@@ -74,7 +91,7 @@ static void listing_begin(struct broker *b, const struct view_topic *groups)
     b->queues.listing = l;
     l->as_of_ms = b->now_ms;
     for (size_t i = 0; i < b->view->nodes_n; i++)
-        shards_n += ask_node(b, groups, i);
+        shards_n += request_list(b, groups, i);
     l->has_failed = shards_n < groups->partitions_n; /* some have no leader */
 }
 

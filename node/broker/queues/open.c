@@ -379,19 +379,3 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
     led_queue_mark(b, q);
     return q;
 }
-
-/* Half of the node's limit is left for the queues that workers ask for. */
-void led_queue_reopen(struct broker *b, const struct queue_name *name)
-{
-    int16_t error;
-    const struct topic_row *t = topic_by_name(b, name->topic);
-    struct partition *p = t ? led_queue_partition(b, &t->id, name->partition, &error) : NULL;
-    if (!p || led_queue_find(p, name->group) || b->queues.n >= QUEUES_MAX / 2)
-        return;
-    struct view_share share = view_group_of(b->view, name->group).share;
-    struct queue_settings settings = queue_settings_of(b, &share);
-    settings.must_exist = true;
-    struct led_queue *q = led_queue_get(b, p, name->group, &settings, &error);
-    if (q)
-        q->is_unrequested = true;
-}
