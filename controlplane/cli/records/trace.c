@@ -254,16 +254,6 @@ static void tell_redriven(const cJSON *item)
     bytes_free(&where);
 }
 
-static void tell_gap(const cJSON *gap)
-{
-    struct bytes text = {0};
-    add_part(&text, "", gap, "topic");
-    add_part(&text, ", partitions ", gap, "partitions");
-    add_part(&text, ": ", gap, "detail");
-    (void)fprintf(stderr, "Not covered: %s.\n", bytes_cstr(&text));
-    bytes_free(&text);
-}
-
 static void print_table(const struct cli *c, struct trace *t)
 {
     static const struct column columns[] = {
@@ -287,7 +277,6 @@ static void print_table(const struct cli *c, struct trace *t)
         (void)fprintf(
             stderr, "%lu of %.0f items are shown. Raise --limit, or continue with --cursor %s\n",
             t->n, cJSON_GetNumberValue(member(t->first, "total")), bytes_cstr(&t->cursor));
-    cJSON_ArrayForEach(item, member(t->first, "not_covered")) tell_gap(item);
     cJSON_ArrayForEach(item, member(t->first, "earlier_gaps"))
     {
         (void)fprintf(stderr, "Not covered: %s.\n", answer_text(item, "detail"));
@@ -315,17 +304,21 @@ static int print_object(const struct cli *c, struct trace *t)
 
 /* Returns the exit code. A trace is asked to search what its caller may read, so what is hidden is
  * not work left undone. Otherwise it would always fail for a team's member. */
-static int fail_if_incomplete(const struct cli *c, const struct trace *t)
+static int report_gaps(const struct cli *c, const struct trace *t)
 {
     const cJSON *gap;
     size_t n = 0;
     cJSON_ArrayForEach(gap, member(t->first, "not_covered"))
     {
-        if (strcmp(answer_text(gap, "reason"), "permission") == 0)
-            continue;
-        n++;
-        if (c->format != CLI_TABLE)
-            tell_gap(gap);
+        struct bytes text = {0};
+        bool is_hidden = strcmp(answer_text(gap, "reason"), "permission") == 0;
+        add_part(&text, "", gap, "topic");
+        add_part(&text, ", partitions ", gap, "partitions");
+        add_part(&text, ": ", gap, "detail");
+        if (c->format == CLI_TABLE || !is_hidden)
+            (void)fprintf(stderr, "Not covered: %s.\n", bytes_cstr(&text));
+        n += !is_hidden;
+        bytes_free(&text);
     }
     if (n == 0)
         return 0;
@@ -356,7 +349,7 @@ int cli_trace(struct cli *c)
     if (rc == 0)
         ledger_warn_of_empty_span(c);
     if (rc == 0)
-        rc = fail_if_incomplete(c, &t);
+        rc = report_gaps(c, &t);
     cJSON_Delete(t.first);
     bytes_free(&t.items);
     bytes_free(&t.cursor);

@@ -145,7 +145,8 @@ static int finish(struct restore *r, int exit)
                         r->dry_run         ? "would be"
                         : r->left_out == 1 ? "was"
                                            : "were");
-    else if (exit == 0 && stays_open)
+    else if (exit == 0 && stays_open &&
+             r->selection.topic == NULL) /* or other runs have work left */
         exit = cli_fail(CLI_REFUSED,
                         "the restore is incomplete: clients are kept out of some partitions");
     if ((stays_open || ended != 0) && !r->was_ended)

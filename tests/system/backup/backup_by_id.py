@@ -142,7 +142,7 @@ def test_an_earlier_quarantine_is_forgotten_with_its_restored_topic() -> None:
             writ(*words, "--data", other.data)
             assert other.consume("shop.orders") == ['{"id":1}'] and other.consume("shop.orders.quarantine") == ["first invalid"]
         delete(n, "shop.orders")
-        restore(n, where, "--beside", "--topic", "shop.orders")
+        assert "1 part named above was left out" in restore(n, where, "--beside", "--topic", "shop.orders", check=False).stderr
         backup(n, where)
         backup(n, where, "--forget", "shop.orders")
         assert not has(where, "first invalid")

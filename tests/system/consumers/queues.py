@@ -230,8 +230,8 @@ def test_a_redrive_leaves_out_the_deleted_letters_of_a_batch() -> None:
 
 
 def test_a_redrive_keeps_the_dead_letters_that_cannot_return() -> None:
-    def redrive(*flags: str) -> Any:
-        told = writ(n, "redrive", JOBS, "--group", "mail", "-o", "json", *flags, code=int("--dry-run" not in flags))
+    def redrive(*flags: str, is_complete: bool = False) -> Any:
+        told = writ(n, "redrive", JOBS, "--group", "mail", "-o", "json", *flags, code=0 if is_complete or "--dry-run" in flags else 1)
         return json.loads(re.sub(r"(?m)^writ: the redrive is incomplete.*$", "", told))
 
     with node.Node(*FLAGS) as n:
@@ -260,7 +260,7 @@ def test_a_redrive_keeps_the_dead_letters_that_cannot_return() -> None:
         # A consumer group of the same name gets the dead letters of the former queue as retries.
         writ(n, "delete", "group", "mail")
         writ(n, "group", "reset", "mail", "--topic", JOBS, "--to", "latest", "--execute")
-        told = redrive()
+        told = redrive(is_complete=True)
         assert (told["topic"], told["accepted"], dead_letters(n)) == (retries, 3, []), told
 
 

@@ -277,7 +277,7 @@ def test_senders_of_older_versions(n):
 def test_copying_readable_values(n):
     n.make_topic("shop.copied", value=PAYMENT)
     done = writ(n, "send", "shop.copied", stdin='{"id": 1, "amount": "2"}\n' * 2)
-    assert done.returncode == 0 and [done.stderr.count(word) for word in ("/amount", "--envelope", "writ read --readable")] == [1] * 3, done
+    assert done.returncode == 0 and done.stderr == "", done
     assert writ(n, "send", "shop.copied", stdin=PAID + '\n{"id": 1, "amount": "1234567890.12"}').stderr == ""
     assert values(n, "shop.copied")[0] == b"\x02\x04\x00\xc8"
     imports = "".join(f'import "{name}.proto";' for name in ("confluent/type/decimal", "google/type/date", "google/type/timeofday"))
@@ -306,7 +306,8 @@ def test_rest_proxy_rejects_an_ambiguous_decimal(n):
         return n.events("POST", "/topics/shop.prices", {"records": [{"value": {"price": price, "day": day}}]},
                         {"Content-Type": "application/vnd.kafka.avro.v2+json"})
     assert "send the number without quotes" in json.dumps(v2("2", "2026-01-31").json)
-    assert v2(2, "2026-01-31").status == v2("2", 20484).status == 200  # the second is in Avro's JSON encoding
+    assert "send the number without quotes" in json.dumps(v2("2", 20484).json)
+    assert v2(2, "2026-01-31").status == v2("\x002", 20484).status == 200  # the second is in Avro's JSON encoding
     items = n.events("GET", "/v1/topics/shop.prices/records?from=earliest").json["items"]
     assert [float(item["value"]["price"]) for item in items] == [2, 0.5]
 

@@ -77,7 +77,7 @@ def test_whole_records_keep_their_keys_in_every_format(n):
             (OBJECT | {"canonical": False}, SPELLINGS),
             ({"format": "json", "schema": {}}, [b"null", b"1E3", b'"\x7f"', b"[1, 2]"]),
             ({"format": "msgpack", "schema": {}}, [b"\x01", b"\xcd\x00\x01", b"\xc4\x01a"]),
-            ({"format": "avro", "schema": "long"}, [b"\x02", b"\x82" + b"\x80" * 6 + b"\x20"]),
+            ({"format": "avro", "schema": {"type": "long"}}, [b"\x02", b"\x82" + b"\x80" * 6 + b"\x20"]),
             ({"format": "avro", "schema": MONEY}, [b"\x022", b"\x04\x002"]),
             (proto, [b"\x08\x01\x10\x02", b"\x10\x02\x08\x01", b"\x08\x00"])]):
         topic = f"shop.whole{i}"

@@ -119,6 +119,6 @@ class StateOf060:
         assert self.finished_producer() == self.made["producer"]
 
         self.run("delete", "topic", "shop.drafts", "--now", *LOSES)
-        older = re.findall(r"shop\.drafts@[\w-]+", self.c.writ("restore", self.location, "--beside", "--dry-run").stderr)[0]
+        older = re.findall(r"shop\.drafts@[\w-]+", self.c.writ("restore", self.location, "--beside", "--dry-run", check=False).stderr)[0]
         self.run("restore", self.location, "--beside", "--topic", older)
         assert self.read("shop.drafts") == [0]

@@ -31,7 +31,7 @@ static const struct {
     bool has_rival_branches; /* a readable value does not say which of them it is */
 } schemas[] = {
     {SCHEMA_AVRO, DECIMAL(18, 2), false},
-    {SCHEMA_AVRO, RECORD(DECIMAL(38, 10), SMALL, LOGICAL("bytes", "big-decimal")), false},
+    {SCHEMA_AVRO, RECORD(DECIMAL(38, 10), SMALL, "'bytes'"), false},
     {SCHEMA_AVRO, RECORD("['null'," DECIMAL(9, 0) "]", ARRAY(SMALL), MAP(DECIMAL(4, 4))), false},
     {SCHEMA_AVRO, ARRAY("['string','long','double'," DECIMAL(9, 0) "," SMALL "]"), true},
     {SCHEMA_AVRO, RECORD("'long'", "'double'", "['null','float','bytes']"), false},
@@ -48,7 +48,8 @@ static const struct {
      "repeated sint64 c=3;map<fixed64,double> d=4;float e=5;bytes f=6;optional sfixed64 g=7;"
      "google.protobuf.Timestamp h=8;}",
      false},
-    {SCHEMA_MSGPACK, "{'type':'array','items':{'type':['integer','number','string']}}", false},
+    /* A whole float returns as the integer of the same value. */
+    {SCHEMA_MSGPACK, "{'type':'array','items':{'type':['integer','string']}}", false},
 };
 
 static struct schema *compile(enum schema_format format, const char *text)
@@ -84,6 +85,19 @@ static void expect_return(struct converter *c, printer *print, struct slice payl
     bytes_free(&json);
 }
 
+/* The generator does not join the items of a list as serializers do. The value stays the same. */
+static void encode_as_usual(const struct schema *s, struct generated_record *record,
+                            struct schema_scratch *scratch)
+{
+    struct bytes json = {0};
+    bytes_clear(&record->payload);
+    assert_int_equal(schema_encode(s, bytes_slice(&record->json), &record->payload, NULL),
+                     SCHEMA_VALID);
+    assert_true(schema_print(s, bytes_slice(&record->payload), scratch, &json));
+    assert_true(json_texts_equal(bytes_slice(&json), bytes_slice(&record->json), NULL));
+    bytes_free(&json);
+}
+
 static void generated_records_return_unchanged(void **state)
 {
     struct schema_scratch *scratch = schema_scratch_new();
@@ -94,6 +108,8 @@ static void generated_records_return_unchanged(void **state)
         struct converter c = {.format = schemas[i].format, .current.schema = s};
         for (uint64_t k = 0; k < SEEDS * RECORDS_PER_SEED; k++) {
             assert_true(schema_generate(s, k % SEEDS, k / SEEDS, scratch, &record));
+            if (schemas[i].format != SCHEMA_MSGPACK) /* that is generated as JSON */
+                encode_as_usual(s, &record, scratch);
             struct slice payload = record.payload.n ? bytes_slice(&record.payload) : SLICE_LIT("");
             expect_return(&c, schema_print_indexed, payload, scratch);
             if (schemas[i].has_rival_branches)
@@ -127,11 +143,31 @@ static void every_short_decimal_returns_unchanged(void **state)
     schema_scratch_free(scratch);
 }
 
+/* The generator gives this type arbitrary bytes. */
+static void a_big_decimal_keeps_its_scale(void **state)
+{
+    struct schema_scratch *scratch = schema_scratch_new();
+    struct schema *s = compile(SCHEMA_AVRO, "['null'," LOGICAL("bytes", "big-decimal") "]");
+    struct converter c = {.format = SCHEMA_AVRO, .current.schema = s};
+    (void)state;
+    for (int unscaled = 0; unscaled <= UINT8_MAX; unscaled++) {
+        for (uint8_t zigzag_scale = 0; zigzag_scale < 12; zigzag_scale++) {
+            const uint8_t payload[] = {2, 6, 2, (uint8_t)unscaled, zigzag_scale};
+            expect_return(&c, schema_print_indexed, slice_of(payload, sizeof payload), scratch);
+            expect_return(&c, schema_print_plain, slice_of(payload, sizeof payload), scratch);
+        }
+    }
+    converter_free(&c);
+    schema_unref(s);
+    schema_scratch_free(scratch);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(generated_records_return_unchanged),
         cmocka_unit_test(every_short_decimal_returns_unchanged),
+        cmocka_unit_test(a_big_decimal_keeps_its_scale),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

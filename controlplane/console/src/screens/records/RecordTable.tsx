@@ -49,7 +49,9 @@ export function RecordTable({ records, fields, empty, onResend }: RecordTablePro
       cell: (r) => (
         <span className="record-key">
           <DecodingWarning text={r.key_warning} />
-          {r.key_base64 && r.key == null && <small className="muted">{readBinary(r.key_base64.slice(0, PREVIEW_LENGTH)).form} </small>}
+          {r.key_base64 && r.key == null && (
+            <small className="muted">{readBinary(r.key_base64.slice(0, PREVIEW_LENGTH)).form} </small>
+          )}
           <Text mono>{partText(r, "key", false, PREVIEW_LENGTH)?.slice(0, PREVIEW_LENGTH)}</Text>
         </span>
       ),
