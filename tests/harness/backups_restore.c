@@ -328,6 +328,11 @@ static void restore_own_topic(struct sim_process *p, const char *location)
         exit = process_command(restore_run, arena_printf(&backups->arena,
                                                          "restore %s --beside --topic " OWN_TOPIC,
                                                          backups_first_in(location)));
+        /* It may have left out an older topic of this name. The records are checked below. */
+        if (exit == CLI_REFUSED &&
+            (strstr(p->output, "was left out") || strstr(p->output, "were left out")) &&
+            !strstr(p->output, "Not restored"))
+            exit = CLI_DONE;
     }
     if (exit != CLI_DONE)
         cluster_violation(p->c, "a deleted topic cannot be restored: %s", p->output);
