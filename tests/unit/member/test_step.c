@@ -270,13 +270,14 @@ static void test_leadership_goes_while_a_report_is_awaited(void **state)
     ask(r, 2);
     assert_true(report);
     raft = HOLDS;
-    struct report nothing = {.made_at_ms = now.time_ms + 1};
-    happens(&(struct member_event){.kind = MEMBER_ON_REPORT, .id = report, .report = &nothing});
+    struct report_partition seen = {.topic = SLICE_LIT("orders"), .leads = true};
+    struct report empty = {.made_at_ms = now.time_ms + 1, .partition = &seen, .partitions_n = 1};
+    happens(&(struct member_event){.kind = MEMBER_ON_REPORT, .id = report, .report = &empty});
     assert_true(held);
     outcome(held, MEMBER_UNKNOWN, 0);
     leads(false);
     carry();
-    happens(&(struct member_event){.kind = MEMBER_ON_REPORT, .id = report, .report = &nothing});
+    happens(&(struct member_event){.kind = MEMBER_ON_REPORT, .id = report, .report = &empty});
     ticks(210); /* ten seconds without any controller */
     is_answered(2, ERR_UNAVAILABLE, "controller.unavailable");
     raft = COMMITS;
