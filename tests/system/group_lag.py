@@ -6,7 +6,7 @@ import subprocess
 import sys
 import time
 
-from cluster import Cluster
+from support.three_nodes import Cluster
 from groups import Member, produce, wanted
 from suites import suite
 from node import CHECK_SPEED, Node, main, wait

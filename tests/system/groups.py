@@ -6,7 +6,7 @@ import sys
 import threading
 import time
 
-from cluster import Cluster
+from support.three_nodes import Cluster
 from node import Node, main, wait
 
 QUICK = ("--set", "group-initial-rebalance-delay=0ms")

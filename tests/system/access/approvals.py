@@ -4,7 +4,6 @@ import os
 import sys
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
 from support.teams import (
     WRITER,
@@ -20,6 +19,7 @@ from support.teams import (
     token,
     topic,
 )
+from support.three_nodes import Cluster
 from support.users import PASSWORD, ask, user, writ, writ_as
 
 from node import Node, main, wait

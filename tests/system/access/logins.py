@@ -7,9 +7,9 @@ import subprocess
 import sys
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
 from support.ports import port_stem
+from support.three_nodes import Cluster
 
 import node
 

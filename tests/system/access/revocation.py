@@ -6,10 +6,10 @@ import subprocess
 import tempfile
 import time
 
-from cluster import Cluster
 from suites import suite
 from support.issuer import Issuer
 from support.raw_client import Client, text
+from support.three_nodes import Cluster
 from support.tls_door import Authority, Door
 
 from node import BINARY, Node, main, wait

@@ -10,9 +10,9 @@ import threading
 import time
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
 from support.ports import free_address
+from support.three_nodes import Cluster
 from support.users import PASSWORD, ask, user, writ, writ_as
 
 from node import BINARY, Node, main, wait

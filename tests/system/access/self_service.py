@@ -4,7 +4,6 @@ import re
 import sys
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
 from support.framework_requests import ask_for, create, offer
 from support.ports import port_stem
@@ -24,6 +23,7 @@ from support.teams import (
     token,
     topic,
 )
+from support.three_nodes import Cluster
 from support.users import PASSWORD, ask, user, writ, writ_as
 
 from node import Node, main, wait

@@ -7,11 +7,11 @@ import sys
 import threading
 import types
 
-from cluster import Cluster
 from suites import suite
 from support import raw_client
 from support.events_node import EventsNode
 from support.teams import admins, apply, send, set_up, team, topic
+from support.three_nodes import Cluster
 from support.users import user, writ, writ_as
 
 from node import main, wait

@@ -15,9 +15,9 @@ import tempfile
 import threading
 import time
 
-from cluster import Cluster
 from support.issuer import Issuer
 from support.ports import free_address, port_stem
+from support.three_nodes import Cluster
 
 from node import BINARY, CHECK_SPEED, ROOT, Node, main, wait
 

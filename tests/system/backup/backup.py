@@ -11,10 +11,10 @@ import subprocess
 import threading
 import time
 
-from cluster import Cluster
 from governing import PRODUCER, TEAM, TOPIC
 from suites import suite
 from support.backups import Place, backup, json_of, key, restore, writ
+from support.three_nodes import Cluster
 
 from node import BINARY, Node, main, wait
 

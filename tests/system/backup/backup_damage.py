@@ -10,13 +10,13 @@ import sys
 from pathlib import Path
 
 from access.oauth import Cluster as WithIssuer
-from cluster import Cluster
 from kafka import KafkaAdminClient
 from kafka.admin import NewTopic
 from suites import suite
 from support.backups import Place, backup, json_of, restore, writ
 from support.issuer import Issuer
 from support.raw_client import Client
+from support.three_nodes import Cluster
 
 import node
 

@@ -7,13 +7,13 @@ import subprocess
 import sys
 import time
 
-from cluster import Cluster
 from kafka import KafkaAdminClient
 from kafka.admin import NewTopic
 from suites import suite
 from support.backup_shop import ORDERS, TEAM, WEB, apply, metric
 from support.backups import Place, backup, json_of, restore, writ
 from support.raw_client import Client
+from support.three_nodes import Cluster
 
 import node
 

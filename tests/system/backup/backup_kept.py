@@ -9,7 +9,6 @@ import sys
 import time
 from typing import Any
 
-from cluster import Cluster
 from kafka import KafkaAdminClient
 from kafka.admin import NewTopic
 from storage.damage import segment_with
@@ -17,6 +16,7 @@ from suites import suite
 from support.backup_shop import delete, metric, run
 from support.backups import Place, backup, json_of, restore, writ
 from support.raw_client import Client, Transactions
+from support.three_nodes import Cluster
 
 import node
 from backup.backup_bucket import WHERE, Handler, Store

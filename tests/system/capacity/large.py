@@ -7,8 +7,8 @@ import time
 import urllib.error
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
+from support.three_nodes import Cluster
 
 import node
 

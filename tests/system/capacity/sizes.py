@@ -4,9 +4,9 @@ import signal
 import struct
 import sys
 
-from cluster import Cluster
 from suites import suite
 from support.raw_client import Client, text
+from support.three_nodes import Cluster
 
 import node
 

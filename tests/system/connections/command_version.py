@@ -5,10 +5,10 @@ import subprocess
 import sys
 from typing import Any
 
-from cluster import Cluster
 from suites import needs
 from support.releases import MAIN, Upgraded, files_of
 from support.teams import WRITER, accept, admins, pending, send, set_up, team, topic
+from support.three_nodes import Cluster
 
 from node import Node, main
 

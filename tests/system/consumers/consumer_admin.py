@@ -7,9 +7,9 @@ import sys
 import tempfile
 import time
 
-from cluster import Cluster
 from kafka import KafkaProducer
 from suites import suite
+from support.three_nodes import Cluster
 from support.tls_door import Authority, Door
 
 from node import BINARY, Node, main, wait

@@ -7,7 +7,6 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from cluster import Cluster
 from confluent_kafka import (
     Consumer,
     ConsumerGroupType,
@@ -19,6 +18,7 @@ from confluent_kafka import (
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 from suites import needs, suite
 from support.command_line import apply
+from support.three_nodes import Cluster
 
 from node import Node, main, wait
 

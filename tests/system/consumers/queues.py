@@ -2,17 +2,17 @@
 import fcntl
 import json
 import os
-import subprocess
 import re
+import subprocess
 import sys
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
 from support.command_line import apply, writ
 from support.old_records import create_without_contract, send_old
 from support.share_worker import ACCEPT, REJECT, RELEASE, Worker
 from support.standby_node import SiteNode, pair
+from support.three_nodes import Cluster
 
 import node
 from node import BINARY

@@ -3,7 +3,7 @@ There too it sees of transactions only what is committed."""
 import subprocess
 import threading
 
-from cluster import Cluster
+from support.three_nodes import Cluster
 
 from node import wait
 

@@ -7,13 +7,13 @@ import time
 from pathlib import Path
 from typing import Any, Self
 
-from cluster import Cluster
 from suites import suite
 from support.command_line import apply as apply_documents
 from support.command_line import writ
 from support.events_node import EventsCluster
 from support.examples import example
 from support.team_member import MEMBER, MemberNode
+from support.three_nodes import Cluster
 from support.users import PASSWORD
 
 import node

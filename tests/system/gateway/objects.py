@@ -16,8 +16,8 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any, ClassVar
 
-from cluster import Cluster
 from support.backups import Place, backup, key, restore, writ
+from support.three_nodes import Cluster
 
 import node
 

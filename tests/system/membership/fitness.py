@@ -8,11 +8,11 @@ import sys
 import time
 from typing import Any
 
-from cluster import Cluster
 from storage.disk import metric
 from suites import suite
 from support.command_line import apply
 from support.raw_client import Client
+from support.three_nodes import Cluster
 
 import node
 

@@ -7,11 +7,11 @@ import sys
 import time
 import types
 
-from cluster import Cluster
 from suites import suite
 from support.events_node import EventsCluster
 from support.events_reader import Stream
 from support.raw_client import PRODUCE, Client, batch, produce_request
+from support.three_nodes import Cluster
 
 import node
 

@@ -3,8 +3,8 @@ import sys
 import time
 from pathlib import Path
 
-from cluster import Cluster
 from suites import suite
+from support.three_nodes import Cluster
 
 from node import main, wait
 

@@ -7,8 +7,8 @@ import sys
 import time
 from collections.abc import Callable
 
-from cluster import Cluster
 from suites import suite
+from support.three_nodes import Cluster
 
 import node
 from membership.fitness import Stallable

@@ -5,10 +5,10 @@ import shutil
 import subprocess
 import sys
 
-from cluster import Cluster
 from suites import suite
 from support.backups import Place, text_of, writ
 from support.ports import port_stem
+from support.three_nodes import Cluster
 
 import node
 

@@ -11,11 +11,9 @@ import struct
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 from typing import Any
 
-from cluster import Cluster
 from faults import DAY, Clocks, Faulty
 from groups import Member
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
@@ -38,6 +36,7 @@ from support.prometheus import TESTED, Altered, Prometheus, fires, rule_groups
 from support.raw_client import Client, Transactions, text
 from support.share_worker import Worker
 from support.standby_node import SiteNode, pair
+from support.three_nodes import Cluster
 from support.tier_node import TierNode
 from support.tls_door import Authority
 from support.webhook_receiver import Receiver

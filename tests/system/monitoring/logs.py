@@ -9,11 +9,11 @@ import time
 import urllib.request
 from pathlib import Path
 
-from cluster import Cluster
 from faults import Faulty
 from kafka import KafkaProducer
 from suites import needs, suite
 from support.ports import port_stem
+from support.three_nodes import Cluster
 
 import node
 

@@ -10,9 +10,9 @@ from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPException
 from pathlib import Path
 
-from cluster import Cluster
 from suites import suite
 from support.command_line import writ
+from support.three_nodes import Cluster
 
 import node
 

@@ -12,11 +12,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from cluster import Cluster
 from kafka import KafkaConsumer, KafkaProducer
 from suites import suite
 from support.command_line import apply, token, writ
 from support.raw_client import PRODUCE, Client, Transactions, batch, produce_request
+from support.three_nodes import Cluster
 
 from node import BINARY, Node, main, wait
 
@@ -334,7 +334,7 @@ def test_a_redrive(n: Any) -> None:
 
 def test_the_audit_filter_knows_every_action(n: Any) -> None:
     source = "".join(p.read_text() for p in (Path(__file__).parents[3] / "controlplane/decide").rglob("*.c"))
-    statements = re.findall(r"p->action = [^;]*;|actions\[\w*\] = [^;]*;|\[SUBJECT_\w+\] = {.*", source)
+    statements = re.findall(r"plan_set_action\([^;]*;|actions\[\w*\] = [^;]*;|\[SUBJECT_\w+\] = {.*", source)
     actions = {a for s in statements for a in re.findall(r'"([a-z.-]+)"', s)}
     assert actions > {"damage.skipped", "tier.commit", "webhook.hold", "subject.reserve"}, actions
     for action in *actions, "login", "CreateTopics":

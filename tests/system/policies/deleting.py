@@ -6,9 +6,9 @@ import sys
 import tempfile
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
 from support.command_line import apply, token, writ
+from support.three_nodes import Cluster
 
 from node import Node, main, wait
 

@@ -4,12 +4,12 @@ import pathlib
 import sys
 from typing import Any
 
-from cluster import Cluster
 from membership.formation import Named
 from suites import suite
 from support.backup_shop import TEAM, apply, run
 from support.backups import backup, restore, writ
 from support.framework_requests import ID, create, policy, record, register
+from support.three_nodes import Cluster
 
 import node
 

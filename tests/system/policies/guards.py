@@ -4,7 +4,6 @@ import struct
 import sys
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
 from support import raw_client
 from support.framework_requests import (
@@ -23,6 +22,7 @@ from support.framework_requests import (
     send,
     writ,
 )
+from support.three_nodes import Cluster
 
 import node
 

@@ -9,11 +9,11 @@ import sys
 import time
 from typing import Any
 
-from cluster import Cluster
 from governing import PRODUCER, TEAM, TOPIC
 from suites import suite
 from support.command_line import writ
 from support.kafka_messages import Connection
+from support.three_nodes import Cluster
 
 import node
 

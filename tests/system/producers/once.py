@@ -4,10 +4,10 @@ import subprocess
 import sys
 from typing import Any
 
-from cluster import Cluster
 from governing import TEAM
 from kafka import KafkaProducer
 from support.command_line import writ
+from support.three_nodes import Cluster
 
 import node
 

@@ -1,9 +1,9 @@
 """Offsets that wait in an open transaction, with librdkafka through confluent-kafka from PyPI."""
 import sys
 
-from cluster import Cluster
 from confluent_kafka import Consumer, Producer, TopicPartition
 from suites import needs
+from support.three_nodes import Cluster
 
 from node import main
 

@@ -3,8 +3,8 @@ import json
 import sys
 from typing import Any
 
-from cluster import Cluster
 from support.command_line import apply
+from support.three_nodes import Cluster
 
 from node import main, wait
 

@@ -11,7 +11,6 @@ import uuid
 from collections.abc import Iterator
 from typing import Any
 
-from cluster import Cluster
 from governing import TEAM
 from suites import suite
 from support.command_line import writ
@@ -30,6 +29,7 @@ from support.signing import (
     verified,
     writ_sign,
 )
+from support.three_nodes import Cluster
 from support.transcripts import assert_in_order, typed
 
 import node

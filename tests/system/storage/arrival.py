@@ -9,7 +9,7 @@ from suites import suite
 from support.backups import json_of
 from support.object_stores import DirectoryStore
 from support.standby_node import SiteNode, pair
-from support.tier_node import TierCluster, TierNode, Tiering
+from support.tier_node import TierCluster, Tiering, TierNode
 
 import node
 

@@ -5,12 +5,12 @@ import sys
 import time
 from typing import Any
 
-from cluster import Cluster
 from kafka import KafkaConsumer, TopicPartition
 from kafka.admin import ConfigResource, KafkaAdminClient, NewTopic
 from suites import suite
 from support.command_line import token, writ
 from support.keyed_records import Record, put, read
+from support.three_nodes import Cluster
 
 import node
 

@@ -6,8 +6,8 @@ import sys
 import tempfile
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
+from support.three_nodes import Cluster
 
 import node
 

@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from chaos import SKIPPED, Disks
-from cluster import Cluster
 from suites import suite
+from support.three_nodes import Cluster
 
 import node
 

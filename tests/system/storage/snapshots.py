@@ -10,9 +10,9 @@ import types
 from pathlib import Path
 from typing import Any
 
-from cluster import Cluster
 from suites import suite
 from support.raw_client import Client
+from support.three_nodes import Cluster
 
 import node
 

@@ -1,7 +1,6 @@
 """A client that takes a new group ID for each job."""
-from support.raw_client import Client
-
 from node import Node
+from support.raw_client import Client
 
 
 def abandon_groups(n: Node, topic: str) -> None:

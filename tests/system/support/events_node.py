@@ -12,9 +12,8 @@ import http.client
 import json
 import urllib.parse
 
-from cluster import Cluster
-
 from node import Node, wait
+from support.three_nodes import Cluster
 
 
 @dataclasses.dataclass

@@ -8,13 +8,13 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
-from cluster import Cluster
 from governing import PRODUCER, TEAM, TOPIC
 from suites import RELEASES
 
 import node
 from support.keyed_records import put
 from support.link_node import LinkNode
+from support.three_nodes import Cluster
 from support.upgrade_state import StateOf030
 from support.upgrade_state_0_4_0 import StateOf040
 from support.upgrade_state_0_5_0 import StateOf050

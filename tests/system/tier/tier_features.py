@@ -7,7 +7,6 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from cluster import Cluster
 from gateway.objects import exists, put, send
 from monitoring.tracing import PARENT, TRACE, node_command, trace
 from suites import suite
@@ -16,6 +15,7 @@ from support.command_line import apply, writ
 from support.object_stores import DirectoryStore
 from support.proving import prove
 from support.raw_client import Client, Transactions
+from support.three_nodes import Cluster
 
 from node import Node, main, wait
 

@@ -8,10 +8,10 @@ import subprocess
 import tempfile
 import time
 
-from cluster import Cluster
 from suites import suite
 from support.events_node import EventsNode
 from support.raw_client import Client, Transactions
+from support.three_nodes import Cluster
 
 from node import BINARY, Node, main, wait
 

@@ -5,7 +5,6 @@ import json
 import subprocess
 import sys
 
-from cluster import Cluster
 from governing import TOPIC
 from suites import PREVIOUS, needs, suite
 from support.backups import Place, writ
@@ -20,6 +19,7 @@ from support.releases import (
     go_on,
     roll,
 )
+from support.three_nodes import Cluster
 
 import node
 

@@ -2,9 +2,9 @@
 import os
 import threading
 
-from cluster import Cluster
 from suites import suite
 from support.backups import Place, text_of, writ
+from support.three_nodes import Cluster
 
 from node import BINARY, ROOT, main
 
