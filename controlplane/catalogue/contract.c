@@ -8,7 +8,6 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/replica_growth.h"
 #include "policy/limits.h"
 #include "schema/comparisons.h"
 
@@ -102,12 +101,6 @@ const struct document *view_topic_document(const struct view_topic *t, struct ar
         return NULL;
     return document_join(b->document, text_unpack(&b->schema_text, a), text_unpack(&b->examples, a),
                          a);
-}
-
-bool view_adds_replicas(const void *view, struct slice topic)
-{
-    const struct view_topic *t = view_topic_live(view, topic);
-    return t && replica_growth_applies(view, t);
 }
 
 void view_topic_read_stated(const struct view *v, const struct view_topic *t, struct contract *c)

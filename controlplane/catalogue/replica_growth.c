@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "catalogue/internal.h"
+#include "catalogue/view_defaults.h"
 #include "policy/defaults.h"
 #include "policy/stated.h"
 
@@ -31,6 +32,12 @@ bool replica_growth_applies(const struct view *v, const struct view_topic *t)
     if (t->contract && t->contract->replicas >= DEFAULT_REPLICAS)
         return false;
     return replica_choice_of(t) == REPLICAS_LEFT;
+}
+
+bool view_adds_replicas(const void *view, struct slice topic)
+{
+    const struct view_topic *t = view_topic_live(view, topic);
+    return t && replica_growth_applies(view, t);
 }
 
 /* A standby follows the numbers of its primary, and a restore has to finish first. */

@@ -7,11 +7,11 @@
 #include "decide/placing.h"
 #include "policy/stated.h"
 
-void growth_record_choice(struct plan *p, const struct topic_id *id, bool is_chosen)
+void growth_record_choice(struct plan *p, struct topic_id id, bool is_chosen)
 {
     if (!view_allows(p->v, FEATURE_REPLICA_GROWTH))
         return;
-    placing_state(p, &(struct view_topic){.id = *id}, TOPIC_STATE_STATED,
+    placing_state(p, &(struct view_topic){.id = id}, TOPIC_STATE_STATED,
                   stated_text_of_replicas(is_chosen));
 }
 
@@ -21,7 +21,7 @@ void growth_note_removal(struct plan *p, const struct view_topic *t)
     if (t->contract || replica_choice_of(t) != REPLICAS_LEFT ||
         slice_eq_str(p->r->principal, "controller"))
         return;
-    growth_record_choice(p, &t->id, true);
+    growth_record_choice(p, t->id, true);
     placing_touch(p, t);
 }
 

@@ -208,7 +208,7 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
     internal_mark_topic(p, name, t.cell[TOPIC_ID].b);
     topic_put_partitions(p, t.cell[TOPIC_ID].b, NULL, r->topic.partitions, replicas);
     if (r->topic.leaves_replicas && replicas < DEFAULT_REPLICAS)
-        growth_record_choice(p, &p->topic_id, false);
+        growth_record_choice(p, p->topic_id, false);
     for (size_t i = 0; i < config_n; i++)
         if (config[i].value.p)
             put_config(p, t.cell[TOPIC_ID].b, &config[i]);

@@ -29,7 +29,7 @@ int64_t conflict_end(struct plan *p, const struct view_topic *t, int32_t partiti
 /* ---- decide_growth.c: Topics that leave their replicas to the cluster (replica_growth.h). */
 /* For a topic without a contract. The view has the choice only if the topic's row is written too.
  */
-void growth_record_choice(struct plan *p, const struct topic_id *id, bool is_chosen);
+void growth_record_choice(struct plan *p, struct topic_id id, bool is_chosen);
 /* The request takes a replica away from a partition of the topic. */
 void growth_note_removal(struct plan *p, const struct view_topic *t);
 

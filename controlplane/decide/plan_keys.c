@@ -177,7 +177,7 @@ void keys_check_contract(struct plan *p, int index, const struct contract *now,
     check_encoding(p, index, now, old);
 }
 
-/* ---- Topics without a contract ---- */
+/* ---- Requests that cannot accept a guard ---- */
 
 bool keys_allow_partitions(struct plan *p, const struct view_topic *t)
 {
@@ -192,25 +192,24 @@ bool keys_allow_partitions(struct plan *p, const struct view_topic *t)
     return false;
 }
 
-/* A serializer writes the schema's ID into each key. The compatibility level NONE takes the place
- * of accepting the guard. Imports and links copy what has happened elsewhere. */
+/* A serializer writes the schema's ID into each key. A writer's own schema never has the ID of the
+ * contract's. In other subjects, the compatibility level NONE takes the place of the guard. */
 bool keys_allow_registration(struct plan *p)
 {
     const struct request_subject *r = p->r->subject;
-    struct slice name;
-    bool is_key;
-    if (r->id != 0 || !adoption_topic_of(r->context, r->subject, &name, &is_key) || !is_key)
+    const struct view_topic *t = view_compacted_topic_of(p->v, r);
+    if (!t || !plan_may_have_records(p, t))
         return true;
-    if (!registered_latest(view_subject_by_name(p->v, r->context, r->subject)) ||
-        view_subject_level(p->v, r->context, r->subject) == LEVEL_NONE)
+
+    const char *way = "set the subject's compatibility to NONE";
+    if (view_subject_is_writers(p->v, r->context, r->subject))
+        way = "make it the contract's key schema with --accept moves-keys";
+    else if (!registered_latest(view_subject_by_name(p->v, r->context, r->subject)) ||
+             view_subject_level(p->v, r->context, r->subject) == LEVEL_NONE)
         return true;
-    const struct view_topic *t = view_topic_live(p->v, name);
-    if (!t || !keys_must_stay(p, t, t->cleanup))
-        return true;
-    outcome_set(p->out, ERR_CONFLICT, plan_code_name(GUARD_MOVES_KEYS),
+    outcome_set(p->out, ERR_DENIED, plan_code_name(GUARD_MOVES_KEYS),
                 "a new key schema has another ID, which moves the keys of a compacted "
-                "topic: " CONSEQUENCE ". Use a new topic or, if this is intended, set the "
-                "subject's compatibility to NONE; %s",
-                plan_describe_records(p, t));
+                "topic: " CONSEQUENCE ". Use a new topic or, if this is intended, %s; %s",
+                way, plan_describe_records(p, t));
     return false;
 }

@@ -16,19 +16,11 @@
 #include "policy/record_age.h"
 #include "policy/rules/internal.h"
 #include "policy/schema_header.h"
+#include "policy/scratch.h"
 #include "sign/cache.h"
 #include "sign/decoder.h"
 
 #include <stdio.h>
-
-struct judge_scratch {
-    struct schema_scratch *schema;
-    struct bytes message; /* protected.value of large values */
-    struct sign_decoder decoder;
-    struct sign_roots *roots;
-    struct sign_cache *cache; /* created for the first group signature */
-    struct rule_scratch rules;
-};
 
 struct judge {
     const struct judge_context *ctx;
@@ -44,30 +36,6 @@ struct judge {
 
 enum { NOTE_SIZE = sizeof((struct judge_step *)0)->note };
 enum outcome { PASS, FAIL, SKIP };
-
-struct judge_scratch *judge_scratch_new(void)
-{
-    struct judge_scratch *s = MEM_NEW(struct judge_scratch);
-    s->schema = schema_scratch_new();
-    return s;
-}
-
-void judge_scratch_share(struct judge_scratch *s, struct sign_roots *roots)
-{
-    s->roots = roots;
-}
-
-void judge_scratch_free(struct judge_scratch *s)
-{
-    if (s == NULL)
-        return;
-    schema_scratch_free(s->schema);
-    bytes_free(&s->message);
-    sign_cache_free(s->cache);
-    arena_free(&s->rules.arena);
-    mem_free(s->rules.shadowed);
-    mem_free(s);
-}
 
 static struct sign_record signed_record(const struct judge *j)
 {

@@ -61,11 +61,7 @@ static void list_refusal(struct admit_job *job, struct admit_refusal **list, siz
 {
     if ((n & (n - 1)) == 0) /* 0, 1, 2, 4, ...: full */
         *list = mem_realloc(*list, (n ? 2 * n : 1) * sizeof **list);
-    struct admit_refusal *r = &(*list)[n];
-    memset(r, 0, sizeof *r);
-    r->batch_index = admit_place(job, record->index);
-    r->verdict = *verdict;
-    admit_describe_ids(job, r, record);
+    admit_describe_refusal(job, &(*list)[n], record, verdict);
 }
 
 void admit_refuse(struct admit_job *job, const struct wire_batch *batch,
@@ -430,8 +426,8 @@ static void judge_structure(struct admit_job *job, const struct wire_batch *batc
 }
 
 /* A batch of which no record remains fails like any other, so that it leaves nothing in the log. */
-static void judge_dropped(struct admit_job *job, const struct wire_batch *batch,
-                          struct slice records)
+static void finish_dropping(struct admit_job *job, const struct wire_batch *batch,
+                            struct slice records)
 {
     ASSERT(job->drops_invalid && job->refusals_n == 0);
     if (job->dropped_n < (size_t)batch->records_count) {
@@ -481,7 +477,7 @@ static bool judge_job(struct admit_job *job, struct admit_scratch *scratch, size
     else
         judge_structure(job, &batch, records);
     if (!job->error && job->dropped_n > 0)
-        judge_dropped(job, &batch, records);
+        finish_dropping(job, &batch, records);
     if (!job->error && view_attachments_of(job->view, job->topic))
         admit_list_objects(job, &batch, records);
     return true;

@@ -31,14 +31,14 @@ void admit_record_objects(const struct wire_record *record, admit_object_seen se
 /* Fills job->objects. */
 void admit_list_objects(struct admit_job *job, const struct wire_batch *batch,
                         struct slice records);
-/* Like admit_describe, and also with the record's other IDs. */
-void admit_describe_ids(struct admit_job *job, struct admit_refusal *r,
-                        const struct wire_record *record);
 
 /* Notes the shadow rules that the record, which has just been accepted, violates. */
 void admit_note_shadowed(struct admit_job *job, const struct wire_record *record,
                          const struct judge_scratch *judge);
 
+/* Fills all of *r: as admit_describe does, and with the verdict and the other IDs. */
+void admit_describe_refusal(struct admit_job *job, struct admit_refusal *r,
+                            const struct wire_record *record, const struct verdict *verdict);
 /* The whole batch is refused. */
 void admit_fail(struct admit_job *job, int16_t error, const char *message);
 /* Describes a record for which its batch is refused, or drops it (admit_job.drops_invalid). */

@@ -57,8 +57,8 @@ static size_t read_ids(struct admit_job *job, const struct wire_record *record,
     return record_ids_read(job->ids, record, id);
 }
 
-void admit_describe_ids(struct admit_job *job, struct admit_refusal *r,
-                        const struct wire_record *record)
+static void admit_describe_ids(struct admit_job *job, struct admit_refusal *r,
+                               const struct wire_record *record)
 {
     const struct record_id *id;
     size_t n = read_ids(job, record, &id);
@@ -72,8 +72,8 @@ void admit_describe_ids(struct admit_job *job, struct admit_refusal *r,
             r->id_key[r->id_keys_n++] = correlation_key(id[i].text, id[i].is_content);
 }
 
-static void describe(struct admit_job *job, struct admit_refusal *r,
-                     const struct wire_record *record, const struct verdict *verdict)
+void admit_describe_refusal(struct admit_job *job, struct admit_refusal *r,
+                            const struct wire_record *record, const struct verdict *verdict)
 {
     memset(r, 0, sizeof *r);
     r->batch_index = admit_place(job, record->index);
@@ -93,7 +93,7 @@ static bool trace(struct admit_job *job, const struct wire_record *record,
         return false;
     if ((n & (n - 1)) == 0) /* 0, 1, 2, 4, ...: full */
         job->traced = mem_realloc(job->traced, (n ? 2 * n : 1) * sizeof *job->traced);
-    describe(job, &job->traced[job->traced_n++], record, verdict);
+    admit_describe_refusal(job, &job->traced[job->traced_n++], record, verdict);
     return true;
 }
 
@@ -115,7 +115,7 @@ static void count_by_rule(struct admit_job *job, const struct wire_record *recor
     struct admit_rule_count *c = &job->by_rule[job->by_rule_n++];
     *c = (struct admit_rule_count){.first.verdict = *v, .count = 1, .is_shadow = is_shadow};
     if (is_shadow)
-        describe(job, &c->first, record, v);
+        admit_describe_refusal(job, &c->first, record, v);
 }
 
 void admit_note_shadowed(struct admit_job *job, const struct wire_record *record,
@@ -150,7 +150,7 @@ void admit_spare(struct admit_job *job, const struct wire_record *record,
     struct admit_spared *s = &job->spared[i];
     job->spared_n += i == job->spared_n;
     if (s->count == 0 || (s->count == s->traced && !traced)) /* the first without its own entry */
-        describe(job, &s->first, record, verdict);
+        admit_describe_refusal(job, &s->first, record, verdict);
     s->count++;
     s->traced += traced;
 }

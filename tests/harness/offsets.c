@@ -109,7 +109,7 @@ static const char *paused_name(struct cluster *c)
     return quoted(c, "paused-%d", paused->current);
 }
 
-static bool ask_first_commit(struct cluster *c)
+static bool request_first_commit(struct cluster *c)
 {
     struct wire_offset_commit_request request = wire_offset_commit_request_default;
     struct wire_offset_commit_request_partition partition =
@@ -125,7 +125,7 @@ static bool ask_first_commit(struct cluster *c)
                     PAUSED_COMMIT_VERSION, &request);
 }
 
-static bool ask_all_offsets(struct cluster *c)
+static bool request_all_offsets(struct cluster *c)
 {
     int32_t indexes[PAUSED_PARTITIONS_MAX];
     struct wire_offset_fetch_request request = wire_offset_fetch_request_default;
@@ -211,7 +211,8 @@ static void tick_paused(struct cluster *c)
         return;
     if (paused->coordinator < 0)
         coordinator_find(c, &paused->line, paused_name(c), false);
-    else if (!(paused->current == paused->groups_n ? ask_first_commit(c) : ask_all_offsets(c)))
+    else if (!(paused->current == paused->groups_n ? request_first_commit(c)
+                                                   : request_all_offsets(c)))
         paused->coordinator = -1;
 }
 

@@ -270,8 +270,8 @@ static struct queue_copies *copies_open(struct broker *b, struct led_queue *q)
     return q->copies;
 }
 
-static void copies_ask(struct broker *b, struct queue_copies *c, enum copies_action action,
-                       int64_t offset)
+static void copies_request(struct broker *b, struct queue_copies *c, enum copies_action action,
+                           int64_t offset)
 {
     c->action = action;
     c->asked_for = c->is_scanned ? c->wanted : 0;
@@ -291,11 +291,11 @@ void queue_copies_step(struct broker *b, struct led_queue *q)
     const struct queue_copy *wanted =
         c->wanted ? idmap_get(&c->by_origin, (uint64_t)c->wanted) : NULL;
     if (!c->is_scanned) {
-        copies_ask(b, c, COPIES_READ, c->scanned_end);
+        copies_request(b, c, COPIES_READ, c->scanned_end);
         return;
     }
     if (wanted && !wanted->batch) {
-        copies_ask(b, c, COPIES_READ, wanted->batch_offset);
+        copies_request(b, c, COPIES_READ, wanted->batch_offset);
         return;
     }
     /* A copy goes only when no leader can find its record unfinished. Later copies stay, because
@@ -306,7 +306,7 @@ void queue_copies_step(struct broker *b, struct led_queue *q)
         queue_saved(q->core) < queue_changes(q->core))
         return;
     if (c->needed_end > 0 && !c->has_others)
-        copies_ask(b, c, COPIES_DELETE, c->needed_end);
+        copies_request(b, c, COPIES_DELETE, c->needed_end);
     else
         queue_copies_close(b, q);
 }
