@@ -144,7 +144,7 @@ def test_redrive_and_the_records_of_a_key() -> None:
         n.produce("shop.t", ["a|1", "b|1"], "-K|")
         n.produce("shop.t", ["a|{}"], "-K|")
         n.drain("shop.t", "signed")
-        apply(n, {**n.contracts["shop.t"], "value": {"format": "json", "schema": {"type": ["object", "integer"]}}})
+        apply(n, {**n.contracts["shop.t"], "value": {"format": "json", "compatibility": "BACKWARD", "schema": {"type": ["object", "integer"]}}})
         n.command("redrive", "shop.t")
         assert n.kcat("-C", "-t", "shop.t", "-o", "beginning", "-e", "-q", "-K|").stdout.split() == ["a|{}", "b|1"]
         found = n.http("GET", "/v1/producers/shop/keys/main/records?topic=signed&since=" + moment(0))[1]
