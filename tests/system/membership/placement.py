@@ -86,9 +86,13 @@ def test_long_moves_show_their_reason_and_progress():
         for partition in range(6):
             c.produce("t", ["x" * 20_000] * 250, "-p", str(partition), "-X", "batch.num.messages=2")
         c.call("add", "--wait")
-        wait(lambda: any(move["remaining_ms"] for move in moves(c)), seen=lambda: moves(c))
-        move, shown = moves(c)[0], c.writ("status", "--check", check=False)
-        assert move["reason"] in ("bytes", "traffic") and move["to"] == [4] and move["copied_bytes"] <= move["total_bytes"], move
+
+        def moves_to_it():  # one between the first nodes may have begun while only some partitions were filled
+            return [move for move in moves(c) if move["to"] == [4]]
+
+        wait(lambda: any(move["remaining_ms"] for move in moves_to_it()), seen=lambda: moves(c))
+        move, shown = moves_to_it()[0], c.writ("status", "--check", check=False)
+        assert move["reason"] in ("bytes", "traffic") and move["copied_bytes"] <= move["total_bytes"], move
         assert f"to node 4, {move['purpose']}: " in shown.stderr and "moving" not in shown.stdout, shown
         wait(lambda: not c.http("GET", "/v1/jobs")[1]["items"])
         assert len(c.consume("t")) == 1500

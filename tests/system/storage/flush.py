@@ -18,6 +18,7 @@ import node
 CASE_DEFAULTS = suite("gate")
 NODES = (1, 2, 3)
 LOGS = ("journal", "topics")
+PRODUCER = {"kind": "Producer", "name": "p", "team": "t", "topics": ["fast", "safe"], "principals": ["anonymous"]}
 
 
 def contract(name: str, flush: str) -> dict[str, Any]:
@@ -36,8 +37,7 @@ class Flushing(Cluster):
         return str(self.writ("apply", "-f", "-", stdin="\n".join(map(json.dumps, documents))).stdout)
 
     def begin(self) -> None:
-        said = self.apply({"kind": "Team", "name": "t"}, contract("fast", "replicated"), contract("safe", "sync"),
-                          {"kind": "Producer", "name": "p", "team": "t", "topics": ["fast", "safe"], "principals": ["anonymous"]})
+        said = self.apply({"kind": "Team", "name": "t"}, contract("fast", "replicated"), contract("safe", "sync"), PRODUCER)
         assert "before they are synced" in said, said
         node.wait(lambda: self.deferrals() == [True] * len(NODES))
 
@@ -171,6 +171,7 @@ def test_backups_and_a_recovery() -> None:
         c.writ("backup", backup)
         c.writ("delete", "topic", "fast", "--now", "--accept", "loses-records")
         c.writ("restore", backup, "--beside", "--topic", "fast")
+        c.apply(PRODUCER)  # the deletion has removed the topic from it
         assert c.consume("fast") == numbers(0, 30)
         node.wait(lambda: c.deferrals().count(True) == 2 * len(NODES))
 

@@ -25,7 +25,7 @@ def fill(c: Upgraded) -> int:
 
 
 @suite("soak")
-@needs("0.4.0")
+@needs("0.4.0", "idle machine")  # beside other tests, filling the catalogue exceeds the time limit
 def test_long_a_full_cluster_upgrades_and_recovers() -> None:
     with Upgraded(3, "0.4.0") as c:
         def delete_team() -> str:

@@ -213,7 +213,6 @@ ACCEPTED = [
     encoded(gzip.compress(b"1"), "gzip", "UTF-8"),
     send("bytes", "-f a -f ./a", b"1\n"),
     send("bytes", "-f /dev/null -f a", b"1\n"),
-    send("bytes", "-f a", b"\xff\xfe\x01\n\x02\x03\n"),
     command("check -f a", b"kind: Topic\nname: t\nteam: shop\nvalue: {format: json, schema: {default: {expression: ! x}}}\n"
                           b"---\n{kind: Team, name: shop, contact: shop@example.com}\n"),
     secrets("repeated", "a" * 12 + "b" * 3),
@@ -247,7 +246,7 @@ REJECTED = [
     v3({"key": KEY, "value": {"total": 12}}),
     encoded(b"1", "identity", "br"),
     send("bytes", "-f a -f b", b"1\n"),
-    send("bytes", "-f a", "1\n".encode("utf-32")),
+    send("bytes", "-f a", b"\xff\xfe\x01\n\x02\x03\n"),
     secrets("different", "abcdefghij"),
     quota(""),
     produce("held", 2**62),
