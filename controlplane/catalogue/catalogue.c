@@ -126,15 +126,6 @@ static bool is_compacted(const struct view *v, struct slice topic)
     return t && t->cleanup != CLEANUP_DELETE;
 }
 
-static bool registers_compacted_keys(const struct view *v, const struct request_subject *r)
-{
-    struct slice topic;
-    bool is_key;
-    return r->change == SUBJECT_REGISTER && r->id == 0 &&
-           adoption_topic_of(r->context, r->subject, &topic, &is_key) && is_key &&
-           is_compacted(v, topic);
-}
-
 bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
 {
     const struct view *v = cat_view(c);
@@ -148,7 +139,7 @@ bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
     case REQUEST_PARTITIONS_ADD:
         return is_compacted(v, r->name);
     case REQUEST_SUBJECT:
-        return registers_compacted_keys(v, r->subject);
+        return view_compacted_topic_of(v, r->subject) != NULL;
     default:
         return false;
     }

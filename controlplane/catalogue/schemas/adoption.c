@@ -67,6 +67,27 @@ bool adoption_topic_of(struct slice context, struct slice subject, struct slice 
     return false;
 }
 
+/* Imports and links name their IDs, and copy what has happened elsewhere. */
+const struct view_topic *view_compacted_topic_of(const struct view *v,
+                                                 const struct request_subject *r)
+{
+    if (r->change != SUBJECT_REGISTER || r->id != 0)
+        return NULL;
+    struct slice subject = r->subject, name;
+    bool is_key, is_writers = view_subject_is_writers(v, r->context, subject);
+    if (is_writers)
+        subject.n -= strlen(SUBJECT_WRITERS_SUFFIX);
+    if (!adoption_topic_of(r->context, subject, &name, &is_key) || !is_key)
+        return NULL;
+
+    const struct view_topic *t = view_topic_live(v, name);
+    if (!t || t->cleanup == CLEANUP_DELETE)
+        return NULL;
+    if (is_writers && t->contract->key.framing != FRAMING_CONFLUENT)
+        return NULL;
+    return t;
+}
+
 bool adoption_made(const struct view_topic *t)
 {
     return t->contract && contract_is_adopted(t->contract);

@@ -17,6 +17,10 @@ const struct view_version *adoption_version(const struct view *v, struct slice n
  * form. */
 bool adoption_topic_of(struct slice context, struct slice subject, struct slice *name,
                        bool *is_key);
+/* The compacted topic whose keys would carry the ID that this request registers, or NULL. */
+struct request_subject;
+const struct view_topic *view_compacted_topic_of(const struct view *v,
+                                                 const struct request_subject *r);
 /* Do the modes of the topic's subjects allow a policy to give it a contract? They do not while the
  * registry is read-only, or while further versions are being imported. */
 bool adoption_is_allowed(const struct view *v, struct slice name);

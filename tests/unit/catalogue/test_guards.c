@@ -169,6 +169,37 @@ static void test_compaction_that_begins_with_the_move_needs_both_guards(void **s
     world_close(&w);
 }
 
+static void test_a_writers_own_key_schema_moves_no_stored_keys(void **state)
+{
+    static const struct {
+        const char *subject;
+        int64_t records;
+        const char *reason;
+    } cases[] = {
+        {"a-key/writers", 5, "moves-keys"}, {"a-key/writers", 0, ""}, {"a-value/writers", 5, ""}};
+    static const char topic[] = TOPIC(
+        AVRO_KEY("long", "confluent") ",\"accept\":\"resolvable\"",
+        ",\"retention\":{\"cleanup\":\"compact\"},\"key\":{" AVRO_KEY("long", "confluent") "}");
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct world w;
+        world_open(&w);
+        world_must(&w, topic, true);
+        world_report(&w, "a", cases[i].records);
+        struct request *r = world_request(&w, REQUEST_SUBJECT);
+        r->subject = arena_alloc(&r->arena, sizeof *r->subject);
+        *r->subject = (struct request_subject){.change = SUBJECT_REGISTER,
+                                               .subject = slice_str(cases[i].subject),
+                                               .format = SCHEMA_AVRO,
+                                               .text = SLICE_LIT("\"int\"")};
+        assert_true(cases[i].reason[0] == '\0' || catalogue_wants_report(w.a, r));
+        struct result out = world_do(&w, r);
+        assert_string_equal(out.code == ERR_OK ? "" : out.reason, cases[i].reason);
+        result_free(&out);
+        world_close(&w);
+    }
+}
+
 /* Partition 0 is empty. Of partition 1, only a follower that is behind has reported. */
 static void report_without_one_leader(struct world *w)
 {
@@ -180,7 +211,8 @@ static void report_without_one_leader(struct world *w)
 
 static void test_a_partition_that_is_not_counted_has_records(void **state)
 {
-    static const char why[] = "is assumed to hold records, because node 1 has not reported partition 1";
+    static const char why[] =
+        "is assumed to hold records, because node 1 has not reported partition 1";
     static const struct {
         const char *before, *after, *guard;
     } changes[] = {
@@ -218,6 +250,7 @@ int main(void)
         cmocka_unit_test(test_a_first_contract_keeps_the_replicas),
         cmocka_unit_test(test_moving_stored_keys_needs_the_guard),
         cmocka_unit_test(test_compaction_that_begins_with_the_move_needs_both_guards),
+        cmocka_unit_test(test_a_writers_own_key_schema_moves_no_stored_keys),
         cmocka_unit_test(test_a_partition_that_is_not_counted_has_records),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
