@@ -161,6 +161,9 @@ void document_write_export(const struct document *d, struct bytes *out)
             field_is_written(f, c) && !field_is_count(slice_str(f->path)) && !has_default(f, c, 0))
             field_set_add(&written, i);
     }
+    /* In another cluster the topic is new, and would otherwise spell its JSON keys differently. */
+    if (contract_key_schema(c) == SCHEMA_JSON && !contract_has_policy_default(c, "key.canonical"))
+        field_set_add(&written, contract_field_index(contract_field("key.canonical")));
     if (c->defaults.paths.item != NULL) {
         exported.topic.defaults = without_counts(c->defaults, &arena);
         field_set_add(&written, contract_field_index(contract_field("policy_defaults")));

@@ -86,6 +86,19 @@ static void test_contract_of_an_earlier_release(void **state)
     release(&c);
 }
 
+static void test_export_keeps_the_spelling_of_keys(void **state)
+{
+    struct cluster old = {.nodes_n = 3}, other = {.nodes_n = 3};
+    (void)state;
+    assert_non_null(apply(&old, TOPIC(BYTES)));
+    assert_false(apply(&old, TOPIC(BYTES ",'key':{'format':'json','schema':{}}"))->key.canonical);
+    assert_false(apply(&other, exported(&old))->key.canonical);
+    assert_non_null(apply(&old, exported(&old)));
+    assert_false(old.is_changed);
+    release(&old);
+    release(&other);
+}
+
 /* Each row has alternatives for one top-level member. */
 static void add_random_members(struct bytes *out, unsigned *seed, bool is_policy)
 {
@@ -151,6 +164,7 @@ int main(void)
         cmocka_unit_test(test_stated_default_is_exported),
         cmocka_unit_test(test_complete_contract_states_nothing_new),
         cmocka_unit_test(test_contract_of_an_earlier_release),
+        cmocka_unit_test(test_export_keeps_the_spelling_of_keys),
         cmocka_unit_test(test_random_contracts_are_stable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
