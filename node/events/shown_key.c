@@ -5,6 +5,8 @@
 #include "policy/conversion.h"
 #include "policy/judge.h"
 
+#include <stdio.h>
+
 /* ---- Showing a key ---- */
 
 /* What jq and JavaScript, which hold each number in a double, can do to a JSON text. */
@@ -124,16 +126,30 @@ bool shown_key_spells(struct slice json, struct slice stored)
     return converter_is_container(stored) && is_string_of(json, stored);
 }
 
+/* Is the text what the double becomes with that many digits? The next integer after a large ID has
+ * the same double, but only a script that changes the key writes it. */
+static bool is_rounded_from(struct slice text, double value)
+{
+    char room[64];
+    struct decimal given = decimal_of(text), rounded;
+    if (given.n >= sizeof room)
+        return false;
+    int n = snprintf(room, sizeof room, "%.*g", (int)given.n, value);
+    return n > 0 && (size_t)n < sizeof room && decimal_parse(slice_str(room), &rounded) &&
+           decimal_cmp(&given, &rounded) == 0;
+}
+
 static bool is_same_node(const struct json_doc *a, const struct json_doc *b, uint32_t i)
 {
-    double x, y;
+    double shown, given;
     if (json_type(a, i) != json_type(b, i))
         return false;
     if (json_type(a, i) >= JSON_ARRAY)
         return a->node[i].count == b->node[i].count;
-    if (json_double(a, i, &x) && json_double(b, i, &y))
-        return x == y;
-    return json_equal(a, i, b, i);
+    if (json_equal(a, i, b, i))
+        return true;
+    return json_double(a, i, &shown) && json_double(b, i, &given) && shown == given &&
+           is_rounded_from(json_raw(b, i), shown);
 }
 
 /* A script may have sorted the members, or rounded the numbers to doubles. */

@@ -1,6 +1,7 @@
 /* The JSON form of records, filters, and tickets. */
 #include "events/read/ticket.h"
 #include "events/search_text.h"
+#include "events/shown_key.h"
 #include "events/spelling.h"
 
 #include <setjmp.h>
@@ -305,9 +306,23 @@ static void test_a_ticket_cannot_be_changed(void **state)
     bytes_free(&text);
 }
 
+static void test_a_rounded_key_is_the_same_and_its_neighbour_is_not(void **state)
+{
+    const struct sign_record r = {.key = SLICE_LIT("[1234567890123456789,1.0]")};
+    struct values v;
+    (void)state;
+    values_init(&v, NULL, NULL);
+    assert_true(shown_key_matches(&v, &r, SLICE_LIT("[1234567890123456789,1]")));
+    assert_true(shown_key_matches(&v, &r, SLICE_LIT("[1234567890123456800,1]")));
+    assert_true(shown_key_matches(&v, &r, SLICE_LIT("[1.2345678901234568e+18,1]")));
+    assert_false(shown_key_matches(&v, &r, SLICE_LIT("[1234567890123456790,1]")));
+    values_free(&v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_rounded_key_is_the_same_and_its_neighbour_is_not),
         cmocka_unit_test(test_records_as_json),
         cmocka_unit_test(test_conditions),
         cmocka_unit_test(test_contains),
