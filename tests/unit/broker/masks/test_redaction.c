@@ -709,10 +709,23 @@ static void test_a_take_does_not_outlive_a_cut(void **state)
     world_free(w);
 }
 
+static void let_queue_read_uncommitted(struct world *w)
+{
+    struct wire_incremental_alter_configs_request_config config = {
+        .name = SLICE_LIT("share.isolation.level"), .value = SLICE_LIT("read_uncommitted")};
+    struct wire_incremental_alter_configs_request_resource group = {
+        .resource_type = 32, .resource_name = SLICE_LIT("g"), .configs = &config, .configs_n = 1};
+    struct wire_incremental_alter_configs_request req = {.resources = &group, .resources_n = 1};
+    const struct wire_incremental_alter_configs_response *r =
+        world_call(w, world_connect(w), WIRE_INCREMENTAL_ALTER_CONFIGS, 1, &req);
+    assert_int_equal(r->responses[0].error_code, 0);
+}
+
 static void test_erased_records_leave_a_queue(void **state)
 {
     (void)state;
     struct world *w = with_coordinator(open_seed(1, ",\"retry\":[\"1h\"]"));
+    let_queue_read_uncommitted(w);
     struct app p = producer(w, "tx"); /* delays the rewrite */
     write_to(&p, 0, GOOD);
     append(w, 0, 0, "xxxxx");

@@ -185,7 +185,7 @@ static void test_impacts_of_retention_and_ordering(void **state)
     world_must(&w, "[" SLOW_HOOK "]", true);
     world_report(&w, "t.a", 0);
     assert_false(plan_says(&w, "[" KEPT("2d") "]", "queue.retention"));
-    assert_true(plan_says(&w, "[" KEPT("1h") "]", "the webhook a can lose"));
+    assert_true(plan_says(&w, "[" KEPT("1h") "]", "the webhook a can give up"));
     assert_true(plan_says(&w, "[" KEPT("1h") "," SLOW_HOOK "]", "queue.retention"));
     assert_false(plan_says(&w, "[" KEPT("1h") "," HOOK("a", "t.a", "") "]", "queue.retention"));
     assert_true(plan_says(&w, "[" HOOK("a", "t.a", "") "]", "webhook.ordering"));
