@@ -219,7 +219,7 @@ def test_a_redriven_record_leaves_its_quarantine(n: TierNode) -> None:
     n.make_topic("shop.redriven", value=OBJECT, mode="quarantine")
     write(n, "shop.redriven", {"total": -1, "mail": "was@quarantined"}, b"not JSON")
     n.make_topic("shop.redriven", value={"format": "json", "schema": {"type": "object"}}, mode="quarantine")
-    n.command("redrive", "shop.redriven")
+    n.command("redrive", "shop.redriven", code=1)
     n.command("erase", "shop.redriven", "--partition", "0", "--offsets", str(offsets(n, "shop.redriven")[0]), *LOSES)
     assert not files_with("was@quarantined", n.data) and len(offsets(n, "shop.redriven.quarantine")) == 1
 
