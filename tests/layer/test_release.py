@@ -124,6 +124,12 @@ class Release(unittest.TestCase):
         self.write("build/b", '[ -e "$PACKAGES/writ.deb" ]')
         self.assertEqual(self.check(), (0, "bc"))
 
+    def test_another_clone_may_run_other_steps_meanwhile(self):
+        self.git("clone", ".", "../second")
+        self.write("../second/build/ran", "")
+        self.write("build/a", 'for step in a c; do ../second/.ci/release $step; echo $? >>build/ran; done')
+        self.assertEqual(self.check("a"), (0, "a10"))
+
     def test_a_resumed_step_keeps_its_output_and_a_named_one_does_not(self):
         self.write("build/c", '[ -e "$OUTPUT/half" ] || ! touch "$OUTPUT/half"')
         self.assertEqual([self.check(), self.check("c"), self.check()], [(1, "abc"), (1, "c"), (0, "c")])
