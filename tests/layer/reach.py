@@ -22,7 +22,7 @@ import compiled
 import system_files
 
 RUNS_SUITE = {"quick": "tests/run", "gate": ".ci/run", "soak": ".ci/soak"}
-ENTRY_POINTS = (".ci/run", ".ci/release.toml", ".ci/release-tests", ".ci/soak")
+ENTRY_POINTS = (".ci/run", ".ci/release.toml", ".ci/release-tests", ".ci/release-clients", ".ci/soak")
 FOUND_IN_PATH = ("tests/clients/suites/sarama/docker",)  # a client's own tests run it by its name
 NOT_TESTS = {"bench", "corpus", "node_modules", "target", "__pycache__"}
 

@@ -8,6 +8,8 @@ const {SchemaRegistry} = require('@kafkajs/confluent-schema-registry');
 // Behind the schema's number Protobuf values name their message, which this client leaves out: the first one.
 const indexed = (bytes) => Buffer.concat([bytes.subarray(0, 5), Buffer.from([0]), bytes.subarray(5)]);
 const client = (turn) => new SchemaRegistry({host: URLS[turn]});
+// This client refuses to register unless it names the subject's level, which is FULL for a contract.
+const options = (subject) => ({subject, compatibility: subject.startsWith('clients.') ? 'FULL' : 'BACKWARD'});
 
 await play({
   oneNode: true,
@@ -15,7 +17,7 @@ await play({
   async writer(turn, topic, type, schema, latest) {
     const registry = client(turn), subject = `${topic}-value`;
     const id = latest ? await registry.getLatestSchemaId(subject)
-      : (await registry.register({type, schema}, {subject})).id;
+      : (await registry.register({type, schema}, options(subject))).id;
     const encode = (value) => registry.encode(id, value);
     return type === 'PROTOBUF' ? async (value) => indexed(await encode(value)) : encode;
   },
@@ -23,6 +25,6 @@ await play({
     const registry = client(turn);
     return (bytes) => registry.decode(bytes);
   },
-  register: async (turn, subject, type, schema) => (await client(turn).register({type, schema}, {subject})).id,
+  register: async (turn, subject, type, schema) => (await client(turn).register({type, schema}, options(subject))).id,
   schema: (turn, id) => client(turn).getSchema(id),
 });
