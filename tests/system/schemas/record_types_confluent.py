@@ -162,11 +162,12 @@ def test_two_topics_share_a_subject(without_access: Node, _: Node) -> None:
     for form in FORMATS:
         space, app = f"both_{form}", Application(n, form, f"both_{form}")
         eager, second, strict = f"shop.eager-{form}", f"shop.eager-2-{form}", f"shop.strict-{form}"
-        apply(n, *(contract(topic, form, list_of(form, space, PLACED, PAID)) for topic in (eager, second, strict)))
+        apply(n, *(contract(topic, form, list_of(form, space, PLACED, PAID), {"compatibility": "BACKWARD"}) for topic in (eager, second, strict)))
         assert [app.send(topic, PAID) for topic in (eager, second, strict)] == ["", "", ""]
         assert [app.send(topic, kind) for topic in (eager, second) for kind in (PAID_2, PAID, PLACED)] == [""] * 6, form
         assert "contract lacks" in app.send(strict, PAID_2) and len(proposals(n, strict)) == 1
-        apply(n, contract(strict, form, list_of(form, space, PLACED, PAID_2), {"accept": "latest"}), accept=("breaks-schema",))
+        apply(n, contract(strict, form, list_of(form, space, PLACED, PAID_2), {"accept": "latest", "compatibility": "BACKWARD"}),
+              accept=("breaks-schema",))
         assert app.send(strict, PAID_2) == "" and "schema.retired" in app.send(strict, PAID) and not proposals(n, strict)
 
 
