@@ -43,6 +43,8 @@ def files(root):
 def code(path):
     """A file's text without comment lines and docstrings: to mention a script is not to run it."""
     text = path.read_text(errors="replace")
+    if path.suffix == ".toml":  # its triple quotes enclose commands
+        return re.sub(r"^#.*", "", text, flags=re.MULTILINE)
     return re.sub(r'^\s*#.*|^\s*"""[\s\S]*?"""', "", text, flags=re.MULTILINE)
 
 
