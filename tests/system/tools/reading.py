@@ -119,11 +119,11 @@ def send_bytes(r: Reader, topic: str, key: bytes, value: bytes) -> None:
 
 
 def test_json_stays_json() -> None:
-    """A decimal of 1.50 is the byte 0x96, which as a character is one that terminals obey."""
+    """Avro's JSON shows the byte 0x96 as a character that terminals obey."""
     with Node() as n:
         r = Reader(n)
         r.run("apply", "-f", "-", stdin="""{kind: Topic, name: shop.sums, team: shop, value: {format: avro, schema:
-            {type: bytes, logicalType: decimal, precision: 9, scale: 2}}}""")
+            {type: bytes}}}""")
         send_bytes(r, "shop.sums", b"k", b"\x04\x00\x96")
         n.produce("shop.orders", ['{"a\x7f": "\u009b \u00a0\u00e4"}'])
         assert r.run("read", "shop.sums").endswith('\n  "\\u0000\\u0096"\n')
