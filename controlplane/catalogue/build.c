@@ -14,6 +14,7 @@
 #include "catalogue/min_insync.h"
 #include "catalogue/proofs/retired_keys.h"
 #include "catalogue/replies/relation_rows.h"
+#include "catalogue/restore/backup_damage.h"
 #include "catalogue/restore/last_backup.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/site_rows.h"
@@ -433,6 +434,7 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     pseudonym_secret_build(c, full);
     full->backup_lacks_secrets = meta_number(c, meta_name(META_KEY_BACKUP_LACKS_SECRETS), 0) != 0;
     full->backup_is_restore = last_backup_read(c).is_restore;
+    backup_damage_build(c, full);
     full->has_ticket_key = secrets_ticket_key(c, full->ticket_key);
     if (meta_get(c, meta_name(META_KEY_SESSIONS_ENDED), &r)) {
         full->sessions_floor = (uint64_t)r.cell[META_NUMBER].i;

@@ -175,6 +175,8 @@ struct view_full {
     bool backup_is_restore;  /* last_backup.h */
     uint64_t sessions_floor; /* sessions.h */
     struct bytes sessions_ended;
+    int64_t backup_damage_ms; /* backup_damage.h */
+    struct bytes backup_damage_location;
     struct bytes returns;  /* retention.c */
     int64_t kept_since_ms; /* kept_records.h */
     /* The Grants and Producers that parts.access has in addition to its base (view_access.c). */

@@ -25,11 +25,18 @@ enum result_type request_result_type(enum request_kind kind)
     return kind < REQUEST_KINDS ? kinds[kind].result : RESULT_NONE;
 }
 
+bool request_reports_backup(const struct request *r)
+{
+    return r->kind == REQUEST_RESTORE &&
+           (r->restore.step == RESTORE_STEP_SAVED || r->restore.step == RESTORE_STEP_DAMAGED ||
+            r->restore.step == RESTORE_STEP_INTACT);
+}
+
 bool request_is_bookkeeping(const struct request *r)
 {
     switch (r->kind) {
     case REQUEST_RESTORE:
-        return r->restore.step == RESTORE_STEP_SAVED;
+        return request_reports_backup(r);
     case REQUEST_AUDIT_READ:
     case REQUEST_RECORDS_READ:
     case REQUEST_PERSONAL_READ:

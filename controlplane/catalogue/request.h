@@ -105,6 +105,8 @@ bool request_is_about_site(const struct request *r);    /* its payload is `site`
 bool request_is_about_erasure(const struct request *r); /* likewise */
 /* Does it only record what has happened, or is it a part of logging in, reading or writing? */
 bool request_is_bookkeeping(const struct request *r);
+/* Whether it only records the result of a run of writ backup. */
+bool request_reports_backup(const struct request *r);
 /* Computes the canonical texts and digests of the documents, and compresses them. The API worker
  * calls this before it sends the request, to spare the control thread that work. */
 void request_prepare(struct request *r);

@@ -265,6 +265,10 @@ enum restore_step {
     /* Gives the secret `backup_id` (saved_secrets.h) the content `units`. Without a name, it only
      * records that a backup gets all of them. */
     RESTORE_STEP_SECRET,
+    /* The backup at the location `units` has damage that a run could not repair (backup_damage.h),
+     * or has none. An intact backup without a location is a new one. */
+    RESTORE_STEP_DAMAGED,
+    RESTORE_STEP_INTACT,
 };
 
 struct request_restore {

@@ -213,6 +213,7 @@ void view_unref(const struct view *v)
     part_tokens_unref(full->parts.tokens);
     bytes_free(&full->sessions_ended);
     bytes_free(&full->returns);
+    bytes_free(&full->backup_damage_location);
     mem_free(full->load);
     mem_free(full);
 }

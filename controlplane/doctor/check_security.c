@@ -4,6 +4,7 @@
 #include "access/rules.h"
 #include "alarm/table.h"
 #include "base/codec.h"
+#include "catalogue/restore/backup_damage.h"
 #include "catalogue/restore/last_backup.h"
 #include "catalogue/restore/saved_secrets.h"
 #include "policy/name_list.h"
@@ -78,6 +79,14 @@ void check_backup_missing(struct examination *e)
 {
     if (counted_backup_ms(e->view) == 0 && !site_copies(&e->view->site))
         entry_add(e, THE_CLUSTER, SLICE_NULL, "no run of writ backup has completed");
+}
+
+void check_backup_damage(struct examination *e)
+{
+    struct backup_damage damage = view_backup_damage(e->view);
+    if (damage.time_ms != 0)
+        entry_add(e, THE_CLUSTER, SLICE_NULL, "found in %.*s at %s", SLICE_FMT(damage.location),
+                  TIME_TEXT(damage.time_ms));
 }
 
 void check_backup_age(struct examination *e)

@@ -120,7 +120,7 @@ void standby_leases_respond(struct member *m, struct ask *a)
 static bool stays_at_this_site(const struct request *r)
 {
     if (r->kind == REQUEST_RESTORE)
-        return r->restore.step == RESTORE_STEP_SAVED ||
+        return request_reports_backup(r) ||
                (r->restore.step == RESTORE_STEP_SECRET && r->restore.backup_id.n == 0);
     if (r->kind == REQUEST_PSEUDONYM_SECRET)
         return r->admin_token.secrets.n == 0;

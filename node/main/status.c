@@ -11,6 +11,7 @@
 #include "base/json.h"
 #include "base/version.h"
 #include "catalogue/changes.h"
+#include "catalogue/restore/backup_damage.h"
 #include "disk/volume.h"
 #include "oidc/oidc.h"
 #include "otlp/otlp.h"

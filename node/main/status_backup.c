@@ -2,6 +2,7 @@
 
 #include "alarm/table.h"
 #include "base/codec.h"
+#include "catalogue/restore/backup_damage.h"
 
 int64_t status_backup_ms(const struct view *v)
 {
@@ -38,4 +39,6 @@ void status_backup_alarms(struct alarms *out, const struct view *v, int64_t now_
     if (v && status_backup_ms(v) &&
         now_ms - v->backup_ms > ALARM_BACKUP_OLD_HOURS * INT64_C(3600000))
         ALARM_RAISE(BACKUP_OLD, out, TIME_TEXT(v->backup_ms));
+    if (v && view_backup_damage(v).time_ms != 0)
+        ALARM_RAISE(BACKUP_DAMAGED, out);
 }

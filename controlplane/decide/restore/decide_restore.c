@@ -194,6 +194,10 @@ void decide_restore(struct plan *p)
         note_backup(p);
     else if (p->r->restore.step == RESTORE_STEP_SECRET)
         saved_secrets_decide(p);
+    else if (p->r->restore.step == RESTORE_STEP_DAMAGED)
+        backup_damage_record(p);
+    else if (p->r->restore.step == RESTORE_STEP_INTACT)
+        backup_damage_clear(p);
     else if (p->r->restore.step == RESTORE_STEP_OPEN)
         hold_open(p);
     else

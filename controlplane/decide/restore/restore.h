@@ -27,6 +27,10 @@ void saved_secrets_decide(struct plan *p); /* RESTORE_STEP_SECRET */
 /* In RESTORE_STEP_SAVED: records whether the backup lacks secrets. */
 void saved_secrets_note_backup(struct plan *p);
 
+/* ---- decide_backup_damage.c: Records and clears the row of catalogue/restore/backup_damage.h. */
+void backup_damage_record(struct plan *p); /* RESTORE_STEP_DAMAGED */
+void backup_damage_clear(struct plan *p);  /* RESTORE_STEP_INTACT */
+
 /* ---- restoring_history.c: The saved histories of a topic's partitions. A unit has them in two
  * arrays: "histories" has the texts of their chains (catalogue/history/history_chain.h), and "ends"
  * the ends of the saved records. */

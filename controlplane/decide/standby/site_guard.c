@@ -39,7 +39,7 @@ static bool changes_copied_state(struct plan *p)
     if (r->kind == REQUEST_RECOVER)
         return r->recovery->awaits_restore;
     if (r->kind == REQUEST_RESTORE && r->restore.step != RESTORE_STEP_SECRET)
-        return r->restore.step != RESTORE_STEP_END && r->restore.step != RESTORE_STEP_SAVED;
+        return r->restore.step != RESTORE_STEP_END && !request_reports_backup(r);
     while (facts_next(&reader, &f) == 1)
         if (changes_copied_row(p, &f))
             return true;
