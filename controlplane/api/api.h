@@ -148,7 +148,9 @@ struct api_outcome {
 /* Process-wide facts of the API: the token's digest, the node's id, the schema cache. */
 struct api;
 struct api_config {
-    uint8_t token_sha256[32]; /* bearer token; compared in constant time */
+    /* Digests of the admin token and of the file `token`, as the data directory had them at
+     * startup. They are needed until the catalogue has them. */
+    uint8_t token_sha256[32], own_token_sha256[32];
     bool token_required;
     bool metrics_login;         /* /metrics is not open */
     bool has_issuer;            /* the console offers single sign-on */

@@ -281,14 +281,14 @@ static bool take_token_options(struct api_ctx *x, const struct json_doc *doc, bo
     return true;
 }
 
-/* A node receives the admin token and the key of the certificate authority. */
+/* A node receives the catalogue, and has a token that permits everything. */
 static bool may_admit_node(struct api_ctx *x)
 {
     if (api_is_administrator(x))
         return true;
     api_problem(x, 403, "access.denied",
                 "%.*s is not an administrator, and only administrators may add or replace nodes, "
-                "because a node receives the admin token",
+                "because a node's token permits everything",
                 SLICE_FMT(x->principal));
     return false;
 }

@@ -12,7 +12,7 @@ enum { LEADER_TIMEOUT_MS = 30000 }; /* the record may have to be read from a bus
 
 static const uint8_t *secret_or_503(struct api_ctx *x, const struct view *v)
 {
-    const uint8_t *secret = view_ticket_key(v);
+    const uint8_t *secret = view_proof_secret(v);
     if (secret == NULL)
         api_problem(x, 503, "unavailable", "the cluster has no key for proofs yet: try again");
     return secret;

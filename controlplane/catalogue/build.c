@@ -435,7 +435,8 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     full->backup_lacks_secrets = meta_number(c, meta_name(META_KEY_BACKUP_LACKS_SECRETS), 0) != 0;
     full->backup_is_restore = last_backup_read(c).is_restore;
     backup_damage_build(c, full);
-    full->has_ticket_key = secrets_ticket_key(c, full->ticket_key);
+    full->has_ticket_key =
+        secrets_ticket_key(c, full->ticket_key) && secrets_proof_secret(c, full->proof_secret);
     if (meta_get(c, meta_name(META_KEY_SESSIONS_ENDED), &r)) {
         full->sessions_floor = (uint64_t)r.cell[META_NUMBER].i;
         bytes_add_slice(&full->sessions_ended, r.cell[META_CONTENT].b);

@@ -109,12 +109,8 @@ int catalogue_topic_history(struct catalogue *c, struct slice topic, struct byte
 bool catalogue_authority(struct catalogue *c, struct bytes *cert_pem, struct bytes *key_pem);
 /* Certificates of the authorities that nodes trust: two while it is changed. */
 bool catalogue_trusted(struct catalogue *c, struct bytes *certs_pem);
-/* What the admin token is made of, once it was changed (REQUEST_ADMIN_TOKEN). */
+/* What the admin token is made of, if it was changed before FEATURE_NODE_KEYS. */
 bool catalogue_admin_secret(struct catalogue *c, uint8_t out[32]);
-/* The secret of a join token that is neither used nor expired, and the number of the node that it
- * is for: what verifies a join's MAC (link/identity.h). The join itself is REQUEST_NODE_JOIN. */
-bool catalogue_join_secret(struct catalogue *c, struct slice token_id, int64_t now_ms,
-                           uint8_t secret[32], int32_t *node_id);
 
 /* Checks internal relations; for tests after each step. */
 void catalogue_check_invariants(struct catalogue *c);

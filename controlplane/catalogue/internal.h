@@ -171,7 +171,7 @@ struct view_full {
     struct legacy legacy;
     bool has_ticket_key, has_pseudonym_secret, backup_lacks_secrets;
     uint8_t pseudonym_secret[PSEUDONYM_SECRET_BYTES];
-    uint8_t ticket_key[SECRETS_BYTES];
+    uint8_t ticket_key[SECRETS_BYTES], proof_secret[SECRETS_BYTES];
     bool backup_is_restore;  /* last_backup.h */
     uint64_t sessions_floor; /* sessions.h */
     struct bytes sessions_ended;

@@ -1,5 +1,6 @@
 /* Builds a view_node from its row. */
 #include "base/mem.h"
+#include "catalogue/access/node_keys.h"
 #include "catalogue/internal.h"
 
 static uint64_t served_epoch(const struct row *r)
@@ -56,6 +57,7 @@ struct part_nodes *build_nodes(struct catalogue *c)
         struct row r;
         if (meta_get(c, arena_printf(&p->arena, META_LISTENERS "%d", p->node[i].id), &r))
             p->node[i].listeners = arena_copy(&p->arena, r.cell[META_CONTENT].b);
+        p->node[i].keys = node_keys_read(c, &p->node[i], &p->arena);
     }
     return p;
 }

@@ -71,6 +71,7 @@ LAYOUT(bootstrap,
 LAYOUT(registration,
        FIELD(registration.node, node),
        FIELD(registration.node.listeners, name),
+       FIELD(registration.node.keys, token),
        FIELD(registration.clean, clean),
        FIELD(registration.lost_unsynced, enable));
 LAYOUT(node,

@@ -101,6 +101,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         break;
     case TABLE_META:
         t->meta |= slice_eq_str(name, "governance_off");
+        t->nodes |= slice_starts(name, slice_str(meta_name(META_KEY_NODE_KEYS)));
         t->everything |= slice_eq_str(name, meta_name(META_KEY_REWOUND));
         meta_parts_touch(t->meta_part, name);
         erasures_touch(t, r);

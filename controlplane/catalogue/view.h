@@ -220,6 +220,8 @@ struct view_node {
     /* Further listeners for clients: "NAME PORT HOST\n" for each. Not of nodes of the first
      * release. */
     struct slice listeners;
+    /* The digests of its TLS key and its token (access/node_keys.h); empty: not recorded. */
+    struct slice keys;
 };
 
 /* What lies on a node. Kept with each change, so that nobody has to count. */
@@ -482,8 +484,8 @@ struct view_resolved {
     struct ladder_name parent;   /* borrows from the name or the view */
     const struct view_topic *of; /* as view_parent */
     bool hands_back;             /* it is in a ladder of `of` */
-    /* There is no such topic, and the contract of `parent` has no `retry`. A group may ask for it
-     * as its dead-letter topic or only retry topic, but the name is not reserved. */
+    /* There is no such topic, and the contract of `of` has no `retry`. It is created as a group's
+     * dead-letter topic or only retry topic if a client asks for that. */
     bool is_offered;
 };
 struct view_resolved view_resolve(const struct view *v, struct slice name);

@@ -229,8 +229,10 @@ bool view_change_admin_token_is_good(const struct view *v, const struct view_cha
     const struct view_secrets *s = &v->secrets;
     if (!c->has_terms || !s->token_set || is_token(c, s->token_sha256))
         return true;
-    /* The catalogue does not know the cluster's first token, so a change requested with it has
-     * an empty credential. */
+    /* Before FEATURE_NODE_KEYS, the catalogue did not know the cluster's first token, so a change
+     * requested with it has an empty credential. */
+    if (s->token_before_until_ms == 0)
+        return true;
     return now_ms < s->token_before_until_ms &&
            (!c->credential.n || is_token(c, s->token_before_sha256));
 }

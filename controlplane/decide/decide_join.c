@@ -5,6 +5,8 @@
 #include "catalogue/access/tokens.h"
 #include "decide/placing.h"
 
+#include <sodium.h>
+
 enum { TOKEN_ID_MAX = 32, TOKEN_DEFAULT_MS = 3600 * 1000 };
 
 struct token {
@@ -12,13 +14,24 @@ struct token {
     uint8_t secret[TOKEN_SECRET_BYTES];
 };
 
-/* Takes the same time wherever they differ. */
-static bool same_secret(struct slice stored, const uint8_t given[TOKEN_SECRET_BYTES])
+static bool same_secret(struct slice column, const uint8_t given[TOKEN_SECRET_BYTES])
 {
-    unsigned differ = stored.n != TOKEN_SECRET_BYTES;
-    for (size_t i = 0; i < stored.n && i < TOKEN_SECRET_BYTES; i++)
-        differ |= (unsigned)(stored.p[i] ^ given[i]);
-    return differ == 0;
+    struct join_secret stored;
+    uint8_t digest[TOKEN_SECRET_BYTES];
+    if (!join_secret_read(column, &stored))
+        return false;
+    crypto_hash_sha256(digest, given, TOKEN_SECRET_BYTES);
+    return crypto_verify_32(stored.bytes, stored.is_digest ? digest : given) == 0;
+}
+
+/* Every node stores the catalogue, so the secret would let a former node's disk join. */
+static struct slice secret_column(struct plan *p, const struct token *t)
+{
+    if (!view_allows(p->v, FEATURE_NODE_KEYS))
+        return arena_copy(&p->arena, slice_of(t->secret, sizeof t->secret));
+    uint8_t column[1 + TOKEN_SECRET_BYTES] = {TOKEN_DIGEST_MARK};
+    crypto_hash_sha256(column + 1, t->secret, sizeof t->secret);
+    return arena_copy(&p->arena, slice_of(column, sizeof column));
 }
 
 /* "<id>.<secret, base64url>" */
@@ -142,7 +155,7 @@ void decide_join_token(struct plan *p)
     }
     struct row row = row_new(TABLE_TOKEN);
     row.cell[TOKEN_ID].b = t.id;
-    row.cell[TOKEN_SECRET].b = arena_copy(&p->arena, slice_of(t.secret, sizeof t.secret));
+    row.cell[TOKEN_SECRET].b = secret_column(p, &t);
     row.cell[TOKEN_NODE].i = id;
     row.cell[TOKEN_EXPIRES].i = r->now_ms + lifetime_ms;
     facts_put(&p->facts, &row, 0);

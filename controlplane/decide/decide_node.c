@@ -1,6 +1,7 @@
 /* Members of the cluster: they register, are fenced and serve again, are drained and go. */
 #include "base/check.h"
 #include "catalogue/replica_growth.h"
+#include "decide/access/decide_node_keys.h"
 #include "decide/chosen_role.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
@@ -188,6 +189,7 @@ void decide_node_register(struct plan *p)
     r.cell[NODE_FENCED].i = is_sole(p) ? 0 : fenced + 1;
     facts_put(&p->facts, &r, found ? rev : 0);
     put_listeners(p);
+    node_keys_record(p, n);
     if (is_older_folder(p))
         history_note_lost(p, LOST_BY_REPLACEMENT, n->id);
     node_target(p, n->id);
@@ -424,6 +426,7 @@ void decide_node_remove(struct plan *p)
     r.cell[NODE_DRAINING].i = r.cell[NODE_REMOVING].i = 0;
     put_node(p, &r);
     tokens_sweep(p, p->r->node.id);
+    secrets_note_exposed(p);
     plan_require_same_version(p); /* nothing may come to lie on it meanwhile */
 }
 
@@ -477,6 +480,8 @@ void node_joins(struct plan *p, int32_t id)
         r.cell[NODE_ROLE].b = SLICE_LIT("observer"); /* else it votes again if it did before */
     if (found && slice_eq_str(r.cell[NODE_PHASE].b, PHASE_MEMBER))
         history_note_lost(p, LOST_BY_REPLACEMENT, id);
+    if (found && !slice_eq_str(r.cell[NODE_PHASE].b, PHASE_GONE))
+        secrets_note_exposed(p);
     r.cell[NODE_PHASE].b = slice_str(PHASE_JOINING);
     r.cell[NODE_INCARNATION].i = (int64_t)n->incarnation;
     r.cell[NODE_BROKER_EPOCH].i++;

@@ -3,6 +3,7 @@
  * valid alongside the new one for a while, so that no one is locked out. */
 #include "catalogue/access/secrets.h"
 #include "catalogue/access/ticket_key.h"
+#include "decide/access/decide_node_keys.h"
 #include "decide/decisions.h"
 #include "decide/plan.h"
 #include "proof/proof.h"
@@ -24,11 +25,33 @@ bool authority_stands(struct plan *p)
     return false;
 }
 
+static void put_token_digests(struct plan *p, int64_t until_ms)
+{
+    const struct view_secrets *s = &p->v->secrets;
+    struct slice secrets = p->r->admin_token.secrets;
+    uint8_t sha256[SECRETS_BYTES];
+    if (secrets.n == 0) {
+        admin_digests_put(p, s->token_sha256, s->token_before_sha256, until_ms);
+        return;
+    }
+    secrets_token_digest(secrets.p, sha256);
+    admin_digests_put(p, sha256, secrets.p + SECRETS_BYTES, until_ms);
+}
+
+/* Nodes of release 0.7.0 take the token from this row. */
+static void put_token_secret(struct plan *p, int64_t until_ms)
+{
+    struct row now;
+    bool found = meta_get(p->c, token_row, &now);
+    struct row row = meta_row(META_KEY_ADMIN_TOKEN, until_ms, p->r->admin_token.secrets);
+    if (found && p->r->admin_token.secrets.n == 0)
+        row.cell[META_CONTENT].b = arena_copy(&p->arena, now.cell[META_CONTENT].b);
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+}
+
 void decide_admin_token(struct plan *p)
 {
     const struct request *r = p->r;
-    struct row now;
-    bool found = meta_get(p->c, token_row, &now);
     plan_set_action(p, r->admin_token.secrets.n ? "token.rotate" : "token.end-old");
     plan_set_target(p, SLICE_LIT("Token/admin"));
     if (!plan_owner(p, -1, SLICE_NULL))
@@ -40,15 +63,12 @@ void decide_admin_token(struct plan *p)
                     "the previous token can be kept for at most 30d");
         return;
     }
-    if (!r->admin_token.secrets.n && !found)
+    if (!r->admin_token.secrets.n && p->v->secrets.token_before_until_ms <= r->now_ms)
         return; /* there is no old token */
-    struct row row =
-        meta_row(META_KEY_ADMIN_TOKEN, r->now_ms + r->admin_token.keep_ms,
-                 r->admin_token.secrets.n ? r->admin_token.secrets
-                                          : arena_copy(&p->arena, now.cell[META_CONTENT].b));
-    if (!r->admin_token.secrets.n && now.cell[META_NUMBER].i <= r->now_ms)
-        return;
-    facts_put(&p->facts, &row, found ? now.rev : 0);
+    if (view_allows(p->v, FEATURE_NODE_KEYS))
+        put_token_digests(p, r->now_ms + r->admin_token.keep_ms);
+    else
+        put_token_secret(p, r->now_ms + r->admin_token.keep_ms);
 }
 
 static void put_next(struct plan *p, int64_t step, struct slice cert, uint64_t rev)
@@ -78,9 +98,9 @@ static void begin_authority(struct plan *p)
 static void vouch_for_proof_key(struct plan *p, struct slice new_key_pem)
 {
     uint8_t secret[2][SECRETS_BYTES];
-    if (!secrets_ticket_key(p->c, secret[0]))
+    if (!secrets_proof_secret(p->c, secret[0]))
         return;
-    secrets_derive_ticket_key(new_key_pem, secret[1]);
+    secrets_derive_proof_secret(new_key_pem, secret[1]);
     struct bytes voucher = {0};
     proof_vouch(secret[0], secret[1], &voucher);
     plan_add_detail(p, ",\"proof_key\":%s", bytes_cstr(&voucher));

@@ -44,7 +44,10 @@ void link_bundle_write(const struct link_bundle *b, struct bytes *out)
     json_member_cstr(&w, "key", id->key_pem);
     put_key(&w, "link_public", id->link_public);
     put_key(&w, "link_secret", id->link_secret);
-    put_key(&w, "secret", b->secret);
+    if (b->has_secret)
+        put_key(&w, "secret", b->secret);
+    else
+        put_key(&w, "admin_token_sha256", b->admin_sha256);
     json_name(&w, "voters");
     json_begin_array(&w);
     for (size_t i = 0; i < b->voters_n; i++) {
@@ -151,6 +154,16 @@ static int read_production(struct reader *r, struct link_production *p)
     return get_text(r, obj, "administrator", p->administrator, sizeof p->administrator);
 }
 
+static int read_admin_token(struct reader *r, struct link_bundle *b)
+{
+    if (json_get(r->doc, 0, "secret") == JSON_NONE)
+        return get_key(r, 0, "admin_token_sha256", b->admin_sha256);
+    int e = get_key(r, 0, "secret", b->secret);
+    if (!e)
+        link_bundle_set_secret(b, b->secret);
+    return e;
+}
+
 static int read_bundle(struct reader *r, struct link_bundle *b)
 {
     struct link_identity *id = &b->identity;
@@ -178,7 +191,7 @@ static int read_bundle(struct reader *r, struct link_bundle *b)
     e = e ? e : get_text(r, 0, "key", id->key_pem, sizeof id->key_pem);
     e = e ? e : get_key(r, 0, "link_public", id->link_public);
     e = e ? e : get_key(r, 0, "link_secret", id->link_secret);
-    e = e ? e : get_key(r, 0, "secret", b->secret);
+    e = e ? e : read_admin_token(r, b);
     e = e ? e : read_voters(r, b);
     e = e || !b->production.is_on ? e : read_production(r, &b->production);
     id->node_id = (int32_t)node;

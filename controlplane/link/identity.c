@@ -123,11 +123,11 @@ int link_bundles_make(const struct link_voter *voters, size_t n, struct link_bun
         return failed(err, "random numbers");
     struct authority a = {0};
     struct link_voter list[LINK_VOTERS_MAX];
-    uint8_t secret[32];
+    uint8_t admin_sha256[32];
     bool ok = authority_make(&a);
     memset(out, 0, n * sizeof *out);
     memset(list, 0, sizeof list);
-    randombytes_buf(secret, sizeof secret);
+    randombytes_buf(admin_sha256, sizeof admin_sha256);
     for (size_t i = 0; i < n && ok; i++) {
         struct link_bundle *b = &out[i];
         b->identity.node_id = voters[i].node_id;
@@ -141,10 +141,9 @@ int link_bundles_make(const struct link_voter *voters, size_t n, struct link_bun
         memcpy(out[i].voter, list, sizeof list);
         out[i].voters_n = n;
         memcpy(out[i].ca_key_pem, a.key_pem, sizeof a.key_pem);
-        memcpy(out[i].secret, secret, sizeof secret);
+        memcpy(out[i].admin_sha256, admin_sha256, sizeof admin_sha256);
     }
     authority_free(&a);
-    sodium_memzero(secret, sizeof secret);
     return ok ? 0 : failed(err, "keys and certificates");
 }
 

@@ -51,7 +51,11 @@ struct link_bundle {
     struct link_voter
         voter[LINK_VOTERS_MAX]; /* [0..n) the first voters; empty for a node that joins */
     size_t voters_n;
-    uint8_t secret[32]; /* shared by the first voters: of the cluster's bootstrap and admin token */
+    uint8_t admin_sha256[32]; /* of the cluster's admin token */
+    /* Releases up to 0.7.0 store what the admin token is made of, and read no other bundle. Such a
+     * bundle keeps its form until the cluster's level has risen. */
+    bool has_secret;
+    uint8_t secret[32];
     /* The cluster keeps clients out from its first moment until a backup has been restored. */
     bool await_restore;
     bool is_standby;
@@ -59,12 +63,28 @@ struct link_bundle {
 };
 
 /* Bundles for `voters` (node_id and address filled in), out[i] for voters[i]. Makes the cluster id,
- * the authority and all keys. ERR_INVALID: no or doubled ids, more than LINK_VOTERS_MAX. */
+ * the authority, all keys, and the digest of an admin token that nobody has. ERR_INVALID: no or
+ * doubled ids, more than LINK_VOTERS_MAX. */
 int link_bundles_make(const struct link_voter *voters, size_t n, struct link_bundle *out,
                       struct err *err);
 /* JSON, and back (strict). */
 void link_bundle_write(const struct link_bundle *b, struct bytes *out);
 int link_bundle_read(struct slice text, struct link_bundle *out, struct err *err);
+
+/* A token is 32 bytes in base64url. */
+enum { LINK_TOKEN_TEXT_SIZE = 44 };
+void link_token_text(const uint8_t secret[32], char out[LINK_TOKEN_TEXT_SIZE]);
+/* Sets the digest of the admin token that is made of `secret`. */
+void link_bundle_set_admin(struct link_bundle *b, const uint8_t secret[32]);
+/* The same, in the form of release 0.7.0. */
+void link_bundle_set_secret(struct link_bundle *b, const uint8_t secret[32]);
+/* The node's own token for that admin token. It is derived from the node's secret link key. */
+void link_node_token(const struct link_identity *id, const uint8_t admin_sha256[32],
+                     char out[LINK_TOKEN_TEXT_SIZE]);
+/* The content of the file `token`: the node's own, or the admin token if the bundle has that. */
+void link_bundle_token(const struct link_bundle *b, char out[LINK_TOKEN_TEXT_SIZE]);
+/* The SHA-256 of the public key in the node's certificate. */
+void link_identity_key_digest(const struct link_identity *id, uint8_t out[32]);
 
 /* A fresh key pair and a certificate request for a node that joins; the private halves in *id. */
 int link_identity_request(struct link_identity *id, struct bytes *csr_pem, struct err *err);

@@ -331,6 +331,7 @@ static bool may_ask(const struct request *r, int32_t from)
 {
     switch (r->kind) {
     case REQUEST_NODE_REGISTER:
+    case REQUEST_NODE_KEYS:
         return r->registration.node.id == from;
     case REQUEST_PARTITION_ALTER:
     case REQUEST_HISTORY_START:

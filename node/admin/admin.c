@@ -546,7 +546,8 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
                              .has_issuer = config->hooks.issuer != NULL,
                              .set_locked = set_locked,
                              .set_locked_arg = &a->lookup_lock};
-    SHA256((const uint8_t *)folder->token, strlen(folder->token), api.token_sha256);
+    SHA256((const uint8_t *)folder->token, strlen(folder->token), api.own_token_sha256);
+    memcpy(api.token_sha256, config->admin_sha256, sizeof api.token_sha256);
     a->api = api_new(&api);
     a->passwords = passwords_new();
     set_authorities(a, config->ca_cert_pem, config->cert_pem);

@@ -61,6 +61,7 @@ struct admin_hooks {
 struct admin_config {
     const char *listen;          /* "host:port"; NULL: only admin_take connections */
     const char *trusted_proxies; /* admin/proxies.h; NULL: none */
+    const uint8_t *admin_sha256; /* of the admin token, as in the bundle */
     const struct folder *folder;
     const char *ca_cert_pem, *cert_pem;
     struct runtime *runtime;

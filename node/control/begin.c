@@ -95,6 +95,8 @@ void begin_core(struct control *c)
         .bootstrap = bootstrap(k),
     };
     memcpy(config.self.link_key, b->identity.link_public, sizeof config.self.link_key);
+    keys_make(c, b->admin_sha256, &c->registered_keys);
+    config.self.keys = slice_of(&c->registered_keys, sizeof c->registered_keys);
     get_random(config.seed, sizeof config.seed);
     c->member = member_new(&config);
 }

@@ -214,6 +214,7 @@ static void on_tick(uv_timer_t *t)
     report_tick(c, now_ms);
     audit_tick(c, now_ms);
     copies_tick(c, now_ms);
+    keys_tick(c, now_ms);
     renew_tick(c, now_ms);
     format_mark_tick(c);
     keep_tick(c, now_ms);

@@ -75,6 +75,7 @@ struct control_config {
     bool plain;                            /* the link without TLS: loopback only */
     bool governance_off;                   /* for the first start of the cluster */
     bool governance_optional;              /* with governance_off: but contracts count */
+    const char *admin_token_file;          /* the setting; may be NULL */
     bool has_tier_store;                   /* the node has the setting tier-store */
     const struct development *development; /* of writ dev, or NULL */
     const char *kafka_host;                /* what the node registers as */

@@ -5,6 +5,8 @@
 #include "base/mem.h"
 #include "identity/removal.h"
 
+#include <unistd.h>
+
 enum { FREE_AT_ONCE = 200 /* documents */ };
 
 void control_end(struct control *c, const char *why, const char *what_to_do)
@@ -23,6 +25,7 @@ static void keep_removal(const struct control *c, const char *why)
         log_event(LOG_ERROR, "main", "the removal of this node cannot be stored",
                   LOG_T("why", err.msg),
                   LOG_T("do", "do not start the node with this data directory again"));
+    (void)unlinkat(c->config.dir_fd, ADMIN_TOKEN_FILE, 0);
 }
 
 /* ---- Responses ---- */

@@ -23,6 +23,7 @@
 #ifndef CONTROL_INTERNAL_H
 #define CONTROL_INTERNAL_H
 
+#include "catalogue/access/node_keys.h"
 #include "control/control.h"
 
 #include "auditstore/auditlog.h"
@@ -93,7 +94,12 @@ struct control {
     struct peer_releases *releases;
     uint64_t kept_version; /* catalogue_image.c */
     int64_t keep_again_ms;
-    enum view_level marked_level; /* of the data directory's format */
+    enum view_level marked_level;     /* of the data directory's format */
+    struct node_keys registered_keys; /* the member borrows them */
+    struct own_request {
+        bool is_pending;
+        int64_t again_ms;
+    } keys_request, secrets_request; /* node_keys.c */
     struct renewing *renewing;
     struct telling *telling;
     struct {
@@ -251,6 +257,15 @@ void join_begin(struct control *c, struct slice body, control_done done, void *a
 
 /* format_mark.c */
 void format_mark_tick(struct control *c);
+
+/* node_keys.c */
+/* This node's keys, with its token for that admin token. */
+void keys_make(const struct control *c, const uint8_t admin_sha256[32], struct node_keys *out);
+/* Has the catalogue recorded them for the current admin token? */
+bool keys_are_recorded(const struct control *c);
+/* Must the admin token that is in `b` be kept in ADMIN_TOKEN_FILE when `b` gives it up? */
+bool keys_must_keep_admin_token(const struct control *c, const struct link_bundle *b);
+void keys_tick(struct control *c, int64_t now_ms);
 
 /* renew.c */
 void renew_open(struct control *c);

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/access/joins.h"
 #include "identity/join.h"
 
 #include <sodium.h>
@@ -52,7 +53,22 @@ static int copy_pem(const struct bytes *pem, char out[LINK_PEM_MAX], struct err 
     return 0;
 }
 
-/* Certificate, peers and the cluster's secret for the node that is entered now. */
+/* A node of release 0.7.0 needs the admin token itself. */
+static void put_admin_token(struct control *c, struct join_answer *a)
+{
+    const struct link_bundle *own = c->config.bundle;
+    const struct view *v = member_view(c->member);
+    a->has_secret = own->has_secret && !view_allows(v, FEATURE_NODE_KEYS);
+    if (a->has_secret) {
+        memcpy(a->secret, own->secret, sizeof a->secret);
+        catalogue_admin_secret(member_catalogue(c->member), a->secret);
+    } else {
+        memcpy(a->admin_sha256, v->secrets.token_set ? v->secrets.token_sha256 : own->admin_sha256,
+               sizeof a->admin_sha256);
+    }
+}
+
+/* Certificate, peers and the admin token's digest for the node that is entered now. */
 static int make_answer(struct join *j, int32_t node, struct bytes *out, struct err *err)
 {
     struct control *c = j->control;
@@ -73,8 +89,7 @@ static int make_answer(struct join *j, int32_t node, struct bytes *out, struct e
         a->node_id = node;
         snprintf(a->cluster_id, sizeof a->cluster_id, "%.*s",
                  SLICE_FMT(member_view(c->member)->cluster_id));
-        memcpy(a->secret, own->secret, sizeof a->secret);
-        catalogue_admin_secret(member_catalogue(c->member), a->secret);
+        put_admin_token(c, a);
         memcpy(a->nonce, j->question.nonce, sizeof a->nonce);
         all_peers(c, node, &a->peers);
         join_answer_write(&j->token, a, out);
@@ -130,9 +145,10 @@ static struct request *join_request(struct join *j)
     return r;
 }
 
-static int check(struct join *j, struct slice body, int32_t *node, struct err *err)
+static int check(struct join *j, struct slice body, struct err *err)
 {
     struct control *c = j->control;
+    struct join_secret stored;
     if (!member_clockwork(c->member))
         return err_set(err, ERR_UNAVAILABLE,
                        "this node is not the controller: send the request to the controller");
@@ -147,10 +163,15 @@ static int check(struct join *j, struct slice body, int32_t *node, struct err *e
     if (rc)
         return rc;
     if (!catalogue_join_secret(member_catalogue(c->member), slice_str(j->token.id),
-                               thread_time_ms(), j->token.secret, node))
+                               thread_time_ms(), &stored))
         return err_set(err, ERR_DENIED,
                        "the token is unknown, used up or has expired: create a new one");
-    return join_question_read(&j->token, body, &j->question, err);
+    if (stored.is_digest)
+        rc = join_question_secret(body, stored.bytes, j->token.secret, err);
+    else
+        memcpy(j->token.secret, stored.bytes, sizeof j->token.secret);
+    sodium_memzero(&stored, sizeof stored);
+    return rc ? rc : join_question_read(&j->token, body, &j->question, err);
 }
 
 void join_begin(struct control *c, struct slice body, control_done done, void *arg)
@@ -158,8 +179,7 @@ void join_begin(struct control *c, struct slice body, control_done done, void *a
     struct join *j = MEM_NEW(struct join);
     *j = (struct join){.control = c, .done = done, .arg = arg};
     struct err err;
-    int32_t node = 0;
-    if (check(j, body, &node, &err)) {
+    if (check(j, body, &err)) {
         finish(j, &err, SLICE_NULL);
         return;
     }

@@ -1,16 +1,16 @@
 /* Keeps the cluster secrets in the node's files in step with the catalogue: the trusted
- * certificate authorities, the admin token, and the node's own certificate. The certificate is
+ * certificate authorities, the node's token, and its own certificate. The certificate is
  * renewed before it expires and when the signing authority changes. The node requests it from
  * the controller over the authenticated link. The key stays the same, so no secret is
  * transmitted. New connections use a certificate once it is in the file. */
 #include "control/internal.h"
 
-#include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
 
 #include <sodium.h>
 #include <stdio.h>
+#include <unistd.h>
 
 enum {
     RENEW_BEFORE_DAYS = 5 * 365, /* of the twenty years that a certificate is valid */
@@ -37,19 +37,43 @@ static const struct link_identity *own(const struct control *c)
 struct store {
     struct link_bundle bundle;
     int dir_fd;
-    bool token; /* the admin token has changed too */
-    bool shown; /* the certificates have changed */
+    bool token;                             /* the file `token` has changed too */
+    bool shown;                             /* the certificates have changed */
+    bool is_rotated;                        /* there is another admin token */
+    char admin_token[LINK_TOKEN_TEXT_SIZE]; /* for ADMIN_TOKEN_FILE, or "" */
     struct control_hooks hooks;
 };
 
-static int store_token(const struct store *s, struct err *err)
+static int store_line(int dir_fd, const char *name, const char token[LINK_TOKEN_TEXT_SIZE],
+                      struct err *err)
 {
-    struct bytes text = {0};
-    base64url_add(&text, slice_of(s->bundle.secret, sizeof s->bundle.secret));
-    bytes_add_u8(&text, '\n');
-    int rc = small_file_store(s->dir_fd, "token", 0600, bytes_slice(&text), err);
-    sodium_memzero(text.p, text.n);
-    bytes_free(&text);
+    char line[LINK_TOKEN_TEXT_SIZE + 1];
+    (void)snprintf(line, sizeof line, "%s\n", token);
+    int rc = small_file_store(dir_fd, name, 0600, slice_str(line), err);
+    sodium_memzero(line, sizeof line);
+    return rc;
+}
+
+/* The admin token's copy is durable before the other files lose it. */
+static int store_files(const struct store *s, struct err *err)
+{
+    if (*s->admin_token) {
+        int rc = store_line(s->dir_fd, ADMIN_TOKEN_FILE, s->admin_token, err);
+        if (rc)
+            return rc;
+        log_event(
+            LOG_WARN, "main", "the admin token was moved to the file " ADMIN_TOKEN_FILE,
+            LOG_T("do", "move that file out of the data directory, or run writ rotate token"));
+    }
+    if (s->is_rotated)
+        (void)unlinkat(s->dir_fd, ADMIN_TOKEN_FILE, 0);
+    int rc = cluster_file_store(s->dir_fd, &s->bundle, err);
+    if (rc || !s->token)
+        return rc;
+    char token[LINK_TOKEN_TEXT_SIZE];
+    link_bundle_token(&s->bundle, token);
+    rc = store_line(s->dir_fd, "token", token, err);
+    sodium_memzero(token, sizeof token);
     return rc;
 }
 
@@ -57,7 +81,7 @@ static void task_store(void *arg)
 {
     struct store *s = arg;
     struct err err;
-    if (cluster_file_store(s->dir_fd, &s->bundle, &err) || (s->token && store_token(s, &err)))
+    if (store_files(s, &err))
         log_event(LOG_ERROR, "main", "the cluster's secrets cannot be written",
                   LOG_T("why", err.msg));
     else if (s->shown && !link_renewed(&s->bundle.identity))
@@ -68,17 +92,30 @@ static void task_store(void *arg)
     mem_free(s);
 }
 
+static bool has_other_admin_token(const struct link_bundle *a, const struct link_bundle *b)
+{
+    return memcmp(a->admin_sha256, b->admin_sha256, sizeof a->admin_sha256) != 0;
+}
+
+static bool has_other_token(const struct link_bundle *a, const struct link_bundle *b)
+{
+    return a->has_secret != b->has_secret || has_other_admin_token(a, b);
+}
+
 /* Returns false if too many writes are pending. */
-static bool keep(struct control *c, const struct link_bundle *b, bool token)
+static bool keep(struct control *c, const struct link_bundle *b)
 {
     struct store *s = mem_alloc(sizeof *s);
-    const struct link_identity *had = &c->renewing->kept.identity;
+    const struct link_bundle *had = &c->renewing->kept;
     *s = (struct store){.bundle = *b,
                         .dir_fd = c->config.dir_fd,
-                        .token = token,
-                        .shown = strcmp(had->cert_pem, b->identity.cert_pem) != 0 ||
-                                 strcmp(had->ca_cert_pem, b->identity.ca_cert_pem) != 0,
+                        .token = has_other_token(had, b),
+                        .shown = strcmp(had->identity.cert_pem, b->identity.cert_pem) != 0 ||
+                                 strcmp(had->identity.ca_cert_pem, b->identity.ca_cert_pem) != 0,
+                        .is_rotated = has_other_admin_token(had, b),
                         .hooks = c->config.hooks};
+    if (!b->has_secret && keys_must_keep_admin_token(c, had))
+        link_token_text(had->secret, s->admin_token);
     if (c->config.hooks.background(c->config.hooks.arg, task_store, s)) {
         c->renewing->kept = *b;
         return true;
@@ -102,7 +139,7 @@ static int take(struct control *c, struct slice pem, struct err *err)
         rc = link_identity_check(&b->identity, err);
     }
     int64_t until_ms = rc ? 0 : link_identity_expires_ms(b->identity.cert_pem);
-    if (!rc && !keep(c, b, false))
+    if (!rc && !keep(c, b))
         rc = err_set(err, ERR_UNAVAILABLE, "too many writes are pending");
     sodium_memzero(b, sizeof *b);
     mem_free(b);
@@ -113,6 +150,24 @@ static int take(struct control *c, struct slice pem, struct err *err)
     return 0;
 }
 
+/* Puts the catalogue's admin token into the bundle. Returns false while that must wait, because
+ * the file `token` may change only when all nodes accept the new token. */
+static bool follow_admin_token(struct control *c, struct link_bundle *b)
+{
+    const struct view_secrets *s = &member_view(c->member)->secrets;
+    if (!s->has_node_keys) {
+        if (catalogue_admin_secret(member_catalogue(c->member), b->secret))
+            link_bundle_set_secret(b, b->secret);
+        return true;
+    }
+    if (!keys_are_recorded(c))
+        return false;
+    memcpy(b->admin_sha256, s->token_sha256, sizeof b->admin_sha256);
+    sodium_memzero(b->secret, sizeof b->secret);
+    b->has_secret = false;
+    return true;
+}
+
 /* Updates the files from the current catalogue. */
 static void follow(struct control *c)
 {
@@ -120,20 +175,20 @@ static void follow(struct control *c)
     struct link_bundle *b = mem_alloc(sizeof *b);
     struct bytes trusted = {0};
     *b = c->renewing->kept;
-    bool token = catalogue_admin_secret(cat, b->secret) &&
-                 memcmp(b->secret, c->renewing->kept.secret, sizeof b->secret) != 0;
+    bool is_complete = follow_admin_token(c, b);
+    bool token = has_other_token(&c->renewing->kept, b);
     bool other = catalogue_trusted(cat, &trusted) && trusted.n < LINK_PEM_MAX &&
                  !slice_eq_str(bytes_slice(&trusted), b->identity.ca_cert_pem);
     if (other)
         snprintf(b->identity.ca_cert_pem, LINK_PEM_MAX, "%s", bytes_cstr(&trusted));
     if (other)
         c->renewing->authority_expires_ms = link_identity_expires_ms(b->identity.ca_cert_pem);
-    if ((!token && !other) || keep(c, b, token))
+    if (((!token && !other) || keep(c, b)) && is_complete)
         c->renewing->looked = catalogue_version(cat);
     if (other)
         log_event(LOG_INFO, "main", "the authorities of the nodes have changed");
     if (token)
-        log_event(LOG_INFO, "main", "the admin token has changed: the data folder has the new one");
+        log_event(LOG_INFO, "main", "the file token in the data directory has a new token");
     sodium_memzero(b, sizeof *b);
     mem_free(b);
     bytes_free(&trusted);

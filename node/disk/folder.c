@@ -260,35 +260,22 @@ static int check_node(struct folder *f, int32_t node_id, const char *expected_cl
     return 0;
 }
 
+/* The file is missing until folder_set_token. */
 static int load_token(struct folder *f, struct err *err)
 {
     char text[FILE_MAX];
     size_t n;
     int rc = get_file(f, token_name, text, &n, err);
-    if (rc)
+    if (rc || n == 0)
         return rc;
-    if (n) {
-        n = strcspn(text, "\r\n");
-        if (n != FOLDER_TOKEN_CHARS)
-            return err_set(err, ERR_CORRUPT,
-                           "%s/token is not a token: delete the file and a new one is created at "
-                           "the next start",
-                           f->path);
-        memcpy(f->token, text, n);
-        return 0;
-    }
-    uint8_t raw[32];
-    rc = random_bytes(raw, sizeof raw, err);
-    if (rc)
-        return rc;
-    struct bytes out = {0};
-    base64url_add(&out, slice_of(raw, sizeof raw));
-    memcpy(f->token, out.p, FOLDER_TOKEN_CHARS);
-    bytes_add_str(&out, "\n");
-    rc = put_file(f, token_name, bytes_slice(&out), 0600, err);
-    f->written = true;
-    bytes_free(&out);
-    return rc;
+    n = strcspn(text, "\r\n");
+    if (n != FOLDER_TOKEN_CHARS)
+        return err_set(err, ERR_CORRUPT,
+                       "%s/token is not a token: delete the file and a new one is created at the "
+                       "next start",
+                       f->path);
+    memcpy(f->token, text, n);
+    return 0;
 }
 
 int folder_open_logged(struct folder *f, const char *path, int32_t node_id,

@@ -1,4 +1,4 @@
-/* The data folder: whose it is, that nobody else uses it, and the admin token.
+/* The data folder: whose it is, that nobody else uses it, and the node's token.
  *
  *   lock         held (flock) by the running process
  *   node.json    format, cluster id, node id, incarnation
@@ -50,7 +50,7 @@ void folder_peek(const char *path, int64_t *node_id, char cluster_id[FOLDER_CLUS
 void folder_undo(struct folder *f);
 /* The number that a joining node was given. */
 int folder_set_node(struct folder *f, int32_t node_id, struct err *err);
-/* Makes this the admin API's token: all nodes of a cluster take the same. */
+/* Stores the token that commands on this machine present to the admin API. */
 int folder_set_token(struct folder *f, const char *token, struct err *err);
 /* ERR_CONFLICT when the folder belongs to another cluster. */
 int folder_check_cluster(const struct folder *f, const char *cluster_id, struct err *err);

@@ -30,7 +30,8 @@ struct gateway_config {
     int64_t free_min_bytes; /* the setting free-space-min */
     struct runtime *runtime;
     struct ledger *ledger;
-    const char *admin_token; /* as in the data directory */
+    const char *own_token;       /* as in the data directory */
+    const uint8_t *admin_sha256; /* of the admin token, as in the bundle */
     const char *trusted_proxies;
     const struct runtime_tls *tls; /* for other nodes' replica listeners; NULL: plaintext */
     struct gateway_listener listener[GATEWAY_LISTENERS_MAX];

@@ -360,8 +360,9 @@ static void open_loop(struct gateway_thread *g)
     uv_prepare_init(&g->loop, &g->prepare);
     g->prepare.data = g;
     uv_prepare_start(&g->prepare, on_prepare);
-    SHA256((const uint8_t *)g->all->config.admin_token, strlen(g->all->config.admin_token),
-           api.token_sha256);
+    SHA256((const uint8_t *)g->all->config.own_token, strlen(g->all->config.own_token),
+           api.own_token_sha256);
+    memcpy(api.token_sha256, g->all->config.admin_sha256, sizeof api.token_sha256);
     g->api = api_new(&api);
     if (g->index == 0)
         g->all->passwords = passwords_new();

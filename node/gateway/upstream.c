@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/access/node_keys.h"
 #include "gateway/thread.h"
 #include "net/forward.h"
 #include "net/tls.h"
@@ -356,6 +357,12 @@ static void shake_hands(struct upstream *u)
         connect_next(u, UPSTREAM_TLS_FAILED, explain(u, "TLS: the handshake failed"));
 }
 
+static bool accepts_node(void *arg, int32_t node, const uint8_t key_sha256[32])
+{
+    const struct view *v = gateway_view(arg);
+    return v && view_accepts_node(v, node, key_sha256);
+}
+
 /* The node's current certificate. Returns false if it cannot be used. */
 static bool load_tls(struct gateway_thread *g)
 {
@@ -370,6 +377,8 @@ static bool load_tls(struct gateway_thread *g)
                        g->core.config.node_id, &err);
     g->tls_renewed = false;
     pthread_mutex_unlock(&g->all->lock);
+    if (g->tls)
+        tls_set_key_check(g->tls, (struct tls_key_check){accepts_node, &g->core});
     return rc == 0 || g->tls;
 }
 

@@ -14,10 +14,11 @@
 #include "base/err.h"
 #include "link/identity.h"
 
-#define CLUSTER_FILE "cluster.json"
-#define PEERS_FILE   "peers.json"
-#define EPOCH_FILE   "epoch"
-#define IMAGE_FILE   "catalogue.image" /* of a node that does not vote: control/catalogue_image.c */
+#define CLUSTER_FILE     "cluster.json"
+#define PEERS_FILE       "peers.json"
+#define ADMIN_TOKEN_FILE "admin.token" /* of writ init, or kept by an upgrade */
+#define EPOCH_FILE       "epoch"
+#define IMAGE_FILE       "catalogue.image" /* of a node that does not vote: control/catalogue_image.c */
 
 enum { CLUSTER_PEERS_MAX = 100, CLUSTER_FILE_MAX_BYTES = 64 * 1024 };
 

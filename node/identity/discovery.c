@@ -95,7 +95,7 @@ static int plan(struct rounds *r, struct err *err)
         bundles[i].is_standby = d->config.is_standby;
         bundles[i].production = d->config.production;
         if (*r->search->admin_token_file != '\0')
-            rc = secret_file_admin_token(r->search->admin_token_file, bundles[i].secret, err);
+            rc = secret_file_admin_digest(r->search->admin_token_file, &bundles[i], err);
     }
     if (rc != 0) {
         sodium_memzero(bundles, n * sizeof *bundles);

@@ -66,6 +66,7 @@ static int begin_alone(const struct identity_wants *c, struct folder *f, struct 
                        struct err *err)
 {
     struct link_voter self = {.node_id = f->node_id};
+    uint8_t secret[32];
     size_t n = 0;
     snprintf(self.address, sizeof self.address, "%s",
              *c->peer_advertise ? c->peer_advertise
@@ -75,8 +76,10 @@ static int begin_alone(const struct identity_wants *c, struct folder *f, struct 
     if (rc)
         return rc;
     b->raft_id = b->voter[0].raft_id = folder_raft_id(f);
-    base64url_get(slice_str(f->token), b->secret, sizeof b->secret, &n);
     if (*f->cluster_id) {
+        if (base64url_get(slice_str(f->token), secret, sizeof secret, &n) && n == sizeof secret)
+            link_bundle_set_secret(b, secret);
+        sodium_memzero(secret, sizeof secret);
         snprintf(b->identity.cluster_id, sizeof b->identity.cluster_id, "%s", f->cluster_id);
         return 0;
     }
@@ -84,7 +87,7 @@ static int begin_alone(const struct identity_wants *c, struct folder *f, struct 
     if (!rc)
         rc = c->check_closed(c->settings, b->production.is_on, err);
     if (!rc && c->admin_token_file && *c->admin_token_file)
-        rc = secret_file_admin_token(c->admin_token_file, b->secret, err);
+        rc = secret_file_admin_digest(c->admin_token_file, b, err);
     if (rc)
         folder_undo(f);
     return rc;
@@ -155,10 +158,10 @@ static int discover(const struct identity_wants *c, const struct folder *f, stru
 
 static int set_token(struct folder *f, const struct link_bundle *b, struct err *err)
 {
-    struct bytes token = {0};
-    base64url_add(&token, slice_of(b->secret, sizeof b->secret));
-    int rc = folder_set_token(f, bytes_cstr(&token), err);
-    bytes_free(&token);
+    char token[LINK_TOKEN_TEXT_SIZE];
+    link_bundle_token(b, token);
+    int rc = folder_set_token(f, token, err);
+    sodium_memzero(token, sizeof token);
     return rc;
 }
 

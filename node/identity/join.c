@@ -49,7 +49,9 @@ static int fill(const struct link_token *t, struct slice text, const struct join
         memcpy(id->cluster_id, a->cluster_id, sizeof id->cluster_id);
         memcpy(id->ca_cert_pem, a->ca_cert_pem, sizeof id->ca_cert_pem);
         memcpy(id->cert_pem, a->cert_pem, sizeof id->cert_pem);
-        memcpy(bundle->secret, a->secret, sizeof bundle->secret);
+        memcpy(bundle->admin_sha256, a->admin_sha256, sizeof bundle->admin_sha256);
+        if (a->has_secret)
+            link_bundle_set_secret(bundle, a->secret);
         *peers = a->peers;
         rc = link_identity_check(id, err);
     }

@@ -2,14 +2,19 @@
  *
  *   question  {"token":"<id>","body":"<base64url>","mac":"<base64url>"}
  *     body    {"format":1,"csr":"PEM","link_key":"<base64url>","incarnation":"<hex>",
- *              "raft_id":"<hex>","node":4,"peer_address":"host:port","nonce":"<base64url>"}
+ *              "raft_id":"<hex>","node":4,"peer_address":"host:port","nonce":"<base64url>",
+ *              "proof":"<base64url>"}
  *   answer    {"body":"<base64url>","mac":"<base64url>"}
- *     body {"format":1,"cluster_id":"..","node":4,"ca":"PEM","cert":"PEM","secret":"<base64url>",
- *              "peers":[..],"nonce":"<base64url>"}
+ *     body    {"format":1,"cluster_id":"..","node":4,"ca":"PEM","cert":"PEM",
+ *              "admin_token_sha256":"<base64url>","peers":[..],"nonce":"<base64url>"}
  *
- * Both are authenticated by the token's secret (link_token_mac), which never travels; the cluster's
- * secret in the answer is sealed with a key made of it (secretbox). The nonce ties the answer to
- * the question. */
+ * Both are authenticated by the token's secret (link_token_mac). The cluster stores only its
+ * SHA-256, and recovers it from the proof, like the ClientKey of SCRAM (RFC 5802): the proof is the
+ * secret XOR a MAC of the nonce under that digest. The nonce ties the answer to the question.
+ *
+ * Release 0.7.0 sends no proof. Until the level has risen from that release, the answer has
+ * "secret" in place of the admin token's digest: what that token is made of, sealed with a key
+ * that is derived from the join token (secretbox). */
 #ifndef IDENTITY_JOIN_H
 #define IDENTITY_JOIN_H
 
@@ -32,7 +37,8 @@ struct join_answer {
     char cluster_id[64];
     int32_t node_id;
     char ca_cert_pem[LINK_PEM_MAX], cert_pem[LINK_PEM_MAX];
-    uint8_t secret[32]; /* the cluster's */
+    bool has_secret; /* as in struct link_bundle, but only one of the next two is set */
+    uint8_t admin_sha256[32], secret[32];
     struct cluster_peers peers;
     uint8_t nonce[JOIN_NONCE_BYTES];
 };
@@ -41,6 +47,9 @@ void join_question_write(const struct link_token *t, const struct join_question 
                          struct bytes *out);
 /* In two steps, because the secret is found by the token's id. ERR_INVALID: not of this form. */
 int join_question_token(struct slice text, char id[24], struct err *err);
+/* Recovers the token's secret from the proof. ERR_DENIED: it does not have this digest. */
+int join_question_secret(struct slice text, const uint8_t sha256[32], uint8_t secret[32],
+                         struct err *err);
 /* ERR_DENIED: the MAC is not of this token. */
 int join_question_read(const struct link_token *t, struct slice text, struct join_question *out,
                        struct err *err);

@@ -106,6 +106,26 @@ static void put_outer(const struct link_token *t, int who, struct json_writer *w
 
 /* ---- The question ---- */
 
+/* Turns the token's secret into the proof, and back. */
+static void apply_proof_mask(const uint8_t sha256[32], const uint8_t nonce[JOIN_NONCE_BYTES],
+                             uint8_t value[32])
+{
+    uint8_t mask[32];
+    crypto_auth_hmacsha256(mask, nonce, JOIN_NONCE_BYTES, sha256);
+    for (size_t i = 0; i < sizeof mask; i++)
+        value[i] ^= mask[i];
+}
+
+static void put_proof(struct json_writer *w, const struct link_token *t,
+                      const struct join_question *q)
+{
+    uint8_t sha256[32], proof[32];
+    crypto_hash_sha256(sha256, t->secret, sizeof t->secret);
+    memcpy(proof, t->secret, sizeof proof);
+    apply_proof_mask(sha256, q->nonce, proof);
+    json_member_base64url(w, "proof", proof, sizeof proof);
+}
+
 void join_question_write(const struct link_token *t, const struct join_question *q,
                          struct bytes *out)
 {
@@ -123,6 +143,7 @@ void join_question_write(const struct link_token *t, const struct join_question 
     json_put_int(&w, q->node_id);
     json_member_cstr(&w, "peer_address", q->peer_address);
     json_member_base64url(&w, "nonce", q->nonce, sizeof q->nonce);
+    put_proof(&w, t, q);
     json_end_object(&w);
     json_writer_init(&w, out);
     json_begin_object(&w);
@@ -140,6 +161,30 @@ int join_question_token(struct slice text, char id[24], struct err *err)
     form_close(&f);
     return bad ? err_set(err, ERR_INVALID, "a join request must be {\"token\", \"body\", \"mac\"}")
                : 0;
+}
+
+int join_question_secret(struct slice text, const uint8_t sha256[32], uint8_t secret[32],
+                         struct err *err)
+{
+    struct form outer, inner;
+    uint8_t mac[MAC_BYTES], nonce[JOIN_NONCE_BYTES] = {0}, digest[32];
+    memset(secret, 0, 32);
+    form_open(&outer, text);
+    form_open(&inner, form_inner(&outer, mac));
+    form_bytes(&inner, "nonce", nonce, sizeof nonce);
+    form_bytes(&inner, "proof", secret, 32);
+    bool has_proof = !inner.bad;
+    form_close(&inner);
+    form_close(&outer);
+    if (!has_proof)
+        return err_set(err, ERR_DENIED,
+                       "the join request has no proof of its token: a node must run release 0.8.0 "
+                       "or a later one to join this cluster");
+    apply_proof_mask(sha256, nonce, secret);
+    crypto_hash_sha256(digest, secret, 32);
+    if (sodium_memcmp(digest, sha256, sizeof digest) != 0)
+        return err_set(err, ERR_DENIED, "the join was not made with this token");
+    return 0;
 }
 
 static bool question_fields(struct slice text, struct join_question *out)
@@ -184,16 +229,21 @@ int join_question_read(const struct link_token *t, struct slice text, struct joi
 
 /* ---- The answer ---- */
 
+static void put_secret(struct json_writer *w, const struct link_token *t, const uint8_t secret[32])
+{
+    uint8_t key[crypto_secretbox_KEYBYTES];
+    uint8_t box[crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES + 32];
+    seal_key(t, key);
+    randombytes_buf(box, crypto_secretbox_NONCEBYTES);
+    crypto_secretbox_easy(box + crypto_secretbox_NONCEBYTES, secret, 32, box, key);
+    sodium_memzero(key, sizeof key);
+    json_member_base64url(w, "secret", box, sizeof box);
+}
+
 void join_answer_write(const struct link_token *t, const struct join_answer *a, struct bytes *out)
 {
     struct bytes inner = {0}, peers = {0};
     struct json_writer w;
-    uint8_t key[crypto_secretbox_KEYBYTES];
-    uint8_t box[crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES + sizeof a->secret];
-    seal_key(t, key);
-    randombytes_buf(box, crypto_secretbox_NONCEBYTES);
-    crypto_secretbox_easy(box + crypto_secretbox_NONCEBYTES, a->secret, sizeof a->secret, box, key);
-    sodium_memzero(key, sizeof key);
     peers_write(&a->peers, &peers);
     json_writer_init(&w, &inner);
     json_begin_object(&w);
@@ -204,7 +254,10 @@ void join_answer_write(const struct link_token *t, const struct join_answer *a, 
     json_put_int(&w, a->node_id);
     json_member_cstr(&w, "ca", a->ca_cert_pem);
     json_member_cstr(&w, "cert", a->cert_pem);
-    json_member_base64url(&w, "secret", box, sizeof box);
+    if (a->has_secret)
+        put_secret(&w, t, a->secret);
+    else
+        json_member_base64url(&w, "admin_token_sha256", a->admin_sha256, sizeof a->admin_sha256);
     json_name(&w, "peers");
     json_put_raw(&w, bytes_slice(&peers));
     json_member_base64url(&w, "nonce", a->nonce, sizeof a->nonce);
@@ -243,7 +296,10 @@ static bool answer_fields(const struct link_token *t, struct slice text, struct 
     form_copy(&f, "ca", out->ca_cert_pem, sizeof out->ca_cert_pem);
     form_copy(&f, "cert", out->cert_pem, sizeof out->cert_pem);
     form_bytes(&f, "nonce", out->nonce, sizeof out->nonce);
-    bool ok = !f.bad && open_secret(t, &f, out->secret);
+    out->has_secret = !f.bad && json_get(&f.doc, 0, "secret") != JSON_NONE;
+    if (!out->has_secret)
+        form_bytes(&f, "admin_token_sha256", out->admin_sha256, sizeof out->admin_sha256);
+    bool ok = !f.bad && (!out->has_secret || open_secret(t, &f, out->secret));
     uint32_t peers = f.bad ? JSON_NONE : json_get(&f.doc, 0, "peers");
     ok = ok && peers != JSON_NONE && !peers_read(json_raw(&f.doc, peers), &out->peers, &err);
     form_close(&f);

@@ -56,3 +56,13 @@ int secret_file_admin_token(const char *path, uint8_t secret[32], struct err *er
     sodium_memzero(line, sizeof line);
     return rc == 0 ? 0 : err_wrap(err, "admin-token-file");
 }
+
+int secret_file_admin_digest(const char *path, struct link_bundle *b, struct err *err)
+{
+    uint8_t secret[TOKEN_BYTES];
+    int rc = secret_file_admin_token(path, secret, err);
+    if (rc == 0)
+        link_bundle_set_admin(b, secret);
+    sodium_memzero(secret, sizeof secret);
+    return rc;
+}

@@ -159,22 +159,39 @@ static int write_conf(int dir_fd, const struct link_bundle *b, const struct link
     return rc;
 }
 
-/* The token of an earlier cluster: the secret that the first voters share is made of it. */
-static int take_token(const char *path, struct link_bundle *b, size_t n, struct err *err)
+static int read_token(const char *path, uint8_t secret[32], struct err *err)
 {
     char text[128] = "";
-    uint8_t secret[sizeof b->secret];
     size_t got = 0;
     int rc = secret_file_line(path, text, sizeof text, err);
-    if (rc != 0)
-        return rc;
-    if (!base64url_get(slice_str(text), secret, sizeof secret, &got) || got != sizeof secret)
-        return err_set(err, ERR_INVALID, "%s does not contain a Writ cluster token", path);
-    for (size_t i = 0; i < n; i++)
-        memcpy(b[i].secret, secret, sizeof secret);
-    sodium_memzero(secret, sizeof secret);
+    if (rc == 0 && (!base64url_get(slice_str(text), secret, 32, &got) || got != 32))
+        rc = err_set(err, ERR_INVALID, "%s does not contain a Writ cluster token", path);
     sodium_memzero(text, sizeof text);
-    return 0;
+    return rc;
+}
+
+/* The admin token is that of an earlier cluster, or a new one. The bundles get only its digest. */
+static int choose_token(const char *path, uint8_t secret[32], struct link_bundle *b, size_t n,
+                        struct err *err)
+{
+    int rc = 0;
+    if (path)
+        rc = read_token(path, secret, err);
+    else
+        randombytes_buf(secret, 32);
+    for (size_t i = 0; i < n && rc == 0; i++)
+        link_bundle_set_admin(&b[i], secret);
+    return rc;
+}
+
+static int write_token(int dir_fd, const uint8_t secret[32], struct err *err)
+{
+    char line[LINK_TOKEN_TEXT_SIZE];
+    link_token_text(secret, line);
+    line[sizeof line - 1] = '\n';
+    int rc = small_file_store(dir_fd, ADMIN_TOKEN_FILE, 0600, slice_of(line, sizeof line), err);
+    sodium_memzero(line, sizeof line);
+    return rc;
 }
 
 static int make(const struct link_voter *voter, size_t n, const struct init_options *w,
@@ -187,9 +204,10 @@ static int make(const struct link_voter *voter, size_t n, const struct init_opti
     if (dir_fd < 0)
         return err_set(err, ERR_IO, "%s cannot be opened: %s", out, strerror(errno));
     struct link_bundle *b = mem_zalloc(n, sizeof *b);
+    uint8_t secret[32];
     int rc = link_bundles_make(voter, n, b, err);
-    if (!rc && w->token_file)
-        rc = take_token(w->token_file, b, n, err);
+    if (!rc)
+        rc = choose_token(w->token_file, secret, b, n, err);
     for (size_t i = 0; i < n; i++) {
         b[i].await_restore = w->restore;
         b[i].is_standby = w->standby;
@@ -198,6 +216,9 @@ static int make(const struct link_voter *voter, size_t n, const struct init_opti
         rc = write_bundle(dir_fd, &b[i], err);
     for (size_t i = 0; i < n && !rc; i++)
         rc = write_conf(dir_fd, &b[i], &voter[i], w, i, err);
+    if (!rc && !w->token_file)
+        rc = write_token(dir_fd, secret, err);
+    sodium_memzero(secret, sizeof secret);
     for (size_t i = 0; i < n && !rc; i++)
         printf("%s/node-%d.bundle\n", out, b[i].identity.node_id);
     if (!rc && fflush(stdout) == 0 && !w->hosts_n)

@@ -140,6 +140,8 @@ void net_resume(struct net *n, uint64_t conn);
 void net_warmed(struct net *n, uint64_t conn);
 /* Closes the files from which nothing is being sent: a removed one keeps its space until then. */
 void net_close_files(struct net *n);
+/* Closes the connections of nodes whose keys are no longer accepted (tls_set_key_check). */
+void net_check_node_keys(struct net *n);
 bool net_is_node(const struct net *n, uint64_t conn); /* a follower, not a client */
 /* Since when the answers that it is being sent have waited for the disk, thread_clock_ns; 0: they
  * have not. A client's patience is for the whole answer, however many ranges that has. */

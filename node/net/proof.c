@@ -63,3 +63,12 @@ bool conn_prove_on(struct conn *c)
     conn_mark(c);
     return true;
 }
+
+void net_check_node_keys(struct net *n)
+{
+    for (uint32_t i = 0; i < n->slots_n; i++) {
+        struct conn *c = n->slot[i];
+        if (c && c->kind != CONN_CLIENT && c->tls && !tls_key_is_accepted(c->tls))
+            conn_kill(c, "the node was removed or replaced");
+    }
+}

@@ -19,6 +19,7 @@ enum { READ_AHEAD_BYTES = 4 * (TLS_RECORD_BYTES + 256) }; /* several records wit
 
 struct tls {
     SSL_CTX *accepting, *dialling;
+    struct tls_key_check key_check;
 };
 
 /* ---- Names ---- */
@@ -55,6 +56,16 @@ static bool is_wrong_clock(const X509 *own, int why)
             X509_cmp_current_time(X509_get0_notAfter(own)) < 0);
 }
 
+static bool accepts_key(const struct tls_session *s, int32_t node)
+{
+    return !s->key_check.accepts || s->key_check.accepts(s->key_check.arg, node, s->key_sha256);
+}
+
+bool tls_key_is_accepted(const struct tls_session *s)
+{
+    return s->node == TLS_ANY_NODE || accepts_key(s, s->node);
+}
+
 /* Within the handshake, so that the other side hears of a refusal by an alert. */
 static int on_verify(int ok, X509_STORE_CTX *store)
 {
@@ -67,11 +78,15 @@ static int on_verify(int ok, X509_STORE_CTX *store)
         return ok;
     struct tls_session *s = SSL_get_app_data(ssl);
     int32_t node;
-    if (!node_of(X509_STORE_CTX_get_current_cert(store), &node)) {
+    const X509 *cert = X509_STORE_CTX_get_current_cert(store);
+    if (!node_of(cert, &node) || X509_pubkey_digest(cert, EVP_sha256(), s->key_sha256, NULL) != 1) {
         snprintf(s->why, sizeof s->why, "the certificate is not a node's");
     } else if (s->meant != TLS_ANY_NODE && node != s->meant) {
         snprintf(s->why, sizeof s->why,
                  "the certificate belongs to node %d, but node %d was expected", node, s->meant);
+    } else if (!accepts_key(s, node)) {
+        (void)snprintf(s->why, sizeof s->why,
+                       "node %d is not a member, or has registered another key", node);
     } else {
         s->node = node;
         return 1;
@@ -194,6 +209,7 @@ int tls_renew(struct tls *t, const char *ca_cert_pem, const char *cert_pem, cons
     int rc = tls_new(&now, ca_cert_pem, cert_pem, key_pem, node_id, err);
     if (rc)
         return rc;
+    now->key_check = t->key_check;
     *t = *now;
     *now = before; /* sessions hold what they began with */
     tls_free(now);
@@ -207,6 +223,11 @@ void tls_free(struct tls *t)
     SSL_CTX_free(t->accepting);
     SSL_CTX_free(t->dialling);
     mem_free(t);
+}
+
+void tls_set_key_check(struct tls *t, struct tls_key_check check)
+{
+    t->key_check = check;
 }
 
 /* ---- Sessions ---- */
@@ -228,6 +249,7 @@ static struct tls_session *session(SSL_CTX *ctx, int fd, int32_t meant)
 struct tls_session *tls_accept(struct tls *t, int fd)
 {
     struct tls_session *s = session(t->accepting, fd, TLS_ANY_NODE);
+    s->key_check = t->key_check;
     SSL_set_accept_state(s->ssl);
     return s;
 }
@@ -235,6 +257,7 @@ struct tls_session *tls_accept(struct tls *t, int fd)
 struct tls_session *tls_connect(struct tls *t, int fd, int32_t node)
 {
     struct tls_session *s = session(t->dialling, fd, node);
+    s->key_check = t->key_check;
     SSL_set_connect_state(s->ssl);
     return s;
 }

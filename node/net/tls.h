@@ -28,10 +28,20 @@ int tls_renew(struct tls *t, const char *ca_cert_pem, const char *cert_pem, cons
               int32_t node_id, struct err *err);
 void tls_free(struct tls *t);
 
+/* Decides whether the holder of a key, given as the SHA-256 of its public half, is that node. */
+struct tls_key_check {
+    bool (*accepts)(void *arg, int32_t node, const uint8_t key_sha256[32]);
+    void *arg;
+};
+/* For sessions that begin from now on. Without a check, the certificate alone decides. */
+void tls_set_key_check(struct tls *t, struct tls_key_check check);
+
 struct tls_session {
     struct ssl_st *ssl;
-    int32_t meant; /* the other side must be this node; TLS_ANY_NODE: any of the cluster */
-    int32_t node;  /* whose certificate was shown; after the handshake */
+    int32_t meant;          /* the other side must be this node; TLS_ANY_NODE: any of the cluster */
+    int32_t node;           /* whose certificate was shown; after the handshake */
+    uint8_t key_sha256[32]; /* likewise, of the key in that certificate */
+    struct tls_key_check key_check;
     /* What the call that said EAGAIN waits for, when it is not what its name says. */
     bool read_wants_write, write_wants_read;
     /* The last read found nothing more: poll knows the rest. Else there may be bytes that have been
@@ -47,6 +57,8 @@ struct tls_session {
 /* The descriptor stays the caller's. */
 struct tls_session *tls_accept(struct tls *t, int fd);
 struct tls_session *tls_connect(struct tls *t, int fd, int32_t node);
+/* Repeats the check of the other side's key. True until the handshake has shown one. */
+bool tls_key_is_accepted(const struct tls_session *s);
 /* Whether the other side's first message of the handshake has been accepted. */
 bool tls_has_hello(const struct tls_session *s);
 /* To a server outside the cluster. The context decides whom to trust. */

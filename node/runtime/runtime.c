@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/access/node_keys.h"
 #include "disk/limits.h"
 #include "disk/volume.h"
 #include "kafka/kafka.h"
@@ -212,9 +213,18 @@ static uint32_t answer_max_bytes(const struct broker_config *k)
     return n < INT32_MAX ? (uint32_t)n : INT32_MAX;
 }
 
+static bool accepts_node(void *arg, int32_t node, const uint8_t key_sha256[32])
+{
+    const struct runtime *rt = arg;
+    const struct view *v = broker_view(rt->broker);
+    return v && view_accepts_node(v, node, key_sha256);
+}
+
 static void init_net(struct runtime *rt)
 {
     const struct runtime_config *k = &rt->config;
+    if (rt->tls)
+        tls_set_key_check(rt->tls, (struct tls_key_check){accepts_node, rt});
     int64_t most = connections_ceiling(k->max_connections) + CONNECTIONS_UNCOUNTED;
     struct net_config config = {
         .max_connections = most < NET_CLIENTS_MAX ? (uint32_t)most : NET_CLIENTS_MAX,

@@ -25,6 +25,16 @@ void runtime_step(struct runtime *rt, struct event *ev)
     rt->stats.steps++;
 }
 
+/* Takes the reference. Views share their array of nodes until a node changes. */
+static void take_view(struct runtime *rt, const struct view *view)
+{
+    const struct view *before = broker_view(rt->broker);
+    bool have_nodes_changed = !before || before->node != view->node;
+    runtime_step(rt, &(struct event){.kind = EVENT_VIEW, .view = view});
+    if (have_nodes_changed)
+        net_check_node_keys(rt->net);
+}
+
 static void give_report(struct runtime *rt, const struct inbox_message *m)
 {
     void (*call)(void *arg, const struct report *r) =
@@ -170,9 +180,8 @@ void runtime_receive(void *arg, const struct inbox_message *m)
         ev.tier_op = m->p;
         break;
     case MESSAGE_VIEW:
-        ev.kind = EVENT_VIEW;
-        ev.view = m->p;
-        break;
+        take_view(rt, m->p);
+        return;
     case MESSAGE_ANSWER:
         rt->asks_under_way--;
         ev.kind = EVENT_CATALOGUE;

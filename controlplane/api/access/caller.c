@@ -4,6 +4,7 @@
 #include "api/access/sessions.h"
 
 #include "base/codec.h"
+#include "catalogue/access/node_keys.h"
 #include "catalogue/development.h"
 
 #include <openssl/crypto.h>
@@ -21,8 +22,8 @@ static struct slice credentials(struct slice field, struct slice scheme)
     return slice_of(field.p + from, field.n - from);
 }
 
-/* Checks for the admin token: the one in the data directory at startup, or its replacement if it
- * has been changed. The previous token also stays valid for a while. */
+/* Checks for the admin token: the one that the catalogue records, or else the one that the data
+ * directory named at startup. The previous token also stays valid for a while. */
 static bool is_admin(const struct api_ctx *x, const uint8_t digest[SHA256_DIGEST_LENGTH])
 {
     const struct view_secrets *s = &x->view->secrets;
@@ -63,7 +64,27 @@ static bool enter_by_session(const struct api_ctx *x, struct caller *c)
            enter_without_login(x, c);
 }
 
-/* Accepts the admin token, a named token, or the token of an operation. */
+/* Accepts the admin token, or a node's token that stands for it. This node's own token is accepted
+ * even before the node has registered, so that its status can be read without a majority. */
+static bool enter_as_root(const struct api_ctx *x, const uint8_t digest[SHA256_DIGEST_LENGTH],
+                          struct caller *c)
+{
+    const struct api_config *config = &x->api->config;
+    const uint8_t *admin_sha256 = digest;
+    uint64_t holder = 0;
+    const struct node_token *token = view_node_token(x->view, digest, &holder);
+    if (token)
+        admin_sha256 = token->admin_sha256;
+    else if (CRYPTO_memcmp(digest, config->own_token_sha256, SHA256_DIGEST_LENGTH) == 0)
+        admin_sha256 = config->token_sha256;
+    if (!is_admin(x, admin_sha256) || !caller_enter(c, CALLER_TOKEN, SLICE_LIT("admin")))
+        return false;
+    memcpy(c->credential.sha256, admin_sha256, SHA256_DIGEST_LENGTH);
+    c->credential.rev = holder;
+    return true;
+}
+
+/* Accepts the admin token, a node's token, a named token, or the token of an operation. */
 static bool enter_by_token(struct api_ctx *x, struct slice text, struct caller *c)
 {
     const struct slice prefix = SLICE_LIT(SEAL_OPERATION_PREFIX);
@@ -72,10 +93,8 @@ static bool enter_by_token(struct api_ctx *x, struct slice text, struct caller *
         api_enter_sealed(x, SEAL_OPERATION, slice_of(text.p + prefix.n, text.n - prefix.n), c))
         return true;
     SHA256(text.p, text.n, digest);
-    if (is_admin(x, digest) && caller_enter(c, CALLER_TOKEN, SLICE_LIT("admin"))) {
-        memcpy(c->credential.sha256, digest, sizeof digest);
+    if (enter_as_root(x, digest, c))
         return true;
-    }
     const struct view_token *t = view_token_by_digest(x->view, digest);
     if (t && !view_token_is_good(t, x->call->now_ms))
         x->over = t;

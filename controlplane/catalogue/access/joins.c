@@ -8,17 +8,24 @@
 
 #include <string.h>
 
+bool join_secret_read(struct slice column, struct join_secret *out)
+{
+    out->is_digest = column.n == 1 + TOKEN_SECRET_BYTES && column.p[0] == TOKEN_DIGEST_MARK;
+    if (out->is_digest)
+        column = slice_from(column, 1);
+    if (column.n != TOKEN_SECRET_BYTES)
+        return false;
+    memcpy(out->bytes, column.p, TOKEN_SECRET_BYTES);
+    return true;
+}
+
 bool catalogue_join_secret(struct catalogue *c, struct slice token_id, int64_t now_ms,
-                           uint8_t secret[32], int32_t *node_id)
+                           struct join_secret *out)
 {
     struct row row = row_new(TABLE_TOKEN);
     row.cell[TOKEN_ID].b = token_id;
     bool found = rows_get(&c->rows, &row, &c->scratch) && row.cell[TOKEN_EXPIRES].i > now_ms &&
-                 row.cell[TOKEN_SECRET].b.n == TOKEN_SECRET_BYTES;
-    if (found) {
-        memcpy(secret, row.cell[TOKEN_SECRET].b.p, TOKEN_SECRET_BYTES);
-        *node_id = (int32_t)row.cell[TOKEN_NODE].i;
-    }
+                 join_secret_read(row.cell[TOKEN_SECRET].b, out);
     arena_reset(&c->scratch);
     return found;
 }

@@ -7,45 +7,77 @@
 
 #include <sodium.h>
 
-static void token_digest(struct slice secret, uint8_t out[SECRETS_BYTES])
+void secrets_token_digest(const uint8_t secret[SECRETS_BYTES], uint8_t out[SECRETS_BYTES])
 {
     struct bytes text = {0};
-    base64url_add(&text, secret);
+    base64url_add(&text, slice_of(secret, SECRETS_BYTES));
     crypto_hash_sha256(out, text.p, text.n);
     explicit_bzero(text.p, text.n);
     bytes_free(&text);
+}
+
+static void view_admin_token(struct catalogue *c, struct view_secrets *out)
+{
+    struct row r;
+    bool is_digest = meta_get(c, meta_name(META_KEY_ADMIN_DIGEST), &r);
+    if ((!is_digest && !meta_get(c, SECRETS_TOKEN, &r)) ||
+        r.cell[META_CONTENT].b.n != 2 * SECRETS_BYTES)
+        return;
+    const uint8_t *both = r.cell[META_CONTENT].b.p;
+    out->token_set = true;
+    out->has_node_keys = is_digest;
+    if (is_digest)
+        memcpy(out->token_sha256, both, SECRETS_BYTES);
+    else
+        secrets_token_digest(both, out->token_sha256);
+    memcpy(out->token_before_sha256, both + SECRETS_BYTES, SECRETS_BYTES);
+    out->token_before_until_ms = r.cell[META_NUMBER].i;
 }
 
 void secrets_view(struct catalogue *c, struct view_secrets *out)
 {
     struct row r;
     *out = (struct view_secrets){0};
-    if (meta_get(c, SECRETS_TOKEN, &r) && r.cell[META_CONTENT].b.n == 2 * SECRETS_BYTES) {
-        struct slice both = r.cell[META_CONTENT].b;
-        out->token_set = true;
-        token_digest(slice_of(both.p, SECRETS_BYTES), out->token_sha256);
-        memcpy(out->token_before_sha256, both.p + SECRETS_BYTES, SECRETS_BYTES);
-        out->token_before_until_ms = r.cell[META_NUMBER].i;
-    }
+    view_admin_token(c, out);
+    out->is_exposed = meta_number(c, meta_name(META_KEY_SESSION_SECRET), 0) != 0;
     if (meta_get(c, SECRETS_NEXT, &r))
         out->authority_step = (int)r.cell[META_NUMBER].i;
     if (meta_get(c, SECRETS_NEXT_ID, &r) && r.cell[META_CONTENT].b.n < sizeof out->authority_next)
         memcpy(out->authority_next, r.cell[META_CONTENT].b.p, r.cell[META_CONTENT].b.n);
 }
 
-void secrets_derive_ticket_key(struct slice authority_key_pem, uint8_t out[32])
+void secrets_derive_proof_secret(struct slice authority_key_pem, uint8_t out[32])
 {
     static const uint8_t purpose[crypto_auth_hmacsha256_KEYBYTES] = "tickets";
     crypto_auth_hmacsha256(out, authority_key_pem.p, authority_key_pem.n, purpose);
 }
 
-bool secrets_ticket_key(struct catalogue *c, uint8_t out[32])
+bool secrets_proof_secret(struct catalogue *c, uint8_t out[32])
 {
     struct row r;
     if (!meta_get(c, "ca_key", &r) || r.cell[META_CONTENT].b.n == 0)
         return false;
-    secrets_derive_ticket_key(r.cell[META_CONTENT].b, out);
+    secrets_derive_proof_secret(r.cell[META_CONTENT].b, out);
     return true;
+}
+
+bool secrets_ticket_key(struct catalogue *c, uint8_t out[32])
+{
+    struct row r;
+    uint8_t base[SECRETS_BYTES];
+    if (!secrets_proof_secret(c, base))
+        return false;
+    if (meta_get(c, meta_name(META_KEY_SESSION_SECRET), &r) && r.cell[META_CONTENT].b.n > 0)
+        crypto_auth_hmacsha256(out, r.cell[META_CONTENT].b.p, r.cell[META_CONTENT].b.n, base);
+    else
+        memcpy(out, base, sizeof base);
+    explicit_bzero(base, sizeof base);
+    return true;
+}
+
+const uint8_t *view_proof_secret(const struct view *v)
+{
+    return full_of(v)->has_ticket_key ? full_of(v)->proof_secret : NULL;
 }
 
 const uint8_t *view_ticket_key(const struct view *v)

@@ -16,14 +16,20 @@ enum authority_step {
 /* What a view holds of the secrets: enough to recognize one that is presented. */
 struct view_secrets {
     bool token_set; /* false: the admin token is the one in the data directory */
+    /* The catalogue has only the admin token's digest, and nodes have tokens of their own. */
+    bool has_node_keys;
     uint8_t token_sha256[32], token_before_sha256[32];
-    int64_t token_before_until_ms;
+    int64_t token_before_until_ms; /* 0: the admin token has never been rotated */
+    /* A node was removed or replaced, and REQUEST_SECRETS_RENEW has not followed yet. */
+    bool is_exposed;
     int authority_step;
     char authority_next[25]; /* its digest as used in join tokens, or "" */
 };
 
-/* Rows of `meta`. SECRETS_TOKEN holds the token's secret, the SHA-256 of the previous token, and
- * the time until which that one is valid. SECRETS_NEXT holds the next authority's certificate
+/* Rows of `meta`. META_KEY_ADMIN_DIGEST holds the SHA-256 of the admin token, that of the previous
+ * one, and the time until which that one is valid. Before FEATURE_NODE_KEYS, SECRETS_TOKEN takes
+ * its place, with the token's secret instead of the first digest. META_KEY_SESSION_SECRET holds
+ * random bytes (ticket_key.h) and is_exposed. SECRETS_NEXT holds the next authority's certificate
  * and the rotation step. The other two hold its key, and the digest by which join tokens
  * identify it. */
 #define SECRETS_TOKEN    "admin_token"
@@ -35,5 +41,7 @@ enum { SECRETS_BYTES = 32 };
 struct catalogue;
 
 void secrets_view(struct catalogue *c, struct view_secrets *out);
+/* The SHA-256 of the token that is made of `secret`. */
+void secrets_token_digest(const uint8_t secret[SECRETS_BYTES], uint8_t out[SECRETS_BYTES]);
 
 #endif

@@ -1,4 +1,5 @@
 /* How long the credential with which a caller has authenticated remains valid. */
+#include "catalogue/access/node_keys.h"
 #include "catalogue/access/sessions.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/access/users.h"
@@ -36,6 +37,8 @@ const char *view_caller_revoked(const struct view *v, const struct caller *c)
         return "the session has ended";
     switch (c->via) {
     case CALLER_TOKEN:
+        if (c->credential.rev != 0 && !view_has_token_holder(v, c->credential.rev))
+            return "the token's node was removed or replaced";
         return admin_token_is_current(v, c) || has_digest(c, v->secrets.token_before_sha256)
                    ? NULL
                    : "the admin token was replaced";

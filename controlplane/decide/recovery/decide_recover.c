@@ -2,6 +2,7 @@
  * replicas, and a topic that lost some records its previous count (view_topic.replicas_wanted). */
 #include "base/minmax.h"
 #include "catalogue/tier/tier_rows.h"
+#include "decide/access/decide_node_keys.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
 #include "decide/decisions.h"
@@ -177,6 +178,8 @@ static void put_nodes(struct plan *p)
         facts_put(&p->facts, &row, row.rev);
     }
     history_note_lost(p, LOST_BY_RECOVERY, 0);
+    if (lists[0].n > 0)
+        secrets_note_exposed(p);
     plan_add_detail(p, ",\"survivors\":[%s],\"lost\":[%s]", bytes_cstr(&lists[1]),
                     bytes_cstr(&lists[0]));
     bytes_free(&lists[0]);

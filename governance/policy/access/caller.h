@@ -19,7 +19,7 @@ enum {
 
 enum caller_via {
     CALLER_LISTENER, /* not authenticated */
-    CALLER_TOKEN,    /* the cluster's own admin token: root */
+    CALLER_TOKEN,    /* the admin token, or a node's token: root */
     CALLER_SOCKET,   /* the socket in the data directory: root */
     CALLER_NAMED_TOKEN,
     CALLER_SCRAM_SHA_256,
@@ -34,8 +34,8 @@ enum caller_via {
  * when the credential does (view_caller_revoked). Only the node that checked it has this:
  * caller_write omits it. */
 struct caller_credential {
-    uint8_t sha256[32]; /* of the admin token or a named token */
-    uint64_t rev;       /* of a password: view_credential.rev */
+    uint8_t sha256[32]; /* of a named token, or of the admin token, also for a node's token */
+    uint64_t rev;       /* of a password: view_credential.rev; of a node's token: its holder */
     int hash;           /* of a password: enum scram_hash */
     int64_t expires_ms; /* of an issuer's token or a session, as Unix time; 0: never */
     uint64_t

@@ -575,7 +575,8 @@ void login_view_moved(struct broker *b)
     while ((c = idmap_next(&b->sessions.conns, &at))) {
         if (c->closing || !(c->by_api || c->by_gateway || passwords_changed) || review(b, c))
             continue;
-        if (c->caller.credential.rev && view_caller_revoked(b->view, &c->caller))
+        if (c->caller.credential.rev && !caller_is_root(&c->caller) &&
+            view_caller_revoked(b->view, &c->caller))
             passwords++;
         else
             others++;

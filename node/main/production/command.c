@@ -195,11 +195,11 @@ static int check_unused(const char *path, struct err *err)
 }
 
 /* Without an administrator, the operator needs the admin token. */
-static void make_login(struct production *p, struct link_production *out)
+static void make_login(struct production *p, const uint8_t secret[32], struct link_production *out)
 {
     if (p->o.restore || p->o.standby) {
         struct bytes *token = add_output(p, "admin", ".token", 0600);
-        base64url_add(token, slice_of(p->bundle[0].secret, sizeof p->bundle[0].secret));
+        base64url_add(token, slice_of(secret, 32));
         bytes_add_u8(token, '\n');
         return;
     }
@@ -235,18 +235,21 @@ static int make_bundles(struct production *p, struct err *err)
         (void)snprintf(voter[i].address, sizeof voter[i].address, "%.250s:%d", o->host[i].address,
                        INIT_PEER_PORT);
     }
+    uint8_t secret[32];
     int rc = link_bundles_make(voter, o->hosts_n, p->bundle, err);
-    if (rc == 0 && o->token_file)
-        rc = secret_file_admin_token(o->token_file, p->bundle[0].secret, err);
     if (rc != 0)
         return rc;
-    make_login(p, &production);
+    randombytes_buf(secret, sizeof secret);
+    if (o->token_file && (rc = secret_file_admin_token(o->token_file, secret, err)) != 0)
+        return rc;
+    make_login(p, secret, &production);
     for (size_t i = 0; i < o->hosts_n; i++) {
-        memmove(p->bundle[i].secret, p->bundle[0].secret, sizeof p->bundle[i].secret);
+        link_bundle_set_admin(&p->bundle[i], secret);
         p->bundle[i].await_restore = o->restore;
         p->bundle[i].is_standby = o->standby;
         p->bundle[i].production = production;
     }
+    sodium_memzero(secret, sizeof secret);
     return 0;
 }
 
