@@ -1,4 +1,5 @@
 /* Examines a topic's name and settings, and the timestamps and keys of its records. */
+#include "policy/delivery/failure_headers.h"
 #include "policy/frameworks.h"
 #include "survey/internal.h"
 
@@ -43,13 +44,9 @@ static bool is_of_connect(const struct analysis *x)
 
 static bool has_failure_header(const struct survey_record *r)
 {
-    static const char *const starts[] = {"kafka_dlt-",          "retry_topic-",
-                                         "__connect.errors.",   "__streams.errors.",
-                                         "x-exception-message", "dead-letter-reason"};
     for (size_t k = 0; k < r->headers_n; k++)
-        for (size_t i = 0; i < sizeof starts / sizeof *starts; i++)
-            if (slice_starts(r->header[k].name, slice_str(starts[i])))
-                return true;
+        if (failure_header_is_known(r->header[k].name))
+            return true;
     return false;
 }
 

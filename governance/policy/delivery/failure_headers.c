@@ -6,10 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CONNECT_PREFIX "__connect.errors."
-
 enum field {
-    FIELD_NONE,
     FIELD_OTHER,
     FIELD_TYPE,
     FIELD_CAUSE,
@@ -19,55 +16,111 @@ enum field {
     FIELD_OFFSET,
 };
 
-static enum field connect_field(struct slice rest)
-{
-    if (slice_eq_str(rest, "exception.class.name"))
-        return FIELD_TYPE;
-    if (slice_eq_str(rest, "exception.message"))
-        return FIELD_MESSAGE;
-    if (slice_eq_str(rest, "topic"))
-        return FIELD_TOPIC;
-    if (slice_eq_str(rest, "partition"))
-        return FIELD_PARTITION;
-    return slice_eq_str(rest, "offset") ? FIELD_OFFSET : FIELD_OTHER;
-}
+enum {
+    IS_PREFIX = 1,  /* the row matches every name that begins with its own */
+    QUOTES = 2,     /* the value may repeat the record, as the message of an exception does */
+    IS_DECIMAL = 4, /* a number is text, and not a big-endian integer */
+};
 
-/* DeadLetterPublishingRecoverer begins its names with "kafka_dlt-", and @RetryableTopic with
- * "kafka_". If the key cannot be decoded, "key-" follows. */
-static enum field spring_field(struct slice rest)
-{
-    (void)slice_take(&rest, "dlt-");
-    if (slice_take(&rest, "original-")) {
-        if (slice_eq_str(rest, "topic"))
-            return FIELD_TOPIC;
-        if (slice_eq_str(rest, "partition"))
-            return FIELD_PARTITION;
-        return slice_eq_str(rest, "offset") ? FIELD_OFFSET : FIELD_OTHER;
+struct known_header {
+    struct slice name;
+    enum field field;
+    unsigned flags;
+};
+
+#define HEADER(name, field, flags)                                                                 \
+    {                                                                                              \
+        {(const uint8_t *)(name), sizeof(name) - 1}, field, flags                                  \
     }
-    (void)slice_take(&rest, "key-");
-    if (!slice_take(&rest, "exception-"))
-        return FIELD_NONE;
-    if (slice_eq_str(rest, "fqcn"))
-        return FIELD_TYPE;
-    if (slice_eq_str(rest, "cause-fqcn"))
-        return FIELD_CAUSE;
-    return slice_eq_str(rest, "message") ? FIELD_MESSAGE : FIELD_OTHER;
-}
 
-static enum field field_of(struct slice name)
+/* The names that follow Spring's prefix. Those with "key-" are about a key that cannot be decoded.
+ */
+#define SPRING_HEADERS(prefix)                                                                     \
+    HEADER(prefix "original-topic", FIELD_TOPIC, 0),                                               \
+        HEADER(prefix "original-partition", FIELD_PARTITION, 0),                                   \
+        HEADER(prefix "original-offset", FIELD_OFFSET, 0),                                         \
+        HEADER(prefix "original-", FIELD_OTHER, IS_PREFIX), SPRING_EXCEPTION(prefix),              \
+        SPRING_EXCEPTION(prefix "key-")
+#define SPRING_EXCEPTION(prefix)                                                                   \
+    HEADER(prefix "exception-fqcn", FIELD_TYPE, QUOTES),                                           \
+        HEADER(prefix "exception-cause-fqcn", FIELD_CAUSE, QUOTES),                                \
+        HEADER(prefix "exception-message", FIELD_MESSAGE, QUOTES),                                 \
+        HEADER(prefix "exception-", FIELD_OTHER, IS_PREFIX | QUOTES)
+
+/* The first row that matches applies. Case is ignored. */
+static const struct known_header known[] = {
+    /* Kafka Connect (KIP-298) */
+    HEADER("__connect.errors.topic", FIELD_TOPIC, 0),
+    HEADER("__connect.errors.partition", FIELD_PARTITION, IS_DECIMAL),
+    HEADER("__connect.errors.offset", FIELD_OFFSET, IS_DECIMAL),
+    HEADER("__connect.errors.exception.class.name", FIELD_TYPE, QUOTES),
+    HEADER("__connect.errors.exception.message", FIELD_MESSAGE, QUOTES),
+    HEADER("__connect.errors.exception.", FIELD_OTHER, IS_PREFIX | QUOTES),
+    HEADER("__connect.errors.", FIELD_OTHER, IS_PREFIX),
+    /* Kafka Streams (KIP-1034) */
+    HEADER("__streams.errors.topic", FIELD_TOPIC, 0),
+    HEADER("__streams.errors.partition", FIELD_PARTITION, IS_DECIMAL),
+    HEADER("__streams.errors.offset", FIELD_OFFSET, IS_DECIMAL),
+    HEADER("__streams.errors.exception", FIELD_TYPE, QUOTES),
+    HEADER("__streams.errors.message", FIELD_MESSAGE, QUOTES),
+    HEADER("__streams.errors.", FIELD_OTHER, IS_PREFIX | QUOTES),
+    /* Spring's DeadLetterPublishingRecoverer and @RetryableTopic */
+    SPRING_HEADERS("kafka_dlt-"),
+    SPRING_HEADERS("kafka_"),
+    HEADER("retry_topic-", FIELD_OTHER, IS_PREFIX),
+    HEADER("springDeserializerException", FIELD_OTHER, IS_PREFIX | QUOTES),
+    /* Spring Cloud Stream */
+    HEADER("x-original-topic", FIELD_TOPIC, 0),
+    HEADER("x-original-partition", FIELD_PARTITION, 0),
+    HEADER("x-original-offset", FIELD_OFFSET, 0),
+    HEADER("x-exception-", FIELD_OTHER, IS_PREFIX | QUOTES),
+    /* SmallRye, which Quarkus uses */
+    HEADER("dead-letter-topic", FIELD_TOPIC, 0),
+    HEADER("dead-letter-partition", FIELD_PARTITION, IS_DECIMAL),
+    HEADER("dead-letter-offset", FIELD_OFFSET, IS_DECIMAL),
+    HEADER("dead-letter-reason", FIELD_OTHER, QUOTES),
+    HEADER("dead-letter-cause", FIELD_OTHER, QUOTES),
+    HEADER("deserialization-failure-reason", FIELD_OTHER, QUOTES),
+    HEADER("deserialization-failure-cause", FIELD_OTHER, QUOTES),
+    HEADER("deserialization-failure-data", FIELD_OTHER, QUOTES),
+    HEADER("deserialization-failure-key-data", FIELD_OTHER, QUOTES),
+    HEADER("deserialization-failure-value-data", FIELD_OTHER, QUOTES),
+    /* Watermill, MassTransit, laravel-kafka and Wolverine */
+    HEADER("reason_poisoned", FIELD_OTHER, QUOTES),
+    HEADER("MT-Fault-Message", FIELD_OTHER, QUOTES),
+    HEADER("MT-Fault-StackTrace", FIELD_OTHER, QUOTES),
+    HEADER("kafka_throwable_message", FIELD_OTHER, QUOTES),
+    HEADER("exception-message", FIELD_OTHER, QUOTES),
+    HEADER("exception-stack", FIELD_OTHER, QUOTES),
+};
+
+/* Returns NULL for any other header. */
+static const struct known_header *find_known(struct slice name)
 {
-    if (slice_take(&name, CONNECT_PREFIX))
-        return connect_field(name);
-    if (slice_take(&name, "kafka_"))
-        return spring_field(name);
-    return slice_take(&name, "retry_topic-") || slice_take(&name, "springDeserializerException")
-               ? FIELD_OTHER
-               : FIELD_NONE;
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+        const struct known_header *k = &known[i];
+        bool has_length = name.n == k->name.n || (name.n > k->name.n && (k->flags & IS_PREFIX));
+        if (has_length && slice_eq_nocase(slice_of(name.p, k->name.n), k->name))
+            return k;
+    }
+    return NULL;
 }
 
 bool failure_header_is_known(struct slice name)
 {
-    return field_of(name) != FIELD_NONE;
+    return find_known(name) != NULL;
+}
+
+bool failure_header_may_quote(struct slice name)
+{
+    const struct known_header *k = find_known(name);
+    return k && (k->flags & QUOTES);
+}
+
+bool failure_header_names_origin(struct slice name)
+{
+    const struct known_header *k = find_known(name);
+    return k && k->field == FIELD_TOPIC;
 }
 
 bool failure_header_is_progress(struct slice name, struct slice value)
@@ -77,18 +130,17 @@ bool failure_header_is_progress(struct slice name, struct slice value)
                                           slice_eq_str(name, "retry_topic-original-timestamp"));
 }
 
-/* Connect writes decimal text, and Spring a big-endian integer of size_bytes. Returns -1 for
- * anything else. */
-static int64_t number_of(struct slice name, struct slice value, size_t size_bytes)
+/* Returns -1 unless the value is a number that fits into size_bytes. */
+static int64_t number_of(const struct known_header *k, struct slice value, size_t size_bytes)
 {
-    if (slice_starts(name, SLICE_LIT(CONNECT_PREFIX)))
+    if (k->flags & IS_DECIMAL)
         return slice_to_int(value, size_bytes == sizeof(int32_t) ? INT32_MAX : INT64_MAX);
     if (value.n != size_bytes || value.p[0] > INT8_MAX)
         return -1;
     return size_bytes == sizeof(int32_t) ? (int64_t)be32_get(value.p) : (int64_t)be64_get(value.p);
 }
 
-/* Both frameworks write the topic, the partition and the offset in this order. */
+/* All frameworks write the topic, the partition and the offset in this order. */
 static void end_origin(struct failure *f, int64_t offset)
 {
     struct failure_origin *o = &f->reading;
@@ -101,7 +153,10 @@ static void end_origin(struct failure *f, int64_t offset)
 
 void failure_read_header(struct failure *f, struct slice name, struct slice value)
 {
-    switch (field_of(name)) {
+    const struct known_header *k = find_known(name);
+    if (!k)
+        return;
+    switch (k->field) {
     case FIELD_TYPE:
         f->type = value;
         break;
@@ -115,12 +170,11 @@ void failure_read_header(struct failure *f, struct slice name, struct slice valu
         f->reading = (struct failure_origin){value, -1, -1};
         break;
     case FIELD_PARTITION:
-        f->reading.partition = number_of(name, value, sizeof(int32_t));
+        f->reading.partition = number_of(k, value, sizeof(int32_t));
         break;
     case FIELD_OFFSET:
-        end_origin(f, number_of(name, value, sizeof(int64_t)));
+        end_origin(f, number_of(k, value, sizeof(int64_t)));
         break;
-    case FIELD_NONE:
     case FIELD_OTHER:
         break;
     }

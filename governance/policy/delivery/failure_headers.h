@@ -1,5 +1,6 @@
-/* The headers in which Spring for Apache Kafka and Kafka Connect (KIP-298) describe a record that
- * has failed. They stand in for the headers writ-retry-reason and writ-retry-origin (retry.h). */
+/* The headers in which frameworks, such as Spring, Kafka Connect and Kafka Streams, describe a
+ * record that has failed. They stand in for the headers writ-retry-reason and writ-retry-origin
+ * (retry.h). One table in failure_headers.c has all their names. */
 #ifndef POLICY_FAILURE_HEADERS_H
 #define POLICY_FAILURE_HEADERS_H
 
@@ -19,6 +20,10 @@ struct failure {
 
 /* Is it a header that these frameworks add to a failed record? */
 bool failure_header_is_known(struct slice name);
+/* May its value repeat the record's contents? */
+bool failure_header_may_quote(struct slice name);
+/* Is its value the name of the topic from which the record was read? */
+bool failure_header_names_origin(struct slice name);
 /* Is it one in which Spring keeps the attempts and the delay, and does it hold only a number? */
 bool failure_header_is_progress(struct slice name, struct slice value);
 

@@ -1,6 +1,7 @@
 #include "policy/masks/hidden_headers.h"
 
 #include "policy/attachments.h"
+#include "policy/delivery/failure_headers.h"
 #include "policy/delivery/once_headers.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
@@ -35,41 +36,11 @@ bool header_marks_structured_event(struct slice name, struct slice value)
            begins_with(value, SLICE_LIT("application/cloudevents+json"));
 }
 
-/* The prefixes are those of Kafka Connect, Kafka Streams, Spring and Spring Cloud Stream. The
- * literal names are those of SmallRye, which Quarkus uses, Watermill, MassTransit,
- * laravel-kafka and Wolverine. */
 bool header_may_quote_record(struct slice name)
 {
-    const char *const names[] = {ladder_header_name[LADDER_REASON],
-                                 ladder_header_name[LADDER_REFUSED],
-                                 quarantine_header_name[QUARANTINE_PATH],
-                                 quarantine_header_name[QUARANTINE_DETAIL],
-                                 "dead-letter-reason",
-                                 "dead-letter-cause",
-                                 "deserialization-failure-reason",
-                                 "deserialization-failure-cause",
-                                 "deserialization-failure-data",
-                                 "deserialization-failure-key-data",
-                                 "deserialization-failure-value-data",
-                                 "reason_poisoned",
-                                 "MT-Fault-Message",
-                                 "MT-Fault-StackTrace",
-                                 "kafka_throwable_message",
-                                 "exception-message",
-                                 "exception-stack"};
-    static const char *const prefixes[] = {"__connect.errors.exception.",
-                                           "__streams.errors.exception",
-                                           "__streams.errors.message",
-                                           "__streams.errors.stacktrace",
-                                           "kafka_dlt-exception-",
-                                           "kafka_dlt-key-exception-",
-                                           "kafka_exception-",
-                                           "kafka_key-exception-",
-                                           "springDeserializerException",
-                                           "x-exception-"};
-    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
-        if (begins_with(name, slice_str(prefixes[i])))
-            return true;
-    return is_one_of(name, names, sizeof names / sizeof *names) ||
+    const char *const names[] = {
+        ladder_header_name[LADDER_REASON], ladder_header_name[LADDER_REFUSED],
+        quarantine_header_name[QUARANTINE_PATH], quarantine_header_name[QUARANTINE_DETAIL]};
+    return is_one_of(name, names, sizeof names / sizeof *names) || failure_header_may_quote(name) ||
            slice_eq_nocase(name, SLICE_LIT(DEAD_LETTER_PREFIX "message"));
 }
