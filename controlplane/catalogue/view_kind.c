@@ -1,9 +1,7 @@
 /* What a topic is, and how derived topics and their parents find each other. */
 #include "catalogue/internal.h"
-#include "policy/access/ownership.h"
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/quarantine.h"
-#include "policy/policy.h"
 
 enum topic_kind topic_kind_parse(struct slice name, int64_t mark, struct ladder_name *parent)
 {
@@ -35,34 +33,25 @@ const struct view_topic *view_parent(const struct view *v, const struct view_top
     return view_is_derived(t) && !t->kept_until_ms ? with_contract(v, t->parent.topic) : NULL;
 }
 
-/* A deleted ordinary topic keeps its name, and so does a prefix that another team owns. */
-static bool is_offered(const struct view *v, const struct view_topic *of, struct slice name,
-                       int rung)
-{
-    if (rung > 1)
-        return false;
-    const struct view_topic *kept = view_topic_kept(v, name);
-    const struct policy *owning = policy_owning(v->policy, v->policies_n, name);
-    return (!kept || view_is_ladder(kept)) && (!owning || owning->prefix.n <= of->name.n ||
-                                               slice_eq(owning->owner, of->contract->team));
-}
-
-/* Names of object stores and fallback names of dead letters are not reserved. */
+/* A deleted ordinary topic keeps its name, unless the contract has `retry`. */
 static struct view_resolved reserved_for(const struct view *v, struct slice name)
 {
     struct ladder_name l;
     const struct view_topic *of = ladder_name_parse(name, &l) ? with_contract(v, l.topic) : NULL;
-    if (of && of->contract->retry.n > 0)
-        return (struct view_resolved){l.rung == LADDER_DEAD ? TOPIC_DEAD_LETTERS : TOPIC_RETRY, l,
-                                      of, true, false};
+    const struct view_topic *kept = of ? view_topic_kept(v, name) : NULL;
+    if (of && (of->contract->retry.n > 0 || !kept || view_is_ladder(kept)))
+        return (struct view_resolved){.kind =
+                                          l.rung == LADDER_DEAD ? TOPIC_DEAD_LETTERS : TOPIC_RETRY,
+                                      .parent = l,
+                                      .of = of,
+                                      .hands_back = true,
+                                      .is_offered = of->contract->retry.n == 0 && l.rung <= 1};
     struct slice origin;
     const struct view_topic *rejecting =
         quarantine_name(name, &origin) ? with_contract(v, origin) : NULL;
     if (rejecting)
         return (struct view_resolved){
             .kind = TOPIC_QUARANTINE, .parent.topic = rejecting->name, .of = rejecting};
-    if (of && is_offered(v, of, name, l.rung))
-        return (struct view_resolved){.parent = l, .is_offered = true};
     return (struct view_resolved){0};
 }
 

@@ -12,6 +12,7 @@
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
 #include "decide/plan_waiting.h"
+#include "decide/reserved_names.h"
 #include "decide/standby/standby.h"
 #include "decide/webhooks/decide_webhook.h"
 
@@ -154,7 +155,8 @@ static void plan_one(struct plan *p, size_t i)
     case DOCUMENT_KINDS:
         break;
     case DOCUMENT_TOPIC:
-        if (quarantine_is_named(p, (int)i, d->document->name) ||
+        if (reserved_name_is_in_document(p, (int)i, d->document->name) ||
+            quarantine_is_named(p, (int)i, d->document->name) ||
             object_store_is_named(p, (int)i, d->document->name) ||
             ladder_is_named(p, (int)i, d->document->name))
             break;

@@ -16,6 +16,7 @@
 #include "decide/plan_consent.h"
 #include "decide/plan_keys.h"
 #include "decide/plan_steps.h"
+#include "decide/reserved_names.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/tier.h"
 #include "policy/defaults.h"
@@ -152,6 +153,11 @@ static bool check_new_topic(struct plan *p, bool is_linked)
                     t && view_is_quarantine(t)
                         ? ", so the name is reserved: " QUARANTINE_RENAME_ADVICE
                         : "");
+        return false;
+    }
+    const char *reserved = reserved_name_reason(p, r->name);
+    if (reserved && !quarantine_returns(p->v, r->name)) {
+        outcome_set(out, ERR_DENIED, "topic.governed", "%s", reserved);
         return false;
     }
     if (!is_linked && !quarantine_returns(p->v, r->name) &&

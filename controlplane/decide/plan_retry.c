@@ -195,17 +195,12 @@ void plan_ladders(struct plan *p, int index, const struct contract *k)
 
 bool ladder_is_named(struct plan *p, int index, struct slice name)
 {
-    struct view_resolved named = view_resolve(p->v, name);
-    struct ladder_name l = named.parent;
-    if (!named.hands_back) { /* but the request may reserve the name */
-        const struct request_document *d =
-            ladder_name_parse(name, &l) ? plan_document(p, DOCUMENT_TOPIC, l.topic) : NULL;
-        if (!d || d->document->topic.retry.n == 0)
-            return false;
-    }
+    const struct view_topic *t = view_topic_live(p->v, name);
+    if (!t || !view_is_ladder(t))
+        return false;
     plan_violation(p, index, VIOLATION_RETRY_TAKEN, "/name",
                    "%.*s is a retry or dead-letter topic of %.*s and cannot have a contract",
-                   SLICE_FMT(name), SLICE_FMT(l.topic));
+                   SLICE_FMT(name), SLICE_FMT(t->parent.topic));
     return true;
 }
 
@@ -446,11 +441,6 @@ bool decide_ladder(struct plan *p)
         make_dead_letters(p);
         return true;
     }
-    if (p->r->topic.partitions == REQUEST_GROUP_TOPIC && named.is_offered) {
-        make_wanted(p, view_topic_live(p->v, l.topic), &l);
-        plan_require_same_version(p);
-        return true;
-    }
     if (is_restored(p) && ladder_name_parse(p->r->name, &l)) {
         const struct contract *k = view_topic_live(p->v, l.topic)->contract;
         if (has_room(p, k, 0, 1))
@@ -459,7 +449,7 @@ bool decide_ladder(struct plan *p)
     }
     if (!of || view_topic_live(p->v, p->r->name))
         return false;
-    if ((size_t)l.rung > of->contract->retry.n)
+    if ((size_t)l.rung > of->contract->retry.n && !named.is_offered)
         outcome_set(p->out, ERR_DENIED, "topic.governed", "the contract of %.*s has %zu delays",
                     SLICE_FMT(l.topic), of->contract->retry.n);
     else

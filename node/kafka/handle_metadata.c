@@ -208,13 +208,13 @@ static bool metadata_may_create(const struct broker *b, const struct request_row
 {
     const struct wire_metadata_request *req = row->request;
     struct view_resolved named = view_resolve(b->view, name);
+    if (named.is_offered)
+        return requests_offered(b, row, name);
     /* Consumers do not ask for creation, and must find their retry topics before anything is handed
      * back: they would look again only minutes later. */
     if (named.hands_back)
         return (named.kind == TOPIC_RETRY || req->allow_auto_topic_creation) &&
                may_create_ladder(b, row, name);
-    if (requests_offered(b, row, name))
-        return true;
     return b->config.auto_create_topics && req->allow_auto_topic_creation && name.p &&
            !topic_by_name(b, name) && topic_name_valid(name) && !view_name_internal(name) &&
            topic_may_be_created(b, name) && !metadata_refused(b, row, name);

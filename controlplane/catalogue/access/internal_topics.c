@@ -47,7 +47,7 @@ struct internal_topic view_internal_topic(const struct view *v, struct slice nam
         return (struct internal_topic){t->internal_team,
                                        p && slice_eq(p->team, t->internal_team) ? p : NULL};
     struct view_resolved named = p ? view_resolve(v, name) : (struct view_resolved){0};
-    if (!p || named.kind != TOPIC_PLAIN || named.is_offered)
+    if (!p || named.kind != TOPIC_PLAIN)
         return (struct internal_topic){0};
     const struct policy *owning = policy_owning(v->policy, v->policies_n, name);
     return !owning || slice_eq(owning->owner, p->team) ? (struct internal_topic){p->team, p}

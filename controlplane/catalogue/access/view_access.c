@@ -30,7 +30,7 @@ static struct slice team_of(const struct view *v, struct slice topic, bool of_su
 static struct slice origin_of(const struct view *v, struct slice topic, bool *hands_back)
 {
     struct view_resolved r = view_resolve(v, topic);
-    *hands_back = r.hands_back || r.is_offered;
+    *hands_back = r.hands_back;
     return r.parent.topic;
 }
 

@@ -50,16 +50,12 @@ static void require_team(struct owner_check *a, struct slice team, const struct 
  * the name. */
 static struct slice team_of_future_topic(const struct plan *p, struct slice name)
 {
-    const struct view_resolved r = view_resolve(p->v, name);
-    const struct view_topic *of = r.is_offered ? view_topic_live(p->v, r.parent.topic) : r.of;
+    const struct view_topic *of = view_resolve(p->v, name).of;
     if (!of || view_topic_kept(p->v, name))
         return SLICE_NULL;
     const struct slice team = view_topic_team(p->v, of);
     const struct policy *owning = policy_owning(p->v->policy, p->v->policies_n, name);
-    bool is_reserved = !r.is_offered;
-    if (owning)
-        is_reserved = slice_eq(owning->owner, team);
-    return is_reserved ? team : SLICE_NULL;
+    return !owning || slice_eq(owning->owner, team) ? team : SLICE_NULL;
 }
 
 /* A topic needs its team. One without a contract, or a future topic (t is NULL), has no team, so it

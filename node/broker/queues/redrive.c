@@ -244,8 +244,7 @@ static struct slice copies_name(const struct broker *b, const struct queue_redri
     struct slice name = l.group.p ? ladder_name_of(&l, 1, room) : SLICE_NULL;
     if (!name.p || !view_ladder_topic(b->view, &l, LADDER_DEAD))
         return SLICE_NULL;
-    struct view_resolved named = view_resolve(b->view, name);
-    return named.hands_back || named.is_offered ? name : SLICE_NULL;
+    return view_resolve(b->view, name).hands_back ? name : SLICE_NULL;
 }
 
 static void copies_topic_create(struct broker *b, struct slice name)

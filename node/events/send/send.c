@@ -438,13 +438,10 @@ static void deny(struct operation *op, struct slice name)
                  on_denial_reported, op);
 }
 
-/* Is it a group's retry or dead-letter topic that does not exist yet? A record over HTTP never
- * creates an ordinary topic, so a name that could be one is left alone. */
+/* Is it a group's retry or dead-letter topic that does not exist yet? */
 static bool is_created_on_use(const struct view *v, struct slice name)
 {
-    return view_ladder_is_wanted(v, name) ||
-           (view_resolve(v, name).is_offered && !view_name_ungoverned(v, name) &&
-            !view_adopting(v, name));
+    return view_ladder_is_wanted(v, name) || view_resolve(v, name).is_offered;
 }
 
 static bool admit(struct operation *op, struct slice name)

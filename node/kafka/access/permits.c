@@ -3,7 +3,6 @@
 
 #include "catalogue/access/view_permits.h"
 #include "kafka/access/access.h"
-#include "kafka/metadata/metadata.h"
 #include "policy/policy.h"
 
 bool topic_may_be_created(const struct broker *b, struct slice name)
@@ -11,24 +10,10 @@ bool topic_may_be_created(const struct broker *b, struct slice name)
     return view_name_ungoverned(b->view, name) || view_adopting(b->view, name);
 }
 
-/* A client that can create an ordinary topic under an offered name gets that. The exception is
- * Connect or a team's application under an adopting Policy, unless the name has a schema:
- * adoption would wait for one, and reject every failed record. */
-static bool means_ordinary_topic(const struct broker *b, const struct request_row *row,
-                                 struct slice name)
-{
-    const struct view *v = b->view;
-    if (!topic_may_be_created(b, name) || connect_would_lose_dead_letters(b, row, name) ||
-        (!access_shows(b, row, (struct access_need){ACCESS_CREATE, ACCESS_TOPIC}, name) &&
-         !access_shows(b, row, (struct access_need){ACCESS_CREATE, ACCESS_CLUSTER}, SLICE_NULL)))
-        return false;
-    return !view_new_topic_would_wait(v, name) || access_is_administrator(b, row) || !v->access;
-}
-
 bool topic_is_of_own_group(const struct broker *b, const struct request_row *row, struct slice name)
 {
     struct view_resolved r = view_resolve(b->view, name);
-    if (r.is_offered ? means_ordinary_topic(b, row, name) : !r.hands_back)
+    if (!r.hands_back)
         return false;
     return topic_name_valid(name) && access_would_hand_back(b, row, &r.parent, name);
 }
