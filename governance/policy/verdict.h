@@ -25,9 +25,8 @@
     X(HEADER_MISSING, "header.missing", "A header that the contract requires is absent.",          \
       "Send the header.")                                                                          \
     X(TYPE_MISMATCH, "type.mismatch",                                                              \
-      "Reserved for a record that declares a different message type. No check gives this "         \
-      "verdict.",                                                                                  \
-      "Send it to the topic of its type.")                                                         \
+      "A redrive has found a dead letter that belongs to another topic.",                          \
+      "Redrive that topic's dead letters too.")                                                    \
     X(SCHEMA_MISSING, "schema.missing", "The record carries no schema id.",                        \
       "Use a serializer that matches the contract's framing.")                                     \
     X(SCHEMA_UNKNOWN, "schema.unknown", "No schema has this id.", "Register the schema.")          \

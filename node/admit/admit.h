@@ -73,6 +73,13 @@ struct admit_id {
     uint32_t checksum; /* of the record (wire/once_checksum.h); 0: none */
 };
 
+/* The dead letters of a batch that belong to another topic (letter_origin.h). */
+struct admit_forward {
+    const struct view_topic *origin; /* in the job's view */
+    struct buf *batch;               /* owned */
+    uint64_t set;                    /* identifies these letters, also in a resent batch */
+};
+
 /* A batch on its way through the pool. Owned by whoever holds it; carries all it needs. */
 struct admit_job {
     uint64_t id;
@@ -80,7 +87,8 @@ struct admit_job {
     const struct view_topic *topic;
     struct slice principal; /* borrowed from the connection's row: copied into the job */
     char principal_text[CALLER_PRINCIPAL_MAX + 1];
-    char client_text[64]; /* its id; for the quarantine, as are: */
+    struct caller *writer; /* owned; only if dead letters may belong to other topics */
+    char client_text[64];  /* its id; for the quarantine, as are: */
     int32_t partition;
     size_t away_max_bytes;
     bool quarantine_is_full; /* see admit_mode */
@@ -144,6 +152,8 @@ struct admit_job {
      * batch each. away_set: which ones they are, never 0. */
     struct buf *away, *kept;
     uint64_t away_set;
+    struct admit_forward *forward; /* owned; one for each origin. `kept` lacks these letters. */
+    size_t forwards_n;
     struct judge_signature *signature; /* one per record, when the topic is governed; owned */
     size_t signatures_n;
     struct admit_id *id_of; /* as many, when the contract has `once`; owned */

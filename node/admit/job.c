@@ -39,6 +39,11 @@ void admit_job_again(struct admit_job *job)
     buf_unref(job->kept);
     job->away = job->kept = NULL;
     job->away_set = 0;
+    for (size_t i = 0; i < job->forwards_n; i++)
+        buf_unref(job->forward[i].batch);
+    mem_free(job->forward);
+    job->forward = NULL;
+    job->forwards_n = 0;
     job->refusal = NULL;
     job->signature = NULL;
     job->id_of = NULL;
@@ -60,6 +65,7 @@ void admit_job_free(struct admit_job *job)
     if (job->view)
         view_unref(job->view);
     buf_unref(job->buf);
+    mem_free(job->writer);
     mem_free(job->stored);
     mem_free(job->seen);
     mem_free(job->repeats);

@@ -16,7 +16,8 @@ struct dead_letter_count {
     bool is_upper_bound; /* some offsets were counted without being read */
 };
 
-/* Only partitions with transactions or erasures are read, which lowers *budget_bytes. */
+/* Reading lowers *budget_bytes. Of a partition without transactions or erasures, only the beginning
+ * is read, unless that has the empty offsets of forwarded letters. */
 struct dead_letter_count broker_count_dead_letters(const struct broker *b, struct slice topic,
                                                    int64_t *budget_bytes);
 

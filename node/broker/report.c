@@ -6,6 +6,7 @@
 #include "broker/partitions/discard.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
+#include "broker/partitions/forward.h"
 #include "broker/partitions/objects/steps.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/once/once_ask.h"
@@ -292,7 +293,7 @@ static void check_partition(const struct broker *b, const struct partition *p)
                ((part->state == PART_QUARANTINING || part->state == PART_ASKING) &&
                 part == p->admission.first));
         ASSERT((part->state == PART_QUARANTINING) ==
-               (part->away && peer_call_is_pending(part->away)));
+               ((part->away && peer_call_is_pending(part->away)) || forward_is_pausing(part)));
         ASSERT((part->state == PART_ASKING) ==
                (once_ask_waits(part) || object_claim_is_pending(part)));
         ASSERT((part->state == PART_JUDGING) ==

@@ -62,6 +62,22 @@ static bool is_from_link(const struct broker *b, const struct request_row *row,
             access_shows(b, row, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, t->name));
 }
 
+/* A dead letter may belong to another topic, depending on what its writer may read. Returns NULL
+ * for any other write. The copy outlives the connection. */
+static const struct caller *letter_writer(const struct broker *b, const struct request_row *row,
+                                          const struct produce_part *part,
+                                          const struct view_topic *t)
+{
+    bool has_letters = t->kind == TOPIC_DEAD_LETTERS || (view_is_rung(t) && part_is_redrive(part));
+    if (!has_letters)
+        return NULL;
+    const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
+    struct caller *writer = arena_zalloc(part->append->arena, 1, sizeof *writer);
+    if (c)
+        *writer = c->caller;
+    return writer;
+}
+
 void writes_add(struct broker *b, const struct request_row *row, struct produce_part *part,
                 struct slice topic, int32_t partition, struct slice records)
 {
@@ -74,6 +90,7 @@ void writes_add(struct broker *b, const struct request_row *row, struct produce_
     struct partition *p = restore_find_partition(b, row, t, partition, &error);
     if (p) {
         part->is_copy = is_from_link(b, row, p->topic->view);
+        part->writer = letter_writer(b, row, part, p->topic->view);
         append_add(b, part, p, records);
         return;
     }

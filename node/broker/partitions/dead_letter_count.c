@@ -4,12 +4,15 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
 
-enum { BATCH_COST_BYTES = 512 }; /* in addition to its size, so that small ones are limited too */
+enum { BATCH_COST_BYTES = 512 };  /* in addition to its size, so that small ones are limited too */
+enum { SAMPLE_BYTES = 64 << 10 }; /* that are read if every offset seems to be a letter */
 
 struct letter_scan {
     const struct partition *p;
     int64_t at, end; /* the offsets that are left */
     int64_t records, budget_bytes;
+    int64_t sample_bytes;   /* what is left of SAMPLE_BYTES */
+    bool has_other_offsets; /* of markers, or of letters that were erased or forwarded */
     bool is_stopped;
 };
 
@@ -32,7 +35,8 @@ static bool count_letter_batch(void *arg, int64_t base_offset, struct slice byte
     struct wire_batch batch;
     if (base_offset >= s->end)
         return false;
-    s->is_stopped = s->budget_bytes <= 0 || wire_batch_parse(bytes, &batch, NULL);
+    s->is_stopped = s->budget_bytes <= 0 || (s->sample_bytes <= 0 && !s->has_other_offsets) ||
+                    wire_batch_parse(bytes, &batch, NULL);
     if (s->is_stopped)
         return false;
     bool is_aborted = batch.attributes & WIRE_BATCH_TRANSACTIONAL &&
@@ -40,7 +44,9 @@ static bool count_letter_batch(void *arg, int64_t base_offset, struct slice byte
     if (!is_aborted && !(batch.attributes & WIRE_BATCH_CONTROL))
         s->records += base_offset < s->at ? count_letters_from(bytes, s->at) : batch.records_count;
     s->at = max_i64(s->at, base_offset + wire_batch_offsets(&batch));
+    s->has_other_offsets |= batch.records_count < wire_batch_offsets(&batch);
     s->budget_bytes -= (int64_t)bytes.n + BATCH_COST_BYTES;
+    s->sample_bytes -= (int64_t)bytes.n + BATCH_COST_BYTES;
     return true;
 }
 
@@ -50,19 +56,18 @@ static void count_partition_letters(const struct broker *b, struct partition *p,
     struct letter_scan s = {.p = p,
                             .at = plog_start_offset(p->log),
                             .end = partition_stable_offset(p),
-                            .budget_bytes = *budget_bytes};
+                            .budget_bytes = *budget_bytes,
+                            .sample_bytes = SAMPLE_BYTES};
     sum->partitions++;
     sum->bounds += s.at + s.end;
     if (s.at >= s.end)
         return;
-    if (!p->outcomes && erasures_count(view_erased(p->topic->view, p->index), s.at, s.end) == 0) {
-        sum->records += s.end - s.at;
-        return;
-    }
+    s.has_other_offsets =
+        p->outcomes || erasures_count(view_erased(p->topic->view, p->index), s.at, s.end) > 0;
     if (s.budget_bytes <= 0 || plog_scan(b->store, p->log, s.at, count_letter_batch, &s, NULL) ||
         s.is_stopped) {
         s.records += max_i64(s.end - s.at, 0);
-        sum->is_upper_bound |= s.at < s.end;
+        sum->is_upper_bound |= s.has_other_offsets && s.at < s.end;
     }
     sum->records += s.records;
     *budget_bytes = s.budget_bytes;

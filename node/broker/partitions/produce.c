@@ -7,6 +7,7 @@
  * Judging happens in the pool and finishes in any order; the admission queue puts it in order
  * again, so sequence numbers and offsets follow arrival. */
 #include "broker/lease.h"
+#include "broker/partitions/forward.h"
 #include "broker/partitions/lead.h"
 #include "broker/partitions/links/linked.h"
 #include "broker/partitions/objects/steps.h"
@@ -334,6 +335,26 @@ static bool part_store(struct broker *b, struct produce_part *part)
     return true;
 }
 
+/* Dead letters of other topics are stored first. False: the part keeps its turn. */
+static bool part_forward_and_store(struct broker *b, struct produce_part *part)
+{
+    const char *why = NULL;
+    switch (forward_letters(b, part, &why)) {
+    case FORWARD_WAIT:
+        return false;
+    case FORWARD_PUT_OFF:
+        part_put_off(b, part, why);
+        return true;
+    case FORWARD_DONE:
+        break;
+    }
+    if (!forward_leaves_nothing(part))
+        return part_store(b, part);
+    part->partition->topic->counters.batches_in++;
+    produce_answer(b, part, 0);
+    return true;
+}
+
 static struct sequence_result part_sequence(struct broker *b, struct produce_part *part)
 {
     if (!part_is_redrive(part)) {
@@ -469,7 +490,7 @@ static bool part_decide(struct broker *b, struct produce_part *part)
         partition_wait_room(b, p);
         return false;
     } else {
-        return part_store(b, part);
+        return part_forward_and_store(b, part);
     }
     return true;
 }
@@ -624,6 +645,7 @@ void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
         part->job_id = 0;
         if (part->away)
             peer_call_cancel(b, part->away);
+        forward_cancel(b, part);
         once_ask_leave(b, part);
         object_claim_cancel(b, part);
         produce_answer(b, part, error);

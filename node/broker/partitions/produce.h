@@ -11,7 +11,7 @@ enum part_state {
     PART_ARRIVED,
     PART_JUDGING,
     PART_JUDGED,       /* waits for earlier parts of its partition */
-    PART_QUARANTINING, /* waits for the quarantine, and keeps its place */
+    PART_QUARANTINING, /* waits for the quarantine or a forwarding, and keeps its place */
     PART_ASKING,       /* waits for an ID query or an object claim, and keeps its place */
     PART_APPENDED,     /* waits for the disk (acks=1) or the high watermark (acks=all) */
     PART_ANSWERED,
@@ -36,6 +36,8 @@ struct produce_part {
     bool is_copy;                   /* from a Link that reverts a migration */
     struct peer_call *away;         /* to the quarantine; in the append's arena, or NULL */
     uint64_t away_set;              /* admit_job's set of records already quarantined; 0: none */
+    const struct caller *writer;    /* see admit_job; in the append's arena, or NULL */
+    struct forwarding *forwarding;  /* forward.h; in the append's arena, or NULL */
     int64_t until_ms;               /* deadline of its wait for other replicas */
     bool other_time;                /* clock uncertain, and the first of the two times failed */
     struct once_question *question; /* to other partitions; in the append's arena */

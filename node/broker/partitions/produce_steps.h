@@ -69,6 +69,12 @@ bool quarantine_exists(const struct broker *b, const struct topic_row *t);
 bool quarantine_is_full(const struct broker *b, const struct produce_part *part);
 size_t quarantine_max_bytes(const struct broker *b); /* largest batch that can be sent */
 
+/* Sends a batch of the part to the matching partition of `to`, with part->away, and makes the part
+ * wait. from_epoch is -1 unless `to` is the part's own quarantine. Returns false if that partition
+ * has no leader. */
+bool quarantine_call(struct broker *b, struct produce_part *part, const struct topic_row *to,
+                     struct slice batch, int32_t from_epoch,
+                     void (*done)(struct broker *, struct peer_call *, int16_t, struct slice));
 /* Sends the rejected records in part->job; produce_quarantined receives the result. Returns NULL
  * if they were sent, or else the reason why not. */
 const char *quarantine_send(struct broker *b, struct produce_part *part);

@@ -50,6 +50,10 @@ void produce_judge(struct broker *b, struct produce_part *part)
         part->job->principal = slice_str(part->job->principal_text);
         snprintf(part->job->client_text, sizeof part->job->client_text, "%.*s",
                  SLICE_FMT(part->append->client_id));
+        if (part->writer) {
+            part->job->writer = MEM_NEW(struct caller);
+            *part->job->writer = *part->writer;
+        }
         part->job->partition = p->index;
         part->job->redrives = part_is_redrive(part);
         part->job->lists_violations = outcomes_are_wanted(part) || part->span;

@@ -423,7 +423,12 @@ enum storage_decision team_storage_check(struct broker *b, struct produce_part *
         team_storage_add_kept(b, p->topic, part->batch.bytes.n);
     if (decision == STORAGE_WAIT)
         partition_wait_room(b, p);
-    if (decision == STORAGE_FULL) {
+    /* Kafka Connect silently drops a dead letter after a final error. */
+    if (decision == STORAGE_FULL && is_kept &&
+        slice_starts(part->append->client_id, SLICE_LIT(WIRE_CLIENT_CONNECT_DLQ_PRODUCER))) {
+        sequence_put_off(b, p, &part->batch, WIRE_E_NOT_ENOUGH_REPLICAS);
+        produce_reject_batch(b, part, VERDICT_TOPIC_OVER_QUOTA, WIRE_E_NOT_ENOUGH_REPLICAS);
+    } else if (decision == STORAGE_FULL) {
         if (part->append->origin == APPEND_CLIENT)
             sequence_refused(p, &part->batch);
         produce_reject_batch(b, part, VERDICT_TOPIC_OVER_QUOTA, WIRE_E_POLICY_VIOLATION);

@@ -2,6 +2,7 @@
  * time. The batch's sequence number is saved with them first, so the topic
  * recognizes the batch if this leader or the next one sends it again. */
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/forward.h"
 #include "broker/partitions/team_storage.h"
 #include "broker/partitions/visible.h"
 #include "broker/queue_calls.h"
@@ -301,19 +302,8 @@ static const struct view_topic *dead_topic(struct broker *b, struct led_queue *q
     if (t)
         return t;
     bool asks = name.p != NULL;
-    if (asks) {
-        struct request *r = request_new(REQUEST_TOPIC_CREATE);
-        r->name = arena_copy(&r->arena, name);
-        r->topic.partitions = REQUEST_DEAD_LETTERS_ONLY;
-        if (q->client->name.n > 0) {
-            struct view_config *worker = arena_alloc(&r->arena, sizeof *worker);
-            *worker = (struct view_config){SLICE_LIT(RETRY_WORKER_SETTING),
-                                           arena_copy(&r->arena, q->client->name)};
-            r->topic.config = worker;
-            r->topic.config_n = 1;
-        }
-        (void)catalogue_ask(b, r, NULL, 0, topic_asked);
-    }
+    if (asks)
+        (void)catalogue_ask(b, dead_letters_request(name, q->client->name), NULL, 0, topic_asked);
     write_failed(b, q, asks && !q->writer.failing_ms ? QUEUE_AGAIN_MS * 5 : CREATE_AGAIN_MS);
     return NULL;
 }
