@@ -118,6 +118,11 @@ static void refuse_unknown(struct api_ctx *x)
                     SLICE_FMT(x->over->name), TIME_TEXT(x->over->expires_ms));
         return;
     }
+    if (x->former) {
+        api_problem(x, 401, "token.node-gone",
+                    "the token belongs to node %d, which was removed or replaced", x->former->id);
+        return;
+    }
     api_problem(x, 401, given ? "token.wrong" : "token.required",
                 given ? "the token is not valid for this cluster"
                       : "send \"Authorization: Bearer TOKEN\"; the token is in the file \"token\" "

@@ -90,6 +90,7 @@ struct api_ctx {
     struct caller caller;
     const struct view_token *token; /* by which it came in; NULL: by another way */
     const struct view_token *over;  /* what it has shown instead: a token that is good no more */
+    const struct view_node *former; /* or the token of this removed or replaced node */
     struct slice principal;         /* the caller's */
     const struct api_call *again;   /* to be made in the place of this one */
     struct consent consent;         /* who agrees to the call; change 0: it waits for nobody */

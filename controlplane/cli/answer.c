@@ -63,7 +63,7 @@ int answer_tell(const struct answer *a)
     if (a->status == 401)
         return cli_fail(CLI_REFUSED,
                         "%s\n"
-                        "The admin token is in the data directory of each node. Use --token-file "
+                        "Each node has a token in its data directory. Use --token-file "
                         "DATA/token, --data DATA or WRIT_TOKEN.",
                         detail[0] != '\0' ? detail : "a token is required");
     if (a->json == NULL || detail[0] == '\0')

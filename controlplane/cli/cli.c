@@ -89,7 +89,7 @@ static int unknown(int argc, char **argv)
             CLI_USAGE,
             "unknown command %s; each command takes a token or user:password from "
             "--token-file FILE or WRIT_TOKEN, and writ context add stores one. A node's "
-            "admin token is in the file \"token\" of its data directory.",
+            "own token is in the file \"token\" of its data directory.",
             argv[1]);
     if (equivalent(argv[1]) != NULL)
         nearest = equivalent(argv[1]);

@@ -70,6 +70,15 @@ static void tell_stuck(struct watch *w, const cJSON *job)
     (void)fprintf(stderr, "writ: waiting: %s\n", message);
 }
 
+/* A removal that is run with the node's own token ends that token. */
+static bool has_ended_own_token(const struct answer *a, const char *id)
+{
+    char node[32];
+    (void)snprintf(node, sizeof node, "node %ld,", strtol(id, NULL, 10));
+    return strcmp(answer_text(a->json, "code"), "token.node-gone") == 0 &&
+           strstr(answer_text(a->json, "detail"), node) != NULL;
+}
+
 /* One look at the job. 1: goes on; 0: done; -1: not answered now. *fail: the exit code when it has
  * failed. */
 static int look(struct cli *c, const char *job, const char *id, struct watch *w, int *fail)
@@ -88,6 +97,8 @@ static int look(struct cli *c, const char *job, const char *id, struct watch *w,
         /* A removal is forgotten when the node has gone; and a new controller has to find it again.
          */
         state = !(strncmp(job, "remove", 6) == 0 && node_is(c, id, "gone"));
+    } else if (rc == 0 && strncmp(job, "remove", 6) == 0 && has_ended_own_token(&a, id)) {
+        state = 0;
     } else if (rc == 0 && a.status != 503) {
         *fail = answer_tell(&a);
     }

@@ -65,7 +65,7 @@ KEY("cluster-nodes", cluster_nodes, LIST, "", 0, 16000, "writ-1,writ-2,writ-3", 
     "is found by its host name, and gives the defaults of node and advertise-host.")               \
 KEY("cluster-secret-file", cluster_secret_file, TEXT, "", 0, 1000, "/run/secrets/cluster-secret",  \
     "File with a random secret of at least 32 characters, the same on all nodes. Whoever has "     \
-    "it can join the cluster and obtain the admin token. Changes take effect immediately.")        \
+    "it can join the cluster and so become root. Changes take effect immediately.")        \
 KEY("form-cluster", form_cluster, TEXT, "on", 1, 15, NULL,                                         \
     "off: the named nodes never form a new cluster, even if all are empty; cluster-id has "        \
     "this effect too. restore: a new cluster keeps clients out until writ restore has "            \

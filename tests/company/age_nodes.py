@@ -9,7 +9,7 @@ from sites import PATIENCE_S
 
 from node import wait
 
-KINDS, COMMANDS = "NODE TOKEN LISTENERS", "node add, node remove, node tokens, serve"
+KINDS, COMMANDS = "NODE TOKEN LISTENERS NODE_KEYS", "node add, node remove, node tokens, serve"
 REPLACED_YEARLY = 24  # each machine is rebuilt every quarter
 STEADY_S = 3
 

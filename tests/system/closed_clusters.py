@@ -44,7 +44,7 @@ def test_init_chooses_the_profile():
                 assert ("admin.token" in written) == bool(role), written.keys()
         for words in ("--hosts", "127.0.0.1,localhost,::1"), ("--voters", "1@127.0.0.1:1"):
             written = files(*words)
-            assert "\nopen:" not in written["node-1.conf"] and all(name.startswith("node-") for name in written), written
+            assert "\nopen:" not in written["node-1.conf"] and all(name.startswith("node-") for name in written.keys() - {"admin.token"}), written
         for words in ("--hosts", "a,b,c"), ("--voters", "1@a:1"):
             assert "\nopen: on\n" in files("--open", *words)["node-1.conf"]
         for flags in ("--production",), ("--backup", "/backup"):

@@ -513,7 +513,7 @@ class Begun(Cluster):
             self.begin(i, "--bundle", self.bundle(i))
         for i in (1, 2):
             wait(lambda i=i: self.ready(i))
-        with open(os.path.join(self.node(1)["data"], "token"), encoding="utf-8") as f:
+        with open(os.path.join(self.dir, "admin.token"), encoding="utf-8") as f:
             self.status["token"] = f.read().strip()
         return self
 

@@ -93,7 +93,8 @@ static bool enter_by_token(struct api_ctx *x, struct slice text, struct caller *
         api_enter_sealed(x, SEAL_OPERATION, slice_of(text.p + prefix.n, text.n - prefix.n), c))
         return true;
     SHA256(text.p, text.n, digest);
-    if (enter_as_root(x, digest, c))
+    x->former = view_former_token_holder(x->view, digest);
+    if (!x->former && enter_as_root(x, digest, c))
         return true;
     const struct view_token *t = view_token_by_digest(x->view, digest);
     if (t && !view_token_is_good(t, x->call->now_ms))

@@ -20,18 +20,22 @@ const char *node_keys_row_name(int32_t node, struct arena *a)
 struct slice node_keys_read(struct catalogue *c, const struct view_node *n, struct arena *a)
 {
     struct row r;
-    if (!is_member(n) || !meta_get(c, node_keys_row_name(n->id, a), &r))
+    if (!meta_get(c, node_keys_row_name(n->id, a), &r))
         return SLICE_NULL;
-    struct slice keys = r.cell[META_CONTENT].b;
-    if (keys.n != sizeof(struct node_keys) ||
-        !slice_starts(keys, slice_of(n->link_key, sizeof n->link_key)))
-        return SLICE_NULL;
-    return arena_copy(a, keys);
+    return arena_copy(a, r.cell[META_CONTENT].b);
+}
+
+static const struct node_keys *recorded_keys(const struct view_node *n)
+{
+    return n && n->keys.n == sizeof(struct node_keys) ? (const struct node_keys *)n->keys.p : NULL;
 }
 
 const struct node_keys *node_keys_of(const struct view_node *n)
 {
-    return n && n->keys.n == sizeof(struct node_keys) ? (const struct node_keys *)n->keys.p : NULL;
+    const struct node_keys *keys = recorded_keys(n);
+    if (!keys || !is_member(n) || memcmp(keys->link_key, n->link_key, sizeof n->link_key) != 0)
+        return NULL;
+    return keys;
 }
 
 const struct node_token *node_keys_token_for(const struct node_keys *keys,
@@ -48,18 +52,35 @@ static uint64_t holder_of(const struct node_keys *keys)
     return be64_get(keys->link_key) | 1;
 }
 
+static const struct node_token *find_token(const struct node_keys *keys,
+                                           const uint8_t sha256[SECRETS_BYTES])
+{
+    for (size_t i = 0; keys && i < NODE_TOKENS_MAX; i++)
+        if (crypto_verify_32(keys->token[i].sha256, sha256) == 0)
+            return &keys->token[i];
+    return NULL;
+}
+
 const struct node_token *view_node_token(const struct view *v, const uint8_t sha256[SECRETS_BYTES],
                                          uint64_t *holder)
 {
     for (size_t i = 0; i < v->nodes_n; i++) {
         const struct node_keys *keys = node_keys_of(&v->node[i]);
-        for (size_t k = 0; keys && k < NODE_TOKENS_MAX; k++) {
-            if (crypto_verify_32(keys->token[k].sha256, sha256) != 0)
-                continue;
+        const struct node_token *token = find_token(keys, sha256);
+        if (token) {
             *holder = holder_of(keys);
-            return &keys->token[k];
+            return token;
         }
     }
+    return NULL;
+}
+
+const struct view_node *view_former_token_holder(const struct view *v,
+                                                 const uint8_t sha256[SECRETS_BYTES])
+{
+    for (size_t i = 0; i < v->nodes_n; i++)
+        if (!node_keys_of(&v->node[i]) && find_token(recorded_keys(&v->node[i]), sha256))
+            return &v->node[i];
     return NULL;
 }
 

@@ -34,7 +34,7 @@ const char *node_keys_row_name(int32_t node, struct arena *a);
 /* Returns the value of view_node.keys, allocated in the arena. */
 struct slice node_keys_read(struct catalogue *c, const struct view_node *n, struct arena *a);
 
-/* These return pointers into the node or the view, or NULL. */
+/* These return pointers into the node or the view, or NULL, also for keys that no longer count. */
 const struct node_keys *node_keys_of(const struct view_node *n);
 const struct node_token *node_keys_token_for(const struct node_keys *keys,
                                              const uint8_t admin_sha256[SECRETS_BYTES]);
@@ -42,6 +42,9 @@ const struct node_token *node_keys_token_for(const struct node_keys *keys,
 const struct node_token *view_node_token(const struct view *v, const uint8_t sha256[SECRETS_BYTES],
                                          uint64_t *holder);
 bool view_has_token_holder(const struct view *v, uint64_t holder);
+/* The node whose token this was, until another data directory registers with its ID, or NULL. */
+const struct view_node *view_former_token_holder(const struct view *v,
+                                                 const uint8_t sha256[SECRETS_BYTES]);
 
 /* May a connection whose certificate has this name and key be taken for that node's? */
 bool view_accepts_node(const struct view *v, int32_t node, const uint8_t tls_sha256[SECRETS_BYTES]);

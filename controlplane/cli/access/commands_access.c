@@ -115,6 +115,7 @@ static const struct cli_command commands[] = {
      "  writ access request shop.orders --reason 'Invoices need the totals'\n"},
     {"can", "PRINCIPAL OPERATION RESOURCE", 3, 3, can_options, true, true, cli_can,
      "check a permission and show the rule",
+     "PRINCIPAL is the name of a user, a login or an API token. "
      "OPERATION is read, write, create, delete, alter, describe and so on. RESOURCE is a topic, "
      "group/NAME, transactional_id/NAME, subject/NAME or cluster. The exit code is 1 if the "
      "operation is denied.\n\n"
@@ -180,9 +181,9 @@ static const struct cli_command commands[] = {
      "revoke a named token on all nodes", "  writ token revoke pull-requests\n"},
     {"rotate token", "", 0, 0, rotate_token_options, true, true, cli_rotate_token,
      "replace the admin token",
-     "Prints the new token, which each node immediately writes to its data directory. The old "
-     "token remains valid for one day, or for the time given with --keep, so that you can update "
-     "the programs that use it.\n\n"
+     "Prints the new token, of which the cluster keeps only a digest. Each node also replaces the "
+     "token in its data directory. The old tokens remain valid for one day, or for the time given "
+     "with --keep, so that you can update the programs that use them.\n\n"
      "  writ rotate token --keep 7d\n"
      "  writ rotate token --end-old\n"},
     {"rotate authority", "", 0, 0, NULL, true, true, cli_rotate_authority,

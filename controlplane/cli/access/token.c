@@ -100,10 +100,11 @@ int cli_rotate_token(struct cli *c)
         rc = output_value(c, bytes_slice(&a.body));
     } else if (rc == 0 && !end) {
         (void)printf("%s\n", answer_text(a.json, "token"));
-        (void)fprintf(stderr,
-                      "The new token is also in the data directory of each node. The old token is "
-                      "valid until %s; writ rotate token --end-old revokes it earlier.\n",
-                      answer_text(a.json, "old_until"));
+        (void)fprintf(
+            stderr,
+            "Store the new token, because the cluster cannot show it again. The old token "
+            "is valid until %s; writ rotate token --end-old revokes it earlier.\n",
+            answer_text(a.json, "old_until"));
     }
     answer_free(&a);
     bytes_free(&body);

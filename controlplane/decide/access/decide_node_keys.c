@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "catalogue/access/joins.h"
 #include "catalogue/access/node_keys.h"
+#include "catalogue/access/ticket_key.h"
 #include "decide/decisions.h"
 #include "decide/placing.h"
 
@@ -84,7 +85,7 @@ void decide_node_keys(struct plan *p)
 
 void secrets_note_exposed(struct plan *p)
 {
-    if (!p->v->secrets.has_node_keys || p->v->secrets.is_exposed)
+    if (!view_allows(p->v, FEATURE_NODE_KEYS) || !view_ticket_key(p->v) || p->v->secrets.is_exposed)
         return;
     struct row old;
     bool found = meta_get(p->c, meta_name(META_KEY_SESSION_SECRET), &old);

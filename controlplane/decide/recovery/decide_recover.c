@@ -178,7 +178,7 @@ static void put_nodes(struct plan *p)
         facts_put(&p->facts, &row, row.rev);
     }
     history_note_lost(p, LOST_BY_RECOVERY, 0);
-    if (lists[0].n > 0)
+    if (lists[0].n > 0 || r->salvage)
         secrets_note_exposed(p);
     plan_add_detail(p, ",\"survivors\":[%s],\"lost\":[%s]", bytes_cstr(&lists[1]),
                     bytes_cstr(&lists[0]));
@@ -263,7 +263,7 @@ static bool may_lose_records(const struct recovery *r, const struct view_partiti
     for (int32_t i = 0; i < old->replicas_n; i++)
         if (!recover_survives(r, old->replicas[i]))
             return true;
-    return x->state != RECOVER_IN_SYNC;
+    return x->state != RECOVER_IN_SYNC || r->has_damage;
 }
 
 static void put_topic(struct plan *p, const struct view_topic *t, struct tally *y)
@@ -305,6 +305,14 @@ static void skip_producer_ids(struct plan *p)
         meta_row(META_KEY_NEXT_PRODUCER_ID,
                  (found ? next.cell[META_NUMBER].i : 1) + PRODUCER_ID_GAP, SLICE_LIT(""));
     facts_put_any(&p->facts, &after);
+}
+
+/* A backup may have records that no survivor has, and new records must not take their offsets. A
+ * catalogue that has lost entries may have forgotten the backup. A site that accepts no writes gets
+ * its records from the primary instead. */
+bool recover_awaits_restore(const struct view *v, bool is_catalogue_lost)
+{
+    return site_accepts_writes(&v->site) && (v->backup_ms != 0 || is_catalogue_lost);
 }
 
 /* Opens a restore for whichever backup comes first. Its end releases the held partitions. */

@@ -289,13 +289,15 @@ def test_secrets_change_in_service():
         worker.start()
         try:
             old = c.status["token"]
+            own = [token_of(n) for n in c.status["nodes"]]
             new = c.writ("rotate", "token").stdout.strip()
-            assert [asked(c, n, t) for n in (1, 2, 3) for t in (old, new)] == [200] * 6
-            wait(lambda: all(token_of(n) == new for n in c.status["nodes"]))
+            wait(lambda: not any(token_of(n) in own for n in c.status["nodes"]))
+            renewed = [token_of(n) for n in c.status["nodes"]]
+            assert {asked(c, n, t) for n in (1, 2, 3) for t in (old, new, *own, *renewed)} == {200}
             c.call("status")
-            assert c.status["token"] == new
+            assert c.status["token"] == renewed[0]
             c.writ("rotate", "token", "--end-old")
-            assert [asked(c, n, old) for n in (1, 2, 3)] == [401] * 3
+            assert {asked(c, n, t) for n in (1, 2, 3) for t in (old, *own)} == {401}
             before = issuers(c)
             done = c.writ("rotate", "authority", timeout=240).stdout
             assert "Step 3 of 3: the old certificate authority is removed" in done, done
@@ -320,7 +322,7 @@ def written(c):
         if os.path.basename(folder) == "raft":
             continue  # the catalogue itself, which has the authority's key
         for name in files:
-            if name not in ("token", "cluster.json", "dev-cluster.json") and not name.endswith(".sock"):
+            if name not in ("token", "cluster.json", "dev-cluster.json", ".admin-token") and not name.endswith(".sock"):
                 with open(os.path.join(folder, name), "rb") as f:
                     yield os.path.join(folder, name), f.read()
 
@@ -411,7 +413,8 @@ def test_marked_secrets():
     with Issuer() as issuer, tempfile.TemporaryDirectory(prefix="writ-keys-") as keys, \
             Cluster("--set", login, "--set", f"oauth-issuer={issuer.url}", "--set", "oauth-audience=writ",
                     *tls_files(keys)) as c:
-        secrets = {"admin token": c.status["token"], "named token": token_add(c, "job", "--role", "administrator"),
+        secrets = {"admin token": c.status["token"], "node's token": token_of(c.me),
+                   "named token": token_add(c, "job", "--role", "administrator"),
                    "password": c.writ("user", "add", "alice").stdout.strip(), "wrong token": "marked-wrong-token",
                    "join token": c.writ("node", "add").stdout.split(".")[1]}
         with open(os.path.join(c.me["data"], "cluster.json"), encoding="utf-8") as f:

@@ -112,8 +112,8 @@ def running(folder: pathlib.Path) -> Iterator[tuple[Company, Writer]]:
         for n in NODES:
             company.start(n)
         tokens = [folder / f"data-{n}" / "token" for n in NODES]
-        while not all(t.exists() for t in tokens) or len({t.read_text() for t in tokens}) > 1:
-            time.sleep(0.1)  # each takes that of the cluster
+        while not all(t.exists() for t in tokens):
+            time.sleep(0.1)
         for n in NODES:
             company.typed(f"writ node wait {n} --timeout 40s")
             (folder / f"node-{n}.bundle").unlink()

@@ -1,4 +1,6 @@
 """The first steps: writ init and writ check-config."""
+import base64
+import hashlib
 import os
 import pty
 import subprocess
@@ -76,7 +78,9 @@ def test_a_cluster_takes_an_earlier_token():
             while not os.path.exists(place / "data/token") and time.monotonic() < end:
                 time.sleep(0.05)
             p.terminate()
-        assert text_of(place / "data/token").strip() == token, text_of(place / "log")
+        digest = base64.urlsafe_b64encode(hashlib.sha256(token.encode()).digest()).decode().rstrip("=")
+        assert digest in text_of(place / "data/cluster.json"), text_of(place / "log")
+        assert subprocess.run(["grep", "-rF", "-e", token, place / "b", place / "data"], check=False).returncode == 1
         assert writ("init", "--hosts", "a", "--out", place / "c", "--token-file", "/etc/hostname",
                     check=False).returncode == 1
 

@@ -117,6 +117,7 @@ static void test_probes_do_not_wait_for_other_requests(void **state)
     struct admin_config config = {
         .listen = "127.0.0.1:0",
         .folder = &folder,
+        .admin_sha256 = (const uint8_t[32]){1},
         .ca_cert_pem = cert,
         .cert_pem = cert,
         .catch_up_ms = 3600000,

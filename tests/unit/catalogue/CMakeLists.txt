@@ -19,7 +19,7 @@ if(TARGET writ_schema)
               LIBS libsodium)
   endforeach()
   foreach(name audit_copies nodes partitions code cluster recover partition_history yield deferral tier tiering links
-          guards min_insync)
+          guards min_insync node_keys)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)

@@ -511,12 +511,11 @@ static void test_tokens(void **state)
     out = world_do(&w, token_request(&w, "bbb", 0)); /* the first number is spoken for */
     assert_int_equal(out.node.id, 4);
     result_free(&out);
-    uint8_t secret[32];
-    int32_t id;
-    assert_true(catalogue_join_secret(w.b, slice_str("aaa"), w.now_ms, secret, &id));
-    assert_true(id == 3 && secret[0] == 7 && secret[31] == 7);
-    assert_false(catalogue_join_secret(w.b, slice_str("aaa"), w.now_ms + 120000, secret, &id));
-    assert_false(catalogue_join_secret(w.b, slice_str("zzz"), w.now_ms, secret, &id));
+    struct join_secret secret;
+    assert_true(catalogue_join_secret(w.b, slice_str("aaa"), w.now_ms, &secret));
+    assert_true(secret.is_digest);
+    assert_false(catalogue_join_secret(w.b, slice_str("aaa"), w.now_ms + 120000, &secret));
+    assert_false(catalogue_join_secret(w.b, slice_str("zzz"), w.now_ms, &secret));
 
     /* One that is revoked lets nobody in, and gives its number back. */
     struct request *r = token_request(&w, "ddd", 0);

@@ -68,7 +68,7 @@ static void test_cluster_file(void **state)
     assert_true(found);
     assert_int_equal(back->identity.node_id, 7);
     assert_int_equal(back->raft_id, b[2].raft_id);
-    assert_memory_equal(back->secret, b[0].secret, 32); /* shared by the first voters */
+    assert_memory_equal(back->admin_sha256, b[0].admin_sha256, 32); /* shared by the first voters */
     assert_int_equal(back->voters_n, 3);
 
     int fd = openat(dir_fd, CLUSTER_FILE, O_WRONLY | O_TRUNC);
@@ -270,15 +270,15 @@ static void test_alone(void **state)
     struct link_bundle *b = MEM_NEW(struct link_bundle), *again = MEM_NEW(struct link_bundle);
     struct folder f;
     struct err err;
-    uint8_t secret[32];
-    size_t n;
+    char token[LINK_TOKEN_TEXT_SIZE];
     assert_int_equal(start_as(true, "alone", "", 5, &f, b, &err), 0);
     assert_int_equal(b->identity.node_id, 5);
     assert_int_equal(b->voters_n, 1);
     assert_int_equal(b->raft_id, folder_raft_id(&f));
     assert_int_equal(b->identity.incarnation, folder_raft_id(&f));
-    assert_true(base64url_get(slice_str(f.token), secret, sizeof secret, &n) && n == 32);
-    assert_memory_equal(secret, b->secret, 32); /* the token is the cluster's secret */
+    assert_false(b->has_secret);
+    link_node_token(&b->identity, b->admin_sha256, token);
+    assert_string_equal(f.token, token);
     assert_int_equal(start("alone", "", 0, &f, again, &err), 0); /* the number is known by now */
     assert_memory_equal(again, b, sizeof *b);
     for (int64_t other = 1; other <= 6; other += 5) {
@@ -313,7 +313,7 @@ static void test_bundle(void **state)
     assert_string_not_equal(f.token, "");
     snprintf(path, sizeof path, "%s/b0", folder);
     assert_int_equal(start("one", path, 1, &g, b, &err), 0);
-    assert_string_equal(f.token, g.token); /* one token for the whole cluster */
+    assert_string_not_equal(f.token, g.token); /* each node has its own */
 
     /* A later start has it from the folder; another bundle does not change that. */
     assert_int_equal(start("seven", path, 7, &f, b, &err), 0);
@@ -331,6 +331,27 @@ static void test_bundle(void **state)
 }
 
 /* ---- Joining ---- */
+
+/* The cluster has only the secret's digest, with which nobody can join. */
+static void check_proof(const struct link_token *t, const struct join_question *q)
+{
+    struct link_token stored = *t;
+    struct bytes text = {0};
+    uint8_t secret[32];
+    struct err err;
+    crypto_hash_sha256(stored.secret, t->secret, sizeof t->secret);
+    join_question_write(t, q, &text);
+    assert_int_equal(join_question_secret(bytes_slice(&text), stored.secret, secret, &err), 0);
+    assert_memory_equal(secret, t->secret, sizeof secret);
+    for (size_t n = 0; n < text.n; n += 7)
+        assert_int_equal(join_question_secret(slice_of(text.p, n), stored.secret, secret, &err),
+                         ERR_DENIED);
+    bytes_clear(&text);
+    join_question_write(&stored, q, &text);
+    assert_int_equal(join_question_secret(bytes_slice(&text), stored.secret, secret, &err),
+                     ERR_DENIED);
+    bytes_free(&text);
+}
 
 struct join_case {
     struct link_token token;
@@ -364,6 +385,8 @@ static void test_join(void **state)
     assert_int_equal(join_question_read(&j->token, bytes_slice(&text), &j->question_back, &err), 0);
     assert_memory_equal(&j->question_back, &j->question, sizeof j->question);
 
+    check_proof(&j->token, &j->question);
+
     /* Every byte counts: of the body by the MAC, of the rest by its form. */
     for (size_t i = 0; i < text.n; i += 7) {
         text.p[i] ^= 1;
@@ -385,14 +408,15 @@ static void test_join(void **state)
     j->answer.node_id = 4;
     strcpy(j->answer.ca_cert_pem, b->identity.ca_cert_pem);
     memcpy(j->answer.cert_pem, cert.p, cert.n);
-    memcpy(j->answer.secret, b->secret, 32);
+    j->answer.has_secret = true;
+    randombytes_buf(j->answer.secret, sizeof j->answer.secret);
     j->answer.peers.n = 1;
     j->answer.peers.peer[0].node_id = 1;
     strcpy(j->answer.peers.peer[0].address, "127.0.0.1:1");
     bytes_clear(&text);
     join_answer_write(&j->token, &j->answer, &text);
     struct bytes hidden = {0};
-    base64url_add(&hidden, slice_of(b->secret, 32));
+    base64url_add(&hidden, slice_of(j->answer.secret, 32));
     assert_null(memmem(text.p, text.n, hidden.p, hidden.n)); /* sealed */
     assert_int_equal(join_answer_read(&j->token, bytes_slice(&text), &j->answer_back, &err), 0);
     assert_memory_equal(&j->answer_back, &j->answer, sizeof j->answer);

@@ -6,6 +6,7 @@
 
 #include <openssl/sha.h>
 #include <setjmp.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -116,7 +117,7 @@ static void test_bundles(void **state)
             fail_msg("%s", err.msg);
         assert_int_equal(bundle[i].voters_n, 3);
         assert_memory_equal(bundle[i].voter, bundle[0].voter, sizeof bundle[0].voter);
-        assert_memory_equal(bundle[i].secret, bundle[0].secret, 32);
+        assert_memory_equal(bundle[i].admin_sha256, bundle[0].admin_sha256, 32);
         assert_string_equal(bundle[i].identity.cluster_id, bundle[0].identity.cluster_id);
         assert_string_equal(bundle[i].ca_key_pem, bundle[0].ca_key_pem);
         assert_true(bundle[i].raft_id == bundle[0].voter[i].raft_id);
@@ -222,7 +223,7 @@ static void test_bundle_text(void **state)
     assert_true(slice_eq(bytes_slice(&text), bytes_slice(&again)));
     assert_string_equal(back->identity.key_pem, bundle[2].identity.key_pem);
     assert_memory_equal(back->identity.link_secret, bundle[2].identity.link_secret, 32);
-    assert_memory_equal(back->secret, bundle[2].secret, 32);
+    assert_memory_equal(back->admin_sha256, bundle[2].admin_sha256, 32);
     assert_int_equal(back->identity.node_id, 30);
     assert_true(back->raft_id == bundle[2].raft_id);
     assert_int_equal(back->voters_n, 3);
@@ -232,7 +233,7 @@ static void test_bundle_text(void **state)
         assert_int_not_equal(link_bundle_read(slice_of(text.p, n), back, &err), 0);
     const char *const names[] = {"writ_bundle",    "cluster_id",  "node_id",     "raft_id",
                                  "ca_certificate", "ca_key",      "certificate", "\"key\"",
-                                 "link_public",    "link_secret", "\"secret\"",  "voters",
+                                 "link_public",    "link_secret", "admin_token", "voters",
                                  "address"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         bytes_clear(&again);
@@ -244,6 +245,20 @@ static void test_bundle_text(void **state)
         assert_int_equal(link_bundle_read(bytes_slice(&again), back, &err), ERR_INVALID);
     }
     assert_int_equal(link_bundle_read(SLICE_LIT("[]"), back, &err), ERR_INVALID);
+
+    /* The form of release 0.7.0 is kept, and its token is the admin token. */
+    char token[LINK_TOKEN_TEXT_SIZE];
+    uint8_t digest[32];
+    *back = bundle[2];
+    link_bundle_set_secret(back, (const uint8_t[32]){9});
+    bytes_clear(&text);
+    link_bundle_write(back, &text);
+    assert_null(strstr(bytes_cstr(&text), "admin_token"));
+    assert_int_equal(link_bundle_read(bytes_slice(&text), back, &err), 0);
+    link_bundle_token(back, token);
+    assert_string_equal(token, "CQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
+    crypto_hash_sha256(digest, (const uint8_t *)token, strlen(token));
+    assert_memory_equal(back->admin_sha256, digest, sizeof digest);
 
     *back = bundle[2];
     back->await_restore = true;

@@ -48,6 +48,8 @@ static void test_identity_stays(void **state)
     struct err err;
     assert_int_equal(folder_open(&a, dir, 3, "", &err), 0);
     assert_true(a.fresh);
+    assert_string_equal(a.token, ""); /* nobody may read one that the node will not accept */
+    assert_int_equal(folder_set_token(&a, "0123456789012345678901234567890123456789012", &err), 0);
     assert_int_equal(folder_set_cluster(&a, "clusterA", &err), 0);
     folder_close(&a);
     assert_int_equal(folder_open(&b, dir, 3, "clusterA", &err), 0);

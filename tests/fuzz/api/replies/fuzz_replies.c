@@ -46,6 +46,13 @@ const uint8_t *__wrap_view_ticket_key(const struct view *v)
     return key;
 }
 
+__typeof__(view_proof_secret) __wrap_view_proof_secret;
+
+const uint8_t *__wrap_view_proof_secret(const struct view *v)
+{
+    return __wrap_view_ticket_key(v);
+}
+
 /* The cluster is used again until a call changes it. */
 static void set_up(void)
 {
