@@ -210,6 +210,15 @@ bool tier_entry_is_placeholder(const struct tier_entry *entry)
     return entry->level == TIER_LEVEL_OBJECT && entry->block_bytes == 1;
 }
 
+void tier_op_select_block(struct tier_op *op, const struct tier_entry *block)
+{
+    ASSERT(op->kind == TIER_OP_GET);
+    op->position = block->position;
+    op->size_bytes = block->block_bytes;
+    op->is_footer = block->level == TIER_LEVEL_OBJECT;
+    memcpy(op->digest, block->digest, sizeof op->digest);
+}
+
 /* ---- sections ---- */
 
 void tier_aborted_write(struct bytes *out, struct tier_aborted aborted)

@@ -18,6 +18,7 @@ enum tier_section {
     TIER_SECTION_IDS = 4,         /* in a footer: tier/ids.h */
     TIER_SECTION_LINEAGE = 5,     /* in a root: tier/lineage.h */
     TIER_SECTION_HISTORY = 6,     /* in a root: the text of catalogue/history/history_chain.h */
+    TIER_SECTION_CORRECTION = 7,  /* in a footer: tier/footer_code.h */
 };
 
 enum {
@@ -85,6 +86,9 @@ struct tier_entry tier_entry_cut(struct tier_entry entry, int64_t end); /* to th
 /* An entry for offsets that are in a gap or lost. Its file does not exist. */
 struct tier_entry tier_placeholder(int64_t first, int64_t end, int64_t newest_ms);
 bool tier_entry_is_placeholder(const struct tier_entry *entry);
+
+/* Makes a GET read the entry's block. */
+void tier_op_select_block(struct tier_op *op, const struct tier_entry *block);
 
 void tier_aborted_write(struct bytes *out, struct tier_aborted aborted);
 /* Removes the next item of a section. False: there is none. */

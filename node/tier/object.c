@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "log/batch.h"
+#include "tier/footer_code.h"
 #include "wire/batch.h"
 
 #include <openssl/sha.h>
@@ -83,6 +84,7 @@ struct tier_entry tier_writer_finish(struct tier_writer *w, int32_t leader_epoch
     piece_end(w);
     tier_block_write(&footer, w->piece, w->pieces_n);
     bytes_add_slice(&footer, bytes_slice(&w->sections));
+    tier_footer_add_code(&footer);
     struct tier_entry object =
         tier_entry_over(w->piece, w->pieces_n, TIER_LEVEL_OBJECT, bytes_slice(&footer));
     object.position = body_add(w, bytes_slice(&footer));

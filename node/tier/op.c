@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tier/footer_code.h"
 
 #include <openssl/sha.h>
 #include <stdarg.h>
@@ -55,8 +56,13 @@ void tier_op_verify(struct tier_op *op)
         tier_op_fail(op, TIER_DAMAGED, "the object is shorter than it was when it was stored");
         return;
     }
-    SHA256(op->body->data + op->unverified_bytes, op->body->n - op->unverified_bytes, digest);
-    if (memcmp(digest, op->digest, sizeof digest) != 0)
+    uint8_t *block = op->body->data + op->unverified_bytes;
+    size_t block_bytes = op->body->n - op->unverified_bytes;
+    SHA256(block, block_bytes, digest);
+    if (memcmp(digest, op->digest, sizeof digest) == 0)
+        return;
+    op->was_corrected = op->is_footer && tier_footer_correct(block, block_bytes, op->digest);
+    if (!op->was_corrected)
         tier_op_fail(op, TIER_DAMAGED, "the %u bytes at position %llu have the wrong checksum",
                      op->size_bytes - op->unverified_bytes,
                      (unsigned long long)op->position + op->unverified_bytes);

@@ -67,6 +67,7 @@ struct tier_op {
     uint32_t size_bytes;                  /* GET */
     uint8_t digest[TIER_OP_DIGEST_BYTES]; /* GET: the SHA-256 of the range */
     uint32_t unverified_bytes;            /* GET: the digest omits so many at the range's start */
+    bool is_footer;                       /* GET: the digest is that of an object's footer */
     /* Owned. PUT: the object. GET: the shell stores the range here. LIST: the shell stores up to
      * TIER_LIST_NAMES whole names in byte order, each followed by a newline. */
     struct buf *body;
@@ -88,6 +89,7 @@ struct tier_op {
     struct tier_cause cause;
     uint64_t object_bytes; /* GET with a size of 0: the size of the object */
     bool has_more;         /* LIST */
+    bool was_corrected;    /* GET: the stored footer is damaged, but the body is right */
     bool was_read_back;    /* PUT: the shell has read the whole object again, and compared it */
 };
 
@@ -100,7 +102,8 @@ void tier_op_fail(struct tier_op *op, enum tier_status status, const char *forma
 void tier_op_fail_with(struct tier_op *op, enum tier_status status, enum err_code error,
                        const char *text);
 /* The shell calls this on each operation before it returns it, on a thread other than the broker's.
- * A GET whose body has the wrong size or digest fails with TIER_DAMAGED. */
+ * A GET whose body has the wrong size or digest fails with TIER_DAMAGED, unless it is a footer
+ * that can be corrected. */
 void tier_op_verify(struct tier_op *op);
 
 /* Executes operations for a caller that blocks, such as a backup. objectstore/tier/executor.h has

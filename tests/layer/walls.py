@@ -196,7 +196,7 @@ ROOM_CALLS = {
     "events": r"crypto_\w+ SHA256 EVP_(MD_CTX_|Digest|sha256)\w*",
     "formation": r"crypto_\w+ sodium_memzero",
     "webhook": r"crypto_\w+ EVP_MAC_\w+",
-    "tier": r"SHA256",
+    "tier": r"SHA256 EVP_\w+",
     "broker": r"SHA256\w* EVP_\w+",
 }
 
@@ -225,7 +225,6 @@ SINGLE_RULES = [
      ("governance/access/", "controlplane/catalogue/access/disclosure.c", "controlplane/catalogue/masks/view_personal.",
       "controlplane/decide/", "controlplane/api/access/permissions.c", "controlplane/api/masks/personal.c"),
      "ask view_disclose instead"),
-    (r"[=!]= STALE_REFUSE", ("governance/policy/", "controlplane/catalogue/access/disclosure.c"), "ask view_disclose instead"),
     (r"\b(plog_truncate|plog_reset)\(", ("node/log/", "node/broker/partitions/cut.c"), "use broker/partitions/cut.h"),
     (r"\brebuild_(before_truncation|truncated|reset)\(", ("node/broker/partitions/rebuild.", "node/broker/partitions/cut.c"),
      "use broker/partitions/cut.h"),

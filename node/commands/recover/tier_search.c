@@ -131,9 +131,7 @@ static int read_block(struct roots *r, const struct tier_entry *file,
     for (int copy = 0; copy < (file->level == TIER_LEVEL_OBJECT ? 1 : 2); copy++) {
         tier_name(r->prefix, file, copy == 1, name);
         struct tier_op *op = tier_op_new(TIER_OP_GET, name);
-        op->position = block->position;
-        op->size_bytes = block->block_bytes;
-        memcpy(op->digest, block->digest, sizeof op->digest);
+        tier_op_select_block(op, block);
         int rc = execute(r->store, op, err);
         if (op->status == TIER_OK && op->body != NULL) {
             MEM_ROOM(r->read, r->read_n, r->read_cap, 4);

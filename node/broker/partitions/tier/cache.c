@@ -287,9 +287,7 @@ static struct tier_cached *download(const struct tier_asker *a, const struct tie
     c->object = *object;
     c->call = (struct tier_call){.done = download_done, .failed = download_failed};
     name_of(a->b, c, op->name);
-    op->position = entry->position;
-    op->size_bytes = entry->block_bytes;
-    memcpy(op->digest, entry->digest, sizeof op->digest);
+    tier_op_select_block(op, entry);
     extra_include(a, c, op);
     a->b->partitions.tiering->downloads_n++;
     tier_call_begin(a->b, &c->call, op);

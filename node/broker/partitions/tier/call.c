@@ -132,6 +132,9 @@ void tier_call_returned(struct broker *b, struct tier_op *op)
     c->downloaded_bytes += op->kind == TIER_OP_GET ? size_bytes : 0;
     if (call)
         call->id = 0;
+    if (op->was_corrected)
+        log_event(LOG_WARN, "tier", "the store returned a damaged footer, which was corrected",
+                  LOG_T("name", op->name));
     if (call && call->is_reading_back && (op->status == TIER_MISSING || op->status == TIER_DAMAGED))
         read_back_failed(call, op);
     if (call && op->status != TIER_OK) {

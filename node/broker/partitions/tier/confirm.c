@@ -35,9 +35,8 @@ static void orphan_read(struct broker *b, struct tier_call *call, struct tier_op
         end_found(b, d, 0);
     } else {
         struct tier_op *footer = tier_op_new(TIER_OP_GET, op->name);
+        tier_op_select_block(footer, &object);
         footer->position = op->object_bytes - object.block_bytes;
-        footer->size_bytes = object.block_bytes;
-        memcpy(footer->digest, object.digest, sizeof footer->digest);
         tier_call_begin(b, call, footer);
     }
 }

@@ -53,8 +53,6 @@ void tier_probe_begin(struct broker *b, struct tier_probe *probe, const struct t
                                  .entry = *entry,
                                  .object = *object};
     tier_name(l->prefix, object, false, op->name);
-    op->position = entry->position;
-    op->size_bytes = entry->block_bytes;
-    memcpy(op->digest, entry->digest, sizeof op->digest);
+    tier_op_select_block(op, entry);
     tier_call_begin(b, &probe->call, op);
 }

@@ -252,11 +252,8 @@ static void read_begin(struct broker *b, struct tier_footer_read *read,
 {
     struct tier_op *op = tier_op_new(TIER_OP_GET, "");
     tier_name(read->reindex->leader->prefix, &read->object->entry, false, op->name);
-    if (block) {
-        op->position = block->position;
-        op->size_bytes = block->block_bytes;
-        memcpy(op->digest, block->digest, sizeof op->digest);
-    }
+    if (block)
+        tier_op_select_block(op, block);
     read->call = (struct tier_call){.done = done, .failed = read_failed};
     read->lost_n = 0;
     tier_call_begin(b, &read->call, op);

@@ -53,9 +53,7 @@ static void sample_download(struct broker *b, struct tier_sample *s, const struc
 {
     struct tier_op *op = tier_op_new(TIER_OP_GET, "");
     tier_name(s->leader->prefix, s->object, false, op->name);
-    op->position = block->position;
-    op->size_bytes = block->block_bytes;
-    memcpy(op->digest, block->digest, sizeof op->digest);
+    tier_op_select_block(op, block);
     s->call = (struct tier_call){.done = done, .failed = sample_failed};
     s->lost_n = 0;
     tier_call_begin(b, &s->call, op);
