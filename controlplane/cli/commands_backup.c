@@ -4,7 +4,8 @@
 static const struct cli_option backup_options[] = {
     {"topic", 't', "PATTERN", "save the records of matching topics only; may be repeated"},
     {"verify", 0, NULL, "check every file and try the restore in memory; needs no node"},
-    {"repair", 0, NULL, "also read every file, and save again what is damaged or missing"},
+    {"repair", 0, NULL,
+     "verify and repair every file, not only those that were checked longest ago"},
     {"secrets", 0, NULL,
      "also save the admin token and the secrets of pseudonyms, webhooks and links, encrypted"},
     {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
@@ -24,7 +25,9 @@ static const struct cli_option backup_options[] = {
 };
 static const struct cli_option restore_options[] = {
     {"beside", 0, NULL, "add what a cluster in use lacks, while its clients continue"},
-    {"accept", 0, "GUARD", "loses-records: also refill the partitions that have no leader"},
+    {"accept", 0, "GUARD",
+     "loses-records: also refill the partitions that have no leader; changes-pseudonyms: restore "
+     "without the saved secret of pseudonyms; may be repeated"},
     {"dry-run", 0, NULL, "show what would be restored, and change nothing"},
     {"topic", 't', "PATTERN",
      "restore matching topics only, or the deleted topic NAME@ID, and no permissions; may be "
@@ -64,7 +67,8 @@ static const struct cli_command commands[] = {
      "Each run into the same location adds what is new. A run may be killed at any\n"
      "moment; the last finished backup stays intact. Every transaction is saved\n"
      "completely or not at all. If partitions cannot be reached, the rest is saved and\n"
-     "the exit code is not 0. Records that the cluster has lost stay in the backup.\n\n"
+     "the exit code is not 0. Records that the cluster has lost stay in the backup.\n"
+     "Each run also verifies and repairs earlier files, and all of them within a week.\n\n"
      "  writ backup /backup/week-51\n"
      "  writ backup s3://backups/writ --topic 'shop.*'\n"
      "  writ backup /backup/week-51 --verify\n\n"
@@ -79,9 +83,10 @@ static const struct cli_command commands[] = {
      "no record is replaced, and only those that the cluster had already deleted are\n"
      "deleted. If a restore is interrupted, run it again.\n\n"
      "A backup lacks later masks, revocations and erasures. With --hold, clients stay\n"
-     "out while you repeat those, until you run --open. Topics with \"stale: refuse\"\n"
-     "cannot be read until then in any case, also after writ recover. An empty\n"
-     "cluster is always held. --open --dry-run lists what will expire or has no mask.\n"
+     "out while you repeat those, until you run --open. Under access control, restored\n"
+     "topics cannot be read until then in any case. An empty cluster is always held, as\n"
+     "is a cluster after writ recover or a failover; these need the admin token.\n"
+     "--open --dry-run lists what will expire or has no mask.\n"
      "LOCATION/successor-0 names the first backup of a location.\n\n"
      "  writ restore /backup/week-51 --hold\n"
      "  writ restore --open\n"

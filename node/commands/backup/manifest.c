@@ -254,6 +254,24 @@ void manifest_each_file(const struct manifest *m, manifest_visit *visit, void *a
     map_free(&o.visited);
 }
 
+struct editor {
+    manifest_edit *edit;
+    void *arg;
+};
+
+static void visit_to_edit(void *arg, const struct manifest_file *f,
+                          const struct manifest_chunk *chunk)
+{
+    const struct editor *e = arg;
+    (void)chunk;
+    e->edit(e->arg, (struct manifest_file *)f); /* its manifest is not constant */
+}
+
+void manifest_edit_files(struct manifest *m, manifest_edit *edit, void *arg)
+{
+    visit_all(m, visit_to_edit, &(struct editor){edit, arg});
+}
+
 static void note_used(void *used, const struct manifest_file *f, const struct manifest_chunk *chunk)
 {
     (void)chunk;
@@ -280,10 +298,25 @@ void manifest_digest(struct slice data, char out[DIGEST_TEXT_BYTES])
     location_digest(data, out);
 }
 
-int manifest_put(struct location *p, struct manifest_file *f, struct slice data, struct err *err)
+bool manifest_file_has_batches(const struct manifest_file *f)
+{
+    return slice_starts(slice_str(f->name), SLICE_LIT(MANIFEST_TOPICS));
+}
+
+/* The entry may be a copy of that of a file which is being replaced. */
+static void describe_new_file(struct manifest_file *f, struct slice data)
 {
     f->size_bytes = data.n;
     manifest_digest(data, f->sha256);
+    f->checked_ms = 0;
+    f->is_damaged = false;
+}
+
+int manifest_put(struct location *p, struct manifest_file *f, struct slice data, struct err *err)
+{
+    describe_new_file(f, data);
+    f->has_code = !manifest_file_has_batches(f);
+    correction_code(data, f->code);
     return p->put(p, f->name, data, err);
 }
 
@@ -291,8 +324,7 @@ int manifest_put_chunk(struct location *p, const struct manifest_topic *t, int32
                        struct manifest_chunk *c, struct slice batches, struct err *err)
 {
     struct manifest_file *f = &c->file;
-    manifest_digest(batches, f->sha256);
-    f->size_bytes = batches.n;
+    describe_new_file(f, batches);
     int n = snprintf(f->name, sizeof f->name, MANIFEST_TOPICS "%s/%s/%d/%020lld-%lld-%.8s.batches",
                      t->name, t->id, partition, (long long)c->first, (long long)c->end, f->sha256);
     if (n < 0 || (size_t)n >= sizeof f->name)
@@ -322,7 +354,7 @@ int manifest_put_own(struct location *p, struct manifest *m, struct manifest_fil
                    m->run != NULL ? m->run : "");
     bytes_free(&hex);
     manifest_digest(text, now.sha256);
-    if (f->name[0] != '\0' && strcmp(now.sha256, f->sha256) == 0)
+    if (f->name[0] != '\0' && !f->is_damaged && strcmp(now.sha256, f->sha256) == 0)
         return 0;
     int rc = manifest_put(p, &now, text, err);
     if (rc == 0) {
@@ -334,12 +366,42 @@ int manifest_put_own(struct location *p, struct manifest *m, struct manifest_fil
     return rc;
 }
 
-int manifest_get(struct location *p, const struct manifest_file *f, struct bytes *out,
-                 struct err *err)
+/* `data` has the file's size, but not its digest. */
+static bool correct_file(const struct manifest_file *f, uint8_t *data)
 {
+    uint8_t expected[DIGEST_TEXT_BYTES / 2];
+    char actual[DIGEST_TEXT_BYTES];
+    size_t n = f->size_bytes, expected_n = 0;
+    if (f->has_code) {
+        (void)correction_apply(data, n, f->code);
+        manifest_digest(slice_of(data, n), actual);
+        return strcmp(actual, f->sha256) == 0;
+    }
+    /* A search is slow, and is not repeated for a file for which it has failed. */
+    if (manifest_file_has_batches(f) || f->is_damaged || n > MANIFEST_SEARCH_MAX_BYTES)
+        return false;
+    return hex_get(slice_str(f->sha256), expected, sizeof expected, &expected_n) &&
+           expected_n == sizeof expected && correction_search(data, n, expected);
+}
+
+int manifest_examine(struct location *p, const struct manifest_file *f, struct bytes *out,
+                     bool *was_corrected, struct err *err)
+{
+    size_t start = out->n;
     int rc = location_get_known(p, f->name, f->size_bytes, f->sha256, out, err);
+    bool has_size = out->n > start && out->n - start == f->size_bytes;
+    *was_corrected = rc == ERR_CORRUPT && has_size && correct_file(f, out->p + start);
+    if (*was_corrected)
+        return 0;
     if (rc == ERR_NOT_FOUND || rc == ERR_LIMIT)
         return err_set(err, ERR_CORRUPT, "%s is %s", f->name,
                        rc == ERR_LIMIT ? "larger than the manifest says" : "missing");
     return rc;
+}
+
+int manifest_get(struct location *p, const struct manifest_file *f, struct bytes *out,
+                 struct err *err)
+{
+    bool was_corrected;
+    return manifest_examine(p, f, out, &was_corrected, err);
 }

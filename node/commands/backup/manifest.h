@@ -8,12 +8,14 @@
 #include "catalogue/features.h"
 #include "commands/backup/location/location.h"
 #include "log/arrivals.h"
+#include "tier/correction.h"
 
 enum {
     MANIFEST_FORMAT = 1,
     MANIFEST_MAX_BYTES = 256 << 20,
     MANIFEST_HISTORIES_MAX = 16, /* of one partition */
     MANIFEST_NEVER = -1,
+    MANIFEST_SEARCH_MAX_BYTES = 64 << 10, /* for correction_search */
     FILE_NAME_BYTES = 512,
     DIGEST_TEXT_BYTES = LOCATION_DIGEST_BYTES,
 };
@@ -26,6 +28,11 @@ struct manifest_file {
     char name[FILE_NAME_BYTES];
     uint64_t size_bytes;
     char sha256[DIGEST_TEXT_BYTES];
+    /* Files of batches have no correction code, and neither have those of releases before 0.8.0. */
+    bool has_code;
+    uint8_t code[CORRECTION_CODE_BYTES];
+    int64_t checked_ms; /* when a run last read it; 0: none has since the one that wrote it */
+    bool is_damaged;    /* as that run found it */
 };
 
 /* A file with complete record batches of one partition, in Kafka's wire format, for the offsets
@@ -122,6 +129,7 @@ struct manifest {
      * lower level if that is before VIEW_LEVEL_LIVE. VIEW_LEVEL_FIRST: there is none. */
     enum view_level newest_fallback;
     bool forgets_cuts;             /* --cut-records forget */
+    bool was_corrected;            /* not stored: manifest_read has corrected its text */
     bool is_selective;             /* the last run may have left out topics, by --topic */
     int64_t began_ms, finished_ms; /* of the last run; 0: it has not ended */
     struct manifest_file catalogue, groups, secrets;
@@ -150,7 +158,8 @@ static inline void manifest_note_fallback(struct manifest *m, enum view_level le
 
 void manifest_init(struct manifest *m);
 void manifest_free(struct manifest *m);
-/* Fails with ERR_NOT_FOUND, ERR_CORRUPT, or ERR_UNSUPPORTED if a later release wrote it. */
+/* Corrects one damaged byte (manifest_seal.h). Fails with ERR_NOT_FOUND, ERR_CORRUPT, or
+ * ERR_UNSUPPORTED if a later release wrote it. */
 int manifest_read(struct location *p, const char *name, struct manifest *m, struct err *err);
 int manifest_write(struct location *p, const char *name, const struct manifest *m, struct err *err);
 /* Removes MANIFEST_WORK, or leaves a marker there, which manifest_read takes for no file. It stops
@@ -183,9 +192,13 @@ void manifest_add_erased(struct manifest *m, const char *key);
 typedef void manifest_visit(void *arg, const struct manifest_file *f,
                             const struct manifest_chunk *chunk);
 void manifest_each_file(const struct manifest *m, manifest_visit *visit, void *arg);
+/* Histories and cuts can share a file. This calls `edit` for each of their entries. */
+typedef void manifest_edit(void *arg, struct manifest_file *f);
+void manifest_edit_files(struct manifest *m, manifest_edit *edit, void *arg);
+bool manifest_file_has_batches(const struct manifest_file *f);
 void manifest_digest(struct slice data, char out[DIGEST_TEXT_BYTES]);
 
-/* Writes a file, and sets its size and digest in *f. */
+/* Writes a file, and describes it in *f, which has its name. */
 int manifest_put(struct location *p, struct manifest_file *f, struct slice data, struct err *err);
 /* Writes a file of batches for the offsets of *c, and sets c->file. The digest is part of the name,
  * so that no file is ever replaced by other content. */
@@ -195,9 +208,14 @@ int manifest_put_chunk(struct location *p, const struct manifest_topic *t, int32
  * file that the last manifest refers to is not overwritten. */
 int manifest_put_own(struct location *p, struct manifest *m, struct manifest_file *f,
                      const char *what, struct slice text, struct err *err);
-/* Appends a file to *out. Returns ERR_CORRUPT if it is missing or its digest does not match. */
+/* Appends a file to *out. Returns ERR_CORRUPT if it is missing or its digest does not match. In a
+ * file without batches, one damaged byte is corrected, or one bit if it is small and has no code.
+ */
 int manifest_get(struct location *p, const struct manifest_file *f, struct bytes *out,
                  struct err *err);
+/* The same, and sets *was_corrected to whether the stored file differs from what is returned. */
+int manifest_examine(struct location *p, const struct manifest_file *f, struct bytes *out,
+                     bool *was_corrected, struct err *err);
 
 #define SURPLUS_SOURCE "surplus of a site" /* how the source of such a manifest begins */
 static inline bool manifest_is_surplus(const struct manifest *m)

@@ -3,7 +3,9 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_write.h"
 #include "base/mem.h"
+#include "commands/backup/manifest_seal.h"
 
 #include <stdio.h>
 
@@ -38,6 +40,12 @@ static void put_file(struct json_writer *w, const struct manifest_file *f)
     json_member_cstr(w, "file", f->name);
     json_member_int(w, "bytes", (int64_t)f->size_bytes);
     json_member_cstr(w, "sha256", f->sha256);
+    if (f->has_code)
+        json_member_hex(w, "correction", f->code, sizeof f->code);
+    if (f->checked_ms > 0)
+        json_member_int(w, "checked_ms", f->checked_ms);
+    if (f->is_damaged)
+        json_member_bool(w, "damaged", true);
 }
 
 static void put_own_file(struct json_writer *w, const char *name, const struct manifest_file *f)
@@ -217,29 +225,6 @@ static void put_topics(struct json_writer *w, const char *name, const struct man
     json_end_array(w);
 }
 
-/* The last member, on a line of its own, is the SHA-256 of all bytes before that line. A manifest
- * that ends otherwise (0.2.0 wrote it, or a JSON tool) is not checked. */
-#define SUM_BEGIN "\n,\"sha256\":\""
-#define SUM_END   "\"}\n"
-
-static void end_with_sum(struct bytes *text)
-{
-    char sum[DIGEST_TEXT_BYTES];
-    text->n--; /* the closing brace */
-    manifest_digest(bytes_slice(text), sum);
-    bytes_printf(text, SUM_BEGIN "%s" SUM_END, sum);
-}
-
-static bool has_wrong_sum(struct slice text)
-{
-    size_t begin = strlen(SUM_BEGIN), line = begin + DIGEST_TEXT_BYTES - 1 + strlen(SUM_END);
-    char sum[DIGEST_TEXT_BYTES];
-    if (text.n < line || memcmp(text.p + text.n - line, SUM_BEGIN, begin) != 0)
-        return false;
-    manifest_digest(slice_of(text.p, text.n - line), sum);
-    return memcmp(text.p + text.n - line + begin, sum, DIGEST_TEXT_BYTES - 1) != 0;
-}
-
 int manifest_end_work(struct location *p, const struct manifest *m, struct err *err)
 {
     if (work_format(m) == MANIFEST_FORMAT)
@@ -285,7 +270,7 @@ int manifest_write(struct location *p, const char *name, const struct manifest *
         put_texts(&w, "erased", m->erased, m->erased_n);
     put_texts(&w, "garbage", m->garbage, m->garbage_n);
     json_end_object(&w);
-    end_with_sum(&text);
+    manifest_seal(&text);
     int rc = p->put(p, name, bytes_slice(&text), err);
     bytes_free(&text);
     return rc;
@@ -366,6 +351,11 @@ static void get_file(struct reader *r, uint32_t object, struct manifest_file *f)
     (void)snprintf(f->name, sizeof f->name, "%s", name);
     (void)snprintf(f->sha256, sizeof f->sha256, "%s", get_text(r, object, "sha256"));
     f->size_bytes = (uint64_t)get_int(r, object, "bytes");
+    size_t code_n = 0;
+    struct slice code = slice_str(get_optional_text(r, object, "correction"));
+    f->has_code = hex_get(code, f->code, sizeof f->code, &code_n) && code_n == sizeof f->code;
+    f->checked_ms = get_optional_int(r, object, "checked_ms");
+    f->is_damaged = json_type(&r->doc, member(r, object, "damaged")) == JSON_TRUE;
 }
 
 static void get_chunks(struct reader *r, uint32_t object, bool adjacent,
@@ -541,11 +531,13 @@ int manifest_read(struct location *p, const char *name, struct manifest *m, stru
     int rc = p->get(p, name, MANIFEST_MAX_BYTES, &text, err);
     if (rc == 0 && is_marker(bytes_slice(&text)))
         rc = err_set(err, ERR_NOT_FOUND, "%s describes no run", name);
+    enum manifest_condition condition = rc == 0 ? manifest_correct(&text) : MANIFEST_UNCHECKED;
+    m->was_corrected = condition == MANIFEST_CORRECTED;
     if (rc == 0 && json_parse(&r.doc, bytes_slice(&text), NULL, err) != 0)
         rc = err_set(err, ERR_CORRUPT, "%s is damaged: %s", name, r.doc.error);
     if (rc == 0)
         rc = read_all(&r, name, err);
-    if (rc == 0 && has_wrong_sum(bytes_slice(&text)))
+    if (rc == 0 && condition == MANIFEST_DAMAGED)
         rc = err_set(err, ERR_CORRUPT, "%s is damaged: it does not match its checksum", name);
     json_free(&r.doc);
     bytes_free(&text);

@@ -108,7 +108,7 @@ static void warn_unmatched(const struct save *s)
 static int save_all(struct save *s, const char *where, const struct secrets_key *key)
 {
     struct err err = {0};
-    int exit = save_read_erasures(s);
+    int exit = save_verify_files(s, &err) != 0 ? parts_fail(&err) : save_read_erasures(s);
     if (exit == 0)
         exit = take_cut(s, &err) != 0 ? parts_fail(&err) : read_catalogue(s);
     if (exit != 0)
@@ -124,8 +124,8 @@ static int save_all(struct save *s, const char *where, const struct secrets_key 
     int secrets_exit = cli_flag(s->c, "secrets") ? secrets_save(s->location, &s->m, s->c, key) : 0;
     progress_start(&s->progress, "saving records");
     int rc = save_erase_former_topics(s, &err);
-    if (rc == 0 && cli_flag(s->c, "repair"))
-        rc = save_check_own_files(s, &err);
+    if (rc == 0)
+        save_repair_own_files(s);
     if (rc == 0 && s->surplus != NULL)
         rc = surplus_find(s, &err);
     if (rc == 0)
@@ -152,6 +152,7 @@ static int save_all(struct save *s, const char *where, const struct secrets_key 
     if (exit != 0)
         return exit;
     (void)save_update_fallbacks(s, where);
+    save_note_damage(s);
     return save_commit(s, &err) != 0 ? parts_fail(&err) : secrets_exit;
 }
 
@@ -318,6 +319,9 @@ static int save_run(struct save *s, const char *where)
     if (exit == 0)
         exit = save_all(s, where, &key);
     explicit_bzero(&key, sizeof key);
+    if (s->only == NULL && s->surplus == NULL &&
+        (s->has_damage || (exit == 0 && s->m.missing_n == 0)))
+        save_report_condition(s, where);
     return exit != 0 || s->only != NULL || s->surplus != NULL ? exit
                                                               : finish(s, given, where, foreign);
 }

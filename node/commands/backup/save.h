@@ -31,6 +31,7 @@ struct save {
     uint64_t saved;       /* records */
     uint64_t bytes;       /* written */
     int64_t unfinished_ms;
+    int64_t previous_began_ms; /* of the run before this one; 0: there was none */
     int64_t cluster_ms; /* the cluster's time; 0: it is unknown, or the node doubts its clock */
     /* The history that is being saved, or NULL, and a copy of its earlier list of files. */
     struct manifest_partition *current, before;
@@ -42,6 +43,8 @@ struct save {
     bool storage_failed;        /* in the last save_read, the leader could not read the records */
     bool is_restoring;          /* a restore is open */
     bool audit_incomplete;      /* cuts may be unknown */
+    bool manifest_was_corrected;
+    bool has_damage; /* the backup has damage that this run cannot repair */
     struct histories histories;
     struct save_ahead *ahead; /* save_ahead.c; NULL outside save_records */
     struct save_tip *tip;     /* save_tips.c: for each element of `bound`; or NULL */
@@ -169,12 +172,18 @@ int save_records(struct save *s, struct err *err);
 /* Handles the result of reading a file of the backup. If the file is damaged, prints a warning,
  * sets *damaged and returns 0. */
 int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err);
-/* Whether a directory lacks the file. False for a bucket, where each file would cost a request. */
-bool save_is_absent(struct save *s, const struct manifest_file *f);
-/* Reads a file only to see whether it is damaged. */
-int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged, struct err *err);
-/* Discards the damaged files that hold no records, so that this run writes them again. */
-int save_check_own_files(struct save *s, struct err *err);
+/* For the damaged files without records that this run does not replace in any case: discards those
+ * that it can write again, and reports the others. */
+void save_repair_own_files(struct save *s);
+
+/* save_verify.c */
+/* Reads the files that are due, or all with --repair, and sets their is_damaged. */
+int save_verify_files(struct save *s, struct err *err);
+/* After all repairs: if damaged files remain, sets s->has_damage and makes the run incomplete. */
+void save_note_damage(struct save *s);
+/* Sends s->has_damage to the cluster, for writ doctor and the alarm. A failure is only a warning.
+ */
+void save_report_condition(struct save *s, const char *where);
 
 /* save_erasures.c */
 /* Before any record is read. Returns an exit code. */
@@ -208,6 +217,8 @@ bool save_was_resynced(struct save *s);
 bool save_take_from_partner(struct save *s, const char *cluster_id);
 /* Whether the cluster has recorded a complete backup. */
 bool save_was_ever_complete(struct save *s);
+/* Whether the cluster has this entry of its own log, or of that of another site. */
+bool save_has_audit_entry(struct save *s, const char *site, int64_t seq);
 int save_audit(struct save *s, struct err *err);
 
 #endif

@@ -46,6 +46,15 @@ static int64_t seq_of(const struct save *s, const struct page *p, uint32_t entry
     return p->site == NULL && s->c->audit_end && seq >= s->c->audit_end ? 0 : seq;
 }
 
+bool save_has_audit_entry(struct save *s, const char *site, int64_t seq)
+{
+    struct page p;
+    bool has = page_read(s, site, "order=asc&limit=1&cursor", seq > 0 ? seq - 1 : 0, &p) &&
+               seq_of(s, &p, json_first(&p.doc, 0)) == seq;
+    page_free(&p);
+    return has;
+}
+
 static struct manifest_partition *saved_log(struct save *s, const char *site)
 {
     return site != NULL ? &manifest_site(&s->m, site)->audit : &s->m.audit;

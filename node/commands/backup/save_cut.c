@@ -135,9 +135,9 @@ int save_trim_first_file(struct save *s, const struct manifest_topic *t, int32_t
     bool damaged;
     int rc = save_tolerate(s, manifest_get(s->location, &trimmed.file, &old, err), &damaged, err);
     if (damaged) {
-        save_missing(s,
-                     "%s/%d without its deleted records: its first file is damaged; add --repair",
-                     t->name, partition);
+        p->chunk[0].file.is_damaged = true; /* for the next run */
+        save_missing(s, "%s/%d without its deleted records: its first file is damaged", t->name,
+                     partition);
         s->refused++;
     }
     for (struct slice left = rc == 0 && !damaged ? bytes_slice(&old) : SLICE_NULL;

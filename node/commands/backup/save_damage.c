@@ -18,67 +18,54 @@ int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err)
     return 0;
 }
 
-int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged, struct err *err)
+/* For a file that a run cannot write again. It stays in the manifest, so that every run fails,
+ * until an intact copy is put in its place or --repair gives it up. */
+static void report_lost_file(struct save *s, struct manifest_file *f, const char *content,
+                             const char *topic)
 {
-    struct bytes data = {0};
-    int rc = f->name[0] != '\0' ? manifest_get(s->location, f, &data, err) : 0;
-    bytes_free(&data);
-    return save_tolerate(s, rc, damaged, err);
-}
-
-bool save_is_absent(struct save *s, const struct manifest_file *f)
-{
-    struct bytes none = {0};
-    struct err ignored;
-    bool is_absent = s->location->guard == NULL && f->name[0] != '\0' &&
-                     s->location->get(s->location, f->name, 0, &none, &ignored) == ERR_NOT_FOUND;
-    bytes_free(&none);
-    return is_absent;
-}
-
-/* `lost` describes the content if this run cannot write it again, and is NULL otherwise. */
-static int discard_damaged(struct save *s, struct manifest_file *f, const char *lost,
-                           struct err *err)
-{
-    bool damaged;
-    int rc = save_check_file(s, f, &damaged, err);
-    if (!damaged)
-        return rc;
+    if (!f->is_damaged)
+        return;
+    s->refused++;
+    if (!cli_flag(s->c, "repair")) {
+        save_missing(s,
+                     "%s%s: %s is damaged; put an intact copy there, or give it up with --repair",
+                     content, topic, f->name);
+        return;
+    }
+    save_missing(s, "%s%s: its file was damaged", content, topic);
     manifest_throw(&s->m, f->name);
     *f = (struct manifest_file){0};
-    if (lost != NULL) {
-        save_missing(s, "%s: its file was damaged", lost);
-        s->refused++;
-    }
-    return 0;
 }
 
-int save_check_own_files(struct save *s, struct err *err)
+/* Saving a log again drops the later files too, which may be the only copy of their entries. */
+static void repair_audit_log(struct save *s, const char *site, struct manifest_partition *log)
+{
+    for (size_t i = 0; i < log->chunks_n; i++) {
+        struct manifest_chunk *c = &log->chunk[i];
+        if (!c->file.is_damaged)
+            continue;
+        if (cli_flag(s->c, "repair") || save_has_audit_entry(s, site, c->first))
+            save_drop_from(s, log, i);
+        else
+            report_lost_file(s, &c->file, "the audit log from an entry that the cluster lacks", "");
+    }
+}
+
+void save_repair_own_files(struct save *s)
 {
     struct manifest *m = &s->m;
-    bool damaged = false;
-    int rc = discard_damaged(s, &m->catalogue, NULL, err);
-    if (rc == 0)
-        rc = discard_damaged(s, &m->secrets, "the admin token, which needs --secrets", err);
-    for (size_t i = 0; i < m->topics_n && rc == 0; i++) {
-        char lost[FILE_NAME_BYTES];
-        (void)snprintf(lost, sizeof lost, "the definition of the deleted topic %s",
-                       m->topic[i].name);
-        rc = discard_damaged(s, &m->topic[i].definition, lost, err);
-        (void)snprintf(lost, sizeof lost, "the offsets of the groups in an earlier history of %s",
-                       m->topic[i].name);
-        for (size_t k = 0; k < m->topic[i].partitions_n; k++)
-            for (struct manifest_partition *p = &m->topic[i].partition[k]; p != NULL && rc == 0;
-                 p = p->next)
-                rc = discard_damaged(s, &p->groups, lost, err);
+    report_lost_file(s, &m->secrets, "the secrets, which a run with --secrets saves again", "");
+    for (size_t i = 0; i < manifest_all_topics_n(m); i++) {
+        struct manifest_topic *t = manifest_topic_at(m, i);
+        if (t->deleted && save_forgets(s, t, KEPT_DELETED))
+            continue;
+        report_lost_file(s, &t->definition, "the definition of the deleted topic ", t->name);
+        for (size_t k = 0; k < t->partitions_n && !save_forgets(s, t, KEPT_LOST); k++)
+            for (struct manifest_partition *p = &t->partition[k]; p != NULL; p = p->next)
+                report_lost_file(s, &p->groups,
+                                 "the offsets of the groups in an earlier history of ", t->name);
     }
-    for (size_t k = 0; k <= m->sites_n; k++) {
-        struct manifest_partition *audit = k < m->sites_n ? &m->site[k].audit : &m->audit;
-        for (size_t i = 0; i < audit->chunks_n && rc == 0; i++) {
-            rc = save_check_file(s, &audit->chunk[i].file, &damaged, err);
-            if (damaged)
-                save_drop_from(s, audit, i);
-        }
-    }
-    return rc;
+    repair_audit_log(s, NULL, &m->audit);
+    for (size_t k = 0; k < m->sites_n; k++)
+        repair_audit_log(s, m->site[k].name, &m->site[k].audit);
 }

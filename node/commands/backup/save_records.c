@@ -466,55 +466,29 @@ static int repair_chunk(struct save *s, const struct manifest_topic *t, const st
 }
 
 /* Names the damaged files among those whose records the cluster no longer has. */
-static int check_kept(struct save *s, const struct manifest_topic *t, size_t k,
-                      const struct manifest_partition *p, const char *why, struct err *err)
+static void report_kept(struct save *s, const struct manifest_topic *t, size_t k,
+                        const struct manifest_partition *p, const char *why)
 {
-    int rc = 0;
-    for (size_t i = 0; p != NULL && i < p->chunks_n && rc == 0; i++) {
-        bool damaged;
-        rc = save_check_file(s, &p->chunk[i].file, &damaged, err);
-        if (damaged)
-            save_missing(s, "%s/%zu from offset %lld to %lld, whose file is damaged: %s", t->name,
-                         k, (long long)p->chunk[i].first, (long long)p->chunk[i].end - 1, why);
-        s->refused += damaged;
+    for (size_t i = 0; p != NULL && i < p->chunks_n; i++) {
+        if (!p->chunk[i].file.is_damaged)
+            continue;
+        save_missing(s, "%s/%zu from offset %lld to %lld, whose file is damaged: %s", t->name, k,
+                     (long long)p->chunk[i].first, (long long)p->chunk[i].end - 1, why);
+        s->refused++;
     }
-    return rc;
 }
 
-/* `b` is NULL if the cluster no longer has the topic. */
-static int repair_partition(struct save *s, const struct manifest_topic *t, size_t k,
-                            const struct bound *b, struct err *err)
+/* The same for all files of a partition that cannot be saved again. */
+static void report_irreparable(struct save *s, const struct manifest_topic *t, size_t k)
 {
     const struct manifest_partition *live = kept_latest(&t->partition[k]);
-    int rc = 0;
-    for (const struct manifest_partition *p = &t->partition[k]; p != NULL && rc == 0; p = p->next) {
-        rc = check_kept(s, t, k, p->cut, "its records were cut in the cluster", err);
-        if (rc == 0 && (p != live || b == NULL))
-            rc = check_kept(s, t, k, p,
-                            b == NULL ? "the topic was deleted in the cluster"
-                                      : "the cluster has lost its records",
-                            err);
+    for (const struct manifest_partition *p = &t->partition[k]; p != NULL; p = p->next) {
+        report_kept(s, t, k, p->cut, "its records were cut in the cluster (see --forget-deleted)");
+        if (t->deleted)
+            report_kept(s, t, k, p, "the topic was deleted in the cluster (see --forget)");
+        else if (p != live)
+            report_kept(s, t, k, p, "the cluster has lost its records (see --forget-lost)");
     }
-    for (size_t i = 0; b != NULL && i < live->chunks_n && rc == 0; i++) {
-        bool damaged;
-        rc = save_check_file(s, &live->chunk[i].file, &damaged, err);
-        if (damaged)
-            rc = repair_chunk(s, t, b, i, err);
-    }
-    return rc;
-}
-
-static int check_deleted(struct save *s, struct err *err)
-{
-    int rc = 0;
-    for (size_t i = 0; i < manifest_all_topics_n(&s->m); i++) {
-        const struct manifest_topic *t = manifest_topic_at(&s->m, i);
-        bool wanted =
-            t->deleted && (parts_selected(s->c, t->name) || parts_owner_selected(s->c, t->name));
-        for (size_t k = 0; wanted && k < t->partitions_n && rc == 0; k++)
-            rc = repair_partition(s, t, k, NULL, err);
-    }
-    return rc;
 }
 
 /* ---- one partition ---- */
@@ -544,14 +518,6 @@ static bool has_lost(const struct manifest_partition *p)
 {
     for (size_t i = 0; i < p->chunks_n; i++)
         if (p->chunk[i].lost)
-            return true;
-    return false;
-}
-
-static bool has_absent(struct save *s, const struct manifest_partition *p)
-{
-    for (size_t i = 0; i < p->chunks_n; i++)
-        if (save_is_absent(s, &p->chunk[i].file))
             return true;
     return false;
 }
@@ -587,8 +553,8 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
         s->total += (uint64_t)(p->end - b->offset[BOUND_START]);
         restart_at(&c, b->offset[BOUND_START]);
     }
-    if (cli_flag(s->c, "repair") || (reachable && has_absent(s, p)))
-        rc = repair_partition(s, t, (size_t)b->partition, b, err);
+    for (size_t i = 0; i < p->chunks_n && reachable && rc == 0; i++)
+        rc = p->chunk[i].file.is_damaged ? repair_chunk(s, t, b, i, err) : 0;
     for (size_t i = p->chunks_n; i-- > 0 && reachable && rc == 0;)
         rc = p->chunk[i].lost ? repair_chunk(s, t, b, i, err) : 0;
     if (rc == 0 && p->end < b->offset[BOUND_END] && !reachable)
@@ -666,10 +632,6 @@ int save_records(struct save *s, struct err *err)
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n; k++)
             prepare(s, t, &now->bound[k]);
     }
-    if (cli_flag(s->c, "repair")) {
-        parts_expect_all(s->location, &s->m);
-        rc = check_deleted(s, err);
-    }
     for (const struct save_topic *now = s->topic; now != NULL && now < s->topic + s->topics_n;
          now++) {
         const struct manifest_topic *t = manifest_topic(&s->m, now->name);
@@ -682,5 +644,8 @@ int save_records(struct save *s, struct err *err)
         }
     }
     save_ahead_end(s);
+    for (size_t i = 0; i < manifest_all_topics_n(&s->m) && rc == 0; i++)
+        for (size_t k = 0; k < manifest_topic_at(&s->m, i)->partitions_n; k++)
+            report_irreparable(s, manifest_topic_at(&s->m, i), k);
     return rc;
 }

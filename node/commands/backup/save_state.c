@@ -60,6 +60,8 @@ int save_open(struct save *s, struct err *err)
     }
     s->m.run = "";
     int rc = manifest_read(s->location, MANIFEST_DONE, &s->m, err);
+    s->manifest_was_corrected = s->m.was_corrected;
+    s->has_damage = rc == ERR_CORRUPT;
     if (rc == 0 || rc == ERR_NOT_FOUND) {
         rc = manifest_read(s->location, MANIFEST_WORK, &work, err);
         if (rc == ERR_CORRUPT)
@@ -117,6 +119,7 @@ int save_claim(struct save *s, const char *cluster_id, const char *source, struc
     m->run = arena_printf(&m->arena, "%08x%08x", randombytes_random(), randombytes_random());
     if (!s->only_erases) {
         s->erasing.previous_run_ms = m->finished_ms > 0 ? m->finished_ms : m->began_ms;
+        s->previous_began_ms = m->began_ms;
         m->began_ms = clock_now_ms();
         m->finished_ms = 0;
         m->missing_n = 0;

@@ -267,8 +267,7 @@ static int keep_definitions(struct save *s, struct err *err)
             rc = manifest_put_own(s->location, &s->m, &t->definition, "deleted/topic",
                                   bytes_slice(&text), err);
     }
-    if (damaged)
-        s->m.catalogue.sha256[0] = '\0'; /* forces a rewrite even if unchanged */
+    s->m.catalogue.is_damaged |= damaged;
     archive_free(last);
     bytes_free(&text);
     return rc;
@@ -340,8 +339,7 @@ static int write_groups(struct save *s, struct err *err)
     int rc =
         s->m.groups.name[0] != '\0' ? parts_offsets_in(s->location, &s->m.groups, &before, err) : 0;
     rc = save_tolerate(s, rc, &damaged, err);
-    if (damaged)
-        s->m.groups.sha256[0] = '\0'; /* forces a rewrite even if unchanged */
+    s->m.groups.is_damaged |= damaged;
     for (size_t i = 0; i < now->n; i++)
         if (is_frozen(s, now->item[i]->topic))
             now->item[i]->offset = -1;

@@ -67,10 +67,13 @@ static int copy_secrets(const struct located_backup *b, struct location *root, i
     struct err ignored;
     int rc = 0;
     manifest_init(&m);
-    if (manifest_read(root, name_in_backup(number, MANIFEST_DONE, &m.arena), &m, &ignored) == 0 &&
-        m.secrets.name[0] != '\0' && kinship_of(b->m, &m) == KIN_SAME_CLUSTER &&
-        location_get_known(root, name_in_backup(number, m.secrets.name, &m.arena),
-                           m.secrets.size_bytes, m.secrets.sha256, &text, &ignored) == 0) {
+    bool has_secrets =
+        manifest_read(root, name_in_backup(number, MANIFEST_DONE, &m.arena), &m, &ignored) == 0 &&
+        m.secrets.name[0] != '\0' && kinship_of(b->m, &m) == KIN_SAME_CLUSTER;
+    struct manifest_file source = m.secrets;
+    (void)snprintf(source.name, sizeof source.name, "%s",
+                   name_in_backup(number, m.secrets.name, &m.arena));
+    if (has_secrets && manifest_get(root, &source, &text, &ignored) == 0) {
         rc = manifest_put(b->location, &m.secrets, bytes_slice(&text), err);
         if (rc == 0)
             b->m->secrets = m.secrets;

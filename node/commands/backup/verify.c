@@ -39,6 +39,14 @@ static int check_batches(struct verify *v, const struct manifest_chunk *c, struc
                                     (long long)next, (long long)c->end);
 }
 
+static void note_corrected(const char *name)
+{
+    (void)fprintf(stderr,
+                  "Warning: %s has a damaged byte. A restore corrects it, and writ "
+                  "backup --repair rewrites the file.\n",
+                  name);
+}
+
 static void check_file(void *arg, const struct manifest_file *f,
                        const struct manifest_chunk *batches)
 {
@@ -47,7 +55,10 @@ static void check_file(void *arg, const struct manifest_file *f,
     if (v->failure.code != ERR_OK)
         return;
     bytes_clear(&v->data);
-    int rc = manifest_get(v->location, f, &v->data, &err);
+    bool was_corrected;
+    int rc = manifest_examine(v->location, f, &v->data, &was_corrected, &err);
+    if (was_corrected)
+        note_corrected(f->name);
     if (rc == ERR_UNAVAILABLE || rc == ERR_DENIED) {
         v->failure = err;
         return;
@@ -112,6 +123,8 @@ int verify_run(struct location *p, const struct cli *c)
                                               c->argument[0], location_absence_note(p))
                                    : parts_fail(&err);
     }
+    if (m.was_corrected)
+        note_corrected(MANIFEST_DONE);
     progress_start(&v.progress, "reading the backup");
     manifest_each_file(&m, add_size, &v.total);
     parts_expect_all(p, &m);
