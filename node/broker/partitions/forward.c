@@ -10,6 +10,9 @@
 
 enum { FORWARD_PAUSE_MS = 50 }; /* while a new topic does not have its leader yet */
 
+/* Forwarded batches have sequence numbers from here on, which no client reaches in such a topic. */
+enum { FORWARD_SEQUENCE_FIRST = 1 << 30, FORWARD_SEQUENCES = 1 << 29 };
+
 struct forwarded_set {
     uint64_t set;
     struct forwarded_set *next;
@@ -145,7 +148,29 @@ static void identify_letters(const struct produce_part *part, const struct admit
         epoch = 0;
     }
     const struct slice batch = buf_bytes(letters->batch);
-    wire_batch_set_producer((uint8_t *)batch.p, batch.n, id, epoch, (int32_t)(set & INT32_MAX));
+    wire_batch_set_producer((uint8_t *)batch.p, batch.n, id, epoch,
+                            FORWARD_SEQUENCE_FIRST + (int32_t)(set % FORWARD_SEQUENCES));
+}
+
+struct sequence_search {
+    const struct wire_batch *batch;
+    bool follows_forwarded;
+};
+
+static void check_last_sequence(void *arg, const struct txn_producer_fact *f)
+{
+    struct sequence_search *s = arg;
+    if (f->id == s->batch->producer_id && f->epoch == s->batch->producer_epoch)
+        s->follows_forwarded = f->last_sequence >= FORWARD_SEQUENCE_FIRST;
+}
+
+bool forward_has_taken_sequence(const struct partition *p, const struct wire_batch *batch)
+{
+    struct sequence_search s = {.batch = batch};
+    if (p->topic->view->kind == TOPIC_DEAD_LETTERS &&
+        (batch->attributes & WIRE_BATCH_TRANSACTIONAL))
+        txn_each_producer(p->producers, check_last_sequence, &s);
+    return s.follows_forwarded;
 }
 
 static void letters_forwarded(struct broker *b, struct peer_call *call, int16_t error,

@@ -20,6 +20,10 @@ enum forward_result forward_letters(struct broker *b, struct produce_part *part,
 /* After FORWARD_DONE: does the partition need no batch at all, not even an empty one? */
 bool forward_leaves_nothing(const struct produce_part *part);
 
+/* In a transaction, forwarded letters have their client's producer ID. Were they its last batch in
+ * this partition? Then the number of its next batch is unknown. This examines all producers. */
+bool forward_has_taken_sequence(const struct partition *p, const struct wire_batch *batch);
+
 /* Does the part wait between two attempts? The calls themselves use part->away. */
 bool forward_is_pausing(const struct produce_part *part);
 void forward_cancel(struct broker *b, struct produce_part *part); /* it need not be pausing */

@@ -12,6 +12,7 @@
 #include "broker/partitions/sequence.h"
 #include "broker/failover.h"
 #include "broker/lease.h"
+#include "broker/partitions/forward.h"
 #include "broker/partitions/rejected.h"
 #include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/transactions/stable.h"
@@ -194,6 +195,9 @@ struct sequence_result sequence_check(struct broker *b, const struct produce_par
         sequence_put_off(b, p, batch, full);
         return sequence_error(full, message);
     }
+    if (answer == TXN_OUT_OF_ORDER && batch->base_sequence >= 0 &&
+        forward_has_taken_sequence(p, batch))
+        return in_sequence;
     if (answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) {
         int64_t transaction = transaction_of(p, batch);
         if (txn_follows_rejected(p->producers, &t, transaction))
