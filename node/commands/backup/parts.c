@@ -17,6 +17,15 @@ int64_t parts_number(const cJSON *object, const char *name)
     return cJSON_IsNumber(value) ? (int64_t)value->valuedouble : -1;
 }
 
+bool parts_accepts(const struct cli *c, const char *guard)
+{
+    const char *given;
+    for (size_t i = 0; (given = cli_value_at(c, "accept", i)) != NULL; i++)
+        if (strcmp(given, guard) == 0)
+            return true;
+    return false;
+}
+
 bool parts_matches(const char *pattern, const char *topic)
 {
     const char *at = strchr(pattern, '@');

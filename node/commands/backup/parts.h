@@ -21,6 +21,8 @@ enum {
 int parts_fail(const struct err *err);
 /* A numeric member of a response; -1 if it is missing or null. */
 int64_t parts_number(const cJSON *object, const char *name);
+/* Whether an option --accept names this guard. */
+bool parts_accepts(const struct cli *c, const char *guard);
 /* `pattern` is a value of --topic. NAME@ID matches NAME. */
 bool parts_matches(const char *pattern, const char *topic);
 /* Whether the options --topic select this topic; all are selected if there is none. */
@@ -83,8 +85,9 @@ int secrets_restore(struct location *p, const struct manifest *m, const struct c
 /* Warns if a contract of the saved catalogue has pseudonyms, and the backup lacks their secret. */
 void secrets_warn_unsaved(struct location *p, const struct manifest *m,
                           const struct json_doc *catalogue);
-/* With --secrets, gives the cluster the saved secret of pseudonyms. `is_needed`: saved contracts
- * have pseudonyms, and the backup is that of another cluster. Sets *key for the next function. */
+/* With --secrets, gives the cluster the saved secret of pseudonyms. `is_needed`: restored contracts
+ * have pseudonyms, so the guard changes-pseudonyms applies unless the cluster then has that secret.
+ * Sets *key for the next function. */
 int secrets_restore_pseudonyms(struct location *p, const struct manifest *m, const struct cli *c,
                                bool is_needed, struct secrets_key *key);
 /* With --secrets, gives the webhooks and links that have no secret their saved ones. */

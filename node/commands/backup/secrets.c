@@ -392,26 +392,38 @@ static bool cluster_has_same_secret(struct location *p, const struct manifest *m
     return is_same;
 }
 
+/* For a restore that does not bring the saved secret. Returns an exit code. */
+static int guard_pseudonyms(struct location *p, const struct manifest *m, const struct cli *c)
+{
+    const char *guard = plan_code_name(GUARD_CHANGES_PSEUDONYMS);
+    if (cluster_has_same_secret(p, m, c))
+        return 0;
+    if (parts_accepts(c, guard)) {
+        (void)fprintf(stderr, "Warning: pseudonyms will differ from those of the saved cluster.\n");
+        return 0;
+    }
+    return cli_fail(CLI_REFUSED,
+                    "guard %s: all pseudonyms would differ from those of the saved cluster, so "
+                    "readers could not join them with those that they have. %s; to go on with new "
+                    "pseudonyms, add --accept %s",
+                    guard,
+                    has_pseudonym_secret(p, m)
+                        ? "To keep them, add --secrets"
+                        : "This backup lacks their secret, which writ backup --secrets saves",
+                    guard);
+}
+
 int secrets_restore_pseudonyms(struct location *p, const struct manifest *m, const struct cli *c,
                                bool is_needed, struct secrets_key *key)
 {
     struct opened o = {0};
-    if (!cli_flag(c, "secrets")) {
-        if (is_needed && !cluster_has_same_secret(p, m, c))
-            (void)fprintf(
-                stderr,
-                "Warning: pseudonyms will differ from those of the saved cluster. "
-                "%s\n",
-                has_pseudonym_secret(p, m)
-                    ? "To keep them, add --secrets, or afterwards run the command with "
-                      "--beside --secrets --replace-secret."
-                    : "This backup lacks their secret, which writ backup --secrets saves.");
-        return cli_flag(c, "replace-secret") ? cli_usage(c, "--replace-secret needs --secrets") : 0;
-    }
+    if (cli_flag(c, "replace-secret") && !cli_flag(c, "secrets"))
+        return cli_usage(c, "--replace-secret needs --secrets");
+    if (!cli_flag(c, "secrets"))
+        return is_needed ? guard_pseudonyms(p, m, c) : 0;
     int rc = open_secrets(p, m, c, &o);
     if (rc == 0 && o.sealed.pseudonyms_n == 0 && is_needed)
-        rc = cli_fail(CLI_REFUSED, "the secrets of this backup were saved before the first "
-                                   "pseudonym, and lack its secret: leave out --secrets");
+        rc = guard_pseudonyms(p, m, c);
     if (rc == 0 && o.sealed.pseudonyms_n > 0 && !cli_flag(c, "dry-run"))
         rc = import_pseudonym_secret(c, &o);
     memcpy(key->key, o.key, sizeof key->key);

@@ -205,11 +205,9 @@ static int restore_all(struct restore *r)
     if (exit == 0)
         exit = restore_find_removed(r);
     if (exit == 0)
-        exit = secrets_restore_pseudonyms(
-            r->l.location, &r->m, r->c,
-            view_topic_with_pseudonyms(r->saved.view) != NULL &&
-                !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id),
-            &r->secrets_key);
+        exit = secrets_restore_pseudonyms(r->l.location, &r->m, r->c,
+                                          view_topic_with_pseudonyms(r->saved.view) != NULL,
+                                          &r->secrets_key);
     if (exit == 0 && r->beside)
         exit = refill_find_held(r);
     if (exit == 0 && !r->dry_run)

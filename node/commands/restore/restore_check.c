@@ -183,10 +183,12 @@ int restore_check(struct restore *r)
     if (given != NULL && (r->beside || governance_of(given) == GOVERNANCE_UNSET))
         return cli_usage(r->c, "--governance takes on, optional or off, and cannot be combined "
                                "with --beside");
-    const char *guard = cli_value(r->c, "accept");
-    if (guard != NULL &&
-        (strcmp(guard, "loses-records") != 0 || !r->beside || r->selection.topic == NULL))
-        return cli_usage(r->c, "--accept takes loses-records, and needs --beside and --topic");
+    const char *guard;
+    for (size_t i = 0; (guard = cli_value_at(r->c, "accept", i)) != NULL; i++)
+        if (strcmp(guard, "loses-records") != 0 && strcmp(guard, "changes-pseudonyms") != 0)
+            return cli_usage(r->c, "--accept takes loses-records or changes-pseudonyms");
+    if (parts_accepts(r->c, "loses-records") && (!r->beside || r->selection.topic == NULL))
+        return cli_usage(r->c, "--accept loses-records needs --beside and --topic");
     int exit = kafka_open(&r->l.k, cli_nodes(r->c));
     r->l.k.backs_up = true; /* it reads records to compare them with the backup */
     if (exit == 0)

@@ -194,7 +194,7 @@ static int examine_loss(struct loss_check *c, size_t i, struct err *err)
     enum likeness like = LIKE_SAME;
     bool is_short = b->offset[BOUND_END] < f->saved->end;
     if (b->unreachable == bounds_no_leader && !f->by_failover &&
-        (f->offset >= f->saved->end || cli_value(r->c, "accept") != NULL))
+        (f->offset >= f->saved->end || parts_accepts(r->c, "loses-records")))
         return 0; /* a later loss, for which a refill elects the leader */
     int rc = find_aborted(r, f, b, err);
     struct committed_search lost = {.from = min_i64(f->offset, f->aborted),

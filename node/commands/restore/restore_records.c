@@ -74,7 +74,7 @@ struct comparison {
 /* Whether the operator has asked for a refill, so that leaving saved records out is a failure. */
 static bool must_refill(const struct restore *r, const struct comparison *c)
 {
-    return c->lost || cli_value(r->c, "accept") != NULL;
+    return c->lost || parts_accepts(r->c, "loses-records");
 }
 
 static int reject_leaderless(const struct restore *r, const struct bound *b, struct err *err)
@@ -98,7 +98,7 @@ static int compare_topic(struct restore *r, size_t i, const struct target *to, s
     for (size_t k = 0; k < to->n && rc == 0; k++) {
         const struct bound *b = &to->bound[k];
         enum likeness like = LIKE_UNKNOWN;
-        if (b->unreachable == bounds_no_leader && related && cli_value(r->c, "accept") != NULL) {
+        if (b->unreachable == bounds_no_leader && related && parts_accepts(r->c, "loses-records")) {
             c->lost = true;
             continue;
         }
