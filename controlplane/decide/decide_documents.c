@@ -155,8 +155,8 @@ static void plan_one(struct plan *p, size_t i)
     case DOCUMENT_KINDS:
         break;
     case DOCUMENT_TOPIC:
-        if (reserved_name_is_in_document(p, (int)i, d->document->name) ||
-            quarantine_is_named(p, (int)i, d->document->name) ||
+        if (quarantine_is_named(p, (int)i, d->document->name) ||
+            reserved_name_is_in_document(p, (int)i, d->document->name) ||
             object_store_is_named(p, (int)i, d->document->name) ||
             ladder_is_named(p, (int)i, d->document->name))
             break;

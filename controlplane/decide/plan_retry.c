@@ -450,7 +450,8 @@ bool decide_ladder(struct plan *p)
     if (!of || view_topic_live(p->v, p->r->name))
         return false;
     if ((size_t)l.rung > of->contract->retry.n && !named.is_offered)
-        outcome_set(p->out, ERR_DENIED, "topic.governed", "the contract of %.*s has %zu delays",
+        outcome_set(p->out, ERR_DENIED, "topic.governed",
+                    "the name is reserved for a retry topic of %.*s, whose contract has %zu delays",
                     SLICE_FMT(l.topic), of->contract->retry.n);
     else
         make_wanted(p, of, &l);

@@ -11,26 +11,26 @@ struct reservation {
     enum plan_code violation;
 };
 
-/* Has the topic a contract, now or by this request? */
-static bool reserves_names(struct plan *p, struct slice topic)
+static bool keeps_contract(struct plan *p, struct slice topic)
 {
     const struct view_topic *t = view_topic_live(p->v, topic);
-    if (t && t->contract && !plan_goes(p, DOCUMENT_TOPIC, topic))
-        return true;
-    return plan_document(p, DOCUMENT_TOPIC, topic) != NULL;
+    return t && t->contract && !plan_goes(p, DOCUMENT_TOPIC, topic);
 }
 
+/* Clients write to retry and dead-letter topics by name, so these names are reserved already in the
+ * request that brings the contract. The other two only stop a contract that needs them. */
 static struct reservation reservation_of(struct plan *p, struct slice name)
 {
     struct ladder_name l;
     struct slice parent;
     if (view_topic_live(p->v, name))
         return (struct reservation){0};
-    if (derived_name_parse(name, &l) && reserves_names(p, l.topic))
+    if (derived_name_parse(name, &l) &&
+        (keeps_contract(p, l.topic) || plan_document(p, DOCUMENT_TOPIC, l.topic)))
         return (struct reservation){l.topic, "a retry or dead-letter topic", VIOLATION_RETRY_TAKEN};
-    if (quarantine_name(name, &parent) && reserves_names(p, parent))
+    if (quarantine_name(name, &parent) && keeps_contract(p, parent))
         return (struct reservation){parent, "the quarantine", VIOLATION_QUARANTINE_TAKEN};
-    if (attachment_store_name(name, &parent) && reserves_names(p, parent))
+    if (attachment_store_name(name, &parent) && keeps_contract(p, parent))
         return (struct reservation){parent, "the attachments", VIOLATION_ATTACHMENTS_NAME};
     return (struct reservation){0};
 }

@@ -2,7 +2,8 @@
  * topic; one for the topic, for each rung and for the dead letters reads them there, and hands back
  * those that fail, as an idempotent producer. So each topic must have exactly the numbers that fail
  * so often, in order: none is lost, none comes twice, none comes into the topic again. And none is
- * read on a rung before its delay has passed since it was sent there. */
+ * read on a rung before its delay has passed since it was sent there. With some seeds, the dead
+ * letters are sent to the dead-letter topic of another topic, whose leader must forward them. */
 #include "harness/cluster_impl.h"
 
 #include <stdio.h>
@@ -13,6 +14,7 @@ enum { CLOCKS_APART_US = 200000 }; /* node_steady_ms */
 
 static const char *const topic[STAGES] = {"r.data", "r.data.retry-1.g", "r.data.retry-2.g",
                                           "r.data.dead.g"};
+static const char other_dead[] = "r.other.dead.g";
 static const int64_t delay_us[STAGES] = {[RUNG_1] = 2500000, [RUNG_2] = 700000};
 
 struct climber {
@@ -37,14 +39,26 @@ static int stage_of(int number)
     return number % STAGES;
 }
 
+static bool shares_dead_letters(const struct cluster *c)
+{
+    return c->options.seed % 4 == 2;
+}
+
+#define LADDER_DOCUMENTS                                                                           \
+    ",{\"kind\":\"Producer\",\"name\":\"climbs\",\"team\":\"ops\",\"topics\":"                     \
+    "[\"r.data\"],\"principals\":[\"anonymous\"]},"                                                \
+    "{\"kind\":\"Topic\",\"name\":\"r.data\",\"team\":\"ops\",\"value\":{"                         \
+    "\"format\":\"bytes\"},\"replicas\":3,\"min_insync_replicas\":2,"                              \
+    "\"retry\":[\"2500ms\",\"700ms\"]}"
+
 const char *ladder_documents(const struct cluster *c)
 {
-    return !c->ladder ? ""
-                      : ",{\"kind\":\"Producer\",\"name\":\"climbs\",\"team\":\"ops\",\"topics\":"
-                        "[\"r.data\"],\"principals\":[\"anonymous\"]},"
-                        "{\"kind\":\"Topic\",\"name\":\"r.data\",\"team\":\"ops\",\"value\":{"
-                        "\"format\":\"bytes\"},\"replicas\":3,\"min_insync_replicas\":2,"
-                        "\"retry\":[\"2500ms\",\"700ms\"]}";
+    if (!c->ladder)
+        return "";
+    if (!shares_dead_letters(c))
+        return LADDER_DOCUMENTS;
+    return LADDER_DOCUMENTS ",{\"kind\":\"Topic\",\"name\":\"r.other\",\"team\":\"ops\",\"value\":{"
+                            "\"format\":\"bytes\"},\"replicas\":3,\"min_insync_replicas\":2}";
 }
 
 /* ---- asking ---- */
@@ -78,7 +92,7 @@ static int find_leader(struct cluster *c, struct climber *k, const char *name)
     one.name = slice_str(name);
     req.topics = &one;
     req.topics_n = 1;
-    req.allow_auto_topic_creation = false;
+    req.allow_auto_topic_creation = strcmp(name, other_dead) == 0;
     ask(c, k, n->at, WIRE_METADATA, &req);
     return -1;
 }
@@ -121,7 +135,7 @@ static void fetch(struct cluster *c, struct climber *k, int node)
 static void make_batch(struct cluster *c, struct climber *k, struct slice to,
                        const struct wire_record *from)
 {
-    struct wire_record_header header[LADDER_HEADERS + 1];
+    struct wire_record_header header[LADDER_HEADERS + 2];
     struct wire_header_iter it;
     struct wire_batch_builder bb;
     char text[16];
@@ -132,6 +146,11 @@ static void make_batch(struct cluster *c, struct climber *k, struct slice to,
             n++;
         header[n++] = (struct wire_record_header){slice_str(ladder_header_name[LADDER_REASON]),
                                                   SLICE_LIT("not now")};
+    }
+    if (shares_dead_letters(c) && slice_eq_str(to, topic[DEAD])) {
+        header[n++] = (struct wire_record_header){SLICE_LIT("__connect.errors.topic"),
+                                                  slice_str(topic[k->stage])};
+        to = slice_str(other_dead);
     }
     (void)snprintf(text, sizeof text, "%d", k->number);
     (void)snprintf(k->to, sizeof k->to, "%.*s", SLICE_FMT(to));

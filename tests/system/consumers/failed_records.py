@@ -144,16 +144,39 @@ def test_an_adopting_policy_does_not_take_the_name(n: MemberNode) -> None:
     assert read(n, "cdc.rows.dead.billing")[0]["writ-retry-origin"] == "cdc.rows/0/0"
 
 
-def test_the_names_are_not_reserved() -> None:
+def test_the_names_are_reserved() -> None:
+    earlier = ["shop.a.dead.old", "shop.a.retry-1.old"]
     with Node("--governance", "optional") as n, Client(n) as client:
-        apply(n, None, team("shop"), topic("shop.a", "shop"), topic("shop.a.dead.own", "shop"))
-        apply(n, None, topic("shop.a.retry-1.own", "shop"))
-        assert client.create("shop.a.dead.plain", 3, 1) == 0
+        def is_derived(name: str) -> bool:
+            return "ladder" in n.http("GET", "/v1/topics/" + name)[1]
+
+        def violations(*documents: Any) -> str:
+            return str(n.http("POST", "/v1/apply", {"documents": documents})[1].get("violations"))
+
+        assert [client.create(name, 1, 1) for name in earlier] == [0, 0]
+        apply(n, None, team("shop"), topic("shop.a", "shop", partitions=2))
+        assert client.create("shop.a.dead.created", 3, 1) == 0
+        assert len(client.find("shop.a.dead.created")["partitions"]) == 2
         client.find("shop.a.dead.automatic", creates=True)
-        assert len(client.find("shop.a.dead.plain")["partitions"]) == 3
-        for name in "dead.own", "retry-1.own", "dead.plain", "dead.automatic":
-            status, body, _ = n.http("GET", "/v1/topics/shop.a." + name)
-            assert status == 200 and "ladder" not in body, (name, body)
+        client.find("shop.a.retry-1.automatic", creates=True)
+        assert all(is_derived("shop.a." + name) for name in ("dead.created", "dead.automatic", "retry-1.automatic"))
+        for rest, code in ("retry-2.g", "retry.taken"), ("dead.a--2Eb", "retry.taken"), ("quarantine", "quarantine.taken"), (
+                "objects", "attachments.name"):
+            assert client.create("shop.a." + rest, 1, 1) == POLICY_VIOLATION, rest
+            assert client.find("shop.a." + rest, creates=True)["error_code"] in (UNKNOWN, POLICY_VIOLATION), rest
+            assert code in violations(topic("shop.a." + rest, "shop")), rest
+        assert "retry.taken" in violations(topic("shop.a.dead.own", "shop"))
+        assert "retry.taken" in violations(topic("shop.b", "shop"), topic("shop.b.dead.own", "shop"))
+
+        # Topics that had such a name first stay ordinary ones, also in a restored cluster.
+        assert client.send(earlier[0], [], b"plain") == 0
+        apply(n, None, topic(earlier[1], "shop", partitions=1))
+        assert not any(is_derived(name) for name in earlier)
+        writ(n, "backup", f"{n.base}/backup")
+        with Node("--governance", "optional") as restored:
+            writ(restored, "restore", f"{n.base}/backup")
+            assert "plain" in writ(restored, "read", earlier[0], "--from", "start")
+            assert [restored.http("GET", "/v1/topics/" + name)[1].get("ladder", "none") for name in earlier] == ["none"] * 2
 
 
 if __name__ == "__main__":

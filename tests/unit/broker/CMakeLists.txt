@@ -1,6 +1,7 @@
 writ_test(NAME broker_basics SOURCES test_basics.c USES world)
 writ_test(NAME broker_time SOURCES test_time.c USES world LABELS slow)
 writ_test(NAME broker_ladder SOURCES test_ladder.c USES world)
+writ_test(NAME broker_letter_origins SOURCES test_letter_origins.c USES world)
 writ_test(NAME broker_kept_records SOURCES test_kept_records.c USES world)
 writ_test(NAME broker_lag SOURCES test_lag.c USES world)
 writ_test(NAME broker_queues SOURCES test_queues.c USES world)

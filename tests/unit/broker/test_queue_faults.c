@@ -126,7 +126,7 @@ static void test_groups_that_differ_only_in_dots_each_get_dead_letters(void **st
     world_free(s.w);
 }
 
-static void test_a_fallback_name_is_parsed_strictly_and_is_not_reserved(void **state)
+static void test_a_fallback_name_is_parsed_strictly_and_is_not_for_clients(void **state)
 {
     (void)state;
     static const char *const none[] = {
@@ -606,7 +606,7 @@ int main(void)
         cmocka_unit_test(test_the_queues_of_a_deleted_topic_close_and_return_with_it),
         cmocka_unit_test(test_a_batch_that_cannot_be_decoded_blocks_no_dead_letter),
         cmocka_unit_test(test_groups_that_differ_only_in_dots_each_get_dead_letters),
-        cmocka_unit_test(test_a_fallback_name_is_parsed_strictly_and_is_not_reserved),
+        cmocka_unit_test(test_a_fallback_name_is_parsed_strictly_and_is_not_for_clients),
         cmocka_unit_test(test_a_name_that_cannot_be_had_is_reported_before_a_record_is_given_up),
         cmocka_unit_test(test_the_lag_includes_records_that_are_held),
         cmocka_unit_test(test_ordering_applies_to_the_rest_of_a_batch_that_was_begun),

@@ -27,7 +27,7 @@ static const struct view *open_view(struct world *w)
 {
     static const char *const documents[] = {
         "[{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"b\",\"governance\":\"optional\"}]",
-        ("[" TEAM("t") "," BYTES_TOPIC("a", DERIVING) "," BYTES_TOPIC("b", "") "]"),
+        ("[" TEAM("t") "," BYTES_TOPIC("a", DERIVING) "]"),
         GRANT("admins", "\"ada\"", "\"role\":\"administrator\""),
         GRANT("parent", "\"member\",\"reader\",\"auditor\",\"barred\"", READS("a")),
         GRANT("group", "\"member\",\"barred\"", "\"operations\":[\"read\"],\"groups\":[\"g\"]"),
@@ -47,6 +47,7 @@ static const struct view *open_view(struct world *w)
         r->topic.partitions = r->topic.replicas = 1;
         submit(w, r);
     }
+    world_must(w, "[" BYTES_TOPIC("b", "") "]", true); /* those topics keep their names */
     struct request *r = world_request(w, REQUEST_ACCESS);
     r->access.enforce = true;
     submit(w, r);
@@ -70,7 +71,7 @@ static void test_kinds(void **state)
         {"b.quarantine", "", TOPIC_PLAIN, true},
         {"b.objects", "", TOPIC_PLAIN, true},
         {"b.dead.g", "", TOPIC_PLAIN, true},
-        {"b.retry-1.g", "", TOPIC_PLAIN, false},
+        {"b.retry-1.g", "b", TOPIC_RETRY, false},
         {"c.quarantine", "", TOPIC_PLAIN, false},
         {VIEW_GROUPS_TOPIC, "", TOPIC_INTERNAL, false},
     };
