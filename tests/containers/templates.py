@@ -40,7 +40,7 @@ NOT_FOR_PRODUCTION = (
     {"external": {"enabled": True, "domain": "example.com", "options": "login=plain"}})
 NAMES = "1st", "a.b", "x" * 52 + "a", "x" * 52 + "b"
 REJECTED = (
-    {"external": {"enabled": True}}, {"backup": {"enabled": True}}, {"settings": {"data": "/d"}},
+    {"external": {"enabled": True}}, {"backup": {"enabled": True, "location": "/tmp/b"}}, {"settings": {"data": "/d"}},
     {"settings": {"open": "on"}}, {"replicas": 0},
     {"tier": {"bucket": "b"}}, {"tier": {"bucket": "s3://b", "existingClaim": "c"}}, {"tier": {"credentialsSecret": "s"}},
     {"tier": {"bucket": "s3://b", "endpoint": "s3.test"}},
@@ -201,6 +201,20 @@ def check_backup_secrets(chart, scratch):
     assert run(*command).stdout == f"backup /backup/b --keep 7 --secrets --passphrase-file {scratch / file}\n"
 
 
+def check_default_backup(chart):
+    objects = render(chart, {"production": True, "persistence": {"size": "7Gi", "storageClass": "fast"}})
+    pod = objects["CronJob", "a-writ-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    assert pod["containers"][0]["command"][:4] == ["writ", "backup", "/backup/writ", "--secrets"]
+    assert volume_at(pod, "/backup")["persistentVolumeClaim"] == {"claimName": "a-writ-backup"}
+    claim = objects["PersistentVolumeClaim", "a-writ-backup"]
+    assert claim["metadata"]["annotations"]["helm.sh/resource-policy"] == "keep"
+    assert (claim["spec"]["storageClassName"], claim["spec"]["resources"]["requests"]["storage"]) == ("fast", "7Gi")
+    (binder,) = (o for (kind, name), o in objects.items() if kind == "Job" and name.startswith("a-writ-bind-"))
+    assert volume_at(binder["spec"]["template"]["spec"], "/backup") == volume_at(pod, "/backup")
+    assert ("PersistentVolumeClaim", "a-writ-backup") not in render(chart, {"production": True, "backup": {"existingClaim": "c"}})
+    assert ("CronJob", "a-writ-backup") not in render(chart, {})
+
+
 def check_production(chart, scratch):
     objects = render(chart, PRODUCTION)
     files = objects["ConfigMap", "a-writ"]["data"]
@@ -210,7 +224,7 @@ def check_production(chart, scratch):
     pod = objects["StatefulSet", "a-writ"]["spec"]["template"]["spec"]
     directory, _, key = settings["first-password-file"].rpartition("/")
     assert key in objects["Secret", volume_at(pod, directory)["secret"]["secretName"]]["data"]
-    assert ("CronJob", "a-writ-backup") in objects and ("CronJob", "a-writ-backup") not in render(chart, {"production": True})
+    assert ("CronJob", "a-writ-backup") in objects and ("PersistentVolumeClaim", "a-writ-backup") not in objects
 
     data = objects["Secret", volume_at(pod, "/etc/writ/tls")["secret"]["secretName"]]["data"]
     for name, text in data.items():
@@ -289,6 +303,7 @@ def check(chart, scratch):
     check_tier(chart)
     check_standby(chart)
     check_backup_secrets(chart, scratch)
+    check_default_backup(chart)
     check_production(chart, scratch)
     check_open_only_if_stated(chart)
     check_removed_values(chart)

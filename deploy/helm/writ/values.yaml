@@ -11,7 +11,7 @@ image:
 # An installation must state this value, which has no default.
 # true: a new cluster is closed from its first start, with TLS, logins, access control and the user
 # administrator (docs/how-to/production.md). The chart generates the certificates unless
-# tls.secretName is set, and makes backups if backup.location is set.
+# tls.secretName is set, and makes hourly backups.
 # false: every pod, and whoever reaches the Service, can use the cluster without a login.
 # production: true
 
@@ -117,11 +117,11 @@ metrics:
   tokenSecret: "" # with metrics-login, a Secret whose key "token" has a viewer's token
 
 backup:
-  enabled: false
+  enabled: false # production=true implies it
   schedule: "17 * * * *"
   timeoutSeconds: 86400 # no backup starts while an earlier one is running or pending
-  location: "" # s3://BUCKET/PREFIX, or a directory below /backup
-  existingClaim: "" # mounted at /backup
+  location: "" # s3://BUCKET/PREFIX, or a directory below /backup; default: /backup/writ
+  existingClaim: "" # mounted at /backup; default: a claim like those of the nodes
   environmentSecret: "" # a Secret with AWS_ACCESS_KEY_ID and so on
   # For a bucket, like the values of the same names under tier.
   addressing: ""
