@@ -372,7 +372,8 @@ static int import_pseudonym_secret(const struct cli *c, const struct opened *o)
     return rc;
 }
 
-/* False if in doubt: the catalogues of releases before 0.6.0 have no stamp. */
+/* False if in doubt. The catalogues of releases before 0.6.0 have no stamp, so only the saved
+ * cluster itself counts as having their secret. */
 static bool cluster_has_same_secret(struct location *p, const struct manifest *m,
                                     const struct cli *c)
 {
@@ -380,12 +381,15 @@ static bool cluster_has_same_secret(struct location *p, const struct manifest *m
     struct answer a = {0};
     struct err ignored;
     struct json_doc saved = {0};
-    bool is_same =
-        manifest_get(p, &m->catalogue, &text, &ignored) == 0 &&
+    bool is_same = false;
+    if (manifest_get(p, &m->catalogue, &text, &ignored) == 0 &&
         json_parse(&saved, bytes_slice(&text), NULL, &ignored) == 0 &&
-        answer_fetch(c->target, "GET", "/v1/restore/catalogue", NULL, &a, &ignored) == 0 &&
-        json_string_is(&saved, json_get(&saved, 0, "pseudonym_stamp"),
-                       slice_str(answer_text(a.json, "pseudonym_stamp")));
+        answer_fetch(c->target, "GET", "/v1/restore/catalogue", NULL, &a, &ignored) == 0) {
+        bool has_stamp = json_get(&saved, 0, "pseudonym_stamp") != JSON_NONE;
+        const char *member = has_stamp ? "pseudonym_stamp" : "cluster_id";
+        is_same = json_string_is(&saved, json_get(&saved, 0, member),
+                                 slice_str(answer_text(a.json, member)));
+    }
     answer_free(&a);
     json_free(&saved);
     bytes_free(&text);
