@@ -30,10 +30,10 @@ def files(place: Place, pattern: str) -> list[str]:
 
 
 def damage(path: str, text: bytes = b"") -> None:
-    """Changes the first byte of this text."""
+    """Changes the first two bytes of this text, which is more than can be corrected."""
     with open(path, "r+b") as f:
         f.seek(f.read().index(text))
-        f.write(b"!")
+        f.write(b"!!")
 
 
 def verified(place: Place) -> str:
@@ -72,7 +72,7 @@ def test_a_damaged_file_stops_no_later_run() -> None:
         n.produce("t", ["two"])
         delete(n, "gone")
         told = backup(n, place / "b").stderr
-        assert told.count("Warning") == 5, told
+        assert all(name in told for name in ("unfinished.json", "topics/t/", "groups-", "catalogue-", "audit/")), told
         assert " 3 records" in verified(place)
         os.remove(files(place, "topics/t/*/0/*")[0])
         assert "is missing" in backup(n, place / "b").stderr and " 3 records" in verified(place)

@@ -350,8 +350,7 @@ def test_cut_records_that_are_damaged_hide_no_others() -> None:
         assert done.returncode == 1 and "1 offsets between 3 and 5" in done.stderr, done
 
         done = backup(n, place / "b", "--topic", "forgotten", "--forget-deleted", check=False)
-        assert done.returncode == 1 and "forgotten/0 without its deleted records" in done.stderr, done
-        backup(n, place / "b", "--topic", "forgotten", "--forget-deleted", "--repair")
+        assert done.returncode == 1 and "Not saved: kept/0" in done.stderr and "Not saved: forgotten" not in done.stderr, done
         assert b"rec-000" not in pathlib.Path(files(place, "topics/forgotten/*/0/*")[0]).read_bytes()
 
 

@@ -264,7 +264,7 @@ def test_long_a_range_that_the_cluster_has_skipped():
         assert files_with(MARKER, place / "b") == []
 
 
-def test_a_damaged_file_is_named_until_it_is_repaired():
+def test_a_damaged_file_is_saved_again_without_erased_records():
     with Place() as place, LinkNode(*ON) as n:
         make(n, "shop.people", **SUBJECT)
         send(n, "shop.people", "bob", "ada")
@@ -272,10 +272,7 @@ def test_a_damaged_file_is_named_until_it_is_repaired():
         with open(*chunks(place / "b"), "ab") as f:
             f.write(b"!")
         erase_ada(n)
-        for _ in range(2):
-            done = backup(n, place / "b", check=False)
-            assert done.returncode == 1 and "the removal of erased records from shop.people/0" in done.stderr, done
-        backup(n, place / "b", "--repair")
+        assert "larger than the manifest says" in backup(n, place / "b").stderr
         assert files_with(MARKER, place / "b") == []
 
 

@@ -394,7 +394,7 @@ def restart(n: node.Node, **values: object) -> None:
 
 @needs("prometheus")
 @fires("WritDamagedRecords", "WritDamageLost", "WritAuditDamaged", "WritCompactionFails", "WritDiskSlow", "WritDiskNearlyFull",
-       "WritWritesRefused", "WritNodeDown", "WritRestoreOpen", "WritClusterHeld")
+       "WritWritesRefused", "WritNodeDown", "WritRestoreOpen", "WritClusterHeld", "WritBackupDamaged")
 def test_disks() -> set[str]:
     with Faulty(*settings(journal_direct="off", scrub_rate=0)) as n, watch(n) as p:
         declare(n, topic("t"), topic("slow"), topic("compacted", retention={"cleanup": "compact"}, compaction={"max_lag": "1s"}))
@@ -411,6 +411,9 @@ def test_disks() -> set[str]:
         p.fire("WritCompactionFails", by=lambda: n.produce("compacted", ["k:1", "k:2"], "-K:"))
         node.wait(lambda: "compaction fails" in writ(n, "status"))
         n.heal()
+        Path(n.base, "backup").mkdir()
+        Path(n.base, "backup/manifest.json").write_text("damaged", "utf-8")
+        p.fire("WritBackupDamaged", by=lambda: writ(n, "backup", f"{n.base}/backup", code=1))
         p.fire("WritRestoreOpen", by=lambda: n.http("POST", "/v1/restore", {"backup": "b", "clients_stay": True, "hold": True}))
         p.fire("WritClusterHeld", by=lambda: n.http("DELETE", "/v1/restore"))
         assert n.http("DELETE", "/v1/restore/hold")[1] == {"was_held": True}

@@ -99,6 +99,25 @@ def test_a_backup_of_0_3_0_is_continued() -> None:
     continue_backup_of("0.3.0")
 
 
+@needs("0.7.0")
+def test_a_backup_of_0_7_0_survives_a_flipped_bit_and_gets_codes() -> None:
+    def flip(pattern: str, mask: int) -> None:
+        (file,) = pathlib.Path(place / "b").glob(pattern)
+        data = bytearray(file.read_bytes())
+        data[len(data) // 3] ^= mask
+        file.write_bytes(data)
+
+    with Place() as place, Upgraded(1, "0.7.0", governance="off") as c:
+        c.produce("t", ["one"])
+        run("0.7.0", c, "backup", place / "b")
+        for mask in 0x04, 0xff:  # only a code corrects more than a bit
+            for pattern in "manifest.json", "catalogue-*":
+                flip(pattern, mask)
+            assert "Whole" in writ("backup", place / "b", "--verify").stdout
+            backup(c, place / "b")
+            assert "Whole" in run("0.7.0", None, "backup", place / "b", "--verify").stdout
+
+
 def restores_with_its_values(release: str) -> None:
     """Also from a backup of the restored cluster, and if the restore has changed the contract."""
     dated = {"type": "object", "properties": {"at": {"type": "string", "format": "date"}}}

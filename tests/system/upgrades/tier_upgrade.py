@@ -31,6 +31,30 @@ def test_records_of_0_3_0_are_tiered() -> None:
 
 
 @suite("soak")
+@needs("0.7.0")
+def test_footers_in_both_directions_with_0_7_0() -> None:
+    """The other nodes keep the level from rising, so the leader can go back."""
+    def add_tiered(first: int) -> None:
+        c.produce("t", lines(range(first, first + 10)))
+        node.wait(lambda: c.http("GET", "/v1/topics/t/offsets")[1]["items"][0]["tier"]["local_start"] == first + 10, 120)
+
+    with Upgraded(3, "0.7.0") as c:
+        c.add_tier_store()
+        c.apply_at_new_level([*OTHERS, {**TOPIC, "replicas": 1, "partitions": 1, "retention": MOVES}])
+        add_tiered(0)
+        leader = c.partition("t")["replicas"][0]
+        (old,) = Path(c.env["WRIT_TIER_STORE"]).glob("**/data/*")
+        intact = old.read_bytes()
+        old.write_bytes(intact[:-20] + bytes([intact[-20] ^ 1]) + intact[-19:])
+        c.restart(leader)
+        add_tiered(10)
+        assert numbers_in(c.consume("t")) == list(range(20))
+        old.write_bytes(intact)
+        c.restart(leader, "0.7.0")
+        assert numbers_in(c.consume("t")) == list(range(20))
+
+
+@suite("soak")
 @needs("0.4.0")
 def test_a_lost_manifest_of_0_4_0() -> None:
     with Upgraded(1, "0.4.0") as c:

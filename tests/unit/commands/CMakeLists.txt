@@ -1,4 +1,5 @@
 writ_test(NAME backup_manifest SOURCES backup/test_manifest.c USES backup cli wire base)
+writ_test(NAME backup_check_schedule SOURCES backup/test_check_schedule.c USES backup cli wire base)
 writ_test(NAME backup_cut SOURCES backup/test_cut.c USES backup txn wire base)
 writ_test(NAME backup_salvage SOURCES restore/test_salvage.c USES backup wire base)
 writ_test(NAME backup_repair_source SOURCES restore/test_repair_source.c USES backup os wire base)

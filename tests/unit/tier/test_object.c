@@ -1,11 +1,14 @@
 /* Objects, their pieces and their names. */
 #include "base/codec.h"
+#include "base/random.h"
+#include "tier/correction.h"
 #include "tier/lineage.h"
 #include "tier/object.h"
 #include "tier/piece.h"
 #include "txn/producer.h"
 #include "wire/batch.h"
 
+#include <openssl/sha.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -73,6 +76,45 @@ static void test_every_byte_is_under_a_digest(void **state)
         assert_int_equal(download(&w, &piece, 7), TIER_DAMAGED); /* which a batch's CRC omits */
     }
     assert_int_equal(covered, w.body->n);
+    tier_writer_free(&w);
+}
+
+/* Whether a download of the footer gives its right bytes although these bits have flipped. */
+static bool survives(struct slice footer, const size_t *bit, size_t bits_n)
+{
+    struct tier_entry entry = {.level = TIER_LEVEL_OBJECT, .block_bytes = (uint32_t)footer.n};
+    struct tier_op *op = tier_op_new(TIER_OP_GET, "x");
+    SHA256(footer.p, footer.n, entry.digest);
+    tier_op_select_block(op, &entry);
+    op->body = buf_from(footer.p, footer.n);
+    for (size_t i = 0; i < bits_n; i++)
+        op->body->data[bit[i] / 8] ^= (uint8_t)(1U << bit[i] % 8);
+    tier_op_verify(op);
+    bool is_ok = op->status == TIER_OK;
+    assert_true(!is_ok || (op->was_corrected && slice_eq(buf_bytes(op->body), footer)));
+    tier_op_free(op);
+    return is_ok;
+}
+
+static void test_a_footer_survives_a_flipped_bit(void **state)
+{
+    struct tier_writer w;
+    size_t batch_bytes;
+    uint64_t random = 725;
+    (void)state;
+    struct tier_entry object = write_object(&w, &batch_bytes);
+    struct slice footer = slice_from(buf_bytes(w.body), object.position);
+    struct slice of_0_7_0 = slice_of(footer.p, footer.n - 8 - CORRECTION_CODE_BYTES);
+    assert_true(tier_block_is_valid(footer, TIER_LEVEL_OBJECT));
+    assert_true(tier_block_is_valid(of_0_7_0, TIER_LEVEL_OBJECT));
+    for (size_t bit = 0; bit < 8 * footer.n; bit++)
+        assert_true(survives(footer, &bit, 1));
+    for (int i = 0; i < 100; i++) {
+        size_t bit = random_next(&random) % (8 * of_0_7_0.n);
+        assert_true(survives(of_0_7_0, &bit, 1));
+        size_t in_two_bytes[] = {bit, (bit + 8 + random_next(&random) % 800) % (8 * of_0_7_0.n)};
+        assert_false(survives(footer, in_two_bytes, 2));
+    }
     tier_writer_free(&w);
 }
 
@@ -222,6 +264,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_byte_is_under_a_digest),
+        cmocka_unit_test(test_a_footer_survives_a_flipped_bit),
         cmocka_unit_test(test_ranges_and_times_in_a_piece),
         cmocka_unit_test(test_a_root_is_kept_as_far_as_histories_agree),
         cmocka_unit_test(test_a_root_of_an_abandoned_history_is_told_apart),

@@ -2,6 +2,7 @@
 #include "commands/backup/manifest.h"
 
 #include "base/mem.h"
+#include "base/random.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -107,35 +108,134 @@ static void reads_what_it_wrote(void **state)
     manifest_free(&back);
 }
 
-/* Each byte in turn is another one, or the last one: rejected, unless only the checksum is hit. */
-static void damage_is_survived(void **state)
+/* A location with one file, under any name. */
+struct memory {
+    struct location location;
+    struct bytes file;
+};
+
+static int memory_put(struct location *p, const char *name, struct slice data, struct err *err)
 {
-    struct fixture *f = *state;
+    (void)name, (void)err;
+    bytes_clear(&((struct memory *)p)->file);
+    bytes_add_slice(&((struct memory *)p)->file, data);
+    return 0;
+}
+
+static int memory_get(struct location *p, const char *name, size_t most, struct bytes *out,
+                      struct err *err)
+{
+    (void)name, (void)most, (void)err;
+    bytes_add_slice(out, bytes_slice(&((struct memory *)p)->file));
+    return 0;
+}
+
+static void flip(struct bytes *text, size_t bit)
+{
+    text->p[bit / 8] ^= (uint8_t)(1U << bit % 8);
+}
+
+/* If `text` can be read as a manifest, writing that must give `right`. */
+static int read_back(struct slice text, struct slice right)
+{
+    struct memory store = {.location = {.put = memory_put, .get = memory_get}};
     struct manifest m;
-    struct bytes text = {0};
+    struct err err;
+    manifest_init(&m);
+    bytes_add_slice(&store.file, text);
+    int rc = manifest_read(&store.location, "m", &m, &err);
+    if (rc == 0) {
+        assert_int_equal(manifest_write(&store.location, "m", &m, &err), 0);
+        assert_true(slice_eq(bytes_slice(&store.file), right));
+    }
+    manifest_free(&m);
+    bytes_free(&store.file);
+    return rc;
+}
+
+static struct bytes manifest_text(struct fixture *f)
+{
+    struct memory store = {.location = {.put = memory_put}};
+    struct manifest m;
     struct err err;
     make(f, &m);
-    assert_int_equal(manifest_write(f->location, "m", &m, &err), 0);
-    assert_int_equal(f->location->get(f->location, "m", 1 << 20, &text, &err), 0);
+    m.run = m.base = "";
+    assert_int_equal(manifest_write(&store.location, "m", &m, &err), 0);
     manifest_free(&m);
-    for (size_t i = 0; i + 1 < text.n; i += 3) { /* the last byte is the newline */
-        uint8_t was = text.p[i];
-        for (int k = 0; k < 3; k++) {
-            text.p[i] = (uint8_t) "0}n"[k];
-            assert_int_equal(f->location->put(f->location, "m", bytes_slice(&text), &err), 0);
-            manifest_init(&m);
-            int rc = manifest_read(f->location, "m", &m, &err);
-            bool in_sum = memchr(text.p, '\n', i) || was == '\n';
-            assert_true(rc != 0 || text.p[i] == was || in_sum);
-            manifest_free(&m);
-        }
-        text.p[i] = was;
-        assert_int_equal(f->location->put(f->location, "m", slice_of(text.p, i), &err), 0);
-        manifest_init(&m);
-        assert_int_equal(manifest_read(f->location, "m", &m, &err), ERR_CORRUPT);
-        manifest_free(&m);
+    return store.file;
+}
+
+static void any_flipped_bit_is_corrected(void **state)
+{
+    struct bytes right = manifest_text(*state), text = {0};
+    bytes_add_slice(&text, bytes_slice(&right));
+    for (size_t bit = 0; bit < 8 * text.n; bit++) {
+        flip(&text, bit);
+        assert_int_equal(read_back(bytes_slice(&text), bytes_slice(&right)), 0);
+        flip(&text, bit);
     }
     bytes_free(&text);
+    bytes_free(&right);
+}
+
+static void a_flipped_bit_of_release_0_7_0_is_corrected(void **state)
+{
+    struct bytes right = manifest_text(*state), text = {0};
+    char sum[DIGEST_TEXT_BYTES];
+    uint64_t random = 16;
+    const char *begin = bytes_cstr(&right);
+    bytes_add(&text, begin, (size_t)(strstr(begin, ",\"correction\"") - begin));
+    manifest_digest(bytes_slice(&text), sum);
+    size_t body_bits = 8 * text.n;
+    bytes_printf(&text, "\n,\"sha256\":\"%s\"}\n", sum);
+    for (size_t i = 0; i < 30 + 8 * text.n - body_bits; i++) {
+        size_t bit = i < 30 ? random_next(&random) % body_bits : body_bits + i - 30;
+        flip(&text, bit);
+        assert_int_equal(read_back(bytes_slice(&text), bytes_slice(&right)), 0);
+        flip(&text, bit);
+    }
+    bytes_free(&text);
+    bytes_free(&right);
+}
+
+static void larger_damage_is_rejected(void **state)
+{
+    struct bytes right = manifest_text(*state), text = {0};
+    size_t body_bytes = (size_t)(strstr(bytes_cstr(&right), ",\"correction\"") - (char *)right.p);
+    bytes_add_slice(&text, bytes_slice(&right));
+    for (size_t i = 0; i + 1 < body_bytes; i++) {
+        flip(&text, 8 * i);
+        flip(&text, 8 * (i + 1));
+        assert_int_not_equal(read_back(bytes_slice(&text), SLICE_NULL), 0);
+        memcpy(text.p, right.p, right.n);
+    }
+    for (size_t n = 0; n + 1 < text.n; n++) /* the last byte is the newline */
+        assert_int_equal(read_back(slice_of(text.p, n), SLICE_NULL), ERR_CORRUPT);
+    bytes_free(&text);
+    bytes_free(&right);
+}
+
+static void a_flipped_bit_of_a_catalogue_is_corrected(void **state)
+{
+    struct fixture *f = *state;
+    struct manifest_file file = {.name = "m"};
+    struct bytes right = manifest_text(f), text = {0}, got = {0};
+    struct err err;
+    uint64_t random = 25;
+    assert_int_equal(manifest_put(f->location, &file, bytes_slice(&right), &err), 0);
+    for (int i = 0; i < 40; i++) {
+        bytes_clear(&text);
+        bytes_add_slice(&text, bytes_slice(&right));
+        flip(&text, random_next(&random) % (8 * text.n));
+        assert_int_equal(f->location->put(f->location, "m", bytes_slice(&text), &err), 0);
+        file.has_code = i % 2 == 0; /* as in the backups of earlier releases */
+        bytes_clear(&got);
+        assert_int_equal(manifest_get(f->location, &file, &got, &err), 0);
+        assert_true(slice_eq(bytes_slice(&got), bytes_slice(&right)));
+    }
+    bytes_free(&got);
+    bytes_free(&text);
+    bytes_free(&right);
 }
 
 static void topics_have_any_name(void **state)
@@ -205,7 +305,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(reads_what_it_wrote, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(damage_is_survived, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(any_flipped_bit_is_corrected, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_flipped_bit_of_release_0_7_0_is_corrected, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(larger_damage_is_rejected, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_flipped_bit_of_a_catalogue_is_corrected, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(topics_have_any_name, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_comes_back_is_kept, set_up, tear_down),
         cmocka_unit_test_setup_teardown(names_stay_inside, set_up, tear_down),
