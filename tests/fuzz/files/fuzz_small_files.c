@@ -9,6 +9,7 @@
 #include "commands/backup/offsets.h"
 #include "diagnostics/internal.h"
 #include "httpclient/response.h"
+#include "identity/join.h"
 #include "link/identity.h"
 #include "member/member.h"
 #include "otlp/decode.h"
@@ -82,6 +83,7 @@ static void read_keys(struct slice in)
         ASSERT(memcmp(key.secret + 32, key.public_key, 32) == 0);
     if (link_token_read(text, &token, NULL) == 0)
         ASSERT(strstr(text, token.id) != NULL);
+    ASSERT(join_question_secret(in, (const uint8_t[32]){0}, token.secret, NULL) == ERR_DENIED);
     if (link_bundle_read(in, bundle, NULL) == 0) {
         link_bundle_write(bundle, &again);
         ASSERT(link_bundle_read(bytes_slice(&again), bundle, NULL) == 0);
