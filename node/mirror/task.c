@@ -89,6 +89,7 @@ static void on_catalogue_result(void *arg, const struct result *result)
 {
     struct task_call *c = arg;
     c->reply.catalogue_version = result->version;
+    c->reply.has_changed = result->changed;
     c->reply.is_transient = task_result_is_transient(result);
     if (result->code != ERR_OK)
         mirror_problem_set(new_problem(c), "link.rejected", "%s",

@@ -20,6 +20,7 @@ struct task_reply {
     const struct mirror_problem *problem; /* NULL if the request got its response or took effect */
     int16_t version;
     uint64_t catalogue_version; /* after a request to the catalogue */
+    bool has_changed;           /* that request has changed the catalogue */
     bool is_transient;          /* the catalogue has rejected it, but may accept it later */
 };
 
