@@ -42,7 +42,7 @@ def connect(c: Any, keys: pathlib.Path) -> ssl.SSLSocket:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.load_cert_chain(keys / "certificate", keys / "key")
-    host, port = c.at(1, "GET", "/healthz")[1]["replica"].rsplit(":", 1)
+    host, port = next(n for n in c.http("GET", "/v1/status")[1]["nodes"] if n["node"] == 1)["replica"].rsplit(":", 1)
     return context.wrap_socket(socket.create_connection((host, int(port)), timeout=60))
 
 
