@@ -1,6 +1,8 @@
 /* /v1/proposals: schemas that registry clients tried to register for a topic that has a
  * contract. Accepting one applies the contract with that schema, under the usual rules. */
 #include "api/internal.h"
+#include "catalogue/masks/added_fields.h"
+#include "policy/masks/personal.h"
 
 #include "base/codec.h"
 #include "base/json_read.h"
@@ -123,13 +125,12 @@ struct slice api_whole_schema(struct api_ctx *x, enum schema_format format, stru
     return view_schema_whole(x->view, format, text, refs, refs_n, x->arena);
 }
 
-bool api_put_schema(struct api_ctx *x, struct request *r, const struct document *d, bool is_key,
-                    struct slice schema, struct document_errors *errors)
+static bool prepare_contract(struct api_ctx *x, struct request *r, const struct document *d,
+                             bool is_key, struct slice schema, struct document_errors *errors)
 {
     struct bytes text = {0};
     struct json_doc doc = {0};
     put_contract(d, is_key, schema, &text);
-    r->apply.made_of = view_topic_by_name(x->view, d->name)->version;
     r->apply.documents = MEM_NEW(struct request_document);
     r->apply.documents_n = 1;
     bool good = json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0 &&
@@ -137,6 +138,27 @@ bool api_put_schema(struct api_ctx *x, struct request *r, const struct document 
     json_free(&doc);
     bytes_free(&text);
     return good;
+}
+
+/* An application's schema does not decide what readers may see, so a masked topic gets a mark for
+ * each field that the schema adds. The contract then says what stays hidden. */
+bool api_put_schema(struct api_ctx *x, struct request *r, const struct document *d, bool is_key,
+                    struct slice schema, struct document_errors *errors)
+{
+    const struct view_topic *t = view_topic_by_name(x->view, d->name);
+    struct document marked = *d;
+    r->apply.made_of = t->version;
+    if (!is_key && contract_masks(t->contract)) {
+        struct request *trial = api_request_new(x, REQUEST_APPLY);
+        bool is_valid = prepare_contract(x, trial, d, false, schema, errors);
+        if (is_valid)
+            marked.topic.personal.fields =
+                added_fields_mark(t, &d->topic, trial->apply.documents[0].schema, x->arena);
+        request_free(trial);
+        if (!is_valid)
+            return false;
+    }
+    return prepare_contract(x, r, &marked, is_key, schema, errors);
 }
 
 /* Parses the optional body: {"accept":[..],"dry_run":true}. */

@@ -35,6 +35,7 @@ struct mask_edge {
     bool is_partial;     /* some alternative, or position of a tuple, rejects the replacement */
     bool hides_variants; /* an unlisted variant of the name gets `variant` */
     bool is_unlisted;    /* it is hidden only because the mask does not list it */
+    bool is_undeclared;  /* it is an unlisted member that the newest version does not declare */
     bool hides_scalar, hides_container; /* it is hidden if the value has that shape */
     bool is_searched;                   /* only the second search has found the replacement */
     bool uses_inner;                    /* the replacement has all the values given for its parts */
@@ -44,7 +45,7 @@ struct mask_edge {
     /* Protobuf: it is hidden in values that may be older than this version, because its number
      * then belonged to a field that is not listed. */
     uint32_t listed_since;
-    bool is_closed;                 /* only listed parts of it are visible */
+    bool is_closed;                 /* only listed or declared parts of it are visible */
     const struct mask_place *parts; /* as `into`, but also if nothing in it is hidden */
     /* If p is not NULL, the part is hidden by a pseudonym of this kind, where the value allows.
      * With `hides_scalar`, that applies only to scalars. */
@@ -64,7 +65,8 @@ struct mask_place {
     struct mask_edge other, item;
     struct mask_edge variant; /* is always hidden */
     bool hides_alternative;
-    bool hides_keys; /* the mask does not list the names that `other` stands for */
+    bool hides_only_undeclared; /* nothing else is hidden in it, at any depth */
+    bool hides_keys;            /* the mask does not list the names that `other` stands for */
 };
 
 /* The first byte that all variants of a name share, or 0. */

@@ -35,7 +35,6 @@ struct outline {
     struct outline *item;  /* of an array's items; NULL: it is never an array */
     bool is_tagged;
     bool is_open;                    /* the schema says nothing about it */
-    bool rejects_others;             /* every alternative is closed, even if `other` is set */
     bool needs_others, needs_items;  /* removing them could make the value invalid */
     bool compares_parts;             /* so could replacing a part, as under oneOf */
     bool compares_items;             /* so could changing an item, but not removing all */

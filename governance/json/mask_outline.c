@@ -339,30 +339,6 @@ static void outline_member(struct schema_walk *w, struct outline *t, const struc
         t->member[t->n++] = m;
 }
 
-/* Does the subschema accept only objects whose members it lists, or none at all? */
-static bool is_closed(struct schema_walk *w, uint32_t rule)
-{
-    struct terms all = expand_for_objects(w, rule);
-    for (size_t i = 0; i < all.n; i++) {
-        const struct rule_object *o = terms_rule(&w->f, all.item[i])->object;
-        if (all.item[i] % 2 && o && !o->patterns_n && o->additional != RULE_NONE &&
-            w->f.program->rules[o->additional].never)
-            return true;
-    }
-    return all.n == 0;
-}
-
-static bool has_closed_alternatives(struct schema_walk *w, const struct rule *r)
-{
-    bool are_closed = false;
-    for (uint32_t i = 0; i < r->ops_n && !are_closed; i++) {
-        are_closed = r->ops[i].kind == OP_ANY || r->ops[i].kind == OP_ONE;
-        for (uint32_t k = 0; are_closed && k < r->ops[i].branches_n; k++)
-            are_closed = is_closed(w, r->ops[i].branches[k]);
-    }
-    return are_closed;
-}
-
 /* Any pattern may match a member that is not listed, so all of them describe `other`. */
 static void outline_object(struct schema_walk *w, struct outline *t, const struct terms *objects)
 {
@@ -376,8 +352,6 @@ static void outline_object(struct schema_walk *w, struct outline *t, const struc
     t->member = arena_zalloc(w->o->arena, most + 1, sizeof *t->member);
     for (size_t i = 0; i < objects->n && w->f.steps >= 0; i++) {
         const struct rule_object *o = terms_rule(&w->f, objects->item[i])->object;
-        if (objects->item[i] % 2)
-            t->rejects_others |= has_closed_alternatives(w, terms_rule(&w->f, objects->item[i]));
         if (!o)
             continue;
         for (uint32_t k = 0; k < o->properties_n && w->f.steps >= 0; k++)

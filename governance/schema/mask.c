@@ -120,7 +120,8 @@ struct schema_mask *schema_mask_new(struct schema *const *version, size_t n,
     m->version = arena_zalloc(&m->arena, n, sizeof *m->version);
     m->type = marks->type.n ? arena_copy(&m->arena, marks->type) : SLICE_NULL;
     m->is_framed = marks->is_framed;
-    m->has_marks = marks->pointers_n > 0 || marks->tags_n > 0;
+    m->has_marks = marks->pointers_n > 0 || marks->tags_n > 0 || marks->needs_declaration;
+    m->needs_declaration = marks->needs_declaration;
     m->is_closed = marks->is_closed;
     m->is_text = marks->is_text;
     m->lists_types = marks->lists_types;

@@ -25,6 +25,10 @@ struct schema_marks {
     size_t shown_n;
     const struct slice *pseudonym_pointer, *pseudonym_kind; /* parallel */
     size_t pseudonyms_n;
+    /* What no pointer names exactly is visible only if the newest version declares it. That limits
+     * a mask that is not closed, and the wildcards of one that is. A wildcard still shows all of a
+     * part for which the schema declares no members, if it stands directly there. */
+    bool needs_declaration;
     bool is_text;     /* values without a schema are strings */
     bool lists_types; /* a version may be one of the types that the newest lists (record_types.h) */
 };
@@ -48,7 +52,8 @@ bool schema_mask_matches(const struct schema_mask *m, struct slice pointer);
 /* A step that no schema lists. It matches only where members can have any name. */
 #define MASK_ANY_KEY "/\x01"
 /* In any version, is the field at this pointer hidden, inside a hidden field, or a container of
- * one? The pointer is read as those of `index` are. True if the schema is too complex to tell. */
+ * one that is declared? The pointer is read as those of `index` are. True if the schema is too
+ * complex to tell. */
 bool schema_mask_hides(const struct schema_mask *m, struct slice pointer);
 /* Is the whole field hidden in every version that has it, and does one have it? */
 bool schema_mask_covers(const struct schema_mask *m, struct slice pointer);
@@ -68,8 +73,8 @@ bool schema_mask_find_moved(const struct schema_mask *was, const struct schema_m
 bool schema_mask_find_shown_keys(const struct schema_mask *was, const struct schema_mask *now,
                                  struct arena *a, struct slice *pointer);
 /* The same for any part that `now` shows, or gives a pseudonym, in a version in which `was` hid it.
- * A closed mask hides the parts that its schema lacks too, except below two asterisks.
- * The versions of `now` must begin with those of `was`. */
+ * A closed mask hides the parts that its schema lacks too, except below two asterisks, and
+ * so does one that needs declarations. The versions of `now` must begin with those of `was`. */
 bool schema_mask_find_exposed(const struct schema_mask *was, const struct schema_mask *now,
                               struct arena *a, struct slice *pointer);
 /* The same for a visible field that the newest version of `now` declares, and that of `was` lacks.
@@ -79,13 +84,13 @@ bool schema_mask_find_added(const struct schema_mask *was, const struct schema_m
 
 /* What a pointer finds by exact names in all versions, as bits. 0: none has such a field. */
 enum {
-    LISTED_SHOWN = 1,      /* a scalar that is visible, or has the pseudonym */
-    LISTED_CONTAINER = 2,  /* an object, a record, an array or a map */
-    LISTED_OVERRIDDEN = 4, /* a scalar that is hidden nevertheless */
-    LISTED_TOO_NARROW = 8, /* in the newest version, a type that cannot hold the pseudonym */
-    LISTED_FUTURE = 16,    /* it will also show fields that are added later */
-    LISTED_IN_MAP = 32,    /* in the newest version, `*` meets keys that the mask does not list */
-    LISTED_IN_OPAQUE = 64, /* alone: it only leads into a Protobuf Struct or Any */
+    LISTED_SHOWN = 1,       /* a scalar that is visible, or has the pseudonym */
+    LISTED_CONTAINER = 2,   /* an object, a record, an array or a map */
+    LISTED_OVERRIDDEN = 4,  /* a scalar that is hidden nevertheless */
+    LISTED_TOO_NARROW = 8,  /* in the newest version, a type that cannot hold the pseudonym */
+    LISTED_UNDECLARED = 16, /* in the newest version, it shows members that are not declared */
+    LISTED_IN_MAP = 32,     /* in the newest version, `*` meets keys that the mask does not list */
+    LISTED_IN_OPAQUE = 64,  /* alone: it only leads into a Protobuf Struct or Any */
 };
 /* `kind` is that of a pseudonym, or SLICE_NULL. */
 unsigned schema_mask_follow_listed(const struct schema_mask *m, struct slice pointer,
@@ -101,22 +106,21 @@ struct schema_mask_field {
     bool rejects_given;   /* the given replacement is not valid there */
     enum mask_replacement replacement;
     bool is_compared;                /* what is around it may reject the replacement */
-    bool has_open_ancestor;          /* an object around it shows members that are not declared */
     bool is_entry;                   /* it is the value of any key that the schema does not list */
     const struct mask_place *parent; /* NULL: it is the whole value */
     const struct mask_edge *edge;
 };
 typedef void (*schema_mask_field_seen)(void *arg, const struct schema_mask_field *field);
-/* Visits each hidden field once, those of the newest version first. A recursive type is entered
- * once on each path, and at most MASK_LISTED_MAX fields are visited. False: a version is too
- * complex to be masked, and its values are withheld. */
+/* Visits each hidden field once, those of the newest version first, except undeclared members.
+ * A recursive type is entered once on each path, and at most MASK_LISTED_MAX fields are visited.
+ * False: a version is too complex to be masked, and its values are withheld. */
 enum { MASK_LISTED_MAX = 10000 };
 bool schema_mask_fields(const struct schema_mask *m, schema_mask_field_seen seen, void *arg);
 /* If the field's record is recursive, and the nested one shows the field, returns the name of the
  * member that holds it, and otherwise SLICE_NULL. Only direct recursion is found. */
 struct slice schema_mask_recursion(const struct schema_mask_field *f);
-/* Like schema_mask_fields, for the fields that have no replacement in some version, with
- * the newest such one. */
+/* Like schema_mask_fields, for the fields and undeclared members that have no replacement in some
+ * version, with the newest such one. */
 void schema_mask_impossible_fields(const struct schema_mask *m, schema_mask_field_seen seen,
                                    void *arg);
 

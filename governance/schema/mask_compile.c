@@ -7,10 +7,13 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+/* What is hidden in a part, as bits. */
+enum { HIDES_UNDECLARED = 1, HIDES_DECLARED = 2 };
+
 struct planned_place {
     struct mask_place place; /* must be first */
     struct mask_state state;
-    bool hides;
+    unsigned hides;
     struct planned_place *older, *newer;
 };
 
@@ -40,6 +43,7 @@ static const struct mask_place *place_of_state(struct planner *p, const struct m
     bytes_add_be32(&p->text, s->own->links->id);
     bytes_add_be32(&p->text, (uint32_t)s->types_n);
     bytes_add_be32(&p->text, (uint32_t)s->listed_n << 1 | s->shows_all);
+    bytes_add_u8(&p->text, (uint8_t)s->extent);
     bytes_add(&p->text, s->listed, listed_bytes);
     bytes_add(&p->text, s->type, types_bytes);
     bytes_add(&p->text, s->cursor, cursors_bytes);
@@ -152,6 +156,7 @@ static void plan_edge(struct planner *p, struct mask_edge *e, struct mask_state 
     e->is_hidden = s.is_hidden;
     e->is_tagged = s.is_tagged;
     e->is_unlisted = s.is_unlisted;
+    e->is_undeclared = s.is_undeclared;
     e->hides_scalar = s.hides_scalar;
     e->hides_container = s.hides_container;
     e->is_closed = s.is_closed;
@@ -243,10 +248,18 @@ static void plan_place(struct planner *p, struct planned_place *at)
 
 /* ---- removing the places in which nothing is hidden after all ---- */
 
+static unsigned hidden_by_edge(const struct mask_edge *e)
+{
+    if (e->is_undeclared)
+        return HIDES_UNDECLARED;
+    if (e->is_hidden || e->hides_scalar || e->hides_container || e->listed_since > 0)
+        return HIDES_DECLARED;
+    return e->into ? ((const struct planned_place *)e->into)->hides : 0;
+}
+
 static bool edge_hides(const struct mask_edge *e)
 {
-    return e->is_hidden || e->hides_scalar || e->hides_container || e->listed_since > 0 ||
-           (e->into && ((const struct planned_place *)e->into)->hides);
+    return hidden_by_edge(e) != 0;
 }
 
 static void find_hiding_places(struct planner *p)
@@ -255,12 +268,15 @@ static void find_hiding_places(struct planner *p)
     for (int pass = 0; has_changed; pass++) {
         has_changed = false;
         for (struct planned_place *at = p->last; at; at = at->older) {
-            bool hides = at->hides || pass == MASK_PASSES_MAX || edge_hides(&at->place.other) ||
-                         edge_hides(&at->place.item);
-            for (uint32_t i = 0; i < at->place.n && !hides; i++)
-                hides = edge_hides(&at->place.member[i]);
+            unsigned hides =
+                at->hides | hidden_by_edge(&at->place.other) | hidden_by_edge(&at->place.item);
+            if (pass == MASK_PASSES_MAX)
+                hides = HIDES_UNDECLARED | HIDES_DECLARED;
+            for (uint32_t i = 0; i < at->place.n; i++)
+                hides |= hidden_by_edge(&at->place.member[i]);
             has_changed |= hides != at->hides;
             at->hides = hides;
+            at->place.hides_only_undeclared = hides == HIDES_UNDECLARED;
         }
     }
 }
@@ -288,7 +304,7 @@ static void plan_variants(struct mask_place *place, struct mask_edge **sorted)
     for (uint32_t first = 0, end = 0; first < place->n; first = end) {
         bool hides = false;
         while (end < place->n && mask_variant_compare(sorted[first]->name, sorted[end]->name) == 0)
-            hides |= edge_hides(sorted[end++]);
+            hides |= (hidden_by_edge(sorted[end++]) & HIDES_DECLARED) != 0;
         for (uint32_t i = first; i < end; i++)
             sorted[i]->hides_variants = hides;
     }

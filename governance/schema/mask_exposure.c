@@ -246,6 +246,11 @@ static struct slice walk_pairs(struct pair_walk *w, const struct mask_edge *was,
     return SLICE_NULL;
 }
 
+static bool hides_new_parts(const struct schema_mask *m)
+{
+    return m->is_closed || m->needs_declaration;
+}
+
 static bool has_root_named(const struct outliner *o, struct slice name)
 {
     for (uint32_t i = 0; i < o->roots_n; i++)
@@ -265,7 +270,8 @@ static bool compare_versions(struct pair_walk *w, const struct schema_mask *was,
     for (uint32_t x = 0; x < a->roots_n && !pointer->p; x++) {
         for (uint32_t y = 0; y < b->roots_n && !pointer->p; y++) {
             /* A new Protobuf message that a frame can select is compared with the default one. */
-            bool is_new = x == 0 && y > 0 && was->is_closed && !has_root_named(a, b->root[y]->name);
+            bool is_new =
+                x == 0 && y > 0 && hides_new_parts(was) && !has_root_named(a, b->root[y]->name);
             if (x + y > 0 && !is_new &&
                 !(a->root[x] && b->root[y] && slice_eq(a->root[x]->name, b->root[y]->name)))
                 continue;
@@ -300,7 +306,8 @@ bool schema_mask_find_exposed(const struct schema_mask *was, const struct schema
     for (size_t i = 0; i <= last && i < newest && is_complete; i++)
         is_complete = compare_versions(&w, was, i, now, i, pointer);
     /* Marks alone match so generously that schema_mask_find_shown must compare them. */
-    if (is_complete && (was->is_closed || now->is_closed || was->listed_n + now->listed_n > 0))
+    if (is_complete &&
+        (hides_new_parts(was) || hides_new_parts(now) || was->listed_n + now->listed_n > 0))
         is_complete = compare_versions(&w, was, last, now, newest, pointer);
     return finish_walk(&w, is_complete, a, pointer);
 }

@@ -71,7 +71,7 @@ struct schema_mask {
     struct listed_step *listed;
     uint32_t listed_n;
     struct slice type;
-    bool is_framed, is_closed, is_text, lists_types;
+    bool is_framed, is_closed, needs_declaration, is_text, lists_types;
     bool is_too_complex; /* an outline is incomplete, so no version can be masked */
     bool has_marks;
     bool marks_parts; /* a pointer or a tag selects something inside a value */
@@ -86,6 +86,18 @@ bool mask_step_names(const struct outline *parent, const struct outline_member *
                      struct slice step, bool ignores_spelling);
 /* Removes the first step of a pointer, which must have one, and returns it unescaped. */
 struct slice mask_take_step(struct slice *pointer, struct arena *a);
+
+/* Which members are visible in a part that is shown with all that is inside. */
+enum mask_extent {
+    EXTENT_ALL,
+    EXTENT_DECLARED,      /* by the newest version */
+    EXTENT_ONCE_DECLARED, /* by any version, because the newest lacks the part */
+};
+
+/* What the versions say about a member. */
+struct member_declarations {
+    bool in_newest, in_any;
+};
 
 /* mask_step.c: what is known about one place of the values of one version. */
 struct mask_state {
@@ -102,8 +114,9 @@ struct mask_state {
     uint32_t *listed; /* the next steps of the exact pointers that lead here, sorted */
     size_t listed_n;
     bool shows_all;                                  /* only marks and pseudonyms hide its parts */
+    enum mask_extent extent;                         /* limits shows_all */
     bool is_unlisted, hides_scalar, hides_container; /* as in mask_edge, and so are: */
-    bool is_closed;
+    bool is_closed, is_undeclared;
     uint32_t listed_since;
     struct slice kind;
 };
@@ -129,10 +142,27 @@ const bool *mask_members_named(struct mask_stepper *k, const struct mask_state *
 /* Might something inside be hidden? */
 bool mask_state_is_live(const struct schema_mask *m, const struct mask_state *s);
 
+/* mask_declared.c: what a schema declares. */
+
+/* Is it a map, whose entries all count as declared? An object that also lists members is none. */
+bool mask_type_is_map(const struct outline *t);
+/* Can it have members, of which the schema says nothing at all? */
+bool mask_type_is_free_form(const struct outline *t);
+/* Does `*` stand for the members that the type does not list? */
+bool mask_wildcard_takes_others(const struct outline *t);
+/* The extent of two asterisks that stand directly at this place. */
+enum mask_extent mask_extent_at(const struct schema_mask *m, const struct mask_state *s);
+/* Does the member of `from` count as declared? */
+bool mask_is_declared(const struct schema_mask *m, const struct mask_state *from,
+                      struct member_declarations found);
+/* Do the members count as declared that no version lists? */
+bool mask_declares_entries(const struct schema_mask *m, const struct mask_state *s);
+
 /* mask_listed.c: these complete a state `s` that the marks have been applied to. */
 void mask_list_root(struct mask_stepper *k, struct mask_state *s);
 void mask_list_member(struct mask_stepper *k, const struct mask_state *from,
-                      const struct outline_member *member, struct slice key, struct mask_state *s);
+                      const struct outline_member *member, struct slice key, bool is_declared,
+                      struct mask_state *s);
 void mask_list_item(struct mask_stepper *k, const struct mask_state *from, struct mask_state *s);
 void mask_list_branch(struct mask_stepper *k, const struct mask_state *from,
                       const struct outline_member *branch, struct mask_state *s);

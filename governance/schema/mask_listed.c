@@ -50,17 +50,30 @@ static const struct listed_step *listed_at(const struct mask_stepper *k, const s
 }
 
 /* `s` gets at most `most` cursors, in ascending order. */
-static void begin_listed(struct mask_stepper *k, struct mask_state *s, size_t most, bool shows_all)
+static void begin_listed(struct mask_stepper *k, struct mask_state *s, size_t most)
 {
     s->listed = most ? arena_alloc(&k->temporary, most * sizeof *s->listed) : NULL;
-    s->shows_all = shows_all;
     k->steps -= (int64_t)most;
+}
+
+/* Of several reasons to show everything in a part, one without a limit takes precedence. */
+static void show_all(struct mask_state *s, enum mask_extent extent)
+{
+    if (!s->shows_all || extent == EXTENT_ALL)
+        s->extent = extent;
+    s->shows_all = true;
+}
+
+static void inherit_extent(const struct mask_state *from, struct mask_state *s)
+{
+    if (from->shows_all)
+        show_all(s, from->extent);
 }
 
 static void add_listed(struct mask_stepper *k, struct mask_state *s, uint32_t cursor)
 {
     if (k->mask->listed[cursor].is_subtree)
-        s->shows_all = true;
+        show_all(s, mask_extent_at(k->mask, s));
     else if (s->listed_n == 0 || s->listed[s->listed_n - 1] != cursor)
         s->listed[s->listed_n++] = cursor;
 }
@@ -94,20 +107,22 @@ static void settle_listed(struct mask_stepper *k, struct mask_state *s)
         shows_scalar |= step->is_end;
         goes_on |= !step->is_end;
     }
-    s->is_closed = !s->shows_all;
-    if (s->kind.p && goes_on && s->is_closed && !s->is_marked && has_both_shapes(t)) {
+    s->is_closed = !s->shows_all || s->extent != EXTENT_ALL;
+    if (s->kind.p && goes_on && !s->shows_all && !s->is_marked && has_both_shapes(t)) {
         s->is_hidden = false; /* a scalar gets the pseudonym, and a container is entered */
         s->hides_scalar = true;
         return;
     }
     s->is_hidden |= s->kind.p != NULL;
-    s->shows_all |= shows_scalar && t->is_one_value;
+    if (shows_scalar && t->is_one_value)
+        show_all(s, EXTENT_ALL);
+    if (t->kind == OUTLINE_OPAQUE && s->is_closed) /* none of its parts is declared */
+        hide_unlisted(s);
     if (s->is_hidden || s->shows_all || s->is_null_branch)
         return;
-    if (t->kind == OUTLINE_UNION ? s->listed_n == 0
-        : t->kind == OUTLINE_SCALAR
-            ? !shows_scalar
-            : t->kind == OUTLINE_OPAQUE || !(goes_on || (shows_scalar && t->admits_scalar))) {
+    if (t->kind == OUTLINE_UNION    ? s->listed_n == 0
+        : t->kind == OUTLINE_SCALAR ? !shows_scalar
+                                    : !(goes_on || (shows_scalar && t->admits_scalar))) {
         hide_unlisted(s);
     } else if (t->admits_scalar) {
         s->hides_scalar = !shows_scalar;
@@ -118,7 +133,9 @@ static void settle_listed(struct mask_stepper *k, struct mask_state *s)
 void mask_list_root(struct mask_stepper *k, struct mask_state *s)
 {
     const struct schema_mask *m = k->mask;
-    begin_listed(k, s, m->listed_n, !m->is_closed);
+    begin_listed(k, s, m->listed_n);
+    if (!m->is_closed)
+        show_all(s, m->needs_declaration ? EXTENT_DECLARED : EXTENT_ALL);
     for (uint32_t i = 0; i < m->listed_n; i++)
         if (i == 0 || m->listed[i - 1].is_end)
             add_listed(k, s, i);
@@ -177,7 +194,7 @@ bool mask_hides_keys(const struct mask_stepper *k, const struct mask_state *s)
         if (step->is_wildcard && step[1].is_end && !step[1].kind.p)
             return false;
     }
-    return !s->shows_all;
+    return !s->shows_all || !mask_declares_entries(k->mask, s);
 }
 
 static bool lists_key(const struct mask_stepper *k, const struct mask_state *s, struct slice key)
@@ -191,14 +208,20 @@ static bool lists_key(const struct mask_stepper *k, const struct mask_state *s, 
 }
 
 void mask_list_member(struct mask_stepper *k, const struct mask_state *from,
-                      const struct outline_member *member, struct slice key, struct mask_state *s)
+                      const struct outline_member *member, struct slice key, bool is_declared,
+                      struct mask_state *s)
 {
-    bool has_visible_name = member || lists_key(k, from, key);
-    begin_listed(k, s, from->listed_n, from->shows_all);
+    bool is_inherited = from->shows_all && is_declared;
+    bool has_visible_name = member || is_inherited || lists_key(k, from, key);
+    bool takes_wildcard = is_declared || mask_wildcard_takes_others(from->own);
+    begin_listed(k, s, from->listed_n);
+    if (is_inherited)
+        inherit_extent(from, s);
     for (size_t i = 0; i < from->listed_n && has_visible_name; i++) {
         const struct listed_step *step = listed_at(k, from, i);
-        if (!step->is_end &&
-            (member ? names_member(from->own, member, step) : names_key(from->own, key, step)))
+        if (step->is_end || (step->is_wildcard && !takes_wildcard))
+            continue;
+        if (member ? names_member(from->own, member, step) : names_key(from->own, key, step))
             add_listed(k, s, from->listed[i] + 1);
     }
     settle_listed(k, s);
@@ -206,13 +229,15 @@ void mask_list_member(struct mask_stepper *k, const struct mask_state *from,
         s->given = SLICE_NULL;
         s->is_unlisted |= from->own->needs_others;
     }
+    s->is_undeclared = s->is_unlisted && !s->is_marked && from->shows_all && !is_declared;
     if (member && from->own->has_numbers && !from->shows_all && (!s->is_hidden || s->kind.p))
         s->listed_since = find_listed_since(k, from, member);
 }
 
 void mask_list_item(struct mask_stepper *k, const struct mask_state *from, struct mask_state *s)
 {
-    begin_listed(k, s, from->listed_n, from->shows_all);
+    begin_listed(k, s, from->listed_n);
+    inherit_extent(from, s);
     for (size_t i = 0; i < from->listed_n; i++)
         if (listed_at(k, from, i)->is_wildcard)
             add_listed(k, s, from->listed[i] + 1);
@@ -236,7 +261,8 @@ void mask_list_branch(struct mask_stepper *k, const struct mask_state *from,
                       const struct outline_member *branch, struct mask_state *s)
 {
     const struct outline *u = from->own;
-    begin_listed(k, s, from->listed_n, from->shows_all);
+    begin_listed(k, s, from->listed_n);
+    inherit_extent(from, s);
     for (size_t i = 0; i < from->listed_n; i++) {
         const struct listed_step *step = listed_at(k, from, i);
         if (!step->kind.p) /* the union has taken the pseudonym */
@@ -301,6 +327,15 @@ static struct walk_position position_inside(struct walk_position at, const struc
     return (struct walk_position){type, at.edge && at.edge->is_hidden ? &hidden : edge};
 }
 
+static unsigned follow_subtree(const struct listed_walk *w, struct walk_position at)
+{
+    if (at.edge && at.edge->is_hidden)
+        return LISTED_OVERRIDDEN;
+    if (w->is_newest && at.type && mask_type_is_free_form(at.type))
+        return LISTED_SHOWN | LISTED_UNDECLARED;
+    return LISTED_SHOWN;
+}
+
 static unsigned follow_listed(struct listed_walk *w, struct walk_position at, struct slice pointer)
 {
     const struct outline *t = at.type;
@@ -310,7 +345,7 @@ static unsigned follow_listed(struct listed_walk *w, struct walk_position at, st
     struct slice rest = pointer;
     struct listed_step step = mask_take_listed(&rest, &w->arena);
     if (step.is_subtree)
-        return at.edge && at.edge->is_hidden ? LISTED_OVERRIDDEN : LISTED_SHOWN | LISTED_FUTURE;
+        return follow_subtree(w, at);
     w->meets_opaque |= t && t->kind == OUTLINE_OPAQUE && t->has_numbers;
     if (!t || t->kind == OUTLINE_OPAQUE || (w->steps -= 1 + t->n) < 0)
         return 0;
@@ -336,11 +371,13 @@ static unsigned follow_listed(struct listed_walk *w, struct walk_position at, st
         /* A last `*` lists the keys of entries that other pointers lead into. */
         if (inside == LISTED_CONTAINER && step.is_wildcard && rest.n == 0 && e && e->parts)
             inside = LISTED_SHOWN;
+        if (inside & LISTED_SHOWN && step.is_wildcard && w->is_newest && !mask_type_is_map(t))
+            inside |= LISTED_UNDECLARED;
         found |= needs_keys ? LISTED_IN_MAP : inside;
     }
     if (t->item && step.is_wildcard)
         found |= follow_listed(w, position_inside(at, t->item, place ? &place->item : NULL), rest);
-    return found | members | (step.is_wildcard && members & LISTED_SHOWN ? LISTED_FUTURE : 0);
+    return found | members;
 }
 
 unsigned schema_mask_follow_listed(const struct schema_mask *m, struct slice pointer,

@@ -72,8 +72,9 @@ static unsigned follow_pointer(struct pointer_walk *w, struct walk_position at,
     if (at.edge && at.edge->is_hidden)
         return FINDS_HIDDEN;
     bool hides_container = at.edge && at.edge->hides_container;
+    bool hides_declared_part = place && !place->hides_only_undeclared;
     if (!pointer.n)
-        return FINDS_VISIBLE | (place || hides_container ? FINDS_HIDDEN_PART : 0);
+        return FINDS_VISIBLE | (hides_declared_part || hides_container ? FINDS_HIDDEN_PART : 0);
     if (hides_container)
         return FINDS_HIDDEN;
     if (!t || t->kind == OUTLINE_SCALAR)
@@ -219,22 +220,13 @@ static bool is_compared_on_path(const struct field_lister *l, const struct mask_
     return false;
 }
 
-static bool is_open_on_path(const struct field_lister *l)
-{
-    for (int i = 0; i < l->depth; i++) {
-        const struct outline *other = l->path[i]->type->other;
-        if (other && other->is_open && !l->path[i]->type->rejects_others &&
-            !l->path[i]->other.is_hidden)
-            return true;
-    }
-    return false;
-}
-
 /* A NULL step adds nothing to the pointer. */
 static void list_edge(struct field_lister *l, const struct mask_edge *e, struct slice step)
 {
     size_t before = l->pointer.n;
     if (--l->steps < 0 || l->listed.n == MASK_LISTED_MAX || (!e->is_hidden && !e->into))
+        return;
+    if (!l->only_impossible && (e->is_undeclared || (e->into && e->into->hides_only_undeclared)))
         return;
     if (step.p)
         mask_add_step(&l->pointer, step);
@@ -243,11 +235,11 @@ static void list_edge(struct field_lister *l, const struct mask_edge *e, struct 
         list_place(l, e->into);
     else if ((!l->only_impossible || e->replacement == MASK_IMPOSSIBLE) &&
              !map_put(&l->listed, pointer, l))
-        l->seen(l->arg, &(struct schema_mask_field){
-                            pointer, l->version, e->is_tagged, e->rejects_given, e->replacement,
-                            is_compared_on_path(l, e), is_open_on_path(l),
-                            l->depth > 0 && e == &l->path[l->depth - 1]->other,
-                            l->depth > 0 ? l->path[l->depth - 1] : NULL, e});
+        l->seen(l->arg,
+                &(struct schema_mask_field){pointer, l->version, e->is_tagged, e->rejects_given,
+                                            e->replacement, is_compared_on_path(l, e),
+                                            l->depth > 0 && e == &l->path[l->depth - 1]->other,
+                                            l->depth > 0 ? l->path[l->depth - 1] : NULL, e});
     l->pointer.n = before;
 }
 

@@ -184,7 +184,7 @@ bool mask_state_is_live(const struct schema_mask *m, const struct mask_state *s)
     for (size_t i = 0; i < s->types_n; i++)
         if (s->type[i]->links->leads_to_tag)
             return true;
-    return !s->shows_all || has_marking_cursor(m, s);
+    return !s->shows_all || s->extent != EXTENT_ALL || has_marking_cursor(m, s);
 }
 
 /* Protobuf's bytes, messages and maps are encoded alike, and a version may change one into another.
@@ -385,6 +385,19 @@ const bool *mask_members_named(struct mask_stepper *k, const struct mask_state *
     return is_named;
 }
 
+static struct member_declarations find_declarations(const struct schema_mask *m,
+                                                    const struct counterparts *list)
+{
+    struct member_declarations found = {0};
+    for (size_t i = 0; i < list->n; i++) {
+        const struct counterpart *c = &list->item[i];
+        bool declares = c->member || mask_type_is_map(c->parent);
+        found.in_any |= declares;
+        found.in_newest |= declares && c->parent->links->version == m->versions_n - 1;
+    }
+    return found;
+}
+
 struct mask_state mask_state_of_member(struct mask_stepper *k, const struct mask_state *from,
                                        const struct outline_member *member, struct slice key)
 {
@@ -407,7 +420,8 @@ struct mask_state mask_state_of_member(struct mask_stepper *k, const struct mask
             add_cursor(k, &s, from->cursor[c] + 1);
     }
     s = complete_state(k, s, &list, false);
-    mask_list_member(k, from, member, key, &s);
+    bool is_declared = mask_is_declared(k->mask, from, find_declarations(k->mask, &list));
+    mask_list_member(k, from, member, key, is_declared, &s);
     return s;
 }
 

@@ -190,8 +190,9 @@ static bool marks_fit_events(const struct view_mask *mask, const struct personal
                                  : schema_mask_hides(m, data);
     bool is_for_events = schema_mask_matches(m, version) &&
                          (names_event || !schema_mask_matches(m, SLICE_LIT(MASK_ANY_KEY)));
-    return (!schema_mask_has_marks(m) || is_for_events ||
-            schema_mask_covers(m, is_closed ? SLICE_LIT("") : data)) &&
+    bool hides_data = schema_mask_covers(m, SLICE_LIT("")) ||
+                      (!is_closed && schema_mask_matches(m, data) && schema_mask_covers(m, data));
+    return (!schema_mask_has_marks(m) || is_for_events || hides_data) &&
            hides_attributes(m, &p->fields) && hides_attributes(m, &p->pseudonym_places);
 }
 

@@ -95,6 +95,16 @@ static bool names_id_header(const struct name_list *items)
     return false;
 }
 
+/* Without `show`, an attribute that the schema lacks is as visible as its header. */
+static bool hides_attribute(const struct view_mask *m, const struct contract *c, struct slice item)
+{
+    const struct schema_mask *value = view_mask_schema(m);
+    if (personal_is_closed(&c->personal) || schema_mask_matches(value, item) ||
+        schema_mask_covers(value, SLICE_LIT("")))
+        return hides_item(m, c, item);
+    return is_marked_attribute(c, item);
+}
+
 unsigned hidden_ids_kinds(const struct view *v, const struct view_topic *origin)
 {
     ASSERT(origin && origin->contract);
@@ -106,7 +116,7 @@ unsigned hidden_ids_kinds(const struct view *v, const struct view_topic *origin)
         if (hides_item(m, c, c->index.item[i]))
             kinds |= HIDDEN_IDS_IN_CONTENT;
     for (size_t i = 0; (name = record_ids_attribute(i)).p; i++)
-        if (hides_item(m, c, name))
+        if (hides_attribute(m, c, name))
             kinds |= HIDDEN_IDS_IN_CONTENT;
     if (personal_is_closed(&c->personal) || names_id_header(&c->personal.fields) ||
         names_id_header(&c->personal.pseudonym_places))

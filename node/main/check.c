@@ -242,12 +242,8 @@ static void leave_news_out(struct bytes *body)
 static void put_history(struct judge *j, struct api_response *r)
 {
     struct bytes body = {0};
-    if (j->has_history) {
+    if (j->has_history)
         catalogue_set_without_history(j->catalogue, false);
-        /* A stand-in takes the place of the subject's latest version. */
-        j->before.n--;
-        bytes_add_str(&j->before, ",\"accept\":[\"breaks-schema\"]}");
-    }
     while (r->status == 0 && check_history_next(&j->history, &body)) {
         answer_call(j, "/v1/restore/registry", bytes_slice(&body), r);
         if (r->status == 200) {
@@ -291,6 +287,15 @@ static int print_invalid_baseline(const struct judge *j, struct slice problem)
     return rc;
 }
 
+/* The baseline's masks may have holes that were accepted. With a history, a stand-in takes the
+ * place of the subject's latest version. */
+static void accept_baseline(struct judge *j)
+{
+    j->before.n--;
+    bytes_add_str(&j->before, ",\"accept\":[\"reveals-data\"");
+    bytes_add_str(&j->before, j->has_history ? ",\"breaks-schema\"]}" : "]}");
+}
+
 /* Applies the baseline's documents as they are. Only a whole export shows that a topic is missing.
  */
 static int put_before(struct judge *j)
@@ -299,6 +304,7 @@ static int put_before(struct judge *j)
     if (j->lacks_teams)
         put_teams(j, bytes_slice(&j->before));
     put_history(j, &r);
+    accept_baseline(j);
     if (r.status == 0)
         answer_call(j, "/v1/apply", bytes_slice(&j->before), &r);
     catalogue_set_topics_may_exist(j->catalogue,

@@ -28,6 +28,7 @@ struct view_mask {
     _Atomic uint32_t refs;
     int64_t revision; /* view_schemas_revision */
     const struct contract *contract;
+    bool is_as_written; /* view_mask_as_written */
     struct arena arena;
     struct masked_part value, key;
     struct field_names *subject_names; /* parallel to personal.subjects; of view_mask_open only */

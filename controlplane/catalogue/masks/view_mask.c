@@ -7,6 +7,7 @@
 #include "catalogue/schemas/subject.h"
 #include "catalogue/schemas/subjects.h"
 #include "policy/masks/personal.h"
+#include "policy/masks/schema_marks.h"
 #include "policy/parse.h"
 
 #include <stdatomic.h>
@@ -37,52 +38,6 @@ static void add_subject(struct masked_part *m, const struct contract *c, const s
     }
 }
 
-struct pointer_list {
-    struct slice *pointer, *value;
-    size_t n;
-};
-
-/* The items of a list of `personal` that lie in one part. `values` is parallel to it, or NULL. */
-static struct pointer_list pointers_in(enum personal_place place, const struct name_list *items,
-                                       const struct slice *values, struct arena *a)
-{
-    struct pointer_list l = {arena_zalloc(a, items->n + 1, sizeof *l.pointer),
-                             arena_zalloc(a, items->n + 1, sizeof *l.value), 0};
-    for (size_t i = 0; i < items->n; i++)
-        if (personal_item_parse(items->item[i], &l.pointer[l.n]) == place)
-            l.value[l.n++] = values ? values[i] : SLICE_NULL;
-    return l;
-}
-
-static struct schema_marks marks_of_contract(const struct contract *c, bool is_key, struct arena *a)
-{
-    const struct personal *p = &c->personal;
-    enum personal_place place = is_key ? PERSONAL_IN_KEY : PERSONAL_IN_VALUE;
-    struct pointer_list marked = pointers_in(place, &p->fields, NULL, a);
-    struct pointer_list shown = pointers_in(place, &p->show, NULL, a);
-    struct pointer_list replaced =
-        pointers_in(place, &p->replace_pointers, p->replace_values.item, a);
-    struct pointer_list ids = pointers_in(place, &p->pseudonym_places, p->pseudonym_kinds.item, a);
-    return (struct schema_marks){.pointer = marked.pointer,
-                                 .pointers_n = marked.n,
-                                 .tag = p->tags.item,
-                                 .tags_n = is_key && c->key.schema_text.n == 0 ? 0 : p->tags.n,
-                                 .replace_pointer = replaced.pointer,
-                                 .replace_json = replaced.value,
-                                 .replacements_n = replaced.n,
-                                 .type = is_key ? SLICE_NULL : c->type,
-                                 .is_framed =
-                                     (is_key ? c->key.framing : c->value.framing) != FRAMING_NONE,
-                                 .is_closed = personal_is_closed(p),
-                                 .shown = shown.pointer,
-                                 .shown_n = shown.n,
-                                 .pseudonym_pointer = ids.pointer,
-                                 .pseudonym_kind = ids.value,
-                                 .pseudonyms_n = ids.n,
-                                 .lists_types = !is_key && c->value.subjects == SUBJECTS_RECORD,
-                                 .is_text = is_key && c->key.format == KEY_STRING};
-}
-
 /* `own` is the version of the topic's subject that `schema` stands for, or NULL. */
 static void make_part(struct view_mask *m, bool is_key, const struct view *v,
                       const struct view_topic *t, struct schema *schema,
@@ -105,7 +60,8 @@ static void make_part(struct view_mask *m, bool is_key, const struct view *v,
     if (own)
         part->version[part->versions_n] = version_named(own->schema, own->version);
     part->schema[part->versions_n++] = schema;
-    struct schema_marks marks = marks_of_contract(c, is_key, &m->arena);
+    struct schema_marks marks = personal_schema_marks(c, is_key, &m->arena);
+    marks.needs_declaration &= !m->is_as_written;
     part->mask = schema_mask_new(part->schema, part->versions_n, &marks);
 }
 
@@ -117,11 +73,11 @@ static struct view_mask *mask_new(const struct contract *c)
     return m;
 }
 
-struct view_mask *view_mask_proposed(const struct view *v, const struct view_topic *topic,
-                                     const struct contract *c, struct schema *schema)
+static struct view_mask *make_proposed(struct view_mask *m, const struct view *v,
+                                       const struct view_topic *topic, struct schema *schema)
 {
+    const struct contract *c = m->contract;
     ASSERT(c);
-    struct view_mask *m = mask_new(c);
     make_part(m, false, v, topic, schema, NULL);
     if (!personal_masks_key(&c->personal))
         return m;
@@ -135,11 +91,25 @@ struct view_mask *view_mask_proposed(const struct view *v, const struct view_top
     return m;
 }
 
+struct view_mask *view_mask_proposed(const struct view *v, const struct view_topic *topic,
+                                     const struct contract *c, struct schema *schema)
+{
+    return make_proposed(mask_new(c), v, topic, schema);
+}
+
+struct view_mask *view_mask_as_written(const struct view *v, const struct view_topic *topic,
+                                       const struct contract *c, struct schema *schema)
+{
+    struct view_mask *m = mask_new(c);
+    m->is_as_written = true;
+    return make_proposed(m, v, topic, schema);
+}
+
 struct schema_mask *view_mask_of_versions(const struct contract *c, bool is_key,
                                           struct schema *const *version, size_t n)
 {
     struct arena a = {0};
-    struct schema_marks marks = marks_of_contract(c, is_key, &a);
+    struct schema_marks marks = personal_schema_marks(c, is_key, &a);
     struct schema_mask *m = schema_mask_new(version, n, &marks);
     arena_free(&a);
     return m;

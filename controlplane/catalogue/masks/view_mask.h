@@ -17,6 +17,10 @@ struct view_mask *view_mask_open(const struct view *v, const struct view_topic *
  * `topic` supplies the earlier versions, and is NULL for a new one. Borrows the contract. */
 struct view_mask *view_mask_proposed(const struct view *v, const struct view_topic *topic,
                                      const struct contract *c, struct schema *schema);
+/* The same with only the marks and lists, so that what the schema does not declare is not hidden
+ * for that reason. It is for comparisons, and never masks a record. */
+struct view_mask *view_mask_as_written(const struct view *v, const struct view_topic *topic,
+                                       const struct contract *c, struct schema *schema);
 /* The mask of a topic that the view lacks. The arguments are those of schema_mask_new. */
 struct schema_mask *view_mask_of_versions(const struct contract *c, bool is_key,
                                           struct schema *const *version, size_t n);

@@ -3,6 +3,8 @@
 #include "policy/access/quota.h"
 #include "policy/frameworks.h"
 #include "policy/kept_values.h"
+#include "policy/masks/personal.h"
+#include "policy/masks/schema_marks.h"
 #include "policy/webhooks/webhook_group.h"
 
 #include <stdarg.h>
@@ -189,8 +191,8 @@ static void note_runbooks(struct notes *x, const struct fetched *status)
                 "`existingSecret`.");
     }
     if (at(status, status->root, "/site") != JSON_NONE)
-        note(x, "After a failover, topics with `stale: refuse` will be held: add `writ restore "
-                "--open` to your runbook.");
+        note(x, "A standby will serve no records while it cannot reach its primary, and a failover "
+                "will keep clients out: add `writ restore --open` to your runbook.");
 }
 
 static bool runs_0_7(const struct fetched *status, uint32_t node)
@@ -328,6 +330,79 @@ static void note_earlier_objects(struct notes *x)
                 "give the job `--cut-records forget`.");
 }
 
+/* ---- Masks that will hide what their schemas do not declare ---- */
+
+static bool has_older_versions(struct notes *x, const struct document *d)
+{
+    struct fetched f =
+        fetch_one(x, arena_printf(&x->arena, "/subjects/%.*s-value/versions", SLICE_FMT(d->name)));
+    bool has = f.root == JSON_NONE || at(&f, f.root, "/1") != JSON_NONE;
+    fetched_free(&f);
+    return has;
+}
+
+/* Release 0.7.0 did not validate the values of such a topic for masking. */
+static bool hid_nothing_in_values(struct notes *x, const struct contract *c, struct schema *schema)
+{
+    struct schema_marks marks = personal_schema_marks(c, false, &x->arena);
+    marks.needs_declaration = false;
+    struct schema_mask *mask = schema_mask_new(&schema, 1, &marks);
+    bool has_marks = schema_mask_has_marks(mask);
+    schema_mask_free(mask);
+    return !has_marks;
+}
+
+/* An exact pointer of `show` applies to every version, as it did. */
+static bool shows_unnamed_fields(const struct personal *p)
+{
+    for (size_t i = 0; i < p->show.n; i++)
+        if (slice_eq_str(p->show.item[i], "value") ||
+            (p->show.item[i].p[0] == '/' && slice_find(p->show.item[i], '*')))
+            return true;
+    return !personal_is_closed(p);
+}
+
+static void note_mask(struct notes *x, const struct document *d)
+{
+    const struct contract *c = &d->topic;
+    struct document_errors errors = {0};
+    struct schema *schema = NULL;
+    if (!contract_masks(c) || c->value.format == SCHEMA_BYTES ||
+        !shows_unnamed_fields(&c->personal))
+        return;
+    bool compiles = document_compile(d, &schema, &errors) == 0;
+    struct slice hidden = compiles ? personal_find_undeclared(c, schema, &x->arena) : SLICE_LIT("");
+    if (hidden.p)
+        note(x,
+             "Topic %.*s will hide what its schema does not declare, as in %.*s: declare what its "
+             "readers need.",
+             SLICE_FMT(d->name), SLICE_FMT(personal_field_name(hidden)));
+    else if (has_older_versions(x, d))
+        note(x,
+             "Topic %.*s will hide any field that only older versions of its schema declare: if "
+             "its readers need one, list it in `personal.show`.",
+             SLICE_FMT(d->name));
+    if (compiles && c->mode != MODE_ENFORCE && c->mode != MODE_QUARANTINE &&
+        hid_nothing_in_values(x, c, schema))
+        note(x, "Topic %.*s will withhold the records that violate its schema.",
+             SLICE_FMT(d->name));
+    schema_unref(schema);
+    document_errors_free(&errors);
+}
+
+static void note_masks(struct notes *x, const struct fetched *status)
+{
+    uint32_t nodes = at(status, status->root, "/nodes");
+    bool has_earlier_node = false;
+    FOR_EACH_ITEM(status, nodes, node)
+    {
+        has_earlier_node |= runs_0_7(status, node);
+    }
+    x->heading = "Topics whose readers without clearance will see less:";
+    if (has_earlier_node)
+        visit_documents(x, "/v1/topics", note_mask);
+}
+
 /* ---- Values that existing topics keep ---- */
 
 static void note_kept_values(struct notes *x, const struct document *d)
@@ -365,6 +440,7 @@ void upgrade_notes_print(const struct cli *c, const struct waiting_node *nodes, 
         note_earlier_objects(&x);
     x.heading = "Topics that keep a risky value until their contract states another:";
     visit_documents(&x, "/v1/topics", note_kept_values);
+    note_masks(&x, &status);
     (void)fflush(stdout);
     fetched_free(&status);
     arena_free(&x.arena);

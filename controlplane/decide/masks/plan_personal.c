@@ -113,7 +113,8 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
         (!old || !old->contract || old->contract->value.format == k->value.format)) {
         mask = view_mask_proposed(p->v, old, k, shared);
         check_marks(p, index, k, mask);
-        personal_warn(p, k, shared, old, mask);
+        personal_warn(p, k, old, mask);
+        holes_check_contract(p, index, shared, old, mask);
     }
     reveals_check_contract(p, index, k, shared, old, mask);
     pseudonyms_provide_secret(p, k);

@@ -31,9 +31,17 @@ void personal_check_access_off(struct plan *p);
 
 /* ---- plan_mask_warnings.c ---- */
 
-/* `mask` is that of the contract `k` with this schema. `schema` and `old` may be NULL. */
-void personal_warn(struct plan *p, const struct contract *k, struct schema *schema,
-                   const struct view_topic *old, const struct view_mask *mask);
+/* `mask` is that of the contract `k`. `old` may be NULL. */
+void personal_warn(struct plan *p, const struct contract *k, const struct view_topic *old,
+                   const struct view_mask *mask);
+
+/* ---- plan_mask_holes.c ---- */
+
+/* `mask` is that of the new contract with this schema. `schema` and `old` may be NULL. */
+void holes_check_contract(struct plan *p, int index, struct schema *schema,
+                          const struct view_topic *old, const struct view_mask *mask);
+/* Returns a reference, or NULL if the contract has no valid schema for keys. */
+struct schema *personal_compile_key(const struct contract *k);
 
 /* ---- plan_subject.c: personal.subject, and the guard loses-subject ---- */
 

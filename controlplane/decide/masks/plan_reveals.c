@@ -2,6 +2,7 @@
  * cannot be compared counts as revealed. */
 #include "decide/masks/plan_personal.h"
 
+#include "catalogue/masks/added_fields.h"
 #include "catalogue/masks/mask_summary.h"
 #include "catalogue/masks/view_personal.h"
 #include "decide/restore/restore.h"
@@ -16,7 +17,6 @@ struct comparison {
     const struct schema_mask *was_alone, *now_alone;            /* without earlier versions */
     bool is_closed;                                             /* the new mask is */
     const char *unmarked, *dropped, *with_keys, *added_visible; /* the first of each */
-    size_t dropped_n, added_n;
 };
 
 static void note_first(struct comparison *c, const char **first, struct slice pointer)
@@ -37,20 +37,11 @@ static void compare_old_field(void *arg, const struct schema_mask_field *f)
                schema_mask_matches(c->was_alone, f->pointer) &&
                !schema_mask_matches(c->now_alone, f->pointer)) {
         note_first(c, &c->dropped, f->pointer);
-        c->dropped_n++;
     }
 }
 
-static void compare_new_field(void *arg, const struct schema_mask_field *f)
-{
-    struct comparison *c = arg;
-    c->added_n += f->version == schema_mask_newest(c->now) &&
-                  schema_mask_matches(c->now_alone, f->pointer) &&
-                  !schema_mask_matches(c->was_alone, f->pointer);
-}
-
 /* A marked field that disappears may have been renamed or moved. That is harmless only if no new
- * field is visible, and without `show`, only if as many new fields are marked. */
+ * field is visible. */
 static const char *conclude(const struct comparison *c)
 {
     struct arena *a = &c->p->arena;
@@ -59,11 +50,6 @@ static const char *conclude(const struct comparison *c)
     if (c->with_keys)
         return arena_printf(a, "with a replacement, the keys of %s would no longer be masked",
                             c->with_keys);
-    if (!c->is_closed && c->dropped_n > c->added_n)
-        return arena_printf(a,
-                            "the new schema lacks the masked field %s: if it was renamed or "
-                            "moved, mark it in its new place",
-                            c->dropped);
     if (c->dropped && c->added_visible)
         return arena_printf(a,
                             "the new schema lacks the masked field %s and shows the new field %s, "
@@ -77,7 +63,6 @@ static const char *compare_part(struct comparison c)
     struct arena *a = &c.p->arena;
     struct slice shown = SLICE_NULL, exposed = SLICE_NULL, keys = SLICE_NULL, added = SLICE_NULL;
     bool is_complete = schema_mask_fields(c.was, compare_old_field, &c) &&
-                       schema_mask_fields(c.now, compare_new_field, &c) &&
                        (c.is_closed || schema_mask_find_shown(c.was, c.now, a, &shown)) &&
                        schema_mask_find_exposed(c.was, c.now, a, &exposed) &&
                        schema_mask_find_shown_keys(c.was, c.now, a, &keys) &&
@@ -116,16 +101,18 @@ static const char *compare_keys(struct plan *p, const struct mask_change *m)
                                             .is_closed = personal_is_closed(&now->personal)});
 }
 
-static const char *compare_masks(struct plan *p, const struct view_topic *old,
-                                 const struct contract *k, struct schema *schema,
-                                 const struct view_mask *mask)
+/* A mark counts even if its field is also hidden as undeclared. The field may have been renamed,
+ * and a node of release 0.7.0 hides only what is marked. */
+static const char *compare_marks(struct plan *p, const struct view_topic *old,
+                                 const struct contract *k, struct schema *schema)
 {
     struct schema *old_schema;
     if (!view_topic_schema(old, &old_schema))
         return "the present schema does not compile, so it is unknown what stays masked";
-    struct view_mask *was = view_mask_open(p->v, old);
-    struct view_mask *was_alone = view_mask_proposed(p->v, NULL, old->contract, old_schema);
-    struct view_mask *now_alone = view_mask_proposed(p->v, NULL, k, schema);
+    struct view_mask *was = view_mask_as_written(p->v, old, old->contract, old_schema);
+    struct view_mask *mask = view_mask_as_written(p->v, old, k, schema);
+    struct view_mask *was_alone = view_mask_as_written(p->v, NULL, old->contract, old_schema);
+    struct view_mask *now_alone = view_mask_as_written(p->v, NULL, k, schema);
     const char *what =
         compare_part((struct comparison){.p = p,
                                          .part = "",
@@ -140,6 +127,87 @@ static const char *compare_masks(struct plan *p, const struct view_topic *old,
     view_mask_close(was);
     view_mask_close(was_alone);
     view_mask_close(now_alone);
+    view_mask_close(mask);
+    return what;
+}
+
+/* Whoever overrides the guard should know all the fields, and not only the first. */
+static const char *name_added_fields(struct plan *p, const struct view_topic *old,
+                                     const struct contract *k, struct schema *schema,
+                                     struct slice first)
+{
+    enum { NAMED_MAX = 5 };
+    struct name_list marks = added_fields_mark(old, k, schema, &p->arena);
+    const char *names = arena_strdup(&p->arena, personal_field_name(first));
+    size_t named = 1, others = 0;
+    for (size_t i = k->personal.fields.n; i < marks.n; i++) {
+        if (slice_eq(marks.item[i], first))
+            continue;
+        if (named++ < NAMED_MAX)
+            names = arena_printf(&p->arena, "%s, %.*s", names, SLICE_FMT(marks.item[i]));
+        else
+            others++;
+    }
+    return others > 0 ? arena_printf(&p->arena, "%s and %zu more", names, others) : names;
+}
+
+/* Only declared fields are visible, so a schema that declares another one widens the mask. */
+static const char *compare_declarations(struct plan *p, const struct view_topic *old,
+                                        struct schema *schema, const struct view_mask *mask)
+{
+    struct slice exposed;
+    struct view_mask *was = view_mask_open(p->v, old);
+    bool is_known = schema_mask_find_exposed(view_mask_schema(was), view_mask_schema(mask),
+                                             &p->arena, &exposed);
+    view_mask_close(was);
+    if (!is_known)
+        return "a schema is too complex to tell what stays masked";
+    if (!exposed.p)
+        return NULL;
+    return arena_printf(&p->arena,
+                        "readers without clearance would begin to see %s: add what is personal "
+                        "data to personal.fields",
+                        name_added_fields(p, old, view_mask_contract(mask), schema, exposed));
+}
+
+/* Hiding a part of a visible key would merge different keys, so it is visible with all its fields.
+ */
+static const char *compare_key_fields(struct plan *p, const struct contract *was,
+                                      const struct contract *now)
+{
+    if (personal_drops_key(&now->personal) ||
+        slice_eq(was->key.schema_text, now->key.schema_text) ||
+        contract_key_schema(was) != contract_key_schema(now))
+        return NULL;
+    struct schema *version[] = {personal_compile_key(was), personal_compile_key(now)};
+    struct slice added = SLICE_NULL;
+    bool is_known = true;
+    if (version[0] && version[1]) {
+        struct schema_mask *before = view_mask_of_versions(was, true, version, 1);
+        struct schema_mask *after = view_mask_of_versions(now, true, version, 2);
+        is_known = schema_mask_find_added(before, after, &p->arena, &added);
+        schema_mask_free(before);
+        schema_mask_free(after);
+    }
+    schema_unref(version[0]);
+    schema_unref(version[1]);
+    if (!is_known)
+        return "the key's schema is too complex to tell what stays masked";
+    if (!added.p)
+        return NULL;
+    return arena_printf(&p->arena, "readers without clearance would begin to see key%.*s",
+                        SLICE_FMT(added));
+}
+
+static const char *compare_masks(struct plan *p, const struct view_topic *old,
+                                 const struct contract *k, struct schema *schema,
+                                 const struct view_mask *mask)
+{
+    const char *what = compare_marks(p, old, k, schema);
+    if (!what)
+        what = compare_declarations(p, old, schema, mask);
+    if (!what)
+        what = compare_key_fields(p, old->contract, k);
     return what;
 }
 
@@ -162,7 +230,8 @@ static const char *revealed_by_change(struct plan *p, const struct view_topic *o
         return "its records would no longer be masked";
     struct personal_widening wider = personal_find_widening(&old->contract->personal, &k->personal);
     if (wider.how == WIDENS_TO_OPEN)
-        return "without personal.show, every field and header that is not marked would be visible";
+        return "without personal.show, every declared field and every header that is not marked "
+               "would be visible";
     if (wider.how)
         return arena_printf(&p->arena,
                             wider.how == WIDENS_TO_VISIBLE
@@ -207,9 +276,15 @@ void reveals_check_contract(struct plan *p, int index, const struct contract *k,
                             struct schema *schema, const struct view_topic *old,
                             const struct view_mask *mask)
 {
-    const char *what = !old ? revealed_by_creation(p, k->name, contract_masks(k) ? mask : NULL)
-                       : contract_masks(old->contract) ? revealed_by_change(p, old, k, schema, mask)
-                                                       : NULL;
+    const char *what = NULL;
+    if (old && contract_masks(old->contract)) {
+        what = revealed_by_change(p, old, k, schema, mask);
+    } else if (!old && deleted_mask_of(p, k->name).p) {
+        struct view_mask *marks =
+            mask && contract_masks(k) ? view_mask_as_written(p->v, NULL, k, schema) : NULL;
+        what = revealed_by_creation(p, k->name, marks);
+        view_mask_close(marks);
+    }
     if (what)
         guard_topic(p, index, k->name, "/personal", what);
 }

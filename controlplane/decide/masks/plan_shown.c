@@ -6,14 +6,11 @@
 #include "policy/masks/personal.h"
 #include "policy/parse.h"
 
-enum { FUTURE_WARNINGS_MAX = 5 };
-
 struct shown_check {
     struct plan *p;
     int index;
     const struct contract *k;
     const struct view_mask *mask;
-    size_t future_n;
     const char *compared; /* the first hidden field that a keyword relates to others */
 };
 
@@ -69,7 +66,7 @@ static void report_map(const struct shown_check *c, const char *at, struct slice
                    SLICE_FMT(item), SLICE_FMT(keys));
 }
 
-static void check_shown_item(struct shown_check *c, struct slice item, const char *at)
+static void check_shown_item(const struct shown_check *c, struct slice item, const char *at)
 {
     unsigned found = 0;
     if (!follow_item(c, item, SLICE_NULL, &found))
@@ -83,13 +80,6 @@ static void check_shown_item(struct shown_check *c, struct slice item, const cha
                        "%.*s is an object, an array or a map, and a pointer shows only scalars: "
                        "list its fields, or %.*s/* for its items, or %.*s/** for everything in it",
                        SLICE_FMT(item), SLICE_FMT(item), SLICE_FMT(item));
-    bool is_plain = slice_eq_str(item, "key") ? c->k->key.schema_text.n == 0
-                                              : c->k->value.format == SCHEMA_BYTES;
-    if (found & LISTED_FUTURE && !is_plain &&
-        plan_lists(c->p, WARNING_PERSONAL_OPEN, c->k->name, &c->future_n, FUTURE_WARNINGS_MAX))
-        plan_impact(c->p, WARNING_PERSONAL_OPEN, DOCUMENT_TOPIC, c->k->name, -1,
-                    "%.*s also shows the fields that are added there later: list them one by one",
-                    SLICE_FMT(item));
 }
 
 static void check_pseudonym(const struct shown_check *c, struct slice item, struct slice kind)

@@ -188,7 +188,7 @@ static const char *compare_with_deleted(struct plan *p, struct slice summary, st
     struct schema *schema = NULL;
     struct view_mask *mask = NULL;
     if (d && contract_masks(&d->topic) && document_compile(d, &schema, &errors) == 0)
-        mask = view_mask_proposed(p->v, NULL, &d->topic, schema);
+        mask = view_mask_as_written(p->v, NULL, &d->topic, schema);
     struct slice field = mask_summary_revealed(
         summary, mask,
         d && (d->topic.value.format == SCHEMA_AVRO || d->topic.value.format == SCHEMA_PROTOBUF));

@@ -1,11 +1,17 @@
 /* A byte of options, then two versions of a schema (the first may be empty), a pointer and a
  * replacement (which may be empty), each followed by a zero, and a value. The tag is PII. A masked
  * value must be valid, and masking it again must not change it. Options make the pointer one of
- * `show` or of `pseudonyms`. */
+ * `show` or of `pseudonyms`, and hide what is not declared. */
 #include "base/check.h"
 #include "schema/mask.h"
 
-enum { OPTION_FORMAT = 3, OPTION_UNKNOWN_FIELDS = 4, OPTION_SHOW = 8, OPTION_PSEUDONYM = 16 };
+enum {
+    OPTION_FORMAT = 3,
+    OPTION_UNKNOWN_FIELDS = 4,
+    OPTION_SHOW = 8,
+    OPTION_PSEUDONYM = 16,
+    OPTION_DECLARED = 32
+};
 
 static struct slice take_part(struct slice *rest)
 {
@@ -90,6 +96,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                .replace_json = &json,
                                                .replacements_n = json.n > 0,
                                                .is_closed = is_closed,
+                                               .needs_declaration = data[0] & OPTION_DECLARED,
                                                .shown = &pointer,
                                                .shown_n = is_closed && !has_pseudonym,
                                                .pseudonym_pointer = &pointer,

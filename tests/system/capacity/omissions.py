@@ -41,7 +41,7 @@ def run(words, documents, before=()):
 
 
 def omitted(*documents, before=()):
-    done = run(["check", "-o", "json"], documents, before)
+    done = run(["check", "-o", "json", "--accept", "reveals-data"], documents, before)
     assert done.stdout, done.stderr
     return {(o["list"], o["subject"], o["kind"]): o["count"] for o in json.loads(done.stdout).get("omitted", [])}
 
@@ -71,7 +71,7 @@ def test_plan_and_apply_report_on_standard_error():
     with node.Node() as n:
         subprocess.run([node.BINARY, "access", "on", "--accept", "no-administrator", "--data", n.data], check=True, capture_output=True)
         for command in "plan", "apply":
-            done = run([command, "--data", n.data], [exposed(8)])
+            done = run([command, "--data", n.data, "--accept", "reveals-data"], [exposed(8)])
             assert done.returncode == 0 and done.stdout.count("is masked, but") == 5 and "not shown" not in done.stdout, done
             assert done.stderr == "writ: personal.visible of shop.a: 3 more are not shown\n", done.stderr
         many = [topic(record(20, maxLenght=1), f"shop.t{i}") for i in range(30)]

@@ -84,23 +84,12 @@ def test_marks_must_fit_the_schema(n: Node) -> None:
 
 def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     def warnings(*fields: str, **more: Any) -> dict[str, str]:
-        found = plan(n, topic("warn.a", *fields, **more))
-        return {code: detail for code, detail in found.items() if code.startswith("personal.") and code not in usual}
-
-    usual = "personal.masks", "personal.open"
-    closed = {"additionalProperties": False}
-    for outer, inner, mark, is_open in (({}, closed, "/a/email", True), (closed, {}, "/a/email", True), (closed, closed, "/a/email", False),
-                                        (closed, {}, "/a", False), (closed, {}, "/a/*", False), ({}, {}, "header:user", False)):
-        value = schema(a=schema(email=TEXT)["schema"] | inner)
-        value["schema"] |= outer
-        assert ("personal.open" in plan(n, topic("warn.a", mark, value=value))) == is_open, (outer, inner, mark)
-    by_mail, by_phone = schema(email=TEXT)["schema"] | closed, schema(phone=TEXT)["schema"]
-    for other, is_open in ((by_phone | closed, False), (by_phone, True), ({"type": "object"}, True),
-                           (by_phone | closed | {"patternProperties": {"^x": True}}, True)):
-        value = {"format": "json", "schema": {"anyOf": [by_mail, other, {"type": "null"}]}}
-        assert ("personal.open" in plan(n, topic("warn.a", "/email", value=value))) == is_open, other
-    cards = [schema(card=card)["schema"] | closed for card in (schema(email=TEXT)["schema"] | closed, True)]
-    assert "personal.open" in plan(n, topic("warn.a", "/card/email", value={"format": "json", "schema": {"anyOf": cards}}))
+        """A hole stops at the guard, and is a warning once that is overridden."""
+        document = topic("warn.a", *fields, **more)
+        found = plan(n, document, accept=REVEAL)
+        if "personal.visible" in found or "personal.untagged" in found:
+            assert "reveals-data" in plan(n, document), found
+        return {code: detail for code, detail in found.items() if code.startswith("personal.") and code != "personal.masks"}
 
     row = {"type": "object", "properties": {"email": TEXT}}
     unique = schema(rows={"type": "array", "uniqueItems": True, "items": row}, email=TEXT)
@@ -134,7 +123,7 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     assert "/before/email" in warnings("/after/email", value=change)["personal.visible"]
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
         print(json.dumps(topic("warn.a", "/after/email", value=change)), file=file, flush=True)
-        told = writ(n, "plan", "-f", file.name, check=False)
+        told = writ(n, "plan", "-f", file.name, "--accept", "reveals-data", check=False)
     assert "warning: Topic warn.a: /after/email" in told.stdout + told.stderr, told
     assert "/payload/after" in warnings("/payload/before", value=schema(payload=change["schema"]))["personal.visible"]
     assert not warnings("/after/email", "/before", "/after", value=change) and not warnings("/after/email", value=schema(after=row))
@@ -160,10 +149,11 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
                   free={"type": "object"})
     assert "mark /rows/*/email" in warnings("/rows/email", value=maps)["personal.visible"]
     assert not warnings("/rows/*/email", "/rows/home", "/texts/email", "/free/a/email", value=maps)
-    for item in ("/texts/x-*", "/texts/", "/free/**/email", "header:x-user-*", "header: user",
-                 "/texts/{key}", "/free/list[0]/email", "/texts/a,b", "/texts/`a b`", "/texts/email ",
-                 "/free/list/-/email", '/texts/"a.b"', "header:user,header:ip", 'header:"user"'):
+    for item in ("/texts/x-*", "/texts/", "header:x-user-*", "header: user",
+                 "/texts/{key}", "/texts/a,b", "/texts/`a b`", "/texts/email ",
+                 '/texts/"a.b"', "header:user,header:ip", 'header:"user"'):
         assert f"{item} " in warnings(item, value=maps)["personal.visible"], item
+    assert not warnings("/free/**/email", "/free/list[0]/email", "/free/list/-/email", value=maps)  # nothing in it is declared
     assert not warnings("/texts/user.email", "/a*b", "header:x-user", value=schema(**maps["schema"]["properties"], **{"a*b": TEXT}))
     entries = {"format": "protobuf", "schema": 'syntax = "proto3"; message A { map<string, B> rows = 1; } message B { string email = 1; }'}
     for pointer in ("/rows/email", "/rows/value/email"):
@@ -174,7 +164,7 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
 
     record = {"type": "record", "name": "B", "fields": [{"name": "email", "type": "string"}]}
     apply(n, None, topic("warn.map", "/rows/email", value=avro(record)))
-    assert "mark /rows/*/email" in plan(n, topic("warn.map", "/rows/email", value=avro({"type": "map", "values": record})))["personal.visible"]
+    assert "mark /rows/*/email" in plan(n, topic("warn.map", "/rows/email", value=avro({"type": "map", "values": record})), accept=REVEAL)["personal.visible"]
 
     linked = {"format": "avro", "schema": record | {"fields": [*record["fields"], {"name": "previous", "type": ["null", "B"]}]}}
     nested = {"format": "protobuf", "schema": 'syntax = "proto3"; message A { string email = 1; repeated A previous = 2; }'}
@@ -351,11 +341,12 @@ def test_tags_in_metadata_are_not_ignored_silently(n: Node) -> None:
     assert register("meta.auto", "OTHER")[0] == 200 and register("meta.auto-label", "PII")[0] == 200
 
     assert register("meta.earlier", "PII")[0] == 200
-    assert "P.b" in plan(n, masked("meta.earlier"))["personal.visible"]
+    assert "P.b" in plan(n, masked("meta.earlier"))["reveals-data"]
     assert register("meta.pending", "PII")[0] == 422
     apply(n, None, masked("meta.pending"))
     (proposal,) = n.http("GET", "/v1/proposals?topic=meta.pending")[1]["items"]
-    assert "P.b, hide nothing" in writ(n, "proposal", "show", str(proposal["id"])).stdout
+    shown = writ(n, "proposal", "show", str(proposal["id"]), check=False)
+    assert "P.b, hide nothing" in shown.stdout + shown.stderr, shown
 
 
 def test_clearance_can_be_denied_for_derived_topics(n: Node) -> None:
@@ -525,7 +516,7 @@ def test_the_inventory(n: Node) -> None:
 
 def test_exports_keep_the_marks(n: Node) -> None:
     marks = {"mode": "mask", "fields": ["/email", "/phone"], "tags": ["PII"], "subject": "/id", "replace": {"/email": "no", "/phone": ""}}
-    apply(n, None, topic("export.a", index=["/id"], personal=marks))
+    apply(n, None, topic("export.a", index=["/id"], personal=marks, value=schema(email=TEXT | {"confluent:tags": ["PII"]}, phone=TEXT)))
     for name, words in (("all.yaml", []), ("api.yaml", ["--asyncapi", "--topic", "export.a"])):
         path = os.path.join(n.base, name)
         with open(path, "w", encoding="utf-8") as file:

@@ -139,6 +139,7 @@ def test_a_retry_keeps_its_pseudonyms(n: EventsNode) -> None:
 
 def test_the_plan_checks_the_lists(n: EventsNode) -> None:
     nested = {"format": "json", "schema": {"type": "object", "properties": {"row": of_json("a")["schema"]}}}
+    free = {"format": "json", "schema": {"type": "object"}}
     members = {"format": "json", "schema": {"type": "object", "additionalProperties": of_json("id")["schema"]}}
     lines = {"format": "json", "schema": {"type": "array", "uniqueItems": True, "items": of_json("sku", "to")["schema"]}}
     assert "personal.unknown" not in plan(n, topic("x", members, show=["/*"], pseudonyms={"/*/id": "customer"}))
@@ -147,7 +148,7 @@ def test_the_plan_checks_the_lists(n: EventsNode) -> None:
             (topic("x", members, show=["/*/id"]), "personal.unknown", "add /* to personal.show"),
             (topic("x", lines, show=["/*/sku"]), "personal.withholds", "/*/to"),
             (topic("x", show=["/Plan"]), "personal.unknown", "match exactly"), (topic("x", nested, show=["/row"]), "personal.unknown", "/row/**"),
-            (topic("x", nested, show=["/row/**"]), "personal.open", "added there later"), (topic("x", show=["key/id"]), "personal.unknown", "key"),
+            (topic("x", free, show=["/**"]), "reveals-data", "whatever producers put"), (topic("x", show=["key/id"]), "personal.unknown", "key"),
             (topic("x", of_avro("id", kind="int"), pseudonyms={"/id": "customer"}), "personal.no-mask", "63-bit"),
             (topic("x", nested, fields=["/row"], pseudonyms={"/row/a": "customer"}), "personal.unknown", "within a marked field"),
             (topic("x", more={"key": {"required": True}}, show=[]), "personal.keyless", "no keys"),

@@ -1,5 +1,6 @@
 """What `writ upgrade` lists before its first restart."""
 import sys
+from typing import Any
 
 from suites import needs
 from support.backup_shop import TEAM, WEB, apply
@@ -47,6 +48,31 @@ def test_only_what_concerns_the_cluster_is_listed() -> None:
         c.restart(1)
         told = notes(c)
         assert told.startswith("Topics that keep") and "partitioner: murmur2" in told and "would be upgraded" not in told, told
+
+
+@needs("0.7.0")
+def test_masks_that_will_show_less_are_listed() -> None:
+    def masked(name: str, closed: bool, **personal: list[str]) -> dict[str, Any]:
+        schema = {"type": "object", "properties": {"plan": {"type": "string"}, "email": {"type": "string"}}, "additionalProperties": not closed}
+        return {"kind": "Topic", "name": name, "team": "shop", "value": {"format": "json", "schema": schema}, "personal": {"mode": "mask", **personal}}
+
+    def read() -> str:
+        return str(c.kcat("-C", "-t", "shop.open", "-c", "1", "-f", "%k %h %s").stdout)
+
+    documents = [masked("shop.open", False, fields=["/email"], tags=["PIl"]), masked("shop.closed", True, fields=["/email"]),
+                 masked("shop.listed", False, show=["/plan"])]
+    with Upgraded(1, "0.7.0") as c:
+        run("0.7.0", c, "access", "on", "--accept", "no-administrator")
+        apply(c, TEAM, {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]},
+              {"kind": "Grant", "name": "readers", "principals": ["anonymous"], "role": "consumer", "topics": ["shop.*"], "groups": ["*"]}, *documents)
+        c.produce("shop.open", ['{"plan":"gold","email":"a","billing":"b"}'], "-k", "c-1", "-Hregion=north")
+        assert "billing" in read()
+        listed = notes(c).split("will see less:")[1]
+        assert "shop.open" in listed and "shop.closed" not in listed and "shop.listed" not in listed, listed
+        c.restart(1)
+        assert read() == 'c-1 region=north,writ-masked=shop.open {"plan":"gold"}' and "will see less" not in notes(c)
+        apply(c, *documents)
+        apply(c, documents[0] | {"description": "Its hole does not stop other changes."})
 
 
 if __name__ == "__main__":

@@ -22,7 +22,7 @@ struct mask_case {
     const char *version[CASE_VERSIONS_MAX];
     const char *fields, *tags; /* separated by spaces; "value" is the empty pointer */
     const char *replaced, *replacement;
-    bool is_framed, accepts_unknown;
+    bool is_framed, accepts_unknown, needs_declaration;
     const char *show;       /* NULL: the mask is not closed */
     const char *pseudonyms; /* their kind is "person" */
 
@@ -95,6 +95,7 @@ static inline void case_open(struct mask_case *c)
                                                .replacements_n = split_items(c->replaced, replaced),
                                                .is_framed = c->is_framed,
                                                .is_closed = c->show != NULL,
+                                               .needs_declaration = c->needs_declaration,
                                                .shown = shown,
                                                .shown_n = split_items(c->show, shown),
                                                .pseudonym_pointer = place,

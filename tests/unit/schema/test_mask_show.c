@@ -283,7 +283,7 @@ static void test_what_a_listed_pointer_finds(void **state)
     assert_int_equal(schema_mask_follow_listed(c.mask, SLICE_LIT("/short"), kind),
                      LISTED_TOO_NARROW);
     assert_int_equal(schema_mask_follow_listed(c.mask, SLICE_LIT("/row/*"), SLICE_NULL),
-                     LISTED_SHOWN | LISTED_FUTURE);
+                     LISTED_SHOWN);
     assert_int_equal(schema_mask_follow_listed(c.mask, SLICE_LIT("/tags"), SLICE_NULL),
                      LISTED_CONTAINER);
     assert_int_equal(schema_mask_follow_listed(c.mask, SLICE_LIT("/tags/0"), SLICE_NULL), 0);
