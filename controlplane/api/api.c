@@ -4,6 +4,7 @@
 #include "api/handlers.h"
 
 #include "access/seen.h"
+#include "api/masks/clearance.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -148,7 +149,8 @@ static bool may_call(struct api_ctx *x)
     struct slice subject = registry ? api_registry_subject(x) : SLICE_NULL;
     if (registry)
         record_for_preview(x, subject);
-    return api_may_call(x, subject, registry && api_registry_admits(x));
+    return api_may_call(x, subject, registry && api_registry_admits(x)) &&
+           api_confirms_caller_or_503(x);
 }
 
 static void route_call(struct api_ctx *x)

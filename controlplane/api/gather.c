@@ -335,6 +335,16 @@ static void put_idle(struct api_ctx *x, struct json_writer *w)
     json_member_int(w, "idle_contracts", (int64_t)idle);
 }
 
+static void put_pending_erasures(const struct api_ctx *x, struct json_writer *w)
+{
+    size_t awaiting = view_erasures_awaiting_backups(x->view).n;
+    size_t pending = view_pending_erasures_n(x->view) + awaiting;
+    if (pending > 0)
+        json_member_int(w, "pending_erasures", (int64_t)pending);
+    if (awaiting > 0)
+        json_member_int(w, "erasures_awaiting_backups", (int64_t)awaiting);
+}
+
 /* The visible webhooks that are disabled or blocked. Only its own node knows if one is paused. */
 static void put_stopped_webhooks(struct api_ctx *x, struct json_writer *w)
 {
@@ -388,8 +398,7 @@ static void on_status(struct api_ctx *x, struct api_pending *p, const struct api
     put_away(x, &w, &reach);
     put_idle(x, &w);
     put_stopped_webhooks(x, &w);
-    if (view_pending_erasures_n(x->view) > 0)
-        json_member_int(&w, "pending_erasures", (int64_t)view_pending_erasures_n(x->view));
+    put_pending_erasures(x, &w);
     health_read_disks(&reach);
     const char *so_far = arena_printf(x->arena, "%s}", bytes_cstr(w.out));
     health_put_cluster(x, &w, &reach, slice_str(so_far));

@@ -29,7 +29,8 @@ bool request_reports_backup(const struct request *r)
 {
     return r->kind == REQUEST_RESTORE &&
            (r->restore.step == RESTORE_STEP_SAVED || r->restore.step == RESTORE_STEP_DAMAGED ||
-            r->restore.step == RESTORE_STEP_INTACT);
+            r->restore.step == RESTORE_STEP_INTACT || r->restore.step == RESTORE_STEP_LOCATION ||
+            r->restore.step == RESTORE_STEP_SITE_LOCATIONS);
 }
 
 bool request_is_bookkeeping(const struct request *r)

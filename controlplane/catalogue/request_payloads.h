@@ -269,6 +269,11 @@ enum restore_step {
      * or has none. An intact backup without a location is a new one. */
     RESTORE_STEP_DAMAGED,
     RESTORE_STEP_INTACT,
+    /* These change the rows of backup_locations.h. `backup_id` has a run's report, the list of the
+     * other site, or the name of what is given up. */
+    RESTORE_STEP_LOCATION,
+    RESTORE_STEP_SITE_LOCATIONS,
+    RESTORE_STEP_GIVE_UP,
 };
 
 struct request_restore {

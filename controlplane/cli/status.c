@@ -159,9 +159,11 @@ static void print_site_role(const cJSON *site)
 static void print_pending_erasures(const cJSON *status)
 {
     const cJSON *pending = output_member(status, "pending_erasures");
+    bool awaits_backups = output_member(status, "erasures_awaiting_backups") != NULL;
     if (cJSON_IsNumber(pending))
-        table_note("%d %s not done yet (writ erase status)", pending->valueint,
-                   pending->valueint == 1 ? "erasure is" : "erasures are");
+        table_note("%d %s not done yet%s (writ erase status)", pending->valueint,
+                   pending->valueint == 1 ? "erasure is" : "erasures are",
+                   awaits_backups ? ", and backups are awaited" : "");
 }
 
 static void tell_cluster(const cJSON *status)

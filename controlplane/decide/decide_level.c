@@ -9,7 +9,9 @@
 #include "base/check.h"
 #include "catalogue/kept_records.h"
 #include "catalogue/proofs/retired_keys.h"
+#include "catalogue/restore/last_backup.h"
 #include "catalogue/schemas/legacy.h"
+#include "decide/restore/restore.h"
 
 /* Nodes and commands of release 0.7.0 follow the present rules only if the row has this number. */
 enum { STORED_EDITION = 2027 };
@@ -33,6 +35,8 @@ static void put_level(struct plan *p, enum view_level level)
             slice_str(arena_printf(&p->arena, "%lld", (long long)kept_since_ms));
     plan_raise_level(p, level);
     facts_put_any(&p->facts, &row);
+    if (p->v->level < VIEW_LEVEL_EIGHTH && level >= VIEW_LEVEL_EIGHTH && view_has_backup(p->v))
+        backup_locations_note_unknown(p, p->v->backup_ms);
     if (p->v->upgraded_ms == INT64_MAX)
         plan_put_upgraded(p, p->r->now_ms);
 }

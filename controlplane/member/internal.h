@@ -45,7 +45,7 @@ struct ask {
     int tries;
     uint64_t call; /* pending call to the controller; 0: none */
     int64_t until_ms, again_ms;
-    bool refused_stale;       /* before its change, some topic had `stale: refuse` */
+    bool concerned_standby;   /* before its change, which may remove the standby */
     int64_t standby_until_ms; /* the standby's earlier leases end then; 0: they do not matter */
 };
 

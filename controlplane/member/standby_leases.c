@@ -4,7 +4,6 @@
 
 #include "base/json.h"
 #include "base/minmax.h"
-#include "catalogue/access/disclosure.h"
 #include "catalogue/links/links.h"
 #include "catalogue/standby/site_lease.h"
 #include "catalogue/standby/site_rows.h"
@@ -138,17 +137,15 @@ static bool concerns_standby(const struct member *m, const struct ask *a)
 
 void standby_leases_before_change(const struct member *m, struct ask *a)
 {
-    a->refused_stale = concerns_standby(m, a) && view_refuses_stale(m->view);
+    a->concerned_standby = concerns_standby(m, a);
 }
 
 void standby_leases_after_change(const struct member *m, struct ask *a)
 {
-    if (a->call || !(a->refused_stale || concerns_standby(m, a)))
+    if (a->call || !(a->concerned_standby || concerns_standby(m, a)))
         return;
     a->result.is_for_standby = pinned_partner(m->view).n > 0 ||
                                (m->standby.holders_n > 0 && view_has_standby_token(m->view));
-    if (!a->refused_stale && !view_refuses_stale(m->view))
-        return;
     a->standby_until_ms = inherited_until_ms(m);
     for (size_t i = 0; i < m->standby.holders_n; i++)
         a->standby_until_ms = max_i64(a->standby_until_ms, holder_until_ms(&m->standby.holder[i]));

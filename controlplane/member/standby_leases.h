@@ -26,7 +26,7 @@ void standby_leases_respond(struct member *m, struct ask *a); /* to REQUEST_SITE
 /* Before a request is decided, and once its change has been applied. */
 void standby_leases_before_change(const struct member *m, struct ask *a);
 void standby_leases_after_change(const struct member *m, struct ask *a);
-/* Is there no standby node left that could serve refusing topics without this change? */
+/* Is there no standby node left that could serve records without this change? */
 bool standby_leases_enforce(const struct member *m, const struct ask *a);
 
 #endif

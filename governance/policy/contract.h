@@ -58,8 +58,6 @@ enum contract_partitioner { PARTITIONER_UNSET, PARTITIONER_MURMUR2, PARTITIONER_
 /* Whether the topic's team has rights to it without a Producer or a Grant. */
 enum contract_access { CONTRACT_ACCESS_TEAM, CONTRACT_ACCESS_LISTED };
 enum contract_flush { FLUSH_SYNC, FLUSH_REPLICATED };
-/* What happens to reads while the catalogue is not confirmed as current. */
-enum stale_rule { STALE_UNSET, STALE_SERVE, STALE_REFUSE };
 /* Whose time a record has: its producer's (also when unset), or that of the node that appends it.
  */
 enum contract_ordering { QUEUE_ORDERING_UNSET, QUEUE_ORDERING_NONE, QUEUE_ORDERING_KEY };
@@ -211,7 +209,6 @@ struct contract {
     int32_t min_insync_replicas;
     int64_t record_limit_bytes;
     enum contract_flush flush;
-    enum stale_rule stale;
     enum contract_mode mode;
     enum contract_derived derived_topics;
     struct name_list retry;                 /* delays, each a duration (retry.h) */
@@ -297,7 +294,6 @@ struct policy {
         struct slice team, compatibility, mode, accept, event, rules;
     } adopt;
     enum proposals proposals;
-    enum stale_rule stale;
     int64_t deletion_grace_ms; /* how long a deleted topic can be brought back */
     int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
     struct destination_rules webhooks;

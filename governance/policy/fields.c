@@ -175,12 +175,6 @@ static const struct field_choice dead_letters[] = {
     END_OF_CHOICES,
 };
 
-const struct field_choice field_stale_rules[] = {
-    {"serve", STALE_SERVE, true, NULL},
-    {"refuse", STALE_REFUSE, true, NULL},
-    END_OF_CHOICES,
-};
-
 const struct field_choice field_flushes[] = {
     {"sync", FLUSH_SYNC, true, "acknowledged after it is synced to disk"},
     {"replicated", FLUSH_REPLICATED, true,
@@ -537,12 +531,6 @@ static const struct field topic_fields[] = {
      .later = true,
      .about = "With access control, the [rights of the topic's "
               "team](../how-to/permissions.md#what-a-team-may-do)."},
-    {"stale", FIELD_CHOICE, AT(contract, stale), .choices = field_stale_rules, .standard = "null",
-     .later = true,
-     .about = "Whether records can be read while masks and permissions [may be "
-              "outdated](../how-to/"
-              "personal-data.md#refuse-reads-under-outdated-masks-and-permissions). Default: "
-              "as the Policy says, or `serve`."},
     {"deprecated.successor", FIELD_NAME, AT(contract, deprecated.successor), .least = 1,
      .most = POLICY_TOPIC_NAME_MAX, .standard = "null", .later = true,
      .about = "Marks the topic as [deprecated](../how-to/change-a-contract.md#deprecate-a-topic), "

@@ -88,7 +88,6 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(22, p->team_logins >= 0, r.team_logins = p->team_logins);
     }
 #undef LAY
-    r.stale = policy_stale(policies, n, topic);
     return r;
 }
 
@@ -111,17 +110,6 @@ enum governance policy_governance(const struct policy *const *policies, size_t n
             of = p;
     }
     return of != NULL ? of->governance : cluster;
-}
-
-enum stale_rule policy_stale(const struct policy *const *policies, size_t n, struct slice topic)
-{
-    const struct policy *of = NULL;
-    for (size_t i = 0; i < n; i++) {
-        const struct policy *p = policies[i];
-        if (p->stale != STALE_UNSET && slice_starts(topic, p->prefix) && policy_precedes(p, of))
-            of = p;
-    }
-    return of != NULL ? of->stale : STALE_UNSET;
 }
 
 const struct policy *policy_adopting(const struct policy *const *policies, size_t n,
@@ -212,8 +200,6 @@ static void check_values(const struct policy *r, const struct contract *c,
         document_errors_add(out, VIOLATION_POLICY_FLUSH, "/flush", "is %s; allowed: %s", flush,
                             allowed);
     }
-    if (r->stale == STALE_REFUSE && c->stale == STALE_SERVE)
-        document_errors_add(out, VIOLATION_POLICY_STALE, "/stale", "is serve; allowed: refuse");
     const char *personal = personal_mode_name(c->personal.mode);
     if (r->personal_modes.n > 0 && !(personal && name_list_has_str(r->personal_modes, personal))) {
         list_text(r->personal_modes, allowed, sizeof allowed);

@@ -18,8 +18,6 @@ int64_t policy_deletion_grace_ms(const struct policy *resolved, bool has_contrac
 /* What holds for this name. cluster: where no policy says anything; never UNSET. */
 enum governance policy_governance(const struct policy *const *policies, size_t n,
                                   struct slice topic, enum governance cluster);
-/* The same for `stale`, which may be unset. */
-enum stale_rule policy_stale(const struct policy *const *policies, size_t n, struct slice topic);
 /* The policy under which applications create this topic and its contract is made from its schemas;
  * NULL: none. A longer prefix that sets `governance` is exempt, and so are governance off and a
  * prefix that another team owns. */

@@ -82,10 +82,6 @@ static const struct field policy_fields[] = {
               "many `replicas`."},
     {"flush", FIELD_CHOICES, AT(policy, flush_allowed), .choices = field_flushes,
      .most = POLICY_LIST_MAX, .standard = "", .later = true, .about = "Allowed values of `flush`."},
-    {"stale", FIELD_CHOICE, AT(policy, stale), .choices = field_stale_rules, .standard = "null",
-     .later = true,
-     .about = "`refuse` applies at once to all topics with the prefix, also those without a "
-              "contract, and no contract may then say `serve`."},
     {"signing.required", FIELD_TRISTATE, AT(policy, signing_required), .standard = "null",
      .about = "If true, `signing.required` must be true."},
     {"modes", FIELD_CHOICES, AT(policy, modes_allowed), .choices = field_modes,

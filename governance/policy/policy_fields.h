@@ -9,7 +9,6 @@ extern const struct field_choice field_events[];
 extern const struct field_choice field_formats[];
 extern const struct field_choice field_accepts[];
 extern const struct field_choice field_compatibilities[];
-extern const struct field_choice field_stale_rules[];
 extern const struct field_choice field_flushes[];
 extern const struct field_choice field_modes[];
 extern const struct field_choice field_personal_modes[];

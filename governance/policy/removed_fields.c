@@ -11,7 +11,7 @@
 static const struct removed_field {
     enum document_kind kind;
     const char *group, *name; /* the group is NULL at the top level */
-    const char *value;        /* states the behaviour that remains */
+    const char *value;        /* states the behaviour that remains; NULL: any value is dropped */
     const char *step;         /* for any other value */
 } removed[] = {
     {DOCUMENT_TOPIC, NULL, STORED_MARKER_NAME, STORED_MARKER_VALUE,
@@ -23,6 +23,8 @@ static const struct removed_field {
     {DOCUMENT_TOPIC, "behaviour", "empty_any", "empty", "remove it: an empty Any is shown as {}"},
     {DOCUMENT_TOPIC, "behaviour", "proxy_decimals", "bytes",
      "remove it, and send decimals to the REST Proxy routes as numbers"},
+    {DOCUMENT_TOPIC, NULL, "stale", NULL, NULL},
+    {DOCUMENT_POLICY, NULL, "stale", NULL, NULL},
     {DOCUMENT_POLICY, "safeguards", "permissions", "true",
      "remove it: permissions always end with their user, team or topic"},
     {DOCUMENT_POLICY, "safeguards", "schemas", "true",
@@ -41,10 +43,10 @@ static bool states(const struct parse *p, uint32_t node, const char *value)
 static void read_removed(struct parse *p, const struct removed_field *r, const char *pointer,
                          uint32_t node)
 {
-    if (p->form == PARSE_FILE && !states(p, node, r->value))
+    if (p->form == PARSE_FILE && r->value != NULL && !states(p, node, r->value))
         document_errors_add(p->errors, VIOLATION_FIELD_UNKNOWN, pointer,
                             "this field no longer exists; %s", r->step);
-    if (r->group == NULL)
+    if (strcmp(r->name, STORED_MARKER_NAME) == 0)
         p->has_marker = slice_eq_str(json_raw(p->doc, node), r->value);
 }
 

@@ -26,7 +26,7 @@ static const char *hold_effect(const struct view_hold *h)
 {
     if (h->cluster == HOLD_ALL)
         return "clients are kept out";
-    return h->cluster == HOLD_REFUSING ? "topics with stale: refuse cannot be read"
+    return h->cluster == HOLD_REFUSING ? "clients cannot read"
                                        : "clients cannot read some of the restored topics";
 }
 

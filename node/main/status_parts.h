@@ -24,6 +24,7 @@ int64_t status_erasures_pending(const struct view *v);
 int64_t status_erasures_bytes(const struct view *v);
 /* The longest time that a pending erasure has been without a new step; 0: none is pending. */
 int64_t status_erasure_age_s(const struct view *v, int64_t now_ms);
+int64_t status_erasure_backup_age_s(const struct view *v, int64_t now_ms); /* of backups alone */
 
 /* ---- status_health.c: Alarms and metrics for conditions that stop or endanger a node's work: no
  * majority, a weakened clock guard, little disk space, and what the broker reports

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "catalogue/development.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/features.h"
 #include "events/loop/state.h"
 #include "mirror/check.h"
 #include "mirror/migrate/denials.h"
@@ -82,8 +83,12 @@ static void update_site_jobs(struct running_link *l, bool supervises_site)
     if (v->site.status.role == SITE_TAKING_OVER)
         job_wake(l->checkpoint);
     keep_job(l, &l->erasures, has_partner && site_accepts_writes(&v->site), site_erasures_new);
-    if (view_pending_erasure(v, 0))
+    keep_job(l, &l->backups, has_partner && view_allows(v, FEATURE_BACKUP_LOCATIONS),
+             site_backups_new);
+    if (view_pending_erasure(v, 0)) {
+        job_wake(l->backups);
         job_wake(l->erasures);
+    }
     keep_job(l, &l->progress, has_partner && site_accepts_writes(&v->site), site_progress_new);
     keep_job(l, &l->deposed_erasures, has_partner && v->site.status.role == SITE_DEPOSED,
              site_deposed_erasures_new);
@@ -122,6 +127,7 @@ static void end_link(struct running_link *l)
     job_free(l->lease);
     job_free(l->compare);
     job_free(l->erasures);
+    job_free(l->backups);
     job_free(l->progress);
     job_free(l->deposed_erasures);
     job_free(l->steps);

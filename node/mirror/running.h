@@ -15,6 +15,7 @@ struct running_link {
     struct job *job[MIRROR_JOBS];    /* NULL unless this node supervises */
     struct job *poll, *steps;        /* of a link between sites: site_jobs.h */
     struct job *compare;             /* NULL unless this node supervises a link between sites */
+    struct job *backups;             /* likewise */
     struct job *lease;               /* NULL unless the site is a standby */
     struct job *checkpoint;          /* NULL unless this node supervises at a standby */
     struct job *waiting;             /* the one of `job` that waiting_producers.h describes */

@@ -17,6 +17,7 @@ enum wire_site_subject {
     WIRE_SITE_ADDRESSES = 16,  /* catalogue/standby/site_addresses.h */
     WIRE_SITE_CHECKPOINT,      /* from its own site: catalogue/standby/checkpoint.h */
     WIRE_SITE_SURVIVORS,       /* likewise, for a failover */
+    WIRE_SITE_BACKUPS,         /* catalogue/restore/backup_locations.h */
 };
 
 /* The page of a response about WIRE_SITE_CUTS if the failover splits no transaction. */

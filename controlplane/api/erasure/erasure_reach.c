@@ -1,12 +1,10 @@
 /* The copies of an erasure's records that the cluster does not control. The list is made from the
- * current view, so it changes when a backup has run or a node is removed. */
+ * current view, so it changes when a node is removed. */
 #include "api/erasure/handlers.h"
 
 #include "api/visible.h"
-#include "base/codec.h"
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/history/lost_history.h"
-#include "catalogue/restore/last_backup.h"
 #include "policy/attachments.h"
 #include "policy/masks/personal.h"
 
@@ -105,24 +103,12 @@ static void add_standby(struct api_ctx *x, body_out_of_reach_t *out, const struc
                  "unless their topics were since replaced from a backup of the standby");
 }
 
-/* A step keeps its time when it is copied or imported. Its sequence is at least the time at which
- * it reached this cluster, before which no backup could apply it. */
-static void add_backups(struct api_ctx *x, body_out_of_reach_t *out, const struct view_erasure *e)
+/* The erasure waits for the backups that the cluster knows of. */
+static void add_backups(struct api_ctx *x, body_out_of_reach_t *out)
 {
-    int64_t backup_ms = x->view->backup_ms;
-    const char *since =
-        view_has_backup(x->view) && backup_ms > e->updated_ms && backup_ms > e->sequence
-            ? arena_printf(x->arena, "the last complete backup finished afterwards, at %s",
-                           TIME_TEXT(backup_ms))
-            : "no complete backup has run since";
     add_item(x, out, "backups",
-             arena_printf(x->arena,
-                          "Each backup location until writ backup runs there again, or with "
-                          "--erasures, and its earlier objects in a versioned or locked bucket; %s",
-                          since));
-    if (x->view->site.status.term > 0)
-        add_item(x, out, "resync-surplus",
-                 "Locations that writ link resync --save has written, which are backups too");
+             "Backups that were given up or made without a majority, copies of backups, and their "
+             "earlier objects in a versioned or locked bucket");
 }
 
 static void add_nodes(struct api_ctx *x, body_out_of_reach_t *out)
@@ -196,7 +182,7 @@ void api_add_out_of_reach(struct api_ctx *x, body_out_of_reach_t *out, const str
     add_webhooks(x, out, e);
     add_topics(x, out, e);
     add_standby(x, out, e);
-    add_backups(x, out, e);
+    add_backups(x, out);
     add_nodes(x, out);
     add_item(x, out, "names",
              "IDs that clients put into client IDs, group names or log lines, and the 64-bit "

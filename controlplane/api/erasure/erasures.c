@@ -5,6 +5,7 @@
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/erasure/erasure_receipts.h"
 #include "catalogue/erasure/erasure_report.h"
+#include "catalogue/restore/backup_locations.h"
 
 #include <inttypes.h>
 
@@ -34,6 +35,7 @@ static bool sees_erasure(const struct api_ctx *x, const struct view_erasure *e)
 
 static struct body_erasure_summary summary_of(struct api_ctx *x, const struct view_erasure *e)
 {
+    enum erasure_state state = view_erasure_state(x->view, e);
     /* A reader of old erasures reuses the memory of `e`. */
     return (struct body_erasure_summary){
         .id = e->id,
@@ -44,9 +46,9 @@ static struct body_erasure_summary summary_of(struct api_ctx *x, const struct vi
         .records = e->records,
         .kind = arena_copy(x->arena, e->kind),
         .subjects = e->people,
-        .state = erasure_state_name(view_erasure_state(x->view, e)),
+        .state = erasure_state_name(state),
         .created_at = body_time_if(x->arena, true, e->created_ms),
-        .done_at = body_time_if(x->arena, e->done_ms != 0, e->done_ms)};
+        .done_at = body_time_if(x->arena, state == ERASURE_DONE, e->done_ms)};
 }
 
 static struct body_erasure_node confirmations_of(const struct view *v, const struct view_erasure *e,
@@ -85,6 +87,23 @@ static const struct body_erasure *audited_part(const struct view_erasure *e, str
     return BODY_READ(erasure, bytes_slice(text), a);
 }
 
+static void add_awaited_backups(struct api_ctx *x, const struct view_erasure *e,
+                                struct body_erasure *body)
+{
+    struct bytes name = {0};
+    size_t n;
+    const struct backup_location *all = view_backup_locations(x->view, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (!backup_lacks_erasure(x->view, &all[i], e))
+            continue;
+        bytes_clear(&name);
+        backup_location_name(&all[i], &name);
+        *BODY_ADD(&body->awaited_backups, x->arena) =
+            arena_printf(x->arena, "%s", bytes_cstr(&name));
+    }
+    bytes_free(&name);
+}
+
 static void respond_with(struct api_ctx *x, const struct view_erasure *e)
 {
     const struct view *v = x->view;
@@ -100,6 +119,7 @@ static void respond_with(struct api_ctx *x, const struct view_erasure *e)
     for (size_t i = 0; i < v->nodes_n; i++)
         if (erasure_needs_node(&v->node[i]))
             *BODY_ADD(&body.nodes, x->arena) = confirmations_of(v, e, &v->node[i]);
+    add_awaited_backups(x, e, &body);
     api_add_out_of_reach(x, &body.out_of_reach, e);
     api_respond(x, 200, BODY_VALUE(erasure, &body));
     bytes_free(&waiting);
@@ -162,12 +182,14 @@ void api_list_erasures(struct api_ctx *x)
         (void)api_reject_cursor(x);
         return;
     }
-    struct erasure_reader *reader =
-        erasure_reader_new(v, last, state.n && !slice_eq_str(state, "done"));
+    bool wants_done = slice_eq_str(state, "done");
+    /* The reader's short list lacks the erasures that wait only for backups. */
+    bool is_short = state.n > 0 && !wants_done && view_erasures_awaiting_backups(v).n == 0;
+    struct erasure_reader *reader = erasure_reader_new(v, last, is_short);
     const struct view_erasure *e;
     for (size_t i = 0; (e = erasure_reader_next(reader)) && i < PAGE_EXAMINED_MAX; i++) {
-        bool is_listed =
-            (!state.n || slice_eq_str(state, "done") == (e->done_ms != 0)) && sees_erasure(x, e);
+        bool is_done = view_erasure_state(v, e) == ERASURE_DONE;
+        bool is_listed = (!state.n || wants_done == is_done) && sees_erasure(x, e);
         if (is_listed && taken++ == limit)
             break;
         if (is_listed || taken < limit)

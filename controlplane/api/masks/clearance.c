@@ -2,6 +2,8 @@
 
 #include "catalogue/masks/view_personal.h"
 
+#include <string.h>
+
 static const struct view_topic *masking_topic(const struct api_ctx *x, struct slice name)
 {
     return view_mask_origin(x->view, view_topic_by_name(x->view, name));
@@ -37,6 +39,37 @@ static void respond_unconfirmed(struct api_ctx *x)
 {
     api_problem(x, 503, x->call->lacks_lease ? "unavailable" : "catalogue.unconfirmed", "%s",
                 view_unconfirmed_reason(x->view, lease_of_call(x)));
+}
+
+/* What monitoring and a failover need. */
+static bool describes_site(const struct api_route *route)
+{
+    static const char *const tags[] = {"node", "nodes", "links", "sessions"};
+    for (size_t i = 0; i < sizeof tags / sizeof *tags; i++)
+        if (strcmp(route->tag, tags[i]) == 0)
+            return true;
+    return false;
+}
+
+static bool is_sensitive(const struct api_route *route)
+{
+    return route->need.resource == ACCESS_SECRET || route->need.resource == ACCESS_AUDIT ||
+           route->handle == api_save_catalogue || route->handle == api_export_erasures;
+}
+
+/* Those who run the cluster must be able to inspect a site whose primary is lost. Changes need no
+ * check here, because site_guard and hold_guard reject them. */
+bool api_confirms_caller_or_503(struct api_ctx *x)
+{
+    const struct access_need operate = {ACCESS_ALTER, ACCESS_CLUSTER};
+    if (!x->view->access || view_confirms_caller(x->view, &x->caller, lease_of_call(x)))
+        return true;
+    if (strcmp(x->route->method, "GET") != 0 || api_route_is_open(x) || describes_site(x->route))
+        return true;
+    if (!is_sensitive(x->route) && api_sees(x, operate, SLICE_NULL))
+        return true;
+    respond_unconfirmed(x);
+    return false;
 }
 
 bool api_gets_real_data(struct api_ctx *x, struct slice topic, enum disclosure_purpose purpose)

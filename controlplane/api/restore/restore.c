@@ -6,6 +6,7 @@
 #include "api/visible.h"
 #include "base/json_write.h"
 #include "catalogue/access/disclosure.h"
+#include "catalogue/restore/view_hold.h"
 
 /* If the shell has taken over the connection, this response is discarded. */
 static void on_taken(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
@@ -57,9 +58,11 @@ void api_take_kafka(struct api_ctx *x)
     }
     /* The broker would close the connection, and could not say why. */
     if (x->view->hold.cluster == HOLD_ALL && !is_link &&
-        !recipient_of_api(x->view, &x->caller).administers) {
-        api_problem(x, 403, "access.denied",
-                    "the cluster is held until an administrator runs writ restore --open");
+        (!recipient_of_api(x->view, &x->caller).administers ||
+         view_hold_doubts_caller(x->view, &x->caller))) {
+        api_problem(
+            x, 403, "access.denied",
+            "the cluster is held, and serves only the admin token until writ restore --open");
         return;
     }
     int32_t node = take_broker(x);

@@ -3,94 +3,83 @@
 #include "access/rules.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/restore/view_hold.h"
 #include "catalogue/standby/site_rows.h"
 
 /* ---- Is the view confirmed? ---- */
-
-bool view_topic_refuses_stale(const struct view *v, const struct view_topic *t)
-{
-    if (t->internal)
-        return false;
-    const struct view_topic *origin = view_contract_origin(v, t);
-    struct slice name = view_is_derived(t) ? t->parent.topic : view_topic_name(t);
-    return (origin && origin->contract->stale == STALE_REFUSE) ||
-           policy_stale(v->policy, v->policies_n, name) == STALE_REFUSE;
-}
-
-bool view_refuses_stale(const struct view *v)
-{
-    for (size_t i = 0; i < v->policies_n; i++)
-        if (v->policy[i]->stale == STALE_REFUSE)
-            return true;
-    for (size_t i = 0; i < v->topics_all_n; i++) {
-        const struct contract *k = view_topic_at(v, i)->contract;
-        if (k && k->stale == STALE_REFUSE)
-            return true;
-    }
-    return false;
-}
-
-static bool has_masked_topic(const struct view *v)
-{
-    for (size_t i = 0; i < v->topics_all_n; i++)
-        if (view_mask_origin(v, view_topic_at(v, i)))
-            return true;
-    return false;
-}
 
 bool view_reads_need_lease(const struct view *v)
 {
     return v->access || view_has_partner(v);
 }
 
-/* The rule without `stale: refuse`. A node that lacks a needed lease serves no records, and quotes
- * none if any topic has a mask. No revocation affects the admin token, but a resync does. */
+static bool is_root(const struct recipient *to)
+{
+    return to->caller && caller_is_root(to->caller);
+}
+
+/* A node without its lease may have missed a revocation, a mask or a resync. No revocation affects
+ * the admin token, but a resync does. */
 static bool lacks_needed_lease(const struct view *v, const struct recipient *to,
                                enum disclosure_purpose purpose, struct view_lease lease)
 {
     if (lease.node)
         return false;
+    if (!is_root(to))
+        return view_reads_need_lease(v);
     bool is_whole =
         purpose == PURPOSE_READ || purpose == PURPOSE_COPY || purpose == PURPOSE_ATTACHMENT;
-    if (to->caller && caller_is_root(to->caller))
-        return is_whole && view_has_partner(v);
-    return view_reads_need_lease(v) && (is_whole || has_masked_topic(v));
+    return is_whole && view_has_partner(v);
 }
 
-/* `t` NULL: the hold of the whole cluster. A restore in progress has not been confirmed either. */
-static enum hold_scope hold_for(const struct view *v, const struct recipient *to,
-                                const struct view_topic *t)
+/* This must not depend on whether the view has masks or access control, because an outdated view
+ * does not know of later ones. */
+bool view_confirms_caller(const struct view *v, const struct caller *c, struct view_lease lease)
 {
-    if (to->administers)
-        return HOLD_NOTHING;
-    enum hold_scope own = t ? view_restored_topic_hold(v, t) : HOLD_NOTHING;
-    enum hold_scope scope = own > v->hold.cluster ? own : v->hold.cluster;
-    bool is_restoring = v->restore == RESTORE_ALONE || (t && view_topic_is_restoring(v, t));
-    return scope == HOLD_NOTHING && is_restoring ? HOLD_REFUSING : scope;
+    if (c && caller_is_root(c))
+        return true;
+    return view_site_is_confirmed(v, lease) && !(c && view_hold_doubts_caller(v, c));
 }
 
-/* `stale: refuse` must not depend on whether the view has masks, because an outdated view does not
- * know of later ones. With `is_search`, `t` is NULL and stands for any topic. */
+/* A site that has yielded in a switchover has the rules that its successor begins with, and the
+ * successor may still need its records. */
+static bool confirms_link(const struct view *v, const struct recipient *to, struct view_lease lease)
+{
+    if (v->site.status.has_yielded)
+        return !(to->caller && view_hold_doubts_caller(v, to->caller));
+    return view_confirms_caller(v, to->caller, lease);
+}
+
+/* `t` NULL: only the hold of the whole cluster counts. A restore in progress has not been confirmed
+ * either. */
+static bool is_held(const struct view *v, const struct view_topic *t)
+{
+    if (v->hold.cluster != HOLD_NOTHING || v->restore == RESTORE_ALONE)
+        return true;
+    return t && (view_restored_topic_hold(v, t) != HOLD_NOTHING || view_topic_is_restoring(v, t));
+}
+
 static bool is_confirmed(const struct view *v, const struct recipient *to,
-                         const struct view_topic *t, bool is_search,
-                         enum disclosure_purpose purpose, struct view_lease lease)
+                         const struct view_topic *t, enum disclosure_purpose purpose,
+                         struct view_lease lease)
 {
-    /* These copy the rules with the records. A backup must be possible without a majority. */
-    if (to->is_node || to->is_link || (to->administers && to->backs_up))
+    if (to->is_node)
+        return true;
+    if (to->is_link)
+        return confirms_link(v, to, lease);
+    if (!view_confirms_caller(v, to->caller, lease))
+        return false;
+    /* A backup copies the rules with the records, and must be possible without a majority. */
+    if (to->administers && to->backs_up)
         return true;
     if (lacks_needed_lease(v, to, purpose, lease))
         return false;
-    enum hold_scope hold = hold_for(v, to, t);
-    if (hold == HOLD_NOTHING && view_lease_is_whole(v, lease))
-        return true;
-    if (hold == HOLD_ALL)
-        return false;
-    return !(is_search ? view_refuses_stale(v) : t && view_topic_refuses_stale(v, t));
+    return to->administers || !is_held(v, t);
 }
 
 bool view_confirms_search(const struct view *v, const struct recipient *to, struct view_lease lease)
 {
-    return is_confirmed(v, to, NULL, true, PURPOSE_QUOTE, lease);
+    return is_confirmed(v, to, NULL, PURPOSE_QUOTE, lease);
 }
 
 const char *view_unconfirmed_reason(const struct view *v, struct view_lease lease)
@@ -99,11 +88,11 @@ const char *view_unconfirmed_reason(const struct view *v, struct view_lease leas
         return "this node has lost contact with the controller and cannot confirm its records";
     if (!lease.node)
         return "this node has lost contact with the controller and cannot confirm permissions";
-    if (!view_lease_is_whole(v, lease))
-        return "this site cannot confirm with its primary that masks and permissions are current, "
-               "which \"stale: refuse\" requires; read at the primary, or fail over";
+    if (!view_site_is_confirmed(v, lease))
+        return "this site cannot confirm with its primary that masks, permissions and erasures are "
+               "current; read at the primary, or fail over and run writ restore --open";
     return "after a failover, a restore or a recovery, masks and permissions may be outdated; "
-           "records are held until an administrator runs writ restore --open";
+           "records are held until writ restore --open is run with the admin token";
 }
 
 /* ---- What may the recipient see? ---- */
@@ -134,7 +123,7 @@ enum disclosure view_disclose(const struct view *v, const struct recipient *to,
                               const struct view_topic *t, enum disclosure_purpose purpose,
                               struct view_lease lease)
 {
-    if (purpose != PURPOSE_COMPARE && !is_confirmed(v, to, t, false, purpose, lease))
+    if (purpose != PURPOSE_COMPARE && !is_confirmed(v, to, t, purpose, lease))
         return DISCLOSURE_UNCONFIRMED;
     if (purpose == PURPOSE_EXPORT)
         return t && has_clearance(v, to, t) ? DISCLOSURE_REAL : DISCLOSURE_DENIED;

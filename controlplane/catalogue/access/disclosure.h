@@ -49,9 +49,12 @@ enum disclosure view_disclose(const struct view *v, const struct recipient *to,
                               const struct view_topic *t, enum disclosure_purpose purpose,
                               struct view_lease lease);
 /* For a search of all topics, before the decision about each: is none of them unconfirmed, apart
- * from those that a restore has added beside others? It may examine all topics. */
+ * from those that a restore has added beside others? */
 bool view_confirms_search(const struct view *v, const struct recipient *to,
                           struct view_lease lease);
+/* Can this site know that the caller's credential and permissions are current? If not, it serves
+ * only its own admin token. `c` may be NULL. The lease of the node is checked separately. */
+bool view_confirms_caller(const struct view *v, const struct caller *c, struct view_lease lease);
 /* Without its lease, a node may have missed a revocation, or a resync that replaced its records. */
 bool view_reads_need_lease(const struct view *v);
 /* Why a result was DISCLOSURE_UNCONFIRMED, as a static sentence. */
@@ -62,15 +65,17 @@ struct recipient recipient_of_api(const struct view *v, const struct caller *c);
 /* PURPOSE_COMPARE for a caller. */
 bool view_lacks_clearance(const struct view *v, const struct caller *c, const struct view_topic *t);
 
+/* A primary decides the rules. A standby knows them only while it has the primary's lease. */
+static inline bool view_site_is_confirmed(const struct view *v, struct view_lease lease)
+{
+    return site_role_leads(v->site.status.role) ||
+           (site_copies(&v->site) && v->site.copied_version > 0 && lease.site);
+}
+
 /* While this holds, decisions change only with the view. */
 static inline bool view_lease_is_whole(const struct view *v, struct view_lease lease)
 {
-    return lease.node && (site_role_leads(v->site.status.role) ||
-                          (site_copies(&v->site) && v->site.copied_version > 0 && lease.site));
+    return lease.node && view_site_is_confirmed(v, lease);
 }
-
-/* Does `stale: refuse` apply to the topic, by its contract, its parent's or a Policy? */
-bool view_topic_refuses_stale(const struct view *v, const struct view_topic *t);
-bool view_refuses_stale(const struct view *v); /* does any contract or Policy say so? */
 
 #endif

@@ -51,7 +51,8 @@ static void add_row(struct part_tokens *p, const struct row *r)
     p->texts[p->n++] = texts;
     *t = (struct view_token){.bounds = {.role = ACCESS_ROLE_NONE, .topics = texts->topic},
                              .created_ms = c[ACCESS_TOKEN_CREATED].i,
-                             .expires_ms = c[ACCESS_TOKEN_EXPIRES].i};
+                             .expires_ms = c[ACCESS_TOKEN_EXPIRES].i,
+                             .rev = r->rev};
     t->name = keep(&at, c[ACCESS_TOKEN_NAME].b);
     t->bounds.team = team_login_team(t->name);
     t->principal = keep(&at, c[ACCESS_TOKEN_PRINCIPAL].b);

@@ -16,6 +16,7 @@ struct view_token {
     struct access_bounds bounds;    /* no role: revoked at expires_ms */
     int64_t created_ms, expires_ms; /* expires_ms 0: never */
     struct slice created_by;
+    uint64_t rev;
 };
 
 const struct view_token *view_token_by_name(const struct view *v, struct slice name);

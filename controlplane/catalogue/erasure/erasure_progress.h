@@ -12,6 +12,12 @@ bool erasure_needs_standby(const struct view *v);
 int64_t view_erasure_nodes_confirmed(const struct view *v);
 int64_t view_erasure_standby_confirmed(const struct view *v);
 size_t view_pending_erasures_n(const struct view *v);
+/* Those in the state ERASURE_AWAITING_BACKUPS, which view_pending_erasure does not return. */
+struct awaiting_erasures {
+    size_t n;
+    const struct view_erasure *oldest; /* NULL if there is none */
+};
+struct awaiting_erasures view_erasures_awaiting_backups(const struct view *v);
 /* Appends what follows "waits for", such as "node 2 (down) and the standby"; nothing if it is done.
  */
 void erasure_describe_waiting(const struct view *v, const struct view_erasure *e,

@@ -6,9 +6,11 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_limits.h"
+#include "catalogue/erasure/erasure_members.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/features.h"
 #include "catalogue/links/links.h"
+#include "catalogue/restore/backup_locations.h"
 
 /* --- ranges --- */
 
@@ -221,6 +223,8 @@ int64_t view_erasure_standby_confirmed(const struct view *v)
 
 enum erasure_state view_erasure_state(const struct view *v, const struct view_erasure *e)
 {
+    if (e->done_ms && view_backup_lacks_erasure(v, e))
+        return ERASURE_AWAITING_BACKUPS;
     if (e->done_ms)
         return ERASURE_DONE;
     /* Only a site that accepts writes makes the last search, once all its nodes have confirmed. */
@@ -228,6 +232,20 @@ enum erasure_state view_erasure_state(const struct view *v, const struct view_er
     if (awaits_search && view_erasure_nodes_confirmed(v) >= e->sequence)
         return ERASURE_CHECKING;
     return ERASURE_REMOVING;
+}
+
+struct awaiting_erasures view_erasures_awaiting_backups(const struct view *v)
+{
+    struct awaiting_erasures found = {0};
+    for (size_t i = 0; view_backup_locations_n(v) > 0 && i < view_erasures_n(v); i++) {
+        const struct view_erasure *e = view_erasure_at(v, i);
+        if (!e->done_ms || !view_backup_lacks_erasure(v, e))
+            continue;
+        found.n += erasure_members_n(e);
+        if (!found.oldest || e->sequence < found.oldest->sequence)
+            found.oldest = e;
+    }
+    return found;
 }
 
 /* An erasure is finished when its last search was clean, and its newest step is confirmed by every
@@ -286,11 +304,28 @@ static const char *standby_text(const struct view *v)
                : "the standby (its Link has not reached it yet)";
 }
 
+static void describe_backups(const struct view *v, const struct view_erasure *e, struct bytes *out)
+{
+    enum { NAMED_MAX = 3 };
+    size_t n, awaited = 0;
+    const struct backup_location *all = view_backup_locations(v, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (!backup_lacks_erasure(v, &all[i], e) || ++awaited > NAMED_MAX)
+            continue;
+        bytes_add_str(out, awaited > 1 ? ", the backup " : "the backup ");
+        backup_location_name(&all[i], out);
+    }
+    if (awaited > NAMED_MAX)
+        bytes_printf(out, " and %zu more", awaited - NAMED_MAX);
+}
+
 void erasure_describe_waiting(const struct view *v, const struct view_erasure *e, struct bytes *out)
 {
     struct bytes text = {0};
-    if (e->done_ms)
+    if (e->done_ms) {
+        describe_backups(v, e, out);
         return;
+    }
     for (size_t i = 0; i < v->nodes_n; i++)
         if (erasure_needs_node(&v->node[i]))
             describe_node(v, e, &v->node[i], &text);
@@ -314,7 +349,7 @@ const char *erasure_part_name(enum erasure_part part)
 
 const char *erasure_state_name(enum erasure_state state)
 {
-    static const char *const names[] = {"removing", "checking", "done"};
+    static const char *const names[] = {"removing", "checking", "awaiting-backups", "done"};
     ASSERT(state <= ERASURE_DONE);
     return names[state];
 }

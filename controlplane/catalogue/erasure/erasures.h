@@ -150,7 +150,7 @@ struct view_erasure {
     bool is_checked;                             /* a search since its newest step found nothing */
     struct slice reference, requester, approver; /* the first and the last may be empty */
     int64_t created_ms, updated_ms;              /* of its first and its newest step */
-    int64_t done_ms;                             /* 0: it is not done */
+    int64_t done_ms;                             /* when the cluster was clean; 0: it is not */
     bool has_digest;                             /* false: it was requested by offsets */
     bool all_topics;                             /* the request was not limited to some topics */
     uint8_t salt[16], digest[32];                /* policy/masks/erasure_digest.h */
@@ -194,8 +194,9 @@ enum erasure_part {
 };
 
 enum erasure_state {
-    ERASURE_REMOVING, /* a node or the standby has not confirmed its newest step */
-    ERASURE_CHECKING, /* this cluster's nodes have, and it waits for the last search */
+    ERASURE_REMOVING,         /* a node or the standby has not confirmed its newest step */
+    ERASURE_CHECKING,         /* this cluster's nodes have, and it waits for the last search */
+    ERASURE_AWAITING_BACKUPS, /* the cluster is clean, but a backup may have the records */
     ERASURE_DONE,
 };
 
@@ -206,7 +207,7 @@ size_t view_erasure_find(const struct view *v, int64_t id); /* where this ID is 
 const struct view_erasure *view_erasure_by_id(const struct view *v, int64_t id);
 const struct view_erasure *view_erasure_summary(const struct view *v,
                                                 size_t i); /* NULL at the end */
-/* Those that are not done, ordered by ID; NULL after the last. */
+/* Those that the cluster itself has not finished, ordered by ID; NULL after the last. */
 const struct view_erasure *view_pending_erasure(const struct view *v, size_t i);
 /* Never ERASURE_CHECKING at a site that accepts no writes. */
 enum erasure_state view_erasure_state(const struct view *v, const struct view_erasure *e);

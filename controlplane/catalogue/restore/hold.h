@@ -1,6 +1,6 @@
-/* After a restore or a recovery, the catalogue may lack later masks, revocations and erasures. A
- * hold keeps records from clients until an administrator confirms it with `writ restore --open`.
- * See docs/internals/erasure.md. */
+/* After a restore, a recovery or a failover, the catalogue may lack later masks, revocations and
+ * erasures. A hold keeps records from clients until an administrator confirms it with `writ restore
+ * --open`. See docs/internals/erasure.md. */
 #ifndef CATALOGUE_HOLD_H
 #define CATALOGUE_HOLD_H
 
@@ -13,7 +13,7 @@ enum { HOLD_RESTORES_MAX = 16, RESTORE_MARK_BYTES = 6 };
 /* The numbers are stored. A higher one includes the lower ones. */
 enum hold_scope {
     HOLD_NOTHING,
-    HOLD_REFUSING, /* topics with `stale: refuse` cannot be read */
+    HOLD_REFUSING, /* clients cannot read */
     HOLD_ALL,      /* clients can neither read nor write */
     HOLD_SCOPES
 };
@@ -26,8 +26,9 @@ struct held_restore {
 
 struct view_hold {
     enum hold_scope cluster; /* for all topics */
-    bool is_after_recovery;
+    bool is_after_recovery;  /* or a failover */
     int64_t since_ms;
+    uint64_t rev; /* of its row; not stored */
     size_t restores_n;
     struct held_restore restore[HOLD_RESTORES_MAX];
 };

@@ -61,7 +61,10 @@ static struct view_hold read_hold(struct catalogue *c)
     uint8_t *content = arena_alloc(&c->scratch, text.n + 1);
     struct unpack u =
         unpack_of(slice_of(content, base64url_get(text, content, text.n, &n) ? n : 0));
-    return unpack_hold(&u, NULL, &hold) ? hold : (struct view_hold){.cluster = HOLD_ALL};
+    if (!unpack_hold(&u, NULL, &hold))
+        hold = (struct view_hold){.cluster = HOLD_ALL};
+    hold.rev = r.rev;
+    return hold;
 }
 
 void build_restore(struct catalogue *c, struct view *v)

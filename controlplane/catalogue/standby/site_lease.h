@@ -1,5 +1,5 @@
-/* The lease with which a primary confirms the catalogue of its standby, for `stale: refuse`. Each
- * node of the standby asks for its own. See docs/internals/erasure.md. */
+/* The lease with which a primary confirms the catalogue of its standby. Each node of the standby
+ * asks for its own. See docs/internals/erasure.md. */
 #ifndef CATALOGUE_SITE_LEASE_H
 #define CATALOGUE_SITE_LEASE_H
 

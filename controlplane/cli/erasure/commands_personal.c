@@ -29,13 +29,15 @@ static const struct cli_option erase_options[] = {
      "loses-records, and also incomplete if the search did not cover everything; may be repeated"},
     {"dry-run", 0, NULL, "only show what would be erased"},
     {"no-wait", 0, NULL, "return as soon as the erasure has begun"},
-    {"timeout", 0, "DURATION", "wait at most this long, and exit with 1 if it is not done"},
+    {"timeout", 0, "DURATION",
+     "wait at most this long, and exit with 1 if the cluster is not clean"},
     END_OF_OPTIONS,
 };
 
 static const struct cli_option status_options[] = {
-    {"wait", 0, NULL, "wait until it is done"},
-    {"timeout", 0, "DURATION", "wait at most this long, and exit with 1 if it is not done"},
+    {"wait", 0, NULL, "wait until the cluster is clean"},
+    {"timeout", 0, "DURATION",
+     "wait at most this long, and exit with 1 if the cluster is not clean"},
     END_OF_OPTIONS,
 };
 
@@ -45,7 +47,7 @@ static const struct cli_option erasures_options[] = {
 };
 
 cli_handler cli_personal_list, cli_personal_export, cli_erase, cli_erase_status, cli_erase_list,
-    cli_erase_export;
+    cli_erase_give_up, cli_erase_export;
 
 static const struct cli_command commands[] = {
     {"personal list", "[TOPIC]", 0, 1, list_options, true, true, cli_personal_list,
@@ -71,7 +73,9 @@ static const struct cli_command commands[] = {
      "quarantine, retry and dead-letter topics. With TOPIC, it erases the records at the given "
      "offsets and their copies in retry and dead-letter topics. In a compacted topic, the earlier "
      "records with the same keys are erased too. The records are removed from every copy that the "
-     "cluster controls, and cannot be brought back. If a policy requires approval, the erasure "
+     "cluster controls, and cannot be brought back. The command exits with 0 when the cluster is "
+     "clean, and names the backups that are still awaited. If a policy requires approval, the "
+     "erasure "
      "waits for writ change accept. The person's ID is not recorded, but the reference is, so do "
      "not put the ID into the reference.\n\n"
      "  writ erase --subject c-42 --dry-run\n"
@@ -80,14 +84,21 @@ static const struct cli_command commands[] = {
      "  writ erase shop.orders --partition 0 --offsets 17,40-42 --accept loses-records\n"},
     {"erase status", "[ID]", 0, 1, status_options, true, true, cli_erase_status,
      "show the progress and the report of an erasure",
-     "An erasure is done when every node and the standby have confirmed it, and a last search has "
-     "found nothing. The report also lists the copies that are out of the cluster's reach. Without "
+     "The cluster is clean when every node and the standby have confirmed the erasure, and a last "
+     "search has found nothing. The erasure is done when each backup has also run since, or was "
+     "given up. The report lists the copies that are out of the cluster's reach. Without "
      "ID, it shows every erasure that is not done.\n\n"
      "  writ erase status 7 --wait\n"},
     {"erase list", "", 0, 0, erasures_options, true, true, cli_erase_list, "list erasures",
      "It shows the reference, state and number of records of each erasure that the caller may "
      "view.\n\n"
      "  writ erase list --pending\n"},
+    {"erase give-up", "LOCATION", 1, 1, NULL, true, false, cli_erase_give_up,
+     "stop erasures from waiting for a backup that you have deleted",
+     "LOCATION is a name that writ erase status shows, or its path alone, and may end with *. The "
+     "command deletes nothing, and the next run into that location makes erasures wait for it "
+     "again. It needs the role operator or administrator.\n\n"
+     "  writ erase give-up /backup/week-51\n"},
     {"erase export", "", 0, 0, NULL, true, false, cli_erase_export,
      "print the list of erasures that a restore needs",
      "With this list, writ restore --erasures leaves erased records out of an older backup. It "

@@ -68,9 +68,24 @@ static void print_nodes(const struct body_erasure *erasure)
     table_note("A running node that makes no progress gives the reason in writ logs --node NODE.");
 }
 
-static bool is_done(const struct body_erasure *erasure)
+/* Whether the nodes and the standby have finished. A backup may not run for a day, so no command
+ * waits for one. */
+static bool is_clean(const struct body_erasure *erasure)
 {
-    return strcmp(erasure->summary.state, "done") == 0;
+    const char *state = erasure->summary.state;
+    return strcmp(state, "done") == 0 || strcmp(state, "awaiting-backups") == 0;
+}
+
+static void print_backups(const struct body_erasure *erasure, struct arena *a)
+{
+    if (erasure->awaited_backups.n == 0)
+        return;
+    (void)printf("\n%s these backups may have the records until they run again:\n",
+                 is_clean(erasure) ? "The cluster is clean, but" : "Besides,");
+    BODY_EACH (name, erasure->awaited_backups) {
+        table_note("- %s", output_escaped(a, slice_str(*name)));
+    }
+    table_note("If you have deleted one, run writ erase give-up LOCATION.");
 }
 
 static void print_report(const struct body_erasure *erasure, struct arena *a)
@@ -90,8 +105,9 @@ static void print_report(const struct body_erasure *erasure, struct arena *a)
     if (s->subjects > 0)
         table_fact("People", arena_printf(a, "%" PRId64, s->subjects));
     print_topics(erasure);
-    if (!is_done(erasure))
+    if (!is_clean(erasure))
         print_nodes(erasure);
+    print_backups(erasure, a);
     (void)printf("\nOut of reach:\n");
     BODY_EACH (item, erasure->out_of_reach) {
         table_note("- %s", item->detail);
@@ -139,12 +155,12 @@ static int follow(const struct cli *c, int64_t id, struct wait *w, bool prints)
         answer_free(&a);
         rc = answer_get(c, "GET", path, NULL, &a);
         e = ANSWER_READ(&a, erasure);
-    } while (rc == 0 && w && !is_done(e) && wait_more(w, id, e->waiting_for));
+    } while (rc == 0 && w && !is_clean(e) && wait_more(w, id, e->waiting_for));
     if (rc == 0 && prints && c->format != CLI_TABLE)
         rc = output_value(c, bytes_slice(&a.body));
     else if (rc == 0 && prints)
         print_report(e, &a.arena);
-    if (rc == 0 && w && !is_done(e))
+    if (rc == 0 && w && !is_clean(e))
         rc = cli_fail(CLI_REFUSED,
                       "erasure %" PRId64 " is not done yet, and continues: it waits for %s", id,
                       e->waiting_for);
@@ -203,6 +219,24 @@ int cli_erase_list(struct cli *c)
 {
     return output_list(c, cli_flag(c, "pending") ? "/v1/erasures?state=pending" : "/v1/erasures",
                        list_columns, sizeof list_columns / sizeof *list_columns);
+}
+
+int cli_erase_give_up(struct cli *c)
+{
+    struct body_backup_give_up request = {.location = slice_str(c->argument[0])};
+    struct answer a = {0};
+    while (request.location.n > 1 && request.location.p[request.location.n - 1] == '/')
+        request.location.n--;
+    int rc =
+        answer_send_any(c, "POST", "/v1/backups/give-up", BODY_VALUE(backup_give_up, &request), &a);
+    if (rc == 0 && a.status != 204)
+        rc = answer_tell(&a);
+    if (rc == 0)
+        (void)printf("Erasures no longer wait for %s, unless a backup runs there again. If it "
+                     "still exists, it may have erased records.\n",
+                     c->argument[0]);
+    answer_free(&a);
+    return rc;
 }
 
 int cli_erase_export(struct cli *c)

@@ -282,14 +282,11 @@ static void warn_of_hold(const struct cli *c)
     const char *scope = answer_any(c, "GET", "/v1/restore/hold", NULL, &a) == 0
                             ? answer_text(a.json, "cluster")
                             : "";
-    bool is_all = strcmp(scope, "all") == 0;
-    if (is_all || strcmp(scope, "refusing") == 0)
+    if (strcmp(scope, "all") == 0)
         (void)fprintf(stderr,
-                      "warning: %s. Repeat the recent changes of masks and permissions and the "
-                      "erasures%s, and then run writ restore --open.\n",
-                      is_all ? "the cluster is held, and keeps clients out"
-                             : "topics with \"stale: refuse\" are held",
-                      is_all ? ", also those that a resync has removed" : "");
+                      "warning: the site is held, and keeps clients out. With its admin token, "
+                      "repeat the revocations, the erasures and the changes of masks and "
+                      "permissions that it may lack, and then run writ restore --open.\n");
     answer_free(&a);
 }
 

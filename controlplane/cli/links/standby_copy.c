@@ -31,9 +31,9 @@ void standby_copy_await(struct client_target *t)
     const char *link = answer_text(a.json, "link");
     if (!has_copied(&a, t->standby_version))
         (void)fprintf(stderr,
-                      "Warning: the standby%s%s %s this change. Until it has, it serves topics "
-                      "without \"stale: refuse\" under its earlier masks and permissions, and a "
-                      "failover loses the change. See writ link status.\n",
+                      "Warning: the standby%s%s %s this change. Until it has, it serves no "
+                      "records, and after a failover you must repeat the change. See writ link "
+                      "status.\n",
                       link[0] != '\0' ? " of the Link " : "", link,
                       a.status == 200 ? "has not received" : "may not have received");
     answer_free(&a);

@@ -1,12 +1,11 @@
 #include "decide/restore/restore.h"
 
-#include "catalogue/access/disclosure.h"
-#include "catalogue/access/tokens.h"
-#include "catalogue/access/users.h"
+#include "catalogue/restore/last_backup.h"
 #include "catalogue/restore/view_hold.h"
 #include "catalogue/standby/site_rows.h"
 #include "catalogue/values.h"
 #include "decide/decisions.h"
+#include "decide/restore/restoring.h"
 
 void returns_put(struct plan *p, const struct topic_return *added, size_t n)
 {
@@ -62,10 +61,10 @@ static void set_scope(struct plan *p, enum view_restore kind,
     struct view_hold h = p->v->hold;
     size_t i = find_restore(&h, mark);
     if (view_hold_protects(p->v))
-        return; /* everything is held, and is_restored needs the row's revision */
+        return; /* everything is held, and view_hold_doubts_caller needs the revision */
     if (kind == RESTORE_ALONE) {
         h.cluster = scope;
-        h.is_after_recovery &= scope != HOLD_ALL; /* for hold_guard */
+        h.is_after_recovery &= scope != HOLD_ALL; /* for view_hold_doubts_caller */
     } else if (i == HOLD_RESTORES_MAX) {
         h.cluster = scope > h.cluster ? scope : h.cluster;
     } else if (scope == HOLD_NOTHING) {
@@ -98,15 +97,13 @@ bool hold_begin_restore(struct plan *p, enum view_restore kind, uint64_t restore
     return true;
 }
 
-static bool has_restored_refusing_topic(const struct view *v)
+/* A restored topic has the contract of its backup, which may lack a later mask. Masks apply only
+ * under access control. */
+static bool has_restored_unconfirmed_topic(const struct view *v)
 {
-    if (v->restore == RESTORE_ALONE)
-        return view_refuses_stale(v);
-    for (size_t i = 0; i < v->topics_all_n; i++) {
-        const struct view_topic *t = view_topic_at(v, i);
-        if (view_topic_is_restoring(v, t) && view_topic_refuses_stale(v, t))
+    for (size_t i = 0; v->access && i < v->topics_all_n; i++)
+        if (view_topic_is_restoring(v, view_topic_at(v, i)))
             return true;
-    }
     return false;
 }
 
@@ -119,46 +116,34 @@ void hold_end_restore(struct plan *p)
     if (old == HOLD_ALL)
         return;
     returns_put(p, &(struct topic_return){slice_of(mark, sizeof mark), p->r->now_ms}, 1);
-    enum hold_scope scope = has_restored_refusing_topic(v) ? HOLD_REFUSING : HOLD_NOTHING;
+    enum hold_scope scope = has_restored_unconfirmed_topic(v) ? HOLD_REFUSING : HOLD_NOTHING;
     if (scope != old)
         set_scope(p, v->restore, mark, scope);
 }
 
-static void hold_refusing_topics(struct plan *p)
+/* The row is also written if the cluster is held already, because its revision separates the
+ * credentials that may be outdated from later ones. */
+static void hold_cluster(struct plan *p)
 {
     struct view_hold h = p->v->hold;
-    if (h.cluster != HOLD_NOTHING || !view_refuses_stale(p->v))
-        return;
-    h.cluster = HOLD_REFUSING;
-    h.is_after_recovery = true;
-    put_hold(p, h);
-}
-
-/* A standby needs no hold, because only its primary can confirm its catalogue. */
-void hold_after_recovery(struct plan *p)
-{
-    if (site_role_leads(p->v->site.status.role))
-        hold_refusing_topics(p);
-}
-
-/* The site cannot know whether the primary has acknowledged changes since its last lease. */
-void hold_after_failover(struct plan *p)
-{
-    hold_refusing_topics(p);
-}
-
-/* A failover keeps the surplus that a resync has not truncated yet, but the resync has replaced the
- * masks and Grants that protected it. The hold takes over from standby_hidden_from, which ends
- * before the site is the primary. */
-bool hold_surplus(struct plan *p)
-{
-    struct view_hold h = p->v->hold;
-    if (h.cluster == HOLD_ALL)
-        return false;
     h.cluster = HOLD_ALL;
     h.is_after_recovery = true;
     put_hold(p, h);
-    return true;
+}
+
+/* The survivors may lack changes that the lost nodes have acknowledged. A standby needs no hold,
+ * because it serves nothing until its primary confirms its catalogue. */
+void hold_after_recovery(struct plan *p)
+{
+    if (site_role_leads(p->v->site.status.role))
+        hold_cluster(p);
+}
+
+/* The site cannot know whether the primary has acknowledged changes since its last lease. Its own
+ * catalogue tells nothing about those: even access control may have been turned on since. */
+void hold_after_failover(struct plan *p)
+{
+    hold_cluster(p);
 }
 
 static void put_opened(struct plan *p)
@@ -174,80 +159,58 @@ static void put_opened(struct plan *p)
     returns_put(p, opened, n);
 }
 
+/* A recovery has opened the restore, and no backup has begun it. */
+static bool awaits_refill(struct plan *p)
+{
+    struct row row;
+    return p->v->restore == RESTORE_BESIDE && meta_get(p->c, meta_name(META_KEY_RESTORING), &row) &&
+           row.cell[META_CONTENT].b.n == 0;
+}
+
+static void end_refill(struct plan *p)
+{
+    struct row ended = meta_row(META_KEY_RESTORING, RESTORE_NONE, SLICE_LIT(""));
+    facts_put_any(&p->facts, &ended);
+    restoring_release_all(p);
+}
+
+/* A known backup has to be restored or given up first, because new records would take the offsets
+ * of its own. Without one, opening the cluster also ends the wait for a refill. */
 void hold_open(struct plan *p)
 {
     plan_set_action(p, "restore.open");
     plan_set_target(
         p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id))));
-    if (p->v->restore != RESTORE_NONE) {
+    bool is_awaited = awaits_refill(p);
+    if (is_awaited && view_is_in_a_backup(p->v)) {
+        outcome_set(p->out, ERR_CONFLICT, "restore.unfinished",
+                    "a backup may have records that the recovery has lost: refill the partitions "
+                    "with writ restore LOCATION --beside. If the backup is gone, run writ restore "
+                    "--give-up");
+        return;
+    }
+    if (!is_awaited && p->v->restore != RESTORE_NONE) {
         outcome_set(p->out, ERR_CONFLICT, "restore.unfinished",
                     "a restore is in progress: finish it, or end it with writ restore --give-up");
-    } else if (hold_exists(&p->v->hold)) {
+        return;
+    }
+    if (is_awaited)
+        end_refill(p);
+    if (hold_exists(&p->v->hold)) {
         put_opened(p);
         put_hold(p, (struct view_hold){0});
     }
 }
 
-/* ---- Restored credentials ---- */
-
-/* A restored row is written after the hold has begun, but has an earlier time. */
-static bool is_restored(struct plan *p, uint64_t rev, int64_t time_ms)
-{
-    struct row hold = meta_row(META_KEY_HOLD, 0, SLICE_NULL);
-    return rev >= rows_rev(&p->c->rows, &hold) && time_ms < p->v->hold.since_ms;
-}
-
-static bool has_restored_token(struct plan *p)
-{
-    const struct view_token *t = view_token_by_name(p->v, slice_str(p->r->caller.token));
-    struct row row = row_new(TABLE_ACCESS_TOKEN);
-    row.cell[ACCESS_TOKEN_NAME].b = slice_str(p->r->caller.token);
-    return !t || is_restored(p, rows_rev(&p->c->rows, &row), t->created_ms);
-}
-
-static bool has_restored_password(struct plan *p)
-{
-    bool has_password = false;
-    for (int hash = SCRAM_SHA_256; hash <= SCRAM_SHA_512; hash++) {
-        const struct view_credential *c =
-            view_credential(p->v, caller_principal(&p->r->caller), (enum scram_hash)hash);
-        if (c && is_restored(p, c->rev, c->updated_ms))
-            return true;
-        has_password |= c != NULL;
-    }
-    return !has_password;
-}
-
-static bool has_restored_credential(struct plan *p)
-{
-    switch (p->r->caller.via) {
-    case CALLER_NAMED_TOKEN:
-        return has_restored_token(p);
-    case CALLER_SCRAM_SHA_256:
-    case CALLER_SCRAM_SHA_512:
-    case CALLER_PLAIN:
-        return has_restored_password(p);
-    case CALLER_OAUTH:
-    case CALLER_CERTIFICATE:
-        return true; /* their permissions come from restored Grants */
-    case CALLER_LISTENER:
-    case CALLER_TOKEN:
-    case CALLER_SOCKET:
-    case CALLER_NODE:
-        break;
-    }
-    return false;
-}
-
-/* After any decision: rejects it if the hold protects the catalogue from the caller. A failover
- * restores no credentials. */
+/* After any decision: rejects it if the hold protects the catalogue from the caller, who could
+ * otherwise open the cluster with a revoked credential. */
 void hold_guard(struct plan *p)
 {
-    if (!view_hold_protects(p->v) || p->v->hold.is_after_recovery || p->r->dry_run ||
-        request_is_bookkeeping(p->r) || !has_restored_credential(p))
+    if (p->r->dry_run || request_is_bookkeeping(p->r) ||
+        !view_hold_doubts_caller(p->v, &p->r->caller))
         return;
     document_errors_free(&p->out->violations);
     outcome_set(p->out, ERR_CONFLICT, "restore.held",
-                "the cluster is held after a restore, and this credential may have been revoked "
-                "since the backup: use the admin token until writ restore --open");
+                "the cluster is held, and cannot know whether this credential was revoked: use "
+                "the admin token until writ restore --open");
 }

@@ -184,6 +184,8 @@ static void note_backup(struct plan *p)
     plan_set_action(p, "backup.complete");
     put_backup_time(p);
     saved_secrets_note_backup(p);
+    if (view_allows(p->v, FEATURE_BACKUP_LOCATIONS))
+        backup_locations_note_unknown(p, p->r->now_ms);
 }
 
 void decide_restore(struct plan *p)
@@ -198,6 +200,12 @@ void decide_restore(struct plan *p)
         backup_damage_record(p);
     else if (p->r->restore.step == RESTORE_STEP_INTACT)
         backup_damage_clear(p);
+    else if (p->r->restore.step == RESTORE_STEP_LOCATION)
+        backup_locations_note_run(p);
+    else if (p->r->restore.step == RESTORE_STEP_SITE_LOCATIONS)
+        backup_locations_merge(p);
+    else if (p->r->restore.step == RESTORE_STEP_GIVE_UP)
+        backup_locations_give_up(p);
     else if (p->r->restore.step == RESTORE_STEP_OPEN)
         hold_open(p);
     else

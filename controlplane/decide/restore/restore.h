@@ -13,8 +13,7 @@ bool hold_begin_restore(struct plan *p, enum view_restore kind, uint64_t restore
 void hold_end_restore(struct plan *p); /* the view still has the restore */
 void hold_after_recovery(struct plan *p);
 void hold_after_failover(struct plan *p);
-bool hold_surplus(struct plan *p); /* returns whether that begins to keep clients out */
-void hold_open(struct plan *p);    /* RESTORE_STEP_OPEN */
+void hold_open(struct plan *p); /* RESTORE_STEP_OPEN */
 
 /* Records that clients can read these topics again, so that their expired records stay for a while
  * (catalogue/retention.h). A decision may do so once. */
@@ -30,6 +29,13 @@ void saved_secrets_note_backup(struct plan *p);
 /* ---- decide_backup_damage.c: Records and clears the row of catalogue/restore/backup_damage.h. */
 void backup_damage_record(struct plan *p); /* RESTORE_STEP_DAMAGED */
 void backup_damage_clear(struct plan *p);  /* RESTORE_STEP_INTACT */
+
+/* ---- decide_backup_locations.c: The rows of catalogue/restore/backup_locations.h. */
+void backup_locations_note_run(struct plan *p); /* RESTORE_STEP_LOCATION */
+void backup_locations_merge(struct plan *p);    /* RESTORE_STEP_SITE_LOCATIONS */
+void backup_locations_give_up(struct plan *p);  /* RESTORE_STEP_GIVE_UP */
+/* A backup has finished at that time. Unless any location is known, erasures wait for that one. */
+void backup_locations_note_unknown(struct plan *p, int64_t time_ms);
 
 /* ---- restoring_history.c: The saved histories of a topic's partitions. A unit has them in two
  * arrays: "histories" has the texts of their chains (catalogue/history/history_chain.h), and "ends"

@@ -180,6 +180,8 @@ bool restore_meta(struct restoring *x, struct row *r)
         if (key == META_KEY_LINK_SOURCE && !x->fresh &&
             view_document_by_name(x->p->v, DOCUMENT_LINK, slice_from(name, strlen(meta_name(key)))))
             return true; /* the cluster's own Link may have another source */
+        if (key == META_KEY_BACKUP_LOCATION && !x->fresh)
+            return true; /* it may be a backup of another cluster */
         if (key == META_KEY_ACCEPTED && !x->fresh)
             return true; /* in a cluster that is in use, it would hide another object's finding */
         if ((key == META_KEY_LINK_OWNER || key == META_KEY_SUBJECT_OWNER) &&

@@ -99,8 +99,7 @@ static void fail_over(struct plan *p)
         loss = arena_printf(
             &p->arena, "%s; this site has not caught up, so old records can be missing too%s", loss,
             s->resynced_ms > 0 ? ", and transactional groups read all their input again" : "");
-    if (is_behind && s->resynced_ms > 0 && hold_surplus(p))
-        loss = arena_printf(&p->arena, "%s; clients are kept out until writ restore --open", loss);
+    loss = arena_printf(&p->arena, "%s; clients are kept out until writ restore --open", loss);
     plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_LINK, p->r->name, -1, "%s", loss);
     (void)plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "%s", loss);
     /* The other site may already have taken the term that this one has offered. */

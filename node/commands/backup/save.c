@@ -108,9 +108,14 @@ static void warn_unmatched(const struct save *s)
 static int save_all(struct save *s, const char *where, const struct secrets_key *key)
 {
     struct err err = {0};
-    int exit = save_verify_files(s, &err) != 0 ? parts_fail(&err) : save_read_erasures(s);
-    if (exit == 0)
-        exit = take_cut(s, &err) != 0 ? parts_fail(&err) : read_catalogue(s);
+    if (save_verify_files(s, &err) != 0)
+        return parts_fail(&err);
+    save_read_erasure_sequence(s);
+    int exit = save_read_erasures(s);
+    if (exit != 0)
+        return exit;
+    save_report_begun(s, where);
+    exit = take_cut(s, &err) != 0 ? parts_fail(&err) : read_catalogue(s);
     if (exit != 0)
         return exit;
     if (s->only == NULL)
@@ -151,9 +156,13 @@ static int save_all(struct save *s, const char *where, const struct secrets_key 
     exit = rc != 0 ? parts_fail(&err) : save_apply_late_erasures(s);
     if (exit != 0)
         return exit;
-    (void)save_update_fallbacks(s, where);
+    size_t failures = save_update_fallbacks(s, where);
     save_note_damage(s);
-    return save_commit(s, &err) != 0 ? parts_fail(&err) : secrets_exit;
+    if (save_commit(s, &err) != 0)
+        return parts_fail(&err);
+    if (failures == 0 && s->m.missing_n == 0 && s->erasure_sequence > 0)
+        save_report_erased(s, where);
+    return secrets_exit;
 }
 
 /* Reports the backup to the cluster, for the metric of its age. A failure is only a warning. */
@@ -374,8 +383,11 @@ static int save_only_erase(struct save *s, const char *where)
     warn_of_recopied(s, where);
     n = erasing_count_chosen(&s->erasing);
     (void)printf("Applied %zu %s to %s.\n", n, n == 1 ? "erasure" : "erasures", where);
-    return failures > 0 ? cli_fail(CLI_REFUSED, "the files named above could not be rewritten")
-                        : CLI_DONE;
+    if (failures > 0)
+        return cli_fail(CLI_REFUSED, "the files named above could not be rewritten");
+    if (n > 0)
+        save_report_given_erasures(s, where);
+    return CLI_DONE;
 }
 
 static void warn_if_unmounted(const char *where)

@@ -49,8 +49,10 @@ struct save {
     struct save_ahead *ahead; /* save_ahead.c; NULL outside save_records */
     struct save_tip *tip;     /* save_tips.c: for each element of `bound`; or NULL */
     struct erasing erasing;
-    bool only_erases; /* --erasures: the run saves nothing, so the backup keeps its time */
-    size_t refused;   /* entries of m.missing not caused by unavailable nodes */
+    int64_t
+        erasure_sequence; /* the run's first list of erasures has all steps up to it; 0: unknown */
+    bool only_erases;     /* --erasures: the run saves nothing, so the backup keeps its time */
+    size_t refused;       /* entries of m.missing not caused by unavailable nodes */
 };
 
 struct save_topic {
@@ -112,6 +114,15 @@ int save_check_resync(struct save *s, struct err *err);
 void save_read_changes(struct save *s);
 /* Lowers a position from before a change of history, as the coordinator does when it is asked. */
 void save_rewind_offset(struct save *s, struct offset *o);
+
+/* save_location.c. A report that fails is only a warning. */
+/* The cluster compares locations as text, so each gets one spelling. */
+struct slice save_location_name(const char *where, struct arena *a);
+void save_read_erasure_sequence(struct save *s);           /* before save_read_erasures */
+void save_report_begun(struct save *s, const char *where); /* after it, before any record */
+/* After the commit of a run that has applied its erasures to every file. */
+void save_report_erased(struct save *s, const char *where);
+void save_report_given_erasures(struct save *s, const char *where); /* likewise, for --erasures */
 
 /* save_forget.c */
 enum save_kept {

@@ -5,7 +5,6 @@
 #include "cli/bodies.h"
 #include "commands/backup/check_schedule.h"
 
-#include <limits.h>
 #include <stdlib.h>
 
 enum { REPORT_TIMEOUT_MS = 10000 };
@@ -153,24 +152,14 @@ void save_note_damage(struct save *s)
     s->refused++;
 }
 
-/* The cluster compares locations as text, so each gets one spelling. */
-static struct slice location_name(const char *where, char path[PATH_MAX])
-{
-    struct slice name = slice_str(realpath(where, path) != NULL ? path : where);
-    while (name.n > 1 && name.p[name.n - 1] == '/')
-        name.n--;
-    return name;
-}
-
 void save_report_condition(struct save *s, const char *where)
 {
-    char path[PATH_MAX];
     struct bytes request = {0}, response = {0};
     struct err err = {.msg = "the request was rejected"};
     int status = 0;
     if (s->c->instead != NULL)
         return;
-    struct body_backup_condition condition = {.location = location_name(where, path),
+    struct body_backup_condition condition = {.location = save_location_name(where, &s->notes),
                                               .is_damaged = s->has_damage,
                                               .is_new = s->m.base != NULL && s->m.base[0] == '\0' &&
                                                         !s->m.is_selective};

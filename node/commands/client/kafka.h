@@ -105,7 +105,7 @@ int kafka_error_of(const char *right, int16_t code, const char *what, struct sli
                    int32_t partition, struct err *err);
 /* Is the target's site a standby or deposed? If so, its retriable errors of writes do not end. */
 bool kafka_has_other_primary(const struct kafka *k);
-/* Does the target refuse the topic's records because of a hold or `stale: refuse`? Kafka's error
+/* Does the target refuse the topic's records because of a hold or a missing lease? Kafka's error
  * for that is the same as for a new leader. If so, `err` has the reason and the given code. */
 bool kafka_is_unconfirmed(const struct kafka *k, const char *topic, int code, struct err *err);
 /* Has the target node been without a controller for longer than an election takes? If so, no

@@ -163,8 +163,8 @@ bool restore_hold_tell(const struct cli *c)
                       "erasures since the backup. Then run writ restore --open.\n",
                       strcmp(scope, "all") == 0 ? "The cluster is held, and clients are kept out"
                       : strcmp(scope, "refusing") == 0
-                          ? "Topics with \"stale: refuse\" are held, and cannot be read"
-                          : "Restored topics are held, because of --hold or \"stale: refuse\"");
+                          ? "All topics are held, and cannot be read"
+                          : "The restored topics are held, and cannot be read");
     answer_free(&a);
     return is_held;
 }

@@ -8,6 +8,8 @@
 #include "broker/site.h"
 #include "catalogue/erasure/erasure_site.h"
 #include "catalogue/links/links.h"
+#include "catalogue/restore/backup_locations.h"
+#include "catalogue/restore/view_hold.h"
 #include "catalogue/standby/audit_copies.h"
 #include "catalogue/standby/site_addresses.h"
 #include "kafka/handlers.h"
@@ -77,6 +79,11 @@ static void on_page(struct broker *b, struct request_row *row, uint32_t part,
 static void ask_controller(struct broker *b, struct request_row *row, enum request_kind kind)
 {
     const struct wire_site_request *req = row->request;
+    if (view_hold_doubts_caller(b->view, &row->conn->caller)) { /* its token may be revoked */
+        site_answer(b, row, WIRE_E_BROKER_NOT_AVAILABLE,
+                    "the site is held until writ restore --open", SLICE_NULL);
+        return;
+    }
     struct request *r = request_new(kind);
     r->site.data = arena_copy(&r->arena, req->cursor);
     if (!catalogue_ask(b, r, row, 0, on_page))
@@ -116,6 +123,8 @@ static void respond_with_erasures(struct broker *b, struct request_row *row)
     struct bytes page = {0};
     if (req->subject == WIRE_SITE_ERASURE_UPDATES)
         erasure_site_write_updates(b->view, req->cursor, &page);
+    else if (req->subject == WIRE_SITE_BACKUPS)
+        backup_locations_write(b->view, &page);
     else
         erasure_site_write(b->view, &page);
     site_answer(b, row, 0, NULL, arena_copy(&row->arena, bytes_slice(&page)));
@@ -178,6 +187,7 @@ static void respond(struct broker *b, struct request_row *row)
         break;
     case WIRE_SITE_ERASURES:
     case WIRE_SITE_ERASURE_UPDATES:
+    case WIRE_SITE_BACKUPS:
         respond_with_erasures(b, row);
         break;
     default:

@@ -24,6 +24,9 @@ struct job *site_progress_new(struct link_run *run);
 /* On the supervising node of a deposed site: imports the primary's erasures. */
 struct job *site_deposed_erasures_new(struct link_run *run);
 
+/* On the supervising node of either site: merges the other site's list of backups. */
+struct job *site_backups_new(struct link_run *run);
+
 /* Returns true, with the reason, if this site must not form a pair with the one that responded. */
 bool site_pairing_problem(const struct view *v, struct slice cluster_id,
                           const struct wire_site_response *other, struct mirror_problem *out);

@@ -51,6 +51,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "PersonalExportRequest": {"subject": "c-1"},
     "PseudonymSecretExport": {"key": "0" * 64}, "PseudonymSecretImport": {"key": "0" * 64, "sealed": "0" * 112},
     "SecretsExport": {"key": "0" * 64}, "SecretImport": {"key": "0" * 64, "name": "webhook/mail", "sealed": "0" * 112}, "BackupReport": {},
+    "BackupLocationReport": {"id": "b", "location": "/backup", "sequence": 0}, "BackupGiveUp": {"location": "/backup"},
     "BackupCondition": {"location": "/backup", "is_damaged": False},
     "ResetRequest": {"to": "latest"}, "SampleRequest": {"document": WORLD[-1]},
     "ValidateRequest": {"format": "json", "schema": {}, "payload": 1}}

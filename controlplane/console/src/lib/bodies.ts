@@ -41,7 +41,7 @@ export interface ErasureSummary {
   records: Num;
   kind?: string;
   subjects?: number;
-  state: "removing" | "checking" | "done";
+  state: "removing" | "checking" | "awaiting-backups" | "done";
   created_at: string;
   done_at: string | null;
 }
@@ -87,7 +87,7 @@ export interface Erasure {
   records: Num;
   kind?: string;
   subjects?: number;
-  state: "removing" | "checking" | "done";
+  state: "removing" | "checking" | "awaiting-backups" | "done";
   created_at: string;
   done_at: string | null;
   topics: ErasedTopic[];
@@ -95,6 +95,7 @@ export interface Erasure {
   nodes: ErasureNode[];
   standby: "waiting" | "confirmed" | "incomplete" | null;
   last_search: "waiting" | "clean";
+  awaited_backups: string[];
   waiting_for: string | null;
   out_of_reach: UnreachedCopy[];
 }

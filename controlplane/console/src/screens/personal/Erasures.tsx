@@ -16,6 +16,7 @@ function Pending({ erasure }: { erasure: ErasureSummary }) {
     ...data.nodes.flatMap(({ parts }) => Object.values({ ...parts })),
     ...(data.standby ? [data.standby !== "waiting"] : []),
     data.last_search === "clean",
+    ...data.awaited_backups.map(() => false),
   ];
   const confirmed = steps.filter(Boolean).length;
   return (
@@ -36,6 +37,7 @@ function Details({ erasure }: { erasure: ErasureSummary }) {
         <Facts
           rows={[
             ["Waiting for", report.waiting_for && <Text>{report.waiting_for}</Text>],
+            ["Backups that may have the records", lines(report.awaited_backups)],
             ["Done", report.done_at && <Time value={report.done_at} />],
             ["Found by", report.by],
             ["Approved by", report.approver && <Text>{report.approver}</Text>],
