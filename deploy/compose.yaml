@@ -59,7 +59,7 @@ services:
       WRIT_ADVERTISE_HOST: writ
       WRIT_LISTENER: host=*:9094 advertise=127.0.0.1:9092
     ports: ["127.0.0.1:9092:9094", "127.0.0.1:9192:9192"]
-    volumes: ["data:/var/lib/writ"]
+    volumes: ["data:/var/lib/writ", "formed:/etc/writ/formed"]
 
   # Creates the secret of the three nodes, once.
   secret:
@@ -79,7 +79,7 @@ services:
       <<: *member-settings
       WRIT_LISTENER: host=*:9094 advertise=127.0.0.1:19092
     ports: ["127.0.0.1:19092:9094", "127.0.0.1:19192:9192"]
-    volumes: ["data-1:/var/lib/writ", "secret:/run/writ:ro"]
+    volumes: ["data-1:/var/lib/writ", "cluster-formed:/etc/writ/formed", "secret:/run/writ:ro"]
 
   writ-2:
     <<: *member
@@ -88,7 +88,7 @@ services:
       <<: *member-settings
       WRIT_LISTENER: host=*:9094 advertise=127.0.0.1:29092
     ports: ["127.0.0.1:29092:9094", "127.0.0.1:29192:9192"]
-    volumes: ["data-2:/var/lib/writ", "secret:/run/writ:ro"]
+    volumes: ["data-2:/var/lib/writ", "cluster-formed:/etc/writ/formed", "secret:/run/writ:ro"]
 
   writ-3:
     <<: *member
@@ -97,7 +97,7 @@ services:
       <<: *member-settings
       WRIT_LISTENER: host=*:9094 advertise=127.0.0.1:39092
     ports: ["127.0.0.1:39092:9094", "127.0.0.1:39192:9192"]
-    volumes: ["data-3:/var/lib/writ", "secret:/run/writ:ro"]
+    volumes: ["data-3:/var/lib/writ", "cluster-formed:/etc/writ/formed", "secret:/run/writ:ro"]
 
 volumes:
   data:
@@ -105,3 +105,6 @@ volumes:
   data-2:
   data-3:
   secret:
+  # These record that a cluster exists, so that nodes without their data wait instead of forming another.
+  formed:
+  cluster-formed:

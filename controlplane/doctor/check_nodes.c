@@ -96,17 +96,3 @@ void check_settings(struct examination *e)
             add_differing_setting(e, it.key, it.value);
     map_free(&settings);
 }
-
-/* Each node reports cluster-id and cluster-nodes before form-cluster. */
-void check_forming_nodes(struct examination *e)
-{
-    int32_t has_id = 0, has_names = 0;
-    for (struct reported r = {.list = "settings"}; reported_next(e, &r);) {
-        const char *name = reported_text(e, &r, "name"), *value = reported_text(e, &r, "value");
-        has_id = *value && strcmp(name, "cluster-id") == 0 ? r.node : has_id;
-        has_names = *value && strcmp(name, "cluster-nodes") == 0 ? r.node : has_names;
-        if (strcmp(name, "form-cluster") == 0 && strcmp(value, "on") == 0 && has_names == r.node &&
-            has_id != r.node)
-            entry_add(e, THE_CLUSTER, SLICE_NULL, "node %d has form-cluster: on", r.node);
-    }
-}

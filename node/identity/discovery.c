@@ -37,6 +37,7 @@ struct rounds {
     struct contact contact[FORMATION_NODES_MAX];
     struct formation_message offer; /* the founder's response */
     size_t member;                  /* position of the member that is asked for admission */
+    struct err formed; /* if its code is set, why the formation record forbids a new cluster */
     struct err why, logged;
     int64_t logged_ms;
 };
@@ -78,6 +79,21 @@ static void collect_reports(struct rounds *r)
 }
 
 /* ---- Forming ---- */
+
+/* Done in each round, so that deleting the record needs no restart. A cluster that awaits a restore
+ * keeps clients out, and is how a lost one is replaced, so it needs no such step. */
+static void check_record(struct rounds *r)
+{
+    struct discovery *d = r->discovery;
+    const struct discovery_config *c = &d->config;
+    r->formed = (struct err){0};
+    bool may_form =
+        c->may_form && (c->await_restore || (formed_check_absent(c->formed, "", &r->formed) == 0 &&
+                                             formed_check_writable(c->formed, &r->formed) == 0));
+    pthread_mutex_lock(&d->lock);
+    d->formation.self.may_form = may_form;
+    pthread_mutex_unlock(&d->lock);
+}
 
 static int plan(struct rounds *r, struct err *err)
 {
@@ -248,14 +264,18 @@ static void explain(struct rounds *r, const struct formation_decision *d)
                       r->discovery->config.named[i].host, d->node, r->report[i].node);
         break;
     case FORMATION_FORBIDDEN:
-        if (r->discovery->config.refusal.code != 0)
+        if (r->formed.code != 0)
+            (void)err_set(&r->why, ERR_UNAVAILABLE, "no member of a cluster responds, and %s",
+                          r->formed.msg);
+        else if (r->discovery->config.refusal.code != 0)
             (void)err_set(&r->why, ERR_UNAVAILABLE, "no member of a cluster responds, and %s",
                           r->discovery->config.refusal.msg);
         else
             (void)err_set(
                 &r->why, ERR_UNAVAILABLE,
-                "no member of a cluster responds, and cluster-id or form-cluster on node %d "
-                "forbids a new cluster, or its listeners need no login; see its log",
+                "no member of a cluster responds, and the record of an earlier cluster, cluster-id "
+                "or form-cluster on node %d forbids a new cluster, or its listeners need no login; "
+                "see its log",
                 d->node);
         break;
     case FORMATION_OTHER_CLUSTER:
@@ -300,8 +320,10 @@ static void wait_and_log(struct rounds *r, int pauses)
 
 static int run_rounds(struct rounds *r, struct err *err)
 {
+    check_record(r); /* before the node's first report */
     int rc = resume(r, err);
     while (rc == 0) {
+        check_record(r);
         collect_reports(r);
         if (is_stopped(r))
             return err_set(err, ERR_UNAVAILABLE, "stopped while waiting for the cluster");
@@ -315,9 +337,7 @@ static int run_rounds(struct rounds *r, struct err *err)
             break;
         case FORMATION_COMMIT:
             log_event(LOG_WARN, "main", "the named nodes have formed a new cluster",
-                      LOG_T("cluster_id", r->bundle->identity.cluster_id),
-                      LOG_T("do", "nothing if this is intended; set form-cluster to off, so that "
-                                  "no other is formed if all data directories are lost"));
+                      LOG_T("cluster_id", r->bundle->identity.cluster_id));
             return 0;
         case FORMATION_JOIN:
             if (join(r, d.cluster_id)) {

@@ -6,6 +6,7 @@
 
 #include "formation/message.h"
 #include "identity/cluster_file.h"
+#include "identity/formed.h"
 
 struct discovery;
 
@@ -20,7 +21,8 @@ struct discovery_config {
     size_t named_n, voters_n;
     int32_t node;
     const char *data, *secret_file, *peer_address;
-    const char *cluster_id; /* "": any */
+    const char *cluster_id;             /* "": any */
+    const struct formed_record *formed; /* borrowed */
     bool may_form, await_restore, is_standby;
     struct link_production production;
     struct err refusal; /* if its code is set, the only reason why may_form is false */

@@ -88,6 +88,7 @@ struct config {
     char link_token[16 * CONFIG_TEXT_MAX]; /* conf_link.h */
     int64_t ledger_rows, ledger_ms;
     int64_t stop_grace_ms;
+    char first_file[CONFIG_TEXT_MAX];      /* not a key: of the files that were loaded; "": none */
     bool borrowed;                         /* not a key: the temporary node of offline.h */
     const struct development *development; /* not a key: set only by writ dev */
     int64_t memory_limit_bytes;            /* not a key: of the control group; 0: none */

@@ -242,6 +242,8 @@ static int load(struct config *c, const char *path, struct conf_problems *proble
 
 int conf_load(struct config *c, const char *path, struct err *err)
 {
+    if (*c->first_file == '\0')
+        (void)snprintf(c->first_file, sizeof c->first_file, "%s", path);
     return load(c, path, NULL, err);
 }
 

@@ -6,7 +6,9 @@
 #include "auditstore/ledger_erase.h"
 #include "control/control.h"
 #include "disk/folder.h"
+#include "identity/formed.h"
 #include "identity/identity.h"
+#include "identity/runs_file.h"
 #include "main/conf.h"
 #include "main/events.h"
 #include "main/expiries.h"
@@ -39,6 +41,8 @@ struct node {
     struct link_bundle *bundle; /* owned: who this node is */
     struct cluster_peers *peers;
     struct discovery *discovery; /* NULL without cluster-nodes */
+    struct formed_record formed;
+    struct runs runs; /* only with a tier store */
     struct folder folder;
     struct files_root root;
     struct runtime *runtime;

@@ -14,5 +14,8 @@ int advise_on_damage(int rc, struct err *err);
 /* Opens the data directory, and fills in the node's bundle and peers. While it waits for a cluster,
  * a pending SIGTERM or SIGINT ends it. */
 int start_identity(struct node *n, struct err *err);
+/* Records this start in the data directory, for the tier store's lease. The result borrows
+ * n->runs. */
+struct tier_config start_tier_config(struct node *n);
 
 #endif

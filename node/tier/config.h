@@ -3,12 +3,20 @@
 #define TIER_CONFIG_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct tier_config {
     bool has_store;          /* the shell executes EFFECT_TIER */
     uint64_t cache_bytes;    /* memory for downloaded pieces; 256 MiB */
     int64_t upload_after_ms; /* the longest time that a record waits for its upload; 1 hour */
+
+    /* For the store's lease (twin_search.c): the ID of the data directory, and its runs up to the
+     * current one, which are borrowed while the broker lives. By default, no lease outlasts a run.
+     */
+    uint64_t directory;
+    const uint64_t *run;
+    size_t runs_n;
 
     /* Only tests change these. */
     uint32_t object_bytes; /* 16 MiB */

@@ -24,8 +24,8 @@ commonLabels: {}
 replicas: 3
 # The first pods vote. The cluster then spreads the votes over the zones.
 initialVoters: 3
-# on, off, restore or standby. Set it to off after the installation, so that the loss of all volumes
-# does not produce a new, empty cluster. A change restarts no pod.
+# on and standby form a cluster once, and off never. restore forms one whenever all volumes are empty,
+# and keeps clients out until a backup is restored. A change restarts no pod.
 formCluster: "on"
 clusterDomain: cluster.local
 

@@ -4,7 +4,6 @@ import pathlib
 import sys
 import tempfile
 
-from membership.formation import Named
 from support.framework_requests import GOVERNED, TEAM, document, writ
 
 import node
@@ -39,22 +38,6 @@ def test_a_draft_states_no_default():
         adopted = writ(n, "adopt", "awaited", "--team", "data").stdout
         assert "edition" not in adopted and "\nreplicas:" not in adopted, adopted
         apply(n, adopted)
-
-
-def test_nodes_that_would_form_a_cluster_anew():
-    """The remedy of the finding ends it."""
-    def findings(c, **settings):
-        c.start(1, cluster_nodes=c.address(1, "formation"), **settings)
-        c.cluster_of(1)
-        told = c.writ("doctor").stdout
-        c.kill(1)
-        assert "listener.plaintext" in told and "\nunknown" not in told, told
-        return told
-
-    with Named() as c:
-        told = findings(c)
-        assert "warning: cluster.forms-anew" in told and "node 1 has form-cluster: on" in told, told
-        assert "cluster.forms-anew" not in findings(c, form_cluster="off")
 
 
 if __name__ == "__main__":

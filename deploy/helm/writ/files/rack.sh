@@ -1,13 +1,8 @@
 #!/bin/bash
-# Writes the label RACK_LABEL of the Kubernetes node NODE_NAME as the setting "rack".
+# Writes the label RACK_LABEL of the Kubernetes node NODE_NAME as the setting "rack". It follows request.sh.
 set -eu
-api=$KUBERNETES_SERVICE_HOST
-[[ $api != *:* ]] || api=[$api]
-response=$(printf 'GET /api/v1/nodes/%s HTTP/1.0\r\nHost: kubernetes.default.svc\r\nAuthorization: Bearer %s\r\n\r\n' \
-    "$NODE_NAME" "$(</etc/writ/kubernetes/token)" |
-    timeout 30 openssl s_client -quiet -connect "$api:$KUBERNETES_SERVICE_PORT" -CAfile /etc/writ/kubernetes/ca.crt \
-        -servername kubernetes.default.svc -verify_quiet -verify_return_error -verify_ip "$KUBERNETES_SERVICE_HOST") || true
-if [[ $response != HTTP/1.?" 200 "* ]]; then
+response=""
+if ! request GET "/api/v1/nodes/$NODE_NAME"; then
     echo "cannot read the Kubernetes node $NODE_NAME: $response" >&2
     exit 1
 fi

@@ -149,6 +149,11 @@ node
       - serviceAccountToken: {path: token, audience: {{ .audience | default "sts.amazonaws.com" | quote }}, expirationSeconds: 3600}
 {{- end }}
 
+{{/* The credentials for files/request.sh. */}}
+{{- define "writ.kubernetesVolume" -}}
+{name: kubernetes, projected: {sources: [{serviceAccountToken: {path: token}}, {configMap: {name: kube-root-ca.crt}}]}}
+{{- end }}
+
 {{- define "writ.kafkaPorts" -}}
 {{- if or (not (include "writ.tlsSecret" .)) .Values.tls.plaintext }}
 - {name: kafka, port: 9092}

@@ -62,7 +62,7 @@ spec:
         {{- if eq $rack "node" }}
         - name: rack
           {{- include "writ.container" . | nindent 10 }}
-          command: [bash, -c, {{ .Files.Get "files/rack.sh" | quote }}]
+          command: [bash, -c, {{ print (.Files.Get "files/request.sh") (.Files.Get "files/rack.sh") | quote }}]
           resources: {{ toJson .Values.jobs.resources }}
           env:
             - {name: RACK_LABEL, value: {{ .Values.rack.label }}}
@@ -146,6 +146,7 @@ spec:
             - {name: data, mountPath: /var/lib/writ}
             - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/writ/config, readOnly: true}
+            - {name: formed, mountPath: /etc/writ/formed, readOnly: true}
             - {name: secret, mountPath: /etc/writ/secret, readOnly: true}
             {{- if eq $rack "node" }}
             - {name: rack, mountPath: /etc/writ/rack, readOnly: true}
@@ -167,14 +168,11 @@ spec:
       volumes:
         - {name: tmp, emptyDir: {}}
         - {name: config, configMap: {name: {{ $name }}}}
+        - {name: formed, configMap: {name: {{ $name }}-formed, optional: true}}
         - {name: secret, secret: {secretName: {{ include "writ.secret" . }}, defaultMode: 288}} # 0440
         {{- if eq $rack "node" }}
         - {name: rack, emptyDir: {}}
-        - name: kubernetes
-          projected:
-            sources:
-              - serviceAccountToken: {path: token}
-              - configMap: {name: kube-root-ca.crt}
+        - {{ include "writ.kubernetesVolume" . }}
         {{- end }}
         {{- with include "writ.tlsSecret" . }}
         - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}
