@@ -84,6 +84,8 @@ void tier_store_alarm(const struct broker *b, struct alarms *out)
     } else if (all->marker.is_missing) {
         tier_marker_name(b, b->view->tier_store_id, marker);
         ALARM_RAISE(TIER_NO_MARKER, out, marker);
+    } else if (all->twin_search.is_excluded) {
+        ALARM_RAISE(TIER_LEASE_HELD, out, SLICE_FMT(b->view->cluster_id));
     } else if (all->twin_search.twin[0]) {
         ALARM_RAISE(TIER_SHARED, out, all->twin_search.twin);
     } else if (call && b->now_ms - call->begun_ms >= TIER_ALARM_MS) {
@@ -163,7 +165,8 @@ static void add_failures(const struct tier_counters *c, struct metric_set *out)
 
 static bool is_ready(const struct broker *b)
 {
-    return tier_is_usable(b) && !b->partitions.tiering->twin_search.twin[0];
+    const struct tier_twin_search *search = &b->partitions.tiering->twin_search;
+    return tier_is_usable(b) && !search->twin[0] && !search->is_excluded;
 }
 
 void tier_metrics(const struct broker *b, struct metric_set *out)

@@ -263,18 +263,31 @@ struct tier_marker {
     int64_t probe_ms, check_ms; /* the earliest times of the next ones */
 };
 
+/* One examination of all beacons (twin_search.c). In a list, each name ends with a NUL. */
+struct tier_beacon_round {
+    bool is_listed;
+    bool has_own_lease, has_foreign_lease; /* of this data directory: of a known run, of another */
+    bool has_copy;                         /* another node has found a foreign lease */
+    bool is_excluded;                      /* this node may not delete, for one of these reasons */
+    struct bytes leftovers;                /* beacons to delete, from `at` on */
+    size_t at;
+    struct bytes deleted;
+    char returned[TIER_NAME_MAX]; /* one that the previous round has deleted too */
+};
+
 struct tier_twin_search {
     struct tier_call beacon, removal;
     struct tier_listing listing;
-    uint64_t run; /* random */
-    bool has_beacon;
+    char own[TIER_NAME_MAX];    /* this node's beacon; "": it keeps none */
+    bool holds_lease;           /* that beacon is a lease */
+    bool has_beacon;            /* it is in the store */
     int64_t beacon_ms, next_ms; /* of the next look at its own beacon, and at all */
-    /* The foreign beacons of the last round and of this one; each ends with a NUL. */
-    struct bytes deleted, deleting;
-    char returned[TIER_NAME_MAX]; /* one that is in both */
-    uint32_t returns;             /* rounds in a row that had such a one */
-    bool is_alone, was_alone;     /* this node may delete; it has been allowed to */
-    char twin[TIER_NAME_MAX];     /* the beacon that shows a twin; "": none is known */
+    struct tier_beacon_round round;
+    struct bytes deleted;     /* by the previous round */
+    uint32_t returns;         /* rounds in a row in which a beacon has returned */
+    bool is_excluded;         /* as of the latest listing */
+    bool is_alone, was_alone; /* this node may delete; it has been allowed to */
+    char twin[TIER_NAME_MAX]; /* the beacon that shows a twin; "": none is known */
 };
 
 /* As of the last EVENT_SPACE (space.c). */

@@ -225,8 +225,9 @@ void tier_sweep_free(struct broker *b);
 /* ---- twin_search.c: A cluster that was started from snapshots of another one's disks has its ID,
  * and would take the other's objects for orphans. Each running node therefore keeps a beacon in the
  * store. A beacon with a node's ID that is not its own, and returns when it is deleted, shows such
- * a twin. */
-/* Updates twin_search.is_alone and twin_search.twin. */
+ * a twin. So does a beacon of this data directory whose run the directory does not know, also while
+ * that twin is stopped. */
+/* Updates is_alone, is_excluded and twin of twin_search. */
 void tier_twin_search_step(struct broker *b);
 void tier_twin_search_free(struct broker *b);
 

@@ -520,7 +520,7 @@ void tier_sweep_step(struct broker *b, bool is_tick)
 {
     const struct tier_twin_search *twin_search = &b->partitions.tiering->twin_search;
     /* A twin's objects look like orphans (twin_search.c), so even the queued names are given up. */
-    if (twin_search->twin[0])
+    if (twin_search->twin[0] || twin_search->is_excluded)
         deletions_end(b);
     /* Nothing begins until the store is known to be this cluster's, and no other's. */
     if (!tier_is_usable(b) || !twin_search->is_alone)
