@@ -56,8 +56,6 @@ static const struct cli_option recover_options[] = {
     {"data", 0, "DIR", "data directory of the stopped node"},
     {"save", 0, "FILE", "only describe this survivor in a file, for the other survivors"},
     {"survivor", 0, "FILE", "file written by --save; repeat it for every survivor"},
-    {"await-restore", 0, NULL,
-     "keep clients out of partitions that may have lost records, until writ restore --beside"},
     {"accept", 0, "GUARD", "override the named guard: loses-records, split-cluster, ignores-tier"},
     {"reason", 0, "TEXT", "reason to record in the audit log"},
     TIER_OPTIONS,

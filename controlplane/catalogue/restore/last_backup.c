@@ -3,12 +3,18 @@
 
 #include "catalogue/internal.h"
 #include "catalogue/kinds.h"
+#include "catalogue/restore/backup_locations.h"
 
 static const char restore_content[] = "restore";
 
 bool view_has_backup(const struct view *v)
 {
     return v->backup_ms != 0 && !full_of(v)->backup_is_restore;
+}
+
+bool view_is_in_a_backup(const struct view *v)
+{
+    return v->backup_ms != 0 || view_backup_locations_n(v) > 0;
 }
 
 struct last_backup last_backup_read(struct catalogue *c)

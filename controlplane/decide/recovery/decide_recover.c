@@ -307,15 +307,8 @@ static void skip_producer_ids(struct plan *p)
     facts_put_any(&p->facts, &after);
 }
 
-/* A backup may have records that no survivor has, and new records must not take their offsets. A
- * catalogue that has lost entries may have forgotten the backup. A site that accepts no writes gets
- * its records from the primary instead. */
-bool recover_awaits_restore(const struct view *v, bool is_catalogue_lost)
-{
-    return site_accepts_writes(&v->site) && (v->backup_ms != 0 || is_catalogue_lost);
-}
-
-/* Opens a restore for whichever backup comes first. Its end releases the held partitions. */
+/* Opens a restore for whichever backup comes first. Its end releases the held partitions. This is
+ * done even if the catalogue knows no backup, because the survivors may have missed the first. */
 static void await_restore(struct plan *p)
 {
     struct row open = meta_row(META_KEY_RESTORING, RESTORE_BESIDE, SLICE_LIT(""));

@@ -49,7 +49,8 @@ struct recovery {
     /* For a temporary copy that is only read: the replica lists stay as they are, and a partition
      * without a surviving replica gets no leader. */
     bool read_only;
-    bool awaits_restore;             /* partitions that may lose records are held for a refill */
+    bool awaits_restore; /* partitions that may lose records are held for a refill */
+    bool has_damage; /* a survivor's journal or catalogue is damaged, so its logs may end early */
     const struct recover_tier *tier; /* sorted by recover_replica_compare */
     size_t tiers_n;
 };

@@ -103,7 +103,8 @@ static int make_plan(struct job *j)
     const struct survivor *all = j->files_n ? j->file : &j->r->self;
     size_t n = j->files_n ? j->files_n : 1;
     const struct survivor *first = survivors_plan(all, n, j->node, &j->plan);
-    j->plan.awaits_restore = cli_flag(j->c, "await-restore");
+    /* A site that accepts no writes gets its records from the primary instead of a backup. */
+    j->plan.awaits_restore = site_accepts_writes(&j->r->view->site);
     if (!first->version && !first->damaged)
         return cli_fail(CLI_REFUSED, "no survivor has a copy of the catalogue: create a new "
                                      "cluster and restore a backup");
@@ -285,6 +286,12 @@ static void tell_done(const struct job *j)
                   j->plan.survivors_n > 1
                       ? "Run the same command on the other survivors, then start them all."
                       : "Start it, then add nodes with writ node add.");
+    if (j->plan.awaits_restore)
+        (void)fputs(
+            "Clients are kept out. If you have a backup, refill the partitions with writ restore\n"
+            "LOCATION --beside; if it is gone, run writ restore --give-up. Then repeat the lost\n"
+            "masks, revocations and erasures, and run writ restore --open.\n",
+            stderr);
 }
 
 static int recover(struct job *j)
@@ -301,12 +308,6 @@ static int recover(struct job *j)
     (void)fflush(stdout);
     if (rc)
         return rc;
-    if (!accepted && !j->plan.awaits_restore)
-        (void)fprintf(
-            stderr,
-            "If you have a backup, add --await-restore: partitions that may lose records then wait "
-            "for writ restore --beside. Otherwise producers take the offsets of the saved "
-            "records.\n");
     if (is_tier_unread && !accepts(j->c, "ignores-tier"))
         return cli_fail(CLI_REFUSED,
                         "nothing was changed. To keep the uploaded records, name the store with "

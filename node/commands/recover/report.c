@@ -232,6 +232,9 @@ static void print_losses(const struct remains *r, const struct recovery *plan)
         printf("Until nodes are added, %zu topics acknowledge records with fewer replicas than "
                "their min_insync_replicas.\n",
                y.weaker);
+    if (plan->awaits_restore)
+        printf("The partitions that may lose records stay closed until writ restore --beside has\n"
+               "refilled them from a backup, or you open them without one.\n");
 }
 
 int report_print(const struct cli *c, const struct remains *r, const struct recovery *plan,

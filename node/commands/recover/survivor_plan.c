@@ -70,6 +70,7 @@ const struct survivor *survivors_plan(const struct survivor *all, size_t n,
     const struct survivor *first = all;
     for (size_t i = 0; i < n; i++) {
         node[i] = (struct recover_node){all[i].id, all[i].replica, all[i].replicas_n};
+        plan->has_damage |= all[i].damaged;
         first = is_newer(&all[i], first) ? &all[i] : first;
     }
     plan->survivor = node;
