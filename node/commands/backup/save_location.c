@@ -33,9 +33,13 @@ static int call_cluster(struct save *s, const char *path, const struct bytes *re
     t->answer_timeout_ms = timeout_ms;
     if (rc != 0 || status / 100 == 2)
         return rc;
-    const char *detail = BODY_READ(problem, bytes_slice(response), &s->notes)->detail;
-    return err_set(err, status == 404 ? ERR_UNSUPPORTED : ERR_UNAVAILABLE, "%s",
-                   detail != NULL ? detail : "the request was rejected");
+    struct json_doc problem = {0};
+    const char *detail = "the request was rejected";
+    if (json_parse(&problem, bytes_slice(response), NULL, NULL) == 0 &&
+        json_type(&problem, json_get(&problem, 0, "detail")) == JSON_STRING)
+        detail = json_cstr(&problem, json_get(&problem, 0, "detail"), &s->notes);
+    json_free(&problem);
+    return err_set(err, status == 404 ? ERR_UNSUPPORTED : ERR_UNAVAILABLE, "%s", detail);
 }
 
 void save_read_erasure_sequence(struct save *s)
