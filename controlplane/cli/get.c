@@ -339,7 +339,7 @@ static void describe_clearance(const cJSON *rights)
     cJSON_ArrayForEach(row, rights)
     {
         struct bytes who = {0};
-        output_cell(row, "principals", &who);
+        output_cell(row, "who", &who);
         if (output_member(row, "unmasked"))
             (void)printf("Cleared to read personal data unmasked: %s\n", bytes_cstr(&who));
         bytes_free(&who);
@@ -369,6 +369,8 @@ static int describe_list(struct cli *c, const char *title, const char *name, con
             (void)printf("No answer from node %s: the results may be incomplete.\n",
                          bytes_cstr(&ids));
         bytes_free(&ids);
+        if (*answer_text(a.json, "others"))
+            table_note("Not listed: %s.", answer_text(a.json, "others"));
         describe_histories(items);
         describe_tier(items);
         describe_clearance(items);
@@ -508,7 +510,7 @@ int cli_describe(struct cli *c)
     static const struct column refused[] = {{"TIME", "time"},  {"PARTITION", "partition"},
                                             {"CODE", "code"},  {"AT", "path"},
                                             {"WHY", "detail"}, {"OUTCOME", "outcome"}};
-    static const struct column rights[] = {{"WHO", "principals"},    {"WRITES", "write"},
+    static const struct column rights[] = {{"WHO", "who"},           {"WRITES", "write"},
                                            {"READS", "read"},        {"CHANGES", "alter"},
                                            {"EFFECT", "effect"},     {"BY", "document.kind"},
                                            {"NAME", "document.name"}};
@@ -539,9 +541,7 @@ int cli_describe(struct cli *c)
     if (rc == 0)
         rc = describe_list(c, "Offsets", name, "offsets", COLUMNS(offsets));
     if (rc == 0)
-        rc = describe_list(
-            c, "Who may write and read it (writ access status shows whether this is enforced)",
-            name, "rights", COLUMNS(rights));
+        rc = describe_list(c, "Who may write and read it", name, "rights", COLUMNS(rights));
     if (rc == 0)
         rc = describe_list(c, "Last refusals (writ rejections --topic NAME has more)", name,
                            "rejections?limit=5", COLUMNS(refused));

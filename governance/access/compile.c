@@ -355,6 +355,7 @@ struct access_rules *access_end(struct access_builder *b)
             *it = raw[i]->item;
             keep(&rules->arena, it);
             p->denies |= it->deny;
+            p->has_hosts |= it->hosts_n > 0;
             p->operations |= it->deny ? 0 : it->operations;
         }
         link_items(p);

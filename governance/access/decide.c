@@ -585,6 +585,23 @@ bool access_has_cluster_acl(const struct access_question *q)
     return false;
 }
 
+/* A Grant that covers any other type of resource also covers the cluster or its Policies. */
+void access_visit_hosts(const struct access_question *question,
+                        void (*visit)(void *arg, struct slice entry), void *arg)
+{
+    static const enum access_resource resources[] = {ACCESS_TOPIC, ACCESS_GROUP, ACCESS_CLUSTER,
+                                                     ACCESS_TRANSACTIONAL_ID, ACCESS_POLICY};
+    const struct part *source[SOURCES_MAX];
+    struct access_question q = *question;
+    for (size_t r = 0; q.rules && r < sizeof resources / sizeof *resources; r++) {
+        q.need.resource = resources[r];
+        for (size_t i = sources(&q, source); i-- > 0;)
+            for (size_t k = 0; source[i]->has_hosts && k < source[i]->n; k++)
+                for (size_t h = 0; h < source[i]->item[k].hosts_n; h++)
+                    visit(arg, source[i]->item[k].host[h]);
+    }
+}
+
 /* ---- administrators ---- */
 
 /* Checks the permissions that are needed to apply any Grant. */

@@ -43,6 +43,7 @@ struct part {
     size_t n;
     uint32_t operations; /* union of the allowed operations */
     bool denies;
+    bool has_hosts;
 };
 
 /* Returns one more than the index of the last item that sorts at or before the name. */

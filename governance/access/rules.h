@@ -151,5 +151,9 @@ bool access_denies(const struct access_question *q);
 /* Does a Grant allow this operation with `cluster: true`, as a Kafka ACL on the cluster does? Roles
  * and teams let their holders describe the cluster too, but not see every name in it. */
 bool access_has_cluster_acl(const struct access_question *q);
+/* Calls `visit` for each entry in the `hosts` of the Grants that apply to the caller, possibly more
+ * than once. Ignores q->need, q->name and q->host. */
+void access_visit_hosts(const struct access_question *q,
+                        void (*visit)(void *arg, struct slice entry), void *arg);
 
 #endif

@@ -1,6 +1,7 @@
 /* Authorization. Each route declares the permission it needs, and a single function checks it
  * (policy/access/access.h). */
 #include "access/rules.h"
+#include "api/access/explanation.h"
 #include "api/access/internal.h"
 #include "api/access/self_service.h"
 #include "api/handlers.h"
@@ -126,8 +127,7 @@ static bool asks_about_itself(struct api_ctx *x)
         return x->route->handle == api_preview_access ||
                strcmp(x->route->path, "/v1/access/action") == 0 ||
                strcmp(x->route->path, "/v1/standby/copy") == 0; /* about its own change */
-    struct slice who = api_query(x, "principal");
-    return !who.n || slice_eq(who, x->principal);
+    return api_is_own_name(x, api_query(x, "principal"));
 }
 
 /* The token needs no Grant, so that a change of permissions cannot stop the copy. */

@@ -1,7 +1,8 @@
-/* Access control endpoints: the on/off switch, an explanation of why an operation is allowed or
- * denied, and a dry run that lists the recent operations that the rules would deny. */
+/* Access control endpoints: the on/off switch, and a dry run that lists the recent operations that
+ * the rules would deny. */
 #include "access/rules.h"
 #include "access/seen.h"
+#include "api/access/explanation.h"
 #include "api/access/internal.h"
 #include "api/access/remedy.h"
 #include "api/access/self_service.h"
@@ -13,10 +14,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/saturate.h"
-#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_names.h"
-#include "catalogue/access/view_permits.h"
-#include "catalogue/masks/view_personal.h"
 #include "catalogue/webhooks/webhooks.h"
 
 #include <stdlib.h>
@@ -148,215 +146,6 @@ void api_put_access(struct api_ctx *x)
     json_free(&doc);
 }
 
-/* ---- explaining one decision ---- */
-
-static bool is_rule_hidden(struct viewer *s, const struct access_answer *a)
-{
-    enum document_kind kind = a->why == ACCESS_BY_GRANT ? DOCUMENT_GRANT : DOCUMENT_PRODUCER;
-    return (a->why == ACCESS_BY_GRANT || a->why == ACCESS_BY_PRODUCER) &&
-           api_sees_named(s, kind, a->rule) == VISIBLE_NOT;
-}
-
-static const char *why_text(struct api_ctx *x, struct viewer *s, const struct access_answer *a)
-{
-    if (is_rule_hidden(s, a))
-        return a->allowed ? "a document that you may not view allows it"
-                          : "a grant that you may not view denies it";
-    const char *rule = arena_printf(x->arena, "%.*s", SLICE_FMT(a->rule));
-    switch (a->why) {
-    case ACCESS_BY_GRANT:
-        return arena_printf(x->arena, "the grant %s %s it", rule, a->allowed ? "allows" : "denies");
-    case ACCESS_BY_PRODUCER:
-        return arena_printf(x->arena, "it writes for the producer %s", rule);
-    case ACCESS_BY_TEAM:
-        return arena_printf(x->arena, "it is a member of the team %s, which owns it", rule);
-    case ACCESS_BY_ROOT:
-        if (x->view->development)
-            return "writ dev allows it without a login";
-        break;
-    case ACCESS_BY_TOKEN:
-    case ACCESS_BY_NOTHING:
-        break;
-    }
-    return "no grant, producer or team allows it";
-}
-
-/* On a topic with a contract, the write permission alone may not be enough. */
-static const char *contract_text(const struct api_ctx *x, const struct access_question *q)
-{
-    const struct view_topic *t =
-        q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_WRITE
-            ? view_topic_by_name(x->view, q->name)
-            : NULL;
-    if (!t || !t->governed)
-        return "";
-    if (t->contract->signing.required)
-        return "; its contract accepts only signed records";
-    return view_principal_may_write(x->view, q->principal, q->name)
-               ? ""
-               : "; but its contract accepts unsigned records only from the principals of a "
-                 "Producer, and no Producer lists this one";
-}
-
-/* Adds the member "cleared" to an allowed read of masked records, and returns its explanation. */
-static const char *put_clearance(struct api_ctx *x, struct json_writer *w, struct viewer *s,
-                                 struct access_question q)
-{
-    struct access_answer a;
-    bool reads = q.need.resource == ACCESS_TOPIC && q.need.operation == ACCESS_READ && q.name.p;
-    const struct view_topic *t = reads ? view_topic_by_name(x->view, q.name) : NULL;
-    if (!view_mask_origin(x->view, t))
-        return "";
-    view_decide_clearance(&q, t, &a);
-    json_member_bool(w, "cleared", a.allowed);
-    const char *grant = is_rule_hidden(s, &a)
-                            ? "a grant that you may not view"
-                            : arena_printf(x->arena, "the grant %.*s", SLICE_FMT(a.rule));
-    if (a.why != ACCESS_BY_GRANT)
-        return "; personal data is masked, because no grant with personal: true clears it";
-    return arena_printf(x->arena,
-                        a.allowed ? "; %s clears it for personal data"
-                                  : "; personal data is masked, because %s denies clearance",
-                        grant);
-}
-
-/* The reason for a decision that follows from the topic being an application's, or NULL. */
-static const char *internal_text(struct api_ctx *x, struct viewer *s,
-                                 const struct access_question *q, const struct access_answer *a)
-{
-    bool is_subject = q->need.resource == ACCESS_SUBJECT;
-    if ((q->need.resource != ACCESS_TOPIC && !is_subject) || q->name.n == 0)
-        return NULL;
-    struct slice name = is_subject ? access_topic_of_subject(q->name) : q->name;
-    struct slice team = view_internal_topic(x->view, name).team;
-    if (team.n == 0 || !api_sees_topic(x, name) || is_rule_hidden(s, a))
-        return NULL;
-    if (a->why == ACCESS_BY_PRODUCER)
-        return arena_printf(x->arena, "it is an internal topic of the producer %.*s",
-                            SLICE_FMT(a->rule));
-    return a->why == ACCESS_BY_NOTHING
-               ? arena_printf(x->arena,
-                              "it is an internal topic, which only the members of the team %.*s "
-                              "and its logins in the topic's Producer use; anybody else must be in "
-                              "that Producer, and have a grant for just its internal topics",
-                              SLICE_FMT(team))
-               : NULL;
-}
-
-static void put_why(struct api_ctx *x, struct json_writer *w, const struct access_question *q,
-                    const struct access_answer *a)
-{
-    static const char *const kinds[] = {[ACCESS_BY_GRANT] = "Grant",
-                                        [ACCESS_BY_PRODUCER] = "Producer",
-                                        [ACCESS_BY_TEAM] = "Team",
-                                        [ACCESS_BY_NOTHING] = NULL};
-    struct viewer viewer = api_viewer(x);
-    json_member_bool(w, "allowed", a->allowed);
-    json_name(w, "rule");
-    if (a->rule.p && !is_rule_hidden(&viewer, a))
-        json_put_cstr(w, arena_printf(x->arena, "%s/%.*s", kinds[a->why], SLICE_FMT(a->rule)));
-    else
-        json_put_null(w);
-    const char *clearance = a->allowed ? put_clearance(x, w, &viewer, *q) : "";
-    struct slice of_login = access_login_team(q->rules, q->principal);
-    const char *internal = internal_text(x, &viewer, q, a);
-    if (internal) {
-        json_member_cstr(w, "why", internal);
-        return;
-    }
-    const char *why = a->why == ACCESS_BY_TEAM && slice_eq(a->rule, of_login) &&
-                              !view_team_has_member(x->view, of_login, q->principal)
-                          ? arena_printf(x->arena, "it is a login of the team %.*s, which owns it",
-                                         SLICE_FMT(of_login))
-                          : why_text(x, &viewer, a);
-    const char *limit =
-        a->why == ACCESS_BY_NOTHING && of_login.n
-            ? "; a team's login can only produce and consume, and only where its team may"
-            : "";
-    json_member_cstr(
-        w, "why",
-        arena_printf(x->arena, "%s%s%s", why, a->allowed ? contract_text(x, q) : limit, clearance));
-}
-
-struct explaining {
-    struct access_question *q;
-    struct access_answer *answer;
-};
-
-static bool explain_other(void *arg, struct access_need need, struct slice name)
-{
-    const struct explaining *e = arg;
-    struct access_question q = *e->q;
-    q.need = need;
-    q.name = name;
-    access_decide(&q, e->answer);
-    return e->answer->allowed;
-}
-
-static bool explain_deny(void *arg, struct access_need need, struct slice name)
-{
-    const struct explaining *e = arg;
-    return !explain_other(arg, need, name) && e->answer->why == ACCESS_BY_GRANT;
-}
-
-/* Returns false after responding. */
-static bool read_issuer_groups(struct api_ctx *x, struct slice principal, struct issuer_groups *out)
-{
-    struct slice list = api_query(x, "issuer_groups");
-    if (!list.n && slice_eq(principal, x->principal))
-        *out = x->caller.groups;
-    if (list.n && !api_sees(x, x->route->need, SLICE_NULL)) {
-        api_problem(x, 403, "access.denied",
-                    "asking about a group needs the permission to describe Grants");
-        return false;
-    }
-    for (size_t from = 0, to; from < list.n; from = to + 1) {
-        for (to = from; to < list.n && list.p[to] != '\n';)
-            to++;
-        if (!issuer_groups_add(out, slice_of(list.p + from, to - from))) {
-            api_problem(x, 400, "query.invalid", "issuer_groups has more than %d names",
-                        ISSUER_GROUPS_MAX);
-            return false;
-        }
-    }
-    return true;
-}
-
-void api_explain_access(struct api_ctx *x)
-{
-    struct slice operation = api_query(x, "operation"), resource = api_query(x, "resource");
-    struct access_question q = {.principal = api_query(x, "principal"),
-                                .need = {ACCESS_DESCRIBE, ACCESS_TOPIC},
-                                .name = api_query(x, "name"),
-                                .host = api_query(x, "host"),
-                                .view = x->view};
-    if (!q.principal.n)
-        q.principal = x->principal;
-    struct issuer_groups groups = {0};
-    if (!read_issuer_groups(x, q.principal, &groups))
-        return;
-    q.issuer_groups = issuer_groups_digests(&groups);
-    if (operation.n) /* already validated by api_choices_ok */
-        access_operation_parse(operation, &q.need.operation);
-    if (resource.n)
-        access_resource_parse(resource, &q.need.resource);
-    struct access_rules *rules = view_access_rules(x->view);
-    struct access_answer answer = {0};
-    struct json_writer w;
-    const struct permit_rules asked = {explain_other, explain_deny,
-                                       &(struct explaining){&q, &answer}, q.principal};
-    bool is_store =
-        view_resolve(x->view, q.name).kind == TOPIC_OBJECT_STORE; /* no client sees it */
-    q.rules = rules;
-    (void)view_permits(x->view, is_store ? PERMIT_API : PERMIT_CLIENT, &asked, q.need, q.name);
-    api_json(x, 200, &w);
-    json_begin_object(&w);
-    put_why(x, &w, &q, &answer);
-    json_member_cstr(&w, "access", x->view->access ? "on" : "off");
-    json_end_object(&w);
-    access_unref(rules);
-}
-
 /* ---- the dry run ---- */
 
 struct deed {
@@ -451,35 +240,11 @@ static void put_deed(struct api_ctx *x, struct viewer *s, struct json_writer *w,
     json_member_string_if(w, "name", d->q.name.p != NULL, d->q.name);
     json_member_int(w, "times", d->times);
     json_member_text(w, "last", d->last);
-    json_member_cstr(w, "why", why_text(x, s, &d->answer));
+    json_member_cstr(w, "why", api_decision_text(x, s, &d->answer));
     const char *remedy = api_login_remedy(x, &d->q, &d->answer);
     if (remedy)
         json_member_cstr(w, "remedy", remedy);
     json_end_object(w);
-}
-
-/* Mirrors node/kafka/access/access.c: the create permission on the cluster allows creating any
- * topic. */
-static void judge(struct api_ctx *x, struct deed *d)
-{
-    access_decide(&d->q, &d->answer);
-    if (!d->answer.allowed && d->q.need.resource == ACCESS_SUBJECT)
-        d->answer.allowed = api_type_allows(x, &d->q);
-    if (d->answer.allowed || d->q.need.resource != ACCESS_TOPIC)
-        return;
-    struct access_answer answer = {0};
-    struct explaining other = {&d->q, &answer};
-    bool allowed = false;
-    if (d->q.need.operation == ACCESS_CREATE)
-        allowed =
-            explain_other(&other, (struct access_need){ACCESS_CREATE, ACCESS_CLUSTER}, SLICE_NULL);
-    else if (d->q.need.operation == ACCESS_WRITE && !d->q.name.p) /* a producer ID request */
-        allowed =
-            explain_other(&other, (struct access_need){ACCESS_IDEMPOTENT_WRITE, ACCESS_CLUSTER},
-                          SLICE_NULL) ||
-            view_may_hand_back(d->q.view, explain_other, &other);
-    if (allowed)
-        d->answer = answer;
 }
 
 /* Webhooks read as the gateway, so they are not among the clients' operations. */
@@ -529,7 +294,8 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
             if (!read_deed(x, &doc, item, &d))
                 continue;
             d.q.rules = rules;
-            judge(x, &d);
+            access_decide(&d.q, &d.answer);
+            api_decide_alternatives(x, &d.q, &d.answer);
             seen += !access_only_describes(d.q.need);
             if (slice_eq_str(d.q.principal, "anonymous") && slice_cmp(anonymous, d.last) < 0)
                 anonymous = d.last;

@@ -2,10 +2,15 @@
 #include "access/rules.h"
 #include "api/flows/flows.h"
 
+#include "api/visible.h"
 #include "base/mem.h"
+#include "catalogue/access/access_report.h"
+#include "catalogue/access/effective.h"
+#include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/proofs/retired_keys.h"
 #include "catalogue/replies/relations.h"
+#include "policy/access/ownership.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 
@@ -130,6 +135,46 @@ static void put_declared(struct comparison *c, const struct producer *p)
                        qualified(c, "declared as a producer, but has not written"));
 }
 
+/* These roles are for applications. The others manage topics, so it is normal that they do not
+ * write or read. */
+static bool is_for_applications(enum access_role role)
+{
+    return role == ACCESS_ROLE_NONE || role == ACCESS_ROLE_PRODUCER || role == ACCESS_ROLE_CONSUMER;
+}
+
+/* May the caller of q do it from some host? */
+static bool is_permitted(const struct comparison *c, struct access_question q, bool write)
+{
+    const struct name_list hosts = accessor_hosts(&q, c->x->arena, &(size_t){0});
+    q.need = (struct access_need){write ? ACCESS_WRITE : ACCESS_READ, ACCESS_TOPIC};
+    q.name = c->of->topic->name;
+    for (size_t i = 0; i < hosts.n; i++) {
+        q.host = hosts.item[i];
+        if (effective_decide(&q).allowed)
+            return true;
+    }
+    return false;
+}
+
+/* While access control is off, a Grant shows what will be allowed. */
+static bool entry_is_permitted(const struct comparison *c, struct slice entry, bool write)
+{
+    const struct view *v = c->x->view;
+    return !v->access ||
+           is_permitted(c, effective_question(v, entry, (struct name_list){0}, c->x->arena), write);
+}
+
+static void put_allowed_entry(struct comparison *c, struct slice principal, bool write,
+                              const char *by, struct slice name, bool used)
+{
+    json_begin_object(c->w);
+    json_member_text(c->w, "principal", principal);
+    json_member_cstr(c->w, "operation", write ? "write" : "read");
+    json_member_text(c->w, by, name);
+    json_member_bool(c->w, "used", used);
+    json_end_object(c->w);
+}
+
 static void put_allowed(struct comparison *c, const struct grant *g, struct slice entry, bool write)
 {
     const char *operation = write ? "write" : "read";
@@ -141,21 +186,61 @@ static void put_allowed(struct comparison *c, const struct grant *g, struct slic
         if (is_writing(f) == write && covers(c->x->view, entry, f->id.principal))
             used = c->documented[i] = true;
     }
-    /* These roles are for managing topics, so it is normal that they do not write or read. */
-    if (g->role != ACCESS_ROLE_NONE && g->role != ACCESS_ROLE_PRODUCER &&
-        g->role != ACCESS_ROLE_CONSUMER)
+    if (!is_for_applications(g->role))
         return;
-    json_begin_object(c->w);
-    json_member_text(c->w, "principal", entry);
-    json_member_cstr(c->w, "operation", operation);
-    json_member_text(c->w, "grant", g->name);
-    json_member_bool(c->w, "used", used);
-    json_end_object(c->w);
+    const char *document = arena_printf(c->x->arena, "Grant/%.*s", SLICE_FMT(g->name));
+    if (!entry_is_permitted(c, entry, write)) {
+        if (!used)
+            add_difference(c, "unused_permission", entry, operation, document,
+                           "has this Grant, but other rules make it ineffective");
+        return;
+    }
+    put_allowed_entry(c, entry, write, "grant", g->name, used);
     if (!used)
         add_difference(
-            c, "unused_permission", entry, operation,
-            arena_printf(c->x->arena, "Grant/%.*s", SLICE_FMT(g->name)),
+            c, "unused_permission", entry, operation, document,
             qualified(c, write ? "may write, but has not written" : "may read, but has not read"));
+}
+
+/* For a permission that no Grant states. `pattern` matches the principals that have it. */
+static void put_implied(struct comparison *c, struct slice pattern, bool write, const char *by,
+                        struct slice name)
+{
+    bool used = false;
+    for (size_t i = 0; i < c->of->n + c->of->uses_n; i++) {
+        const struct flow *f = c->of->flow[i];
+        used |= is_writing(f) == write && access_pattern_fits(pattern, f->id.principal);
+    }
+    put_allowed_entry(c, pattern, write, by, name, used);
+}
+
+static void compare_tokens(struct comparison *c, const struct viewer *viewer)
+{
+    const struct view *v = c->x->view;
+    for (size_t i = 0; i < v->tokens_n; i++) {
+        const struct view_token *t = &v->token[i];
+        const struct accessor who = {.kind = ACCESSOR_TOKEN, .name = t->name, .token = t};
+        const bool write = t->bounds.role == ACCESS_ROLE_PRODUCER;
+        struct caller caller;
+        if (view_token_is_good(t, c->x->call->now_ms) && is_for_applications(t->bounds.role) &&
+            is_permitted(c, accessor_question(v, &who, SLICE_NULL, &caller), write) &&
+            viewer_sees_token(viewer, t))
+            put_implied(c, t->principal, write, "token", t->name);
+    }
+}
+
+static void compare_logins(struct comparison *c)
+{
+    const struct view *v = c->x->view;
+    const struct slice team = view_topic_team(v, c->of->topic);
+    if (!v->access || view_team_logins_n(v, team) == 0)
+        return;
+    const struct slice logins =
+        slice_str(arena_printf(c->x->arena, TEAM_LOGIN_PREFIX "%.*s/*", SLICE_FMT(team)));
+    if (entry_is_permitted(c, logins, true))
+        put_implied(c, logins, true, "team", team);
+    if (entry_is_permitted(c, logins, false))
+        put_implied(c, logins, false, "team", team);
 }
 
 static void compare_producers(struct comparison *c)
@@ -243,7 +328,10 @@ void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
     json_begin_array(w);
     if (compared) {
         find_webhooks(&c);
+        const struct viewer viewer = api_viewer(x);
         compare_grants(&c);
+        compare_tokens(&c, &viewer);
+        compare_logins(&c);
         compare_flows(&c);
     }
     json_end_array(w);

@@ -1,9 +1,11 @@
 /* GET /v1/personal: for each topic, where it has personal data, how long that stays, and who sees
  * it. A derived topic is listed with its parent. */
 #include "access/rules.h"
+#include "api/access/topic_permissions.h"
 #include "api/internal.h"
 #include "api/visible.h"
-#include "catalogue/access/effective.h"
+#include "base/json_write.h"
+#include "base/mem.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/kept_records.h"
@@ -112,28 +114,53 @@ static void put_retention(struct json_writer *w, const struct view *v, const str
     json_member_time_if(w, "kept_until", t->kept_until_ms > 0, t->kept_until_ms);
 }
 
+/* A topic, followed by those that are derived from it. */
+struct topic_family {
+    const struct view_topic **item; /* owned */
+    size_t n, cap;
+};
+
+static void add_to_family(struct topic_family *f, const struct view_topic *t)
+{
+    MEM_ROOM(f->item, f->n, f->cap, 4);
+    f->item[f->n++] = t;
+}
+
+static void find_derived_among(const struct view *v, struct topic_family *f, size_t from, size_t to)
+{
+    const struct view_topic *t = f->item[0];
+    for (size_t i = from; i < to; i++) {
+        const struct view_topic *d = view_topic_at(v, i);
+        if (!d->kept_until_ms && !slice_starts(d->name, view_topic_name(t)))
+            break;
+        if (view_is_derived(d) && view_contract_origin(v, d) == t)
+            add_to_family(f, d);
+    }
+}
+
 /* Names are sorted among the live topics, and again among the deleted ones, which begin with a
  * mark. */
-static void put_derived_among(struct api_ctx *x, struct json_writer *w, const struct view_topic *t,
-                              size_t from, size_t to)
+static struct topic_family family_of(const struct view *v, const struct view_topic *t)
+{
+    struct topic_family f = {0};
+    add_to_family(&f, t);
+    find_derived_among(v, &f, view_topic_find(v, view_topic_name(t)), v->topics_n);
+    find_derived_among(v, &f, v->topics_n, v->topics_all_n);
+    return f;
+}
+
+static void put_derived_topic(struct api_ctx *x, struct json_writer *w, const struct view_topic *d)
 {
     static const char *const kinds[] = {[TOPIC_QUARANTINE] = "quarantine",
                                         [TOPIC_RETRY] = "retry",
                                         [TOPIC_DEAD_LETTERS] = "dead_letters",
                                         [TOPIC_OBJECT_STORE] = "attachments"};
-    for (size_t i = from; i < to; i++) {
-        const struct view_topic *d = view_topic_at(x->view, i);
-        if (!d->kept_until_ms && !slice_starts(d->name, view_topic_name(t)))
-            break;
-        if (!view_is_derived(d) || view_contract_origin(x->view, d) != t)
-            continue;
-        json_begin_object(w);
-        json_member_text(w, "topic",
-                         api_sees_topic(x, view_topic_name(d)) ? view_topic_name(d) : SLICE_NULL);
-        json_member_cstr(w, "kind", kinds[d->kind]);
-        put_retention(w, x->view, d);
-        json_end_object(w);
-    }
+    json_begin_object(w);
+    json_member_text(w, "topic",
+                     api_sees_topic(x, view_topic_name(d)) ? view_topic_name(d) : SLICE_NULL);
+    json_member_cstr(w, "kind", kinds[d->kind]);
+    put_retention(w, x->view, d);
+    json_end_object(w);
 }
 
 /* The internal topics of all applications, in the order of their names. */
@@ -192,78 +219,46 @@ static void put_possible_copies(struct api_ctx *x, struct json_writer *w,
 }
 
 static void put_derived(struct api_ctx *x, struct json_writer *w, const struct state_topics *state,
-                        const struct view_topic *t)
+                        const struct topic_family *family)
 {
-    const struct view *v = x->view;
     json_name(w, "derived");
     json_begin_array(w);
-    put_derived_among(x, w, t, view_topic_find(v, view_topic_name(t)), v->topics_n);
-    put_derived_among(x, w, t, v->topics_n, v->topics_all_n);
-    put_possible_copies(x, w, state, t);
+    for (size_t i = 1; i < family->n; i++)
+        put_derived_topic(x, w, family->item[i]);
+    put_possible_copies(x, w, state, family->item[0]);
     json_end_array(w);
 }
 
 /* ---- who sees it ---- */
 
-/* Clearance does not permit reading. */
-static struct name_list cleared_without_read(struct api_ctx *x, const struct grant *g,
-                                             const struct view_topic *t)
-{
-    struct name_list out = {arena_zalloc(x->arena, g->principals.n + 1, sizeof *out.item), 0};
-    for (size_t i = 0; x->view->access && !g->deny && i < g->principals.n; i++) {
-        const struct slice who = g->principals.item[i];
-        if (!effective_access(effective_question(x->view, who, g->hosts, x->arena), ACCESS_TOPIC,
-                              view_topic_name(t), 1U << ACCESS_READ)
-                 .operations)
-            out.item[out.n++] = who;
-    }
-    return out;
-}
-
-static void put_reader(struct json_writer *w, const struct document *d,
-                       struct name_list without_read)
-{
-    static const struct name_list none;
-    bool is_grant = d->kind == DOCUMENT_GRANT;
-    json_begin_object(w);
-    json_member_cstr(w, "kind", document_kind_name(d->kind));
-    json_member_text(w, "name", d->name);
-    json_member_cstr(w, "effect", is_grant && d->grant.deny ? "deny" : "allow");
-    put_names(w, "principals", is_grant ? &d->grant.principals : &d->team.members);
-    put_names(w, "issuer_groups", is_grant ? &d->grant.issuer_groups : &none);
-    if (without_read.n > 0)
-        put_names(w, "without_read", &without_read);
-    json_end_object(w);
-}
-
-/* Of masked data, those who are cleared; otherwise those who may read. */
+/* The store of attachments is left out: only readers of the topic read it, and they do so without a
+ * mask if the attachments are no personal data. */
 static void put_readers(struct api_ctx *x, struct json_writer *w, struct viewer *s,
-                        const struct view_topic *t)
+                        struct accessors *all, const struct topic_family *family)
 {
-    bool masks = contract_masks(t->contract);
-    struct slice name = view_topic_name(t);
-    const struct view_document *team =
-        view_document_by_name(x->view, DOCUMENT_TEAM, t->contract->team);
-    size_t from, n = view_documents_of(x->view, DOCUMENT_GRANT, &from), hidden = 0;
-    bool sees_grants = api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GRANT}, SLICE_NULL);
-    bool sees_teams = api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TEAM}, SLICE_NULL);
+    const struct view_topic **topic =
+        arena_zalloc(x->arena, family->n, sizeof(struct view_topic *));
+    size_t n = 0;
+    for (size_t i = 0; i < family->n; i++)
+        if (!view_is_object_store(family->item[i]))
+            topic[n++] = family->item[i];
+    const struct access_report report = access_report_values(all, s, topic, n);
     json_name(w, "readers");
     json_begin_array(w);
-    if (team && !masks && sees_teams)
-        put_reader(w, team->document, (struct name_list){0});
-    hidden += team && !masks && !sees_teams;
-    for (size_t i = from; i < from + n; i++) {
-        const struct document *d = view_document_at(x->view, i)->document;
-        if (masks ? !access_grants_clearance(&d->grant, name)
-                  : !(access_granted(&d->grant, name) & 1U << ACCESS_READ))
-            continue;
-        if (sees_grants && viewer_sees_document(s, d) != VISIBLE_NOT)
-            put_reader(w, d, masks ? cleared_without_read(x, &d->grant, t) : (struct name_list){0});
-        else
-            hidden++;
+    for (const struct report_row *row = report.first; row; row = row->next) {
+        json_begin_object(w);
+        json_member_cstr(w, "kind", row->kind);
+        json_member_string(w, "name", row->name);
+        api_put_report_row(x, w, row);
+        if (row->depends_on_groups)
+            json_member_bool(w, "needs_read", true);
+        if (row->through.n > 0)
+            json_member_string(w, "through", row->through);
+        json_end_object(w);
     }
     json_end_array(w);
-    json_member_int(w, "readers_hidden", (int64_t)hidden);
+    json_member_int(w, "readers_hidden", (int64_t)report.hidden_n);
+    api_put_report_omissions(x, w, "other_readers", all, &report);
 }
 
 static void put_webhooks(struct api_ctx *x, struct json_writer *w, struct viewer *s,
@@ -279,7 +274,8 @@ static void put_webhooks(struct api_ctx *x, struct json_writer *w, struct viewer
         const struct view_topic *read = slice_starts(d->webhook.topic, t->name)
                                             ? view_topic_by_name(v, d->webhook.topic)
                                             : NULL;
-        if (view_contract_origin(v, read) != t)
+        if (view_contract_origin(v, read) != t ||
+            !view_team_may_read(v, d->webhook.team, d->webhook.topic))
             continue;
         bool is_visible = sees && viewer_sees_document(s, d) != VISIBLE_NOT;
         json_begin_object(w);
@@ -295,14 +291,23 @@ static void put_webhooks(struct api_ctx *x, struct json_writer *w, struct viewer
 
 /* ---- the list ---- */
 
+enum { PAGE_CHECKS_MAX = 100000 }; /* of accessors; a page ends after so many */
+
 static const char *mode_of(const struct view_topic *t)
 {
     const char *mode = t->contract ? personal_mode_name(t->contract->personal.mode) : NULL;
     return mode ? mode : "unstated";
 }
 
-static void put_topic(struct api_ctx *x, struct json_writer *w, struct viewer *s,
-                      const struct state_topics *state, const struct view_topic *t)
+/* What all topics of one response share. */
+struct inventory {
+    struct viewer viewer;
+    struct state_topics state;
+    struct accessors accessors; /* empty until a topic needs them */
+};
+
+static void put_topic(struct api_ctx *x, struct json_writer *w, struct inventory *all,
+                      const struct view_topic *t)
 {
     json_begin_object(w);
     json_member_text(w, "topic", view_topic_name(t));
@@ -312,9 +317,13 @@ static void put_topic(struct api_ctx *x, struct json_writer *w, struct viewer *s
     if (contract_has_personal_data(t->contract)) {
         json_member_cstr(w, "access", x->view->access ? "on" : "off");
         put_fields(x->view, w, t);
-        put_derived(x, w, state, t);
-        put_readers(x, w, s, t);
-        put_webhooks(x, w, s, t);
+        struct topic_family family = family_of(x->view, t);
+        if (all->accessors.n == 0)
+            all->accessors = accessors_of(x->view, x->call->now_ms, x->arena);
+        put_derived(x, w, &all->state, &family);
+        put_readers(x, w, &all->viewer, &all->accessors, &family);
+        put_webhooks(x, w, &all->viewer, t);
+        mem_free(family.item);
     }
     json_end_object(w);
 }
@@ -348,18 +357,17 @@ void api_list_personal(struct api_ctx *x)
     int32_t limit, taken = 0;
     if (!api_page(x, &limit, &cursor))
         return;
-    struct viewer viewer = api_viewer(x);
-    const struct state_topics state = find_state_topics(x);
+    struct inventory all = {.viewer = api_viewer(x), .state = find_state_topics(x)};
     api_begin_list(x, &w);
     for (size_t i = api_page_start(v, 0, v->topics_all_n, stored_name_at, cursor, SLICE_LIT(""));
          i < v->topics_all_n && !next.p; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         if (!is_listed(x, &f, t))
             continue;
-        if (taken++ == limit)
+        if (taken++ == limit || all.accessors.checks_n > PAGE_CHECKS_MAX)
             next = last;
         else
-            put_topic(x, &w, &viewer, &state, t);
+            put_topic(x, &w, &all, t);
         last = t->name;
     }
     json_end_array(&w);

@@ -20,4 +20,11 @@ struct access_question effective_question(const struct view *v, struct slice pri
 struct effective effective_access(struct access_question q, enum access_resource resource,
                                   struct slice name, uint32_t wanted);
 
+/* The result of a request with q->need on q->name, by whichever route permits the most. Without
+ * q->rules, it is that of a cluster whose access control is off. */
+struct access_answer effective_decide(const struct access_question *q);
+/* May the caller fetch the topic q->name with a backup, or as a standby? This does not include the
+ * clearance that it needs for a masked topic. Ignores q->need. */
+struct access_answer effective_copy(const struct access_question *q);
+
 #endif

@@ -77,6 +77,16 @@ bool view_may_redrive_own(const struct view *v, const struct permit_rules *rules
                            name));
 }
 
+bool view_permits_redrive_of_all(const struct permit_rules *rules,
+                                 const struct view_resolved *topic, struct access_need need,
+                                 struct slice name)
+{
+    const struct slice parent = topic->parent.topic;
+    return topic->hands_back && !rules->denies(rules->arg, need, name) &&
+           rules->allows(rules->arg, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, parent) &&
+           rules->allows(rules->arg, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, parent);
+}
+
 static bool store_is_denied(const struct permit_rules *rules, struct access_need need,
                             struct slice name)
 {
@@ -99,10 +109,6 @@ bool view_permits(const struct view *v, enum permit_path path, const struct perm
         return !rules->denies(rules->arg, need, name) &&
                ((reads && is_of_own_webhook(v, rules, &topic)) ||
                 ladder_permits(&topic.parent, rules, need, name));
-    /* The name may still become that of an ordinary topic. */
-    if (topic.is_offered && (reads || need.operation == ACCESS_WRITE) &&
-        !rules->denies(rules->arg, need, name) && ladder_permits(&topic.parent, rules, need, name))
-        return true;
     /* Also while access control is off, no subscription by pattern and no mirror gets its chunks.
      */
     if (topic.kind == TOPIC_OBJECT_STORE && topic.of)

@@ -55,6 +55,13 @@ bool view_may_redrive_own(const struct view *v, const struct permit_rules *rules
                           struct slice name);
 bool view_may_redrive_own_api(const struct access_question *q, struct slice name);
 
+/* Whoever may alter and read a topic may redrive the dead letters of all its groups, through the
+ * admin listener. Does that give the caller `need` on the derived topic `name`, if it is a step of
+ * a redrive? */
+bool view_permits_redrive_of_all(const struct permit_rules *rules,
+                                 const struct view_resolved *topic, struct access_need need,
+                                 struct slice name);
+
 /* Must a redrive into this compacted topic keep superseded records, because discarding them needs
  * an approval? */
 bool view_redrive_keeps(const struct view *v, const struct view_topic *t);

@@ -225,13 +225,10 @@ int cli_can(struct cli *c)
     if (rc == 0 && c->format != CLI_TABLE)
         rc = output_value(c, bytes_slice(&a.body));
     else if (rc == 0)
-        (void)printf("%s: %s.%s\n",
+        (void)printf("%s: %s.\n",
                      cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "allowed")) ? "yes"
                                                                                        : "no",
-                     answer_text(a.json, "why"),
-                     strcmp(answer_text(a.json, "access"), "on") == 0
-                         ? ""
-                         : " (Access is off: permissions are not enforced yet.)");
+                     answer_text(a.json, "why"));
     if (rc == 0 && !cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "allowed")))
         rc = CLI_REFUSED;
     answer_free(&a);

@@ -95,32 +95,23 @@ static void add_readers(const cJSON *topic, const char *effect, struct bytes *te
     {
         if (!has(reader, "effect", effect))
             continue;
-        separate(text);
-        output_cell(reader, "principals", text);
-        bytes_printf(text, " (%s %s)", answer_text(reader, "kind"), answer_text(reader, "name"));
-        if (output_member(reader, "without_read")) {
-            bytes_add_str(text, ", but no rule lets ");
-            output_cell(reader, "without_read", text);
-            bytes_add_str(text, " read the topic");
-        }
+        bytes_add_str(text, text->n > 0 ? "; " : "");
+        bytes_add_str(text, answer_text(reader, "who"));
+        if (has(reader, "kind", "Grant") || has(reader, "kind", "Team") ||
+            has(reader, "kind", "Producer"))
+            bytes_printf(text, " (%s %s)", answer_text(reader, "kind"),
+                         answer_text(reader, "name"));
     }
 }
 
 static void print_readers(const cJSON *topic, struct bytes *text)
 {
-    int hidden = (int)cJSON_GetNumberValue(output_member(topic, "readers_hidden"));
-    if (has(topic, "access", "off")) {
-        table_fact("Seen by", "everyone, because access control is off");
-        return;
-    }
-    bytes_add_str(text, "the admin token");
     add_readers(topic, "allow", text);
-    if (hidden > 0)
-        bytes_printf(text, "; also see %d document%s that you may not view", hidden,
-                     hidden == 1 ? "" : "s");
+    if (*answer_text(topic, "other_readers"))
+        bytes_printf(text, "; %s", answer_text(topic, "other_readers"));
     print_fact("Seen by", text);
     add_readers(topic, "deny", text);
-    print_fact("Denied to", text);
+    print_fact("Except", text);
 }
 
 static void add_webhooks(const cJSON *topic, struct bytes *text)

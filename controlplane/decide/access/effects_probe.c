@@ -3,9 +3,11 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/access/access_report.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_names.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/masks/view_personal.h"
 #include "decide/access/approval.h"
 #include "decide/access/owners.h"
@@ -260,9 +262,48 @@ static const char *remedy_text(struct effects *x, const struct access_item *s)
                                : "");
 }
 
+static bool token_reads(struct effects *x, const struct view_token *t, struct slice topic)
+{
+    const struct accessor who = {.kind = ACCESSOR_TOKEN, .name = t->name, .token = t};
+    struct caller caller;
+    const struct access_question q = accessor_question(x->after, &who, SLICE_NULL, &caller);
+    return effective_access(q, ACCESS_TOPIC, topic, READS).operations != 0;
+}
+
+/* An API token needs no Grant, so it can outlast its principal's permission to read. Returns the
+ * reason of the loss `s`, with the first such token. */
+static const char *reason_with_token(struct effects *x, const struct access_item *s)
+{
+    if (s->resource != ACCESS_TOPIC || s->holder_kind != HOLDER_PRINCIPAL ||
+        !(s->operations & READS))
+        return s->reason;
+    struct slice team = s->holder;
+    const bool is_team = slice_take(&team, "team:");
+    for (size_t i = 0; i < x->after->tokens_n; i++) {
+        const struct view_token *t = &x->after->token[i];
+        const bool is_of_holder = is_team ? team_includes(x->after, team, t->principal)
+                                          : slice_eq(t->principal, s->holder);
+        if (!is_of_holder || !view_token_is_good(t, x->p->r->now_ms))
+            continue;
+        const struct name_list topics = topics_matching(x, s->name)->all;
+        bool reads = false;
+        for (size_t k = 0; k < topics.n && !reads && x->samples_left > 0; k++, x->samples_left--)
+            reads = token_reads(x, t, topics.item[k]);
+        if (!reads)
+            continue;
+        const char *name = "an API token";
+        if (viewer_sees_token(plan_viewer(x->p), t))
+            name = arena_printf(&x->p->arena, "the token %.*s", SLICE_FMT(t->name));
+        return arena_printf(&x->p->arena, "%s, but still reads with %s", s->reason ? s->reason : "",
+                            name);
+    }
+    return s->reason;
+}
+
 static void add_loss(struct effects *x, struct access_item s, bool is_stated)
 {
     s.direction = DIRECTION_LOSES;
+    s.reason = reason_with_token(x, &s);
     effects_add(x, &s, false);
     if (!is_stated)
         add_impact(x, IMPACT_ACCESS_LOST, &s, remedy_text(x, &s));
@@ -356,6 +397,7 @@ static void add_ended(struct effects *x, struct access_item s, const struct samp
         s.reason = matters(a->has & a->lacks, a->lacks) && s.cause == CAUSE_ALLOW
                        ? ", except where it has other access"
                        : NULL;
+        s.reason = reason_with_token(x, &s);
     } else {
         s.direction = DIRECTION_KEEPS;
         s.reason = allow_text(x->p, a->allow);

@@ -70,14 +70,40 @@ const char *host_why_unmatched(struct slice entry)
     return multicast ? "no client has a multicast address" : NULL;
 }
 
+static struct slice write_address(const struct host *h, char room[HOST_TEXT_BYTES])
+{
+    int n = 0;
+    for (size_t i = 0; i < BYTES; i += 2)
+        n += snprintf(room + n, (size_t)(HOST_TEXT_BYTES - n), "%s%x", i ? ":" : "",
+                      (unsigned)h->byte[i] << 8 | h->byte[i + 1]);
+    return slice_of(room, (size_t)n);
+}
+
 struct slice host_normalize(struct slice text, char room[HOST_TEXT_BYTES])
 {
     struct host h;
-    int n = 0;
     if (!host_parse(text, &h) || h.bits != HOST_BITS)
         return text;
-    for (size_t i = 0; i < BYTES; i += 2)
-        n += snprintf(room + n, (size_t)(HOST_TEXT_BYTES - n), "%s%x", i ? ":" : "",
-                      (unsigned)h.byte[i] << 8 | h.byte[i + 1]);
-    return slice_of(room, (size_t)n);
+    return write_address(&h, room);
+}
+
+struct slice host_first(const struct host *range, char room[HOST_TEXT_BYTES])
+{
+    struct host h = *range;
+    for (unsigned bit = h.bits; bit < HOST_BITS; bit++)
+        h.byte[bit / 8] &= (uint8_t) ~(0x80U >> bit % 8);
+    return write_address(&h, room);
+}
+
+struct slice host_after(const struct host *range, char room[HOST_TEXT_BYTES])
+{
+    struct host h = *range;
+    for (unsigned bit = h.bits; bit < HOST_BITS; bit++)
+        h.byte[bit / 8] |= (uint8_t)(0x80U >> bit % 8);
+    for (size_t i = BYTES; i-- > 0;) {
+        h.byte[i] = (uint8_t)(h.byte[i] + 1);
+        if (h.byte[i] != 0)
+            break;
+    }
+    return write_address(&h, room);
 }

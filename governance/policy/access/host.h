@@ -24,5 +24,8 @@ const char *host_why_unmatched(struct slice entry);
 /* Writes the canonical form of a single address to `room` and returns it. Any other text is
  * returned unchanged. */
 struct slice host_normalize(struct slice text, char room[HOST_TEXT_BYTES]);
+/* The same for the first address of a range, and for the address that follows its last one. */
+struct slice host_first(const struct host *range, char room[HOST_TEXT_BYTES]);
+struct slice host_after(const struct host *range, char room[HOST_TEXT_BYTES]);
 
 #endif

@@ -196,11 +196,9 @@ static bool redrives_ladder(struct asker *a, struct access_need need, struct sli
         return true;
     if (redrives_to_own_group(a, need, &r))
         return true;
-    return r.hands_back &&
-           is_step_of_redrive(a->row->header.api_key, need.operation, r.parent.rung) &&
-           !asker_is_denied(a, need, name) &&
-           asker_may(a, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, r.parent.topic) &&
-           asker_may(a, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, r.parent.topic);
+    const struct permit_rules rules = rules_of(a);
+    return is_step_of_redrive(a->row->header.api_key, need.operation, r.parent.rung) &&
+           view_permits_redrive_of_all(&rules, &r, need, name);
 }
 
 /* The requests of writ group reset for a queue. */

@@ -1,8 +1,7 @@
 // Where personal data is, how long it stays, and who sees it.
-import { plural } from "../../lib/format";
 import { withQuery } from "../../lib/urls";
 import { Badge, Card, Empty, Facts, Text, Time, type Column } from "../../ui";
-import { Names, TopicLink } from "../shared/Names";
+import { TopicLink } from "../shared/Names";
 import { PagedTable } from "../shared/PagedTable";
 import { pseudonymTexts, readerNames, retentionText, shownText, type PersonalTopic } from "./marks";
 
@@ -19,14 +18,16 @@ function Mode({ topic }: { topic: PersonalTopic }) {
   );
 }
 
-function seenBy(topic: PersonalTopic): string[] {
-  if (topic.access === "off") return ["everyone, because access control is off"];
-  const hidden = topic.readers_hidden ? [`${plural(topic.readers_hidden, "document")} that you may not view`] : [];
-  return ["the admin token", ...readerNames(topic, "allow"), ...hidden];
+function seenBy(topic: PersonalTopic): string {
+  const exceptions = readerNames(topic, "deny").join(", ");
+  return [...readerNames(topic, "allow"), topic.other_readers, exceptions && `except ${exceptions}`]
+    .filter(Boolean)
+    .join("; ");
 }
 
 function Details({ topic }: { topic: PersonalTopic }) {
   const { fields = [], derived = [], webhooks = [], readers = [] } = topic;
+  const documents = readers.filter(({ name }) => name).map(({ kind, name }) => `${kind} ${name}`);
   const lines = (texts: string[]) => texts.length > 0 && <Text multiline>{texts.join("\n")}</Text>;
   const notes = (...texts: (string | false | null)[]) => texts.filter(Boolean).join(", ");
   return (
@@ -45,8 +46,7 @@ function Details({ topic }: { topic: PersonalTopic }) {
         ["Subject", topic.subject ? <Text mono>{topic.subject}</Text> : "None, so a person's records cannot be found"],
         ["Removed", topic.kept_until && <Time value={topic.kept_until} />],
         ["Copies", lines(derived.map((copy) => `${copy.topic ?? copy.kind}: ${retentionText(copy)}`))],
-        ["Decided by", lines(readers.map(({ kind, name }) => `${kind} ${name}`))],
-        ["Denied to", lines(readerNames(topic, "deny"))],
+        ["Decided by", lines([...new Set(documents)])],
         [
           "Webhooks",
           lines(
@@ -85,7 +85,7 @@ const MARKED: Column<PersonalTopic>[] = [
     ),
   },
   RETENTION,
-  { id: "readers", label: "Seen by", cell: (topic) => <Names names={seenBy(topic)} /> },
+  { id: "readers", label: "Seen by", cell: (topic) => <Text>{seenBy(topic)}</Text> },
 ];
 
 function rowKey({ topic, kept_until }: PersonalTopic): string {

@@ -16,8 +16,7 @@ export interface Reader {
   kind: string;
   name: string;
   effect: "allow" | "deny";
-  principals: string[];
-  issuer_groups: string[];
+  who: string;
 }
 
 /** The optional members are present for the modes mask and label. */
@@ -33,7 +32,7 @@ export interface PersonalTopic extends Retention {
   subject?: string | null;
   derived?: (Retention & { topic: string | null; kind: string })[];
   readers?: Reader[];
-  readers_hidden?: number;
+  other_readers?: string | null;
   webhooks?: { name: string | null; masked: boolean }[];
 }
 
@@ -54,10 +53,7 @@ export function pseudonymTexts(pseudonyms: Record<string, string> = {}): string[
 }
 
 export function readerNames({ readers = [] }: PersonalTopic, effect: Reader["effect"]): string[] {
-  const names = readers
-    .filter((reader) => reader.effect === effect)
-    .flatMap((reader) => [...reader.principals, ...reader.issuer_groups.map((group) => `Group:${group}`)]);
-  return [...new Set(names)];
+  return readers.filter((reader) => reader.effect === effect).map(({ who }) => who);
 }
 
 /** The marked fields of a topic, including those that tags select. Nothing is loaded for null. */

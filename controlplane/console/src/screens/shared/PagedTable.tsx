@@ -2,10 +2,13 @@ import { useState, type ReactNode } from "react";
 import type { Page } from "../../app/api";
 import { POLL_MS, useApi, useCursor } from "../../app/hooks";
 import { withQuery } from "../../lib/urls";
-import { Loaded, MissingNodes, Pager, Table, type Column } from "../../ui";
+import { Loaded, MissingNodes, Notice, Pager, Table, type Column } from "../../ui";
 import { Expander } from "./Names";
 
 const PAGE_SIZE = 50;
+
+/** `others` says what the list leaves out. */
+type PartialPage<T> = Page<T> & { others?: string | null };
 
 interface PagedTableProps<T> {
   label: string;
@@ -24,7 +27,7 @@ export function PagedTable<T>({ label, path, columns, rowKey, detail, empty }: P
   const url = withQuery(path, { limit: PAGE_SIZE, cursor: cursor.cursor });
   const [opened, setOpened] = useState<{ url: string; key: string; rows: readonly T[] }>();
   const open = opened?.url === url ? opened : undefined;
-  const list = useApi<Page<T>>(url, { pollMs: cursor.page === 1 ? POLL_MS : undefined, keep: true });
+  const list = useApi<PartialPage<T>>(url, { pollMs: cursor.page === 1 ? POLL_MS : undefined, keep: true });
   const rows = open?.rows ?? list.data?.items ?? [];
   const isOpen = (row: T) => open?.key === rowKey(row);
   const toggle = (row: T) => setOpened(isOpen(row) ? undefined : { url, key: rowKey(row), rows });
@@ -36,9 +39,10 @@ export function PagedTable<T>({ label, path, columns, rowKey, detail, empty }: P
   };
   return (
     <Loaded resource={list} what={`the ${label.toLowerCase()}`}>
-      {({ next, missing }) => (
+      {({ next, missing, others }) => (
         <>
           <MissingNodes nodes={missing} />
+          {others && <Notice>Not listed: {others}.</Notice>}
           <Table
             label={label}
             columns={detail ? [expander, ...columns] : columns}
