@@ -23,15 +23,17 @@ static void name_after(struct formed_record *r, const char *file, const char *su
     (void)snprintf(r->name, sizeof r->name, "%.200s.formed", slash != NULL ? slash + 1 : file);
 }
 
-void formed_locate(struct formed_record *out, const char *config_file, const char *secret_file)
+static bool find_provided(struct formed_record *r, const char *file)
 {
     struct stat st;
-    *out = (struct formed_record){0};
-    if (*config_file != '\0') {
-        name_after(out, config_file, "formed/");
-        out->is_provided = stat(out->directory, &st) == 0;
-    }
-    if (out->is_provided)
+    name_after(r, file, "formed/");
+    r->is_provided = *file != '\0' && stat(r->directory, &st) == 0;
+    return r->is_provided;
+}
+
+void formed_locate(struct formed_record *out, const char *config_file, const char *secret_file)
+{
+    if (find_provided(out, config_file) || find_provided(out, secret_file))
         return;
     *out = (struct formed_record){0};
     if (*secret_file != '\0')
@@ -67,11 +69,12 @@ int formed_check_absent(const struct formed_record *r, const char *cluster_id, s
     if (rc == 0 && c.exists && (*cluster_id == '\0' || slice_eq_str(c.cluster_id, cluster_id))) {
         bool is_plain = c.deletion.n == 0;
         struct slice deletion = is_plain ? slice_str(c.path) : c.deletion;
-        rc = err_set(err, ERR_CONFLICT,
-                     "the data directory is empty, but cluster %.*s was formed before: mount the "
-                     "node's disk, and restart it. If the data of all nodes is lost or unwanted, "
-                     "allow a new cluster: %s%.*s",
-                     SLICE_FMT(c.cluster_id), is_plain ? "delete " : "", SLICE_FMT(deletion));
+        rc = err_set(
+            err, ERR_CONFLICT,
+            "the data directory is empty, but cluster %.*s was formed before: mount the node's "
+            "disk, and restart it. If other nodes have the data, start them, and let this one "
+            "join. If all data is lost or unwanted, allow a new cluster: %s%.*s",
+            SLICE_FMT(c.cluster_id), is_plain ? "delete " : "", SLICE_FMT(deletion));
     }
     bytes_free(&c.text);
     return rc;
@@ -79,8 +82,16 @@ int formed_check_absent(const struct formed_record *r, const char *cluster_id, s
 
 int formed_check_writable(const struct formed_record *r, struct err *err)
 {
-    if (r->is_provided || faccessat(AT_FDCWD, r->directory, W_OK, AT_EACCESS) == 0)
+    char path[PATH_BYTES + sizeof ".test"];
+    if (r->is_provided)
         return 0;
+    (void)snprintf(path, sizeof path, "%s%s.test", r->directory, r->name);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd >= 0) {
+        (void)close(fd);
+        (void)unlink(path);
+        return 0;
+    }
     return err_set(err, ERR_IO,
                    "this node cannot write to %s (%s), so it cannot know whether a cluster was "
                    "formed before. If one was, mount the node's disk, and restart it. Otherwise "

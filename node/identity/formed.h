@@ -2,9 +2,9 @@
  * An empty data directory looks the same at the first start as when its disk is not mounted or is
  * lost. A node that finds the record therefore creates no cluster.
  *
- * The record is in the directory `formed` beside the node's first configuration file, if there is
- * such a directory. The package, the image and the chart provide one. Otherwise a named node keeps
- * it beside cluster-secret-file, and any other node keeps none.
+ * The record is in the directory `formed` beside the node's first configuration file or its
+ * cluster-secret-file, if there is one. The package, the image and the chart provide it. Otherwise
+ * a named node keeps the record beside cluster-secret-file, and any other node keeps none.
  *
  * The first line is the ID. A second line, if any, says how to delete the record. */
 #ifndef IDENTITY_FORMED_H

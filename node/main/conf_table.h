@@ -67,9 +67,10 @@ KEY("cluster-secret-file", cluster_secret_file, TEXT, "", 0, 1000, "/run/secrets
     "File with a random secret of at least 32 characters, the same on all nodes. Whoever has "     \
     "it can join the cluster and so become root. Changes take effect immediately.")        \
 KEY("form-cluster", form_cluster, TEXT, "on", 1, 15, NULL,                                         \
-    "off: the named nodes never form a new cluster, even if all are empty; cluster-id has "        \
-    "this effect too. restore: a new cluster keeps clients out until writ restore has "            \
-    "finished. standby: a new cluster is the standby of another.")                                 \
+    "on: the named nodes form a cluster once, and record that outside their data directories. "    \
+    "off: they never form one; cluster-id has this effect too. restore: they form one whenever "   \
+    "all are empty, and it keeps clients out until writ restore has finished. standby: like "      \
+    "on, but the cluster is the standby of another.")                                              \
 KEY("initial-voters", initial_voters, NUMBER, "3", 1, 7, NULL,                                     \
     "How many of the first named nodes are voters of a new cluster: 1, 3, 5 or 7. With fewer "     \
     "names, the largest odd number of them.")                                                      \

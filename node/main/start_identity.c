@@ -52,8 +52,8 @@ static int check_first_formation(const struct node *n, struct err *why)
     const struct config *c = &n->config;
     if (*c->join || has_data(c))
         return 0;
-    if (!*c->bundle)
-        return formed_check_absent(&n->formed, "", why);
+    if (!*c->bundle) /* identity_open rejects an empty directory if cluster-id is set */
+        return *c->cluster_id ? 0 : formed_check_absent(&n->formed, "", why);
     struct link_bundle *bundle = MEM_NEW(struct link_bundle);
     int rc = 0;
     if (cluster_file_read(c->bundle, bundle, why) == 0)
