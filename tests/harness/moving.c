@@ -213,6 +213,8 @@ static enum link_action next_action(const struct cluster *c, const struct moving
 static void play_operator(struct cluster *c, struct moving_topic *t)
 {
     static struct slice guard = {(const uint8_t *)"loses-records", sizeof "loses-records" - 1};
+    static struct slice writable = {(const uint8_t *)"source-writable",
+                                    sizeof "source-writable" - 1};
     enum link_action action = handover_interrupts(moving, t) ? LINK_PROMOTE : next_action(c, t);
     int64_t due_us = t->copy.entered_us[t->copy.status.state] +
                      (action == LINK_REVERT ? t->stay_us : COMMAND_US);
@@ -234,6 +236,8 @@ static void play_operator(struct cluster *c, struct moving_topic *t)
     if (action == LINK_RESYNC || t->forces)
         r->accept = (struct name_list){&guard, 1};
     handover_fill_command(moving, t, r);
+    if (action == LINK_PROMOTE && r->accept.n == 0 && !r->link.handover.denies_writes)
+        r->accept = (struct name_list){&writable, 1};
     t->command_us = c->now_us + COMMAND_US;
     control_ask(c, controller(c), r, ASK_UNHEARD);
 }

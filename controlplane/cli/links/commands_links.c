@@ -28,7 +28,9 @@ static const struct cli_option promote_options[] = {
     {"cancel", 0, NULL, "withdraw the promotions that are under way"},
     {"timeout", 0, "DURATION", "give up after this time (default 5m, or 1h with --when-idle)"},
     {"dry-run", 0, NULL, "show the topics and their lag, and change nothing"},
-    {"accept", 0, "GUARD", "loses-records: take the topics as they are, without the source"},
+    {"accept", 0, "GUARD",
+     "source-writable: promote without --deny-writes; loses-records: take the topics as they are, "
+     "without the source"},
     {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source's registry"},
     END_OF_OPTIONS,
 };
@@ -117,8 +119,9 @@ static const struct cli_command commands[] = {
      "Stop the producers at the source first. The command waits until all records and\n"
      "group offsets are here, and imports the schemas again if the Link has a registry.\n"
      "The exit code is 0 only if all topics are promoted. The cluster continues if the\n"
-     "command is interrupted, and the command can be repeated.\n\n"
-     "  writ link promote old --topic 'orders.*'\n\n"
+     "command is interrupted, and the command can be repeated. It needs --deny-writes,\n"
+     "or --accept source-writable if you close the topics at the source yourself.\n\n"
+     "  writ link promote old --topic 'orders.*' --deny-writes\n\n"
      "If the Link has producers: wait, move the producers by a rolling restart instead,\n"
      "while this command promotes each topic that they have left. A topic that is rarely\n"
      "written looks idle before its producers have moved, unless you add\n"

@@ -99,13 +99,17 @@ static int take_promotion_options(struct move *m)
 
 static int take_options(struct move *m)
 {
-    const char *accept = cli_value(m->c, "accept");
+    const char *accept;
     m->timeout_ms = MOVE_TIMEOUT_MS;
-    m->is_forced = accept != NULL;
     if (cli_value(m->c, "topic") == NULL)
         return cli_usage(m->c, "--topic is required; '*' selects all topics of the link");
-    if (accept != NULL && strcmp(accept, "loses-records") != 0)
-        return cli_usage(m->c, "--accept takes loses-records, not %s", accept);
+    for (size_t i = 0; (accept = cli_value_at(m->c, "accept", i)) != NULL; i++) {
+        if (plan_code_is(accept, GUARD_LOSES_RECORDS))
+            m->is_forced = true;
+        else if (!plan_code_is(accept, GUARD_SOURCE_WRITABLE))
+            return cli_usage(m->c, "--accept takes source-writable or loses-records, not %s",
+                             accept);
+    }
     int rc = m->is_revert ? 0 : take_promotion_options(m);
     return rc != 0 ? rc : cli_link_timeout(m->c, &m->timeout_ms);
 }
@@ -117,8 +121,12 @@ static struct slice duration_member(int64_t ms, struct arena *a)
 
 static struct body_link_command new_move_request(const struct move *m, struct arena *a)
 {
+    struct body_text_array guards = {0};
+    const char *guard;
+    for (size_t i = 0; (guard = cli_value_at(m->c, "accept", i)) != NULL; i++)
+        *BODY_ADD(&guards, a) = guard;
     return (struct body_link_command){.timeout = duration_member(m->timeout_ms, a),
-                                      .accept = cli_link_guards(m->is_forced),
+                                      .accept = guards,
                                       .dry_run = cli_flag(m->c, "dry-run"),
                                       .merge = m->is_revert && cli_flag(m->c, "merge"),
                                       .when_idle = duration_member(m->quiet_ms, a),
@@ -515,8 +523,9 @@ static int give_up_denial(const struct move *m)
     int rc = request_cancellation(m->c, &plan);
     answer_free(&plan);
     return cli_fail(CLI_REFUSED,
-                    "%s: %s. The request %s; remove the cause, or leave out --deny-writes", t->name,
-                    t->waiting.detail, rc == 0 ? "was withdrawn" : "remains in force");
+                    "%s: %s. The request %s; remove the cause, or close the topic at the source "
+                    "yourself, and replace --deny-writes by --accept source-writable",
+                    t->name, t->waiting.detail, rc == 0 ? "was withdrawn" : "remains in force");
 }
 
 static int await_result(struct move *m)

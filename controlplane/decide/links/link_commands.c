@@ -92,6 +92,12 @@ static void promote_by_force(struct plan *p, const struct view_topic *t)
 static void start_promotion(struct plan *p, const struct view_topic *t)
 {
     struct link_handover options = p->r->link.handover;
+    /* The source's ACLs are changed only on request, so the request has to make the choice. */
+    if (!options.denies_writes)
+        plan_guard(p, -1, GUARD_SOURCE_WRITABLE, "",
+                   "%.*s would stay writable at the source, and records that a producer still "
+                   "writes there are never copied: add --deny-writes, which closes it with an ACL",
+                   SLICE_FMT(t->name));
     options.merges = options.quiet_ms > 0 || options.denies_writes ||
                      link_of(p)->producers == LINK_PRODUCERS_WAIT;
     start(p, t, LINK_PROMOTING, options);

@@ -42,7 +42,7 @@ def codecs(s):
             s.old("send", topic=topic, records=varied(200, 2), settings={"compression.type": codec})
         s.old("send", topic=topic, records=[{"value": "x" * 1_040_000}])
         assert len(values(s.await_copy(topic))) == 1001
-    s.link("promote", "--topic", "shop.codecs")
+    s.link("promote", "--accept", "source-writable", "--topic", "shop.codecs")
     for codec in CODECS:
         s.new("send", topic="shop.codecs", records=varied(200, 2), settings={"compression.type": codec})
     s.new("send", topic="shop.codecs", records=[{"value": "x" * 1_040_000}])
@@ -66,9 +66,9 @@ def transactions(s):
     begin("open")
     s.old("send", topic=topic, records=[{"value": "c"}])
     assert values(s.await_copy(topic)) == list("bbbaaa")
-    s.link("promote", "--topic", topic, "--timeout", "5s", code=1)
+    s.link("promote", "--accept", "source-writable", "--topic", topic, "--timeout", "5s", code=1)
     s.old("abort", "open")
-    s.link("promote", "--topic", topic)
+    s.link("promote", "--accept", "source-writable", "--topic", topic)
     copy = s.new("read", topic=topic, settings={"isolation.level": "read_uncommitted"})
     assert values(copy) == list("bbbaaac") and copy == s.old("read", topic=topic), copy
 
@@ -238,7 +238,7 @@ def move(s, prefix="shop.move", has_outage=False):
         s.until(lambda: s.writ.topic_status(repartition)["gaps"])
 
     stop("reports", "streams", "producer")
-    said = s.link("promote", "--topic", f"{prefix}.*", "--timeout", "2m")
+    said = s.link("promote", "--accept", "source-writable", "--topic", f"{prefix}.*", "--timeout", "2m")
     assert "-repartition" in said and "-changelog" in said, said
     assert s.new("positions", f"{prefix}.sums") == s.old("positions", f"{prefix}.sums")
     shutil.rmtree(state / f"{prefix}.sums/1_0")  # this task restores its state; the others continue from their checkpoints
@@ -321,7 +321,7 @@ def kills(s):
     assert sorted(values(s.await_copy(topic)), key=int) == sent
     s.until(lambda: sorted(s.old("handled", "reader"), key=int) == sent)
 
-    s.link("promote", "--topic", topic)
+    s.link("promote", "--accept", "source-writable", "--topic", topic)
     s.old("send", topic=topic, records=varied(1))
     s.writ.await_state(topic, "promoted", "link.written")
 
@@ -343,9 +343,9 @@ def unlisted_group(s):
     s.kafka.kill(2)
     node.wait(lambda: s.kafka.listed(1) == 1)
     s.writ.call("start", "all", "--wait")
-    assert offsets in s.link("promote", "--topic", topic, "--timeout", "30s", code=1)
+    assert offsets in s.link("promote", "--accept", "source-writable", "--topic", topic, "--timeout", "30s", code=1)
     s.kafka.start(2)
-    s.link("promote", "--topic", topic)
+    s.link("promote", "--accept", "source-writable", "--topic", topic)
     assert s.new("positions", topic) == s.old("positions", topic)
 
 

@@ -175,7 +175,7 @@ def change_rules(c):
     s = c.s
 
     def may_read():
-        return s.writ.command("can", "auditor", "read", PLACED, code=None).returncode == 0
+        return s.writ.http("GET", f"/v1/access/can?principal=auditor&operation=read&name={PLACED}")[1]["allowed_by_rules"]
     assert not may_read()
     s.old("allow", PLACED, type="topic", user="auditor", operation="Read")
     s.old("quota", "billing", setting="consumer_byte_rate", value=2_000_000)

@@ -54,7 +54,7 @@ def shared_producer(s: Scene) -> None:
     s.old("commit", "tied")
     s.old("begin", topic=busy, records=[{"value": "open"}], settings=settings)
     with ThreadPoolExecutor() as pool:
-        promotion = pool.submit(s.link, "promote", "--topic", "shop.tied.*", *WHEN_IDLE, "--timeout", "5m")
+        promotion = pool.submit(s.link, "promote", "--accept", "source-writable", "--topic", "shop.tied.*", *WHEN_IDLE, "--timeout", "5m")
         s.writ.await_state(other, "promoted")
         s.until(lambda: f"still writes to {busy}" in str(s.writ.topic_status(rare)["waiting"]))
         s.old("commit", "tied")

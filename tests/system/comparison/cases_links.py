@@ -3,6 +3,7 @@ import node
 from comparison.cases_cluster import compare_health
 from comparison.shop import LOSES, commit, open_shop, produce, topic
 from comparison.side import Side
+from support.releases import files_of
 
 
 def await_topics(s: Side, *states: str) -> None:
@@ -27,6 +28,10 @@ def migration(s: Side) -> None:
     s.get("/v1/links", "/v1/links/old", "/v1/links/old/acls", "/v1/links/old/applications")
     s.query("link import old --dry-run")
     s.run("link import old")
+    # The source cannot deny writes, and release 0.7.0 does not know the guard for that.
+    guards = [] if s.server[1] == files_of("0.7.0")[1] else ["source-writable"]
+    s.n.change("POST", "/v1/links/old/promote", {"topics": ["shop.*"], "accept": guards})
+    await_topics(s, "promoted", "promoted")
     for action, state in ("promote", "promoted"), ("revert", "reverted"):
         s.http(f"POST /v1/links/old/{action}", {"topics": ["shop.carts"]})
         s.run(f"link {action} old --topic shop.orders")

@@ -23,7 +23,7 @@ def test_a_link() -> None:
         page.check("links")
         page.link("old").click()
         page.shows("0 of 3")
-        n.change("POST", "/v1/links/old/promote", {"topics": ["shop.carts"]})
+        n.change("POST", "/v1/links/old/promote", {"accept": ["source-writable"], "topics": ["shop.carts"]})
         source.change("DELETE", "/v1/topics/shop.refunds?accept=loses-records,no-grace", None, (204,))
         source.produce("shop.refunds", ["x"])
         expect(page.row("shop.refunds")).to_contain_text("link.recreated")

@@ -174,7 +174,7 @@ def test_a_revert_moves_records_to_other_offsets():
         n.link(source, ["shop.*"])
         send(source, "twin", "twin")
         n.await_copy(source, TOPIC)
-        n.command("link", "promote", "old", "--topic", TOPIC)
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", TOPIC)
         send(n, "gone-4711-early", "neighbour", "gone-4711-late", "last")
         erase(n, "1-2")
         n.command("link", "revert", "old", "--topic", TOPIC)

@@ -77,7 +77,8 @@ def steps(found: Any) -> dict[str, Any]:
 
 
 def run(n: LinkNode, step: Any) -> None:
-    n.command(*shlex.split(step["command"])[1:])
+    """The source has no access control, so it cannot deny writes."""
+    n.command(*shlex.split(step["command"].replace("--deny-writes", "--accept source-writable"))[1:])
 
 
 @contextlib.contextmanager
@@ -102,7 +103,7 @@ def test_a_move_by_its_steps(source: LinkNode, n: LinkNode) -> None:
         n.produce("move.a", ["early"], "-X", "client.id=till", check=False)
         found = expect(n, "move", {"billing": "moved", "move.a": "rejected"})
         assert found["teams"][0]["topics"][0]["producers_here"][0]["client_id"] == "till"
-        assert steps(found)["promote"]["command"] == "writ link promote move --topic '*'"
+        assert steps(found)["promote"]["command"] == "writ link promote move --topic '*' --deny-writes"
         run(n, steps(found)["promote"])
         n.produce("move.a", ["d"], "-X", "client.id=till")
         wait(lambda: n.position("billing", "move.a") == 4)
@@ -120,7 +121,7 @@ def test_a_promotion_before_its_group_has_moved(source: LinkNode, n: LinkNode) -
     commit(source, "unlisted", "late.read", 1)
     with member(source, "slow", "late.read"):
         expect(n, "late", {"slow": "source"})
-        promote = ("link", "promote", "late", "--topic")
+        promote = ("link", "promote", "late", "--accept", "source-writable", "--topic")
         assert "slow" not in n.command(*promote, "late.unread").stderr
         assert "promoted topics" not in steps(applications(n, "late"))["stop-groups"]["text"]
         for options in ["--dry-run"], []:
@@ -141,7 +142,7 @@ def test_the_internal_topics_of_streams_move_together(source: LinkNode, n: LinkN
 def test_waiting_producers(source: LinkNode, n: LinkNode) -> None:
     link(source, n, "roll", "roll.plain", "roll.txn", "roll.unused", producers="wait")
     command = steps(applications(n, "roll"))["promote-when-idle"]
-    assert command["command"] == "writ link promote roll --topic '*' --when-idle --await-producers"
+    assert command["command"] == "writ link promote roll --topic '*' --when-idle --await-producers --deny-writes"
     with ThreadPoolExecutor() as pool, Client(n) as client:
         send_early = pool.submit(n.produce, "roll.plain", ["early"], "-X", "client.id=till", "-X", "message.timeout.ms=240000")
         writer = Transactions(client, "roll")
@@ -156,7 +157,7 @@ def test_waiting_producers(source: LinkNode, n: LinkNode) -> None:
         assert [p["client_id"] for p in found["teams"][0]["topics"][0]["producers_here"]] == ["till"]
         assert "roll.unused" in steps(found)["promote-unused"]["topics"]
         run(n, steps(found)["promote-unused"])
-        n.command("link", "promote", "roll", "--topic", "roll.txn")
+        n.command("link", "promote", "roll", "--accept", "source-writable", "--topic", "roll.txn")
         promotion.result()
 
 
@@ -223,7 +224,7 @@ def test_many_topics_of_several_teams(source: LinkNode, n: LinkNode) -> None:
         commit(source, f"g{i:02}", names[6 * i], 1)
     found = expect(n, "big", {f"g{i:02}": "ready" for i in range(52)})
     assert [(one["team"], one["progress"]["topics"], one["next"][-1]["command"]) for one in found["teams"]] == [
-        (owner, 105, f"writ link promote big --topic 'big.{prefix}.*'") for owner, prefix in (("hr", "hr"), ("shop", "shop"), (None, "misc"))]
+        (owner, 105, f"writ link promote big --topic 'big.{prefix}.*' --deny-writes") for owner, prefix in (("hr", "hr"), ("shop", "shop"), (None, "misc"))]
     text = n.command("link", "status", "big", "--applications").stdout
     assert len(text.splitlines()) < 52 + 3 * 20 and "big.hr.t000, big.hr.t001, big.hr.t002 and 102 more" in text
     text = n.command("link", "status", "big", "--applications", "--team", "shop", "--topic", "*").stdout

@@ -100,7 +100,7 @@ def test_adoption_proofs_and_traces(source: Any, n: Any) -> None:
     source.produce(topic, ["{}"], "-k", "order-1")
     wait_for_copy(source, n, topic)
     for dry_run in True, False:
-        plan = n.change("POST", f"/v1/links/{topic}/promote", {"topics": ["*"], "dry_run": dry_run})
+        plan = n.change("POST", f"/v1/links/{topic}/promote", {"accept": ["source-writable"], "topics": ["*"], "dry_run": dry_run})
         assert [(c["name"], c["fields"][0]["old"]) for c in plan["changes"]] == [(topic, "following")], plan
     node.wait(lambda: n.http("DELETE", f"/v1/links/{topic}")[0] == 204)
     n.produce(topic, ['{"n":2}'], "-k", "order-1")

@@ -88,11 +88,11 @@ def test_there_and_back(source, n):
         unfinished = Transactions(there, "open")
         unfinished.produce("shop.move", b"last")
         n.await_state("shop.move", "following")
-        n.command("link", "promote", "old", "--topic", "shop.move", "--timeout", "1s", code=1)
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "shop.move", "--timeout", "1s", code=1)
         unfinished.offset("app", "shop.move", 7)
         unfinished.end()
         there.commit("", "shop.move", 0, 4)
-        n.command("link", "promote", "old", "--topic", "shop.move")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "shop.move")
         assert n.position("", "shop.move") == 4
         assert n.position("app", "shop.move") == 7 and n.records("shop.move") == source.records("shop.move")
 
@@ -122,7 +122,7 @@ def test_a_write_after_the_promotion_is_reported(source, n):
     n.await_copy(source, "shop.late")
     n.await_copy(source, "shop.late-deleted")
     n.admin("delete_topics", ["shop.late-deleted"])
-    warnings = n.command("link", "promote", "old", "--topic", "shop.late*").stderr
+    warnings = n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "shop.late*").stderr
     assert "shop.late-deleted is not promoted: it was deleted here" in warnings, warnings
     source.produce("shop.late", ["forgotten"])
     n.await_state("shop.late", "promoted", "link.written")
@@ -139,7 +139,7 @@ def promoted_topic(source, n, topic, settings=None):
     source.new_topic(topic, 1, settings)
     source.produce(topic, [str(i) for i in range(10)])
     n.await_state(topic, "following")
-    n.command("link", "promote", "old", "--topic", topic)
+    n.command("link", "promote", "old", "--accept", "source-writable", "--topic", topic)
 
 
 def test_a_write_during_a_revert_is_reported(source, n):
@@ -173,7 +173,7 @@ def test_a_rejected_offset_holds_up_only_its_topic(source, n):
     n.command("group", "reset", "workers", "--share", "--topic", "shop.held:0", "--to", "0", "--execute")
     with Client(source) as there:
         there.commit("workers", "shop.held", 0, 1)
-    n.change("POST", "/v1/links/old/promote", {"topics": ["shop.held", "shop.free"]})
+    n.change("POST", "/v1/links/old/promote", {"accept": ["source-writable"], "topics": ["shop.held", "shop.free"]})
     n.await_state("shop.free", "promoted")
     await_waiting(n, "shop.held", "a share group here has its name")
     n.command("delete", "group", "workers")
@@ -230,7 +230,7 @@ def test_offsets_of_a_recreated_topic_are_ignored(source, n):
             source.produce(topic, ["a", "b", "c"])
         there.commit("idle", "shop.again", 0, 3)
         n.await_copy(source, "shop.again")
-        n.command("link", "promote", "old", "--topic", "shop.again")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "shop.again")
         source.admin("delete_topics", ["shop.again"])
         source.new_topic("shop.again")
         there.commit("idle", "shop.again", 0, 0)
@@ -262,8 +262,8 @@ def test_a_revert_finishes_each_topic_before_the_next(source, n):
         source.new_topic(topic)
     for topic in topics:
         n.await_state(topic, "following")
-    for move in ("promote", "revert"):
-        n.command("link", move, "old", "--topic", "shop.many.*")
+    n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "shop.many.*")
+    n.command("link", "revert", "old", "--topic", "shop.many.*")
     entries = Path(n.data, "audit/audit.log").read_text().split('"link.revert"')[-1].splitlines()[1:]
     steps = [topic for entry in entries for topic in topics if topic in entry]
     assert sorted(topic for topic, _ in itertools.groupby(steps)) == topics, steps
@@ -295,7 +295,7 @@ def test_an_earlier_contract_must_keep_what_the_source_keeps(source, n):
         node.wait(lambda name=name: n.topic_status(name).get("problem") or n.topic_status(name).get("state") == "following", 60)
         found = n.topic_status(name)
         assert found["state"] == "absent" and f"retention.{field} would delete" in found["problem"]["detail"], found
-    assert "would delete" in n.command("link", "promote", "old", "--topic", "shop.time", code=1).stderr
+    assert "would delete" in n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "shop.time", code=1).stderr
     apply(n, *(contract(name, retention={"time": "forever"}) for name, _, _, _ in cases))
     for name in ("shop.day", "shop.same", "shop.tables", *(case[0] for case in cases)):
         n.await_state(name, "following")

@@ -72,7 +72,7 @@ def test_early_producers_wait_until_their_topic_is_idle() -> None:
         follow(source, n, "moves", "rare", "busy")
         writer = Transactions(here, "early")
         assert add_partition(writer, "moves") == POLICY_VIOLATION
-        assert "producers: wait" in n.command(*WHEN_IDLE, "--topic", "*", "--await-producers", code=None).stderr
+        assert "producers: wait" in n.command(*WHEN_IDLE, "--accept", "source-writable", "--topic", "*", "--await-producers", code=None).stderr
         n.link(source, ["*"], producers="wait")
         node.wait(lambda: add_partition(writer, "moves") == UNKNOWN_TOPIC)
         response = n.events("POST", "/v1/topics/busy/records", {"value": {"a": 1}})
@@ -84,7 +84,7 @@ def test_early_producers_wait_until_their_topic_is_idle() -> None:
         with Client(source) as other:
             unfinished = Transactions(other, "unfinished")
             unfinished.produce("busy", b"open")
-            promotion = pool.submit(n.command, *WHEN_IDLE, "--topic", "*", "--await-producers", code=1)
+            promotion = pool.submit(n.command, *WHEN_IDLE, "--accept", "source-writable", "--topic", "*", "--await-producers", code=1)
             sending.result()
             assert n.consume("moves") == ["old", *values]
             await_waiting(n, "rare", "link.no-producer")
@@ -116,13 +116,13 @@ def test_long_topics_of_one_transaction_move_together() -> None:
             writer.produce("debits", b"frequent")
         writer.produce("debits", b"first")
         with repeating(debit):
-            command = [node.BINARY, *WHEN_IDLE, "--topic", "*", "--data", n.data]
+            command = [node.BINARY, *WHEN_IDLE, "--accept", "source-writable", "--topic", "*", "--data", n.data]
             with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as interrupted:
                 assert interrupted.stdout and interrupted.stdout.readline().startswith("other is promoted")
                 interrupted.terminate()
             assert "still writes to debits" in await_waiting(n, "fees", "link.shared-producer")
         writer.end()
-        assert n.command(*WHEN_IDLE, "--topic", "*").stdout.count("is promoted") == 3
+        assert n.command(*WHEN_IDLE, "--accept", "source-writable", "--topic", "*").stdout.count("is promoted") == 3
         assert all(n.records(topic) == source.records(topic) for topic in ("debits", "fees"))
 
 
@@ -136,7 +136,7 @@ def test_long_a_producer_that_cannot_be_observed_holds_up_its_topics() -> None:
         writer.produce("fees", b"rare")
         writer.end()
         writer.produce("debits", b"open")
-        n.change("POST", "/v1/links/old/promote", {"topics": ["fees"], "when_idle": "1s", "timeout": "1h"})
+        n.change("POST", "/v1/links/old/promote", {"accept": ["source-writable"], "topics": ["fees"], "when_idle": "1s", "timeout": "1h"})
         await_waiting(n, "fees", "link.shared-producer")
         source.change("PUT", "/v1/grants/hide", {"principals": ["anonymous"], "effect": "deny", "operations": ["read"],
                                                  "topics": ["debits"]}, (201,))
@@ -151,6 +151,24 @@ def test_long_a_producer_that_cannot_be_observed_holds_up_its_topics() -> None:
         n.await_state("fees", "promoted")
 
 
+def test_a_promotion_that_leaves_the_source_writable() -> None:
+    """It stops at a guard. Accepting that changes no ACL, although the link's user could."""
+    with LinkNode() as source, LinkNode() as n:
+        follow(source, n, "t")
+        grant(source, "describe", "alter")
+        source.command("access", "on", "--accept", "no-administrator")
+        grants = source.http("GET", "/v1/grants")[1]
+        promote = ("link", "promote", "old", "--topic", "t")
+        for options in (), ("--dry-run",), ("--when-idle",):
+            error = n.command(*promote, *options, code=1).stderr
+            assert "--deny-writes" in error and "source-writable" in error, error
+        status, body, _ = n.http("POST", "/v1/links/old/promote", {"topics": ["t"]})
+        assert status == 422 and "source-writable" in str(body), body
+        assert n.topic_status("t")["state"] == "following"
+        n.command(*promote, "--accept", "source-writable")
+        assert source.http("GET", "/v1/grants")[1] == grants and not n.topic_status("t")["writes_denied"]
+
+
 @suite("soak")
 def test_long_writes_are_denied_until_the_revert() -> None:
     with LinkNode() as source, LinkNode() as n:
@@ -163,7 +181,7 @@ def test_long_writes_are_denied_until_the_revert() -> None:
         assert "needs the ACL Alter on the cluster" in error and "was withdrawn" in error, error
         n.await_state("closed", "following")
 
-        n.command("link", "promote", "old", "--topic", "earlier")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "earlier")
         grant(source, "describe", "alter")
         n.command(*promote)
         for topic in ("closed", "earlier"):
@@ -193,7 +211,7 @@ def test_long_a_revert_merges_with_a_producer_that_keeps_writing() -> None:
     with LinkNode() as source, LinkNode() as n, Client(source) as there, Client(n) as here:
         source.new_topic("t", 1, {"max.message.bytes": "600"})
         follow(source, n, "t")
-        n.command("link", "promote", "old", "--topic", "t")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "t")
         values = [f"new {i}" for i in range(3000)]
         n.produce("t", values, "-X", "batch.size=400")
         here.commit("app", "t", 0, 2000)

@@ -50,7 +50,7 @@ def turn_access_on(n: LinkNode) -> None:
 
 
 def can(n: LinkNode, *question: str) -> bool:
-    return bool(n.command("can", *question, code=None).returncode == 0)
+    return bool(json.loads(n.command("can", *question, "-o", "json", code=None).stdout)["allowed_by_rules"])
 
 
 def documents(n: LinkNode, kind: str) -> list[Any]:
@@ -140,7 +140,7 @@ def test_acls_and_quotas_follow_until_the_promotion() -> None:
         time.sleep(2.5)  # longer than the pause between two readings
         assert catalogue_version(n) == version
 
-        n.command("link", "promote", "old", "--topic", "shop.a")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "shop.a")
         for name in "a", "p":
             old.command("delete", "grant", name)
         old.command("delete", "quota", "lake")
@@ -170,7 +170,7 @@ def test_imported_grants_are_replaced_and_owners_are_restored() -> None:
         assert "ACLs (1) stay behind" in plan and "the quota of user lake" in plan, plan
         n.command("link", "import", "old")
         await_copied(n, "shop.a", 1)
-        n.command("link", "promote", "old", "--topic", "shop.a")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "shop.a")
         assert can(n, "alice", "read", "shop.later")
 
         n.link(old, ["shop.*"], follow=["acls", "quotas"])
@@ -250,7 +250,7 @@ def test_schemas_arrive_before_their_records() -> None:
         assert catalogue_version(n) == version
 
         register(old, "last", '"long"')
-        n.command("link", "promote", "old", "--topic", "orders")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "orders")
         assert versions(n, "last") == [1] and n.link_status()["rules"]["schemas"]["finished"]
 
 

@@ -130,7 +130,7 @@ def test_long_exclude_and_start():
         assert offsets(n, "some.log") == [4, 5]
         n.command("link", "resync", "old", "--topic", "some.log", "--save", str(Path(n.base, "saved")))
         n.await_copy(source, "some.log")
-        n.command("link", "promote", "old", "--topic", "some.old")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "some.old")
 
 
 @suite("soak")
@@ -153,7 +153,7 @@ def test_long_groups_of_other_topics_are_not_polled():
         there.commit("other-1", "idle.linked", 0, 4)
         node.wait(lambda: n.position("new", "idle.linked") == 3 and n.position("other-1", "idle.linked") == 4, 120)
         there.commit("other-2", "idle.linked", 0, 5)
-        n.command("link", "promote", "old", "--topic", "idle.linked")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "idle.linked")
         assert n.position("other-2", "idle.linked") == 5
         n.link(source, ["idle.*"])
         node.wait(lambda: n.position("other-0", "idle.later") == 2)
@@ -183,7 +183,7 @@ def test_long_a_member_without_a_commit_counts_on_any_node():
             c.link(source, ["*"])
             c.await_state("read", "stopped", "link.expired")
         c.await_copy(source, "unread")
-        c.command("link", "promote", "old", "--topic", "unread")
+        c.command("link", "promote", "old", "--accept", "source-writable", "--topic", "unread")
         assert c.topic_status("unread")["gaps"]["offsets"] == 3
 
 

@@ -89,18 +89,18 @@ def test_a_healthy_link(source: LinkNode, n: LinkNode) -> None:
     writ(n, "link", "secret", "well", code=2)
     writ(n, "link", "promote", "well", code=2)
     writ(n, "link", "resync", "well", code=2)
-    assert "matches other" in writ(n, "link", "promote", "well", "--topic", "other", code=1)
+    assert "matches other" in writ(n, "link", "promote", "well", "--accept", "source-writable", "--topic", "other", code=1)
     assert "only a promoted" in writ(n, "link", "revert", "well", "--topic", "well.t", "--dry-run", code=1)
     assert "has been promoted" in writ(n, "link", "revert", "well", "--topic", "*", code=1)
-    assert "well.t" in writ(n, "link", "promote", "well", "--topic", "*", "--dry-run")
+    assert "well.t" in writ(n, "link", "promote", "well", "--accept", "source-writable", "--topic", "*", "--dry-run")
     assert topic(n, "well.t")["state"] == "following"
 
 
 def test_promotion_and_late_writes(source: LinkNode, n: LinkNode) -> None:
     follow(source, n, "late", "late.t")
-    assert "given up" in writ(n, "link", "promote", "late", "--topic", "*", "--timeout", "1s", code=1)  # it takes 2 s
+    assert "given up" in writ(n, "link", "promote", "late", "--accept", "source-writable", "--topic", "*", "--timeout", "1s", code=1)  # it takes 2 s
     for _ in range(2):
-        assert json.loads(writ(n, "link", "promote", "late", "--topic", "*", "-o", "json"))[0]["state"] == "promoted"
+        assert json.loads(writ(n, "link", "promote", "late", "--accept", "source-writable", "--topic", "*", "-o", "json"))[0]["state"] == "promoted"
     source.produce("late.t", ["c"])
     wait(lambda: "1 promoted topic" in alarms(n, "late"))
     assert 'writ_link_topic_fault{link="late",topic="late.t",code="link.written"} 1' in metrics(n)
@@ -112,7 +112,7 @@ def test_promotion_and_late_writes(source: LinkNode, n: LinkNode) -> None:
 
 def test_what_a_revert_leaves_behind(source: LinkNode, n: LinkNode) -> None:
     follow(source, n, "back", "back.t", "back.app-counts-changelog")
-    writ(n, "link", "promote", "back", "--topic", "*", "--timeout", "2m")
+    writ(n, "link", "promote", "back", "--accept", "source-writable", "--topic", "*", "--timeout", "2m")
     revert = ("link", "revert", "back", "--topic", "back.*", "--topic", "*")
     for group in ("back-selected", "back-other"):
         commit(n, group, "back.t", 1)
@@ -134,7 +134,7 @@ def test_what_a_revert_leaves_behind(source: LinkNode, n: LinkNode) -> None:
     writ(n, "delete", "link", "back")
     n.change("PUT", "/v1/links/back", document, (201,))
     wait(lambda: "link.taken" in str(status(n, "back")), seen=lambda: status(n, "back"))
-    assert "earlier link" in writ(n, "link", "promote", "back", "--topic", "*", code=1)
+    assert "earlier link" in writ(n, "link", "promote", "back", "--accept", "source-writable", "--topic", "*", code=1)
     writ(n, "delete", "topic", "back.t", "--now", "--accept", "loses-records")
     wait(lambda: topic(n, "back.t")["lag_records"] == 0, seen=lambda: status(n, "back"))
 
@@ -145,7 +145,7 @@ def test_a_promotion_that_waits(source: LinkNode, n: LinkNode) -> None:
     with Client(source) as client, ThreadPoolExecutor() as pool:
         unfinished = Transactions(client, "slow")
         unfinished.offset("app", "slow.t", 2)
-        promotion = pool.submit(writ, n, "link", "promote", "slow", "--topic", "*", "--timeout", "90s", code=1)
+        promotion = pool.submit(writ, n, "link", "promote", "slow", "--accept", "source-writable", "--topic", "*", "--timeout", "90s", code=1)
         wait(lambda: topic(n, "slow.t")["state"] != "following")
         source.produce("slow.new", ["a"])
         wait(lambda: "slow.new" in str(status(n, "slow")))
@@ -164,7 +164,7 @@ def test_a_promotion_needs_the_settings() -> None:
         grant = {"kind": "Grant", "name": "copy", "principals": ["anonymous"], "topics": ["*"], "operations": ["read"]}
         source.command("apply", "-f", "-", stdin=json.dumps(grant))
         writ(source, "access", "on", "--accept", "no-administrator")
-        n.change("POST", "/v1/links/old/promote", {"topics": ["*"]})
+        n.change("POST", "/v1/links/old/promote", {"accept": ["source-writable"], "topics": ["*"]})
         wait(lambda: "DescribeConfigs" in str(topic(n, "old.t")["waiting"]), seen=lambda: status(n, "old"))
         assert topic(n, "old.t")["state"] == "promoting"
 
@@ -175,7 +175,7 @@ def test_a_topic_that_cannot_be_linked(source: LinkNode, n: LinkNode) -> None:
     follow(source, n, "own", "own.u")
     wait(lambda: topic(n, "own.t")["state"] == "absent")
     assert status(n, "own")["lag_records"] is None
-    assert "own.t is not being copied" in writ(n, "link", "promote", "own", "--topic", "*", code=1)
+    assert "own.t is not being copied" in writ(n, "link", "promote", "own", "--accept", "source-writable", "--topic", "*", code=1)
 
 
 def test_resync(source: LinkNode, n: LinkNode) -> None:

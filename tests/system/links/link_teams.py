@@ -37,7 +37,7 @@ def shared() -> Iterator[LinkNode]:
         n.new_topic("shop.older")
         n.link(source, ["shop.keyed", "shop.app-*", "hr.*", "shop_payroll"], registry=source.me["admin"], follow=["schemas"])
         n.await_copy(source, "shop.keyed")
-        n.command("link", "promote", "old", "--topic", "shop.app-*")
+        n.command("link", "promote", "old", "--accept", "source-writable", "--topic", "shop.app-*")
         set_up(n, "ada sam eve app", admins("ada"), team("shop", "sam"), team("other", "eve"), policy("shop.", owner="shop", governance="optional"))
         yield n
 

@@ -477,6 +477,23 @@ def test_an_erasure_that_no_standby_confirms() -> set[str]:
 
 
 @suite("soak")
+@needs("prometheus")
+@fires("WritErasureAwaitsBackup")
+def test_an_erasure_that_a_backup_has_not_applied() -> set[str]:
+    with Clocks(*settings()) as n, watch(n) as p:
+        declare(n, topic("t"))
+        n.produce("t", ["v"])
+        writ(n, "backup", f"{n.base}/b", "--topic", "t")
+        writ(n, "erase", "t", "--partition", "0", "--offsets", "0", "--accept", "loses-records")
+        p.scrape()
+        p.fire("WritErasureAwaitsBackup", by=lambda: n.set(27 * 3600, 1))
+        assert "erasure 1 has been waiting for more than 26 hours for the backup" in writ(n, "status")
+        writ(n, "erase", "give-up", f"{n.base}/b")
+        p.end("WritErasureAwaitsBackup")
+        return p.fired
+
+
+@suite("soak")
 @fires("WritCataloguesDiffer", "WritRulesBehind", "WritThreadSaturated")
 def test_faults_that_need_a_bug() -> set[str]:
     """No action of a test causes these, so one value of a real node's metrics is replaced."""
@@ -663,7 +680,7 @@ def test_cluster_loses_records() -> set[str]:
 def test_links() -> set[str]:
     with LinkNode() as source, LinkNode() as n, watch(n) as p:
         link_status.follow(source, n, "old", "old.a", "old.b", "old.c")
-        link_status.writ(n, "link", "promote", "old", "--topic", "old.a")
+        link_status.writ(n, "link", "promote", "old", "--accept", "source-writable", "--topic", "old.a")
         p.scrape()
         p.fire("WritLinkSourceWritten", by=lambda: source.produce("old.a", ["late"]))
         p.fire("WritLinkTopicStopped", by=lambda: link_status.recreate(source, "old.b", ["new"]))

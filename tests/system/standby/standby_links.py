@@ -22,7 +22,7 @@ def migrate_across(change_roles):
         a.link(source, ["*"])
         for topic in topics:
             a.await_records(source, topic)
-        a.command("link", "promote", "old", "--topic", "promoted")
+        a.command("link", "promote", "old", "--accept", "source-writable", "--topic", "promoted")
         a.produce("promoted", ["2"])
         for topic in topics:
             b.await_records(a, topic)
@@ -33,7 +33,7 @@ def migrate_across(change_roles):
             node.wait(lambda: "link.other-cluster" in str(status(b)), 60, lambda: status(b))
         b.link(source, ["*"])
         source.produce("following", ["2"])
-        b.command("link", "promote", "old", "--topic", "following")
+        b.command("link", "promote", "old", "--accept", "source-writable", "--topic", "following")
         b.produce("following", ["3"])
         assert b.consume("following") == ["1", "2", "3"]
         b.command("link", "revert", "old", "--topic", "promoted")

@@ -95,9 +95,10 @@ static void command(struct world *w, enum link_action what, const char *pattern,
                     const char *outcome)
 {
     struct request *r = action(w, what, "");
-    struct slice topic = slice_str(pattern), guard = SLICE_LIT("loses-records");
+    struct slice topic = slice_str(pattern),
+                 guard[] = {SLICE_LIT("source-writable"), SLICE_LIT("loses-records")};
     r->link.patterns = (struct name_list){&topic, 1};
-    r->accept = (struct name_list){&guard, accepts};
+    r->accept = (struct name_list){guard, 1 + (size_t)accepts};
     send(w, r, outcome);
 }
 
@@ -329,7 +330,10 @@ static void test_handover(void **state)
     supervise(&w, LINK_FOLLOWING, LINK_CAUSE_NONE, LINK_DENIAL_ABSENT, "changed");
 
     /* After a plain promotion, late records prevent a revert unless it merges. */
-    hand_over(&w, LINK_PROMOTE, none, false, "changed");
+    hand_over(&w, LINK_PROMOTE, none, false, "source-writable");
+    hand_over(&w, LINK_PROMOTE, (struct link_handover){.quiet_ms = 5000}, false, "source-writable");
+    command(&w, LINK_PROMOTE, "t", false, "changed");
+    assert_false(topic_of(&w)->link->status.handover.denies_writes);
     supervise(&w, LINK_SEALED, LINK_CAUSE_NONE, LINK_DENIAL_ABSENT, "changed");
     supervise(&w, LINK_PROMOTED, LINK_CAUSE_WRITTEN, LINK_DENIAL_ABSENT, "changed");
     hand_over(&w, LINK_REVERT, none, false, "link.state");
