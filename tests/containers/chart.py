@@ -140,6 +140,7 @@ def hook_before_the_installation(r):
 
 def first_start(r):
     r.helm()
+    wait("the formation record", lambda: r.cluster_id() in str(r.k8s.api("GET", f"{NAMESPACE}/configmaps/writ-formed")))
     assert {i: (n["role"], n["rack"]) for i, n in r.nodes().items()} == {i + 1: ("voter", f"zone-{i}") for i in range(3)}
     partitions = json.loads(run(*r.kcat, "-L", "-J", "-t", "orders").stdout)["topics"][0]["partitions"]
     assert [len(p["replicas"]) for p in partitions] == [3] * 6
@@ -154,7 +155,7 @@ def first_start(r):
 def scale_up_and_down(r):
     pods = [r.pod(i) for i in range(3)]
     with r.load():
-        r.helm(replicas=4, formCluster="off")
+        r.helm(replicas=4)
         wait("replicas on the new node", lambda: r.nodes()[4]["replicas"] > 0)
         # The topic needs three nodes. One of the two surplus nodes could leave, but neither may.
         failed = run("helm", "upgrade", "writ", r.chart, "-n", "shop", "--reuse-values", "--set", "replicas=2", check=False)
@@ -219,6 +220,8 @@ def two_lost_volumes(r):
     for pod in old:
         pod.delete()
     wait("the nodes", lambda: all(r.pod(i) not in old and r.pod(i).ready for i in range(3)))
+    r.writ("restore", "--give-up")
+    r.writ("restore", "--open")
     r.writ("node", "promote", "2")
     wait("three voters", lambda: [r.nodes()[i]["role"] for i in (1, 2, 3)] == ["voter"] * 3)
     assert {r.cluster_id(i) for i in range(3)} == {first}
@@ -228,7 +231,7 @@ def two_lost_volumes(r):
 def all_volumes_lost(r):
     first = r.cluster_id()
     r.lose(0, 1, 2)
-    r.says(0, "forbids a new cluster")
+    r.says(0, f"cluster {first} was formed before")
     old = [r.pod(i) for i in range(3)]
     r.helm(settle=False, formCluster="restore")
     for pod in old:
@@ -248,7 +251,7 @@ def tls_and_access_from_outside(r):
         name: base64.b64encode(path.read_bytes()).decode() for name, path in (("tls.crt", crt), ("ca.crt", crt), ("tls.key", key))}})
     r.k8s.outside = {f"writ-{i}.example.com": f"writ-{i}" for i in range(3)}
     old = [r.pod(i) for i in range(3)]
-    r.helm(tls={"secretName": "tls"}, external={"enabled": True, "domain": "example.com"}, formCluster="off", contracts={},
+    r.helm(tls={"secretName": "tls"}, external={"enabled": True, "domain": "example.com"}, formCluster="on", contracts={},
            backup={**r.values["backup"], "location": "/backup/writ2"})
     assert [pod.exits for pod in old] == [[0]] * 3
     r.kcat = ["kcat", "-b", f"{SERVICE}:9093", "-X", "security.protocol=ssl", "-X", f"ssl.ca.location={crt}"]
@@ -274,6 +277,7 @@ def reinstall(r):
 def one_pod_to_five_and_back(r):
     r.uninstall()
     r.delete_claims(0, 1, 2)
+    r.k8s.api("DELETE", f"{NAMESPACE}/configmaps/writ-formed")
     r.kcat, r.sent = ["kcat", "-b", f"{SERVICE}:9092"], 0
     single = CONTRACTS["orders.yaml"].replace("replicas: 3\nmin_insync_replicas: 2", "replicas: 1")
     r.values = {"production": False, "contracts": {"files": {**CONTRACTS, "orders.yaml": single}}, "settings": {"rebalance-after": "2s"}}

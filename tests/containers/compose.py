@@ -101,6 +101,10 @@ def one_node():
     assert "at writ:9092" in run("kcat", "-L", "-b", f"{address(container('writ'))}:9092").stdout
     compose("exec", "-T", "writ", "writ", "status", "--data", "/var/lib/writ")
     stop(container("writ"))
+    run("podman", "rm", container("writ"))
+    run("podman", "volume", "rm", "writ_data")
+    compose("up", "-d", "--no-build")
+    await_log(container("writ"), "was formed before")
 
 
 def lose_volume(number):
@@ -121,6 +125,11 @@ def three_nodes():
     compose("--profile", "cluster", "down")
     up(*NODES)
     assert_records(CLUSTER, 200)
+    for number in 1, 2, 3:
+        lose_volume(number)
+    compose("up", "-d", "--no-build", *NODES)
+    for service in NODES:
+        await_log(container(service), "was formed before")
 
 
 def address(name):

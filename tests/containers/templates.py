@@ -88,7 +88,7 @@ def check_unusual_values(chart):
     assert (claim["kind"], claim["spec"]["storageClassName"]) == ("PersistentVolumeClaim", "")
     assert claim["spec"]["resources"]["requests"]["storage"] == 10 << 30
     pods = [o["spec"]["template"]["metadata"] for (kind, _), o in objects.items() if kind == "Job"]
-    assert [(pod["labels"]["sidecar.istio.io/inject"], pod["annotations"]) for pod in pods] == [("false", {"a": "b"})] * 3
+    assert [(pod["labels"]["sidecar.istio.io/inject"], pod["annotations"]) for pod in pods] == [("false", {"a": "b"})] * 4
 
 
 def check_restarts(chart):

@@ -150,7 +150,15 @@ static void tiered_open(struct cluster *c)
 static void tiered_configure(struct cluster *c, struct broker_config *config,
                              struct store_config *store)
 {
-    config->tier = c->tiered->config;
+    struct tiered *all = c->tiered;
+    size_t at = (size_t)config->node_id - 1;
+    uint64_t start = ++all->starts[at];
+    config->tier = all->config;
+    config->tier.directory = 1;
+    config->tier.run = all->run[at];
+    config->tier.runs_n = start < TIERED_RUNS ? start : TIERED_RUNS;
+    for (size_t i = 0; i < config->tier.runs_n; i++)
+        all->run[at][i] = start - (config->tier.runs_n - 1 - i);
     store->segment_bytes = c->tiered->segment_bytes;
 }
 

@@ -101,8 +101,12 @@ struct tiered_writer {
     int32_t sequence;
 };
 
+enum { TIERED_RUNS = 256 };
+
 struct tiered {
     struct tier_config config;
+    /* Each node's latest runs, for the store's lease. A run is the number of its start. */
+    uint64_t run[CLUSTER_NODES_MAX][TIERED_RUNS], starts[CLUSTER_NODES_MAX];
     uint64_t segment_bytes;
     int64_t rest_from_us, rest_until_us;
     struct bucket store;

@@ -88,14 +88,16 @@ def test_a_refill_leaves_out_what_was_cut_after_the_backup() -> None:
         for topic in topics:
             writ("topic", "cut", topic, "--partition", str(lost[topic]), "--before", "6", "--accept", "loses-records", "--data", data)
         c.call("kill", "1", "2", "3")
-        writ("recover", "--data", data, "--await-restore", "--accept", "loses-records")
+        writ("recover", "--data", data, "--accept", "loses-records")
         c.call("start", "1")
         wait(lambda: c.call("status") and c.node(1)["state"] == "up", 120)
+        early = writ("restore", "--open", "--data", data, check=False)
+        assert early.returncode == 1 and "If the backup is gone, run writ restore --give-up" in early.stderr, early
         deletion = f"Would delete the records of {TOPIC}/{lost[TOPIC]} before offset 6"
         assert deletion in writ("restore", where, "--beside", "--dry-run", "--data", data).stdout
         assert "Would delete" not in writ("restore", where, "--beside", "--dry-run", "--with-cut", "--data", data).stdout
         writ("restore", where, "--beside", "--topic", "shop.undone", "--with-cut", "--data", data)
-        writ("restore", where, "--beside", "--data", data)
+        restore(c, where, "--beside")
         c.produce(TOPIC, lines(range(10, 12)), "-p", str(lost[TOPIC]))
         assert c.consume(TOPIC, lost[TOPIC]) == lines(range(6, 12))
         assert c.consume("shop.undone", lost["shop.undone"]) == lines(range(10))
@@ -113,18 +115,18 @@ def test_a_survivor_that_failed_first_is_held_too() -> None:
         writ("delete", "topic", "shop.gone", "--now", "--accept", "loses-records", "--data", c.node(2)["data"])
         writ("backup", where, "--data", c.node(2)["data"])
         c.call("kill", "2", "3")
-        writ("recover", "--data", data, "--await-restore", "--accept", "loses-records")
+        writ("recover", "--data", data, "--accept", "loses-records")
         c.call("start", "1")
         wait(lambda: c.call("status") and c.node(1)["state"] == "up" and c.leaders(TOPIC) == [1], 120)
         assert c.produce(TOPIC, lines(range(1)), "-b", c.node(1)["kafka"], "-X", "message.timeout.ms=1000", check=False).returncode != 0
-        done = writ("restore", where, "--beside", "--data", data)
+        done = restore(c, where, "--beside")
         assert "no records to refill shop.gone" in done.stderr and "still open" not in done.stderr, done
         c.produce(TOPIC, lines(range(10, 15)))
         assert c.consume(TOPIC) == lines(range(15))
 
 
 def test_after_a_recovery_from_an_outdated_survivor() -> None:
-    """Producers take the saved offsets. The restore says so, and a new backup is whole."""
+    """The cluster is opened without a refill, and producers take the saved offsets. The restore says so, and a new backup is whole."""
     with EventsCluster() as c:
         c.make_topic(TOPIC, partitions=1, replicas=3, min_insync_replicas=1)
         old, new, data = f"{c.base}/old", f"{c.base}/new", c.node(1)["data"]
@@ -134,12 +136,30 @@ def test_after_a_recovery_from_an_outdated_survivor() -> None:
         writ("backup", old, "--data", c.node(2)["data"])
         c.call("kill", "2", "3")
         writ("recover", "--data", data, "--accept", "loses-records")
-        c.call("start", "1", "--wait")
+        c.call("start", "1")
+        wait(lambda: writ("restore", "--open", "--data", data, check=False).returncode == 0)  # the survivor knows no backup
         c.produce(TOPIC, lines(range(100, 110)))
         done = writ("restore", old, "--beside", "--data", data, check=False)
         assert done.returncode == 1 and f"Left as it is: {TOPIC}/0" in done.stderr, done
         wait(lambda: writ("backup", new, "--data", data, check=False).returncode == 0)
         writ("backup", new, "--verify")
+
+
+def test_a_recovery_whose_backup_is_gone() -> None:
+    with EventsCluster() as c:
+        c.make_topic(TOPIC, partitions=1, replicas=3, min_insync_replicas=1)
+        data = c.node(1)["data"]
+        c.produce(TOPIC, lines(range(5)), "-X", "enable.idempotence=true")
+        backup(c, f"{c.base}/b")
+        c.call("term", "1")
+        c.call("kill", "2", "3")
+        assert "--give-up" in writ("recover", "--data", data, "--accept", "loses-records").stderr
+        c.call("start", "1")
+        wait(lambda: "refill the partitions" in writ("restore", "--open", "--data", data, check=False).stderr)
+        writ("restore", "--give-up", "--data", data)
+        writ("restore", "--open", "--data", data)
+        c.produce(TOPIC, lines(range(5, 10)))
+        assert c.consume(TOPIC) == lines(range(10))
 
 
 def refill_after_a_missed_cut(cleanup: str, before: int) -> None:
@@ -156,11 +176,11 @@ def refill_after_a_missed_cut(cleanup: str, before: int) -> None:
         wait(lambda: writ("backup", where, "--data", c.node(2)["data"], check=False).returncode == 0
              and json_of(where)["topics"][0]["partitions"][0]["start"] == before)
         c.call("kill", "2", "3")
-        writ("recover", "--data", data, "--accept", "loses-records", "--await-restore")
+        writ("recover", "--data", data, "--accept", "loses-records")
         c.call("start", "1")
         wait(lambda: f"Would delete the records of {TOPIC}/0 before offset {before}"
              in writ("restore", where, "--beside", "--dry-run", "--data", data, check=False).stdout)
-        writ("restore", where, "--beside", "--data", data)
+        restore(c, where, "--beside")
         assert c.consume(TOPIC, 0) == lines(range(before, 10))
 
 

@@ -52,7 +52,7 @@ def test_recovery_keeps_what_any_pod_holds() -> None:
         output = typed(f"{KUBECTL}{collect}{preview}echo accepting\n{accept}", f"{c.base}/files", PODS=c.base)
         before, after = output.split("accepting\n")
         assert before.count("nothing was changed") == 2 and "no replica survives" in before, output
-        assert "--await-restore" in before, output
+        assert "writ restore --beside" in before, output
         assert after.count("is recovered") == 2, output
         c.call("start", "3", "4")
         wait(lambda: all(record in c.sh(3, "writ read t --from start", None) for record in kept))

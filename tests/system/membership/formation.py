@@ -49,7 +49,7 @@ class Named:
         i = ("kafka", "admin", "peer", "replica", "formation").index(listener)
         return f"127.0.0.1:{self.stems[n][i // 3]}{i % 3 + 1}"
 
-    def start(self, n, **settings):
+    def start(self, n, *flags, **settings):
         settings = {"data": f"{self.base}/{n}", "node": str(n), "governance": "optional", "port": "tcp://10.0.0.1:9092",
                     "cluster_nodes": ",".join(self.address(k, "formation") for k in (1, 2, 3)),
                     "cluster_secret_file": f"{self.base}/secret", "admin_token_file": f"{self.base}/token",
@@ -58,7 +58,7 @@ class Named:
                     **settings}
         with open(f"{self.base}/{n}.log", "w", encoding="utf-8") as log:
             self.process[n] = subprocess.Popen(
-                [BINARY, "serve"], stderr=log, env={**os.environ, **{f"WRIT_{k.upper()}": v for k, v in settings.items()}})
+                [BINARY, "serve", *flags], stderr=log, env={**os.environ, **{f"WRIT_{k.upper()}": v for k, v in settings.items()}})
 
     def start_twin(self, n, twin, **settings):
         """Another process with the ID of node n and an empty data directory. It listens on the ports of node `twin`."""
@@ -159,7 +159,7 @@ def test_lost_volumes():
         c.start(3, form_cluster="off")
         c.waits(1, "on node 3 forbids a new cluster")
         c.kill(3)
-        c.start(3)
+        c.start(3, form_cluster="restore")
         assert c.cluster_of(1, 2, 3) != first
         wait(lambda: "being restored" in str(c.get(1, "/readyz")), PATIENCE_S)
 

@@ -65,11 +65,13 @@ def await_ready(c: TierCluster, *numbers: int) -> None:
     node.wait(lambda: c.call("status") and all(c.node(number)["state"] == "up" for number in numbers), 120)
 
 
-def recover(c: TierCluster, *options: str) -> None:
+def recover(c: TierCluster, *options: str, opens: bool = True) -> None:
     """Node 1 is the only survivor."""
     c.writ("recover", "--accept", "loses-records", *options, at=1)
     c.call("start", "1")
     await_ready(c, 1)
+    if opens:
+        c.writ("restore", "--open", at=1)
 
 
 @suite("soak")
@@ -171,8 +173,9 @@ def test_a_refill_replaces_the_end_of_a_diverged_log() -> None:
         replace_first_leader(c)
         c.writ("backup", saved, at=2)
         c.call("kill", "2", "3")
-        recover(c, "--await-restore", *tier_options(c))
+        recover(c, *tier_options(c), opens=False)
         c.writ("restore", saved, "--beside", at=1)
+        c.writ("restore", "--open", at=1)
         c.produce(TOPIC, lines(range(20, 30)))
         assert c.numbers(TOPIC) == list(range(30))
         assert [change["offset"] for change in c.partition(TOPIC)["history"]] == [20]
@@ -201,10 +204,11 @@ def test_a_refill_passes_over_a_compacted_tail() -> None:
             put(partition, list(range(2, 10)))
         c.writ("backup", saved, at=2)
         c.call("kill", "2", "3")
-        recover(c, "--await-restore")
+        recover(c, opens=False)
         before = [change["offset"] for change in c.partition(TOPIC)["history"]]
         done = c.writ("restore", saved, "--beside", at=1, check=False)
         assert done.returncode == 1 and f"Cannot replace offsets 2-4 of {TOPIC}/0" in done.stderr, done.stderr
+        c.writ("restore", "--open", at=1)
         assert c.numbers(TOPIC, "-p", "0") == [0, 1, 100, 119] and c.numbers(TOPIC, "-p", "1") == list(range(2, 10))
         assert [change["offset"] for change in c.partition(TOPIC)["history"]] == before
         survivor = f"{c.base}/survivor"

@@ -26,6 +26,7 @@ struct scene {
     struct sim_store store;
     struct world *w;
     uint64_t conn;
+    uint64_t run[2]; /* of the data directory, if the scene has a lease */
 };
 
 static void set_local_bytes(struct scene *s, const char *bytes)
@@ -41,7 +42,7 @@ static void set_local_bytes(struct scene *s, const char *bytes)
     mem_free(result);
 }
 
-static int scene_open_with(void **state, uint64_t cache_bytes)
+static int scene_open_with(void **state, uint64_t cache_bytes, bool has_lease)
 {
     struct scene *s = *state = MEM_NEW(struct scene);
     s->w = world_new(&(struct world_options){.seed = 1,
@@ -49,6 +50,9 @@ static int scene_open_with(void **state, uint64_t cache_bytes)
                                              .segment_bytes = 1024,
                                              .tier_store = &s->store,
                                              .tier = {.cache_bytes = cache_bytes,
+                                                      .directory = has_lease,
+                                                      .run = s->run,
+                                                      .runs_n = has_lease ? 2 : 0,
                                                       .piece_bytes = 500,
                                                       .page_entries = 3,
                                                       .upload_after_ms = 1000,
@@ -63,12 +67,17 @@ static int scene_open_with(void **state, uint64_t cache_bytes)
 
 static int scene_open(void **state)
 {
-    return scene_open_with(state, 0);
+    return scene_open_with(state, 0, false);
 }
 
 static int scene_open_small_cache(void **state)
 {
-    return scene_open_with(state, 4000);
+    return scene_open_with(state, 4000, false);
+}
+
+static int scene_open_with_lease(void **state)
+{
+    return scene_open_with(state, 0, true);
 }
 
 static int scene_close(void **state)
@@ -288,6 +297,83 @@ static void test_nothing_is_deleted_from_a_store_that_a_twin_uses(void **state)
     restart(s);
     world_run_ms(s->w, 4 * SETTLE_MS);
     assert_null(first_file(s, orphan));
+    buf_unref(body);
+}
+
+/* Starts the node on a data directory that knows these two runs. */
+static void restart_as(struct scene *s, uint64_t previous, uint64_t current)
+{
+    s->run[0] = previous;
+    s->run[1] = current;
+    restart(s);
+}
+
+/* Stores an object that the node's manifest does not have. */
+static void put_orphan(struct scene *s, char name[TIER_NAME_MAX])
+{
+    struct buf *body = buf_from("x", 1);
+    (void)snprintf(name, TIER_NAME_MAX, "%s", first_file(s, "/data/")->name);
+    name[strlen(name) - 1] = name[strlen(name) - 1] == '0' ? '1' : '0';
+    sim_store_put(&s->store, name, body);
+    buf_unref(body);
+}
+
+static void expect_no_deletion(struct scene *s, const char *orphan)
+{
+    char text[1000];
+    world_run_ms(s->w, 12 * SETTLE_MS);
+    assert_non_null(first_file(s, orphan));
+    assert_true(first_alarm(tier_store_alarm, world_broker(s->w), text, sizeof text));
+    assert_non_null(strstr(text, "/probe/"));
+}
+
+/* The snapshot is from run 0. The original has had run 1 since, and is stopped. */
+static void test_a_copy_cannot_take_the_lease(void **state)
+{
+    struct scene *s = *state;
+    char orphan[TIER_NAME_MAX];
+    fill(s);
+    restart_as(s, 0, 1);
+    put_orphan(s, orphan);
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    assert_true(!first_file(s, orphan) && !first_file(s, "/probe/run-1-1-0"));
+
+    restart_as(s, 0, 2);
+    put_orphan(s, orphan);
+    expect_no_deletion(s, orphan);
+    restart_as(s, 2, 3);
+    expect_no_deletion(s, orphan);
+    expect_all(s);
+
+    restart_as(s, 1, 4); /* the original */
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    assert_true(!first_file(s, orphan) && !first_file(s, "/probe/copy-") && !has_alarm(s));
+
+    restart_as(s, 3, 5);
+    put_orphan(s, orphan);
+    expect_no_deletion(s, orphan);
+    lose_files(s, "/probe/"); /* an operator gives the store to the copy */
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    assert_true(!first_file(s, orphan) && !has_alarm(s));
+}
+
+/* The original is still in the run of the snapshot, and has the same addresses as the copy. */
+static void test_a_copy_remembers_a_running_original(void **state)
+{
+    struct scene *s = *state;
+    char lease[TIER_NAME_MAX], orphan[TIER_NAME_MAX];
+    struct buf *body = buf_from("x", 1);
+    fill(s);
+    (void)snprintf(lease, sizeof lease, "%s", first_file(s, "/probe/run-")->name);
+    restart_as(s, 0, 1);
+    put_orphan(s, orphan);
+    for (int i = 0; i < 20; i++) {
+        sim_store_put(&s->store, lease, body);
+        world_run_ms(s->w, 1000);
+    }
+    world_run_ms(s->w, 4 * SETTLE_MS); /* the original is stopped */
+    restart_as(s, 1, 2);
+    expect_no_deletion(s, orphan);
     buf_unref(body);
 }
 
@@ -688,6 +774,10 @@ int main(void)
         SCENE(test_a_store_that_is_gone_is_no_damage),
         SCENE(test_known_damage_outlasts_a_missing_marker),
         SCENE(test_nothing_is_deleted_from_a_store_that_a_twin_uses),
+        cmocka_unit_test_setup_teardown(test_a_copy_cannot_take_the_lease, scene_open_with_lease,
+                                        scene_close),
+        cmocka_unit_test_setup_teardown(test_a_copy_remembers_a_running_original,
+                                        scene_open_with_lease, scene_close),
         SCENE(test_an_upload_is_final_before_its_commit),
         SCENE(test_a_second_copy_checks_earlier_revocations),
         SCENE(test_a_new_leader_cuts_a_tier_with_revoked_commits),
