@@ -303,10 +303,11 @@ def test_long_a_restore_keeps_the_pseudonyms() -> None:
         token = old.command("token", "add", "ada", "--role", "administrator").stdout.strip()
         assert old.events("POST", "/v1/personal/secret/export", {"key": "0" * 64}, token=token, admin=True).status == 403
 
-        assert "add --secrets" in new.command("restore", place).stderr
+        assert "add --secrets" in new.command("restore", place, code=1).stderr
+        new.command("restore", place, "--accept", "changes-pseudonyms")
         new.command("restore", "--open")
         assert read(new, "shop.t")[0]["key"] not in (pseudonym, MAIL)
-        assert "will differ" in new.command("restore", place, "--beside").stderr
+        assert "would differ" in new.command("restore", place, "--beside", code=1).stderr
         assert "--replace-secret" in new.command("restore", place, "--beside", *secrets, code=1).stderr
         new.command("restore", place, "--beside", "--replace-secret", *secrets)
         assert "will differ" not in new.command("restore", place, "--beside").stderr
