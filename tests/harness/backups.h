@@ -138,6 +138,7 @@ struct erased_note {
     int32_t partition;
     int64_t first, last, min_ms, max_ms;
     int32_t epoch;
+    int64_t sequence; /* of its step at that site */
     int site;
     uint64_t version; /* of that site's catalogue, which has it from then on at the latest */
 };

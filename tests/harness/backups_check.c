@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "broker/partitions/transactions/stable.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/restore/backup_locations.h"
 #include "cli/internal.h"
 #include "commands/backup/backup.h"
 #include "harness/sim_admin.h"
@@ -70,6 +71,7 @@ static void note_ranges(const struct cluster *c, uint64_t version, const struct 
                                                                     .min_ms = r->min_timestamp,
                                                                     .max_ms = r->max_timestamp,
                                                                     .epoch = r->leader_epoch,
+                                                                    .sequence = r->sequence,
                                                                     .site = c->site,
                                                                     .version = version};
     }
@@ -207,6 +209,41 @@ static void check_erased(struct cluster *c, const struct run_start *start, const
     records_free(&files);
 }
 
+/* The sequence up to which no erasure of the cluster waits for the location. INT64_MAX: the cluster
+ * does not know it. 0: another site has recorded it. */
+static int64_t unawaited_sequence(const struct cluster *c, const char *location)
+{
+    const struct view *v = catalogue_view(c->truth);
+    int64_t sequence = INT64_MAX;
+    size_t n;
+    const struct backup_location *all = view_backup_locations(v, &n);
+    for (size_t i = 0; i < n; i++)
+        if (!all[i].is_given_up && slice_eq_str(all[i].path, location))
+            sequence =
+                min_i64(sequence, slice_eq(all[i].cluster_id, v->cluster_id) ? all[i].sequence : 0);
+    view_unref(v);
+    return sequence;
+}
+
+/* 166, also after a run that was killed. A report can be lost, and a store that misbehaves can keep
+ * or bring back files. */
+static void check_awaited(struct cluster *c, const char *location)
+{
+    const struct backup_store *store = process_self()->store;
+    struct record_set files = {0};
+    int64_t sequence = unawaited_sequence(c, location);
+    if (backups->erased_n > 0 && sequence != INT64_MAX && store->rollbacks == 0)
+        records_of_files(&store->objects, location, &files);
+    EACH_RECORD(r, &files)
+    {
+        for (const struct erased_note *e = backups->erased; e < backups->erased + backups->erased_n;
+             e++)
+            if (e->site == c->site && e->sequence <= sequence && note_covers(e, r))
+                records_violation(c, r, "no erasure waits for a backup that has the erased record");
+    }
+    records_free(&files);
+}
+
 /* 160: a record leaves the backups only if the cluster has it, or has removed it on purpose. */
 static void check_kept(struct cluster *c, const struct record_set *before,
                        const struct record_set *after, const struct record_set *held)
@@ -244,6 +281,8 @@ int backups_run_job(const char *location, const char *options)
         check_saved(p->c, start, &held, &saved);
         check_erased(p->c, start, location);
     }
+    if (is_of_history(p->c))
+        check_awaited(p->c, location);
     records_free(&store->kept);
     store->kept = all;
     records_free(&saved);

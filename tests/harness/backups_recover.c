@@ -360,6 +360,17 @@ static void produce_everywhere(struct cluster *c)
     view_unref(v);
 }
 
+/* 182. The operator tries to open the cluster at once, which must not let producers take the saved
+ * offsets. */
+static void try_to_open(struct cluster *c)
+{
+    const struct view *v = catalogue_view(c->truth);
+    if (v->hold.cluster != HOLD_ALL)
+        cluster_violation(c, "a recovery does not end held");
+    view_unref(v);
+    (void)process_command(restore_run, "restore --open");
+}
+
 /* Producers and the backup job do not wait until the operator has restored anything. */
 static void recover_and_restore(struct sim_process *p)
 {
@@ -375,6 +386,7 @@ static void recover_and_restore(struct sim_process *p)
             cluster_violation(p->c, "the survivors do not start after a recovery");
         process_sleep(RECOVERY_POLL_US, RECOVERY_POLL_US);
     }
+    try_to_open(p->c);
     produce_everywhere(p->c);
     records_of_backup(p->store, NULL, &p->store->kept);
     if (cluster_random(p->c, 2))

@@ -188,7 +188,7 @@ static bool pair_is_done(struct cluster *c, char *why, size_t size)
 {
     const char *left = sites->has_started ? sites_left_over() : "the sites are not set up";
     if (!left && !stale_is_served_at_both_sites())
-        left = "a site does not serve the topic with stale: refuse";
+        left = "a site does not serve the topic whose contract changes";
     const char *problem = site_problem(sites_primary()->other, NULL);
     problem = problem ? problem : site_problem(sites_primary(), NULL);
     (void)snprintf(why, size, "%s (%s)", left ? left : "a problem is reported",

@@ -1,4 +1,4 @@
-/* The operator keeps changing the contract of a topic with `stale: refuse`, and a client at each
+/* The operator keeps changing the contract of a topic, and a client at each
  * site keeps fetching from it. A response without an error counts as serving the topic. */
 #include "harness/sites_stale.h"
 #include "harness/cluster_plant.h"
@@ -96,7 +96,7 @@ static void change_guarded_topic(struct cluster *c)
 {
     struct request *r = client_documents(
         c, quoted(c,
-                  "[{'kind':'Topic','name':'" GUARDED_TOPIC "','team':'ops','stale':'refuse',"
+                  "[{'kind':'Topic','name':'" GUARDED_TOPIC "','team':'ops',"
                   "'value':{'format':'bytes'},'replicas':3,'limits':{'record':%d}}]",
                   FIRST_RECORD_LIMIT + guarded.changes));
     guarded.era_of[guarded.changes] = era_of_view(site_view(c));
@@ -213,7 +213,7 @@ static void hear_guarded_fetch(struct cluster *c, struct line *l, void *response
                           r->node + 1, 'A' + c->site);
     if (t->version < r->least_version) /* 181 */
         cluster_violation(c,
-                          "node %d of site %c serves under version %" PRIu64 " of a refusing "
+                          "node %d of site %c serves under version %" PRIu64 " of a "
                           "contract, after version %" PRIu64 " was acknowledged",
                           r->node + 1, 'A' + c->site, t->version, r->least_version);
 }

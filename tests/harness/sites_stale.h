@@ -1,4 +1,4 @@
-/* `stale: refuse` and `writ restore --hold` in a pair of sites (invariants 181 and 182). */
+/* Leases and holds in a pair of sites (invariants 181 and 182). */
 #ifndef HARNESS_SITES_STALE_H
 #define HARNESS_SITES_STALE_H
 

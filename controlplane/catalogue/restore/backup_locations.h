@@ -5,7 +5,8 @@
 
 #include "base/json_read.h"
 #include "catalogue/erasure/erasures.h"
-#include "catalogue/rows.h"
+
+struct row;
 
 enum {
     BACKUP_LOCATIONS_MAX = 1000,

@@ -11,7 +11,7 @@ from kafka import KafkaAdminClient
 from kafka.admin import NewPartitions
 from suites import suite
 from support.backup_shop import delete
-from support.backups import Place, backup, json_of, restore, writ
+from support.backups import Place, backup, json_of, open_recovered, restore, writ
 from support.object_stores import SmallStore
 from support.raw_client import Client, Transactions
 
@@ -196,6 +196,7 @@ def recover_within_a_transaction(n: node.Node, place: Place) -> None:
     backup(n, place / "mixed", "--topic", "orders")
     writ("recover", "--data", place / "disk", "--accept", "loses-records", "--accept", "split-cluster")
     roll_back(n, place / "disk")
+    open_recovered(n.data)
 
 
 def committed(n: node.Node, group: str) -> list[int]:
@@ -233,6 +234,7 @@ def test_a_refill_returns_no_offset_that_new_records_have_reused() -> None:
         backup(n, place / "b")
         writ("recover", "--data", place / "disk", "--accept", "loses-records", "--accept", "split-cluster")
         roll_back(n, place / "disk")
+        open_recovered(n.data)
         n.produce("orders", ["new"] * 4)
         restore(n, place / "b", "--beside")
         assert committed(n, "g") == [1]

@@ -70,7 +70,7 @@ def test_long_summaries_in_reports_backups_and_restores() -> None:
         with LinkNode(*ON) as new:
             restore(new, place / "old", "--erasures", place / "new/erasures.json")
             assert (people(new, "shop.log"), people(new, "shop.table")) == ([(1, "bob"), (5, "eve")], [(1, "bob")])
-            assert [(r["reference"], r["state"], r["topics"]) for r in reports(new)] == [(r["reference"], "done", r["topics"]) for r in before]
+            assert [(r["reference"], r["state"], r["topics"]) for r in reports(new)] == [(r["reference"], "awaiting-backups", r["topics"]) for r in before]
 
 
 @suite("soak")

@@ -103,10 +103,10 @@ def play(a, b, place):
     assert {topic: read_all(a, topic) for topic in topics} == others
     if absent:
         node.wait(lambda: files_with(MARKER, a.status["nodes"][0]["data"] + "/topics") == [], 120)
-        assert a.http("GET", "/v1/erasures/1")[1]["state"] != "done"
+        assert a.http("GET", "/v1/erasures/1")[1]["state"] in ("removing", "checking")
         a.call("start", "3", "--wait")
     report = a.command("erase", "status", "1", "--wait").stdout
-    assert "done" in report and "DSR-17" in report, report
+    assert "awaiting-backups" in report and "DSR-17" in report, report
 
     backup(a, place / "current")
     for text in MARKER, PERSON:  # the directories of the sites have their tiers and logs too

@@ -1,4 +1,4 @@
-"""`stale: refuse` on a cut-off node, at a standby, and after a restore or a recovery; and `writ restore --hold`."""
+"""A node or a site that cannot know the current rules: when it is cut off, and after a failover, a restore or a recovery."""
 import json
 import os
 import subprocess
@@ -30,19 +30,19 @@ def apply(n: Any, *documents: dict[str, Any]) -> str:
     return str(n.command("apply", "-f", "-", stdin="\n---\n".join(map(json.dumps, documents))).stderr)
 
 
-def fill(n: Any, stale: str, **more: Any) -> None:
+def fill(n: Any, **more: Any) -> None:
     apply(n, {"kind": "Team", "name": "shop"},
           {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]},
           {"kind": "Grant", "name": "clients", "principals": ["anonymous"], "operations": ["read", "write"], "topics": ["*"]},
           {"kind": "Grant", "name": "site", "principals": ["site"], "topics": ["*"], "personal": True},
-          topic(GUARDED, stale=stale, **more), topic(PLAIN, **more))
+          topic(GUARDED, **more), topic(PLAIN, **more))
     for name in GUARDED, PLAIN:
         n.produce(name, [RECORD])
 
 
-def mask(n: Any, stale: str) -> str:
+def mask(n: Any) -> str:
     n.command("access", "on", "--accept", "no-administrator")
-    return apply(n, topic(GUARDED, stale=stale, personal={"mode": "mask", "fields": ["/email"]}))
+    return apply(n, topic(GUARDED, personal={"mode": "mask", "fields": ["/email"]}))
 
 
 def fetch(n: Any, name: str, partition: int = 0) -> Any:
@@ -73,7 +73,7 @@ def assert_unconfirmed(n: Any, name: str, token: str) -> None:
     assert fetch(n, name) in (NOT_LEADER, None)
     told = subprocess.run([node.BINARY, "read", name], env=os.environ | {"WRIT_SERVER": n.status["admin"][0], "WRIT_TOKEN": token},
                           capture_output=True, text=True, timeout=200, check=False)
-    assert told.returncode == 1 and ("writ restore --open" in told.stderr or "stale: refuse" in told.stderr), told
+    assert told.returncode == 1 and "writ restore --open" in told.stderr, told
     read = n.events("GET", f"/v1/topics/{name}/records?from=earliest")
     assert read.status == 503 and b"catalogue.unconfirmed" in read.body, read
     for path in f"/v1/topics/{name}/statement?partition=0&offset=0", f"/v1/topics/{name}/rejections?scope=node":
@@ -106,47 +106,61 @@ def test_a_standby_serves_only_under_a_lease() -> None:
     with Balancer() as to_a, Balancer() as to_b:
         route = through(to_a, to_b)
         with pair(SiteNode, SiteNode, "--governance", "on", route=route) as (a, b):
-            fill(a, "serve")
+            fill(a)
             token = viewer(a)
             node.wait(lambda: shows(b, GUARDED, b"ann@") and shows(b, PLAIN, b"ann@"))
             node.wait(lambda: b'"kind":"record","topic":"%s"' % GUARDED.encode() in trace(b, token))
             to_a.is_stalled = True
-            assert NOT_RECEIVED in apply(a, {"kind": "Team", "name": "other"})
-            assert shows(b, GUARDED, b"ann@")
-
-            to_a.is_stalled = False
-            apply(a, topic(GUARDED, stale="refuse"))
-            node.wait(lambda: b.http("GET", f"/v1/topics/{GUARDED}")[1]["document"].get("stale") == "refuse" and shows(b, GUARDED, b"ann@"))
-            to_a.is_stalled = True
-            assert NOT_RECEIVED in mask(a, "refuse")
+            assert NOT_RECEIVED in mask(a)  # the standby does not even know of access control
             assert_unconfirmed(b, GUARDED, token)  # at once, because the command has waited
-            assert shows(b, PLAIN, b"ann@")
+            assert fetch(b, PLAIN) in (NOT_LEADER, None) and b.inspect(PLAIN)
 
             to_a.is_stalled = False
             node.wait(lambda: is_masked(b))
             a.kill()
             node.wait(lambda: fetch(b, GUARDED) == NOT_LEADER)
             b.fail_over()
-            b.command("restore", "--open")
             node.wait(lambda: is_masked(b))
 
 
-def test_a_failover_holds_refusing_topics() -> None:
+def test_a_standby_that_was_down_serves_no_revoked_token() -> None:
     with pair(SiteNode, SiteNode, "--governance", "on") as (a, b):
-        fill(a, "refuse")
-        node.wait(lambda: shows(b, GUARDED, b"ann@") and shows(b, PLAIN, b"ann@"))
+        fill(a)
+        a.command("access", "on", "--accept", "no-administrator")
+        reader, admin = (a.command("token", "add", role, "--role", role).stdout.strip() for role in ("consumer", "administrator"))
+
+        def status(token: str, path: str, method: str = "GET") -> int:
+            return int(b.events(method, path, token=token, admin=True).status)
+
+        def reads(token: str) -> bool:
+            return b"ann@" in b.events("GET", f"/v1/topics/{PLAIN}/records?from=earliest", token=token).body
+
+        def assert_closed() -> None:
+            assert not reads(reader) and not reads(admin) and status(reader, "/v1/topics") == 503
+            assert [status(admin, path) for path in ("/v1/restore/catalogue", "/v1/audit", "/v1/status")] == [503, 503, 200]
+            told = subprocess.run([node.BINARY, "read", PLAIN, "--from", "start"], capture_output=True, text=True, timeout=200, check=False,
+                                  env=os.environ | {"WRIT_SERVER": b.status["admin"][0], "WRIT_TOKEN": admin})
+            assert told.returncode == 1 and "ann@" not in told.stdout and "writ restore --open" in told.stderr, told
+
+        node.wait(lambda: reads(reader) and reads(admin))
+        b.kill()
+        for name in "consumer", "administrator":
+            a.command("token", "revoke", name)
         a.kill()
+        b.start()
+        assert_closed()
         assert "writ restore --open" in b.command("link", "failover", "site", "--accept", "loses-records").stderr
-        node.wait(lambda: shows(b, PLAIN, b"ann@"))
-        assert fetch(b, GUARDED) == NOT_LEADER and "failover" in held_alarm(b)
-        mask(b, "refuse")
+        assert_closed()
+        assert fetch(b, PLAIN) is None and "failover" in held_alarm(b) and status(admin, "/v1/restore/hold", "DELETE") == 409
+        b.command("token", "revoke", "consumer")
         b.command("restore", "--open")
-        node.wait(lambda: is_masked(b))
+        node.wait(lambda: shows(b, PLAIN, b"ann@") and reads(admin))  # the operator has not repeated that revocation
+        assert not reads(reader) and not held_alarm(b)
 
 
 def test_a_held_restore_admits_only_administrators() -> None:
     with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as n:
-        fill(old, "serve")
+        fill(old)
         token = viewer(old)
         old.command("backup", f"{old.base}/b")
         assert "writ restore --open" in n.command("restore", f"{old.base}/b", "--hold").stderr
@@ -157,7 +171,7 @@ def test_a_held_restore_admits_only_administrators() -> None:
         assert n.events("POST", f"/v1/topics/{PLAIN}/records", json.loads(RECORD)).status == 503
         assert n.events("DELETE", "/v1/restore/hold", token=token, admin=True).status == 403
 
-        mask(n, "serve")
+        mask(n)
         assert "ann@" in n.command("read", PLAIN, "--from", "start").stdout
         n.command("erase", PLAIN, "--partition", "0", "--offsets", "0", "--reference", "r", "--accept", "loses-records")
         assert "Opened" in n.command("restore", "--open").stdout
@@ -169,7 +183,7 @@ def test_a_held_restore_admits_only_administrators() -> None:
 def test_changes_of_logins_wait_for_the_standby() -> None:
     with Balancer() as to_a, Balancer() as to_b, pair(SiteNode, SiteNode, "--governance", "on", route=through(to_a, to_b)) as (a, b):
         a.command("user", "add", "app")
-        fill(a, "refuse")
+        fill(a)
         node.wait(lambda: shows(b, GUARDED, b"ann@"))
         to_a.is_stalled = True
         assert NOT_RECEIVED in a.command("user", "passwd", "app").stderr
@@ -180,9 +194,9 @@ def test_changes_of_logins_wait_for_the_standby() -> None:
         assert NOT_RECEIVED not in a.command("backup", f"{a.base}/b", "--secrets", "--passphrase-file", "-", stdin="words").stderr
 
 
-def test_a_restore_holds_refusing_topics() -> None:
+def test_a_restore_holds_what_it_adds() -> None:
     with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as n:
-        fill(old, "refuse")
+        fill(old)
         token = viewer(old)
         old.command("backup", f"{old.base}/b")
         assert "writ restore --open" in n.command("restore", f"{old.base}/b").stderr
@@ -191,7 +205,9 @@ def test_a_restore_holds_refusing_topics() -> None:
         n.command("restore", "--open")
         node.wait(lambda: shows(n, GUARDED, b"ann@"))
 
-        for name, other, flags in (GUARDED, PLAIN, ()), (PLAIN, GUARDED, ("--hold",)):  # only what the restore adds is held
+        for name, other, flags in (PLAIN, GUARDED, ("--hold",)), (GUARDED, PLAIN, ()):  # only what the restore adds is held
+            if not flags:
+                old.command("access", "on", "--accept", "no-administrator")
             old.command("delete", "topic", name, "--now", "--accept", "loses-records")
             old.command("restore", f"{old.base}/b", "--beside", "--topic", name, *flags)
             assert_unconfirmed(old, name, token)
@@ -203,15 +219,16 @@ def test_a_restore_holds_refusing_topics() -> None:
 def test_only_its_own_later_backups_count_for_a_restored_cluster() -> None:
     with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as n:
         def is_covered(erasure: str) -> bool:
-            return "finished afterwards" in n.command("erase", "status", erasure, "--wait").stdout
+            report = json.loads(n.command("erase", "status", erasure, "--wait", "-o", "json").stdout)
+            return not any(name.endswith(f"{n.base}/b") for name in report["awaited_backups"])
 
-        fill(old, "serve")
+        fill(old)
         for name in PLAIN, GUARDED:
             old.command("erase", name, "--partition", "0", "--offsets", "0", "--reference", "r", "--accept", "loses-records")
             old.command("backup", f"{old.base}/{name}")
         n.command("restore", f"{old.base}/{PLAIN}")
         n.command("restore", "--open")
-        assert not is_covered("1") and "backup.missing" in n.command("doctor").stdout
+        assert "backup.missing" in n.command("doctor").stdout
         n.command("backup", f"{n.base}/b")
         assert is_covered("1") and "backup.missing" not in n.command("doctor").stdout
 
@@ -224,7 +241,8 @@ def test_only_its_own_later_backups_count_for_a_restored_cluster() -> None:
 @suite("soak")
 def test_long_a_cut_off_node_and_its_recovery() -> None:
     with LinkCluster("--governance", "on") as c:
-        fill(c, "refuse", replicas=3, partitions=3)
+        fill(c, replicas=3, partitions=3)
+        c.command("access", "on", "--accept", "no-administrator")
 
         def serves(name: str) -> bool:
             return any(isinstance(fetch(c, name, partition), bytes) for partition in range(3))
@@ -232,22 +250,20 @@ def test_long_a_cut_off_node_and_its_recovery() -> None:
         node.wait(lambda: serves(GUARDED) and serves(PLAIN))
         c.call("kill", "2", "3")
         node.wait(lambda: not serves(GUARDED))
-        assert serves(PLAIN)
 
         c.call("kill", "1")
         subprocess.run([node.BINARY, "recover", "--data", c.node(1)["data"], "--accept", "loses-records"], capture_output=True, timeout=200,
                        check=True)
         c.call("start", "1")
-        node.wait(lambda: serves(PLAIN), 120)
-        node.wait(lambda: c.call("status") and c.node(1)["state"] == "up")
-        assert not serves(GUARDED) and "after a recovery" in held_alarm(c)
+        node.wait(lambda: c.call("status") and c.node(1)["state"] == "up", 120)
+        assert not serves(GUARDED) and c.http("GET", "/v1/restore/hold")[1]["cluster"] == "all"
         c.command("restore", "--open")
         node.wait(lambda: serves(GUARDED))
 
 
 def test_long_a_cut_off_node_of_a_site_serves_nothing() -> None:
     with LinkCluster("--governance", "on") as c:
-        fill(c, "serve", replicas=3, partitions=3)
+        fill(c, replicas=3, partitions=3)
 
         def serves() -> bool:
             return any(isinstance(fetch(c, PLAIN, partition), bytes) for partition in range(3))

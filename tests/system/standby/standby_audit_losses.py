@@ -11,6 +11,7 @@ from gateway import objects
 from governing import TEAM
 from storage.damage import change
 from suites import suite
+from support.backups import open_recovered
 from support.proving import next_millisecond
 from support.signing import ORDERS, PRODUCER, apply, contract, new_key, post, signed
 from support.standby_node import SiteCluster, SiteNode, pair
@@ -129,6 +130,7 @@ def test_primary_is_recovered():
         a.call("kill", "2", "3")
         time.sleep(CLOCK_SKEW_S)
         recover(a)
+        open_recovered(a.node(1)["data"])
         a.produce("t", ["new"])
         await_log(b.data, f"{a_id}.2", own_log(a))
         await_log(b.data, a_id, log)

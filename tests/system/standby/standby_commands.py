@@ -67,6 +67,7 @@ def test_failover() -> None:
             assert (result["role"], result["term"]) == ("primary", 1)
             assert [(t["producer_id"], t["topic"], t["first_offset"]) for t in result["cut_transactions"]] == [
                 (open_one.producer[0], "t", 1)], result
+        west.open_hold()
         east.start()
         wait(lambda: "two primaries" in alarms(east) and "deposed" in alarms(west))
         for site in east, west:

@@ -63,6 +63,7 @@ def test_roles_change_under_transactions():
             assert not alarms(east) + alarms(west)
             east.kill()
         west.command(*FAILOVER, "--accept", "loses-records")
+        west.open_hold()
         east.start()
         east.follow_again()
         with transactions(west, committed):
@@ -79,12 +80,12 @@ def test_leases_and_erasures():
             west.await_records(east, "shop.t")
             east.command(*ERASE)
             assert not files_with(MARKER, west.data)
-            personal_stale.fill(east, "refuse")
+            personal_stale.fill(east)
             wait(lambda: personal_stale.shows(west, personal_stale.GUARDED, b"ann@"))
             for _ in range(40):  # for longer than two leases
                 assert personal_stale.shows(west, personal_stale.GUARDED, b"ann@")
                 time.sleep(0.25)
-            assert personal_stale.NOT_RECEIVED not in personal_stale.mask(east, "refuse")
+            assert personal_stale.NOT_RECEIVED not in personal_stale.mask(east)
             assert not personal_stale.shows(west, personal_stale.GUARDED, b"ann@")
             wait(lambda: personal_stale.is_masked(west))
 

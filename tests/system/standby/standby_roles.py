@@ -178,12 +178,14 @@ def test_a_failover_skips_nothing():
         cut = cut_by(b, "--dry-run")
         assert [one["transactional_id"] for one in cut] == ["worker"], cut
         assert cut_by(b, "--accept", "loses-records") == cut
+        b.open_hold()
         with Client(b) as other:
             successor = Transactions(other, "worker")
             successor.produce("out", b"again")
             b.kill()
         b.start()
         assert cut_by(b, "--accept", "loses-records") == cut
+        b.open_hold()
         with Client(b) as successor.client:
             successor.end()
         assert commit_error(b, worker) == UNKNOWN_PRODUCER

@@ -145,6 +145,7 @@ def test_there_and_back() -> None:
         east.call("kill", "all")
         west.start()
         west.command("link", "failover", "site", "--accept", "loses-records")
+        west.open_hold()
         continue_at(west)
 
         east.call("start", "all", "--wait")

@@ -27,12 +27,12 @@ def masked_fields(n: Any) -> Any:
 
 def test_a_failover_holds_an_untruncated_surplus() -> None:
     with pair(SiteNode, SiteNode, "--governance", "on") as (a, b):
-        fill(a, "serve")
+        fill(a)
         a.command("access", "on", "--accept", "no-administrator")
         a.produce(GUARDED, [RECORD.replace("c-1", "c-2")])
         node.wait(lambda: shows(b, GUARDED, b"c-2"))
         b.kill()
-        mask(a, "serve")
+        mask(a)
         a.produce(GUARDED, ['{"id": "c-3", "email": "bob@example.org"}'])
         a.kill()
         b.start()
@@ -40,7 +40,7 @@ def test_a_failover_holds_an_untruncated_surplus() -> None:
         assert not held_alarm(b)
 
         # Without clearance, the link copies the catalogue, but neither copies nor truncates this topic.
-        apply(b, topic(GUARDED, stale="serve", index=[], personal={"mode": "mask", "fields": ["/id"]}))
+        apply(b, topic(GUARDED, index=[], personal={"mode": "mask", "fields": ["/id"]}))
         b.command("delete", "grant", "site")
         a.start()
         a.await_role("deposed")
@@ -52,7 +52,7 @@ def test_a_failover_holds_an_untruncated_surplus() -> None:
         assert fetch(a, GUARDED) is None, fetch(a, GUARDED)
         assert "keeps clients out" in warnings and "failover" in held_alarm(a)
         assert "bob@" in a.command("read", GUARDED, "--from", "start").stdout
-        apply(a, topic(GUARDED, stale="serve", index=[], personal={"mode": "mask", "fields": ["/id", "/email"]}))
+        apply(a, topic(GUARDED, index=[], personal={"mode": "mask", "fields": ["/id", "/email"]}))
         a.command("restore", "--open")
         node.wait(lambda: shows(a, GUARDED, b"{"))
         assert not shows(a, GUARDED, b"bob@")

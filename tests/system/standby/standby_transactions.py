@@ -62,6 +62,7 @@ def test_what_is_left_out_is_saved_and_sent_again():
         assert "not empty" in b.command(*FAILOVER, "--save", b.base, code=1).stderr and b.role() == "standby"
         result = json.loads(b.command(*FAILOVER, "--save", str(saved), "-o", "json").stdout)
         assert (result["cut_transactions"], result["whole_transactions"], result["saved_records"]) == (cut, True, 7), result
+        b.open_hold()
         lines = [json.loads(line) for line in (saved / "debits.ndjson").read_text().splitlines()]
         assert [(base64.b64decode(line["value_base64"]), line["transaction"]) for line in lines] == [
             (b"t2", "committed"), (b"t4", "committed"), (b"t5", "committed"), (b"open", "unknown")]
@@ -106,6 +107,7 @@ def refill_after_failover(arrives, code, written=None):
         a.kill()
         b.start()
         b.command(*FAILOVER)
+        b.open_hold()
         if written:
             b.produce("debits", written)
         for options in ["--dry-run"], []:
@@ -146,6 +148,7 @@ def test_long_a_backup_waits_until_a_resync_has_discarded_the_surplus():
         a.kill()
         b.start()
         b.command(*FAILOVER)
+        b.open_hold()
         b.balancer.stalled_topic = topic_id(b, "t")
         a.start()
         a.await_role("deposed")
@@ -171,6 +174,7 @@ def fail_over_beyond(a, b, make_final, before_resync=lambda: None):
     wait(lambda: b.bounds("table") == a.bounds("table"))
     make_final()
     b.command(*FAILOVER)
+    b.open_hold()
     a.balancer.stalled_topic = None
     before_resync()
     a.follow_again()

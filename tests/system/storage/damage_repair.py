@@ -8,7 +8,7 @@ import sys
 from typing import Any
 
 from suites import suite
-from support.backups import backup, restore, writ
+from support.backups import backup, open_recovered, restore, writ
 from support.raw_client import Client, Transactions
 
 import node
@@ -189,6 +189,7 @@ def test_transactions_keep_their_outcome_when_markers_are_skipped() -> None:
         shutil.rmtree(pathlib.Path(n.data, "journal"))
         writ("recover", "--data", n.data, "--accept", "loses-records")
         n.start()
+        open_recovered(n.data)
         assert n.consume("t") == committed
 
 

@@ -11,6 +11,7 @@ from typing import Any
 
 from chaos import SKIPPED, Disks
 from suites import suite
+from support.backups import open_recovered
 from support.three_nodes import Cluster
 
 import node
@@ -183,6 +184,7 @@ def test_backups_and_a_recovery() -> None:
         c.writ("backup", backup + "-offline", at=1)
         c.writ("recover", "--accept", "loses-records", at=1)
         c.call("start", "1")
+        open_recovered(c.node(1)["data"])
         node.wait(lambda: c.call("status") and c.node(1)["state"] == "up" and c.partition("fast")["leader"] == 1)
         assert c.consume("fast") == [*numbers(0, 30), "new"] and c.changes("fast")[-1][0] == "recovery"
 

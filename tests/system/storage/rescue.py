@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 from suites import suite
+from support.backups import open_recovered
 from support.examples import examples
 
 from node import BINARY, Node, main, wait
@@ -172,6 +173,7 @@ def test_one_survivor():
         os.mkdir(os.path.join(c.data, "recovery", "new"))
         shutil.move(os.path.join(c.data, "raft"), os.path.join(c.data, "recovery", "new"))
         c.sh(1, start)
+        open_recovered(c.data)
         c.await_ready(1)
         status, audit = blocks(page, "check")[0]
         c.sh(1, status)
@@ -218,6 +220,7 @@ def test_several_survivors():
             for node in 4, 1:
                 for line in step:
                     c.sh(node, line, status)
+        open_recovered(c.of(1)["data"])
         c.await_ready(1)
         c.await_in_sync(1, "shop.orders", 2)
         c.write(1, "shop.orders", ["c"])
@@ -252,7 +255,7 @@ def test_offsets_outlive_a_catalogue_that_went_back():
         c.call("start", "1")
         c.await_ready(1)
         assert "shop.orders" not in c.sh(1, "writ get topics")
-        c.sh(1, "writ restore hourly --beside --data /var/lib/writ")
+        c.sh(1, "writ restore hourly --beside --data /var/lib/writ && writ restore --open")
         c.call("term", "1")
         c.call("start", "1")
         c.await_ready(1)

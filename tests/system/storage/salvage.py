@@ -7,7 +7,7 @@ import sys
 
 from suites import suite
 from support.backup_shop import ORDERS, TEAM, WEB, apply
-from support.backups import restore, writ
+from support.backups import open_recovered, restore, writ
 
 import node
 
@@ -49,6 +49,7 @@ def recover(n: node.Node) -> str:
     assert told.returncode == 1 and "--accept loses-records" in told.stderr, told
     writ("recover", "--data", n.data, "--accept", "loses-records")
     n.start()
+    open_recovered(n.data)
     return str(told.stderr)
 
 

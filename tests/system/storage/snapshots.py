@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from suites import suite
+from support.backups import open_recovered
 from support.raw_client import Client
 from support.three_nodes import Cluster
 
@@ -261,6 +262,7 @@ def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
         for at in files:
             c.writ("recover", "--survivor", files[1], "--survivor", files[2], "--accept", "loses-records", "--accept", "split-cluster", at=at)
         c.call("start", "1", "2")
+        open_recovered(c.node(1)["data"])
         node.wait(lambda: c.in_sync(1, 2))
         for name in TOPICS:
             saved = [r["value"] for at in files for r in discarded(c, at, name)]

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import tempfile
 
-from node import BINARY
+from node import BINARY, wait
 
 
 class Place:
@@ -45,6 +45,17 @@ def restore(c, where, *words, **more):
     if "The cluster is held" in done.stderr and "--hold" not in words:
         writ("restore", "--open", "--data", c.me["data"])
     return done
+
+
+def open_recovered(data):
+    """Admits clients to a recovered cluster as soon as it runs, and refills nothing."""
+    def is_opened():
+        done = writ("restore", "--open", "--data", data, check=False)
+        if "--give-up" in done.stderr and done.returncode:
+            writ("restore", "--give-up", "--data", data, check=False)
+        return done.returncode == 0
+
+    wait(is_opened, 120)
 
 
 def key(path):

@@ -25,7 +25,7 @@ from support.webhook_receiver import Receiver
 MAIN = "main"
 CLUSTER_LEVELS = {release: level for level, release in enumerate([*RELEASES, MAIN])}  # the highest cluster level of each
 AVRO = {"type": "record", "name": "Order", "fields": [{"name": "total", "type": "long"}]}
-REMOVED_FIELDS = {"Topic": ("edition", "behaviour"), "Policy": ("safeguards",)}
+REMOVED_FIELDS = {"Topic": ("edition", "behaviour", "stale"), "Policy": ("safeguards", "stale")}
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 # What a record is, besides its bytes: partition, offset, time, key, headers.
 RECORD = "%p %o %T %k %h %s\n"

@@ -55,6 +55,14 @@ class Site:
     def fail_over(self):
         self.change("POST", "/v1/links/site/failover", {"accept": ["loses-records"]})
         self.await_role("primary")
+        self.open_hold()
+
+    def open_hold(self):
+        self.change("DELETE", "/v1/restore/hold", None)
+
+    def inspect(self, topic):
+        """The records as the admin token sees them, which a site serves even if it cannot confirm its rules."""
+        return [json.loads(line) for line in self.command("read", topic, "--from", "start", "-o", "json").stdout.splitlines()]
 
 
 class SiteNode(Site, LinkNode):

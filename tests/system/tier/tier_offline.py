@@ -7,7 +7,7 @@ from pathlib import Path
 from kafka.admin import KafkaAdminClient, NewPartitions, NewTopic
 from storage.rescue import Cluster, of_each
 from suites import suite
-from support.backups import Place, restore, writ
+from support.backups import Place, open_recovered, restore, writ
 from support.object_stores import SmallStore
 
 import node
@@ -84,6 +84,7 @@ def test_a_recovery_keeps_tiered_records() -> None:
         report = c.sh(1, command)
         assert report.count("it continues after its tiered records; those from offset 2 on are lost") == 2, report
         c.call("start", 1)
+        open_recovered(c.of(1)["data"])
         c.await_ready(1)
         c.write(1, "t", ["c"])
         assert c.records(1, "t") == of_each("a", "b", "c")
@@ -121,6 +122,7 @@ def test_a_recovery_keeps_partitions_that_only_the_store_has() -> None:
         report = c.sh(3, command + " --accept loses-records")
         assert "Kept from the tier store: up to 12 records" in report, report
         c.call("start", 3)
+        open_recovered(c.of(3)["data"])
         c.await_ready(3)
         for topic in "t", adopted[0]:
             c.write(3, topic, ["c"])
@@ -154,6 +156,7 @@ def test_a_recovery_reports_records_that_the_store_has_lost() -> None:
         assert sorted(re.findall(r"(\w+)/0: offsets 0 to 1\n", preview)) == ["cut", "deleted"], preview
         c.sh(3, command + " --accept loses-records")
         c.call("start", 3)
+        open_recovered(c.of(3)["data"])
         c.await_ready(3)
         assert "with --tier" in c.sh(3, "! writ topic skip cut 0 2>&1")
         c.sh(3, "writ send cut c && ! writ scrub --tier && writ topic skip cut 0 --accept loses-records")

@@ -217,7 +217,7 @@ def test_an_erasure_during_a_run_is_applied_to_a_location_of_0_4_0() -> None:
         n.produce("shop.people", [CY])
         store.before = erase_once
         run(MAIN, n, "backup", WHERE, env=store.env)
-        assert "finished afterwards" in run(MAIN, n, "erase", "status", "1", "-o", "json").stdout
+        assert WHERE in run(MAIN, n, "erase", "status", "1").stdout  # only a run that begins later counts
         assert not [name for name, data in store.objects.items() if ADA.encode() in data]
 
 

@@ -40,6 +40,8 @@ if(TARGET writ_schema)
   set(finished erasure/finished.c sites.c history.c cluster.c help.c)
   writ_test(NAME catalogue_erasure_archive SOURCES erasure/test_erasure_archive.c ${finished} USES decide catalogue sign base
             LIBS libsodium WRAP erasure_recent_weight_max)
+  writ_test(NAME catalogue_backup_locations SOURCES erasure/test_backup_locations.c ${finished} USES decide catalogue sign base
+            LIBS libsodium)
   writ_test(NAME catalogue_ten_years SOURCES erasure/test_ten_years.c ${finished} USES decide catalogue sign base
             LIBS libsodium ALONE LABELS soak TIMEOUT 1800)
   writ_test(NAME catalogue_parsed_schemas SOURCES schemas/test_parsed_schemas.c help.c USES decide catalogue sign base

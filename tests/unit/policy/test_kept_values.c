@@ -178,6 +178,8 @@ static void test_removed_field_is_dropped_only_if_it_states_what_remains(void **
     assert_non_null(apply(&c, TOPIC(BYTES)));
     assert_stable(
         &c, TOPIC(BYTES ",'edition':2027,'behaviour':{'decoding':'writer','empty_any':null}"));
+    assert_stable(&c, TOPIC(BYTES ",'stale':'refuse'"));
+    assert_stable(&c, TOPIC(BYTES ",'stale':'serve'"));
     help_refused(quoted(TOPIC(BYTES ",'edition':'none'")), "field.unknown", "/edition",
                  "remove it");
     help_refused(quoted(TOPIC(BYTES ",'behaviour':{'decoding':'newest'}")), "field.unknown",
@@ -190,6 +192,7 @@ static void test_removed_field_is_dropped_only_if_it_states_what_remains(void **
                  "has no field");
     assert_non_null(parse_alone(&c,
                                 "{'kind':'Policy','name':'p','safeguards':{'schemas':true},"
+                                "'stale':'refuse',"
                                 "'defaults':{'behaviour':{'decoding':'writer'},'partitions':2}}"));
     document_write(c.document[0], &text);
     assert_true(!strstr(bytes_cstr(&text), "safeguards") &&

@@ -2,6 +2,7 @@
  * export them. The input is the rows of several copies, separated by NEXT_COPY. */
 #include "base/check.h"
 #include "catalogue/internal.h"
+#include "catalogue/restore/backup_locations.h"
 #include "catalogue/standby/site_page.h"
 #include "decide/decide.h"
 
@@ -40,6 +41,17 @@ static void copy(struct catalogue *c, struct slice rows)
     bytes_free(&page);
 }
 
+/* The input as the other site's list of backups. */
+static void merge_backups(struct catalogue *c, struct slice page)
+{
+    struct arena a;
+    arena_init(&a, 0);
+    struct slice row = backup_locations_first_newer(cat_view(c), page, &a);
+    run(c, (struct request){.kind = REQUEST_RESTORE,
+                            .restore = {.step = RESTORE_STEP_SITE_LOCATIONS, .backup_id = row}});
+    arena_free(&a);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct view_node node = {.id = 1,
@@ -56,6 +68,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                             .registration = {.node = node, .clean = true}});
     ASSERT(cat_view(c)->nodes_n == 1 && !cat_view(c)->node->fenced);
     run(c, (struct request){.kind = REQUEST_SITE_COPY, .site.data = rest});
+    merge_backups(c, rest);
     for (int i = 0; i < COPIES_MAX && rest.n > 0; i++) {
         size_t n = 0;
         while (n < rest.n && !slice_starts(slice_from(rest, n), NEXT_COPY))

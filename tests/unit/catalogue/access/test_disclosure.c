@@ -11,7 +11,6 @@
 
 #define MAIL_SCHEMA "{\"type\":\"object\",\"properties\":{\"mail\":{\"type\":\"string\"}}}"
 #define MAIL_MASK   ",\"personal\":{\"mode\":\"mask\",\"fields\":[\"/mail\"]}"
-#define REFUSES     ",\"stale\":\"refuse\""
 
 static const struct caller anonymous_caller;
 static const struct caller cleared_caller = {.via = CALLER_CERTIFICATE, .principal = "ada"};
@@ -63,7 +62,8 @@ static void test_clearance_and_the_node_lease(void **state)
     open_with_access(&w);
     world_must(&w, "[" BYTES_TOPIC("plain", "") "]", true);
     expect_disclosed(&w, &to_anonymous, "plain", VIEW_LEASE_VALID, "RRRRRDR");
-    expect_disclosed(&w, &to_cleared, "plain", no_lease, "UUURRRR"); /* there is no mask yet */
+    expect_disclosed(&w, &to_cleared, "plain", no_lease,
+                     "UUUUUUR"); /* a mask may have been added */
     world_must(&w, "[" JSON_TOPIC("m", MAIL_SCHEMA, MAIL_MASK ",\"mode\":\"quarantine\"") "]",
                true);
     expect_disclosed(&w, &to_anonymous, "m", VIEW_LEASE_VALID, "MDRMDDD");
@@ -81,26 +81,30 @@ static void test_clearance_and_the_node_lease(void **state)
     world_close(&w);
 }
 
-static void test_refuse_needs_neither_masks_nor_access_control(void **state)
+static void test_an_unconfirmed_site_serves_only_its_admin_token(void **state)
 {
     (void)state;
+    const struct view_lease own_lease = {.node = true};
+    const struct recipient to_link = {.caller = &cleared_caller, .is_link = true};
+    const struct recipient to_backup = {
+        .caller = &cleared_caller, .administers = true, .backs_up = true};
     struct world w;
-    world_open(&w);
-    world_must(&w,
-               "[" TEAM("t") "," BYTES_TOPIC("a.plain", "") "," BYTES_TOPIC(
-                   "r", REFUSES ",\"mode\":\"quarantine\"") "]",
-               true);
-    expect_disclosed(&w, &to_anonymous, "a.plain", no_lease, "RRRRRRR");
-    expect_disclosed(&w, &to_anonymous, "r", VIEW_LEASE_VALID, "RRRRRRR");
-    expect_disclosed(&w, &to_anonymous, "r", no_lease, "UUUUUUR");
-    expect_disclosed(&w, &to_root, "r.quarantine", no_lease, "UUUUUUR");
-    expect_disclosed(
-        &w, &(struct recipient){.caller = &root_caller, .administers = true, .backs_up = true}, "r",
-        no_lease, "RRRRRRR");
-    world_must(&w, "[{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"a.\"" REFUSES "}]", true);
-    expect_disclosed(&w, &to_anonymous, "a.plain", no_lease, "UUUUUUR");
-    world_refused(&w, "[" BYTES_TOPIC("a.plain", ",\"stale\":\"serve\"") "]", "policy.stale",
-                  "/documents/0/stale");
+    world_open(&w); /* the primary may have turned access control on since */
+    world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("t", ",\"mode\":\"quarantine\"") "]", true);
+    struct view *v = (struct view *)catalogue_view(w.a);
+    const struct view_site primary = v->site;
+    expect_in(v, &to_anonymous, "t", no_lease, "RRRRRRR");
+    v->site = (struct view_site){.status.role = SITE_STANDBY, .copied_version = 5};
+    expect_in(v, &to_anonymous, "t", VIEW_LEASE_VALID, "RRRRRRR");
+    expect_in(v, &to_anonymous, "t", own_lease, "UUUUUUR");
+    expect_in(v, &to_anonymous, "t.quarantine", own_lease, "UUUUUUR");
+    expect_in(v, &to_link, "t", own_lease, "UUUUUUR");
+    expect_in(v, &to_backup, "t", own_lease, "UUUUUUR");
+    expect_in(v, &to_root, "t", own_lease, "RRRRRRR");
+    v->site.status.role = SITE_DEPOSED;
+    expect_in(v, &to_anonymous, "t", VIEW_LEASE_VALID, "UUUUUUR");
+    v->site = primary;
+    view_unref(v);
     world_close(&w);
 }
 
@@ -126,7 +130,7 @@ static void test_a_site_needs_the_node_lease(void **state)
     world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("plain", "") "]", true);
     struct view *v = (struct view *)catalogue_view(w.a);
     v->site.version = 1;
-    expect_in(v, &to_anonymous, "plain", no_lease, "UUURRRR");
+    expect_in(v, &to_anonymous, "plain", no_lease, "UUUUUUR");
     expect_in(v, &to_anonymous, "plain", VIEW_LEASE_VALID, "RRRRRRR");
     expect_in(v, &to_root, "plain", no_lease, "UUURRRR");
     expect_in(v, &to_root, "plain", VIEW_LEASE_VALID, "RRRRRRR");
@@ -161,11 +165,13 @@ static void test_a_restore_holds_until_it_is_opened(void **state)
 {
     (void)state;
     static const char both[] =
-        "[" TEAM("t") "," BYTES_TOPIC("plain", "") "," BYTES_TOPIC("r", REFUSES) "]";
+        "[" TEAM("t") "," BYTES_TOPIC("plain", "") "," BYTES_TOPIC("r", "") "]";
     struct world w;
     restore_documents(&w, both);
     expect_disclosed(&w, &to_anonymous, "plain", VIEW_LEASE_VALID, "UUUUUUR");
     expect_disclosed(&w, &to_anonymous, "r", VIEW_LEASE_VALID, "UUUUUUR");
+    expect_disclosed(&w, &(struct recipient){.caller = &cleared_caller, .administers = true}, "r",
+                     VIEW_LEASE_VALID, "UUUUUUR"); /* its Grant may have been deleted */
     expect_disclosed(&w, &to_root, "r", VIEW_LEASE_VALID, "RRRRRRR");
     take_step(&w, (struct request_restore){.step = RESTORE_STEP_OPEN}, "");
     assert_non_null(strstr(w.audit_line, "\"action\":\"restore.open\""));
@@ -182,7 +188,7 @@ static void test_the_number_of_held_restores_is_limited(void **state)
     const struct request_restore begin = {.step = RESTORE_STEP_BEGIN, .holds = true};
     struct world w;
     world_open(&w);
-    world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("r", REFUSES) "]", true);
+    world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("r", "") "]", true);
     for (int i = 0; i < HOLD_RESTORES_MAX; i++) {
         take_step(&w, begin, "");
         take_step(&w, (struct request_restore){.step = RESTORE_STEP_END}, "");
@@ -198,7 +204,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_clearance_and_the_node_lease),
-        cmocka_unit_test(test_refuse_needs_neither_masks_nor_access_control),
+        cmocka_unit_test(test_an_unconfirmed_site_serves_only_its_admin_token),
         cmocka_unit_test(test_only_a_copying_standby_can_use_the_site_lease),
         cmocka_unit_test(test_a_site_needs_the_node_lease),
         cmocka_unit_test(test_a_restore_holds_until_it_is_opened),

@@ -385,30 +385,30 @@ static void a_failover_that_cannot_know_the_offsets_keeps_all_commits(void **sta
     }
 }
 
-static void only_a_failback_that_has_not_caught_up_is_held(void **state)
+static void open_as(struct world *w, struct caller caller, const char *reason)
 {
-    enum { CAUGHT_UP, OPENED, BEHIND, RESYNCED_TWICE, CASES };
-    for (int i = 0; i < CASES; i++) {
-        (void)sites_open_pair(state);
-        struct world *a = *state, *b = a + 1;
-        (void)sites_copy(a, b);
-        sites_fail_over(b);
-        assert_int_equal(cat_view(b->a)->hold.cluster, HOLD_NOTHING);
-        sites_resync(a, b);
-        (void)sites_copy(b, a);
-        if (i == CAUGHT_UP || i == RESYNCED_TWICE)
-            change_checkpoint(a, (struct checkpoint_change){.step = CHECKPOINT_ADVANCE});
-        if (i == RESYNCED_TWICE)
-            cluster_do(a, sites_request(a, SITE_RESYNC), true);
-        sites_fail_over(a);
-        if (i == OPENED) {
-            struct request *r = world_request(a, REQUEST_RESTORE);
-            r->restore.step = RESTORE_STEP_OPEN;
-            cluster_do(a, r, true);
-        }
-        assert_int_equal(cat_view(a->a)->hold.cluster, i >= BEHIND ? HOLD_ALL : HOLD_NOTHING);
-        (void)sites_close_pair(state);
-    }
+    struct request *r = world_request(w, REQUEST_RESTORE);
+    r->restore.step = RESTORE_STEP_OPEN;
+    r->caller = caller;
+    struct result result = world_do(w, r);
+    assert_string_equal(result.reason, reason);
+    result_free(&result);
+}
+
+static void every_failover_is_held_and_no_switchover_is(void **state)
+{
+    (void)sites_open_pair(state);
+    struct world *a = *state, *b = a + 1;
+    (void)sites_copy(a, b);
+    sites_switch(a, b);
+    assert_int_equal(cat_view(b->a)->hold.cluster, HOLD_NOTHING);
+    (void)sites_copy(b, a);
+    sites_fail_over(a);
+    assert_int_equal(cat_view(a->a)->hold.cluster, HOLD_ALL);
+    open_as(a, (struct caller){.via = CALLER_CERTIFICATE, .principal = "ada"}, "restore.held");
+    open_as(a, (struct caller){.via = CALLER_TOKEN, .principal = "admin"}, "");
+    assert_int_equal(cat_view(a->a)->hold.cluster, HOLD_NOTHING);
+    (void)sites_close_pair(state);
 }
 
 int main(void)
@@ -429,7 +429,7 @@ int main(void)
         PAIR(a_salvaged_partition_begins_after_the_failover),
         PAIR(a_failover_knows_where_an_untruncated_log_branched),
         cmocka_unit_test(a_failover_that_cannot_know_the_offsets_keeps_all_commits),
-        cmocka_unit_test(only_a_failback_that_has_not_caught_up_is_held),
+        cmocka_unit_test(every_failover_is_held_and_no_switchover_is),
         PAIR(a_standby_manages_its_own_nodes),
         PAIR(a_large_takeover_is_staged),
     };
