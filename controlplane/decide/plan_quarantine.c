@@ -115,23 +115,24 @@ static const struct view_topic *hindered_by(struct plan *p, struct slice name)
     return view_topic_live(p->v, other.p ? other : of);
 }
 
-/* Such a name is reserved for that topic's team. */
-static void check_hindered(struct plan *p, int index, struct slice name)
+/* Such a name is reserved for that topic's team. Returns whether that is violated. */
+static bool check_hindered(struct plan *p, int index, struct slice name)
 {
     const struct view_topic *of = p->r->owner_checked ? hindered_by(p, name) : NULL;
-    if (of && of->contract && !plan_is_member(p, of->contract->team, p->r->principal))
-        plan_violation(
-            p, index, VIOLATION_OWNER_REQUIRED, "/name",
-            "the name %.*s is reserved for the quarantine of %.*s, a topic of the team %.*s",
-            SLICE_FMT(name), SLICE_FMT(of->name), SLICE_FMT(of->contract->team));
+    if (!of || !of->contract || plan_is_member(p, of->contract->team, p->r->principal))
+        return false;
+    plan_violation(p, index, VIOLATION_OWNER_REQUIRED, "/name",
+                   "the name %.*s is reserved for the quarantine of %.*s, a topic of the team %.*s",
+                   SLICE_FMT(name), SLICE_FMT(of->name), SLICE_FMT(of->contract->team));
+    return true;
 }
 
 bool quarantine_is_named(struct plan *p, int index, struct slice name)
 {
     const struct view_topic *t = view_topic_live(p->v, name);
     if (!t)
-        check_hindered(p, index, name);
-    if (!t || !view_is_quarantine(t))
+        return check_hindered(p, index, name);
+    if (!view_is_quarantine(t))
         return false;
     plan_violation(p, index, VIOLATION_QUARANTINE_TAKEN, "/name",
                    "%.*s is the quarantine of another topic and cannot have a contract",

@@ -45,7 +45,7 @@ def test_a_reader_creates_the_topics_of_its_group(n: MemberNode) -> None:
             assert (eve.create(name), bob.create(name), bob.create(name), eve.create(name)) == (DENIED, 0, EXISTS, DENIED), name
         assert len(bob.find("shop.a.dead.billing")["partitions"]) == 2
         assert bob.find("shop.a.retry-1.billing")["error_code"] == UNKNOWN, "only what the group names"
-        assert bob.create("shop.a.dead.mail") == bob.create("shop.a.retry-2.billing") == DENIED
+        assert (bob.create("shop.a.dead.mail"), bob.create("shop.a.retry-2.billing")) == (DENIED, POLICY_VIOLATION)
         more = {"topics": [{"name": "shop.a.dead.billing", "count": 9, "assignments": None}], "timeout_ms": 60000}
         assert bob.call("CreatePartitions", more)["results"][0]["error_code"] == INVALID_PARTITIONS
         settings = {"resources": [{"resource_type": 2, "resource_name": "shop.a.dead.billing", "configuration_keys": None}]}
@@ -151,7 +151,9 @@ def test_the_names_are_reserved() -> None:
             return "ladder" in n.http("GET", "/v1/topics/" + name)[1]
 
         def violations(*documents: Any) -> str:
-            return str(n.http("POST", "/v1/apply", {"documents": documents})[1].get("violations"))
+            status, body, _ = n.http("POST", "/v1/apply", {"documents": documents})
+            assert status == 422, body
+            return str(body)
 
         assert [client.create(name, 1, 1) for name in earlier] == [0, 0]
         apply(n, None, team("shop"), topic("shop.a", "shop", partitions=2))

@@ -36,7 +36,8 @@ def topics(n: Any, name: str, **clinic: Any) -> tuple[str, str]:
 
 def read(n: Any, name: str, who: str) -> list[dict[str, Any]]:
     lines = writ(n, "read", name, "--from", "start", "-o", "json", by=user(who)).splitlines()
-    return [r | {h["name"]: h.get("value") for h in r["headers"]} for r in map(json.loads, lines)]
+    records = [line for line in lines if line.startswith("{")]  # the rest is about masks
+    return [r | {h["name"]: h.get("value") for h in r["headers"]} for r in map(json.loads, records)]
 
 
 def streams(name: str, offset: int) -> list[tuple[str, bytes]]:
