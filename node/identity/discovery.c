@@ -248,6 +248,16 @@ static bool join(struct rounds *r, const char *cluster_id)
 
 /* ---- Waiting ---- */
 
+/* The ID of the first other node that has not responded; 0: all have. */
+static int32_t first_silent(const struct rounds *r)
+{
+    const struct discovery_config *c = &r->discovery->config;
+    for (size_t i = 0; i < c->named_n; i++)
+        if (i + 1 != (size_t)c->node && r->report[i].state == FORMATION_SILENT)
+            return (int32_t)i + 1;
+    return 0;
+}
+
 static void explain(struct rounds *r, const struct formation_decision *d)
 {
     size_t i = (size_t)d->node - 1;
@@ -264,7 +274,10 @@ static void explain(struct rounds *r, const struct formation_decision *d)
                       r->discovery->config.named[i].host, d->node, r->report[i].node);
         break;
     case FORMATION_FORBIDDEN:
-        if (r->formed.code != 0)
+        if (r->formed.code != 0 && first_silent(r) != 0)
+            (void)err_set(&r->why, ERR_UNAVAILABLE, "node %d does not respond, and %s",
+                          first_silent(r), r->formed.msg);
+        else if (r->formed.code != 0)
             (void)err_set(&r->why, ERR_UNAVAILABLE, "no member of a cluster responds, and %s",
                           r->formed.msg);
         else if (r->discovery->config.refusal.code != 0)
@@ -299,11 +312,8 @@ static void explain(struct rounds *r, const struct formation_decision *d)
 /* A node that refuses to form a cluster waits only while a silent node may be a member of one. */
 static bool is_refusal_final(const struct rounds *r, const struct formation_decision *d)
 {
-    const struct discovery_config *c = &r->discovery->config;
-    for (size_t i = 0; i < c->named_n; i++)
-        if (i + 1 != (size_t)c->node && r->report[i].state == FORMATION_SILENT)
-            return false;
-    return d->obstacle == FORMATION_FORBIDDEN && c->refusal.code != 0;
+    return first_silent(r) == 0 && d->obstacle == FORMATION_FORBIDDEN &&
+           r->discovery->config.refusal.code != 0;
 }
 
 static void wait_and_log(struct rounds *r, int pauses)

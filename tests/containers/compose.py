@@ -174,7 +174,7 @@ def partitions_during_the_first_start():
     for other in two, three:
         cut(one, other)
     run("podman", "start", one)
-    await_log(one, "node 2 does not: cannot reach")
+    await_log(one, "node 2 does not respond")
     for other in two, three:
         cut(one, other, "delete")
     await_health(one)
