@@ -170,7 +170,7 @@ static void put_topic(struct api_ctx *x, struct json_writer *w, struct api_flows
     json_member_text(w, "topic", t->name);
     json_member_text(w, "team", view_topic_team(x->view, t));
     api_put_flows(x, w, all, &of);
-    api_put_flow_differences(x, w, &of, caveat_of(x, &own, t, all->now_ms));
+    api_put_flow_differences(x, w, all, &of, caveat_of(x, &own, t, all->now_ms));
     api_put_deprecation(x, w, &all->viewer, t);
     put_coverage(w, &own); /* writ flows -o json prints only the items */
     json_end_object(w);

@@ -53,7 +53,7 @@ void api_put_service(const struct api_ctx *x, struct json_writer *w, const struc
 
 /* flows_differences.c: the members "declared", "allowed", "differences" and, if it is true,
  * "needs_replies". `caveat` is appended to every statement that something has not happened. */
-void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
+void api_put_flow_differences(struct api_ctx *x, struct json_writer *w, const struct api_flows *all,
                               const struct api_topic_flows *of, const char *caveat);
 /* The Producer document that a producer writes as; NULL: none. */
 const struct producer *api_flow_producer(const struct view *v, const struct flow *f);

@@ -214,17 +214,18 @@ static void put_implied(struct comparison *c, struct slice pattern, bool write, 
     put_allowed_entry(c, pattern, write, by, name, used);
 }
 
-static void compare_tokens(struct comparison *c, const struct viewer *viewer)
+static void compare_tokens(struct comparison *c, int64_t now_ms)
 {
+    const struct viewer viewer = api_viewer(c->x);
     const struct view *v = c->x->view;
     for (size_t i = 0; i < v->tokens_n; i++) {
         const struct view_token *t = &v->token[i];
         const struct accessor who = {.kind = ACCESSOR_TOKEN, .name = t->name, .token = t};
         const bool write = t->bounds.role == ACCESS_ROLE_PRODUCER;
         struct caller caller;
-        if (view_token_is_good(t, c->x->call->now_ms) && is_for_applications(t->bounds.role) &&
+        if (view_token_is_good(t, now_ms) && is_for_applications(t->bounds.role) &&
             is_permitted(c, accessor_question(v, &who, SLICE_NULL, &caller), write) &&
-            viewer_sees_token(viewer, t))
+            viewer_sees_token(&viewer, t))
             put_implied(c, t->principal, write, "token", t->name);
     }
 }
@@ -307,7 +308,7 @@ static bool needs_replies(const struct view *v, const struct view_topic *t)
     return false;
 }
 
-void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
+void api_put_flow_differences(struct api_ctx *x, struct json_writer *w, const struct api_flows *all,
                               const struct api_topic_flows *of, const char *caveat)
 {
     struct bytes text = {0};
@@ -328,9 +329,8 @@ void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
     json_begin_array(w);
     if (compared) {
         find_webhooks(&c);
-        const struct viewer viewer = api_viewer(x);
         compare_grants(&c);
-        compare_tokens(&c, &viewer);
+        compare_tokens(&c, all->now_ms);
         compare_logins(&c);
         compare_flows(&c);
     }

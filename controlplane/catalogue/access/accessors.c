@@ -307,10 +307,20 @@ static uint32_t note(struct topic_permits *p, uint32_t bit, struct access_answer
     return 0;
 }
 
+/* For a login, the name of its team points into the caller, which does not outlive the check. */
+static struct access_answer with_lasting_rule(const struct view *v, struct access_answer decision)
+{
+    if (decision.why != ACCESS_BY_TEAM)
+        return decision;
+    const struct view_document *team = view_document_by_name(v, DOCUMENT_TEAM, decision.rule);
+    decision.rule = team ? team->name : SLICE_NULL;
+    return decision;
+}
+
 static struct access_answer decide(struct access_question q, enum access_operation operation)
 {
     q.need = (struct access_need){operation, ACCESS_TOPIC};
-    return effective_decide(&q);
+    return with_lasting_rule(q.view, effective_decide(&q));
 }
 
 static uint32_t check_from(const struct view *v, struct accessor *who, struct slice host,
@@ -321,7 +331,7 @@ static uint32_t check_from(const struct view *v, struct accessor *who, struct sl
     struct access_question q = accessor_question(v, who, host, &caller);
     q.name = view_topic_name(t);
     uint32_t gets = note(p, TOPIC_MAY_READ, decide(q, ACCESS_READ), &p->read);
-    gets |= note(p, TOPIC_MAY_COPY, effective_copy(&q), &p->copy);
+    gets |= note(p, TOPIC_MAY_COPY, with_lasting_rule(v, effective_copy(&q)), &p->copy);
     uint32_t bits = note(p, TOPIC_MAY_WRITE, decide(q, ACCESS_WRITE), &p->write);
     bits |= note(p, TOPIC_MAY_ALTER, decide(q, ACCESS_ALTER), &p->alter);
     if (v->access && view_mask_origin(v, t)) {
