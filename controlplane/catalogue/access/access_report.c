@@ -239,7 +239,7 @@ struct access_report access_report_permits(struct accessors *all, struct viewer 
         if (who->general)
             add_exception(&b, who,
                           exception_of(&who->permits, &who->general->permits, of_groups) &
-                              OPERATIONS,
+                              (OPERATIONS | TOPIC_MAY_COPY),
                           who->permits.denial);
     map_free(&b.rows);
     return b.report;

@@ -38,6 +38,12 @@ static bool check_denies(void *arg, struct access_need need, struct slice name)
     return !check_allows(arg, need, name) && x->last.why == ACCESS_BY_GRANT;
 }
 
+/* The admin listener needs a login, except on a node of writ dev. */
+static bool reaches_admin_listener(const struct access_question *q)
+{
+    return q->bounds || q->view->development || !slice_eq_str(q->principal, "anonymous");
+}
+
 struct access_answer effective_decide(const struct access_question *q)
 {
     struct check x = {.question = *q};
@@ -50,7 +56,7 @@ struct access_answer effective_decide(const struct access_question *q)
     bool is_allowed = view_permits(q->view, path, &rules, q->need, q->name);
     const struct access_answer first = x.last;
     if (!is_allowed && q->need.operation == ACCESS_READ && topic.kind == TOPIC_DEAD_LETTERS &&
-        view_permits_redrive_of_all(&rules, &topic, q->need, q->name))
+        reaches_admin_listener(q) && view_permits_redrive_of_all(&rules, &topic, q->need, q->name))
         return x.last;
     if (first.allowed != is_allowed)
         return (struct access_answer){.allowed = is_allowed, .why = ACCESS_BY_NOTHING};
@@ -64,7 +70,8 @@ struct access_answer effective_copy(const struct access_question *q)
     struct check x = {.question = *q};
     if (q->bounds && q->bounds->role == ACCESS_ROLE_STANDBY)
         return (struct access_answer){.allowed = true, .why = ACCESS_BY_TOKEN};
-    if (!check_allows(&x, (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER}, SLICE_NULL))
+    if (!reaches_admin_listener(q) ||
+        !check_allows(&x, (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER}, SLICE_NULL))
         return (struct access_answer){.why = ACCESS_BY_NOTHING};
     const struct access_answer allow = x.last;
     if (!check_allows(&x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, SLICE_NULL))

@@ -103,7 +103,7 @@ def test_a_login_writes_by_a_producer_of_its_team_or_of_the_topics(n: Any) -> No
     assert "a Producer of its own team, or of the topic's" in impacts, impacts
     apply(n, "ada", third)
     assert not can(n, login, "write", "shop.pay")
-    assert [row["write"] for row in rights(n, "shop.pay", login)] == [False]
+    assert not rights(n, "shop.pay", login)
     apply(n, "sam", producer("own", "shop", login, "shop.pay"))
     assert can(n, login, "write", "shop.pay")
     assert not any(can(n, who, operation, "shop.pay") for who, operation in ((login, "read"), ("team/hr/other", "write"), ("hanna", "write")))
@@ -130,9 +130,9 @@ def test_a_request_shows_the_clearance_that_was_left(n: Any) -> None:
     apply(n, "ada", topic("shop.customers", "shop", value=value, personal={"mode": "mask", "show": []}),
           grant("cleared", "team:hr", topics=["shop.customers"], personal=True),
           grant("reads", "team:hr", topics=["shop.customers"], operations=["read"]))
-    assert [row["unmasked"] for row in rights(n, "shop.customers", "team:hr")] == [True]
+    assert [row["unmasked"] for row in rights(n, "shop.customers", "hanna")] == [True]
     assert "team hr keeps clearance on shop.customers through the Grant cleared" in run(n, "sam", "delete", "grant", "reads")
-    assert '"without_read":["team:hr"]' in "".join(run(n, "ada", "personal", "list", "-o", "json").split())
+    assert "hanna" not in run(n, "ada", "personal", "list", "shop.customers", "-o", "json")
     shown = run(n, "sam", "change", "show", str(ask_for(n, "hanna", "shop.customers")["change"]))
     assert "team hr gains unmasked read on shop.customers through the Grant cleared" in " ".join(shown.split()), shown
 

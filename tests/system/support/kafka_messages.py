@@ -1,4 +1,5 @@
 """Any Kafka request and response, by the declarations in node/wire. Messages are dictionaries."""
+import base64
 import dataclasses
 import pathlib
 import re
@@ -150,18 +151,22 @@ def take_varint(r: Reader) -> int:
 
 
 class Connection:
-    """To the listener for clients or, with a token, through the admin listener. `received` has the last response's bytes."""
+    """To the listener for clients or, with a token or USER:PASSWORD, through the admin listener. `received` has the last
+    response's bytes, and `source` is the client's own address."""
 
-    def __init__(self, n: node.Node, token: str | None = None, query: str = "", address: str = "") -> None:
+    def __init__(self, n: node.Node, token: str | None = None, query: str = "", address: str = "", source: str = "") -> None:
         host, port = (n.me["admin"].removeprefix("http://") if token else address or n.kafka).split(":")
-        self.socket = socket.create_connection((host, int(port)), 120)
+        self.socket = socket.create_connection((host, int(port)), 120, (source, 0) if source else None)
         self.responses = self.socket.makefile("rb")
         self.received = b""
         if token:
-            self.socket.sendall(f"POST /v1/kafka{query} HTTP/1.1\r\nHost: {host}:{port}\r\nAuthorization: Bearer {token}\r\n"
+            field = f"Basic {base64.b64encode(token.encode()).decode()}" if ":" in token else f"Bearer {token}"
+            self.socket.sendall(f"POST /v1/kafka{query} HTTP/1.1\r\nHost: {host}:{port}\r\nAuthorization: {field}\r\n"
                                 "Connection: Upgrade\r\nUpgrade: kafka\r\nContent-Length: 0\r\n\r\n".encode())
             head = list(iter(lambda: self.responses.readline().strip(), b""))
-            assert b" 101 " in head[0], head
+            if b" 101 " not in head[0]:
+                self.__exit__()
+                raise (PermissionError if b" 403 " in head[0] else AssertionError)(head)
 
     def __enter__(self) -> Self:
         return self

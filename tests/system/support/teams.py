@@ -85,7 +85,9 @@ def refusal(n: Any, who: str | None, *documents: dict[str, Any]) -> str:
 
 
 def can(n: Any, who: str, operation: str, name: str, resource: str = "topic") -> bool:
-    return bool(n.http("GET", f"/v1/access/can?principal={who}&operation={operation}&resource={resource}&name={name}")[1]["allowed"])
+    """By the rules, also while access control is off. Releases up to 0.7.0 give only that result."""
+    body = n.http("GET", f"/v1/access/can?principal={who}&operation={operation}&resource={resource}&name={name}")[1]
+    return bool(body.get("allowed_by_rules", body["allowed"]))
 
 
 WRITER = {"kind": "Producer", "name": "writer", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]}

@@ -153,7 +153,7 @@ def test_remedies_and_hints(n):
     assert n.kcat_as(add_login(n, "bob", "team/billing/app"), "-C", "-t", "shop.orders", "-e", check=False).returncode != 0
     wait(denied)
     compare(n, "access", "preview", says=denied())
-    compare(n, "personal", "list", says=["but no rule lets eve read the topic"])
+    compare(n, "personal", "list", says=["the admin token; bob (Grant"])
     both_say(n, "describe", "topic", "shop.people", says=["Cleared to read personal data unmasked: bob"])
     link = both_say(n, "console", says=["expires at", "loopback address"], SSH_CONNECTION="1")
     assert len(link.out.splitlines()) == 1, link

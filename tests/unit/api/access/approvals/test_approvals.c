@@ -318,7 +318,6 @@ static void expect_listed(struct history *h, size_t topic, const char *list, str
 static void check_visibility(struct history *h, size_t t)
 {
     const struct observation *o = &h->model.after;
-    const char *rights = arena_printf(&h->arena, "topics/%s/rights", topic_names[t]);
     struct slice topic = slice_str(topic_names[t]);
     if (!o->topic[t].exists ||
         o->denied.of[FIRST_WITNESS + o->topic[t].owner][0][t] & 1U << ACCESS_DESCRIBE)
@@ -330,7 +329,7 @@ static void check_visibility(struct history *h, size_t t)
         if (d->kind == DOCUMENT_WEBHOOK && slice_eq(d->webhook.topic, topic))
             expect_listed(h, t, "webhooks", d->name);
         if (d->kind == DOCUMENT_PRODUCER && access_patterns_fit(&d->producer.topics, topic))
-            expect_listed(h, t, rights, d->name);
+            expect_listed(h, t, "producers", d->name);
     }
 }
 
