@@ -210,9 +210,11 @@ static void test_quarantine(void **state)
     must(apply_as(&w, "olga", "[" BYTES_TOPIC("t.a", ",\"mode\":\"quarantine\"") "]"), true);
     assert_true(may(&w, "olga", "t.a.quarantine"));
     assert_false(may(&w, "bob", "t.a.quarantine"));
-    world_must(&w, TOPIC_OF_U("t.b.quarantine"),
-               true); /* an administrator may; it is no quarantine */
-    assert_false(may(&w, "olga", "t.b.quarantine"));
+    world_refused(&w, TOPIC_OF_U("t.b.quarantine"), "quarantine.taken", "/documents/0/name");
+    world_must(&w, TOPIC_OF_U("t.first.quarantine"), true); /* it is no quarantine */
+    world_must(&w, "[" BYTES_TOPIC("t.first", "") "]", true);
+    assert_true(may(&w, "olga", "t.first"));
+    assert_false(may(&w, "olga", "t.first.quarantine"));
     world_close(&w);
 }
 
