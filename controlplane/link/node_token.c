@@ -1,4 +1,6 @@
 /* The admin token's digest and the node's own token in a bundle (identity.h). */
+#include "base/check.h"
+#include "base/codec.h"
 #include "link/identity.h"
 #include "link/x509.h"
 
@@ -7,8 +9,13 @@
 
 void link_token_text(const uint8_t secret[32], char out[LINK_TOKEN_TEXT_SIZE])
 {
-    (void)sodium_bin2base64(out, LINK_TOKEN_TEXT_SIZE, secret, 32,
-                            sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+    struct bytes text = {0};
+    base64url_add(&text, slice_of(secret, 32));
+    ASSERT(text.n == LINK_TOKEN_TEXT_SIZE - 1);
+    memcpy(out, text.p, text.n);
+    out[text.n] = '\0';
+    sodium_memzero(text.p, text.n);
+    bytes_free(&text);
 }
 
 void link_bundle_set_admin(struct link_bundle *b, const uint8_t secret[32])
