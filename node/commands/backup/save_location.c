@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "cli/bodies.h"
+#include "cli/context.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -98,7 +99,8 @@ void save_report_given_erasures(struct save *s, const char *where)
     struct erasing current = {.list = erasure_list_new()};
     struct bytes list = {0};
     struct err ignored;
-    save_read_erasure_sequence(s);
+    if (context_target(s->c) == 0)
+        save_read_erasure_sequence(s);
     if (s->erasure_sequence > 0 &&
         call_cluster(s, "/v1/erasures/export", NULL, &list, &ignored) == 0 &&
         erasure_list_read(current.list, bytes_slice(&list), &ignored) == 0 &&

@@ -6,6 +6,7 @@ import sys
 
 from suites import suite
 from support.backups import Place, backup, restore
+from support.command_line import writ
 from support.marker_search import files_with
 from support.standby_node import SiteNode, pair
 
@@ -29,7 +30,7 @@ def test_it_waits_for_each_backup():
         assert "awaiting-backups" in shown and place / "retired" in shown, shown
         assert not files_with(MARKER, n.base) and files_with(MARKER, place / "hourly")
         assert awaited(n) == ["deleted", "hourly", "partial", "replaced", "retired"] and report(n)["done_at"] is None
-        assert "1 erasure is not done yet, and backups are awaited" in n.command("status").stdout
+        assert "1 erasure is not done yet, and backups are awaited" in writ(n, "status")
         assert n.metric("writ_erasures_pending") == 1 and n.metric("writ_erasure_pending_age_seconds") == 0
         assert [len(n.http("GET", f"/v1/erasures?state={state}")[1]["items"]) for state in ("pending", "done")] == [1, 0]
         n.command("erase", "shop.t", "--partition", "0", "--offsets", "0", "--accept", "loses-records")
@@ -44,7 +45,7 @@ def test_it_waits_for_each_backup():
         assert "knows of no backup" in n.command("erase", "give-up", "/elsewhere", code=1).stderr
         n.command("erase", "give-up", place / "deleted")
         assert [e["state"] for e in json.loads(n.command("erase", "list", "-o", "json").stdout)] == ["done", "done"]
-        assert not files_with(MARKER, place.path) and "erasure" not in n.command("status").stdout
+        assert not files_with(MARKER, place.path) and "erasure" not in writ(n, "status")
         assert "backup.given-up" in n.command("audit").stdout
 
 
