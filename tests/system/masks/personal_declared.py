@@ -108,7 +108,7 @@ def test_fields_from_a_serializer_stay_hidden(n: EventsNode) -> None:
     for name, form, kind in ("shop.auto.a", "avro", "tags"), ("shop.auto.p", "protobuf", "subtree"), ("shop.reviewed", "json", "fields"):
         level = "NONE" if form == "json" else "FULL"
         apply(n, topic(name, form, FIRST, MARKS[kind], framing="confluent", compatibility=level))
-        status, body = n.http("POST", f"/subjects/{name}-value/versions", {"schemaType": form.upper(), "schema": schema_of(form, LATER)})
+        status, body, _ = n.http("POST", f"/subjects/{name}-value/versions", {"schemaType": form.upper(), "schema": schema_of(form, LATER)})
         assert status == (200 if ".auto." in name else 422), body
         for proposal in n.http("GET", f"/v1/proposals?topic={name}")[1]["items"]:
             writ(n, "proposal", "accept", str(proposal["id"]))

@@ -59,7 +59,7 @@ def test_a_later_tag_hides_a_renamed_field_in_older_records() -> None:
 
     with EventsNode() as n:
         set_up(n)
-        declare(n, "shop.proto", protobuf_of("string mail = 2"), {"tags": ["PII"]})
+        declare(n, "shop.proto", protobuf_of("string mail = 2"), {"tags": ["PII"]}, "--accept", "reveals-data")
         frame = b"\0\0\0\0\1\0"  # the cluster's first schema, and its first message
         send(n, "shop.proto", frame + b"\x0a\x011\x12" + bytes([len(MARKER)]) + MARKER.encode())
         assert MARKER in json.dumps(all_pages(n, "shop.proto"))

@@ -233,7 +233,7 @@ def test_a_sample_prints_no_key_of_a_map(n: EventsNode) -> None:
     told = writ(n, "plan", "-f", "-", "--sample", "10", stdin=json.dumps(document))
     assert "that of /seats/*/mail at" in told and "miller" not in told, told
     n.produce("shop.marked", [json.dumps({"note": MAIL, "mail": MAIL})])
-    told = writ(n, "plan", "-f", "-", "--sample", "10", stdin=json.dumps(marked | {"value": of_json("mail", "note", "new")}))
+    told = writ(n, "plan", "-f", "-", "--sample", "10", "--accept", "reveals-data", stdin=json.dumps(marked | {"value": of_json("mail", "note", "new")}))
     assert "is visible" not in told, told
 
 
