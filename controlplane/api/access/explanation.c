@@ -185,55 +185,66 @@ void api_decide_alternatives(struct api_ctx *x, const struct access_question *q,
         *decision = other.decision;
 }
 
+/* What a request gets, from the least to the most. */
+enum result_level { RESULT_DENIED, RESULT_NEEDS_CLEARANCE, RESULT_MASKED, RESULT_FULL };
+
 /* The result for one credential. */
 struct credential_result {
     struct accessor who;
-    struct access_question question; /* from the host that the decision is for */
-    struct access_answer decision;
+    struct access_question question; /* from the host that the result is for */
+    struct access_answer permission;
+    enum result_level level;
     bool depends_on_host;
 };
 
-/* A permitted read still fails if the topic cannot be masked and the caller has no clearance. The
- * result then has the reason of the permission. */
-static struct access_answer decide(struct api_ctx *x, const struct access_question *q)
+static struct credential_result check_question(struct api_ctx *x, const struct accessor *who,
+                                               const struct access_question *q)
 {
-    struct access_answer decision = effective_decide(q);
-    api_decide_alternatives(x, q, &decision);
-    if (!decision.allowed || !is_read_of_topic(q) || !q->rules)
-        return decision;
-    const struct view_topic *t = view_topic_by_name(x->view, q->name);
-    if (t && accessor_needs_clearance(x->view, t) && !view_is_cleared_api(q, t))
-        decision.allowed = false;
-    return decision;
+    struct credential_result r = {.who = *who, .question = *q, .permission = effective_decide(q)};
+    api_decide_alternatives(x, q, &r.permission);
+    const struct view_topic *t = is_read_of_topic(q) ? view_topic_by_name(x->view, q->name) : NULL;
+    if (!r.permission.allowed)
+        r.level = RESULT_DENIED;
+    else if (!view_mask_origin(x->view, t) || view_is_cleared_api(q, t))
+        r.level = RESULT_FULL;
+    else if (accessor_needs_clearance(x->view, t))
+        r.level = RESULT_NEEDS_CLEARANCE;
+    else
+        r.level = RESULT_MASKED;
+    return r;
 }
 
 /* `wanted` has the need, name, host, rules and groups. Without a host, the best one counts. */
-static struct credential_result check_credential(struct api_ctx *x, struct accessor who,
+static struct credential_result check_credential(struct api_ctx *x, const struct accessor *who,
                                                  const struct access_question *wanted)
 {
     struct caller *caller = arena_alloc(x->arena, sizeof *caller);
-    struct access_question q = accessor_question(x->view, &who, SLICE_NULL, caller);
+    struct access_question q = accessor_question(x->view, who, SLICE_NULL, caller);
     q.need = wanted->need;
     q.name = wanted->name;
     q.host = wanted->host;
     q.rules = wanted->rules;
-    if (who.kind == ACCESSOR_PRINCIPAL)
+    if (who->kind == ACCESSOR_PRINCIPAL)
         q.issuer_groups = wanted->issuer_groups;
-    struct credential_result o = {.who = who, .question = q, .decision = decide(x, &q)};
+    struct credential_result best = check_question(x, who, &q);
     if (q.host.n > 0)
-        return o;
-    const bool is_allowed_elsewhere = o.decision.allowed;
+        return best;
     const struct name_list hosts = accessor_hosts(&q, x->arena, &(size_t){0});
-    for (size_t i = 1; i < hosts.n && !o.depends_on_host; i++) {
+    bool depends_on_host = false;
+    for (size_t i = 1; i < hosts.n; i++) {
         q.host = hosts.item[i];
-        const struct access_answer decision = decide(x, &q);
-        o.depends_on_host = decision.allowed != is_allowed_elsewhere;
-        if (o.depends_on_host && decision.allowed) {
-            o.question = q;
-            o.decision = decision;
-        }
+        const struct credential_result next = check_question(x, who, &q);
+        depends_on_host |= next.level != best.level;
+        if (next.level > best.level)
+            best = next;
     }
-    return o;
+    best.depends_on_host = depends_on_host;
+    return best;
+}
+
+static bool is_success(const struct credential_result *r)
+{
+    return r->level >= RESULT_MASKED;
 }
 
 /* ---- the credentials that a name stands for ---- */
@@ -294,17 +305,17 @@ static struct credentials credentials_named(struct api_ctx *x, struct viewer *vi
     return c;
 }
 
-/* The first that is allowed, or else the first. */
+/* The first of those that get the most. */
 static struct credential_result best_of(struct api_ctx *x, const struct accessor *who, size_t n,
                                         const struct access_question *wanted)
 {
-    const struct credential_result first = check_credential(x, who[0], wanted);
-    for (size_t i = 1; i < n && !first.decision.allowed; i++) {
-        const struct credential_result next = check_credential(x, who[i], wanted);
-        if (next.decision.allowed)
-            return next;
+    struct credential_result best = check_credential(x, &who[0], wanted);
+    for (size_t i = 1; i < n && best.level < RESULT_FULL; i++) {
+        const struct credential_result next = check_credential(x, &who[i], wanted);
+        if (next.level > best.level)
+            best = next;
     }
-    return first;
+    return best;
 }
 
 /* ---- the response ---- */
@@ -329,7 +340,7 @@ static const char *other_ways_text(struct api_ctx *x, const struct credentials *
         return "";
     const struct credential_result other =
         best_of(x, c->item + c->meant_n, c->n - c->meant_n, wanted);
-    if (!other.decision.allowed)
+    if (!is_success(&other))
         return "";
     if (other.who.kind == ACCESSOR_TOKEN)
         return arena_printf(x->arena, "; but the token %.*s, which acts as this principal, may",
@@ -366,18 +377,15 @@ static const char *put_decision(struct api_ctx *x, struct json_writer *w, struct
                                 bool *is_allowed)
 {
     const struct credential_result o = best_of(x, c->item, c->meant_n, wanted);
-    const struct access_answer permission = effective_decide(&o.question);
-    const bool lacks_clearance = permission.allowed && !o.decision.allowed;
-    const char *why =
-        put_rule(x, w, viewer, &o.question, lacks_clearance ? &permission : &o.decision);
-    if (lacks_clearance)
+    const char *why = put_rule(x, w, viewer, &o.question, &o.permission);
+    *is_allowed = is_success(&o);
+    if (o.level == RESULT_NEEDS_CLEARANCE)
         why = arena_printf(x->arena, "this topic cannot be masked, so it needs clearance: %s", why);
-    *is_allowed = o.decision.allowed;
     if (o.who.kind == ACCESSOR_TOKEN)
         why = arena_printf(x->arena, "for the token %.*s, %s", SLICE_FMT(o.who.name), why);
-    if (!o.decision.allowed)
+    if (!is_success(&o))
         return arena_printf(x->arena, "%s%s", why, other_ways_text(x, c, &o, wanted));
-    return o.depends_on_host ? arena_printf(x->arena, "%s; only from some hosts", why) : why;
+    return o.depends_on_host ? arena_printf(x->arena, "%s; other hosts get less", why) : why;
 }
 
 bool api_is_own_name(const struct api_ctx *x, struct slice name)
@@ -422,7 +430,8 @@ void api_explain_access(struct api_ctx *x)
     json_member_bool(&w, "allowed_by_rules", is_allowed);
     if (!x->view->access && !is_allowed) {
         wanted.rules = NULL;
-        is_allowed = best_of(x, c.item, c.meant_n, &wanted).decision.allowed;
+        const struct credential_result now = best_of(x, c.item, c.meant_n, &wanted);
+        is_allowed = is_success(&now);
         if (is_allowed)
             why = arena_printf(x->arena, "only because access control is off: %s", why);
     }

@@ -357,7 +357,7 @@ const char *report_row_text(const struct view *v, const struct report_row *row, 
     if (row->through.n > 0)
         bytes_printf(&text, " in %.*s", SLICE_FMT(row->through));
     if (row->depends_on_host)
-        bytes_add_str(&text, " from some hosts");
+        bytes_add_str(&text, ", depending on the host");
     if (row->depends_on_groups)
         bytes_add_str(&text, " if another Grant lets them read");
     const char *result = arena_strdup(a, bytes_slice(&text));
