@@ -210,6 +210,7 @@ def test_a_survivor_that_is_behind_the_backup() -> None:
         node.wait(lambda: '"ready":true' in writ("status", "--data", three, check=False).stdout.replace(" ", ""))
         done = writ("backup", place / "b", "--data", three, check=False)
         assert done.returncode == 1 and "recovered after this backup" in done.stderr, done
+        writ("restore", "--give-up", "--data", three)
         for _ in range(2):
             writ("backup", place / "new", "--data", three)
 

@@ -25,33 +25,33 @@ def flip(store: Store, part: str, seeded: random.Random) -> None:
     store.write(name, bytes(data))
 
 
-def flipped_bits_lose_nothing(store: Store) -> None:
+def flipped_bits_lose_nothing(store: Store, env: dict[str, str]) -> None:
     seeded, where = random.Random(725), store.settings["tier-store"]
     with node.Node("--governance", "off") as n:
         n.produce("t", ["one", "two"])
-        backup(n, where, env=store.env)
+        backup(n, where, env=env)
         for part in "manifest.json", "catalogue-", "groups-", "audit/", ".batches":
             flip(store, part, seeded)
-        told = backup(n, where, env=store.env).stderr
+        told = backup(n, where, env=env).stderr
         assert told.count("which is corrected") == 4 and ".batches is damaged" in told, told
-        done = writ("backup", where, "--verify", env=store.env)
+        done = writ("backup", where, "--verify", env=env)
         assert " 2 records" in done.stdout and "Warning" not in done.stderr, done
     for part in "manifest.json", "catalogue-":
         flip(store, part, seeded)
-    assert writ("backup", where, "--verify", env=store.env).stderr.count("has a damaged byte") == 2
+    assert writ("backup", where, "--verify", env=env).stderr.count("has a damaged byte") == 2
     with node.Node("--governance", "off") as n:
-        restore(n, where, env=store.env)
+        restore(n, where, env=env)
         assert n.consume("t") == ["one", "two"]
 
 
 def test_flipped_bits_in_a_directory_lose_nothing() -> None:
     with DirectoryStore() as store:
-        flipped_bits_lose_nothing(store)
+        flipped_bits_lose_nothing(store, {})
 
 
 def test_flipped_bits_in_a_bucket_lose_nothing() -> None:
     with SmallStore() as store:
-        flipped_bits_lose_nothing(store)
+        flipped_bits_lose_nothing(store, store.env)
 
 
 def test_damage_that_cannot_be_repaired_is_reported_until_it_ends() -> None:
