@@ -102,6 +102,8 @@ static void execute_get(const struct sim_store *s, struct tier_op *op)
     } else if (op->size_bytes > 0) {
         op->body = buf_from(o->body->data + op->position, op->size_bytes);
         op->body->data[op->size_bytes - 1] ^= o->is_damaged;
+        if (op->size_bytes > 1) /* a footer survives one damaged byte */
+            op->body->data[0] ^= o->is_damaged;
     } else {
         op->object_bytes = o->body->n;
     }

@@ -9,7 +9,7 @@ struct sim_object {
     uint64_t version; /* its ETag */
     /* Damage at rest. A PUT cures it. */
     bool is_lost;      /* no operation finds it */
-    bool is_damaged;   /* a GET returns a wrong byte */
+    bool is_damaged;   /* a GET returns wrong bytes */
     bool has_returned; /* it had been deleted or overwritten when the store went back */
     /* For the checks of a test. */
     bool is_foreign, is_needed;
