@@ -1,7 +1,6 @@
 #include "admit/letter_origin.h"
 
 #include "base/check.h"
-#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/view_permits.h"
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/failure_headers.h"
@@ -63,7 +62,7 @@ static const struct view_topic *ruling_topic(const struct view *v, struct slice 
 
     /* A record of a repartition topic was computed from unknown inputs, and Streams deletes it as
      * soon as it has been read. The letter is its only copy. */
-    if (view_is_of_application(t))
+    if (t->internal_team.n > 0)
         return NULL;
 
     /* A topic without a contract has no masks and no erasures, so only access can differ. */

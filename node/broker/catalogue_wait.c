@@ -3,6 +3,7 @@
 #include "broker/catalogue_wait.h"
 #include "broker/sessions/conn.h"
 #include "broker/sessions/permissions.h"
+#include "catalogue/access/team_quotas.h"
 
 static void wait_finish(struct broker *b, struct catalogue_wait *w)
 {
@@ -200,4 +201,19 @@ int16_t catalogue_error(const struct result *r)
     default:
         return WIRE_E_UNKNOWN_SERVER_ERROR;
     }
+}
+
+struct request *dead_letters_request(struct slice name, struct slice worker)
+{
+    struct request *r = request_new(REQUEST_TOPIC_CREATE);
+    r->name = arena_copy(&r->arena, name);
+    r->topic.partitions = REQUEST_DEAD_LETTERS_ONLY;
+    if (worker.n > 0) {
+        struct view_config *setting = arena_alloc(&r->arena, sizeof *setting);
+        *setting =
+            (struct view_config){SLICE_LIT(RETRY_WORKER_SETTING), arena_copy(&r->arena, worker)};
+        r->topic.config = setting;
+        r->topic.config_n = 1;
+    }
+    return r;
 }

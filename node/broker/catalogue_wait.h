@@ -39,4 +39,8 @@ void catalogue_free_all(struct broker *b);
 int16_t catalogue_error(const struct result *r);
 const char *catalogue_message(const struct result *r, struct arena *a);
 
+/* The request that creates a dead-letter topic without retry topics. `worker` is the principal that
+ * reads as its group, and may be empty. The caller owns the result. */
+struct request *dead_letters_request(struct slice name, struct slice worker);
+
 #endif

@@ -5,13 +5,9 @@
 #include "broker/catalogue_wait.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/team_storage.h"
-#include "catalogue/access/team_quotas.h"
 #include "policy/delivery/quarantine.h"
 
 enum { FORWARD_PAUSE_MS = 50 }; /* while a new topic does not have its leader yet */
-
-/* Forwarded batches have sequence numbers from here on, which no client reaches in such a topic. */
-enum { FORWARD_SEQUENCE_FIRST = 1 << 30, FORWARD_SEQUENCES = 1 << 29 };
 
 struct forwarded_set {
     uint64_t set;
@@ -29,21 +25,6 @@ struct forwarding {
 };
 
 /* ---- the topics ---- */
-
-struct request *dead_letters_request(struct slice name, struct slice worker)
-{
-    struct request *r = request_new(REQUEST_TOPIC_CREATE);
-    r->name = arena_copy(&r->arena, name);
-    r->topic.partitions = REQUEST_DEAD_LETTERS_ONLY;
-    if (worker.n > 0) {
-        struct view_config *setting = arena_alloc(&r->arena, sizeof *setting);
-        *setting =
-            (struct view_config){SLICE_LIT(RETRY_WORKER_SETTING), arena_copy(&r->arena, worker)};
-        r->topic.config = setting;
-        r->topic.config_n = 1;
-    }
-    return r;
-}
 
 static void destination_created(struct broker *b, struct request_row *row, uint32_t part,
                                 const struct result *r)
@@ -90,7 +71,7 @@ static void resume_part(struct broker *b, struct produce_part *part)
 {
     ASSERT(part->state == PART_QUARANTINING && part->partition->admission.first == part);
     part->state = PART_JUDGED;
-    produce_moved(b, part->partition);
+    partition_note(b, part->partition, CHANGED_HEAD);
 }
 
 static void pause_ended(struct broker *b, struct broker_timer *timer)
@@ -150,27 +131,6 @@ static void identify_letters(const struct produce_part *part, const struct admit
     const struct slice batch = buf_bytes(letters->batch);
     wire_batch_set_producer((uint8_t *)batch.p, batch.n, id, epoch,
                             FORWARD_SEQUENCE_FIRST + (int32_t)(set % FORWARD_SEQUENCES));
-}
-
-struct sequence_search {
-    const struct wire_batch *batch;
-    bool follows_forwarded;
-};
-
-static void check_last_sequence(void *arg, const struct txn_producer_fact *f)
-{
-    struct sequence_search *s = arg;
-    if (f->id == s->batch->producer_id && f->epoch == s->batch->producer_epoch)
-        s->follows_forwarded = f->last_sequence >= FORWARD_SEQUENCE_FIRST;
-}
-
-bool forward_has_taken_sequence(const struct partition *p, const struct wire_batch *batch)
-{
-    struct sequence_search s = {.batch = batch};
-    if (p->topic->view->kind == TOPIC_DEAD_LETTERS &&
-        (batch->attributes & WIRE_BATCH_TRANSACTIONAL))
-        txn_each_producer(p->producers, check_last_sequence, &s);
-    return s.follows_forwarded;
 }
 
 static void letters_forwarded(struct broker *b, struct peer_call *call, int16_t error,

@@ -9,6 +9,9 @@
 
 #include "broker/partitions/produce.h"
 
+/* Forwarded batches have sequence numbers from here on, which no client reaches in such a topic. */
+enum { FORWARD_SEQUENCE_FIRST = 1 << 30, FORWARD_SEQUENCES = 1 << 29 };
+
 enum forward_result {
     FORWARD_DONE,    /* all such letters are stored, or the batch has none */
     FORWARD_WAIT,    /* the part keeps its place, and is decided again later */
@@ -20,16 +23,8 @@ enum forward_result forward_letters(struct broker *b, struct produce_part *part,
 /* After FORWARD_DONE: does the partition need no batch at all, not even an empty one? */
 bool forward_leaves_nothing(const struct produce_part *part);
 
-/* In a transaction, forwarded letters have their client's producer ID. Were they its last batch in
- * this partition? Then the number of its next batch is unknown. This examines all producers. */
-bool forward_has_taken_sequence(const struct partition *p, const struct wire_batch *batch);
-
 /* Does the part wait between two attempts? The calls themselves use part->away. */
 bool forward_is_pausing(const struct produce_part *part);
 void forward_cancel(struct broker *b, struct produce_part *part); /* it need not be pausing */
-
-/* The request that creates a dead-letter topic without retry topics. `worker` is the principal that
- * reads as its group, and may be empty. The caller owns the result. */
-struct request *dead_letters_request(struct slice name, struct slice worker);
 
 #endif

@@ -59,6 +59,14 @@ void produce_flow_early(struct broker *b, const struct produce_part *part);
 /* The batch has validated records that `once` drops, so its sender and signers may have no flow. */
 void produce_flow_repeated(struct broker *b, const struct produce_part *part);
 
+/* ---- quarantine_call.c */
+/* Sends a batch of the part to the matching partition of `to`, with part->away, and makes the part
+ * wait. from_epoch is -1 unless `to` is the part's own quarantine. Returns false if that partition
+ * has no leader. */
+bool quarantine_call(struct broker *b, struct produce_part *part, const struct topic_row *to,
+                     struct slice batch, int32_t from_epoch,
+                     void (*done)(struct broker *, struct peer_call *, int16_t, struct slice));
+
 /* ---- quarantine.c: Quarantine mode: rejected records are stored in their topic's quarantine
  * before the rest of their batch is stored. The leader of the topic's partition sends them to the
  * leader of the quarantine's partition (docs/decisions/0017-quarantined-first.md). */
@@ -69,12 +77,6 @@ bool quarantine_exists(const struct broker *b, const struct topic_row *t);
 bool quarantine_is_full(const struct broker *b, const struct produce_part *part);
 size_t quarantine_max_bytes(const struct broker *b); /* largest batch that can be sent */
 
-/* Sends a batch of the part to the matching partition of `to`, with part->away, and makes the part
- * wait. from_epoch is -1 unless `to` is the part's own quarantine. Returns false if that partition
- * has no leader. */
-bool quarantine_call(struct broker *b, struct produce_part *part, const struct topic_row *to,
-                     struct slice batch, int32_t from_epoch,
-                     void (*done)(struct broker *, struct peer_call *, int16_t, struct slice));
 /* Sends the rejected records in part->job; produce_quarantined receives the result. Returns NULL
  * if they were sent, or else the reason why not. */
 const char *quarantine_send(struct broker *b, struct produce_part *part);

@@ -171,6 +171,29 @@ static int16_t check_room(struct broker *b, const struct produce_part *part, enu
     return refusing ? WIRE_E_NOT_ENOUGH_REPLICAS : 0;
 }
 
+struct sequence_search {
+    const struct wire_batch *batch;
+    bool follows_forwarded;
+};
+
+static void check_last_sequence(void *arg, const struct txn_producer_fact *f)
+{
+    struct sequence_search *s = arg;
+    if (f->id == s->batch->producer_id && f->epoch == s->batch->producer_epoch)
+        s->follows_forwarded = f->last_sequence >= FORWARD_SEQUENCE_FIRST;
+}
+
+/* In a transaction, forwarded dead letters have their client's producer ID. If they were its last
+ * batch here, the number of its next one is unknown. This examines all producers. */
+static bool follows_forwarded_letters(const struct partition *p, const struct wire_batch *batch)
+{
+    struct sequence_search s = {.batch = batch};
+    if (p->topic->view->kind == TOPIC_DEAD_LETTERS &&
+        (batch->attributes & WIRE_BATCH_TRANSACTIONAL))
+        txn_each_producer(p->producers, check_last_sequence, &s);
+    return s.follows_forwarded;
+}
+
 static const struct sequence_result in_sequence = {0};
 
 static struct sequence_result sequence_error(int16_t error, const char *message)
@@ -196,7 +219,7 @@ struct sequence_result sequence_check(struct broker *b, const struct produce_par
         return sequence_error(full, message);
     }
     if (answer == TXN_OUT_OF_ORDER && batch->base_sequence >= 0 &&
-        forward_has_taken_sequence(p, batch))
+        follows_forwarded_letters(p, batch))
         return in_sequence;
     if (answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) {
         int64_t transaction = transaction_of(p, batch);

@@ -2,7 +2,6 @@
  * time. The batch's sequence number is saved with them first, so the topic
  * recognizes the batch if this leader or the next one sends it again. */
 #include "broker/catalogue_wait.h"
-#include "broker/partitions/forward.h"
 #include "broker/partitions/team_storage.h"
 #include "broker/partitions/visible.h"
 #include "broker/queue_calls.h"
