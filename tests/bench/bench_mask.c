@@ -88,7 +88,7 @@ static void open_format(struct subject s[MEASURES], enum schema_format format, s
                                   SLICE_LIT("/id")};
     const struct slice id[] = {SLICE_LIT("/id"), SLICE_LIT("/email")},
                        kind[] = {SLICE_LIT("order"), SLICE_LIT("email")};
-    const struct schema_marks marks[MEASURES] = {
+    struct schema_marks marks[MEASURES] = {
         [THREE_FIELDS] = {.pointer = pointer, .pointers_n = 3},
         [EVERY_LINE] = {.pointer = pointer, .pointers_n = 4},
         [SHOWN] = {.is_closed = true, .shown = shown, .shown_n = 3},
@@ -108,6 +108,7 @@ static void open_format(struct subject s[MEASURES], enum schema_format format, s
     s->value = make_order(s->schema, a);
     for (int i = THREE_FIELDS; i < MEASURES; i++) {
         s[i] = *s;
+        marks[i].needs_declaration = true;
         s[i].mask = schema_mask_new(&s->schema, 1, &marks[i]);
     }
     bytes_free(&text);
