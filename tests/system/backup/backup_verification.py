@@ -1,18 +1,14 @@
-"""A run that exits with 0 leaves a backup that can be restored, with the same pseudonyms."""
+"""A run that exits with 0 leaves a backup that can be restored."""
 import pathlib
 import random
 import sys
 
-from masks.personal_readers import read
-from masks.personal_shown import fill
-from storage.disk import metric
 from suites import suite
 from support.backups import Place, backup, restore, writ
 from support.link_node import LinkNode
 from support.object_stores import DirectoryStore, SmallStore, Store
 
 import node
-from backup.backup_damage import damage, delete, files
 
 CASE_DEFAULTS = suite("gate")
 
@@ -57,19 +53,19 @@ def test_flipped_bits_in_a_bucket_lose_nothing() -> None:
 def test_damage_that_cannot_be_repaired_is_reported_until_it_ends() -> None:
     def is_reported() -> bool:
         doctor, status = (writ(command, "--data", n.data, check=False).stdout for command in ("doctor", "status"))
-        signs = {"backup.damaged" in doctor, "could not repair" in status, metric(n, "writ_backup_damaged") == 1}
+        signs = {"backup.damaged" in doctor, "could not repair" in status, n.metric("writ_backup_damaged") == 1}
         assert len(signs) == 1, (doctor, status)
         return signs.pop()
 
-    with Place() as place, node.Node("--governance", "off") as n:
+    with Place() as place, LinkNode("--governance", "off") as n:
         n.produce("gone", ["only here"])
         for where in "other", "b":
             backup(n, place / where)
-        delete(n, "gone")
+        n.command("delete", "topic", "gone", "--now", "--accept", "loses-records")
         backup(n, place / "b")
         assert not is_reported()
         for pattern in "topics/gone/*/0/*", "deleted/*":
-            file = pathlib.Path(files(place, pattern)[0])
+            (file,) = pathlib.Path(place / "b").glob(pattern)
             intact = file.read_bytes()
             file.write_bytes(intact[:-1])
             for _ in range(2):
@@ -80,23 +76,10 @@ def test_damage_that_cannot_be_repaired_is_reported_until_it_ends() -> None:
             file.write_bytes(intact)
             backup(n, place / "b/")
             assert not is_reported()
-        damage(place / "b/manifest.json")
+        pathlib.Path(place / "b/manifest.json").write_bytes(b"")
         assert backup(n, place / "b", check=False).returncode == 1 and is_reported()
         backup(n, place / "new")
         assert not is_reported()
-
-
-def test_a_restore_that_changes_pseudonyms_stops_at_a_guard() -> None:
-    with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as new:
-        pseudonym, place = fill(old), f"{old.base}/b"
-        old.command("backup", place)
-        old.command("restore", place, "--beside")
-        for words in ("--dry-run",), ("--beside",), ():
-            assert "--accept changes-pseudonyms" in new.command("restore", place, *words, code=1).stderr
-        assert new.http("GET", "/v1/topics/shop.t")[0] == 404
-        new.command("restore", place, "--accept", "changes-pseudonyms")
-        new.command("restore", "--open")
-        assert read(new, "shop.t")[0]["key"] != pseudonym
 
 
 if __name__ == "__main__":

@@ -290,6 +290,19 @@ def fill(n: Any) -> str:
     return str(read(n, "shop.t")[0]["key"])
 
 
+def test_a_restore_that_changes_pseudonyms_stops_at_a_guard() -> None:
+    with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as new:
+        pseudonym, place = fill(old), f"{old.base}/b"
+        old.command("backup", place)
+        old.command("restore", place, "--beside")
+        for words in ("--dry-run",), ("--beside",), ():
+            assert "--accept changes-pseudonyms" in new.command("restore", place, *words, code=1).stderr
+        assert new.http("GET", "/v1/topics/shop.t")[0] == 404
+        new.command("restore", place, "--accept", "changes-pseudonyms")
+        new.command("restore", "--open")
+        assert read(new, "shop.t")[0]["key"] != pseudonym
+
+
 @suite("soak")
 def test_long_a_restore_keeps_the_pseudonyms() -> None:
     with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as new:
