@@ -100,7 +100,7 @@ static void copy_node(struct cluster *c, const struct sim_node *n, struct surviv
         bytes_add_slice(&out->image, bytes_slice(&n->image));
 }
 
-/* The survivors' disks must be intact, and their catalogues must allow --await-restore. */
+/* The survivors' disks must be intact, and their catalogues must allow a refill. */
 static bool can_survive(const struct cluster *c, const struct sim_node *n)
 {
     const struct view *v = n->core ? member_view(n->core) : NULL;
