@@ -173,7 +173,7 @@ def group_with_settings(c, i):
 
 
 def await_erasures(c):
-    wait(lambda: not c.call("GET", "/v1/erasures?state=pending&limit=1")["items"], PATIENCE_S)
+    wait(lambda: all(e["state"] == "awaiting-backups" for e in c.call("GET", "/v1/erasures?state=pending&limit=1000")["items"]), PATIENCE_S)
 
 
 @operation(200 * DAYS, "ERASURE ERASURE_PACK ERASURE_NODE", "erase", least=32, most=256, at_once=1, finish=await_erasures, is_scaled=False,

@@ -80,7 +80,8 @@ def endure(week, sites, minutes):
             week.check(kind, is_level, f"{name} still grows: {text}")
 
     def pending():
-        return {erasure["id"] for erasure in company.get("/v1/erasures?state=pending")["items"]}
+        return {erasure["id"] for erasure in company.get("/v1/erasures?state=pending&limit=1000")["items"]
+                if erasure["state"] != "awaiting-backups"}
 
     requested = pending()
     wait(lambda: not requested & pending(), 300, pending)

@@ -166,6 +166,10 @@ static const struct view_erasure *member_of(const struct opened_summary *s, size
     e->created_ms = r->created_ms;
     e->updated_ms = r->updated_ms;
     e->done_ms = s->e->done_ms ? max_i64(r->done_ms, 1) : 0;
+    /* The summary's sequence is that of its newest member, for which a backup may still be awaited.
+     */
+    if (e->done_ms)
+        e->sequence = min_i64(e->sequence, r->updated_ms);
     e->people = r->people;
     e->gap = r->gap;
     e->gaps_n = r->gaps_n;

@@ -88,7 +88,7 @@ def test_long_a_reopened_summary_keeps_later_records() -> None:
         pathlib.Path(place / "list").write_text(n.command("erase", "export").stdout)
         n.command("delete", "topic", "shop.orders", "--now", *ACCEPT)
         restore(n, place / "b", "--beside", "--topic", "shop.orders", "--erasures", place / "list")
-        node.wait(lambda: not send(n, None, "GET", "/v1/erasures?state=pending")[1]["items"], 120)
+        n.command("erase", "status", "--timeout", "120s")
         assert people(n, "shop.orders") == people(n, "shop.payments") == [(2, "ada")]
 
 

@@ -145,7 +145,7 @@ def test_long_a_failover_of_a_restored_topic():
         send(b, "gone-4711-1", "last")
         b.command("erase", TOPIC, "--partition", "0", "--offsets", "0-1", "--no-wait", *ACCEPT)
         a.start()
-        node.wait(lambda: records(a) == ["1 only-here"], 60, lambda: records(a))
+        node.wait(lambda: [(r["offset"], r["value"]) for r in a.inspect(TOPIC)] == [(1, "only-here")], 60, lambda: a.inspect(TOPIC))
         a.follow_again()
         b.command("erase", "status", "--timeout", "120s")
         assert records(a) == records(b) == ["2 last"]

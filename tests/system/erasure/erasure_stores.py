@@ -42,7 +42,7 @@ def begin(n: Any, *what: str) -> None:
 
 
 def await_done(n: Any) -> None:
-    wait(lambda: {e["state"] for e in erasures(n)} == {"done"}, 180, lambda: erasures(n))
+    wait(lambda: {e["state"] in ("awaiting-backups", "done") for e in erasures(n)} == {True}, 180, lambda: erasures(n))
 
 
 def erase(n: Any, *what: str) -> None:

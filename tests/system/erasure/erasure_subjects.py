@@ -409,7 +409,7 @@ def test_long_offsets_that_were_lost_or_skipped() -> None:
         n.command("topic", "skip", "shop.a", "0", *LOSES)
         assert "was skipped" in n.command("erase", *words, "2", *LOSES, code=1).stderr
         report = json.loads(n.command("erase", *words, "2", *LOSES, "--accept", "incomplete", "-o", "json").stdout)
-        assert (report["state"], [g["reason"] for g in report["not_covered"]]) == ("done", ["skipped"]), report
+        assert (report["state"], [g["reason"] for g in report["not_covered"]]) == ("awaiting-backups", ["skipped"]), report
         backup(n, place / "b")
         assert not files_with("secret-1", place / "b")
         n.command("delete", "topic", "shop.a", "--now", *LOSES)

@@ -268,6 +268,7 @@ def test_long_a_restore_compares_the_schemas() -> None:
             if shown:
                 n.command("delete", "topic", topic, "--now", "--accept", "loses-records")
                 n.command("restore", place, "--beside", "--topic", topic)
+            n.command("restore", "--open")
             assert "secret" not in n.kcat("-C", "-t", topic, "-e", "-q").stdout, name
 
 

@@ -178,7 +178,7 @@ def test_surplus():
             records = scratch.command("read", "t", "--from", "start", "--raw", "-o", "json").stdout
             a.link_site(scratch.admin_urls(), a.site_token)  # the token was restored too
             node.wait(lambda: "link.other-cluster" in json.dumps(a.link_status()), 60, a.link_status)
-            assert a.consume("t") == b.consume("t")
+            assert a.inspect_values("t") == b.consume("t")
         b.command("send", "t", "--envelope", stdin=records)
         assert b.consume("t") == ["shared", "shared too", "new", "begun", "ended", "plain"]
 

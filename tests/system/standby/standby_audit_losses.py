@@ -134,7 +134,7 @@ def test_primary_is_recovered():
         a.produce("t", ["new"])
         await_log(b.data, f"{a_id}.2", own_log(a))
         await_log(b.data, a_id, log)
-        assert b.consume("t") == ["kept", "lost"]
+        assert b.inspect_values("t") == ["kept", "lost"]
         node.wait(lambda: (b.link_status()["problem"] or {}).get("code") == "link.went-back" and b.topic_status("t")["problem"],
                   seen=b.link_status)
         trial = b.command("link", "failover", "site", "--dry-run")

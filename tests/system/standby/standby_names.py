@@ -100,7 +100,7 @@ def test_a_former_primary_closes_its_shared_listeners():
 
         west.call("down", "--keep")
         west.call("up", *listeners(west_port, name.address, certificate, "after-handover=serve"), "--set", "kafka-after-handover=refuse")
-        assert serves(west_port, authority) and read_events(west_port + 1).status == 200
+        assert serves(west_port, authority) and read_events(west_port + 1).problem == (503, "catalogue.unconfirmed")
         assert site_of(west)["closed_listeners"] == ["kafka"]
         with Client(west) as client:
             assert client.responses.read(1) == b""

@@ -104,7 +104,7 @@ def test_https_plan_and_revocation():
             a.change("DELETE", "/v1/tokens/site", None, statuses=(200, 204))
             a.produce("t", ["after"])
             wait(lambda: "link.login" in json.dumps(b.link_status()), seen=b.link_status)
-            assert values(b, "t") == ["before"]
+            assert b.inspect_values("t") == ["before"]
 
 
 def test_work_continues_after_a_switchover():
@@ -197,10 +197,7 @@ def test_a_failover_skips_nothing():
         a.start()
         assert write_error(a, "out") != 0
         a.await_role("deposed")
-        read_all = ("-C", "-q", "-e", "-t", "out", "-X", "isolation.level=read_uncommitted")
-        wait(lambda: "missing" in a.kcat(*read_all, check=False).stdout)
-        stored = a.kcat(*read_all).stdout.split()
-        assert stored == ["half", "missing"], stored
+        wait(lambda: a.inspect_values("out") == ["half", "missing"], seen=lambda: a.inspect("out"))
 
 
 def test_dead_letters_stay_until_their_redrive_is_copied():
@@ -227,7 +224,7 @@ def test_a_primary_without_a_link_is_deposed():
         b.await_records(a, "t")
         b.fail_over()
         a.await_role("deposed")
-        assert write_error(a, "t") == NOT_ENOUGH_REPLICAS and values(a, "t") == ["x"]
+        assert write_error(a, "t") == NOT_ENOUGH_REPLICAS and a.inspect_values("t") == ["x"]
 
 
 def test_a_resync_hides_the_surplus_until_it_is_removed():
@@ -245,7 +242,7 @@ def test_a_resync_hides_the_surplus_until_it_is_removed():
         b.balancer.stalled_topic = topic_id(b, "t")
         a.start()
         a.await_role("deposed")
-        assert values(a, "t") == ["old", "surplus"]
+        assert a.inspect_values("t") == ["old", "surplus"]
         a.command("link", "resync", "site", "--save", f"{a.base}/surplus")
         wait(lambda: a.http("GET", "/v1/topics/later/partitions")[0] == 200, seen=a.link_status)
         assert values(a, "t") == ["old"]

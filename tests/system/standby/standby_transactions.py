@@ -54,7 +54,7 @@ def test_what_is_left_out_is_saved_and_sent_again():
         a.kill()
         b.kill()
         b.start()
-        await_values(b, debits=["t1"], credits=["t1"])
+        wait(lambda: b.inspect_values("debits") == b.inspect_values("credits") == ["t1"])
         cut = cut_by(b, "--dry-run")
         assert [(t["transactional_id"], t["topic"], t["first_offset"]) for t in cut] == [("worker", "credits", 2), ("worker", "debits", 2)]
 

@@ -40,9 +40,9 @@ def backup(c, where, *words, **more):
 
 
 def restore(c, where, *words, **more):
-    """Also opens a cluster that was empty, as an operator would afterwards."""
+    """Also opens what the restore has held, as an operator would afterwards."""
     done = writ("restore", where, "--data", c.me["data"], *words, **more)
-    if "The cluster is held" in done.stderr and "--hold" not in words:
+    if ("The cluster is held" in done.stderr or "The restored topics are held" in done.stderr) and "--hold" not in words:
         writ("restore", "--open", "--data", c.me["data"])
     return done
 

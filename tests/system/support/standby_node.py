@@ -64,6 +64,9 @@ class Site:
         """The records as the admin token sees them, which a site serves even if it cannot confirm its rules."""
         return [json.loads(line) for line in self.command("read", topic, "--from", "start", "-o", "json").stdout.splitlines()]
 
+    def inspect_values(self, topic):
+        return [record["value"] for record in self.inspect(topic)]
+
 
 class SiteNode(Site, LinkNode):
     pass
