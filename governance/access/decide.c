@@ -475,15 +475,16 @@ static bool oversees(const struct access_question *q)
             also_allows(*q, operation, ACCESS_TOPIC, SLICE_LIT("")));
 }
 
-static bool has_narrow_allow(const struct access_question *q, size_t least_bytes)
+/* NULL: there is none. */
+static const struct item *find_narrow_allow(const struct access_question *q, size_t least_bytes)
 {
     const struct part *source[SOURCES_MAX];
     for (size_t i = least_bytes > 0 && !q->bounds ? sources(q, source) : 0; i-- > 0;) {
         const struct item *it = search(source[i], q, 0);
         if (it && !it->deny && it->text.n >= least_bytes)
-            return true;
+            return it;
     }
-    return false;
+    return NULL;
 }
 
 /* ---- the decision ---- */
@@ -524,8 +525,12 @@ void access_decide(const struct access_question *question, struct access_answer 
                                   !changes_foreign_subject(&q, question->need.resource));
         *out = (struct access_answer){.allowed = allowed, .why = ACCESS_BY_TOKEN};
     }
-    if (out->allowed && internal.team.n && !internal.is_member && !internal.producer.n &&
-        !has_narrow_allow(&q, internal.entry_bytes) && !oversees(&q))
+    if (!out->allowed || !internal.team.n || internal.is_member || internal.producer.n)
+        return;
+    const struct item *narrow = find_narrow_allow(&q, internal.entry_bytes);
+    if (narrow)
+        *out = (struct access_answer){true, narrow->why, narrow->rule};
+    else if (!oversees(&q))
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
 }
 

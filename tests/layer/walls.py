@@ -219,11 +219,12 @@ TEST_FILE_IMPORTS = 163
 UNTYPED_BODIES = {"uses of cJSON": 1100, "hand-written schemas": 189}
 
 # Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
-# Plans and the two routes that explain permissions describe clearance, but return no part of a record.
+# Plans and the reports about permissions describe clearance, but return no part of a record.
 SINGLE_RULES = [
     (r"\b(view_is_cleared|view_is_cleared_api|view_team_is_cleared|view_decide_clearance|access_decide_clearance)\(",
      ("governance/access/", "controlplane/catalogue/access/disclosure.c", "controlplane/catalogue/masks/view_personal.",
-      "controlplane/decide/", "controlplane/api/access/permissions.c", "controlplane/api/masks/personal.c"),
+      "controlplane/decide/", "controlplane/catalogue/access/accessors.c", "controlplane/api/access/explanation.c",
+      "controlplane/api/masks/personal.c"),
      "ask view_disclose instead"),
     (r"\b(plog_truncate|plog_reset)\(", ("node/log/", "node/broker/partitions/cut.c"), "use broker/partitions/cut.h"),
     (r"\brebuild_(before_truncation|truncated|reset)\(", ("node/broker/partitions/rebuild.", "node/broker/partitions/cut.c"),

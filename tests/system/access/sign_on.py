@@ -107,7 +107,8 @@ def test_incomplete_groups_are_rejected(c: Any) -> None:
 
 
 def test_groups_of_commands(c: Any) -> None:
-    assert "Group:staff" in writ(c, "get", "grants") and "Group:barred" in writ(c, "describe", "topic", "shop.t")
+    assert "Group:staff" in writ(c, "get", "grants")
+    assert any("group barred" in line and "deny" in line for line in writ(c, "describe", "topic", "shop.t").splitlines())
 
     def read(at: int, *groups: str) -> subprocess.CompletedProcess[bytes]:
         env = {**os.environ, "WRIT_SERVER": c.url(at, admin=True), "WRIT_TOKEN": c.member(*groups)}

@@ -495,15 +495,15 @@ def test_the_inventory(n: Node) -> None:
                          personal={"mode": "mask", "fields": ["/contacts/*/phone", "header:user"], "tags": ["PII"], "subject": "/id"}),
           topic("list.labelled", team="billing", personal={"mode": "label", "fields": ["key"]}),
           topic("list.none", personal={"mode": "none"}), topic("list.silent", personal=None),
-          grant("support", "carol", "list.m*", personal=True),
+          grant("support", "carol", "list.m*", operations=["read"], personal=True),
           {"kind": "Policy", "name": "list", "prefix": "list.", "webhooks": {"networks": ["127.0.0.1"]}},
           {"kind": "Webhook", "name": "mailer", "team": "shop", "topic": "list.masked", "url": "http://127.0.0.1:9/"})
     labelled, masked, none, silent = json.loads(writ(n, "personal", "list", "list.*", "-o", "json").stdout)
     assert (none["mode"], silent["mode"]) == ("none", "unstated")
     assert {f["field"]: f["tagged"] for f in masked["fields"]} == {"/email": True, "/contacts/*/phone": False, "header:user": False}
     assert masked["retention_ms"] == 30 * 86400000 and [d["topic"] for d in masked["derived"]] == ["list.masked.quarantine"]
-    assert [r["name"] for r in masked["readers"]] == ["support"] and masked["webhooks"] == [{"name": "mailer", "team": "shop", "masked": True}]
-    assert [r["name"] for r in labelled["readers"]] == ["billing", "admins"]
+    assert [r["who"] for r in masked["readers"]] == ["the admin token", "carol"] and masked["webhooks"] == [{"name": "mailer", "team": "shop", "masked": True}]
+    assert [r["name"] for r in labelled["readers"] if r["principals"]] == ["admins", "billing"], labelled
     text = writ(n, "personal", "list", "list.*").stdout
     assert all(part in text for part in ("carol (Grant support)", "mailer (masked)", "30d", "list.silent")), text
 
