@@ -75,7 +75,8 @@ def test_requests_overlap_and_idle_partitions_cost_none() -> None:
         n.start()
         watch.seen.clear()
         run(n, "backup")
-        assert (watch.seen["tier"], watch.seen["backup"], requests(n, "Fetch")) == (0, 0, 0), watch.seen
+        # The run only verifies each file of the backup once.
+        assert (watch.seen["tier"], watch.seen["backup"], requests(n, "Fetch")) == (0, PARTITIONS, 0), watch.seen
 
         with Client(n) as client:
             for k in range(PARTITIONS):
