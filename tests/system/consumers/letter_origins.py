@@ -114,14 +114,17 @@ def test_letters_of_release_0_7_0_and_a_mixed_cluster() -> None:
         def count(name: str) -> int:
             return len(c.kcat("-C", "-t", name, "-e", "-q").stdout.split())
 
+        def led_by_upgraded_node() -> list[int]:
+            return [p for p in range(3) if c.partition(named, number=p)["leader"] == 1]
+
         contracts = [topic(name, "shop", partitions=3, value={"format": "bytes"}, retry=["100ms"]) for name in ("shop.a", "shop.b")]
         c.apply_at_new_level([{"kind": "Team", "name": "shop"}, *contracts])
         c.kcat("-L", "-t", named, "-X", "allow.auto.create.topics=true")
         send(0, connect("shop.b", 0))
         send(0, streams("shop.b", 1))
         c.restart(1)
-        node_one_leads = wait(lambda: c.settled(3) and [p for p in range(3) if c.partition(named, number=p)["leader"] == 1], 120)
-        send(node_one_leads[0], connect("shop.b", 2))
+        wait(lambda: c.settled(3) and led_by_upgraded_node(), 120)
+        send(led_by_upgraded_node()[0], connect("shop.b", 2))
         assert (count(named), count(own)) == (2, 1)
         c.restart(2)
         c.restart(3)
