@@ -112,6 +112,7 @@ def test_an_older_disk_and_a_killed_run_mix_nothing() -> None:
                 client.configure(TOPIC, "keyed", "cleanup.policy", "compact")
                 n.produce("paid", ["first"])
                 payer = Transactions(client, "payer")
+                backup(n, WHERE, env=store.env)  # the first run changes the catalogue, by registering its location
                 snapshot(n, place / "disk")
                 n.produce("keyed", ["a:old"], "-K:")
                 payer.produce("paid", b"old")
