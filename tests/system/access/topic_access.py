@@ -14,7 +14,18 @@ from support.events_node import EventsNode, connect, request
 from support.issuer import Issuer
 from support.kafka_messages import Connection
 from support.ports import port_stem
-from support.teams import add_login, admins, apply, grant, policy, run, send, set_up, team, topic
+from support.teams import (
+    add_login,
+    admins,
+    apply,
+    grant,
+    policy,
+    run,
+    send,
+    set_up,
+    team,
+    topic,
+)
 from support.users import PASSWORD, user, writ
 
 from node import main, wait
