@@ -150,6 +150,7 @@ def test_an_older_disk_and_a_killed_run_mix_nothing() -> None:
 
 def test_a_refill_resumes_the_old_history() -> None:
     with Place() as place, node.Node(*OFF) as n:
+        backup(n, place / "b")  # registers the location, which changes the catalogue
         n.produce("t", lines("old", 0, 5))
         snapshot(n, place / "disk")
         n.produce("t", lines("old", 5, 10))

@@ -152,6 +152,7 @@ def test_a_refill_includes_transactions_outside_the_cut() -> None:
 
 def test_a_refill_finds_the_outcome_of_open_transactions() -> None:
     with Place() as place, node.Node(*OFF) as n:
+        backup(n, place / "b")  # registers the location, which changes the catalogue
         create_on(n, 1, "t")
         with Client(n) as client:
             good, bad = Transactions(client, "good"), Transactions(client, "bad")
