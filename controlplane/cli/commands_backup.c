@@ -7,7 +7,7 @@ static const struct cli_option backup_options[] = {
     {"repair", 0, NULL,
      "verify and repair every file, not only those that were checked longest ago"},
     {"secrets", 0, NULL,
-     "also save the token in use and the secrets of pseudonyms, webhooks and links, encrypted"},
+     "also save the secrets of pseudonyms, webhooks and links, and the admin token if used"},
     {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
     {"forget", 0, "NAME",
      "remove what only the backup has of this topic, or the fallback release-VERSION; may be "
@@ -50,7 +50,7 @@ static const struct cli_option restore_options[] = {
     {"give-up", 0, NULL, "end an interrupted restore as it is, and let clients in"},
     {"secrets", 0, NULL, "also restore the secret of pseudonyms, and those of webhooks and links"},
     {"replace-secret", 0, NULL, "with --secrets: even if the cluster's own pseudonyms then change"},
-    {"token-out", 0, "FILE", "only write the saved token to this file; needs no node"},
+    {"token-out", 0, "FILE", "only write the saved admin token, or a new one; needs no node"},
     {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
     S3_OPTIONS,
     END_OF_OPTIONS,

@@ -118,6 +118,9 @@ void api_export_secrets(struct api_ctx *x)
         json_begin_object(&w);
         json_member_text(&w, "cluster_id", x->view->cluster_id);
         json_member_int(&w, "version", (int64_t)x->view->version);
+        if (x->view->secrets.has_node_keys)
+            json_member_hex(&w, "admin_token_sha256", x->view->secrets.token_sha256,
+                            sizeof x->view->secrets.token_sha256);
         json_name(&w, "items");
         json_begin_array(&w);
         for (size_t cursor = 0; saved_secret_next(x->view, &cursor, &s);)

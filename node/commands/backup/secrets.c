@@ -4,6 +4,7 @@
  * node itself encrypts and decrypts all but the token. */
 #include "commands/backup/parts.h"
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/json_write.h"
@@ -26,6 +27,7 @@ struct sealed {
     uint8_t salt[crypto_pwhash_SALTBYTES], nonce[crypto_secretbox_NONCEBYTES];
     uint8_t box[TOKEN_BYTES + crypto_secretbox_MACBYTES];
     size_t box_n;
+    bool is_token_new;               /* the box has a random token in place of the admin token */
     uint8_t pseudonyms[TOKEN_BYTES]; /* as the node has sealed it */
     size_t pseudonyms_n;             /* 0: the cluster had none */
 };
@@ -128,6 +130,8 @@ static int write_sealed(struct location *p, struct manifest *m, const struct sea
     json_member_hex(&w, "salt", s->salt, sizeof s->salt);
     json_member_hex(&w, "nonce", s->nonce, sizeof s->nonce);
     json_member_hex(&w, "box", s->box, s->box_n);
+    if (s->is_token_new)
+        json_member_bool(&w, "new_token", true);
     if (s->pseudonyms_n > 0)
         json_member_hex(&w, "pseudonyms", s->pseudonyms, s->pseudonyms_n);
     if (documents.n > 0) {
@@ -187,7 +191,19 @@ static int fetch_pseudonym_secret(const struct cli *c, const uint8_t *key, struc
     return rc;
 }
 
-static int fetch_document_secrets(const struct cli *c, const uint8_t *key, struct bytes *out)
+/* A cluster that reports no digest has no tokens of nodes. */
+static bool is_admin_token(const char *token, const struct answer *exported)
+{
+    const char *hex = answer_text(exported->json, "admin_token_sha256");
+    uint8_t own[crypto_hash_sha256_BYTES], admin[sizeof own];
+    size_t n = 0;
+    crypto_hash_sha256(own, (const uint8_t *)token, strlen(token));
+    return hex[0] == '\0' || (hex_get(slice_str(hex), admin, sizeof admin, &n) &&
+                              slice_eq(slice_of(admin, n), slice_of(own, sizeof own)));
+}
+
+static int fetch_document_secrets(const struct cli *c, const uint8_t *key, struct sealed *s,
+                                  struct bytes *out)
 {
     struct answer a = {0};
     int rc = post_with_key(c, "/v1/backups/secrets", "documents", key, SLICE_NULL, SLICE_NULL, &a);
@@ -197,6 +213,7 @@ static int fetch_document_secrets(const struct cli *c, const uint8_t *key, struc
         rc = cli_fail(CLI_UNREACHABLE, "the server did not return the secrets of its documents");
     else if (rc == 0)
         bytes_add_slice(out, bytes_slice(&a.body));
+    s->is_token_new = rc == 0 && !is_admin_token(c->target->token, &a);
     answer_free(&a);
     return rc;
 }
@@ -208,8 +225,8 @@ int secrets_make_key(const struct cli *c, struct secrets_key *out)
     /* Reject passwords, named tokens, JSON Web Tokens, and client certificates without a token. */
     if (strpbrk(token, ":.") != NULL || strncmp(token, "writ_", 5) == 0 || token[0] == '\0' ||
         strlen(token) > TOKEN_BYTES)
-        return cli_fail(CLI_USAGE, "--secrets saves the cluster's admin token, so it must run with "
-                                   "that token; use --data DIR");
+        return cli_fail(CLI_USAGE, "--secrets must run with the admin token or a node's token; use "
+                                   "--data DIR");
     int rc = passphrase(c, true, text, NULL);
     randombytes_buf(out->salt, sizeof out->salt);
     if (rc == 0)
@@ -218,16 +235,34 @@ int secrets_make_key(const struct cli *c, struct secrets_key *out)
     return rc;
 }
 
+/* The saved token may become the admin token of another cluster. It is therefore never a node's,
+ * which would let that node's disk open the other cluster. */
+static void seal_token(struct sealed *s, const char *token, const uint8_t *key)
+{
+    uint8_t secret[32];
+    struct bytes text = {0};
+    randombytes_buf(secret, sizeof secret);
+    if (s->is_token_new)
+        base64url_add(&text, slice_of(secret, sizeof secret));
+    else
+        bytes_add_str(&text, token);
+    s->box_n = text.n + crypto_secretbox_MACBYTES;
+    ASSERT(s->box_n <= sizeof s->box);
+    randombytes_buf(s->nonce, sizeof s->nonce);
+    (void)crypto_secretbox_easy(s->box, text.p, text.n, s->nonce, key);
+    sodium_memzero(secret, sizeof secret);
+    sodium_memzero(text.p, text.n);
+    bytes_free(&text);
+}
+
 int secrets_save(struct location *p, struct manifest *m, const struct cli *c,
                  const struct secrets_key *k)
 {
-    const char *token = c->target->token;
-    struct sealed s = {.box_n = strlen(token) + crypto_secretbox_MACBYTES};
+    struct sealed s = {0};
     struct bytes documents = {0};
     memcpy(s.salt, k->salt, sizeof s.salt);
-    randombytes_buf(s.nonce, sizeof s.nonce);
-    (void)crypto_secretbox_easy(s.box, (const uint8_t *)token, strlen(token), s.nonce, k->key);
-    int rc = fetch_document_secrets(c, k->key, &documents);
+    int rc = fetch_document_secrets(c, k->key, &s, &documents);
+    seal_token(&s, c->target->token, k->key);
     if (rc == 0)
         rc = fetch_pseudonym_secret(c, k->key, &s);
     if (rc == 0)
@@ -261,12 +296,13 @@ static int read_sealed(struct location *p, const struct manifest *m, struct seal
          (json_get(&doc, 0, "pseudonyms") != JSON_NONE &&
           !get_hex(&doc, "pseudonyms", s->pseudonyms, sizeof s->pseudonyms, &s->pseudonyms_n))))
         rc = err_set(err, ERR_CORRUPT, "%s is damaged", m->secrets.name);
+    s->is_token_new = rc == 0 && json_get(&doc, 0, "new_token") != JSON_NONE;
     json_free(&doc);
     bytes_free(&text);
     return rc;
 }
 
-static int write_token(const char *path, const char *token)
+static int write_token(const char *path, const char *token, bool is_new)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
@@ -275,7 +311,12 @@ static int write_token(const char *path, const char *token)
     ok = close(fd) == 0 && ok;
     if (!ok)
         return cli_fail(CLI_REFUSED, "%s could not be written", path);
-    (void)printf("The operators' token is in %s.\n", path);
+    if (is_new)
+        (void)printf("A new token is in %s, because the backup did not run with the admin token. "
+                     "To keep that one, pass your own copy to writ init --token-file.\n",
+                     path);
+    else
+        (void)printf("The admin token is in %s.\n", path);
     return 0;
 }
 
@@ -321,7 +362,7 @@ int secrets_restore(struct location *p, const struct manifest *m, const struct c
     struct opened o = {0};
     int rc = open_secrets(p, m, c, &o);
     if (rc == 0)
-        rc = write_token(cli_value(c, "token-out"), o.token);
+        rc = write_token(cli_value(c, "token-out"), o.token, o.sealed.is_token_new);
     sodium_memzero(&o, sizeof o);
     return rc;
 }

@@ -334,8 +334,9 @@ def test_what_is_wrong_is_told():
         with Node("--governance", "off") as a:
             a.produce("t", [str(i) for i in range(100)])
             backup(a, place / "b")
-            backup(a, place / "b", "--secrets", "--passphrase-file", "/proc/sys/kernel/ostype")
-            token = a.status["token"]
+            token = writ("rotate", "token", "--data", a.data).stdout.strip()
+            writ("backup", place / "b", "--server", a.me["admin"], "--secrets", "--passphrase-file", "/proc/sys/kernel/ostype",
+                 env={"WRIT_TOKEN": token})
         with Node("--governance", "off") as b:
             other = backup(b, place / "b", check=False)
             assert other.returncode == 1 and "another cluster" in other.stderr, other.stderr
