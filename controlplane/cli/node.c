@@ -167,6 +167,20 @@ void node_know_others(struct cli *c, const char *id)
 
 /* ---- The commands ---- */
 
+/* Follows a removal or a replacement. */
+static void note_former_disk(const struct cli *c)
+{
+    if (c->format != CLI_TABLE)
+        return;
+    (void)fflush(stdout);
+    (void)fprintf(
+        stderr,
+        "The node's token and keys end when it has left, or its successor has joined. Its disk "
+        "keeps the\nrecords, the CA's key, and the secrets of webhooks and Links, such as a "
+        "standby's token. In a\ncluster from release 0.7.0 or earlier, it may also have the admin "
+        "token. Erase the disk, or\nreplace these secrets.\n");
+}
+
 /* drain and remove: begun, and with --wait waited for. */
 static int begin(struct cli *c, const char *what, const char *begun, const char *done)
 {
@@ -199,11 +213,14 @@ int cli_node_drain(struct cli *c)
 
 int cli_node_remove(struct cli *c)
 {
-    return begin(
-        c, "remove",
-        "Node %s is being drained and will then leave the cluster; use --wait to wait for "
-        "completion.\n",
-        "Node %s has left the cluster: its process may be stopped and its data removed.\n");
+    int rc =
+        begin(c, "remove",
+              "Node %s is being drained and will then leave the cluster; use --wait to wait for "
+              "completion.\n",
+              "Node %s has left the cluster: its process may be stopped and its data removed.\n");
+    if (rc == 0)
+        note_former_disk(c);
+    return rc;
 }
 
 static int change(struct cli *c, const char *what, const char *done)
@@ -350,5 +367,8 @@ int cli_node_tokens(struct cli *c)
 
 int cli_node_replace(struct cli *c)
 {
-    return token(c, c->argument[0]);
+    int rc = token(c, c->argument[0]);
+    if (rc == 0)
+        note_former_disk(c);
+    return rc;
 }

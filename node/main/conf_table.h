@@ -39,7 +39,7 @@ KEY("join-token-file", join_token_file, TEXT, "", 0, 1000, "/run/secrets/join-to
     "File whose first line is the join token. It is read only at the first start.")                \
 KEY("admin-token-file", admin_token_file, TEXT, "", 0, 1000, "/run/secrets/admin-token",           \
     "File with the admin token for a cluster that this node creates: 32 random bytes in "          \
-    "base64url. An existing cluster keeps its token. Empty: a token is generated.")                \
+    "base64url. An existing cluster keeps its token. Empty: only the nodes have tokens.")          \
 KEY("new-cluster", new_cluster, BOOL, "off", 0, 0, NULL,                                          \
     "Allows a node with an id above 1 to start a new cluster from an empty data directory. "       \
     "Otherwise such a node refuses to start, because its disk may be unmounted or lost. Pass "     \

@@ -10,10 +10,11 @@ import sys
 from typing import Any
 
 from suites import suite
+from support.backups import Place, backup, writ
 from support.disks import files_with, own_token, statuses
 from support.three_nodes import Cluster
 
-from node import main, wait
+from node import Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 
@@ -77,7 +78,8 @@ def test_a_removed_node() -> None:
 
         with connect(c, own) as opened:
             assert is_served(opened)
-            assert "Node 4" in c.writ("node", "remove", "4", "--wait", at=4, timeout=120).stdout  # with its own token
+            removed = c.writ("node", "remove", "4", "--wait", at=4, timeout=120)  # with its own token
+            assert "Node 4" in removed.stdout and "a standby's token" in removed.stderr, removed
             wait(lambda: not is_served(opened))
         wait(lambda: statuses(c, tokens[3], 1, 2, 3) == {401})
         assert all(statuses(c, token, 1, 2, 3) == {200} for token in (admin, *tokens[:3]))
@@ -106,6 +108,16 @@ def test_a_replaced_node() -> None:
             assert not is_taken_for_a_node(c, issue(old, number, base / f"issued-{number}")), number
         assert "has registered another key" in c.log()
         c.create("replicated")
+
+
+def test_a_backup_does_not_pass_on_a_nodes_token() -> None:
+    """The saved token becomes the admin token of a restored cluster, which the node's disk must not open."""
+    with Node("--governance", "off") as n, Place() as place:
+        passphrase = "--passphrase-file", "/proc/sys/kernel/ostype"
+        backup(n, place / "b", "--secrets", *passphrase)
+        assert "A new token" in writ("restore", place / "b", "--token-out", place / "token", *passphrase).stdout
+        assert not files_with(n.data, own_token(place.path))
+        writ("init", "--hosts", "127.0.0.1", "--out", place / "new", "--token-file", place / "token")
 
 
 if __name__ == "__main__":
