@@ -34,7 +34,10 @@ void runs_file_extend(int dir_fd, struct slice place, struct runs *out)
     }
     struct slice kept = latest(&text);
     crypto_generichash(digest, sizeof digest, place.p, place.n, NULL, 0);
-    for (out->n = 0; out->n < kept.n / RUN_BYTES; out->n++)
-        out->run[out->n] = be64_get(kept.p + out->n * RUN_BYTES) ^ be64_get(digest);
+    size_t first = RUNS_MAX - kept.n / RUN_BYTES;
+    for (size_t i = 0; i < RUNS_MAX; i++) {
+        uint64_t number = i < first ? 0 : be64_get(kept.p + (i - first) * RUN_BYTES);
+        out->run[i] = number ^ be64_get(digest);
+    }
     bytes_free(&text);
 }

@@ -557,6 +557,7 @@ int node_run_data(struct node *n, struct err *err)
     int rc = check_cluster(n, n->first_view, err);
     if (rc)
         return rc;
+    start_tier_run(n);
     runtime_set_broker_epoch(n->runtime, n->broker_epoch);
     rc = runtime_run(n->runtime, n->first_view, err);
     if (rc)

@@ -134,33 +134,40 @@ int start_identity(struct node *n, struct err *err)
 
 /* ---- The tier store's lease ---- */
 
-/* The host by which others know the node. A container's own host name changes when it is created
- * again, so that is used only if no setting names one. */
-static void own_host(const struct config *c, char host[ADDRESS_BYTES])
+static bool uses_lease(const struct config *c)
 {
-    const char *const address[] = {c->peer_advertise, c->peer_listen, c->kafka_advertise,
-                                   c->kafka_listen};
-    int port = 0;
-    for (size_t i = 0; i < sizeof address / sizeof *address; i++)
-        if (address_split(address[i], host, &port) && *host && !conf_is_any_host(host))
-            return;
-    memset(host, 0, ADDRESS_BYTES);
-    (void)gethostname(host, ADDRESS_BYTES - 1);
+    return *c->tier_store && !c->borrowed;
 }
 
-struct tier_config start_tier_config(struct node *n)
+struct tier_config start_tier_config(const struct node *n)
 {
     struct tier_config tier = conf_tier(&n->config);
+    if (uses_lease(&n->config)) {
+        tier.directory = folder_raft_id(&n->folder);
+        tier.run = n->runs.run;
+        tier.runs_n = RUNS_MAX;
+    }
+    return tier;
+}
+
+/* The host by which other nodes, or else clients, know the node. The machine's own host name would
+ * not do, because that of a container changes whenever it is created again. */
+static void add_own_host(const struct node *n, struct bytes *out)
+{
+    const struct config *c = &n->config;
+    const char *peer = *c->peer_advertise ? c->peer_advertise : c->peer_listen;
     char host[ADDRESS_BYTES];
+    bool is_named = address_split(peer, host, &(int){0}) && *host && !conf_is_any_host(host);
+    bytes_add_str(out, is_named ? host : n->kafka_host);
+}
+
+void start_tier_run(struct node *n)
+{
     struct bytes place = {0};
-    if (!tier.has_store || n->config.borrowed)
-        return tier;
-    own_host(&n->config, host);
-    bytes_printf(&place, "%s:%s", host, n->folder.path);
+    if (!uses_lease(&n->config))
+        return;
+    add_own_host(n, &place);
+    bytes_printf(&place, ":%s", n->folder.path);
     runs_file_extend(n->folder.dir_fd, bytes_slice(&place), &n->runs);
     bytes_free(&place);
-    tier.directory = folder_raft_id(&n->folder);
-    tier.run = n->runs.run;
-    tier.runs_n = n->runs.n;
-    return tier;
 }

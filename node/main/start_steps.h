@@ -14,8 +14,10 @@ int advise_on_damage(int rc, struct err *err);
 /* Opens the data directory, and fills in the node's bundle and peers. While it waits for a cluster,
  * a pending SIGTERM or SIGINT ends it. */
 int start_identity(struct node *n, struct err *err);
-/* Records this start in the data directory, for the tier store's lease. The result borrows
- * n->runs. */
-struct tier_config start_tier_config(struct node *n);
+/* The result borrows n->runs, which start_tier_run fills before the broker runs. */
+struct tier_config start_tier_config(const struct node *n);
+/* Records this run in the data directory, for the tier store's lease. Call it last: a supervisor
+ * repeats a failing start without end, which must not push the lease's run out of the file. */
+void start_tier_run(struct node *n);
 
 #endif

@@ -1,7 +1,8 @@
-"""A copy of a cluster that uses the original's store."""
+"""A copy of a cluster that uses the original's store, and nodes that must not be taken for one."""
 import contextlib
 import pathlib
 import shutil
+import socket
 import subprocess
 import sys
 import time
@@ -17,12 +18,14 @@ TOPIC = "shop.t"
 SEARCH_S = 25  # a node that finds no twin deletes after 15 seconds
 
 
-@contextlib.contextmanager
-def serving(n: TierNode, data: str) -> Iterator[None]:
+def serve_command(n: TierNode, data: str, *flags: str) -> list[str]:
     store = [word for key, value in n.store.settings.items() for word in ("--" + key, value)]
-    with open(f"{n.base}/copy.log", "w", encoding="utf-8") as log, subprocess.Popen(
-            [node.BINARY, "serve", "--data", data, "--kafka-listen", "127.0.0.1:0", "--admin-listen", "127.0.0.1:0",
-             "--peer-listen", "127.0.0.1:0", "--replica-listen", "127.0.0.1:0", *store], stderr=log) as process:
+    return [node.BINARY, "serve", "--data", data, "--kafka-listen", "127.0.0.1:0", "--admin-listen", "127.0.0.1:0", *store, *flags]
+
+
+@contextlib.contextmanager
+def serving(n: TierNode, data: str, *flags: str) -> Iterator[None]:
+    with open(f"{n.base}/copy.log", "w", encoding="utf-8") as log, subprocess.Popen(serve_command(n, data, *flags), stderr=log) as process:
         try:
             node.wait(lambda: '"ready"' in pathlib.Path(log.name).read_text(encoding="utf-8"), 120)
             yield
@@ -58,6 +61,38 @@ def test_a_copy_deletes_nothing_while_the_original_is_stopped() -> None:
             for name in n.files("probe/"):
                 store.delete(name)
             node.wait(lambda: not n.files(objects), 120)
+
+
+def test_the_original_keeps_its_lease() -> None:
+    with chosen_store() as store, TierNode(store) as n:
+        def renew_lease(*flags: str) -> None:
+            before = n.files("probe/run-")
+            with serving(n, n.data, *flags):
+                node.wait(lambda: len(now := n.files("probe/run-")) == 1 and now != before, 60, lambda: n.files("probe/"))
+
+        n.make_tiered(TOPIC)
+        node.wait(lambda: n.files("probe/run-"), 60)
+        n.call("term", "all")
+
+        # systemd repeats such a start every second, and the file has room for about an hour of that.
+        runs = pathlib.Path(n.data, "runs")
+        recorded = runs.read_bytes()
+        with socket.create_server(("127.0.0.1", 0)) as taken:
+            command = serve_command(n, n.data, "--admin-listen", f"127.0.0.1:{taken.getsockname()[1]}")
+            assert subprocess.run(command, capture_output=True, timeout=60, check=False).returncode == 75
+        assert runs.read_bytes() == recorded
+
+        # Only a named listener has the node's host, and the machine has another name.
+        renew_lease("--kafka-listen", "off", "--listener", "named=127.0.0.1:0")
+
+        # The first run with a store cannot be recorded, as on a full disk.
+        for name in n.files("probe/"):
+            store.delete(name)
+        runs.unlink()
+        runs.mkdir()
+        renew_lease()
+        runs.rmdir()
+        renew_lease()
 
 
 if __name__ == "__main__":
