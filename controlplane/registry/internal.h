@@ -208,6 +208,9 @@ bool registry_resolves(const struct view_topic *t, bool is_key, const struct sch
  * version? False unless the topic masks by tags, and if `s` or `v` is NULL. */
 bool registry_adds_tags(struct registry_ctx *x, const struct view_subject *s,
                         const struct schema *client, const struct view_version *v);
+/* Would the topic's mask show more of its stored records if it kept the client's schema? */
+bool registry_widens_mask(struct registry_ctx *x, const struct view_topic *t, bool is_key,
+                          const struct schema *client);
 /* Responds with an error and returns false if the metadata has a tag by which the topic masks. */
 bool registry_check_metadata_tags(struct registry_ctx *x, struct registry_name name,
                                   const struct registration *r);

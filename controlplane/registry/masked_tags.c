@@ -1,4 +1,4 @@
-/* A topic that masks by tags must not lose a tag that a client's schema has. */
+/* A client's schema must not weaken a topic's mask, and the topic must not lose a tag of it. */
 #include "registry/internal.h"
 
 #include "catalogue/masks/view_mask.h"
@@ -49,6 +49,18 @@ bool registry_adds_tags(struct registry_ctx *x, const struct view_subject *s,
     view_mask_close(of_client);
     schema_unref(known);
     return c.adds_tag || !is_complete;
+}
+
+bool registry_widens_mask(struct registry_ctx *x, const struct view_topic *t, bool is_key,
+                          const struct schema *client)
+{
+    if (!contract_masks(t->contract))
+        return false;
+    struct schema *shared = (struct schema *)(uintptr_t)client; /* only its references change */
+    struct view_mask *mask = view_mask_open(x->view, t);
+    bool widens = view_mask_widens_with_writer(mask, is_key, shared);
+    view_mask_close(mask);
+    return widens;
 }
 
 bool registry_check_metadata_tags(struct registry_ctx *x, struct registry_name name,

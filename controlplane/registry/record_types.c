@@ -114,7 +114,8 @@ static void survey_topic(struct type_call *c, const struct type_users *u, struct
     bool adds_tags = kept == NULL && registry_adds_tags(x, u->list.history, c->compiled[0],
                                                         view_contract_version(u->list.history));
     if (kept != NULL ||
-        (!adds_tags && type_list_judge(&u->list, u->name, writer, false) != TYPE_UNKNOWN)) {
+        (!adds_tags && type_list_judge(&u->list, u->name, writer, false) != TYPE_UNKNOWN &&
+         !registry_widens_mask(x, t, false, writer))) {
         s->kept = s->kept != NULL ? s->kept : kept;
         s->knowing = t;
         s->missing = kept == NULL ? t : s->missing;

@@ -300,7 +300,8 @@ static void add_new(struct registry_ctx *x, struct registry_name name, const str
     if (!registry_check_metadata_tags(x, name, r))
         return;
     bool resolves = t && registry_resolves(t, is_key, newer) &&
-                    !registry_adds_tags(x, s, newer, view_contract_version(s));
+                    !registry_adds_tags(x, s, newer, view_contract_version(s)) &&
+                    !registry_widens_mask(x, t, is_key, newer);
     if (resolves && t->contract->value.accept == ACCEPT_RESOLVABLE) {
         add_writer(x, name, r);
     } else if (t) {

@@ -4,6 +4,7 @@
 #include "base/json_read.h"
 #include "base/json_write.h"
 #include "base/minmax.h"
+#include "policy/kept_values.h"
 #include "policy/limits.h"
 #include "policy/parse.h"
 #include "policy/partitioner.h"
@@ -352,8 +353,9 @@ static void collect(struct completion *c)
     if (json_type(c->doc, given) == JSON_OBJECT)
         collect_given(c, given);
     for (struct entry *e = out->item; e < out->item + out->n; e++)
-        e->use = is_omitted(c->doc, path_value(c->doc, c->node, e->path)) ? ENTRY_SUPPLIED
-                                                                          : ENTRY_STATED;
+        e->use = !is_omitted(c->doc, path_value(c->doc, c->node, e->path)) ? ENTRY_STATED
+                 : kept_value_is_undeclared(e->path, e->json)              ? ENTRY_MEANINGLESS
+                                                                           : ENTRY_SUPPLIED;
 }
 
 int32_t defaults_replicas(const struct defaults_source *source, struct slice topic,

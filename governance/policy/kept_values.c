@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "policy/defaults.h"
 #include "policy/delivery/retry.h"
+#include "policy/masks/personal.h"
 #include "policy/parse.h"
 #include "protovalidate/protovalidate.h"
 #include "schema/gaps.h"
@@ -192,14 +193,37 @@ static const struct earlier_default *row_of_entry(struct slice path, struct slic
     return NULL;
 }
 
+/* A mask without `show` once showed all headers and whole keys, which no value of that field means.
+ */
+#define SHOW_PATH        "personal.show"
+#define UNDECLARED_VALUE "all-keys-and-headers"
+#define UNDECLARED_JSON  "\"" UNDECLARED_VALUE "\""
+
+static bool masks_without_show(const struct contract *c)
+{
+    return contract_masks(c) && !personal_is_closed(&c->personal);
+}
+
+bool kept_value_is_undeclared(struct slice path, struct slice json)
+{
+    return slice_eq_str(path, SHOW_PATH) && slice_eq_str(json, UNDECLARED_JSON);
+}
+
+bool contract_keeps_undeclared(const struct contract *c)
+{
+    return slice_eq_str(contract_default_entry(c, SHOW_PATH), UNDECLARED_JSON);
+}
+
 bool kept_value_is_entry(struct slice path, struct slice json)
 {
-    return row_of_entry(path, json) != NULL;
+    return row_of_entry(path, json) != NULL || kept_value_is_undeclared(path, json);
 }
 
 bool kept_value_has_ended(const struct contract *c, struct slice path, struct slice json)
 {
     const struct earlier_default *row = row_of_entry(path, json);
+    if (kept_value_is_undeclared(path, json))
+        return !masks_without_show(c);
     return row != NULL && !has_value_of(row, c);
 }
 
@@ -222,6 +246,26 @@ static void put_entry(struct defaults *list, const char *path, const char *json,
         list->values.item[n++] = old.values.item[next];
     }
     list->paths.n = list->values.n = n;
+}
+
+/* The text of an earlier mask stays as it was, and that of any other says that `show` has no
+ * default. Release 0.7.0 reads and keeps that entry, so new masks need not wait for an upgrade. */
+struct defaults kept_values_stored(const struct contract *c, struct arena *a)
+{
+    struct defaults list = c->defaults;
+    if (!masks_without_show(c))
+        return list;
+    put_entry(&list, SHOW_PATH, "null", a); /* copies the list */
+    if (!contract_keeps_undeclared(c))
+        return list;
+    size_t n = 0;
+    for (size_t i = 0; i < list.paths.n; i++) {
+        list.paths.item[n] = list.paths.item[i];
+        list.values.item[n] = list.values.item[i];
+        n += !slice_eq_str(list.paths.item[i], SHOW_PATH);
+    }
+    list.paths.n = list.values.n = n;
+    return n > 0 ? list : (struct defaults){0};
 }
 
 /* ---- Reading a stored contract ---- */
@@ -254,6 +298,8 @@ static void read_past(const struct parse *p, struct contract *c)
 void kept_values_read(struct parse *p, struct contract *c)
 {
     read_past(p, c);
+    if (masks_without_show(c) && !slice_eq_str(contract_default_entry(c, SHOW_PATH), "null"))
+        put_entry(&c->defaults, SHOW_PATH, UNDECLARED_JSON, p->arena);
     for (const struct earlier_default *row = rows; row < rows + KEPT_VALUES_MAX; row++) {
         const struct field *f = contract_field(row->path);
         if (!has_earlier_default(p, c, row))
@@ -295,5 +341,11 @@ size_t contract_kept_values(const struct contract *c, const struct schema *value
         out[n] = (struct kept_value){.path = row->path, .value = row->value, .risk = row->risk};
         (void)snprintf(out[n++].line, KEPT_LINE_SIZE, "%s", row->line);
     }
+    ASSERT(n < KEPT_VALUES_MAX); /* some rows have no risk */
+    if (contract_keeps_undeclared(c))
+        out[n++] = (struct kept_value){
+            SHOW_PATH, UNDECLARED_VALUE,
+            "readers without clearance see headers that the contract does not declare",
+            "personal: {show: [value, key, attachments]}"};
     return n;
 }

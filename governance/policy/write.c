@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "policy/deprecation.h"
+#include "policy/kept_values.h"
 
 #define GET(type, base, offset) (*(const type *)(const void *)((const char *)(base) + (offset)))
 
@@ -368,18 +369,22 @@ void document_write_stored(const struct document *d, struct bytes *out)
         return;
     }
     const struct field_table *t = field_table_of(DOCUMENT_TOPIC);
-    struct field_set head = {0}, rest = select_fields(t, &d->topic, field_is_written);
+    struct arena arena = {0};
+    struct contract stored = d->topic; /* a shallow copy */
+    stored.defaults = kept_values_stored(&d->topic, &arena);
+    struct field_set head = {0}, rest = select_fields(t, &stored, field_is_written);
     struct json_writer w;
     for (size_t i = 0; i <= contract_field_index(contract_field("description")); i++) {
         field_set_add(&head, i);
         field_set_remove(&rest, i);
     }
     begin_document(&w, d, out);
-    write_selected(&w, t, &d->topic, head);
+    write_selected(&w, t, &stored, head);
     json_name(&w, STORED_MARKER_NAME);
     json_put_raw(&w, SLICE_LIT(STORED_MARKER_VALUE));
-    write_selected(&w, t, &d->topic, rest);
+    write_selected(&w, t, &stored, rest);
     json_end_object(&w);
+    arena_free(&arena);
 }
 
 void field_write_value(const struct field *f, const void *base, struct bytes *out)

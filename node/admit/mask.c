@@ -15,6 +15,7 @@
 #include "policy/masks/hidden_headers.h"
 #include "policy/masks/personal.h"
 #include "policy/masks/pseudonym.h"
+#include "policy/masks/undeclared.h"
 #include "wire/batch_filter.h"
 
 #define MASKED_TEXT "masked" /* the value of a header that must stay */
@@ -74,7 +75,7 @@ static bool is_retry_header(struct slice name)
 static bool is_hidden_header(const struct batch_masker *k, const struct wire_record_header *h)
 {
     const struct personal *p = &k->contract->personal;
-    if (!personal_marks_header(p, h->key))
+    if (!contract_hides_header(k->contract, h->key))
         return false;
     bool is_own = personal_is_closed(p) && !personal_names_header(p, h->key) &&
                   (is_frame_header(k->m->view, h) ||
@@ -275,6 +276,11 @@ static enum mask_outcome mask_record_key(struct batch_masker *k, const struct wi
     }
     (void)frameworks_strip_window(k->contract->key.window, record->key, &in.data);
     enum mask_outcome outcome = mask_data(k, record, in, &k->key);
+    /* An adopted contract also accepts windows that it does not declare. */
+    for (enum contract_window w = KEY_WINDOW_TIME; w <= KEY_WINDOW_SESSION; w++)
+        if (outcome == MASK_UNREADABLE && frameworks_infers_window(k->contract, record->key) &&
+            frameworks_strip_window(w, record->key, &in.data))
+            outcome = mask_data(k, record, in, &k->key);
     bytes_add_slice(&k->key, slice_from(record->key, in.data.n));
     to->key = k->key.n ? bytes_slice(&k->key) : SLICE_LIT("");
     return outcome;
@@ -337,13 +343,13 @@ static void begin_masking(struct batch_masker *k)
         k->withholds_all = personal_marks_attachments(p);
         return;
     }
-    k->masks_key = personal_masks_key(p);
+    k->masks_key = personal_masks_key(p) || contract_limits_key(k->contract);
     k->drops_key = personal_drops_key(p);
     k->own_ids.make = pseudonym_make;
     k->own_ids.secret = p->pseudonym_places.n > 0 ? view_pseudonym_secret(k->m->view) : NULL;
     if (k->own_ids.secret)
         pseudonym_stamp(k->own_ids.secret, p, k->stamp);
-    k->withholds_all = (!k->masks_key && personal_marks_key(p)) ||
+    k->withholds_all = (!personal_masks_key(p) && personal_marks_key(p)) ||
                        (p->pseudonym_places.n > 0 && !k->own_ids.secret);
     k->mask = view_mask_open(k->m->view, k->m->origin);
     if (!k->scratch->masking)

@@ -2,13 +2,15 @@
 
 #include "base/check.h"
 #include "catalogue/masks/view_mask.h"
+#include "policy/frameworks.h"
 #include "policy/masks/hidden_headers.h"
 #include "policy/masks/personal.h"
+#include "policy/masks/undeclared.h"
 
 /* An item of `index` may also name a header that masking always hides. */
 static bool hides_header(const struct contract *c, struct slice name)
 {
-    return personal_marks_header(&c->personal, name) || header_confirms_guess(c, name) ||
+    return contract_hides_header(c, name) || header_confirms_guess(c, name) ||
            header_may_quote_record(name);
 }
 
@@ -51,6 +53,30 @@ static bool has_hidden_spelling(const struct contract *c, const struct wire_reco
     return false;
 }
 
+/* Does the mask remove an undeclared member from this record's key? True if it cannot read it. */
+static bool changes_key(const struct view_mask *m, const struct wire_record *record)
+{
+    const struct contract *c = view_mask_contract(m);
+    struct view_mask_input in = {.is_key = true, .data = record->key, .at.partition = -1};
+    if (!record->key.p || !contract_limits_key(c))
+        return false;
+    struct schema_scratch *scratch = schema_scratch_new();
+    struct bytes masked = {0};
+    (void)frameworks_strip_window(c->key.window, record->key, &in.data);
+    (void)wire_record_header_find(record, FRAME_KEY_HEADER, &in.frame_header);
+    bool changes = view_mask_apply(m, &in, scratch, &masked) != MASK_DONE ||
+                   !slice_eq(bytes_slice(&masked), in.data);
+    bytes_free(&masked);
+    schema_scratch_free(scratch);
+    return changes;
+}
+
+/* Without the record, a whole key may have such a member. */
+static bool may_hide_item(const struct view_mask *m, const struct contract *c, struct slice item)
+{
+    return hides_item(m, c, item) || (slice_eq_str(item, "key") && contract_limits_key(c));
+}
+
 bool hidden_ids_contain(const struct view *v, const struct view_topic *origin,
                         const struct wire_record *record, const struct record_id *id)
 {
@@ -59,7 +85,8 @@ bool hidden_ids_contain(const struct view *v, const struct view_topic *origin,
         return hides_header(origin->contract, id->source);
     struct view_mask *m = view_mask_open(v, origin);
     bool is_hidden = hides_item(m, origin->contract, id->source) ||
-                     has_hidden_spelling(origin->contract, record, id->source);
+                     has_hidden_spelling(origin->contract, record, id->source) ||
+                     (slice_eq_str(id->source, "key") && changes_key(m, record));
     view_mask_close(m);
     return is_hidden;
 }
@@ -70,17 +97,18 @@ bool hidden_ids_contain_item(const struct view *v, const struct view_topic *orig
 {
     struct slice name;
     struct view_mask *m = view_mask_open(v, origin);
-    bool is_hidden = hides_item(m, origin->contract, item) ||
+    bool is_hidden = may_hide_item(m, origin->contract, item) ||
                      (personal_item_parse(item, &name) == PERSONAL_IN_HEADER &&
                       personal_is_closed(&origin->contract->personal));
     view_mask_close(m);
     return is_hidden;
 }
 
-bool hidden_ids_contain_key(const struct view *v, const struct view_topic *origin)
+bool hidden_ids_contain_key(const struct view *v, const struct view_topic *origin,
+                            const struct wire_record *record)
 {
     struct view_mask *m = view_mask_open(v, origin);
-    bool is_hidden = view_mask_hides_item(m, SLICE_LIT("key"));
+    bool is_hidden = view_mask_hides_item(m, SLICE_LIT("key")) || changes_key(m, record);
     view_mask_close(m);
     return is_hidden;
 }
@@ -113,7 +141,7 @@ unsigned hidden_ids_kinds(const struct view *v, const struct view_topic *origin)
     struct slice name;
     unsigned kinds = 0;
     for (size_t i = 0; i < c->index.n; i++)
-        if (hides_item(m, c, c->index.item[i]))
+        if (may_hide_item(m, c, c->index.item[i]))
             kinds |= HIDDEN_IDS_IN_CONTENT;
     for (size_t i = 0; (name = record_ids_attribute(i)).p; i++)
         if (hides_attribute(m, c, name))

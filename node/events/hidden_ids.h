@@ -11,7 +11,8 @@ bool hidden_ids_contain(const struct view *v, const struct view_topic *origin,
 /* For any record's IDs at this place, which has the form of an item of `index`. */
 bool hidden_ids_contain_item(const struct view *v, const struct view_topic *origin,
                              struct slice item);
-bool hidden_ids_contain_key(const struct view *v, const struct view_topic *origin); /* or a part */
+bool hidden_ids_contain_key(const struct view *v, const struct view_topic *origin,
+                            const struct wire_record *record); /* or a part */
 
 /* The kinds of ID that may be hidden, as record_id.is_content tells them apart. */
 enum { HIDDEN_IDS_IN_CONTENT = 1, HIDDEN_IDS_IN_HEADERS = 2 };

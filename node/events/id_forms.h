@@ -6,9 +6,6 @@
 
 enum { UUID_BYTES = 16 };
 
-enum header_kind { HEADER_OTHER, HEADER_ID, HEADER_TRACE, HEADER_DATADOG, HEADER_DATADOG_TAGS };
-enum header_kind id_header_kind(struct slice name);
-
 struct slice id_uuid_text(struct arena *a, const uint8_t *p);
 /* Returns false unless the text is the JSON form of 16 binary bytes. */
 bool id_read_binary_uuid(struct slice text, uint8_t out[UUID_BYTES]);

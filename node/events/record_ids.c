@@ -14,6 +14,7 @@
 #include "policy/masks/personal.h"
 #include "policy/masks/pseudonym.h"
 #include "policy/trace/correlation.h"
+#include "policy/trace/id_headers.h"
 #include "policy/trace/trace_id.h"
 #include "schema/field_path.h"
 

@@ -154,7 +154,8 @@ struct timeline_item *record_item_add(struct timeline *t, const struct record_hi
     if (hit->id->is_ambiguous)
         json_member_bool(&w, "ambiguous", true);
     if (hit->record->key.n <= SHOWN_MAX_BYTES &&
-        (is_cleared || !hidden_ids_contain_key(hit->view, view_mask_origin(hit->view, hit->topic))))
+        (is_cleared ||
+         !hidden_ids_contain_key(hit->view, view_mask_origin(hit->view, hit->topic), hit->record)))
         values_put(&w, "key", values_kind(hit->record->key), hit->record->key);
     if (!hit->record->value.p)
         json_member_bool(&w, "tombstone", true);

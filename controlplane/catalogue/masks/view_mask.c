@@ -8,6 +8,7 @@
 #include "catalogue/schemas/subjects.h"
 #include "policy/masks/personal.h"
 #include "policy/masks/schema_marks.h"
+#include "policy/masks/undeclared.h"
 #include "policy/parse.h"
 
 #include <stdatomic.h>
@@ -73,13 +74,19 @@ static struct view_mask *mask_new(const struct contract *c)
     return m;
 }
 
+static bool has_key_part(const struct view_mask *m)
+{
+    return personal_masks_key(&m->contract->personal) ||
+           (!m->is_as_written && contract_limits_key(m->contract));
+}
+
 static struct view_mask *make_proposed(struct view_mask *m, const struct view *v,
                                        const struct view_topic *topic, struct schema *schema)
 {
     const struct contract *c = m->contract;
     ASSERT(c);
     make_part(m, false, v, topic, schema, NULL);
-    if (!personal_masks_key(&c->personal))
+    if (!has_key_part(m))
         return m;
     struct document d = {.kind = DOCUMENT_TOPIC, .name = c->name, .topic = *c};
     struct document_errors reported = {0};
@@ -148,7 +155,7 @@ static struct view_mask *mask_of_topic(const struct view *v, const struct view_t
 {
     struct view_mask *m = mask_new(t->contract);
     make_part_of_topic(m, false, v, t);
-    if (personal_masks_key(&t->contract->personal))
+    if (has_key_part(m))
         make_part_of_topic(m, true, v, t);
     const struct name_list *places = &t->contract->personal.subject_places;
     m->subject_names = arena_zalloc(&m->arena, places->n + 1, sizeof *m->subject_names);
@@ -212,7 +219,7 @@ bool view_mask_hides_item(const struct view_mask *m, struct slice item)
             return personal_marks_key(p);
         return m->key.is_broken || personal_drops_key(p) || schema_mask_hides(m->key.mask, detail);
     case PERSONAL_IN_HEADER:
-        return personal_marks_header(p, detail);
+        return contract_hides_header(m->contract, detail);
     case PERSONAL_IN_ATTACHMENTS:
         return personal_marks_attachments(p);
     case PERSONAL_INVALID:
@@ -227,6 +234,26 @@ bool view_mask_hides_from_filter(const struct view_mask *m, struct slice pointer
     return view_mask_hides_item(m, pointer) &&
            (m->value.is_broken || !personal_is_closed(&m->contract->personal) ||
             schema_mask_follow_listed(m->value.mask, pointer, SLICE_NULL) != LISTED_SHOWN);
+}
+
+/* The writer's schema comes last but one, so that the present versions keep their indexes. */
+bool view_mask_widens_with_writer(const struct view_mask *m, bool is_key, struct schema *writer)
+{
+    const struct masked_part *part = is_key ? &m->key : &m->value;
+    size_t n = part->versions_n;
+    if (!part->mask || !part->schema[n - 1])
+        return false;
+    struct arena a = {0};
+    struct slice pointer;
+    struct schema **version = arena_zalloc(&a, n + 2, sizeof(struct schema *));
+    memcpy(version, part->schema, n * sizeof(struct schema *));
+    version[n] = writer;
+    version[n + 1] = part->schema[n - 1];
+    struct schema_mask *with = view_mask_of_versions(m->contract, is_key, version, n + 2);
+    bool widens = !schema_mask_find_exposed(part->mask, with, &a, &pointer) || pointer.p;
+    schema_mask_free(with);
+    arena_free(&a);
+    return widens;
 }
 
 struct field_names view_field_names(const struct view *v, const struct view_topic *origin,

@@ -28,7 +28,7 @@ void view_mask_close(struct view_mask *m); /* NULL is allowed */
 
 /* For the questions of schema/mask.h. It lives as long as `m`. */
 const struct schema_mask *view_mask_schema(const struct view_mask *m);
-/* Likewise for the keys. NULL: they are copied (personal_masks_key). */
+/* Likewise for the keys. NULL: they are copied. */
 const struct schema_mask *view_mask_key_schema(const struct view_mask *m);
 const struct contract *view_mask_contract(const struct view_mask *m);
 /* The index of the contract's own version, to compare with schema_mask_field.version. */
@@ -38,6 +38,10 @@ size_t view_mask_newest(const struct view_mask *m);
 bool view_mask_hides_item(const struct view_mask *m, struct slice item);
 /* Would a filter on this field of the value select other records than it does with clearance? */
 bool view_mask_hides_from_filter(const struct view_mask *m, struct slice pointer);
+/* Would stored records show more if the topic also had this writer's schema? Its aliases or numbers
+ * can link a hidden field of an older version to a visible one. True if it is too complex to tell.
+ */
+bool view_mask_widens_with_writer(const struct view_mask *m, bool is_key, struct schema *writer);
 
 /* The names on the way to an item of `index`, in `a`. `origin` has a contract. They are cached for
  * the places of personal.subjects. */

@@ -12,6 +12,7 @@
 #include "catalogue/masks/view_personal.h"
 #include "policy/limits.h"
 #include "policy/masks/hidden_headers.h"
+#include "policy/masks/undeclared.h"
 #include "policy/webhooks/destination.h"
 #include "policy/webhooks/webhook_condition.h"
 
@@ -126,14 +127,15 @@ static bool tests_masked_header(const struct contract *k, struct slice condition
         bool has_text = n < condition.n;
         if (has_text && condition.p[n] != '=' && condition.p[n] != ':')
             continue;
-        if (is_closed && !personal_lists_header(&k->personal, name))
+        if (is_closed ? !personal_lists_header(&k->personal, name)
+                      : contract_hides_undeclared_header(k, name))
             continue;
         is_listed = true;
         if (personal_marks_header(&k->personal, name) || header_confirms_guess(k, name) ||
             (has_text && header_may_quote_record(name)))
             return true;
     }
-    return is_closed && !is_listed;
+    return (is_closed || contract_hides_undeclared(k)) && !is_listed;
 }
 
 bool webhook_filter_is_masked(const struct webhook *w, const struct contract *k,

@@ -8,6 +8,7 @@
 #include "catalogue/masks/view_personal.h"
 #include "decide/plan_caller.h"
 #include "policy/masks/personal.h"
+#include "policy/masks/undeclared.h"
 
 enum { NAMED_MAX = 8, TOPICS_EXAMINED_MAX = 100 };
 
@@ -89,6 +90,7 @@ static bool masks_more(const struct plan *p, const struct contract *k)
     const struct view_topic *old = view_topic_live(p->v, k->name);
     return !old || !contract_masks(old->contract) ||
            personal_find_widening(&k->personal, &old->contract->personal).how != WIDENS_NOTHING ||
+           contract_find_shown_header(k, old->contract).p ||
            has_other_item(&k->personal.pseudonym_places,
                           &old->contract->personal.pseudonym_places) ||
            has_other_item(&k->personal.fields, &old->contract->personal.fields) ||

@@ -7,6 +7,8 @@
 #include "catalogue/masks/view_personal.h"
 #include "decide/restore/restore.h"
 #include "decide/soft_delete.h"
+#include "policy/kept_values.h"
+#include "policy/masks/undeclared.h"
 
 /* ---- the value or the key ---- */
 
@@ -170,8 +172,7 @@ static const char *compare_declarations(struct plan *p, const struct view_topic 
                         name_added_fields(p, old, view_mask_contract(mask), schema, exposed));
 }
 
-/* Hiding a part of a visible key would merge different keys, so it is visible with all its fields.
- */
+/* A visible key shows all the fields that its schema declares. */
 static const char *compare_key_fields(struct plan *p, const struct contract *was,
                                       const struct contract *now)
 {
@@ -199,6 +200,43 @@ static const char *compare_key_fields(struct plan *p, const struct contract *was
                         SLICE_FMT(added));
 }
 
+/* Stored keys may have members that their schema did not declare. */
+static const char *compare_undeclared_keys(struct plan *p, const struct view_topic *old,
+                                           const struct view_mask *mask)
+{
+    const struct contract *was = old->contract, *now = view_mask_contract(mask);
+    if (!contract_limits_key(was) || personal_drops_key(&now->personal))
+        return NULL;
+    if (!view_mask_key_schema(mask) || now->key.schema_text.n == 0 ||
+        contract_key_schema(was) != contract_key_schema(now))
+        return "without the key's present schema, undeclared members of keys would be visible";
+    struct slice exposed;
+    struct view_mask *before = view_mask_open(p->v, old);
+    bool is_known = schema_mask_find_exposed(view_mask_key_schema(before),
+                                             view_mask_key_schema(mask), &p->arena, &exposed);
+    view_mask_close(before);
+    if (!is_known)
+        return "the key's schema is too complex to tell what stays masked";
+    if (!exposed.p)
+        return NULL;
+    return arena_printf(&p->arena, "readers without clearance would begin to see key%.*s",
+                        SLICE_FMT(exposed));
+}
+
+static const char *compare_undeclared_headers(struct plan *p, const struct contract *was,
+                                              const struct contract *now)
+{
+    if (contract_keeps_undeclared(now) && !contract_keeps_undeclared(was))
+        return "with personal.show in policy_defaults, undeclared headers would be visible";
+    struct slice name = contract_find_shown_header(was, now);
+    if (!name.p)
+        return NULL;
+    return arena_printf(&p->arena,
+                        "readers without clearance would begin to see header:%.*s: if it is "
+                        "personal data, add it to personal.fields",
+                        SLICE_FMT(name));
+}
+
 static const char *compare_masks(struct plan *p, const struct view_topic *old,
                                  const struct contract *k, struct schema *schema,
                                  const struct view_mask *mask)
@@ -208,6 +246,10 @@ static const char *compare_masks(struct plan *p, const struct view_topic *old,
         what = compare_declarations(p, old, schema, mask);
     if (!what)
         what = compare_key_fields(p, old->contract, k);
+    if (!what)
+        what = compare_undeclared_keys(p, old, mask);
+    if (!what)
+        what = compare_undeclared_headers(p, old->contract, k);
     return what;
 }
 
@@ -230,8 +272,8 @@ static const char *revealed_by_change(struct plan *p, const struct view_topic *o
         return "its records would no longer be masked";
     struct personal_widening wider = personal_find_widening(&old->contract->personal, &k->personal);
     if (wider.how == WIDENS_TO_OPEN)
-        return "without personal.show, every declared field and every header that is not marked "
-               "would be visible";
+        return "without personal.show, every declared field and header that is not marked would "
+               "be visible";
     if (wider.how)
         return arena_printf(&p->arena,
                             wider.how == WIDENS_TO_VISIBLE

@@ -1,6 +1,7 @@
 #include "policy/masks/schema_marks.h"
 
 #include "policy/masks/personal.h"
+#include "policy/masks/undeclared.h"
 
 struct pointer_list {
     struct slice *pointer, *value;
@@ -19,6 +20,18 @@ static struct pointer_list pointers_in(enum personal_place place, const struct n
     return l;
 }
 
+/* The key is listed as a whole, so one whose schema declares no members stays as it is. Otherwise
+ * all keys would become equal. */
+static struct schema_marks marks_of_declared_key(const struct contract *c)
+{
+    static const struct slice whole = {(const uint8_t *)"", 0};
+    return (struct schema_marks){.is_framed = c->key.framing != FRAMING_NONE,
+                                 .is_closed = true,
+                                 .shown = &whole,
+                                 .shown_n = 1,
+                                 .needs_declaration = true};
+}
+
 struct schema_marks personal_schema_marks(const struct contract *c, bool is_key, struct arena *a)
 {
     const struct personal *p = &c->personal;
@@ -28,6 +41,8 @@ struct schema_marks personal_schema_marks(const struct contract *c, bool is_key,
     struct pointer_list replaced =
         pointers_in(place, &p->replace_pointers, p->replace_values.item, a);
     struct pointer_list ids = pointers_in(place, &p->pseudonym_places, p->pseudonym_kinds.item, a);
+    if (is_key && contract_limits_key(c) && !personal_masks_key(p))
+        return marks_of_declared_key(c);
     return (struct schema_marks){
         .pointer = marked.pointer,
         .pointers_n = marked.n,
@@ -39,7 +54,8 @@ struct schema_marks personal_schema_marks(const struct contract *c, bool is_key,
         .type = is_key ? SLICE_NULL : c->type,
         .is_framed = (is_key ? c->key.framing : c->value.framing) != FRAMING_NONE,
         .is_closed = personal_is_closed(p),
-        .needs_declaration = !is_key && contract_masks(c) && c->value.format != SCHEMA_BYTES,
+        .needs_declaration =
+            is_key ? contract_limits_key(c) : contract_masks(c) && c->value.format != SCHEMA_BYTES,
         .shown = shown.pointer,
         .shown_n = shown.n,
         .pseudonym_pointer = ids.pointer,

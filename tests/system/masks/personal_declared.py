@@ -75,9 +75,9 @@ def test_undeclared_members_reach_no_reader(n: EventsNode) -> None:
     value = json.dumps({"plan": "gold", "mail": MARKER, "billing": MARKER})
     token = writ(n, "token", "add", "ada", "--role", "administrator").strip()
     with Receiver() as receiver:
-        apply(n, topic("shop.open", "json", FIRST, MARKS["fields"]) | {"retry": ["1h"], "index": ["/plan", "/billing"]},
+        apply(n, topic("shop.open", "json", FIRST, MARKS["fields"]) | {"retry": ["1h"], "index": ["/plan", "/billing", "header:region"]},
               receiver.hook("out", "shop.open"))
-        n.produce("shop.open", [value], "-k", "c-1", "-Hregion=north")
+        n.produce("shop.open", [value], "-k", "c-1", "-Hregion=north", f"-Huser={MARKER}")
         n.produce("shop.open.dead.g", [value], "-Hwrit-retry-reason=failed")
         wait(lambda: receiver.of("out"))
         assert receiver.of("out")[0].json == {"plan": "gold"}
@@ -131,6 +131,67 @@ def test_a_new_field_of_a_visible_key_is_guarded(n: EventsNode) -> None:
     apply(n, keyed("id"))
     assert "key/phone" in guards(n, keyed("id", "phone"))[0]
     assert not guards(n, keyed("id", "phone", show=["key/id"]))
+
+
+def test_only_declared_and_standard_headers_are_visible(n: EventsNode) -> None:
+    def declaring(*fields: str, **more: Any) -> Document:
+        marks = {"fields": ["/mail", *fields]} | more.pop("marks", {})
+        return topic("shop.headed", "json", FIRST, marks) | {"headers": {"required": ["tenant"]}} | more
+
+    shown = ["tenant", "traceparent", "Correlation-Id", "content-type", "ce_type", "__TypeId__"]
+    apply(n, declaring())
+    n.produce("shop.headed", ["{}"], *(f"-H{name}=x" for name in [*shown, "user", "baggage", "ce_subject"]))
+    assert [h["name"] for h in all_pages(n, "shop.headed")[0]["headers"]] == [*shown, "writ-masked"]
+    for wider in (declaring(index=["header:user"]), declaring(headers={"required": ["user"]}), declaring(once={"header": "user"}),
+                  declaring(marks={"show": ["header:user"]}), declaring(marks={"pseudonyms": {"header:user": "customer"}})):
+        assert "header:user" in guards(n, wider)[0], wider
+    assert "undeclared headers" in guards(n, declaring(policy_defaults={"personal.show": "all-keys-and-headers"}))[0]
+    assert not guards(n, declaring("header:user", index=["header:user", "header:traceparent"]))
+    assert "policy_defaults" not in n.http("GET", "/v1/topics/shop.headed")[1]["document"]
+
+
+def test_a_key_shows_only_its_declared_members(n: EventsNode) -> None:
+    def keyed(name: str, schema: Any, **marks: Any) -> Document:
+        key = {"key": {"format": "json", "schema": schema, "canonical": False}} if schema else {}
+        return topic(name, "json", FIRST, MARKS["fields"] | marks, tombstones="allow") | {"index": ["key", "/plan"]} | key
+
+    def keys(name: str) -> list[str]:
+        return str(n.kcat("-C", "-t", name, "-e", "-f", "%k\n").stdout).splitlines()
+
+    def traced(text: str) -> str:
+        return json.dumps(n.events("GET", f"/v1/trace/{text}", token=token, admin=True).json["items"])
+
+    token = writ(n, "token", "add", "eve", "--role", "administrator").strip()
+    declared, whole = json.loads(schema_of("json", ("id",))), json.dumps({"id": "c-2", "phone": MARKER})
+    apply(n, keyed("shop.members", declared), keyed("shop.opaque", {"type": "object"}),
+          keyed("shop.hashed", declared, pseudonyms={"key/id": "customer"}))
+    for name in "shop.members", "shop.opaque", "shop.hashed":
+        n.produce(name, ['{"id": "c-1"}|{"plan":"%s"}' % name, whole + '|{"plan":"%s"}' % name, whole + "|"], "-K|", "-Z")
+    plain, reduced, deleted = keys("shop.members")
+    assert (plain, json.loads(reduced), deleted) == ('{"id": "c-1"}', {"id": "c-2"}, reduced)
+    assert keys("shop.opaque")[1:] == [whole, whole]
+    assert [list(json.loads(key)) for key in keys("shop.hashed")] == [["id"]] * 3
+    wait(lambda: traced("shop.members").count('"offset"') == 2)
+    assert "c-1" in traced("shop.members") and MARKER not in traced("shop.members")
+    for wider in (keyed("shop.members", None), keyed("shop.members", {"type": "object"}), keyed("shop.members", declared, show=["key"])):
+        assert "key" in guards(n, wider)[0], wider
+    assert not guards(n, keyed("shop.members", declared | {"description": "A customer."}))
+
+
+def test_a_writers_schema_cannot_declare_an_older_field(n: EventsNode) -> None:
+    def register(**plan_field: Any) -> int:
+        schema = json.loads(schema_of("avro", ("mail", "plan")))
+        schema["fields"][1] |= plan_field
+        return int(n.http("POST", "/subjects/shop.linked-value/versions", {"schema": json.dumps(schema)})[0])
+
+    def version(*names: str) -> Document:
+        return topic("shop.linked", "avro", names, MARKS["fields"], framing="confluent", accept="resolvable")
+
+    apply(n, version(*FIRST, "phone"))
+    send(n, "shop.linked", {"plan": "gold", "mail": MARKER, "phone": MARKER})
+    writ(n, "apply", "-f", "-", *REVEAL, stdin=json.dumps(version(*FIRST)))
+    assert register(aliases=["phone"]) == 422 and register() == 200
+    assert visible(n, "shop.linked") == {"plan": "gold"}
 
 
 def test_a_hole_is_guarded_once(n: EventsNode) -> None:

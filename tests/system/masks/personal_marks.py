@@ -196,7 +196,7 @@ def test_the_plan_warns_of_records_that_readers_will_miss(n: Node) -> None:
     def hook(**conditions: list[str]) -> Document:
         return {"kind": "Webhook", "name": "miss", "team": "billing", "topic": "miss.a", "url": "http://127.0.0.1:9/", "filter": conditions}
 
-    masked = topic("miss.a", "/email", "header:user")
+    masked = topic("miss.a", "/email", "header:user", index=["header:users"])
     apply(n, None, topic("miss.a", personal=None, mode="shadow"), hook(where=["/email=a"]),
           grant("miss", "team:billing", "miss.a", operations=["read"]),
           {"kind": "Policy", "name": "miss", "prefix": "miss.", "webhooks": {"networks": ["127.0.0.1"]}})
@@ -208,6 +208,7 @@ def test_the_plan_warns_of_records_that_readers_will_miss(n: Node) -> None:
     assert "personal.filter" in plan(n, hook(header=["User=a"]))
     assert "personal.filter" in plan(n, hook(header=["writ-retry-reason=late"]))
     assert "personal.filter" in plan(n, hook(header=["x-jws-signature"]))
+    assert "personal.filter" in plan(n, hook(header=["undeclared"]))
     assert "personal.filter" not in plan(n, hook(header=["users", "writ-retry-reason"], where=["/id=1"]))
     assert "the webhook miss " in plan(n, grant("sees", "team:billing", "miss.a", personal=True))["personal.clears"]
     for principal, topics in (("bob", "miss.a"), ("team:billing", "miss.b")):

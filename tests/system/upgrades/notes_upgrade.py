@@ -56,8 +56,8 @@ def test_masks_that_will_show_less_are_listed() -> None:
         schema = {"type": "object", "properties": {"plan": {"type": "string"}, "email": {"type": "string"}}, "additionalProperties": not closed}
         return {"kind": "Topic", "name": name, "team": "shop", "value": {"format": "json", "schema": schema}, "personal": {"mode": "mask", **personal}}
 
-    def read() -> str:
-        return str(c.kcat("-C", "-t", "shop.open", "-c", "1", "-f", "%k %h %s").stdout)
+    def read(name: str = "shop.open") -> str:
+        return str(c.kcat("-C", "-t", name, "-c", "1", "-f", "%k %h %s").stdout)
 
     documents = [masked("shop.open", False, fields=["/email"], tags=["PIl"]), masked("shop.closed", True, fields=["/email"]),
                  masked("shop.listed", False, show=["/plan"])]
@@ -72,7 +72,10 @@ def test_masks_that_will_show_less_are_listed() -> None:
         c.restart(1)
         assert read() == 'c-1 region=north,writ-masked=shop.open {"plan":"gold"}' and "will see less" not in notes(c)
         apply(c, *documents)
-        apply(c, documents[0] | {"description": "Its hole does not stop other changes."})
+        apply(c, documents[0] | {"description": "Its hole does not stop other changes."}, masked("shop.new", False, fields=["/email"]))
+        c.produce("shop.new", ["{}"], "-Hregion=north")
+        c.restart(1)
+        assert "region=north" in read() and "region" not in read("shop.new")
 
 
 if __name__ == "__main__":

@@ -137,6 +137,25 @@ static void test_value_after_a_withdrawn_default_is_kept(void **state)
     release(&c);
 }
 
+#define MASK(more) ",'personal':{'mode':'mask','fields':['/a']" more "}"
+
+static void test_only_an_earlier_mask_keeps_undeclared_headers(void **state)
+{
+    struct cluster c = {0};
+    (void)state;
+    assert_true(contract_keeps_undeclared(set_stored(&c, EARLIER(PLAIN, MASK("")))));
+    assert_stable(&c, FILE_OF(PLAIN, MASK("")));
+    assert_stable(&c, FILE_OF(PLAIN, MASK("") ",'policy_defaults':{}"));
+    assert_true(contract_keeps_undeclared(apply(&c, FILE_OF(PLAIN, MASK(",'tags':['PII']")))));
+    assert_non_null(strstr(listed(&c.stored->topic, 1), "personal: {show:"));
+    assert_false(contract_keeps_undeclared(apply(&c, FILE_OF(PLAIN, MASK(",'show':['key']")))));
+    assert_false(contract_keeps_undeclared(apply(&c, FILE_OF(PLAIN, MASK("")))));
+    assert_stable(&c, FILE_OF(PLAIN, MASK("")));
+    set_stored(&c, EARLIER(PLAIN, ""));
+    assert_false(contract_keeps_undeclared(apply(&c, FILE_OF(PLAIN, MASK("")))));
+    release(&c);
+}
+
 static void test_timestamp_in_a_tag(void **state)
 {
     struct cluster c = {0};
@@ -212,6 +231,7 @@ int main(void)
         cmocka_unit_test(test_defaults_of_an_earlier_policy_stay),
         cmocka_unit_test(test_earlier_policy_without_a_limit_of_age),
         cmocka_unit_test(test_value_after_a_withdrawn_default_is_kept),
+        cmocka_unit_test(test_only_an_earlier_mask_keeps_undeclared_headers),
         cmocka_unit_test(test_timestamp_in_a_tag),
         cmocka_unit_test(test_removed_field_is_dropped_only_if_it_states_what_remains),
     };
