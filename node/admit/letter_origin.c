@@ -4,6 +4,7 @@
 #include "catalogue/access/view_permits.h"
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/failure_headers.h"
+#include "policy/frameworks.h"
 
 /* ---- what the headers say ---- */
 
@@ -61,8 +62,9 @@ static const struct view_topic *ruling_topic(const struct view *v, struct slice 
         return t;
 
     /* A record of a repartition topic was computed from unknown inputs, and Streams deletes it as
-     * soon as it has been read. The letter is its only copy. */
-    if (t->internal_team.n > 0)
+     * soon as it has been read. The letter is its only copy, also if no Producer lists the topic.
+     */
+    if (t->internal_team.n > 0 || frameworks_is_streams_internal(view_topic_name(t)))
         return NULL;
 
     /* A topic without a contract has no masks and no erasures, so only access can differ. */

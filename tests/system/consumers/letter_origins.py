@@ -7,7 +7,7 @@ from typing import Any
 
 from suites import needs, suite
 from support.command_line import writ
-from support.failure_client import VALUE, Client, connect, spring
+from support.failure_client import ORDER, VALUE, Client, connect, spring
 from support.releases import Upgraded
 from support.team_member import MemberNode
 from support.teams import admins, apply, set_up, team, topic
@@ -90,6 +90,14 @@ def test_without_a_place_only_the_position_is_stored(n: MemberNode) -> None:
             assert sink.send(named, connect(name, 5, b"cannot mail ann@example.com")) == 0
     letters = read(n, named, "sam")
     assert [r["writ-retry-origin"] for r in letters] == ["clinic.d/0/5", "clinic.plain/0/5"] and "ann@" not in json.dumps(letters)
+
+
+def test_a_letter_of_a_repartition_topic_keeps_its_record(n: MemberNode) -> None:
+    """Streams deletes the record there, so its position would be of no use. No Producer lists this topic."""
+    named, _ = topics(n, "f")
+    with Client(n, "ada") as ada, Client(n, "sink") as sink:
+        assert ada.create("shop.totals-repartition", 1, 1) == sink.send(named, streams("shop.totals-repartition", 5)) == 0
+    assert [(r["writ-retry-origin"], r.get("value")) for r in read(n, named, "sink")] == [("shop.totals-repartition/0/5", json.loads(ORDER))]
 
 
 def test_a_misplaced_letter_moves_only_with_both_permissions(n: MemberNode) -> None:
