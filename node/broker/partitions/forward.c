@@ -156,27 +156,40 @@ static void letters_forwarded(struct broker *b, struct peer_call *call, int16_t 
     resume_part(b, part);
 }
 
+static enum forward_result put_off(const struct forwarding *f, const struct admit_forward *letters,
+                                   const char *action, const char **why)
+{
+    *why = arena_printf(f->part->append->arena,
+                        "the batch has dead letters of %.*s, whose dead-letter topic cannot be %s "
+                        "now; try again",
+                        SLICE_FMT(letters->origin->name), action);
+    return FORWARD_PUT_OFF;
+}
+
+/* Returns FORWARD_DONE if the letters' topic exists and has room. */
+static enum forward_result check_destination(struct broker *b, struct forwarding *f,
+                                             const struct admit_forward *letters, const char **why)
+{
+    const struct topic_row *to = destination_of(b, f->part, letters);
+    if (!to)
+        return b->now_ms < f->until_ms ? pause_part(b, f) : put_off(f, letters, "created", why);
+    if (team_storage_can_keep(to))
+        return FORWARD_DONE;
+    *why = arena_printf(f->part->append->arena,
+                        "the team has no room for more dead letters in %.*s: redrive or cut "
+                        "those that it has, or raise its Quota",
+                        SLICE_FMT(to->name));
+    return FORWARD_PUT_OFF;
+}
+
 static enum forward_result forward_one(struct broker *b, struct forwarding *f,
                                        const struct admit_forward *letters, const char **why)
 {
     struct produce_part *part = f->part;
     const struct topic_row *to = destination_of(b, part, letters);
-    if (f->has_failed || b->now_ms >= f->until_ms) {
-        *why = arena_printf(part->append->arena,
-                            "the batch has dead letters of %.*s, whose dead-letter topic cannot be "
-                            "%s now; try again",
-                            SLICE_FMT(letters->origin->name), to ? "written" : "created");
-        return FORWARD_PUT_OFF;
-    }
-    if (!to)
-        return pause_part(b, f);
-    if (!team_storage_can_keep(to)) {
-        *why = arena_printf(part->append->arena,
-                            "the team has no room for more dead letters in %.*s: redrive or cut "
-                            "those that it has, or raise its Quota",
-                            SLICE_FMT(to->name));
-        return FORWARD_PUT_OFF;
-    }
+    ASSERT(to);
+    if (f->has_failed || b->now_ms >= f->until_ms)
+        return put_off(f, letters, "written", why);
     identify_letters(part, letters);
     f->sending = letters->set;
     if (!quarantine_call(b, part, to, buf_bytes(letters->batch), -1, letters_forwarded))
@@ -200,10 +213,21 @@ enum forward_result forward_letters(struct broker *b, struct produce_part *part,
                                                 .until_ms = b->now_ms + BROKER_QUARANTINE_WAIT_MS};
         request_destinations(b, part);
     }
-    for (size_t i = 0; i < job->forwards_n; i++)
-        if (!is_forwarded(part->forwarding, job->forward[i].set))
-            return forward_one(b, part->forwarding, &job->forward[i], why);
-    return FORWARD_DONE;
+
+    /* Nothing is sent until every topic is ready. That can take days, during which each attempt of
+     * a producer without an ID would store the letters of the other origins again. */
+    const struct admit_forward *next = NULL;
+    for (size_t i = 0; i < job->forwards_n; i++) {
+        const struct admit_forward *letters = &job->forward[i];
+        if (is_forwarded(part->forwarding, letters->set))
+            continue;
+        enum forward_result result = check_destination(b, part->forwarding, letters, why);
+        if (result != FORWARD_DONE)
+            return result;
+        if (!next)
+            next = letters;
+    }
+    return next ? forward_one(b, part->forwarding, next, why) : FORWARD_DONE;
 }
 
 /* An empty batch would count as dead letters in the metrics. It is needed only to remember the

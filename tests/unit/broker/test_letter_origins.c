@@ -274,9 +274,13 @@ static void test_a_topic_that_cannot_be_created_gives_a_retriable_error(void **s
             client_produce_batch(s.w, s.conn, DEAD_A, 0, bytes_slice(&batch));
         assert_int_equal(got.error, WIRE_E_NOT_ENOUGH_REPLICAS);
         assert_non_null(strstr(got.message, "shop.c, whose dead-letter topic cannot be created"));
+
+        /* After another task's letter, the next attempt is not recognized as a repetition. */
+        const struct client_record other = bare("other");
+        assert_int_equal(client_produce(s.w, s.conn, DEAD_A, 1, &none, &other, 1).error, 0);
     }
-    assert_int_equal(counted(&s, DEAD_A), 0);
-    assert_int_equal(counted(&s, DEAD_B), 1);
+    assert_int_equal(client_list_offset(s.w, s.conn, DEAD_A, 0, -1), 0);
+    assert_int_equal(counted(&s, DEAD_B), 0);
     bytes_free(&batch);
     world_free(s.w);
 }
