@@ -97,13 +97,30 @@ bool hold_begin_restore(struct plan *p, enum view_restore kind, uint64_t restore
     return true;
 }
 
-/* A restored topic has the contract of its backup, which may lack a later mask. Masks apply only
- * under access control. */
-static bool has_restored_unconfirmed_topic(const struct view *v)
+/* Did this cluster delete a topic of that name before the restore began? */
+static bool was_deleted_here(struct plan *p, struct slice name)
 {
-    for (size_t i = 0; v->access && i < v->topics_all_n; i++)
-        if (view_topic_is_restoring(v, view_topic_at(v, i)))
+    sqlite3_stmt *st =
+        rows_query(&p->c->rows, "SELECT 1 FROM topic_deleted WHERE name=? AND rev<? LIMIT 1");
+    (void)sqlite3_bind_text(st, 1, (const char *)name.p, (int)name.n, SQLITE_STATIC);
+    (void)sqlite3_bind_int64(st, 2, (int64_t)p->v->restore_version);
+    bool is_found = rows_step(st);
+    (void)sqlite3_finalize(st);
+    return is_found;
+}
+
+/* A restored topic has the contract of its backup, which may lack a later mask. If the cluster
+ * remembers the topic, the restore has compared it with its last mask. A derived topic has the mask
+ * of its origin, and masks apply only under access control. */
+static bool has_restored_unconfirmed_topic(struct plan *p)
+{
+    const struct view *v = p->v;
+    for (size_t i = 0; v->access && i < v->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (view_topic_is_restoring(v, t) && !view_is_derived(t) &&
+            !was_deleted_here(p, view_topic_name(t)))
             return true;
+    }
     return false;
 }
 
@@ -116,7 +133,7 @@ void hold_end_restore(struct plan *p)
     if (old == HOLD_ALL)
         return;
     returns_put(p, &(struct topic_return){slice_of(mark, sizeof mark), p->r->now_ms}, 1);
-    enum hold_scope scope = has_restored_unconfirmed_topic(v) ? HOLD_REFUSING : HOLD_NOTHING;
+    enum hold_scope scope = has_restored_unconfirmed_topic(p) ? HOLD_REFUSING : HOLD_NOTHING;
     if (scope != old)
         set_scope(p, v->restore, mark, scope);
 }

@@ -205,15 +205,23 @@ def test_a_restore_holds_what_it_adds() -> None:
         n.command("restore", "--open")
         node.wait(lambda: shows(n, GUARDED, b"ann@"))
 
+        old.command("access", "on", "--accept", "no-administrator")
         for name, other, flags in (PLAIN, GUARDED, ("--hold",)), (GUARDED, PLAIN, ()):  # only what the restore adds is held
-            if not flags:
-                old.command("access", "on", "--accept", "no-administrator")
             old.command("delete", "topic", name, "--now", "--accept", "loses-records")
             old.command("restore", f"{old.base}/b", "--beside", "--topic", name, *flags)
-            assert_unconfirmed(old, name, token)
-            assert shows(old, other, b"ann@") and "restored topics" in held_alarm(old)
-            old.command("restore", "--open")
+            if flags:
+                assert_unconfirmed(old, name, token)
+                assert shows(old, other, b"ann@") and "restored topics" in held_alarm(old)
+                old.command("restore", "--open")
             node.wait(lambda name=name: shows(old, name, b"ann@"))
+
+        apply(n, topic("shop.foreign"))  # the other cluster knows no later mask of this one
+        n.produce("shop.foreign", [RECORD])
+        n.command("backup", f"{n.base}/b")
+        assert "restored topics are held" in old.command("restore", f"{n.base}/b", "--beside", "--topic", "shop.foreign").stderr
+        assert_unconfirmed(old, "shop.foreign", token)
+        old.command("restore", "--open")
+        node.wait(lambda: shows(old, "shop.foreign", b"ann@"))
 
 
 def test_only_its_own_later_backups_count_for_a_restored_cluster() -> None:

@@ -165,8 +165,7 @@ def test_long_backups_and_standbys_keep_the_schemas() -> None:
                 if words:
                     set_up(restored, access=True)
                 writ(restored, "restore", f"{a.base}/backup", *words)
-                if not words:
-                    writ(restored, "restore", "--open")
+                writ(restored, "restore", "--open")
                 check(restored)
         b.await_health("healthy")
         a.switch_over(b)

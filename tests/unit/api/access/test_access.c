@@ -102,6 +102,7 @@ static void test_every_route(void **state)
         bool privileged = route[i].handle == api_export_users ||
                           !strcmp(route[i].path, "/v1/restore/catalogue") ||
                           !strcmp(route[i].path, "/v1/erasures/export") ||
+                          !strcmp(route[i].path, "/v1/backups/erasures") ||
                           !strcmp(route[i].path, "/v1/webhooks/{name}/secret") ||
                           !strcmp(route[i].path, "/v1/links/{name}/acls") ||
                           !strcmp(route[i].path, "/v1/links/{name}/histories") ||
