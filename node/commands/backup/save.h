@@ -79,9 +79,9 @@ int save_commit(struct save *s, struct err *err);
 /* Records and reports that something is missing from the backup. */
 void save_missing(struct save *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* If the partition's last file is small, moves it into *data to be rewritten with new records.
- * If it is damaged, it is dropped instead and p->end is lowered. */
+ * If that reveals damage, the file stays, and the caller must repair it. */
 int save_take_small(struct save *s, struct manifest_partition *p, struct bytes *data,
-                    struct manifest_chunk *chunk, struct err *err);
+                    struct manifest_chunk *chunk, bool *damaged, struct err *err);
 /* Drops the files that end at or before `start`. */
 void save_drop_before(struct save *s, struct manifest_partition *p, int64_t start);
 /* Drops the file p->chunk[i] and all later ones. */
@@ -186,6 +186,9 @@ int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err);
 /* For the damaged files without records that this run does not replace in any case: discards those
  * that it can write again, and reports the others. */
 void save_repair_own_files(struct save *s);
+/* The same for log->chunk[i]. `site` is NULL for the cluster's own log. */
+void save_repair_audit_file(struct save *s, const char *site, struct manifest_partition *log,
+                            size_t i);
 
 /* save_verify.c */
 /* Reads the files that are due, or all with --repair, and sets their is_damaged. */

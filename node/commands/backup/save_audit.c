@@ -110,7 +110,10 @@ static int save_log(struct save *s, const char *site, struct err *err)
     struct manifest_partition *p = saved_log(s, site);
     struct manifest_chunk small = {0};
     struct bytes lines = {0};
-    int rc = save_take_small(s, p, &lines, &small, err);
+    bool damaged;
+    int rc = save_take_small(s, p, &lines, &small, &damaged, err);
+    if (damaged)
+        save_repair_audit_file(s, site, p, p->chunks_n - 1);
     int64_t end = p->end;
     if (lines.n > 0)
         p->end = small.first;

@@ -2,6 +2,8 @@
  * cluster still has is saved again. */
 #include "commands/backup/save.h"
 
+#include "base/check.h"
+
 int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err)
 {
     struct err why;
@@ -37,18 +39,33 @@ static void report_lost_file(struct save *s, struct manifest_file *f, const char
     *f = (struct manifest_file){0};
 }
 
-/* Saving a log again drops the later files too, which may be the only copy of their entries. */
+/* Saving a log again replaces the later files too, so the cluster must have their entries as well.
+ * A file that is given up leaves a gap at the beginning of the next one. */
+void save_repair_audit_file(struct save *s, const char *site, struct manifest_partition *log,
+                            size_t i)
+{
+    ASSERT(i < log->chunks_n && log->chunk[i].file.is_damaged);
+    struct manifest_chunk *c = &log->chunk[i];
+    if (save_has_audit_entry(s, site, c->first) && save_has_audit_entry(s, site, log->end - 1)) {
+        save_drop_from(s, log, i);
+        return;
+    }
+    report_lost_file(s, &c->file, "the audit log from an entry that the cluster lacks", "");
+    if (c->file.is_damaged)
+        return;
+    if (i + 1 == log->chunks_n) {
+        save_drop_from(s, log, i);
+        return;
+    }
+    c[1].first = c->first;
+    memmove(c, c + 1, (--log->chunks_n - i) * sizeof *c);
+}
+
 static void repair_audit_log(struct save *s, const char *site, struct manifest_partition *log)
 {
-    for (size_t i = 0; i < log->chunks_n; i++) {
-        struct manifest_chunk *c = &log->chunk[i];
-        if (!c->file.is_damaged)
-            continue;
-        if (cli_flag(s->c, "repair") || save_has_audit_entry(s, site, c->first))
-            save_drop_from(s, log, i);
-        else
-            report_lost_file(s, &c->file, "the audit log from an entry that the cluster lacks", "");
-    }
+    for (size_t i = log->chunks_n; i-- > 0;)
+        if (log->chunk[i].file.is_damaged)
+            save_repair_audit_file(s, site, log, i);
 }
 
 void save_repair_own_files(struct save *s)

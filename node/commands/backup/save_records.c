@@ -384,7 +384,10 @@ static void skip_deleted(struct copy *c)
 static int copy_records(struct copy *c, struct err *failure, struct err *err)
 {
     ASSERT(c->records.n == 0 && c->open_n == 0);
-    int read = 0, rc = save_take_small(c->s, c->p, &c->records, &c->chunk, err);
+    bool damaged;
+    int read = 0, rc = save_take_small(c->s, c->p, &c->records, &c->chunk, &damaged, err);
+    if (damaged) /* keep_better takes it back if the cluster has less */
+        save_drop_from(c->s, c->p, c->p->chunks_n - 1);
     c->chunk.end = c->p->end;
     c->tip = c->p->tip;
     c->purged = c->checked_epoch = -1;

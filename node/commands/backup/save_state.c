@@ -202,18 +202,20 @@ void save_missing(struct save *s, const char *fmt, ...)
 }
 
 int save_take_small(struct save *s, struct manifest_partition *p, struct bytes *data,
-                    struct manifest_chunk *chunk, struct err *err)
+                    struct manifest_chunk *chunk, bool *damaged, struct err *err)
 {
     struct manifest_chunk *last = p->chunks_n > 0 ? &p->chunk[p->chunks_n - 1] : NULL;
-    if (last == NULL || last->lost || last->file.size_bytes >= CHUNK_SMALL_BYTES)
+    *damaged = false;
+    /* A file that this run has failed to repair stays, and what is new gets another one. */
+    if (last == NULL || last->lost || last->file.is_damaged ||
+        last->file.size_bytes >= CHUNK_SMALL_BYTES)
         return 0;
-    bool damaged;
-    int rc = save_tolerate(s, manifest_get(s->location, &last->file, data, err), &damaged, err);
-    if (damaged) {
+    int rc = save_tolerate(s, manifest_get(s->location, &last->file, data, err), damaged, err);
+    if (*damaged) {
         bytes_clear(data);
-        save_drop_from(s, p, p->chunks_n - 1);
+        last->file.is_damaged = true;
     }
-    if (rc != 0 || damaged)
+    if (rc != 0 || *damaged)
         return rc;
     *chunk = *last;
     manifest_throw(&s->m, last->file.name);

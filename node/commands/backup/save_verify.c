@@ -56,7 +56,7 @@ static int read_file(struct verification *v, struct manifest_file *f, struct err
     bool was_corrected, is_damaged;
     bytes_clear(&v->data);
     int rc = manifest_examine(s->location, f, &v->data, &was_corrected, err);
-    /* That is how a disk reports a bad sector, and the cluster may still have the records. */
+    /* A file that cannot be opened restores nothing, and the cluster may still have the records. */
     if (rc == ERR_IO && manifest_file_has_batches(f))
         rc = ERR_CORRUPT;
     /* A file that cannot be read must not keep the run from saving new records. */

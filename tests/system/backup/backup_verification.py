@@ -1,10 +1,13 @@
 """A run that exits with 0 leaves a backup that can be restored."""
+import hashlib
+import json
+import os
 import pathlib
 import random
 import sys
 
 from suites import suite
-from support.backups import Place, backup, restore, writ
+from support.backups import Place, backup, json_of, restore, writ
 from support.link_node import LinkNode
 from support.object_stores import DirectoryStore, SmallStore, Store
 
@@ -80,6 +83,29 @@ def test_damage_that_cannot_be_repaired_is_reported_until_it_ends() -> None:
         assert backup(n, place / "b", check=False).returncode == 1 and is_reported()
         backup(n, place / "new")
         assert not is_reported()
+
+
+def test_a_damaged_audit_file_that_is_the_only_copy_stays() -> None:
+    with Place() as place, node.Node("--governance", "off") as n:
+        n.produce("t", ["one"])
+        backup(n, place / "b")
+        (file,) = pathlib.Path(place / "b").glob("audit/*")
+        first, *later = file.read_bytes().splitlines(keepends=True)
+        os.truncate(pathlib.Path(n.data, "audit/audit.log"), 0)
+        file.write_bytes(b"!!" + first[2:] + b"".join(later))
+        for _ in range(2):
+            done = backup(n, place / "b", check=False)
+            assert done.returncode == 1 and "put an intact copy there" in done.stderr and file.exists(), done
+
+        manifest, tail = json_of(place / "b"), b"".join(later)
+        damaged = manifest["audit"]["chunks"][0]
+        intact = {"file": "audit/later.jsonl", "bytes": len(tail), "sha256": hashlib.sha256(tail).hexdigest()}
+        manifest["audit"]["chunks"][:1] = [damaged | {"end": damaged["first"] + 1}, intact | {"first": damaged["first"] + 1, "end": damaged["end"]}]
+        pathlib.Path(place / "b/audit/later.jsonl").write_bytes(tail)
+        pathlib.Path(place / "b/manifest.json").write_text(json.dumps(manifest), encoding="utf-8")
+        assert "its file was damaged" in backup(n, place / "b", "--repair", check=False).stderr
+        assert b"".join(path.read_bytes() for path in sorted(pathlib.Path(place / "b").glob("audit/*"))).startswith(tail)
+        assert "Whole" in writ("backup", place / "b", "--verify").stdout
 
 
 if __name__ == "__main__":
