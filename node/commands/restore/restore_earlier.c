@@ -100,6 +100,8 @@ static void warn_left_out(struct restore *r, const struct manifest_topic *t)
         restore_add_word(&text, owner->name);
     }
     restore_add_options(&text, r->c, applies_again);
+    if (parts_accepts(r->c, "changes-pseudonyms"))
+        bytes_add_str(&text, " --accept changes-pseudonyms");
     if (!needs_other_cluster)
         restore_add_options(&text, r->c, is_connection_option);
     (void)fprintf(stderr, "%s\n", bytes_cstr(&text));

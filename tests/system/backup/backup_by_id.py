@@ -79,7 +79,8 @@ def test_a_restore_names_older_topics_with_commands_that_restore_them() -> None:
         backup(n, where)
 
         assert list(advice(restore(n, where, "--beside", "--dry-run", "--topic", "shop.used", check=False))) == ["shop.used"]
-        commands = advice(restore(other, where, "--governance", "on"))
+        commands = advice(restore(other, where, "--governance", "on", "--accept", "changes-pseudonyms"))
+        assert all("changes-pseudonyms" in each[-1] for each in commands.values()), commands
         assert other.consume("shop.used") == ['{"id":2}'] and other.consume("shop.empty") == []
         assert {name: [words[0] for words in each] for name, each in commands.items()} == {
             "shop.used": ["delete", "restore"], "shop.empty": ["restore"], "shop.narrow": ["delete", "restore"]}
