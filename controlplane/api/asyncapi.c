@@ -179,7 +179,7 @@ static void gather_flows(struct api_ctx *x, const struct asyncapi_scope *scope)
 
 static struct slice visible_deprecations(struct api_ctx *x, const struct asyncapi_scope *scope)
 {
-    struct viewer *viewer = NULL;
+    struct viewer viewer = api_viewer(x);
     struct bytes text = {0};
     struct json_writer w;
     json_writer_init(&w, &text);

@@ -4,6 +4,7 @@
 #include "api/flows/flows.h"
 
 #include "api/access/internal.h"
+#include "api/visible.h"
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/features.h"
@@ -171,18 +172,23 @@ static void put_topic(struct api_ctx *x, struct json_writer *w, struct api_flows
     json_member_text(w, "team", view_topic_team(x->view, t));
     api_put_flows(x, w, all, &of);
     api_put_flow_differences(x, w, all, &of, caveat_of(x, &own, t, all->now_ms));
-    api_put_deprecation(x, w, &all->viewer, t);
+    api_put_deprecation(x, w, all->viewer, t);
     put_coverage(w, &own); /* writ flows -o json prints only the items */
     json_end_object(w);
 }
 
-/* The page goes from p->name to p->item. */
+enum { PAGE_CHECKS_MAX = 50000 }; /* of permissions */
+
+/* The page goes from p->name to p->item, or ends after PAGE_CHECKS_MAX. */
 static void on_page(struct api_ctx *x, struct api_pending *p, const struct api_part *part, size_t n)
 {
     const struct flows_page *q = p->state;
     struct api_flows all;
     struct json_writer w;
+    struct viewer viewer = api_viewer(x);
+    struct slice last = SLICE_NULL, next = q->next;
     api_flows_merge(x, p, &all);
+    all.viewer = &viewer;
     all.with_series = q->with_series;
     if (q->with_services)
         api_flows_find_services(x, &all);
@@ -192,11 +198,17 @@ static void on_page(struct api_ctx *x, struct api_pending *p, const struct api_p
         const struct view_topic *t = view_topic_at(x->view, i);
         if (slice_cmp(t->name, p->item) > 0)
             break;
-        if (is_listed(x, q, t))
-            put_topic(x, &w, &all, t, &coverage);
+        if (!is_listed(x, q, t))
+            continue;
+        if (all.checks_n > PAGE_CHECKS_MAX) {
+            next = last;
+            break;
+        }
+        put_topic(x, &w, &all, t, &coverage);
+        last = t->name;
     }
     json_end_array(&w);
-    json_member_text(&w, "next", q->next);
+    json_member_text(&w, "next", next);
     put_coverage(&w, &coverage);
     json_end_object(&w);
     api_flows_free(&all);

@@ -13,7 +13,8 @@ struct api_flows {
     int64_t now_ms;
     bool with_series;
     struct service_flow *services; /* by the index of the flow; NULL: not requested */
-    struct viewer *viewer;         /* for api_put_deprecation */
+    struct viewer *viewer;         /* the caller; only a page of topics sets it */
+    size_t checks_n;               /* of permissions, for all topics so far */
     size_t next;                   /* where api_flows_of continues */
 };
 
@@ -41,9 +42,8 @@ struct slice api_flow_signer(const struct flow *f);
 void api_put_flows(struct api_ctx *x, struct json_writer *w, const struct api_flows *all,
                    const struct api_topic_flows *of);
 
-/* flows_deprecation.c: the member "deprecated", if the topic is. *viewer starts as NULL, and is
- * made on first use. */
-void api_put_deprecation(struct api_ctx *x, struct json_writer *w, struct viewer **viewer,
+/* flows_deprecation.c: the member "deprecated", if the topic is. */
+void api_put_deprecation(struct api_ctx *x, struct json_writer *w, struct viewer *viewer,
                          const struct view_topic *t);
 
 /* flows_services.c */
@@ -53,7 +53,7 @@ void api_put_service(const struct api_ctx *x, struct json_writer *w, const struc
 
 /* flows_differences.c: the members "declared", "allowed", "differences" and, if it is true,
  * "needs_replies". `caveat` is appended to every statement that something has not happened. */
-void api_put_flow_differences(struct api_ctx *x, struct json_writer *w, const struct api_flows *all,
+void api_put_flow_differences(struct api_ctx *x, struct json_writer *w, struct api_flows *all,
                               const struct api_topic_flows *of, const char *caveat);
 /* The Producer document that a producer writes as; NULL: none. */
 const struct producer *api_flow_producer(const struct view *v, const struct flow *f);

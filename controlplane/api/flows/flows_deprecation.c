@@ -5,15 +5,11 @@
 #include "catalogue/readers/topic_uses.h"
 #include "policy/deprecation.h"
 
-void api_put_deprecation(struct api_ctx *x, struct json_writer *w, struct viewer **viewer,
+void api_put_deprecation(struct api_ctx *x, struct json_writer *w, struct viewer *viewer,
                          const struct view_topic *t)
 {
     if (!contract_is_deprecated(t->contract))
         return;
-    if (!*viewer) {
-        *viewer = arena_alloc(x->arena, sizeof **viewer);
-        **viewer = api_viewer(x);
-    }
     int64_t hidden = 0;
     json_name(w, "deprecated");
     json_begin_object(w);
@@ -25,7 +21,7 @@ void api_put_deprecation(struct api_ctx *x, struct json_writer *w, struct viewer
         struct topic_use use;
         if (!topic_use_find(d, t->name, &use))
             continue;
-        if (viewer_sees_user(*viewer, d))
+        if (viewer_sees_user(viewer, d))
             topic_use_put(w, d, &use);
         else
             hidden++;

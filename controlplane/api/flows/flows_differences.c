@@ -1,4 +1,5 @@
-/* Compares the flows of a topic with the Producers that declare it and the Grants that allow it. */
+/* Compares the flows of a topic with the Producers that declare it and the rules that allow it.
+ * The documents and tokens only suggest whom to list: the check of real requests decides. */
 #include "access/rules.h"
 #include "api/flows/flows.h"
 
@@ -6,6 +7,7 @@
 #include "base/mem.h"
 #include "catalogue/access/access_report.h"
 #include "catalogue/access/effective.h"
+#include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/proofs/retired_keys.h"
@@ -16,6 +18,7 @@
 
 struct comparison {
     struct api_ctx *x;
+    struct api_flows *all;
     const struct api_topic_flows *of;
     struct json_writer *w;
     struct json_writer differences;
@@ -145,15 +148,33 @@ static bool is_for_applications(enum access_role role)
 /* May the caller of q do it from some host? */
 static bool is_permitted(const struct comparison *c, struct access_question q, bool write)
 {
-    const struct name_list hosts = accessor_hosts(&q, c->x->arena, &(size_t){0});
     q.need = (struct access_need){write ? ACCESS_WRITE : ACCESS_READ, ACCESS_TOPIC};
     q.name = c->of->topic->name;
-    for (size_t i = 0; i < hosts.n; i++) {
+    c->all->checks_n++;
+    if (effective_decide(&q).allowed)
+        return true;
+    const struct name_list hosts = accessor_hosts(&q, c->x->arena, &c->all->checks_n);
+    for (size_t i = 1; i < hosts.n; i++) {
         q.host = hosts.item[i];
         if (effective_decide(&q).allowed)
             return true;
     }
     return false;
+}
+
+static bool accessor_is_permitted(const struct comparison *c, const struct accessor *who,
+                                  bool write)
+{
+    struct caller caller;
+    return is_permitted(c, accessor_question(c->x->view, who, SLICE_NULL, &caller), write);
+}
+
+/* May the caller know of this document, and so of those whom it names? */
+static bool sees_rule(const struct comparison *c, enum access_why why, struct slice name)
+{
+    return viewer_sees_accessor(c->all->viewer, c->x->view,
+                                &(struct accessor){.kind = ACCESSOR_ANYBODY},
+                                (struct access_answer){true, why, name});
 }
 
 /* While access control is off, a Grant shows what will be allowed. */
@@ -175,9 +196,9 @@ static void put_allowed_entry(struct comparison *c, struct slice principal, bool
     json_end_object(c->w);
 }
 
-static void put_allowed(struct comparison *c, const struct grant *g, struct slice entry, bool write)
+/* Notes the flows that an entry of a Grant accounts for, and returns whether it is used. */
+static bool note_uses(struct comparison *c, struct slice entry, bool write)
 {
-    const char *operation = write ? "write" : "read";
     bool used = false;
     for (size_t i = 0; !write && i < c->webhooks_n; i++)
         used |= covers(c->x->view, entry, c->webhook[i]);
@@ -186,62 +207,109 @@ static void put_allowed(struct comparison *c, const struct grant *g, struct slic
         if (is_writing(f) == write && covers(c->x->view, entry, f->id.principal))
             used = c->documented[i] = true;
     }
-    if (!is_for_applications(g->role))
-        return;
+    return used;
+}
+
+static void put_granted(struct comparison *c, const struct grant *g, struct slice entry, bool write,
+                        bool used)
+{
+    const char *operation = write ? "write" : "read";
+    const bool reports_unused = !used && is_for_applications(g->role);
     const char *document = arena_printf(c->x->arena, "Grant/%.*s", SLICE_FMT(g->name));
     if (!entry_is_permitted(c, entry, write)) {
-        if (!used)
+        if (reports_unused)
             add_difference(c, "unused_permission", entry, operation, document,
                            "has this Grant, but other rules make it ineffective");
         return;
     }
     put_allowed_entry(c, entry, write, "grant", g->name, used);
-    if (!used)
+    if (reports_unused)
         add_difference(
             c, "unused_permission", entry, operation, document,
             qualified(c, write ? "may write, but has not written" : "may read, but has not read"));
 }
 
-/* For a permission that no Grant states. `pattern` matches the principals that have it. */
-static void put_implied(struct comparison *c, struct slice pattern, bool write, const char *by,
-                        struct slice name)
+/* Flows do not record an issuer's groups, so the entry has no member "used". */
+static void put_issuer_group(struct comparison *c, const struct grant *g, struct slice group,
+                             bool write)
 {
-    bool used = false;
-    for (size_t i = 0; i < c->of->n + c->of->uses_n; i++) {
-        const struct flow *f = c->of->flow[i];
-        used |= is_writing(f) == write && access_pattern_fits(pattern, f->id.principal);
-    }
-    put_allowed_entry(c, pattern, write, by, name, used);
+    const struct accessor who = {.kind = ACCESSOR_GROUP, .name = group};
+    if (!accessor_is_permitted(c, &who, write))
+        return;
+    json_begin_object(c->w);
+    json_member_cstr(c->w, "principal",
+                     arena_printf(c->x->arena, "issuer group %.*s", SLICE_FMT(group)));
+    json_member_cstr(c->w, "operation", write ? "write" : "read");
+    json_member_text(c->w, "grant", g->name);
+    json_member_text(c->w, "issuer_group", group);
+    json_end_object(c->w);
 }
 
-static void compare_tokens(struct comparison *c, int64_t now_ms)
+/* For a permission that no Grant states. `holder` is a pattern of principals, or "team:NAME" for
+ * the members. */
+static void put_implied(struct comparison *c, struct slice holder, bool write, const char *by,
+                        struct slice name)
 {
-    const struct viewer viewer = api_viewer(c->x);
+    struct slice team = holder;
+    const bool is_team = slice_take(&team, "team:");
+    bool used = false;
+    for (size_t i = 0; !used && i < c->of->n + c->of->uses_n; i++) {
+        const struct flow *f = c->of->flow[i];
+        used = is_writing(f) == write && (is_team ? is_member(c->x->view, team, f->id.principal)
+                                                  : access_pattern_fits(holder, f->id.principal));
+    }
+    put_allowed_entry(c, holder, write, by, name, used);
+}
+
+/* The prefixes are tested first, because that is cheap and excludes most tokens. */
+static void compare_tokens(struct comparison *c)
+{
     const struct view *v = c->x->view;
+    struct slice topic = c->of->topic->name;
     for (size_t i = 0; i < v->tokens_n; i++) {
         const struct view_token *t = &v->token[i];
         const struct accessor who = {.kind = ACCESSOR_TOKEN, .name = t->name, .token = t};
-        const bool write = t->bounds.role == ACCESS_ROLE_PRODUCER;
-        struct caller caller;
-        if (view_token_is_good(t, now_ms) && is_for_applications(t->bounds.role) &&
-            is_permitted(c, accessor_question(v, &who, SLICE_NULL, &caller), write) &&
-            viewer_sees_token(&viewer, t))
-            put_implied(c, t->principal, write, "token", t->name);
+        if (!view_token_is_good(t, c->all->now_ms) ||
+            !access_bounds_cover(&t->bounds, &(struct name_list){&topic, 1}))
+            continue;
+        c->all->checks_n++;
+        if (!viewer_sees_token(c->all->viewer, t))
+            continue;
+        if (accessor_is_permitted(c, &who, true))
+            put_implied(c, t->principal, true, "token", t->name);
+        if (accessor_is_permitted(c, &who, false))
+            put_implied(c, t->principal, false, "token", t->name);
     }
 }
 
-static void compare_logins(struct comparison *c)
+static void compare_holder(struct comparison *c, struct slice holder, const char *by,
+                           struct slice name)
+{
+    if (entry_is_permitted(c, holder, true))
+        put_implied(c, holder, true, by, name);
+    if (entry_is_permitted(c, holder, false))
+        put_implied(c, holder, false, by, name);
+}
+
+/* The members and logins of the topic's team, and the application whose internal topic it is. */
+static void compare_owners(struct comparison *c)
 {
     const struct view *v = c->x->view;
+    struct arena *a = c->x->arena;
     const struct slice team = view_topic_team(v, c->of->topic);
-    if (!v->access || view_team_logins_n(v, team) == 0)
+    const struct view_document *d = team.n ? view_document_by_name(v, DOCUMENT_TEAM, team) : NULL;
+    if (!v->access || !d || !sees_rule(c, ACCESS_BY_TEAM, team))
         return;
-    const struct slice logins =
-        slice_str(arena_printf(c->x->arena, TEAM_LOGIN_PREFIX "%.*s/*", SLICE_FMT(team)));
-    if (entry_is_permitted(c, logins, true))
-        put_implied(c, logins, true, "team", team);
-    if (entry_is_permitted(c, logins, false))
-        put_implied(c, logins, false, "team", team);
+    if (d->document->team.members.n > 0)
+        compare_holder(c, slice_str(arena_printf(a, "team:%.*s", SLICE_FMT(team))), "team", team);
+    if (view_team_logins_n(v, team) > 0)
+        compare_holder(c, slice_str(arena_printf(a, TEAM_LOGIN_PREFIX "%.*s/*", SLICE_FMT(team))),
+                       "team", team);
+    const struct producer *p = view_internal_topic(v, c->of->topic->name).producer;
+    if (!p || !sees_rule(c, ACCESS_BY_PRODUCER, p->name))
+        return;
+    for (size_t i = 0; i < p->principals.n; i++)
+        compare_holder(c, p->principals.item[i], "producer", p->name);
 }
 
 static void compare_producers(struct comparison *c)
@@ -254,6 +322,19 @@ static void compare_producers(struct comparison *c)
     }
 }
 
+static void compare_grant(struct comparison *c, const struct grant *g, bool write)
+{
+    const bool is_visible = sees_rule(c, ACCESS_BY_GRANT, g->name);
+    c->all->checks_n++;
+    for (size_t i = 0; i < g->principals.n; i++) {
+        const bool used = note_uses(c, g->principals.item[i], write);
+        if (is_visible)
+            put_granted(c, g, g->principals.item[i], write, used);
+    }
+    for (size_t i = 0; is_visible && i < g->issuer_groups.n; i++)
+        put_issuer_group(c, g, g->issuer_groups.item[i], write);
+}
+
 static void compare_grants(struct comparison *c)
 {
     size_t from = 0, n = view_documents_of(c->x->view, DOCUMENT_GRANT, &from);
@@ -264,12 +345,10 @@ static void compare_grants(struct comparison *c)
             c->groups_write |= g->role != ACCESS_ROLE_ADMINISTRATOR;
             c->groups_administer |= g->role == ACCESS_ROLE_ADMINISTRATOR;
         }
-        for (size_t k = 0; operations && k < g->principals.n; k++) {
-            if (operations & BIT(WRITE))
-                put_allowed(c, g, g->principals.item[k], true);
-            if (operations & BIT(READ))
-                put_allowed(c, g, g->principals.item[k], false);
-        }
+        if (operations & BIT(WRITE))
+            compare_grant(c, g, true);
+        if (operations & BIT(READ))
+            compare_grant(c, g, false);
     }
 }
 
@@ -308,11 +387,11 @@ static bool needs_replies(const struct view *v, const struct view_topic *t)
     return false;
 }
 
-void api_put_flow_differences(struct api_ctx *x, struct json_writer *w, const struct api_flows *all,
+void api_put_flow_differences(struct api_ctx *x, struct json_writer *w, struct api_flows *all,
                               const struct api_topic_flows *of, const char *caveat)
 {
     struct bytes text = {0};
-    struct comparison c = {.x = x, .of = of, .w = w, .caveat = caveat};
+    struct comparison c = {.x = x, .all = all, .of = of, .w = w, .caveat = caveat};
     /* Derived topics have no documents of their own, and are often never read. */
     bool compared = !view_is_ladder(of->topic) && !view_is_quarantine(of->topic);
     c.documented = arena_zalloc(x->arena, of->n + of->uses_n + 1, sizeof *c.documented);
@@ -330,8 +409,8 @@ void api_put_flow_differences(struct api_ctx *x, struct json_writer *w, const st
     if (compared) {
         find_webhooks(&c);
         compare_grants(&c);
-        compare_tokens(&c, all->now_ms);
-        compare_logins(&c);
+        compare_tokens(&c);
+        compare_owners(&c);
         compare_flows(&c);
     }
     json_end_array(w);

@@ -173,7 +173,8 @@ def test_owners_see_their_readers(n: Any) -> None:
     assert old.returncode == 0 and "read by groups that are hidden" in old.stdout and "billing" not in old.stdout + old.stderr, old
     assert send(n, "sam", "GET", "/v1/groups/billing-news.a")[0] == 403
     flows = send(n, "sam", "GET", "/v1/flows?topic=news.a")[1]["items"][0]
-    assert [(a["principal"], a["used"]) for a in flows["allowed"]] == [("team:billing", True)] and not flows["differences"], flows
+    assert [(a["principal"], a["used"]) for a in flows["allowed"] if "grant" in a] == [("team:billing", True)] and not flows["differences"], flows
+    assert {a["principal"] for a in flows["allowed"] if "grant" not in a} == {"team:news"}, flows
     apply(n, None, grant("news-no", "eve", effect="deny", operations=["describe"], groups=["billing-news.a"]))
     assert activity("eve")[0] == (0, True) and "billing-news" not in planned("eve")
     assert "impact: Topic news.a: read by groups that are hidden" in planned("eve")
