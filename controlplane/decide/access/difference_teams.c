@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "catalogue/access/team_names.h"
+#include "catalogue/access/tokens.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/internal.h"
 #include "policy/name_list.h"
@@ -56,9 +57,10 @@ static const struct access_rules *all_rules_after(struct difference_state *x)
     return x->rules_after = access_end(b);
 }
 
-/* Those of s->operations that the holder has on the name only in the second state. */
-static uint32_t released_operations(struct difference_state *x, const struct access_item *s,
-                                    struct slice name)
+/* Those of s->operations that the holder has on the name only in the second state. `bounds` are
+ * those of its API token, or NULL. */
+static uint32_t released_within(struct difference_state *x, const struct access_item *s,
+                                struct slice name, const struct access_bounds *bounds)
 {
     ASSERT(x->before->access);
     ASSERT(s->rule->kind == DOCUMENT_GRANT && s->rule->grant.deny);
@@ -66,6 +68,7 @@ static uint32_t released_operations(struct difference_state *x, const struct acc
     struct access_question after = {.principal = s->holder,
                                     .name = name,
                                     .host = hosts.n ? hosts.item[0] : SLICE_NULL,
+                                    .bounds = bounds,
                                     .rules = all_rules_after(x),
                                     .view = x->before};
     uint32_t released = 0;
@@ -75,6 +78,30 @@ static uint32_t released_operations(struct difference_state *x, const struct acc
         before.rules = x->before->access;
         if (s->operations & 1U << o && access_allows(&after) && !access_allows(&before))
             released |= 1U << o;
+    }
+    return released;
+}
+
+static uint32_t released_operations(struct difference_state *x, const struct access_item *s,
+                                    struct slice name)
+{
+    return released_within(x, s, name, NULL);
+}
+
+/* An API token needs no rule that allows. The difference does not depend on the time, so a token
+ * counts until it is revoked. */
+static uint32_t released_to_tokens(struct difference_state *x, const struct access_item *s)
+{
+    const struct slice stem = pattern_stem(s->name);
+    uint32_t released = 0;
+    for (size_t i = 0; i < x->before->tokens_n; i++) {
+        const struct view_token *t = &x->before->token[i];
+        if (view_token_is_revoked(t) || t->bounds.team.n > 0 || !slice_eq(t->principal, s->holder))
+            continue;
+        released |= released_within(x, s, stem, &t->bounds);
+        for (size_t k = 0; pattern_is_prefix(s->name) && k < t->bounds.topics_n; k++)
+            if (slice_starts(t->bounds.topics[k], stem))
+                released |= released_within(x, s, pattern_stem(t->bounds.topics[k]), &t->bounds);
     }
     return released;
 }
@@ -148,12 +175,13 @@ static void add_released(struct difference_state *x, struct access_item s)
     uint32_t released = released_operations(x, &s, pattern_stem(s.name));
     if (!released && pattern_is_prefix(s.name))
         released = released_under_prefix(x, &s);
-    s.operations = released;
-    if (released)
+    s.operations = released | released_to_tokens(x, &s);
+    if (s.operations)
         difference_add(x, &s);
 }
 
-/* Whoever leaves a team leaves its denies too. That is a gain only with a rule that allows. */
+/* Whoever leaves a team leaves its denies too. That is a gain only with a rule that allows, or
+ * with a token. */
 static void add_ended_denies(struct difference_state *x, const struct document_change *c,
                              const struct team_grant *grants, struct slice who)
 {

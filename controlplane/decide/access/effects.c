@@ -85,7 +85,7 @@ static const struct view *view_after(const struct effects *x)
     return after;
 }
 
-/* Each of the three passes has its own limit of samples, so that none can use up those of the next.
+/* Each of the four passes has its own limit of samples, so that none can use up those of the next.
  */
 static void report_effects(struct plan *p, const struct access_difference *written)
 {
@@ -104,6 +104,8 @@ static void report_effects(struct plan *p, const struct access_difference *writt
     effects_add_implied(&x);
     x.samples_left = SAMPLES_MAX;
     effects_add_clearance(&x);
+    x.samples_left = SAMPLES_MAX;
+    effects_add_tokens(&x);
     effects_report_teams(&x);
     approval_report(p, &x.shown, x.waits);
     mem_free(x.shown.item);

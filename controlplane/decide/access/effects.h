@@ -35,6 +35,8 @@ void effects_probe(struct effects *x, struct access_item s, bool is_stated);
 void effects_probe_logins(struct effects *x, struct access_item s, bool is_stated);
 /* Adds the clearance that already exists where the shown items begin or end reading. */
 void effects_add_clearance(struct effects *x);
+/* Adds what API tokens begin to read because of the shown items. */
+void effects_add_tokens(struct effects *x);
 
 /* ---- effects_implied.c ---- */
 

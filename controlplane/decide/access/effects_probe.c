@@ -262,6 +262,19 @@ static const char *remedy_text(struct effects *x, const struct access_item *s)
                                : "");
 }
 
+static bool holder_includes(const struct effects *x, struct slice holder, struct slice principal)
+{
+    return slice_take(&holder, "team:") ? team_includes(x->after, holder, principal)
+                                        : slice_eq(holder, principal);
+}
+
+static const char *token_text(struct plan *p, const struct view_token *t)
+{
+    return viewer_sees_token(plan_viewer(p), t)
+               ? arena_printf(&p->arena, "the token %.*s", SLICE_FMT(t->name))
+               : "an API token";
+}
+
 static bool token_reads(struct effects *x, const struct view_token *t, struct slice topic)
 {
     const struct accessor who = {.kind = ACCESSOR_TOKEN, .name = t->name, .token = t};
@@ -277,13 +290,9 @@ static const char *reason_with_token(struct effects *x, const struct access_item
     if (s->resource != ACCESS_TOPIC || s->holder_kind != HOLDER_PRINCIPAL ||
         !(s->operations & READS))
         return s->reason;
-    struct slice team = s->holder;
-    const bool is_team = slice_take(&team, "team:");
     for (size_t i = 0; i < x->after->tokens_n; i++) {
         const struct view_token *t = &x->after->token[i];
-        const bool is_of_holder = is_team ? team_includes(x->after, team, t->principal)
-                                          : slice_eq(t->principal, s->holder);
-        if (!is_of_holder || !view_token_is_good(t, x->p->r->now_ms))
+        if (!holder_includes(x, s->holder, t->principal) || !view_token_is_good(t, x->p->r->now_ms))
             continue;
         const struct name_list topics = topics_matching(x, s->name)->all;
         bool reads = false;
@@ -291,11 +300,8 @@ static const char *reason_with_token(struct effects *x, const struct access_item
             reads = token_reads(x, t, topics.item[k]);
         if (!reads)
             continue;
-        const char *name = "an API token";
-        if (viewer_sees_token(plan_viewer(x->p), t))
-            name = arena_printf(&x->p->arena, "the token %.*s", SLICE_FMT(t->name));
         return arena_printf(&x->p->arena, "%s, but still reads with %s", s->reason ? s->reason : "",
-                            name);
+                            token_text(x->p, t));
     }
     return s->reason;
 }
@@ -540,4 +546,114 @@ void effects_add_clearance(struct effects *x)
         if (x->samples_left > 0)
             x->samples_left--; /* the search for its topics counts too */
     }
+}
+
+/* ---- API tokens ---- */
+
+static struct accessor accessor_of_token(struct effects *x, const struct view *v,
+                                         const struct view_token *t)
+{
+    struct accessor who = {.kind = ACCESSOR_TOKEN, .name = t->name, .token = t};
+    struct caller caller;
+    const struct access_question q = accessor_question(v, &who, SLICE_NULL, &caller);
+    who.hosts = accessor_hosts(&q, &x->p->arena, &(size_t){0});
+    return who;
+}
+
+/* The bits of enum topic_permit that hold from some host. */
+static uint32_t permits_on(const struct view *v, struct accessor *who, struct slice name)
+{
+    const struct view_topic *t = view_topic_live(v, name);
+    if (!t)
+        return 0;
+    accessor_check(v, who, t);
+    return who->permits.somewhere;
+}
+
+/* The topics on which a token gains the same. */
+struct token_gain {
+    struct slice first;
+    size_t n;
+};
+
+static void add_token_gain(struct effects *x, struct access_item s, const struct view_token *t,
+                           struct token_gain gain, bool waits)
+{
+    struct arena *a = &x->p->arena;
+    if (gain.n == 0)
+        return;
+    const char *others =
+        gain.n > 1 ? arena_printf(a, " and %zu more topic%s", gain.n - 1, gain.n > 2 ? "s" : "")
+                   : "";
+    if (viewer_sees_token(plan_viewer(x->p), t))
+        s.holder = t->principal;
+    s.direction = DIRECTION_GAINS;
+    s.resource = ACCESS_TOPIC;
+    s.name = gain.first;
+    s.reason = arena_printf(a, "%s with %s", others, token_text(x->p, t));
+    /* Several items can lead to the same gain, and hidden tokens must not be counted. */
+    if (!map_put(&x->probed, slice_str(approval_item_text(x->p, &s)), x))
+        effects_add(x, &s, waits);
+}
+
+/* Returns false if the samples did not suffice. */
+static bool add_gains_of_token(struct effects *x, struct access_item s, const struct view_token *t,
+                               struct name_list topics, bool waits)
+{
+    struct accessor was = accessor_of_token(x, x->before, t);
+    struct accessor now = accessor_of_token(x, x->after, t);
+    struct token_gain reads = {0}, unmasked = {0};
+    size_t i = 0;
+    for (; i < topics.n && now.hosts.n + was.hosts.n <= x->samples_left; i++) {
+        struct slice name = topics.item[i];
+        if (!access_bounds_cover(&t->bounds, &(struct name_list){&name, 1}))
+            continue;
+        x->samples_left -= now.hosts.n + was.hosts.n;
+        const uint32_t has = permits_on(x->after, &now, name);
+        const uint32_t gained = has & ~permits_on(x->before, &was, name);
+        const bool unmasks = gained & TOPIC_SEES_VALUES && has & TOPIC_IS_CLEARED;
+        struct token_gain *gain = unmasks ? &unmasked : &reads;
+        if ((unmasks || gained & TOPIC_MAY_READ) && gain->n++ == 0)
+            gain->first = name;
+    }
+    s.operations = READS;
+    s.cause = CAUSE_ALLOW;
+    add_token_gain(x, s, t, reads, waits);
+    s.operations = READS | OPERATION_UNMASKED;
+    s.cause = CAUSE_CLEARANCE;
+    add_token_gain(x, s, t, unmasked, waits);
+    return i == topics.n;
+}
+
+/* A token's role replaces the rules that allow, so it gains only by clearance and by the end of a
+ * deny. Returns the topics on which the item can have that effect. */
+static struct name_list topics_opened_to_tokens(struct effects *x, const struct access_item *s)
+{
+    const bool clears = s->operations & OPERATION_UNMASKED;
+    if (s->holder_kind != HOLDER_PRINCIPAL)
+        return (struct name_list){0};
+    if (s->cause == CAUSE_MEMBERSHIP && clears)
+        return topics_matching(x, SLICE_LIT("*"))->masked;
+    if (s->resource != ACCESS_TOPIC || s->direction != DIRECTION_GAINS || !may_sample(x->p, s))
+        return (struct name_list){0};
+    if (s->cause == CAUSE_DENY)
+        return topics_matching(x, s->name)->all;
+    return clears ? topics_matching(x, s->name)->masked : (struct name_list){0};
+}
+
+void effects_add_tokens(struct effects *x)
+{
+    bool is_complete = true;
+    for (size_t i = 0, n = x->after->tokens_n > 0 ? x->shown.n : 0; i < n && is_complete; i++) {
+        const struct access_item s = x->shown.item[i];
+        const struct name_list topics = topics_opened_to_tokens(x, &s);
+        for (size_t k = 0; topics.n > 0 && k < x->after->tokens_n && is_complete; k++) {
+            const struct view_token *t = &x->after->token[k];
+            if (view_token_is_good(t, x->p->r->now_ms) &&
+                (slice_eq_str(s.holder, "*") || holder_includes(x, s.holder, t->principal)))
+                is_complete = add_gains_of_token(x, s, t, topics, x->waits[i]);
+        }
+    }
+    if (!is_complete)
+        (void)plan_examines(x->p, IMPACT_PERSONAL_CLEARS, false);
 }

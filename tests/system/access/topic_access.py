@@ -166,9 +166,19 @@ def can(n: Company, who: Caller, name: str, host: str = "") -> int:
     return REAL if body.get("cleared", True) else MASKED
 
 
+def is_on_map(allowed: list[Row], who: Caller) -> bool:
+    readers = [a for a in allowed if a["operation"] == "read"]
+    if who.kind == "Token":
+        return any(a.get("token") == who.name for a in readers)
+    teams = [name for name, member in (("shop", "sam"), ("billing", "bob")) if who.name == member or who.name.startswith(f"team/{name}/")]
+    names = {who.name, "*", who.name.rpartition("/")[0] + "/*", f"issuer group {who.group}", *(f"team:{name}" for name in teams)}
+    return any(a["principal"] in names and "token" not in a for a in readers)
+
+
 def compare(n: Company, callers: list[Caller], sources: list[str], kinds: set[tuple[str, int]]) -> None:
     rights = {name: n.http("GET", f"/v1/topics/{name}/rights")[1]["items"] for name in TOPICS}
     inventory = {item["topic"]: item["readers"] for item in n.http("GET", "/v1/personal?mode=marked")[1]["items"]}
+    allowed = {item["topic"]: item["allowed"] for item in n.http("GET", "/v1/flows")[1]["items"]}
     for who in callers:
         real = [outcomes(n, who, source) for source in sources]
         for name in TOPICS:
@@ -181,6 +191,9 @@ def compare(n: Company, callers: list[Caller], sources: list[str], kinds: set[tu
             assert (max(copies) == REAL) == any(row.get("copy") for row in rows_for(rights[name], who)), context
             if name.startswith("shop.masked") and rows:
                 assert rows[0].get("unmasked", False) == (max(*reads, *copies) == REAL), context
+            if name in FAMILIES and who.kind != "Cluster":  # the map has no exceptions from a class
+                is_listed = is_on_map(allowed[name], who)
+                assert is_listed == bool(rows) or (is_listed and who.kind != "Token"), (context, allowed[name])
             assert can(n, who, name) == max(reads), context
             assert can(n, who, name, sources[-1]) == reads[-1], context
         for parent, derived in FAMILIES.items():
@@ -286,12 +299,44 @@ def test_the_map_and_plans_use_the_same_checks(n: Company) -> None:
         add_token(n, "of-bob", "consumer", "--principal", "bob")
         allowed = n.http("GET", "/v1/flows?topic=shop.plain")[1]["items"][0]["allowed"]
         assert [(a["principal"], a.get("token")) for a in allowed if a["operation"] == "read"] == [
-            ("bob", None), ("bob", "of-bob"), ("team/shop/*", None)], allowed
+            ("ada", None), ("bob", None), ("bob", "of-bob"), ("team:shop", None), ("team/shop/*", None)], allowed
         plan = send(n, None, "POST", "/v1/plan", {"documents": [{**readers, "principals": ["eve"]}]})[1]
         assert [item["text"] for item in plan["access"]] == ["bob loses read on shop.*, but still reads with the token of-bob"], plan
         plan = send(n, None, "POST", "/v1/plan", {"documents": [topic("shop.new", "shop", value=VALUE, personal={"mode": "mask", "show": []})]})[1]
         (impact,) = (json.dumps(item) for item in plan["impact"] if item["code"] == "personal.masks")
         assert all(name in impact for name in ("the token of-bob", "team/shop/web", "sam")) and "eve" not in impact, impact
+
+
+def test_plans_name_the_tokens_that_gain(n: Company) -> None:
+    def planned(*documents: Row) -> list[str]:
+        return [item["text"] for item in send(n, None, "POST", "/v1/plan", {"documents": documents})[1]["access"]]
+
+    deny = grant("not-billing", "team:billing", operations=["read"], topics=["shop.*"], effect="deny")
+    with added(n, deny):
+        add_token(n, "report-bot", "consumer", "--prefix", "shop.")
+        add_token(n, "of-bob", "consumer", "--principal", "bob", "--prefix", "shop.masked")
+        assert planned(grant("clears", "report-bot", personal=True, topics=["shop.*"]))[1:] == [
+            "report-bot gains unmasked read on shop.masked and 1 more topic with the token report-bot"]
+        assert "bob gains read on shop.masked with the token of-bob" in planned({**deny, "topics": ["shop.plain"]})
+        # Bob has no Grant, so only his token gains when he leaves the team.
+        assert "bob gains read on shop.masked with the token of-bob" in planned(team("billing", "eve"))
+        apply(n, None, team("billing", "bob", "eve"))
+        try:
+            status, body = send(n, "eve", "POST", "/v1/apply", {"documents": [team("billing", "eve")]})
+            assert status == 409 and body["code"] == "change.waits", body
+        finally:
+            apply(n, None, team("billing", "bob"))
+
+
+def test_a_page_of_the_map_is_bounded() -> None:
+    names = [f"shop.t{i:02}" for i in range(30)]
+    with EventsNode() as n:
+        set_up(n, "ada", admins("ada"), team("shop"), *(topic(name, "shop", partitions=1) for name in names),
+               *({"kind": "Grant", "name": f"g{i}", "principals": [f"p{i}-{k}" for k in range(50)], "operations": ["read", "write"],
+                  "topics": ["shop.*"]} for i in range(20)))
+        first = n.http("GET", "/v1/flows?limit=1000")[1]
+        second = n.http("GET", f"/v1/flows?limit=1000&cursor={first['next']}")[1]
+        assert second["items"] and not second["next"] and [item["topic"] for item in first["items"] + second["items"]] == names
 
 
 def test_answers_hide_what_the_caller_may_not_view(n: Company) -> None:
@@ -300,10 +345,10 @@ def test_answers_hide_what_the_caller_may_not_view(n: Company) -> None:
         own, auditor = add_token(n, "own", "consumer"), add_token(n, "audit", "auditor")
         add_token(n, "hidden-token", "consumer")
         paths = "/v1/personal?topic=shop.plain", "/v1/topics/shop.plain/rights", "/v1/flows?topic=shop.plain"
-        for who, secrets in ("sam", ("hidden-", "team/billing/app", '"eve"')), (own, ("hidden-", "team/shop/web", "everybody")):
-            for path in paths[:3 if who == "sam" else 2]:
+        for who, secrets in ("sam", ("hidden-", "team/billing/app", '"eve"', '"ada"')), (own, ("hidden-", "team/shop/web", "everybody")):
+            for path in paths:
                 status, body = send(n, who, "GET", path)
-                shown = json.dumps([item.get("allowed", item) for item in body["items"]] if "flows" in path else body)
+                shown = json.dumps([(item["allowed"], item["differences"]) for item in body["items"]] if "flows" in path else body)
                 assert status == 200 and not any(name in shown for name in secrets), (who, shown)
                 assert "flows" in path or "more that you may not view" in shown, shown
         assert "team/shop/web" in run(n, "sam", "personal", "list", "shop.plain")
