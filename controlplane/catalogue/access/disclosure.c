@@ -138,6 +138,13 @@ bool view_lacks_clearance(const struct view *v, const struct caller *c, const st
                          VIEW_LEASE_VALID) != DISCLOSURE_REAL;
 }
 
+bool view_backup_obeys_denies(const struct view *v, struct slice topic, bool has_token,
+                              bool administers)
+{
+    return !has_token && !administers && !view_name_internal(topic) &&
+           v->site.status.role != SITE_DEPOSED;
+}
+
 struct recipient recipient_of_api(const struct view *v, const struct caller *c)
 {
     struct recipient to = {.caller = c};

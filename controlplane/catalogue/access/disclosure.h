@@ -60,6 +60,12 @@ bool view_reads_need_lease(const struct view *v);
 /* Why a result was DISCLOSURE_UNCONFIRMED, as a static sentence. */
 const char *view_unconfirmed_reason(const struct view *v, struct view_lease lease);
 
+/* Does a Grant that denies reading the topic stop a backup's fetch? Jobs, which have API tokens,
+ * are exempt. So are the emergency operations that use such a connection: an administrator's
+ * restore, and the saving of a deposed site's surplus. */
+bool view_backup_obeys_denies(const struct view *v, struct slice topic, bool has_token,
+                              bool administers);
+
 /* A caller of the admin API. */
 struct recipient recipient_of_api(const struct view *v, const struct caller *c);
 /* PURPOSE_COMPARE for a caller. */

@@ -1,5 +1,6 @@
 #include "catalogue/access/effective.h"
 
+#include "catalogue/access/disclosure.h"
 #include "catalogue/access/view_permits.h"
 #include "policy/access/ownership.h"
 
@@ -63,8 +64,7 @@ struct access_answer effective_decide(const struct access_question *q)
     return first;
 }
 
-/* A backup needs the permission to alter the cluster. A deny of the topic stops it, except for a
- * job, which has a token, and for an administrator. */
+/* A backup needs the permission to alter the cluster, and none to read the topic. */
 struct access_answer effective_copy(const struct access_question *q)
 {
     struct check x = {.question = *q};
@@ -76,10 +76,10 @@ struct access_answer effective_copy(const struct access_question *q)
     const struct access_answer allow = x.last;
     if (!check_allows(&x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, SLICE_NULL))
         return (struct access_answer){.why = ACCESS_BY_NOTHING}; /* it cannot connect */
-    if (q->bounds ||
-        check_allows(&x, (struct access_need){ACCESS_ALTER, ACCESS_POLICY}, SLICE_NULL))
-        return allow;
-    if (check_denies(&x, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, q->name))
+    const bool administers =
+        check_allows(&x, (struct access_need){ACCESS_ALTER, ACCESS_POLICY}, SLICE_NULL);
+    if (view_backup_obeys_denies(q->view, q->name, q->bounds != NULL, administers) &&
+        check_denies(&x, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, q->name))
         return x.last;
     return allow;
 }

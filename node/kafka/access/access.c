@@ -4,6 +4,7 @@
 #include "access/rules.h"
 #include "broker/coordinators/groups.h"
 #include "broker/sessions/permissions.h"
+#include "catalogue/access/disclosure.h"
 #include "catalogue/access/view_permits.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
@@ -70,16 +71,15 @@ static bool has_damage(const struct topic_row *t)
     return false;
 }
 
-/* Jobs, which have API tokens, are exempt. So are the emergency operations that use such a
- * connection: an administrator's restore, the saving of a deposed site's surplus, and a repair. */
+/* A repair uses such a connection too, and must read the damaged topic. */
 static bool backup_obeys_denies(const struct asker *a, const struct conn *c,
                                 struct access_need need, struct slice name)
 {
-    const struct view *v = a->b->view;
     return need.operation == ACCESS_READ && need.resource == ACCESS_TOPIC &&
-           a->row->header.api_key == WIRE_FETCH && !view_name_internal(name) &&
-           c->caller.via != CALLER_NAMED_TOKEN && !c->administers &&
-           v->site.status.role != SITE_DEPOSED && !has_damage(topic_by_name(a->b, name));
+           a->row->header.api_key == WIRE_FETCH &&
+           view_backup_obeys_denies(a->b->view, name, c->caller.via == CALLER_NAMED_TOKEN,
+                                    c->administers) &&
+           !has_damage(topic_by_name(a->b, name));
 }
 
 static bool asker_is_denied(void *arg, struct access_need need, struct slice name)
