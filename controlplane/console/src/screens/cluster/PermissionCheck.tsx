@@ -15,7 +15,7 @@ export function PermissionCheck() {
   const [resource, setResource] = useParam("resource", "topic");
   const named = resource !== "cluster";
   const complete = principal !== "" && (name !== "" || !named);
-  const check = useApi<{ allowed: boolean; why: string }>(
+  const check = useApi<{ allowed: boolean; allowed_by_rules: boolean; why: string }>(
     complete
       ? withQuery("/v1/access/can", { principal, operation, resource, name: named && name, issuer_groups: group })
       : null,
@@ -40,8 +40,8 @@ export function PermissionCheck() {
       {complete && (
         <>
           <Loaded resource={check} what="the result">
-            {({ allowed, why }) => (
-              <Notice tone={allowed ? "good" : "warning"} title={allowed ? "Allowed" : "Denied"}>
+            {({ allowed, allowed_by_rules, why }) => (
+              <Notice tone={allowed_by_rules ? "good" : "warning"} title={allowed ? "Allowed" : "Denied"}>
                 <Text>{why}</Text>
               </Notice>
             )}
