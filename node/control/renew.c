@@ -39,7 +39,6 @@ struct store {
     int dir_fd;
     bool token;                             /* the file `token` has changed too */
     bool shown;                             /* the certificates have changed */
-    bool is_rotated;                        /* there is another admin token */
     char admin_token[LINK_TOKEN_TEXT_SIZE]; /* for ADMIN_TOKEN_FILE, or "" */
     struct control_hooks hooks;
 };
@@ -54,6 +53,24 @@ static int store_line(int dir_fd, const char *name, const char token[LINK_TOKEN_
     return rc;
 }
 
+/* The file may be the only copy, so its own content decides. The previous bundle is no evidence:
+ * one that replaces a lost cluster file has a digest that the cluster never had. */
+static void delete_replaced_admin_token(const struct store *s)
+{
+    struct bytes text = {0};
+    struct err ignored;
+    uint8_t sha256[crypto_hash_sha256_BYTES];
+    bool found = false;
+    if (small_file_load(s->dir_fd, ADMIN_TOKEN_FILE, &text, &found, &ignored) == 0 && found) {
+        const char *line = bytes_cstr(&text);
+        crypto_hash_sha256(sha256, (const uint8_t *)line, strcspn(line, "\r\n"));
+        sodium_memzero(text.p, text.n);
+        if (memcmp(sha256, s->bundle.admin_sha256, sizeof sha256) != 0)
+            (void)unlinkat(s->dir_fd, ADMIN_TOKEN_FILE, 0);
+    }
+    bytes_free(&text);
+}
+
 /* The admin token's copy is durable before the other files lose it. */
 static int store_files(const struct store *s, struct err *err)
 {
@@ -65,8 +82,8 @@ static int store_files(const struct store *s, struct err *err)
             LOG_WARN, "main", "the admin token was moved to the file " ADMIN_TOKEN_FILE,
             LOG_T("do", "move that file out of the data directory, or run writ rotate token"));
     }
-    if (s->is_rotated)
-        (void)unlinkat(s->dir_fd, ADMIN_TOKEN_FILE, 0);
+    if (s->token)
+        delete_replaced_admin_token(s);
     int rc = cluster_file_store(s->dir_fd, &s->bundle, err);
     if (rc || !s->token)
         return rc;
@@ -92,14 +109,10 @@ static void task_store(void *arg)
     mem_free(s);
 }
 
-static bool has_other_admin_token(const struct link_bundle *a, const struct link_bundle *b)
-{
-    return memcmp(a->admin_sha256, b->admin_sha256, sizeof a->admin_sha256) != 0;
-}
-
 static bool has_other_token(const struct link_bundle *a, const struct link_bundle *b)
 {
-    return a->has_secret != b->has_secret || has_other_admin_token(a, b);
+    return a->has_secret != b->has_secret ||
+           memcmp(a->admin_sha256, b->admin_sha256, sizeof a->admin_sha256) != 0;
 }
 
 /* Returns false if too many writes are pending. */
@@ -112,7 +125,6 @@ static bool keep(struct control *c, const struct link_bundle *b)
                         .token = has_other_token(had, b),
                         .shown = strcmp(had->identity.cert_pem, b->identity.cert_pem) != 0 ||
                                  strcmp(had->identity.ca_cert_pem, b->identity.ca_cert_pem) != 0,
-                        .is_rotated = has_other_admin_token(had, b),
                         .hooks = c->config.hooks};
     if (!b->has_secret && keys_must_keep_admin_token(c, had))
         link_token_text(had->secret, s->admin_token);

@@ -1,10 +1,12 @@
 """An upgrade takes the admin token out of the data directories. It stays valid, and one copy remains."""
 import pathlib
+import subprocess
 import sys
+import tempfile
 
 from suites import PREVIOUS, needs
 from support.disks import files_with, own_token, statuses
-from support.releases import Upgraded
+from support.releases import Upgraded, files_of
 
 import node
 
@@ -50,6 +52,30 @@ def test_a_rotated_admin_token_stays_valid() -> None:
         assert all(statuses(c, token, 1) == {200} for token in (first, second, *tokens(c)))
         c.writ("rotate", "token", "--end-old")
         assert statuses(c, first, 1) == {401} and statuses(c, second, 1) == {200}
+
+
+def serve_until_new_token(program: str, data: pathlib.Path) -> str:
+    def token() -> str:
+        return own_token(data) if (data / "token").exists() else ""
+
+    before, log = token(), data.with_name("log")
+    with log.open("w") as output, subprocess.Popen([program, "serve", "--data", data, "--kafka-listen", "127.0.0.1:0",
+                                                    "--admin-listen", "127.0.0.1:0"], stderr=output) as process:
+        try:
+            node.wait(lambda: '"event":"ready"' in log.read_text() and token() != before, seen=log.read_text)
+        finally:
+            process.terminate()
+    return token()
+
+
+def test_the_only_copy_outlasts_the_cluster_file() -> None:
+    with tempfile.TemporaryDirectory(prefix="writ-token-") as base:
+        data = pathlib.Path(base, "data")
+        admin = serve_until_new_token(files_of(PREVIOUS)[0], data)
+        serve_until_new_token(node.BINARY, data)
+        (data / "cluster.json").unlink()
+        serve_until_new_token(node.BINARY, data)
+        assert files_with(data, admin) == ["admin.token"]
 
 
 if __name__ == "__main__":
