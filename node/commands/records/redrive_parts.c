@@ -141,7 +141,7 @@ int redrive_drop_deleted(struct wire_batch *b, int64_t start, struct bytes *room
     struct wire_record_iter it;
     struct wire_record record;
     struct wire_batch_builder builder;
-    if (b->base_offset >= start)
+    if (b->base_offset >= start && b->records_count == wire_batch_offsets(b))
         return 0;
     whole.attributes &= ~WIRE_BATCH_LOG_APPEND_TIME; /* so that the records keep their own times */
     int rc = wire_record_iter_open(&it, &whole, REDRIVE_RECORDS_MAX_BYTES, NULL, &plain, err);

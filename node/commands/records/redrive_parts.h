@@ -31,8 +31,9 @@ int redrive_parts_of(const struct wire_batch *b, struct key_layout layout,
                      struct redrive_parts *out, struct err *err);
 void redrive_parts_free(struct redrive_parts *parts);
 
-/* Removes the records before `start` from *b, because a log can start within a batch. *b keeps its
- * position, by which a repetition is recognized, and then borrows from `room`. */
+/* Removes the records before `start` from *b, because a log can start within a batch, and the empty
+ * offsets of forwarded or erased records, which a node does not accept. *b keeps its position, by
+ * which a repetition is recognized, and then borrows from `room`. */
 int redrive_drop_deleted(struct wire_batch *b, int64_t start, struct bytes *room, struct err *err);
 
 #endif

@@ -63,12 +63,14 @@ def test_access_masks_and_erasures_are_those_of_the_origin(n: MemberNode) -> Non
 
 def test_a_redrive_returns_each_letter_to_its_origin(n: MemberNode) -> None:
     named, _ = topics(n, "b")
+    inputs = ["clinic.b", "shop.b", "clinic.b", "shop.b", "clinic.b"]
     with Client(n, "sink") as sink:
-        for name in "shop.b", "clinic.b":
-            assert sink.send(named, connect(name, 0)) == sink.create(name + ".retry-1.lake") == 0
-    for name in "shop.b", "clinic.b":
-        assert f"1 record went into {name}.retry-1.lake" in writ(n, "redrive", name, "--group", "lake", by=user("sink"))
-        assert [r["writ-retry-origin"] for r in read(n, name + ".retry-1.lake", "sink")] == [name + "/0/0"]
+        # The named topic gets a batch with empty offsets before, between and after its records.
+        assert sink.send_batch(named, [connect(name, i) for i, name in enumerate(inputs)]) == sink.send(named, connect("shop.b", 5)) == 0
+        assert sink.create("shop.b.retry-1.lake") == sink.create("clinic.b.retry-1.lake") == 0
+    for name, offsets in ("shop.b", (1, 3, 5)), ("clinic.b", (0, 2, 4)):
+        assert f"3 records went into {name}.retry-1.lake" in writ(n, "redrive", name, "--group", "lake", by=user("sink"))
+        assert [r["writ-retry-origin"] for r in read(n, name + ".retry-1.lake", "sink")] == [f"{name}/0/{i}" for i in offsets]
 
 
 def test_a_writer_that_may_not_read_the_origin_is_not_believed(n: MemberNode) -> None:

@@ -31,8 +31,12 @@ class Client(Connection):
         return self.call("Metadata", {"topics": [{"name": name}], "allow_auto_topic_creation": creates})["topics"][0]
 
     def send(self, name: str, headers: Headers, value: bytes = ORDER) -> int:
+        return self.send_batch(name, [headers], value)
+
+    def send_batch(self, name: str, records: list[Headers], value: bytes = ORDER) -> int:
         builder = DefaultRecordBatchBuilder(2, 0, False, -1, -1, -1, 1 << 24)
-        builder.append(0, int(time.time() * 1000), b"k", value, headers)
+        for offset, headers in enumerate(records):
+            builder.append(offset, int(time.time() * 1000), b"k", value, headers)
         request = {"acks": -1, "timeout_ms": 60000,
                    "topic_data": [{"name": name, "partition_data": [{"records": bytes(builder.build())}]}]}
         errors: list[int] = []
