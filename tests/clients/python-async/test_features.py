@@ -54,8 +54,10 @@ def package(writ, tmp_path_factory):
                  *({"kind": "Topic", "name": name, "team": "t", "value": {"format": "json", "schema": ORDER}} | fields
                    for name, fields in TOPICS.items())]
     (directory / "all.yaml").write_text("\n---\n".join(map(json.dumps, documents)))
+    earlier = [d for d in documents if d["name"] in ("t", "unretried.retry-1.g")]  # before its name is reserved
+    (directory / "earlier.yaml").write_text("\n---\n".join(map(json.dumps, earlier)))
     env = os.environ | {"WRIT_SERVER": writ["admin"], "WRIT_TOKEN": writ["token"]}
-    for words in ("access on --accept no-administrator", "apply -f all.yaml", "generate python shop --asyncio"):
+    for words in ("access on --accept no-administrator", "apply -f earlier.yaml", "apply -f all.yaml", "generate python shop --asyncio"):
         subprocess.run(["writ", *words.split()], cwd=directory, env=env, check=True, timeout=120)
     sys.path.insert(0, str(directory / "shop"))
     return directory / "shop"
