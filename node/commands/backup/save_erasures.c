@@ -244,13 +244,30 @@ int save_erase_former_topics(struct save *s, struct err *err)
     return rc;
 }
 
+/* No manifest has a digest of the stored list, so it is compared with what this run knows. One that
+ * cannot be read stays, because it may be intact, and have erasures that the cluster lacks. */
+static int repair_list(struct save *s, struct err *err)
+{
+    struct bytes stored = {0}, known = {0};
+    struct err ignored;
+    if (erasing_known(&s->erasing) == 0)
+        return 0;
+    int rc = s->location->get(s->location, ERASING_FILE, ERASING_MAX_BYTES, &stored, &ignored);
+    erasure_list_write(s->erasing.list, &known);
+    bool differs = rc == 0 ? !slice_eq(bytes_slice(&stored), bytes_slice(&known))
+                           : rc == ERR_NOT_FOUND || rc == ERR_CORRUPT;
+    bytes_free(&stored);
+    bytes_free(&known);
+    return differs ? erasing_store_list(&s->erasing, s->location, err) : 0;
+}
+
 int save_apply_erasures(struct save *s, struct err *err)
 {
     bool reads_all = cli_flag(s->c, "repair");
     size_t failures;
     if (s->erasing.erased.erasures_n == 0) {
         erasing_tell(&s->erasing, "Removed from the backup"); /* by summaries */
-        return 0;
+        return repair_list(s, err);
     }
     /* A partition that was not saved may begin with records that the cluster has not searched. */
     int rc = rewrite_all(s, reads_all || s->m.missing_n > 0, &failures, err);

@@ -45,6 +45,22 @@ def chunks(where):
     return {str(p) for p in pathlib.Path(where).rglob("*.batches")}
 
 
+def test_a_run_repairs_the_list_of_erasures():
+    with Place() as place, LinkNode(*ON) as n:
+        make(n, "shop.people", **SUBJECT)
+        send(n, "shop.people", "ada")
+        erase_ada(n)
+        backup(n, place / "b")
+        file = pathlib.Path(place / "b/erasures.json")
+        intact, inode = file.read_bytes(), file.stat().st_ino
+        backup(n, place / "b")
+        assert file.stat().st_ino == inode
+        for damaged in intact[:-9], intact.replace(b"DSR-1", b"DSR-3"):
+            file.write_bytes(damaged)
+            backup(n, place / "b")
+            assert file.read_bytes() == intact
+
+
 def test_a_run_reaches_what_only_the_backup_has():
     """Records that were cut, a deleted topic, a key's earlier value, and the files of a killed run."""
     with Place() as place, LinkNode(*ON) as n:
