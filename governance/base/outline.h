@@ -35,6 +35,7 @@ struct outline {
     struct outline *item;  /* of an array's items; NULL: it is never an array */
     bool is_tagged;
     bool is_open;                    /* the schema says nothing about it */
+    bool admits_unmatched;           /* `other` describes only the members that match a pattern */
     bool needs_others, needs_items;  /* removing them could make the value invalid */
     bool compares_parts;             /* so could replacing a part, as under oneOf */
     bool compares_items;             /* so could changing an item, but not removing all */

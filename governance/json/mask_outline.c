@@ -339,12 +339,20 @@ static void outline_member(struct schema_walk *w, struct outline *t, const struc
         t->member[t->n++] = m;
 }
 
+static bool restricts_types(struct schema_walk *w, uint32_t rule)
+{
+    struct terms only = {0};
+    terms_add(&w->f, &only, rule, true);
+    return terms_summarize(&w->f, &only).types != TYPE_ANY;
+}
+
 /* Any pattern may match a member that is not listed, so all of them describe `other`. */
 static void outline_object(struct schema_walk *w, struct outline *t, const struct terms *objects)
 {
     struct terms others = {0};
     struct map names = {0};
     size_t most = 0;
+    bool has_patterns = false, describes_rest = false;
     for (size_t i = 0; i < objects->n; i++) {
         const struct rule_object *o = terms_rule(&w->f, objects->item[i])->object;
         most += o ? o->properties_n : 0;
@@ -362,7 +370,10 @@ static void outline_object(struct schema_walk *w, struct outline *t, const struc
         terms_add(&w->f, &others, o->additional, objects->item[i] % 2 && o->patterns_n == 0);
         terms_add(&w->f, &others, o->unevaluated, false);
         t->needs_others |= o->min > o->required_n;
+        has_patterns |= o->patterns_n > 0;
+        describes_rest |= restricts_types(w, o->additional) || restricts_types(w, o->unevaluated);
     }
+    t->admits_unmatched = has_patterns && !describes_rest;
     t->other = type_of_terms(w, others);
     map_free(&names);
 }

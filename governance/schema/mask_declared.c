@@ -9,9 +9,11 @@ static bool allows_anything(const struct outline *t)
            t->other && t->other->is_open && t->item && t->item->is_open;
 }
 
+/* A mask does not match names against patterns, so these count only if the rest is described too.
+ */
 static bool describes_others(const struct outline *t)
 {
-    return t->other && !allows_anything(t->other);
+    return t->other && !t->admits_unmatched && !allows_anything(t->other);
 }
 
 bool mask_type_is_map(const struct outline *t)

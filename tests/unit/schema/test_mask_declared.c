@@ -46,6 +46,23 @@ static void test_undeclared_members_are_hidden_at_any_depth(void **state)
     }
 }
 
+#define PATTERNS(more) "{'type':'object','patternProperties':{'^x-':" TEXT "}" more "}"
+
+static void test_patterns_declare_only_if_they_match_all_members(void **state)
+{
+    (void)state;
+    const char *schemas[] = {OBJECT("'m':" PATTERNS("")),
+                             OBJECT("'m':" PATTERNS(",'additionalProperties':true")),
+                             OBJECT("'m':" PATTERNS(",'additionalProperties':false"))};
+    for (int i = 0; i < 3; i++) {
+        struct mask_case c = {.format = SCHEMA_JSON, {schemas[i]}};
+        open_declared(&c);
+        expect_masked(&c, 0, i < 2 ? "{'m':{'mail':'SECRET'}}" : "{'m':{'x-a':'k'}}",
+                      i < 2 ? "{'m':{}}" : "{'m':{'x-a':'k'}}");
+        case_close(&c);
+    }
+}
+
 static void count_field(void *arg, const struct schema_mask_field *f)
 {
     assert_true(slice_eq_str(f->pointer, "/mail"));
@@ -182,6 +199,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_undeclared_members_are_hidden_at_any_depth),
+        cmocka_unit_test(test_patterns_declare_only_if_they_match_all_members),
         cmocka_unit_test(test_undeclared_members_are_not_listed_as_fields),
         cmocka_unit_test(test_wildcards_open_only_a_part_without_declarations),
         cmocka_unit_test(test_fields_of_other_versions_are_hidden_unless_renamed),
