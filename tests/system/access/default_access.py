@@ -169,7 +169,7 @@ def test_a_ticket_has_only_what_was_requested(n: EventsNode) -> None:
         text = json.dumps(read(body, **query).json["items"][0])
         return [part in text for part in ("the-key", "the-header", "ann@example.org")]
 
-    apply(n, None, topic("shop.people", "shop", mode="quarantine", **PERSON))
+    apply(n, None, topic("shop.people", "shop", mode="quarantine", index=["header:h"], **PERSON))
     put(n, "shop.people", {"id": "1", "email": "ann@example.org"}, "key=the-key&header=h:the-header")
     wait(lambda: mint({}).status == 201)
     assert seen({"include": "keys,headers,personal"}) == [True, True, True]

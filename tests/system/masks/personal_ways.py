@@ -85,7 +85,7 @@ OTHER_ROUTES = names("""
     applyChange validatePayload acceptProposal refuseProposal acceptChange refuseChange drainNode undrainNode promoteNode demoteNode
     turnNode removeNode replaceNode createJoinToken revokeJoinToken joinCluster skipDamage startScrub addToken revokeToken rotateToken
     endOldToken rotateAuthority takeKafka beginRestore restoreUsers restoreToken restoreRegistry endRestore restoreCatalogue noteBackup
-    reportBackupLocation giveUpBackup getErasureSequence
+    reportBackupCondition reportBackupLocation giveUpBackup getErasureSequence
     exportSecrets importSecret endHold getUnused deleteUnused resetNode
     putLink deleteLink putLinkSecret checkLink promoteLink revertLink resyncLink switchOver failOver reserveSchemaIds findSchema
     deleteSubject registerSchema deleteVersion changeTags checkCompatibilityWith checkCompatibility putRegistryConfig

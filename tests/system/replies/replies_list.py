@@ -106,7 +106,7 @@ def test_groups_and_retries(n: MemberNode) -> None:
 def test_overdue_records_are_redriven(n: MemberNode) -> None:
     def redrive(*more: str) -> Any:
         done = writ_as(n, user("bob"), "redrive", s.to, "--group", "billing", "--overdue", s.name, "-o", "json", *more)
-        assert done.returncode == 0, done
+        assert done.stdout and done.returncode == (1 if json.loads(done.stdout)["refused"] else 0), done
         return json.loads(done.stdout)
 
     with Service(n, "redriven") as s:
