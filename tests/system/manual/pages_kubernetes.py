@@ -55,6 +55,8 @@ def test_recovery_keeps_what_any_pod_holds() -> None:
         assert "writ restore --beside" in before, output
         assert after.count("is recovered") == 2, output
         c.call("start", "3", "4")
+        c.await_ready(3)
+        c.sh(3, "writ restore --open --data /var/lib/writ")
         wait(lambda: all(record in c.sh(3, "writ read t --from start", None) for record in kept))
 
 

@@ -52,6 +52,8 @@ def test_nodes_that_a_recovery_has_removed_form_no_second_cluster() -> None:
         shutil.rmtree(c.of(3)["data"])  # the recovered cluster is lost too
         c.sh(1, "writ recover --data /var/lib/writ --accept loses-records --accept split-cluster")
         c.call("start", "1")
+        c.await_ready(1)
+        c.sh(1, "writ restore --open --data /var/lib/writ")
         wait(lambda: "only-on-1-and-2" in c.sh(1, "writ read t --from start", None))
 
 

@@ -43,6 +43,8 @@ def test_killed_at_each_rename():
             if when % 2 or not os.path.exists(os.path.join(data, "recovery")):
                 c.sh(1, f"writ {RECOVER}")  # otherwise the start completes it
             c.call("start", "1")
+            c.await_ready(1)
+            c.sh(1, "writ restore --open --data /var/lib/writ")
             c.await_in_sync(1, "shop.orders", 1)
             c.write(1, "shop.orders", ["b"])
             assert c.records(1, "shop.orders") == of_each("a", "b"), when
@@ -86,6 +88,8 @@ def test_two_of_five_voters():
             assert owners(c.of(2)["data"]) == {NOBODY}
             c.sh(2, "chown -R 0:0 /var/lib/writ")
         c.call("start", "1", "2")
+        c.await_ready(1)
+        c.sh(1, "writ restore --open --data /var/lib/writ")
         c.await_in_sync(1, "shop.orders", 2)
         c.write(2, "shop.orders", ["b"])
         assert c.records(1, "shop.orders") == of_each("a", "b")
