@@ -1,6 +1,7 @@
 /* The control plane of each simulated node: the core that ships (member/member.h), with Raft,
  * links, broker and disk played around it. Also the operator who lets a node in again whose folder
  * was lost. */
+#include "base/codec.h"
 #include "harness/illness.h"
 #include "harness/sim_admin.h"
 #include "harness/sim_gateway.h"
@@ -240,11 +241,38 @@ static void check_leases(struct cluster *c, const struct sim_node *stepped)
     }
 }
 
+/* The keys of a data directory follow from its incarnation. */
+static struct node_keys keys_of(uint64_t incarnation)
+{
+    struct node_keys keys = {0};
+    be64_put(keys.link_key, incarnation);
+    be64_put(keys.tls_sha256, incarnation);
+    be64_put(keys.token[0].sha256, incarnation);
+    return keys;
+}
+
+/* 312: a node's keys count exactly while its data directory is a member's. */
+static void check_keys(struct cluster *c, const struct sim_node *n)
+{
+    const struct view *v = member_view(n->core);
+    for (size_t i = 0; i < v->nodes_n && v->secrets.has_node_keys; i++) {
+        const struct view_node *x = &v->node[i];
+        struct node_keys own = keys_of(x->incarnation), other = keys_of(x->incarnation + 1);
+        bool is_member = !view_node_is_gone(x) && !slice_eq_str(x->state, "joining");
+        uint64_t holder = 0;
+        bool has_token = x->incarnation != 0 && view_node_token(v, own.token[0].sha256, &holder);
+        if (view_accepts_node(v, x->id, own.tls_sha256) != is_member ||
+            view_accepts_node(v, x->id, other.tls_sha256) || has_token != is_member)
+            cluster_violation(c, "node %d has the wrong keys of node %d", n->at + 1, x->id);
+    }
+}
+
 static void after_step(struct cluster *c, struct sim_node *n)
 {
     member_check_invariants(n->core);
     compare(c, n);
     check_leases(c, n);
+    check_keys(c, n);
     if (member_is_busy(n->core) && !n->turns) {
         n->turns = true;
         cluster_push(c, (struct item){.kind = ITEM_TURN, .node = n->at, .life = n->life},
@@ -295,7 +323,7 @@ static struct view_node row_of(const struct sim_node *n)
     static const char *const admin_url[CLUSTER_NODES_MAX] = {
         "http://node.example:9192", "http://node.example:9193", "http://node.example:9194",
         "http://node.example:9195", "http://node.example:9196"};
-    return (struct view_node){
+    struct view_node row = {
         .id = n->at + 1,
         .kafka_host = SLICE_LIT("node.example"),
         .kafka_port = 9092 + n->at,
@@ -306,6 +334,8 @@ static struct view_node row_of(const struct sim_node *n)
         .replica_host = SLICE_LIT("node.example"),
         .replica_port = 9392 + n->at,
     };
+    be64_put(row.link_key, n->incarnation);
+    return row;
 }
 
 /* The first voters have their rows from the start. */
@@ -342,6 +372,9 @@ void control_start(struct cluster *c, struct sim_node *n)
         config.seed[i] = (uint8_t)cluster_random(c, 256);
     for (int i = 0; i < c->nodes; i++)
         known[i] = i + 1;
+    n->keys = keys_of(n->incarnation);
+    memcpy(n->keys.token[0].admin_sha256, sim_admin_caller()->credential.sha256, SECRETS_BYTES);
+    config.self.keys = slice_of(&n->keys, sizeof n->keys);
     n->core = member_new(&config);
     member_set_known(n->core, known, (size_t)c->nodes);
     n->compared = 0;
@@ -397,7 +430,7 @@ static void ask(struct cluster *c, struct sim_node *n, struct request *r, enum a
 void control_make_root(struct request *r)
 {
     r->principal = SLICE_LIT("admin");
-    (void)caller_enter(&r->caller, CALLER_TOKEN, r->principal);
+    r->caller = *sim_admin_caller();
 }
 
 void control_ask(struct cluster *c, struct sim_node *n, struct request *r, enum ask_kind kind)

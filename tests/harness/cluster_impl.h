@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "broker/partitions/partition.h" /* the logs, to be compared */
+#include "catalogue/access/node_keys.h"
 #include "catalogue/catalogue.h"
 #include "member/member.h"
 #include "placement/clock.h"
@@ -190,8 +191,9 @@ struct sim_node {
     int at; /* place; its id is at + 1 */
     bool up, serving, wiped;
     uint64_t life, incarnation, broker_epoch;
-    uint64_t last_epoch; /* the last one of its folder */
-    bool lost_unsynced;  /* it has lost power since it last registered (identity/run_file.h) */
+    uint64_t last_epoch;   /* the last one of its folder */
+    struct node_keys keys; /* its core borrows them */
+    bool lost_unsynced;    /* it has lost power since it last registered (identity/run_file.h) */
     int64_t stalled_until_us;
     int64_t still_us; /* until when it was down or stood still */
     int32_t drift_ppm;

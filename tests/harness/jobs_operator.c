@@ -1,6 +1,7 @@
 /* An operator describes the group, redrives dead letters, and resets or deletes
  * the group. A change is repeated until it is confirmed, and its jobs are in doubt until then. */
 #include "harness/jobs.h"
+#include "harness/sim_admin.h"
 
 #include "broker/queues/queues.h"
 #include "harness/first_alarm.h"
@@ -268,7 +269,6 @@ static void ask_for_task(struct cluster *c, struct jobs *j)
 
 void jobs_operator_tick(struct cluster *c, struct jobs *j)
 {
-    static const struct caller root = {.via = CALLER_TOKEN, .principal = "admin"};
     struct jobs_operator *o = &j->admin;
     o->line.heard = operator_heard;
     /* A request on a connection that it has given up must not follow the one that succeeds. */
@@ -281,5 +281,5 @@ void jobs_operator_tick(struct cluster *c, struct jobs *j)
         ask_for_task(c, j);
     o->conn = o->line.at.conn;
     if (o->conn)
-        net_find(c, o->conn)->visitor.caller = &root;
+        net_find(c, o->conn)->visitor.caller = sim_admin_caller();
 }

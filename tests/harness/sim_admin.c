@@ -38,6 +38,8 @@ const struct caller *sim_admin_caller(void)
     static struct caller admin;
     admin = (struct caller){0};
     (void)caller_enter(&admin, CALLER_TOKEN, SLICE_LIT("admin"));
+    crypto_hash_sha256(admin.credential.sha256, (const uint8_t *)SIM_ADMIN_TOKEN,
+                       strlen(SIM_ADMIN_TOKEN));
     return &admin;
 }
 
@@ -339,8 +341,7 @@ static bool visit_node(struct sim_node *n, struct api_call call, struct admin_re
 {
     struct api_config config = {.token_required = true, .node_id = n->at + 1};
     struct api_outcome outcome = {0};
-    crypto_hash_sha256(config.token_sha256, (const uint8_t *)SIM_ADMIN_TOKEN,
-                       strlen(SIM_ADMIN_TOKEN));
+    memcpy(config.token_sha256, sim_admin_caller()->credential.sha256, sizeof config.token_sha256);
     struct admin_visit v = {process_self()->c, n, n->life, api_new(&config), out};
     call.now_ms = node_time_ms(v.c, n);
     call.controller = member_controller(n->core);
