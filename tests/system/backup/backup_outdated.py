@@ -6,6 +6,7 @@ import struct
 import subprocess
 import sys
 import time
+from unittest.mock import ANY
 
 from kafka import KafkaAdminClient
 from kafka.admin import NewPartitions
@@ -378,7 +379,7 @@ def test_a_damaged_log_of_offsets_does_not_rewind_the_saved_ones() -> None:
         n.produce("t", ["new"])
         done = backup(n, place / "b", check=False)
         assert done.returncode != 0 and "1 new records" in done.stdout, done
-        assert json_of(place / "b")["groups"] == groups
+        assert json_of(place / "b")["groups"] == groups | {"checked_ms": ANY}
 
 
 def test_saving_again_keeps_the_old_files_until_it_has_as_much() -> None:
