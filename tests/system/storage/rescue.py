@@ -255,7 +255,9 @@ def test_offsets_outlive_a_catalogue_that_went_back():
         c.call("start", "1")
         c.await_ready(1)
         assert "shop.orders" not in c.sh(1, "writ get topics")
-        c.sh(1, "writ restore hourly --beside --data /var/lib/writ && writ restore --open")
+        c.sh(1, "writ restore hourly --beside --data /var/lib/writ", 1)
+        assert "no records to refill shop.single" in c.said, c.said
+        open_recovered(c.data)
         c.call("term", "1")
         c.call("start", "1")
         c.await_ready(1)
