@@ -4,7 +4,7 @@
 #include "base/json_read.h"
 #include "base/json_write.h"
 #include "base/minmax.h"
-#include "policy/kept_values.h"
+#include "policy/kept_list.h"
 #include "policy/limits.h"
 #include "policy/parse.h"
 #include "policy/partitioner.h"

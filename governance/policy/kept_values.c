@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "policy/defaults.h"
 #include "policy/delivery/retry.h"
-#include "policy/masks/personal.h"
+#include "policy/kept_list.h"
 #include "policy/parse.h"
 #include "protovalidate/protovalidate.h"
 #include "schema/gaps.h"
@@ -193,27 +193,6 @@ static const struct earlier_default *row_of_entry(struct slice path, struct slic
     return NULL;
 }
 
-/* A mask without `show` once showed all headers and whole keys, which no value of that field means.
- */
-#define SHOW_PATH        "personal.show"
-#define UNDECLARED_VALUE "all-keys-and-headers"
-#define UNDECLARED_JSON  "\"" UNDECLARED_VALUE "\""
-
-static bool masks_without_show(const struct contract *c)
-{
-    return contract_masks(c) && !personal_is_closed(&c->personal);
-}
-
-bool kept_value_is_undeclared(struct slice path, struct slice json)
-{
-    return slice_eq_str(path, SHOW_PATH) && slice_eq_str(json, UNDECLARED_JSON);
-}
-
-bool contract_keeps_undeclared(const struct contract *c)
-{
-    return slice_eq_str(contract_default_entry(c, SHOW_PATH), UNDECLARED_JSON);
-}
-
 bool kept_value_is_entry(struct slice path, struct slice json)
 {
     return row_of_entry(path, json) != NULL || kept_value_is_undeclared(path, json);
@@ -223,49 +202,8 @@ bool kept_value_has_ended(const struct contract *c, struct slice path, struct sl
 {
     const struct earlier_default *row = row_of_entry(path, json);
     if (kept_value_is_undeclared(path, json))
-        return !masks_without_show(c);
+        return !contract_masks_without_show(c);
     return row != NULL && !has_value_of(row, c);
-}
-
-/* Keeps the list sorted by path, and replaces an entry of the same path. */
-static void put_entry(struct defaults *list, const char *path, const char *json, struct arena *a)
-{
-    struct defaults old = *list;
-    size_t n = 0, next = 0;
-    list->paths.item = arena_zalloc(a, old.paths.n + 1, sizeof *list->paths.item);
-    list->values.item = arena_zalloc(a, old.paths.n + 1, sizeof *list->values.item);
-    for (; next < old.paths.n && slice_cmp(old.paths.item[next], slice_str(path)) < 0; next++) {
-        list->paths.item[n] = old.paths.item[next];
-        list->values.item[n++] = old.values.item[next];
-    }
-    list->paths.item[n] = slice_str(path);
-    list->values.item[n++] = slice_str(json);
-    next += next < old.paths.n && slice_eq_str(old.paths.item[next], path);
-    for (; next < old.paths.n; next++) {
-        list->paths.item[n] = old.paths.item[next];
-        list->values.item[n++] = old.values.item[next];
-    }
-    list->paths.n = list->values.n = n;
-}
-
-/* The text of an earlier mask stays as it was, and that of any other says that `show` has no
- * default. Release 0.7.0 reads and keeps that entry, so new masks need not wait for an upgrade. */
-struct defaults kept_values_stored(const struct contract *c, struct arena *a)
-{
-    struct defaults list = c->defaults;
-    if (!masks_without_show(c))
-        return list;
-    put_entry(&list, SHOW_PATH, "null", a); /* copies the list */
-    if (!contract_keeps_undeclared(c))
-        return list;
-    size_t n = 0;
-    for (size_t i = 0; i < list.paths.n; i++) {
-        list.paths.item[n] = list.paths.item[i];
-        list.values.item[n] = list.values.item[i];
-        n += !slice_eq_str(list.paths.item[i], SHOW_PATH);
-    }
-    list.paths.n = list.values.n = n;
-    return n > 0 ? list : (struct defaults){0};
 }
 
 /* ---- Reading a stored contract ---- */
@@ -298,8 +236,9 @@ static void read_past(const struct parse *p, struct contract *c)
 void kept_values_read(struct parse *p, struct contract *c)
 {
     read_past(p, c);
-    if (masks_without_show(c) && !slice_eq_str(contract_default_entry(c, SHOW_PATH), "null"))
-        put_entry(&c->defaults, SHOW_PATH, UNDECLARED_JSON, p->arena);
+    if (contract_masks_without_show(c) &&
+        !slice_eq_str(contract_default_entry(c, KEPT_MASK_PATH), "null"))
+        kept_list_put(&c->defaults, KEPT_MASK_PATH, KEPT_MASK_JSON, p->arena);
     for (const struct earlier_default *row = rows; row < rows + KEPT_VALUES_MAX; row++) {
         const struct field *f = contract_field(row->path);
         if (!has_earlier_default(p, c, row))
@@ -307,7 +246,7 @@ void kept_values_read(struct parse *p, struct contract *c)
         switch (row->treat(c, p->cut ? p->schema : c->value.schema_text)) {
         case KEEP:
             parse_set_text(p, f, c, row->value);
-            put_entry(&c->defaults, row->path, json_of(row, p->arena), p->arena);
+            kept_list_put(&c->defaults, row->path, json_of(row, p->arena), p->arena);
             break;
         case WITH_NEXT_CHANGE:
             field_set_add(&c->provisional, contract_field_index(f));
@@ -344,7 +283,7 @@ size_t contract_kept_values(const struct contract *c, const struct schema *value
     ASSERT(n < KEPT_VALUES_MAX); /* some rows have no risk */
     if (contract_keeps_undeclared(c))
         out[n++] = (struct kept_value){
-            SHOW_PATH, UNDECLARED_VALUE,
+            KEPT_MASK_PATH, KEPT_MASK_VALUE,
             "readers without clearance see headers that the contract does not declare",
             "personal: {show: [value, key, attachments]}"};
     return n;

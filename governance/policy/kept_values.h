@@ -29,11 +29,4 @@ size_t contract_kept_values(const struct contract *c, const struct schema *value
  */
 bool contract_has_provisional(const struct contract *c, const char *path);
 
-/* Is it a mask of an earlier release that still shows undeclared headers and members of keys? */
-bool contract_keeps_undeclared(const struct contract *c);
-/* Does this entry of `policy_defaults` say so? It supplies no value to its field. */
-bool kept_value_is_undeclared(struct slice path, struct slice json);
-/* `policy_defaults` as the contract's stored text has it. The result may be in `a`. */
-struct defaults kept_values_stored(const struct contract *c, struct arena *a);
-
 #endif

@@ -5,7 +5,7 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "policy/deprecation.h"
-#include "policy/kept_values.h"
+#include "policy/kept_list.h"
 
 #define GET(type, base, offset) (*(const type *)(const void *)((const char *)(base) + (offset)))
 
@@ -371,7 +371,7 @@ void document_write_stored(const struct document *d, struct bytes *out)
     const struct field_table *t = field_table_of(DOCUMENT_TOPIC);
     struct arena arena = {0};
     struct contract stored = d->topic; /* a shallow copy */
-    stored.defaults = kept_values_stored(&d->topic, &arena);
+    stored.defaults = kept_list_stored(&d->topic, &arena);
     struct field_set head = {0}, rest = select_fields(t, &stored, field_is_written);
     struct json_writer w;
     for (size_t i = 0; i <= contract_field_index(contract_field("description")); i++) {

@@ -7,7 +7,7 @@
 #include "catalogue/masks/view_personal.h"
 #include "decide/restore/restore.h"
 #include "decide/soft_delete.h"
-#include "policy/kept_values.h"
+#include "policy/kept_list.h"
 #include "policy/masks/undeclared.h"
 
 /* ---- the value or the key ---- */

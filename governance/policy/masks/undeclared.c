@@ -2,7 +2,7 @@
 
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/failure_headers.h"
-#include "policy/kept_values.h"
+#include "policy/kept_list.h"
 #include "policy/masks/personal.h"
 #include "policy/trace/id_headers.h"
 

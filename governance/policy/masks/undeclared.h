@@ -1,5 +1,5 @@
 /* What a mask without `show` hides outside the value: the headers and the members of keys that the
- * contract does not declare. A mask of an earlier release keeps showing them (kept_values.h). */
+ * contract does not declare. A mask of an earlier release keeps showing them (kept_list.h). */
 #ifndef POLICY_UNDECLARED_H
 #define POLICY_UNDECLARED_H
 

@@ -1,5 +1,6 @@
 /* Contracts that earlier releases stored, and the fields that they wrote into users' files. */
 #include "defaults_help.h"
+#include "policy/kept_list.h"
 #include "policy/kept_values.h"
 #include "policy/record_age.h"
 #include "policy_help.h"
