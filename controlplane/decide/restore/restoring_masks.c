@@ -4,7 +4,9 @@
 #include "catalogue/masks/mask_summary.h"
 #include "catalogue/masks/view_personal.h"
 #include "decide/masks/decide_pseudonyms.h"
+#include "policy/kept_list.h"
 #include "policy/masks/personal.h"
+#include "policy/masks/undeclared.h"
 
 static const char *deleted_mask_name(struct plan *p, struct slice topic_id)
 {
@@ -138,6 +140,21 @@ static struct slice shown_by_contract(struct arena *a, const struct saved_schema
     return is_known ? field : SLICE_LIT("");
 }
 
+/* Returns a place outside the value that `saved` hides as undeclared and `k` may show, or NULL. */
+static const char *shown_undeclared(struct arena *a, const struct contract *saved,
+                                    const struct contract *k)
+{
+    struct slice header = contract_find_shown_header(saved, k);
+    if (header.p)
+        return arena_printf(a, "header:%.*s", SLICE_FMT(header));
+    if (contract_hides_undeclared(saved) && contract_keeps_undeclared(k))
+        return "undeclared headers";
+    bool has_same_key =
+        contract_limits_key(k) && slice_eq(saved->key.schema_text, k->key.schema_text);
+    return contract_limits_key(saved) && !has_same_key && !personal_marks_key(&k->personal) ? "key"
+                                                                                            : NULL;
+}
+
 /* A summary has only the names of hidden fields. That is not enough if the topic declares further
  * ones, or encodes them differently, because it does not get the saved versions of the schema. */
 static const char *compare_schemas(struct restoring *x, const struct view_topic *origin,
@@ -148,10 +165,14 @@ static const char *compare_schemas(struct restoring *x, const struct view_topic 
         read_saved_schemas(x, &s)
             ? shown_by_contract(&x->p->arena, &s, origin->contract, view_mask_schema(mask))
             : SLICE_LIT("");
+    const char *place =
+        s.newest ? shown_undeclared(&x->p->arena, &s.newest->topic, origin->contract) : NULL;
     for (size_t i = 0; i < s.n; i++)
         schema_unref(s.version[i]);
     document_free(s.newest);
-    if (!field.p || schema_mask_covers(view_mask_schema(mask), SLICE_LIT("")))
+    if (place)
+        field = slice_str(place);
+    else if (!field.p || schema_mask_covers(view_mask_schema(mask), SLICE_LIT("")))
         return NULL;
     return arena_printf(&x->p->arena,
                         "under the contract that %.*s has here, %.*s could show data that is "

@@ -97,8 +97,8 @@ def test_repair() -> None:
 
 def test_a_restore_keeps_the_mask() -> None:
     with LinkNode("--governance", "optional") as n:
-        def declare(*fields: str, accept: tuple[str, ...] = ()) -> None:
-            document = {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "retry": ["1h"],
+        def declare(*fields: str, accept: tuple[str, ...] = (), index: tuple[str, ...] = ()) -> None:
+            document = {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "retry": ["1h"], "index": index,
                         "value": {"format": "json", "schema": {"type": "object", "properties": {"email": {}, "phone": {}}}},
                         "personal": {"mode": "mask", "fields": list(fields)} if fields else {"mode": "none"}}
             n.change("POST", "/v1/apply", {"documents": [document], "accept": accept})
@@ -128,6 +128,8 @@ def test_a_restore_keeps_the_mask() -> None:
         restore("all", dead, rejected="is masked in the backup")
         declare("/email", "/phone")
         restore("all", rejected="header:user is masked in the backup")
+        declare("/email", "/phone", "header:user", index=("header:ip",), accept=("reveals-data",))
+        restore("all", rejected="header:ip could show data")
         declare("value", "header:user")
         delete()
         restore("all", rejected="value was masked when shop.t was deleted")
