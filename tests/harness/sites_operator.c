@@ -44,7 +44,8 @@ static const char *value_members(struct cluster *c, enum site_place place)
     return quoted(c,
                   "'value':{'format':'json','schema':{'type':'object','properties':"
                   "{'n':{'type':'integer'},'name':{'type':'string'}}}}%s",
-                  is_masked ? ",'personal':{'mode':'mask','fields':['/name']}" : "");
+                  is_masked ? ",'index':['header:h'],'personal':{'mode':'mask','fields':['/name']}"
+                            : "");
 }
 
 static const char *retention_member(struct cluster *c, enum site_place place)
