@@ -283,10 +283,12 @@ static void warn_of_hold(const struct cli *c)
                             ? answer_text(a.json, "cluster")
                             : "";
     if (strcmp(scope, "all") == 0)
-        (void)fprintf(stderr,
-                      "warning: the site is held, and keeps clients out. With its admin token, "
-                      "repeat the revocations, the erasures and the changes of masks and "
-                      "permissions that it may lack, and then run writ restore --open.\n");
+        (void)fprintf(
+            stderr,
+            "warning: the site is held, and keeps clients out. With its admin token, or "
+            "with --data on one of its nodes, repeat the revocations, the erasures (with "
+            "--no-wait) and the changes of masks and permissions that it may lack. Then run "
+            "writ restore --open.\n");
     answer_free(&a);
 }
 

@@ -229,5 +229,5 @@ void hold_guard(struct plan *p)
     document_errors_free(&p->out->violations);
     outcome_set(p->out, ERR_CONFLICT, "restore.held",
                 "the cluster is held, and cannot know whether this credential was revoked: use "
-                "the admin token until writ restore --open");
+                "the admin token, or --data on a node, until writ restore --open");
 }
