@@ -22,7 +22,7 @@ def test_long_personal_views() -> None:
         value = schema(email=TEXT, contacts={"type": "array", "items": {"properties": {"kind": TEXT, "phone": TEXT}}})
         apply(c, None, topic("shop.customers", "/email", "/contacts/*/phone", value=value, mode="quarantine"),
               topic("shop.visits", personal={"mode": "label", "fields": ["key"]}), topic("shop.stock", personal=None),
-              grant("support", "carol", "shop.customers", personal=True))
+              grant("support", "carol", "shop.customers", operations=["read"], personal=True))
         c.produce("shop.customers", [json.dumps({"id": f"c-{i}", "email": "secret@example.com"}) for i in range(3)])
         writ(c, "erase", "shop.customers", "--partition", "0", "--offsets", "1", "--reference", "DSR-17", "--accept", "loses-records")
         with browser(c, user("ada")) as page:
