@@ -203,7 +203,7 @@ def test_redrives(n: Any) -> None:
         redrive(name)
     redrive("jobs.a", "jobs-own")
     run(n, "bob", "redrive", "jobs.a", code=1)
-    assert "0 records went" in redrive("jobs.signed", code=0)
+    assert "0 records went" in redrive("jobs.signed")
     for operation, name in ("write", "jobs.a.retry-*"), ("delete", "jobs.a.dead.*"), ("alter", "jobs.a"):
         apply(n, None, grant("jobs-no", "bob", effect="deny", operations=[operation], topics=[name]))
         redrive("jobs.a")
