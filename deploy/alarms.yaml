@@ -233,6 +233,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "the last complete backup finished {{ $value | humanizeDuration }} ago"}
+      - alert: WritBackupDamaged
+        expr: max by (job) (writ_backup_damaged) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "a backup has damaged files that cannot be repaired"}
       - alert: WritRestoreOpen
         expr: max by (job) (writ_restore_open) == 1
         for: 1h
@@ -248,6 +253,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "an erasure has been unconfirmed for {{ $value | humanizeDuration }}; see writ erase status"}
+      - alert: WritErasureAwaitsBackup
+        expr: max by (job) (writ_erasure_backup_wait_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "an erasure has waited for a backup for {{ $value | humanizeDuration }}; see writ erase status"}
       - alert: WritRefusalsNotWritten
         expr: increase(writ_ledger_dropped_total[5m]) > 0 or increase(writ_ledger_failed_total[5m]) > 0
         labels: {severity: ticket}

@@ -32,6 +32,7 @@ def read():
 
 
 def rule_lines(group, alarms):
+    thresholds = dict(row for alarm in alarms for row in alarm.get("ALARM_THRESHOLD", []))  # the group shares them
     yield from (f"  # {line}" for comment in group[2:] for line in comment.splitlines())
     yield f"  - name: {group[0]}\n    rules:"
     for alarm in alarms:
@@ -40,7 +41,7 @@ def rule_lines(group, alarms):
             yield " # ".join([f"      - alert: {name}", *comment])
             for key, text in ("expr", expression), ("for", duration):
                 if text:
-                    yield f"        {key}: {string.Template(text).substitute(dict(alarm.get('ALARM_THRESHOLD', [])))}"
+                    yield f"        {key}: {string.Template(text).substitute(thresholds)}"
             yield f"        labels: {{severity: {severity}}}\n        annotations: {{summary: {json.dumps(summary)}}}"
 
 

@@ -35,7 +35,7 @@ OLDER_WORDS = {
     "hear": ("receive", 15),
     "homeless": ("without a subject", 2),
     "judge": ("validate", 93),
-    "ladder": ("retry topics", 56),
+    "ladder": ("retry topics", 55),
     "look": ("check", 90),
     "rung": ("retry topic", 7),
     "sighting": ("sample", 2),
