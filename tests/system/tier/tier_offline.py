@@ -158,7 +158,8 @@ def test_a_recovery_reports_records_that_the_store_has_lost() -> None:
         c.call("start", 3)
         open_recovered(c.of(3)["data"])
         c.await_ready(3)
-        assert "with --tier" in c.sh(3, "! writ topic skip cut 0 2>&1")
+        assert "with --tier" in c.sh(3, "! writ topic skip kept 0 2>&1")
+        c.sh(3, "! writ topic skip cut 0")
         c.sh(3, "writ send cut c && ! writ scrub --tier && writ topic skip cut 0 --accept loses-records")
         assert [json.loads(line)["value"] for line in c.sh(3, "writ read cut --from start -o json").splitlines()] == ["c"]
 
