@@ -183,8 +183,9 @@ def test_the_store_is_protected(n: node.Node) -> None:
         assert done.returncode and "holds the objects of shop.a" in done.stderr, done
     assert n.http("POST", "/v1/apply", {"documents": [topic("shop.a.objects", {})]})[0] == 422
     assert call(n, "GET", "shop.a.objects/records")[0] == call(n, "POST", "shop.a.objects/records", b"{}", JSON)[0] == 403
-    apply(n, topic("shop.plain.objects", {}))
-    assert "attachments.name" in str(n.http("POST", "/v1/apply", {"documents": [topic("shop.plain")]})[1])
+    assert "attachments.name" in str(n.http("POST", "/v1/apply", {"documents": [topic("shop.plain.objects", {})]})[1])
+    apply(n, topic("shop.later.objects", {}))
+    assert "attachments.name" in str(n.http("POST", "/v1/apply", {"documents": [topic("shop.later")]})[1])
 
 
 def test_descriptions(n: node.Node) -> None:

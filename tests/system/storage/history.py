@@ -294,6 +294,7 @@ def test_a_recovery_that_loses_two_partitions() -> None:
         for line in stop, recover, start:
             c.sh(1, line)
         c.await_ready(1)
+        c.sh(1, "writ restore --open --data /var/lib/writ")
         send(range(1000, 1150))
         changes = [change for p in c.http("GET", "/v1/topics/shop.a/partitions")[1]["items"] for change in p["history"]]
         assert sorted((change["cause"], change["offset"]) for change in changes) == [("recovery", n) for n in (0, 0, 30)]

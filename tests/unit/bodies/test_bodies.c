@@ -131,7 +131,8 @@ static void schemas_have_the_attributes_of_their_rows(void **state)
     assert_int_equal(json_parse(&all, bytes_slice(&text), NULL, NULL), 0); /* no keyword twice */
     assert_schema(&all, "/FindingList/required", "[`unknown`,`items`,`accepted`,`hidden`]");
     assert_schema(&all, "/Erasure/properties/done_at",
-                  "{`type`:[`string`,`null`],`format`:`date-time`}");
+                  "{`type`:[`string`,`null`],`format`:`date-time`,`description`:`When the records "
+                  "had left the cluster; null until the state is done`}");
     assert_schema(&all, "/EraseRequest/properties/subjects/items",
                   "{`type`:[`string`,`integer`],`minLength`:1,`maxLength`:4096}");
     assert_schema(&all, "/LinkResync/anyOf/1", "{`$ref`:`#/components/schemas/SiteCommand`}");

@@ -16,8 +16,9 @@ static void test_deny_to_read_covers_derived_topics(void **state)
     static const char *const topics[] = {"shop.orders", "shop.orders.quarantine", RETRY, DEAD};
     struct world *w = open_guarded();
     apply(w, EVE("all", "'operations':['read'],'topics':['*'],'groups':['*']"));
-    apply(w, "[{'kind':'Topic','name':'pay.cards.quarantine','team':'pay',"
+    apply(w, "[{'kind':'Topic','name':'pay.notes.quarantine','team':'pay',"
              "'value':{'format':'bytes'}}]");
+    apply(w, "[{'kind':'Topic','name':'pay.notes','team':'pay','value':{'format':'bytes'}}]");
     uint64_t c[] = {client_named(w, "eve"),
                     command_of(w, add_token(w, "eve", "consumer", "", 1), false)};
     assert_int_equal(metadata_error(w, c[0], RETRY), 0);
@@ -30,8 +31,8 @@ static void test_deny_to_read_covers_derived_topics(void **state)
     apply(w, DENY("'read','describe'", "shop.orders"));
     for (size_t i = 0; i < 4; i++)
         assert_int_equal(metadata_error(w, c[0], topics[i]), DENIED);
-    apply(w, DENY("'read'", "pay.cards")); /* a name alone does not make a topic derived */
-    assert_int_equal(fetch_error(w, c[0], "pay.cards.quarantine"), 0);
+    apply(w, DENY("'read'", "pay.notes")); /* a name alone does not make a topic derived */
+    assert_int_equal(fetch_error(w, c[0], "pay.notes.quarantine"), 0);
     world_free(w);
 }
 
