@@ -198,8 +198,16 @@ static void put_link(struct json_writer *w, enum view_level level, const struct 
     arena_free(&a);
 }
 
+/* The previous release rejects an unknown unit in "state", but skips one in "later_state". It can
+ * thus still restore a catalogue that has such rows. */
+static bool is_later_unit(const struct row *r)
+{
+    return r->table->id == TABLE_META && state_of_row(r)->level > VIEW_LEVEL_LIVE;
+}
+
+/* Writes either the later units of the table, or all others. */
 static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const *query,
-                      struct json_writer *w)
+                      bool is_later, struct json_writer *w)
 {
     char sql[64];
     (void)snprintf(sql, sizeof sql, "SELECT * FROM %s", table_of(id)->name);
@@ -207,7 +215,7 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
     while (rows_step(st)) {
         struct row r;
         rows_column_row(st, id, &r);
-        if (!is_unit(&r) || is_of_site_link(c, &r))
+        if (!is_unit(&r) || is_later_unit(&r) != is_later || is_of_site_link(c, &r))
             continue;
         saved_unit_begin(w, &r);
         put_parts(w, &r, query);
@@ -266,10 +274,16 @@ static void put_units(struct catalogue *c, struct bytes *out)
         query[*id] = query_parts(c, *id);
     for (const enum table_id *id = state_tables; *id; id++)
         if (has_units(*id) && rows_has_table(&c->rows, *id))
-            put_table(c, *id, query, &w);
+            put_table(c, *id, query, false, &w);
+    json_end_array(&w);
+
+    bytes_add_str(out, ",\"later_state\":");
+    json_writer_init(&w, out);
+    json_begin_array(&w);
+    put_table(c, TABLE_META, query, true, &w);
+    json_end_array(&w);
     for (const enum table_id *id = state_tables; *id; id++)
         sqlite3_finalize(query[*id]);
-    json_end_array(&w);
 }
 
 /* It reveals no more than the stamp that every reader of pseudonyms gets. */

@@ -217,11 +217,11 @@ def recovery(s: Side) -> None:
     await_role(s, 4, "voter")
     s.n.call("kill", "1", "4")
     s.query("status", fails=True)
-    command, s.program = s.program, s.server[0]  # this starts a node, and earlier releases refuse the directory
+    command, s.program = s.program, s.server[0]  # these open the directory, which earlier releases refuse
     s.query(f"read shop.kept --data {s.n.data}")
-    s.program = command
     s.run(f"recover --data {s.n.data}", fails=True)
     s.run(f"recover --data {s.n.data} {LOSES}")
+    s.program = command
     s.n.start()
     s.await_leaders()
     s.get("/v1/histories")
