@@ -175,7 +175,7 @@ def test_drafts_keep_the_settings_the_levels_and_the_keys():
         write(source)
         source.writ("survey", source.bootstrap, "--registry", source.url, "--out", root / "survey")
         drafts = root / "survey/contracts"
-        assert "replaces its settings" not in source.writ("plan", "-f", drafts)
+        assert "replaces its settings" not in source.writ("plan", "-f", drafts, "--accept", "moves-keys")
         for path in drafts.iterdir():
             path.write_text(path.read_text().replace("mode: shadow", "mode: enforce"))
         with dev(root, "-f", drafts) as target:
@@ -185,7 +185,7 @@ def test_drafts_keep_the_settings_the_levels_and_the_keys():
                 assert (found["key"]["format"], found["key"]["partitioner"]) == (name, "crc32"), found
                 assert found["value"]["compatibility"] == ("FULL_TRANSITIVE" if name == "avro" else "BACKWARD"), found
         (drafts / "avro.yaml").write_text((drafts / "avro.yaml").read_text().replace("  delete_retention: 7d\n", ""))
-        assert "replaces its settings delete.retention.ms=604800000" in source.writ("plan", "-f", drafts)
+        assert "replaces its settings delete.retention.ms=604800000" in source.writ("plan", "-f", drafts, "--accept", "moves-keys")
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ WRIT_RELEASES names a directory into which tests/system/release.sh has built eac
 import json
 import subprocess
 import sys
+from pathlib import Path
 
 from governing import TOPIC
 from suites import PREVIOUS, needs, suite
@@ -271,10 +272,11 @@ def test_the_level_rises_with_the_last_node() -> None:
         c.restart(3)
         node.wait(lambda: c.levels() == [level, CLUSTER_LEVELS[MAIN]])
         node.wait(lambda: directory_format(c, 1) == format_of(MAIN))
+        node.wait(lambda: "admin_token_sha256" in Path(c.node(1)["data"], "cluster.json").read_text())
         c.call("term", "1")
         earlier = subprocess.run([files_of(PREVIOUS)[0], "serve", "--data", c.node(1)["data"]], capture_output=True, text=True,
                                  timeout=60, check=False)
-        assert earlier.returncode != 0 and f"has format {format_of(MAIN)}" in earlier.stdout + earlier.stderr, earlier
+        assert earlier.returncode != 0 and "cluster.json: bundle" in earlier.stderr, earlier  # it reads that file first
         c.call("start", "1", "--wait")
 
 
