@@ -73,8 +73,9 @@ struct site_entry {
     bool is_superseded;       /* by a later record of its key, in any history */
     bool is_consumed, is_aborted;
     bool is_served_as_committed, is_served_as_aborted; /* by either site, at the end */
-    unsigned erasure;      /* the request that names it, which may have failed; 0: none */
-    int64_t erased[SITES]; /* the sequence of the first step with it at each site; 0: none */
+    unsigned erasure;       /* the request that names it, which may have failed; 0: none */
+    int64_t erased[SITES];  /* the sequence of the first step with it at each site; 0: none */
+    bool is_parent_guessed; /* the log in which it was first seen began with it */
 };
 
 static inline bool site_entry_is_erased(const struct site_entry *e)
@@ -85,7 +86,7 @@ static inline bool site_entry_is_erased(const struct site_entry *e)
 struct site_replica {
     uint64_t life;
     int64_t end, checked;
-    const struct site_entry *last; /* before `checked`; NULL: unknown */
+    struct site_entry *last; /* before `checked`; NULL: unknown */
     enum site_role role;
     int64_t term;
 };

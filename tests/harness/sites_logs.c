@@ -120,6 +120,7 @@ static void add_entry(const struct site_scan *s, struct site_entry *e)
         log->at[log->n++] = NULL;
     }
     e->parent = site_entry_before(s->partition, e->offset);
+    e->is_parent_guessed = plog_epoch_at(s->partition->log, e->offset - 1) < 0;
     e->sibling = log->at[e->offset];
     log->at[e->offset] = e;
     for (const struct site_entry *other = e->sibling; other; other = other->sibling)
@@ -187,6 +188,18 @@ static bool precedes_catalogue(const struct site_scan *s, const struct site_appe
             site->copied_version < a->catalogue_version);
 }
 
+/* All replicas have the same entry before this one. The first that has seen one corrects a guess.
+ */
+static void check_parent(const struct site_scan *s, struct site_entry *e, struct site_entry *last)
+{
+    if (e->is_parent_guessed && last->offset == e->offset - 1) {
+        e->parent = last;
+        e->is_parent_guessed = false;
+    }
+    if (e->parent != last) /* 102 */
+        fail_at(s, e->offset, "the batch continues another history");
+}
+
 static bool check_batch(void *arg, int64_t offset, struct slice bytes)
 {
     const struct site_scan *s = arg;
@@ -197,12 +210,12 @@ static bool check_batch(void *arg, int64_t offset, struct slice bytes)
     uint64_t digest = hash_bytes(bytes, 1);
     if (!site_entry_at(s->log, offset, b.partition_leader_epoch))
         add_batch(s, &b, digest);
-    const struct site_entry *e = site_entry_at(s->log, offset, b.partition_leader_epoch);
+    struct site_entry *e = site_entry_at(s->log, offset, b.partition_leader_epoch);
     bool is_exact = e && e->digest == digest;
     if (!is_exact && !is_remainder(s, &b)) /* 102, 104 */
         fail_at(s, offset, "no primary has committed this batch");
-    if (is_exact && r->last && offset >= r->checked && e->parent != r->last) /* 102 */
-        fail_at(s, offset, "the batch continues another history");
+    if (is_exact && r->last && offset >= r->checked)
+        check_parent(s, e, r->last);
     if (is_exact && precedes_catalogue(s, e->append)) /* 103 */
         fail_at(s, offset, "the batch is stored before the catalogue under which it was accepted");
     if (s->partition->topic->view->compaction.on && s->partition->lead && r->role == SITE_STANDBY)
