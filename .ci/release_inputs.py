@@ -57,7 +57,7 @@ def used_by(path: Path) -> set[Path]:
     if not text:
         return set()
     named = {other for other in files_in(SYSTEM).values() if other.parent.name == "support" and other.name in text}
-    return imported_by(path, SYSTEM) | named
+    return {*imported_by(path, SYSTEM), *named}
 
 
 def input_files(step: dict[str, Any], groups: dict[str, list[str]]) -> set[Path]:

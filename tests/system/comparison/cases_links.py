@@ -1,9 +1,10 @@
 """A link from Kafka, for which a second cluster stands, and a pair of sites."""
+from support.releases import files_of
+
 import node
 from comparison.cases_cluster import compare_health
 from comparison.shop import LOSES, commit, open_shop, produce, topic
 from comparison.side import Side
-from support.releases import files_of
 
 
 def await_topics(s: Side, *states: str) -> None:

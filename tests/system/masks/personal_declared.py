@@ -166,7 +166,8 @@ def test_a_key_shows_only_its_declared_members(n: EventsNode) -> None:
     apply(n, keyed("shop.members", declared), keyed("shop.opaque", {"type": "object"}),
           keyed("shop.hashed", declared, pseudonyms={"key/id": "customer"}))
     for name in "shop.members", "shop.opaque", "shop.hashed":
-        n.produce(name, ['{"id": "c-1"}|{"plan":"%s"}' % name, whole + '|{"plan":"%s"}' % name, whole + "|"], "-K|", "-Z")
+        value = f'{{"plan":"{name}"}}'
+        n.produce(name, ['{"id": "c-1"}|' + value, f"{whole}|{value}", whole + "|"], "-K|", "-Z")
     plain, reduced, deleted = keys("shop.members")
     assert (plain, json.loads(reduced), deleted) == ('{"id": "c-1"}', {"id": "c-2"}, reduced)
     assert keys("shop.opaque")[1:] == [whole, whole]
