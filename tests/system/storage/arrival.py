@@ -45,8 +45,17 @@ class Shifted:
         return False
 
     def write(self, topic: str, age_days: int) -> None:
+        def is_stored() -> bool:
+            try:
+                client.produce(topic, 0, [(None, b"row")], int((time.time() + self.ahead_s - age_days * DAY_S) * 1000))
+            except AssertionError as error:  # NOT_ENOUGH_REPLICAS, until a restarted node has its lease
+                if error.args != ((0, 19),):
+                    raise
+                return False
+            return True
+
         with self.raw(topic) as client:
-            client.produce(topic, 0, [(None, b"row")], int((time.time() + self.ahead_s - age_days * DAY_S) * 1000))
+            node.wait(is_stored)
 
     def starts(self, topic: str) -> set[int]:
         return {r["start"] for r in self.replicas(topic)}
