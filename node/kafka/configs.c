@@ -29,14 +29,22 @@ static const char *config_of_node(const struct broker *b, const char *name, stru
     return NULL;
 }
 
+/* The time for which records stay at least. Kept records stay longer than the topic's setting,
+ * unless their limit is lower. */
+static int64_t shown_retention_ms(const struct view *v, const struct view_topic *t)
+{
+    int64_t limit_ms = view_longest_retention_ms(v, t);
+    if (limit_ms >= 0 && (t->retention_ms < 0 || limit_ms < t->retention_ms))
+        return limit_ms;
+    return t->retention_ms;
+}
+
 static const char *config_in_force(const struct view *v, const struct view_topic *t,
                                    const char *name, struct arena *a)
 {
     struct slice n = slice_str(name);
-    if (view_is_quarantine(t) && slice_eq_str(n, "retention.ms"))
-        return config_number(a, view_longest_retention_ms(v, t));
     if (slice_eq_str(n, "retention.ms"))
-        return config_number(a, t->retention_ms);
+        return config_number(a, shown_retention_ms(v, t));
     if (slice_eq_str(n, "retention.bytes"))
         return config_number(a, t->retention_bytes);
     if (slice_eq_str(n, "max.message.bytes"))

@@ -192,6 +192,30 @@ static void test_a_policy_limits_them_after_an_alarm(void **state)
     check_limit_of_days(&s, 30);
 }
 
+static void assert_shown_retention(struct shop *s, const char *ms)
+{
+    struct slice key = SLICE_LIT("retention.ms");
+    struct wire_describe_configs_request_resource resource = {2, SLICE_LIT(QUARANTINE), &key, 1};
+    struct wire_describe_configs_request req = {.resources = &resource, .resources_n = 1};
+    const struct wire_describe_configs_response *r =
+        world_call(s->w, world_connect(s->w), WIRE_DESCRIBE_CONFIGS, 4, &req);
+    assert_int_equal(r->results[0].configs_n, 1);
+    assert_true(slice_eq_str(r->results[0].configs[0].value, ms));
+}
+
+static void test_a_quarantine_shows_its_setting_or_a_lower_limit(void **state)
+{
+    (void)state;
+    struct shop s = open_with_records(STRICT);
+    assert_shown_retention(&s, "604800000");
+    world_free(s.w);
+    s = open_with_records(
+        STRICT ",\"retention\":{\"time\":\"2d\"},"
+               "\"personal\":{\"mode\":\"label\",\"subject\":\"key\"},\"index\":[\"key\"]");
+    assert_shown_retention(&s, "172800000");
+    world_free(s.w);
+}
+
 static void test_personal_data_limits_them_after_an_alarm(void **state)
 {
     (void)state;
@@ -409,6 +433,7 @@ int main(void)
         cmocka_unit_test(test_records_stay_until_their_group_has_committed),
         cmocka_unit_test(test_the_offsets_of_a_deleted_group_do_not_count),
         cmocka_unit_test(test_a_queue_can_process_its_dead_letters),
+        cmocka_unit_test(test_a_quarantine_shows_its_setting_or_a_lower_limit),
         cmocka_unit_test(test_a_policy_limits_them_after_an_alarm),
         cmocka_unit_test(test_personal_data_limits_them_after_an_alarm),
         cmocka_unit_test(test_a_limit_below_their_age_needs_a_guard),
