@@ -122,7 +122,7 @@ struct topic_family {
 
 static void add_to_family(struct topic_family *f, const struct view_topic *t)
 {
-    MEM_ROOM(f->item, f->n, f->cap, 4);
+    MEM_ROOM(f->item, f->n, f->cap, 4); /* NOLINT(bugprone-sizeof-expression): pointers */
     f->item[f->n++] = t;
 }
 

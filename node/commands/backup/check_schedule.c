@@ -31,7 +31,7 @@ static void add_candidate(void *arg, const struct manifest_file *f,
 {
     struct candidates *all = arg;
     (void)chunk;
-    MEM_ROOM(all->file, all->n, all->cap, 64);
+    MEM_ROOM(all->file, all->n, all->cap, 64); /* NOLINT(bugprone-sizeof-expression): pointers */
     all->file[all->n++] = f;
     all->total_bytes += cost_bytes(f);
 }
@@ -69,7 +69,7 @@ void check_schedule_select(struct manifest *m, struct check_times times, struct 
     manifest_edit_files(m, settle_time, &times);
     manifest_each_file(m, add_candidate, &all);
     if (all.n > 0)
-        qsort(all.file, all.n, sizeof *all.file, compare_checks);
+        qsort(all.file, all.n, sizeof(void *), compare_checks);
     /* The share follows the interval, so the amount read in a day is the same for all schedules. */
     double share = (double)min_i64(interval_ms, CHECK_SPREAD_MS) / CHECK_SPREAD_MS;
     int64_t left_bytes = max_i64((int64_t)(share * (double)all.total_bytes), CHECK_LEAST_BYTES);
