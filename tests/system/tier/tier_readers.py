@@ -145,7 +145,7 @@ def test_redrive_and_the_records_of_a_key() -> None:
         n.produce("shop.t", ["a|{}"], "-K|")
         n.drain("shop.t", "signed")
         apply(n, {**n.contracts["shop.t"], "value": {"format": "json", "compatibility": "BACKWARD", "schema": {"type": ["object", "integer"]}}})
-        n.command("redrive", "shop.t")
+        n.command("redrive", "shop.t", code=1)  # a superseded record stays
         assert n.kcat("-C", "-t", "shop.t", "-o", "beginning", "-e", "-q", "-K|").stdout.split() == ["a|{}", "b|1"]
         found = n.http("GET", "/v1/producers/shop/keys/main/records?topic=signed&since=" + moment(0))[1]
         assert len(found["items"]) == 1 and not found["not_covered"], found
