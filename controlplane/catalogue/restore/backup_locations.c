@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/internal.h"
+#include "catalogue/kept_records.h"
 #include "catalogue/kinds.h"
 #include "catalogue/restore/backup_damage.h"
 
@@ -171,12 +172,18 @@ const struct backup_location *view_backup_location(const struct view *v,
     return NULL;
 }
 
+/* An upgrade does not reopen an erasure that the earlier release has reported as done. */
+static bool was_done_before_upgrade(const struct view *v, const struct view_erasure *e)
+{
+    return e->done_ms != 0 && e->done_ms <= view_kept_since_ms(v);
+}
+
 /* A step that is imported keeps its time, but gets a new sequence. The sequence is therefore used
  * wherever it can be compared. */
 bool backup_lacks_erasure(const struct view *v, const struct backup_location *l,
                           const struct view_erasure *e)
 {
-    if (l->is_given_up)
+    if (l->is_given_up || was_done_before_upgrade(v, e))
         return false;
     if (slice_eq(l->cluster_id, v->cluster_id))
         return e->sequence > l->sequence;
@@ -186,6 +193,8 @@ bool backup_lacks_erasure(const struct view *v, const struct backup_location *l,
 bool view_backup_lacks_erasure(const struct view *v, const struct view_erasure *e)
 {
     const struct part_backup_locations *p = locations_of(v);
+    if (was_done_before_upgrade(v, e))
+        return false;
     return e->sequence > p->least_sequence || e->updated_ms > p->least_newest_ms;
 }
 

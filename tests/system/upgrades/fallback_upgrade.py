@@ -41,6 +41,18 @@ def cut(n: Any, before: str, topic: str = "shop.people") -> None:
 
 
 @needs("previous release")
+def test_an_upgrade_reopens_no_erasure() -> None:
+    with Place() as place, Upgraded(1, PREVIOUS) as n:
+        fill(n)
+        run(PREVIOUS, n, "backup", place / "b")
+        run(PREVIOUS, n, "erase", "shop.people", "--partition", "0", "--offsets", "0", *ACCEPT)
+        n.restart_all()
+        node.wait(lambda: len(n.levels()) == 2)
+        run(MAIN, n, "erase", "shop.people", "--partition", "0", "--offsets", "1", *ACCEPT)
+        assert [n.http("GET", f"/v1/erasures/{number}")[1]["state"] for number in (1, 2)] == ["done", "awaiting-backups"]
+
+
+@needs("previous release")
 def test_the_previous_release_keeps_a_fallback() -> None:
     with Place() as place, Upgraded(1, PREVIOUS) as n:
         where, fallback = place / "b", place / f"b/release-{PREVIOUS}"
