@@ -12,6 +12,8 @@ from session import Session
 
 REFERENCES_MAX = 256  # docs/reference/limits.md
 
+RANDOM_MASK = "--accept", "reveals-data"  # randomly chosen fields can leave holes in a mask
+
 
 def schema_tree(s: Session, form: str) -> None:
     r, name = s.r, f"{s.name}.orders"
@@ -48,7 +50,7 @@ def schema_tree(s: Session, form: str) -> None:
     hidden = ["/id", *(f"/{f.name}" for f in r.sample(root.fields[1:], 2))]
     topic = {"kind": "Topic", "name": name, "team": s.name, "value": contract, "personal": {"mode": "mask", "fields": hidden}}
     s.write_yaml("topic.yaml", topic)
-    s.writ("apply", "-f", "topic.yaml")
+    s.writ("apply", "-f", "topic.yaml", *RANDOM_MASK)
     reader = s.http("POST", "/v1/tokens", {"name": s.name, "role": "consumer"}, 201)["token"]
     masked = json.loads(s.writ("read", name, "--from", "start", "-o", "json", token=reader).split("\n")[0])["value"]
     assert masked.get("id") != "probe"
@@ -184,8 +186,8 @@ def documents(s: Session) -> None:
             files[i % len(files)].append(one)
         for i, file in enumerate(files):
             s.write_yaml(f"all/part-{i % 4}/{i}.yaml", *file)
-        s.writ("check", "-f", "all", *([] if is_first else ["--against", "export.yaml"]))
-        s.writ("apply", "-f", "all")
+        s.writ("check", "-f", "all", *([] if is_first else ["--against", "export.yaml"]), *RANDOM_MASK)
+        s.writ("apply", "-f", "all", *RANDOM_MASK)
         exported = {(one["kind"], one["name"]): one for one in json.loads(s.writ("export", "-o", "json"))["documents"]}
         for one in made:
             assert contains(exported[one["kind"], one["name"]], one), f"wrote {one}\nread {exported[one['kind'], one['name']]}"
