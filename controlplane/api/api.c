@@ -4,6 +4,7 @@
 #include "api/handlers.h"
 
 #include "access/seen.h"
+#include "api/masks/clearance.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -118,6 +119,11 @@ static void refuse_unknown(struct api_ctx *x)
                     SLICE_FMT(x->over->name), TIME_TEXT(x->over->expires_ms));
         return;
     }
+    if (x->former) {
+        api_problem(x, 401, "token.node-gone",
+                    "the token belongs to node %d, which was removed or replaced", x->former->id);
+        return;
+    }
     api_problem(x, 401, given ? "token.wrong" : "token.required",
                 given ? "the token is not valid for this cluster"
                       : "send \"Authorization: Bearer TOKEN\"; the token is in the file \"token\" "
@@ -143,7 +149,8 @@ static bool may_call(struct api_ctx *x)
     struct slice subject = registry ? api_registry_subject(x) : SLICE_NULL;
     if (registry)
         record_for_preview(x, subject);
-    return api_may_call(x, subject, registry && api_registry_admits(x));
+    return api_may_call(x, subject, registry && api_registry_admits(x)) &&
+           api_confirms_caller_or_503(x);
 }
 
 static void route_call(struct api_ctx *x)

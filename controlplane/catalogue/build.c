@@ -11,8 +11,10 @@
 #include "catalogue/groups/group_settings.h"
 #include "catalogue/leaf.h"
 #include "catalogue/masks/pseudonym_secret.h"
+#include "catalogue/min_insync.h"
 #include "catalogue/proofs/retired_keys.h"
 #include "catalogue/replies/relation_rows.h"
+#include "catalogue/restore/backup_damage.h"
 #include "catalogue/restore/last_backup.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/site_rows.h"
@@ -143,6 +145,14 @@ static struct rule_set *rules_in_force(const struct view_topic *t, const struct 
                                             : NULL;
 }
 
+/* An older leader would acknowledge alone while the controller counts on a second copy, so the
+ * default of min.insync.replicas follows from the cluster's level. */
+static void apply_level(struct view_topic *t, const struct view *v)
+{
+    t->has_default_min_insync = view_allows(v, FEATURE_DEFAULT_MIN_INSYNC);
+    min_insync_settle(t);
+}
+
 /* The topics of `full` with these changes, by name; frees them. */
 static void change_topics(struct view_full *full, struct changes *by_name)
 {
@@ -179,6 +189,7 @@ static void build_topics(struct catalogue *c, struct view_full *full, const stru
             : n->made ? (struct leaf_topic *)(uintptr_t)n->leaf
                       : make_topic(c, n->name, prepared);
         if (leaf) {
+            apply_level(&leaf->v, &full->v);
             leaf->v.governed = is_governed(&leaf->v, &full->v);
             leaf->v.erasures = erased_topic(full->parts.erasures, &leaf->v.id);
         }
@@ -195,6 +206,7 @@ static void build_all_topics(struct catalogue *c, struct view_full *full)
     size_t n;
     struct leaf_topic **leaf = leaf_topics_all(c, &n);
     for (size_t i = 0; i < n; i++) {
+        apply_level(&leaf[i]->v, &full->v);
         leaf[i]->v.governed = is_governed(&leaf[i]->v, &full->v);
         leaf[i]->v.rules = rules_in_force(&leaf[i]->v, &full->v);
         leaf[i]->v.erasures = erased_topic(full->parts.erasures, &leaf[i]->v.id);
@@ -221,6 +233,21 @@ static void settle_governed(struct view_full *full, struct slice prefix)
         leaf->v.governed = governed;
         rule_set_unref(leaf->v.rules);
         leaf->v.rules = rules;
+        change(&all, t, leaf);
+    }
+    if (all.n)
+        change_topics(full, &all);
+}
+
+static void settle_level(struct view_full *full)
+{
+    struct changes all = {0};
+    for (size_t i = 0; i < full->v.topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(&full->v, i);
+        if (t->has_default_min_insync == view_allows(&full->v, FEATURE_DEFAULT_MIN_INSYNC))
+            continue;
+        struct leaf_topic *leaf = leaf_topic_move(leaf_of(t), NULL, 0);
+        apply_level(&leaf->v, &full->v);
         change(&all, t, leaf);
     }
     if (all.n)
@@ -389,7 +416,11 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     full->v.upgraded_ms = meta_get(c, meta_name(META_KEY_EDITION), &r)
                               ? slice_to_int(r.cell[META_CONTENT].b, INT64_MAX)
                               : INT64_MAX;
+    if (meta_get(c, meta_name(META_KEY_LEVEL), &r) && r.cell[META_CONTENT].b.n > 0)
+        full->kept_since_ms = slice_to_int(r.cell[META_CONTENT].b, INT64_MAX / 16);
     build_restore(c, &full->v);
+    if (meta_get(c, meta_name(META_KEY_RETURNS), &r))
+        bytes_add_slice(&full->returns, r.cell[META_CONTENT].b);
     full->v.site = site_read(c);
     full->v.tier_store_id = (uint64_t)meta_number(c, meta_name(META_KEY_TIER_STORE), 0);
     full->lost_history = lost_history_read(c);
@@ -403,7 +434,9 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     pseudonym_secret_build(c, full);
     full->backup_lacks_secrets = meta_number(c, meta_name(META_KEY_BACKUP_LACKS_SECRETS), 0) != 0;
     full->backup_is_restore = last_backup_read(c).is_restore;
-    full->has_ticket_key = secrets_ticket_key(c, full->ticket_key);
+    backup_damage_build(c, full);
+    full->has_ticket_key =
+        secrets_ticket_key(c, full->ticket_key) && secrets_proof_secret(c, full->proof_secret);
     if (meta_get(c, meta_name(META_KEY_SESSIONS_ENDED), &r)) {
         full->sessions_floor = (uint64_t)r.cell[META_NUMBER].i;
         bytes_add_slice(&full->sessions_ended, r.cell[META_CONTENT].b);
@@ -489,6 +522,8 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
         build_topics(c, full, t, prepared);
     if (t->everything)
         build_all_topics(c, full);
+    if (v->level != old->v.level)
+        settle_level(full);
     settle_policies(full, &old->v, t);
     settle_erasures(full, old->parts.erasures);
     p->deleted =

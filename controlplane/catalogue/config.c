@@ -1,4 +1,5 @@
 #include "catalogue/config.h"
+#include "catalogue/min_insync.h"
 
 #include "base/check.h"
 
@@ -93,7 +94,8 @@ static const struct known settings[] = {
              "Records younger than this are not compacted."),
      0, INT64_MAX, .offset = AT(compaction.min_lag_ms)},
     {SETTING("min.insync.replicas", INT, "1", "min.insync.replicas",
-             "Replicas that must be in sync for acks=all."),
+             "Replicas that must be in sync for acks=all. With three or more replicas, the default "
+             "is 2."),
      1, 32},
     {SETTING("preallocate", BOOLEAN, "false", "log.preallocate",
              "Space is reserved as the segments grow.")},
@@ -326,6 +328,13 @@ void config_defaults(struct view_topic *t)
     t->tiering.on = false;
     t->compaction.on = t->compaction.held = false;
     t->compaction.dirty_ratio = 0.5;
+}
+
+int32_t config_default_min_insync(const struct view *v, int32_t replicas)
+{
+    if (view_allows(v, FEATURE_DEFAULT_MIN_INSYNC) && replicas >= MIN_INSYNC_SAFE_REPLICAS)
+        return MIN_INSYNC_SAFE;
+    return 1;
 }
 
 static double fraction_of(struct slice value)

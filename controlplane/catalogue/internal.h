@@ -171,10 +171,14 @@ struct view_full {
     struct legacy legacy;
     bool has_ticket_key, has_pseudonym_secret, backup_lacks_secrets;
     uint8_t pseudonym_secret[PSEUDONYM_SECRET_BYTES];
-    uint8_t ticket_key[SECRETS_BYTES];
+    uint8_t ticket_key[SECRETS_BYTES], proof_secret[SECRETS_BYTES];
     bool backup_is_restore;  /* last_backup.h */
     uint64_t sessions_floor; /* sessions.h */
     struct bytes sessions_ended;
+    int64_t backup_damage_ms; /* backup_damage.h */
+    struct bytes backup_damage_location;
+    struct bytes returns;  /* retention.c */
+    int64_t kept_since_ms; /* kept_records.h */
     /* The Grants and Producers that parts.access has in addition to its base (view_access.c). */
     const struct view_document *recent[VIEW_RECENT_MAX];
     size_t recent_n;

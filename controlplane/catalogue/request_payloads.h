@@ -77,6 +77,7 @@ enum { REQUEST_GROUP_TOPIC = -1001 };
 struct request_topic {
     int32_t partitions; /* the new total */
     int32_t replicas;
+    bool leaves_replicas; /* nobody has chosen that number: it follows from the cluster's size */
     const struct view_config *config; /* a NULL value resets the setting */
     size_t config_n;
     bool replace_configs; /* settings that are not named are reset */
@@ -264,6 +265,15 @@ enum restore_step {
     /* Gives the secret `backup_id` (saved_secrets.h) the content `units`. Without a name, it only
      * records that a backup gets all of them. */
     RESTORE_STEP_SECRET,
+    /* The backup at the location `units` has damage that a run could not repair (backup_damage.h),
+     * or has none. An intact backup without a location is a new one. */
+    RESTORE_STEP_DAMAGED,
+    RESTORE_STEP_INTACT,
+    /* These change the rows of backup_locations.h. `backup_id` has a run's report, the list of the
+     * other site, or the name of what is given up. */
+    RESTORE_STEP_LOCATION,
+    RESTORE_STEP_SITE_LOCATIONS,
+    RESTORE_STEP_GIVE_UP,
 };
 
 struct request_restore {

@@ -70,6 +70,15 @@ static void tell_stuck(struct watch *w, const cJSON *job)
     (void)fprintf(stderr, "writ: waiting: %s\n", message);
 }
 
+/* A removal that is run with the node's own token ends that token. */
+static bool has_ended_own_token(const struct answer *a, const char *id)
+{
+    char node[32];
+    (void)snprintf(node, sizeof node, "node %ld,", strtol(id, NULL, 10));
+    return strcmp(answer_text(a->json, "code"), "token.node-gone") == 0 &&
+           strstr(answer_text(a->json, "detail"), node) != NULL;
+}
+
 /* One look at the job. 1: goes on; 0: done; -1: not answered now. *fail: the exit code when it has
  * failed. */
 static int look(struct cli *c, const char *job, const char *id, struct watch *w, int *fail)
@@ -88,6 +97,8 @@ static int look(struct cli *c, const char *job, const char *id, struct watch *w,
         /* A removal is forgotten when the node has gone; and a new controller has to find it again.
          */
         state = !(strncmp(job, "remove", 6) == 0 && node_is(c, id, "gone"));
+    } else if (rc == 0 && strncmp(job, "remove", 6) == 0 && has_ended_own_token(&a, id)) {
+        state = 0;
     } else if (rc == 0 && a.status != 503) {
         *fail = answer_tell(&a);
     }
@@ -156,6 +167,20 @@ void node_know_others(struct cli *c, const char *id)
 
 /* ---- The commands ---- */
 
+/* Follows a removal or a replacement. */
+static void note_former_disk(const struct cli *c)
+{
+    if (c->format != CLI_TABLE)
+        return;
+    (void)fflush(stdout);
+    (void)fprintf(
+        stderr,
+        "The node's token and keys end when it has left, or its successor has joined. Its disk "
+        "keeps the\nrecords, the CA's key, and the secrets of webhooks and Links, such as a "
+        "standby's token. In a\ncluster from release 0.7.0 or earlier, it may also have the admin "
+        "token. Erase the disk, or\nreplace these secrets.\n");
+}
+
 /* drain and remove: begun, and with --wait waited for. */
 static int begin(struct cli *c, const char *what, const char *begun, const char *done)
 {
@@ -188,11 +213,14 @@ int cli_node_drain(struct cli *c)
 
 int cli_node_remove(struct cli *c)
 {
-    return begin(
-        c, "remove",
-        "Node %s is being drained and will then leave the cluster; use --wait to wait for "
-        "completion.\n",
-        "Node %s has left the cluster: its process may be stopped and its data removed.\n");
+    int rc =
+        begin(c, "remove",
+              "Node %s is being drained and will then leave the cluster; use --wait to wait for "
+              "completion.\n",
+              "Node %s has left the cluster: its process may be stopped and its data removed.\n");
+    if (rc == 0)
+        note_former_disk(c);
+    return rc;
 }
 
 static int change(struct cli *c, const char *what, const char *done)
@@ -339,5 +367,8 @@ int cli_node_tokens(struct cli *c)
 
 int cli_node_replace(struct cli *c)
 {
-    return token(c, c->argument[0]);
+    int rc = token(c, c->argument[0]);
+    if (rc == 0)
+        note_former_disk(c);
+    return rc;
 }

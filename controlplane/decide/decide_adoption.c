@@ -3,11 +3,13 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "catalogue/config.h"
 #include "catalogue/schemas/adoption.h"
 #include "catalogue/schemas/conditions.h"
 #include "catalogue/view_defaults.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
+#include "policy/fields.h"
 
 static const char action[] = "topic.adopt";
 
@@ -25,9 +27,27 @@ static void fail(struct plan *p, struct slice name, const struct document_error 
                   LOG_T("why", why->detail));
 }
 
+/* The contract has no author, so only its numbers of replicas can count as stated. */
+static void infer_stated(struct contract *k, const struct defaults_source *defaults,
+                         const struct adoption *of)
+{
+    int32_t usual = defaults_replicas(defaults, k->name, NULL);
+    if (of->replica_choice == REPLICAS_LEFT)
+        usual = k->replicas;
+    else if (of->replica_choice == REPLICAS_CHOSEN)
+        usual = DEFAULT_REPLICAS;
+    contract_read_stated(k, SLICE_NULL, usual);
+
+    /* A setting that equals today's default must not rise with the replicas. */
+    if (k->replicas < DEFAULT_REPLICAS &&
+        config_own_number(of->settings, "min.insync.replicas") > 0 &&
+        !contract_has_policy_default(k, "min_insync_replicas"))
+        field_set_add(&k->stated, contract_field_index(contract_field("min_insync_replicas")));
+}
+
 /* Runs all checks that are possible before writing to the plan. The caller frees out's members. */
-static void prepare(struct plan *p, struct slice text, struct request_document *out,
-                    struct document_errors *errors)
+static void prepare(struct plan *p, struct slice text, const struct adoption *of,
+                    struct request_document *out, struct document_errors *errors)
 {
     struct json_doc doc = {0};
     struct bytes whole = {0};
@@ -39,8 +59,8 @@ static void prepare(struct plan *p, struct slice text, struct request_document *
     json_free(&doc);
     if (!d)
         return;
-    if (!view_stored_contract(p->v, d->name)) /* it has no author, who could state anything */
-        contract_read_stated(&d->topic, SLICE_NULL, defaults_replicas(&defaults, d->name, NULL));
+    if (of)
+        infer_stated(&d->topic, &defaults, of);
     document_compile(d, &out->schema, errors);
     document_compile_key(d, &key, errors);
     schema_unref(key);
@@ -64,15 +84,16 @@ static void apply(struct plan *p, const struct request_document *d)
     struct request by_policy = *asked;
     struct slice name = d->document->name;
     by_policy.owner_checked = false;
-    p->r = &by_policy;
+    plan_substitute_request(p, &by_policy);
     plan_topic(p, -1, d);
     struct topic_id id = p->topic_id;
     plan_quarantine(p, -1, &d->document->topic);
-    p->r = asked;
-    p->topic_id = p->out->topic_id = id;
-    p->action = action;
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(name)));
-    bytes_printf(&p->detail, ",\"policy\":\"%.*s\"", SLICE_FMT(view_adopting(p->v, name)->name));
+    plan_substitute_request(p, asked);
+    p->out->topic_id = id;
+    plan_set_topic_id(p, id);
+    plan_set_action(p, action);
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(name))));
+    plan_add_detail(p, ",\"policy\":\"%.*s\"", SLICE_FMT(view_adopting(p->v, name)->name));
     if (p->out->violations.n && p->out->code == ERR_OK)
         fail(p, name, &p->out->violations.item[0], true);
 }
@@ -101,15 +122,15 @@ static bool needs_schema(const struct document_error *e)
 }
 
 /* Applies the contract if it has a value schema, and otherwise only checks it. Returns true if
- * this decides the request. */
-static bool adopt(struct plan *p, struct slice name, struct slice text)
+ * this decides the request. `of` is NULL if the topic has a contract already. */
+static bool adopt(struct plan *p, struct slice name, struct slice text, const struct adoption *of)
 {
     struct request_document d = {0};
     struct document_errors errors = {0};
     bool complete = adoption_version(p->v, name, false) && adoption_is_allowed(p->v, name);
     bool required = !view_name_ungoverned(p->v, name);
     size_t first = 0;
-    prepare(p, text, &d, &errors);
+    prepare(p, text, of, &d, &errors);
     if (complete && !required && !errors.n)
         rehearse(p, &d, &errors);
     while (!complete && first < errors.n && needs_schema(&errors.item[first]))
@@ -148,7 +169,7 @@ static bool adopt_topic(struct plan *p, struct adoption of)
     of.rules = copy_conditions(p, of.settings->name);
     json_writer_init(&w, &text);
     adoption_write(p->v, &of, &p->arena, &w);
-    bool decided = adopt(p, of.settings->name, bytes_slice(&text));
+    bool decided = adopt(p, of.settings->name, bytes_slice(&text), &of);
     bytes_free(&text);
     return decided;
 }
@@ -187,7 +208,8 @@ bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *co
         (void)add_default_text(config, config_n, CONFIG_COMPACTION, "on");
     if (settings.retention_bytes != standard.retention_bytes)
         add_default(p, config, config_n, "retention.bytes", settings.retention_bytes);
-    if (settings.min_insync_replicas != standard.min_insync_replicas &&
+    if ((settings.min_insync_replicas != standard.min_insync_replicas ||
+         view_has_default(p->v, r->name, "min_insync_replicas")) &&
         settings.min_insync_replicas <= r->topic.replicas)
         add_default(p, config, config_n, "min.insync.replicas", settings.min_insync_replicas);
     for (size_t i = 0; i < *config_n; i++)
@@ -197,7 +219,10 @@ bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *co
     settings.config_n = *config_n;
     return adopt_topic(p, (struct adoption){.settings = &settings,
                                             .partitions = r->topic.partitions,
-                                            .replicas = r->topic.replicas});
+                                            .replicas = r->topic.replicas,
+                                            .replica_choice = r->topic.leaves_replicas
+                                                                  ? REPLICAS_LEFT
+                                                                  : REPLICAS_UNRECORDED});
 }
 
 static void adopt_key(struct plan *p, const struct view_topic *t)
@@ -213,7 +238,7 @@ static void adopt_key(struct plan *p, const struct view_topic *t)
     d.topic.key.framing = FRAMING_CONFLUENT;
     d.topic.key.schema_text = adoption_schema(p->v, key, &p->arena);
     document_write(&d, &text);
-    adopt(p, t->name, bytes_slice(&text));
+    adopt(p, t->name, bytes_slice(&text), NULL);
     bytes_free(&text);
 }
 
@@ -222,7 +247,7 @@ void adoption_at_registration(struct plan *p)
     const struct request_subject *r = p->r->subject;
     struct slice name;
     bool is_key;
-    bytes_add_str(&p->body, "\"adopted\":true}");
+    plan_add_body(p, "\"adopted\":true}");
     if (!adoption_topic_of(r->context, r->subject, &name, &is_key) ||
         !adoption_is_due(p->v, name, is_key))
         return;

@@ -12,6 +12,7 @@
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
 #include "decide/plan_waiting.h"
+#include "decide/reserved_names.h"
 #include "decide/standby/standby.h"
 #include "decide/webhooks/decide_webhook.h"
 
@@ -75,8 +76,7 @@ static void lay_policies(struct plan *p)
     for (size_t i = 0; i < p->apply->documents_n; i++)
         if (p->apply->documents[i].document->kind == DOCUMENT_POLICY)
             list[n++] = &p->apply->documents[i].document->policy;
-    p->policy = list;
-    p->policies_n = n;
+    plan_set_policies(p, list, n);
     team_policies_follow_owners(p);
 }
 
@@ -156,6 +156,7 @@ static void plan_one(struct plan *p, size_t i)
         break;
     case DOCUMENT_TOPIC:
         if (quarantine_is_named(p, (int)i, d->document->name) ||
+            reserved_name_is_in_document(p, (int)i, d->document->name) ||
             object_store_is_named(p, (int)i, d->document->name) ||
             ladder_is_named(p, (int)i, d->document->name))
             break;
@@ -163,6 +164,7 @@ static void plan_one(struct plan *p, size_t i)
         plan_quarantine(p, (int)i, &d->document->topic);
         plan_objects(p, (int)i, &d->document->topic);
         plan_ladders(p, (int)i, &d->document->topic);
+        plan_kept_records(p, (int)i, &d->document->topic);
         plan_listing(p, &d->document->topic);
         break;
     }
@@ -254,7 +256,7 @@ enum { STEPS_N = sizeof steps / sizeof *steps };
 
 static bool begin_documents(struct plan *p)
 {
-    p->action = "apply";
+    plan_set_action(p, "apply");
     if (!limits_hold(p))
         return false;
     index_documents(p);

@@ -2,7 +2,10 @@
  * answer: topic.exists 36, topic.unknown 3, topic.governed 44, name.invalid and name.collision 17,
  * partitions.invalid 37, replication.invalid and replicas.too-many 38, config.invalid 40. */
 #include "base/check.h"
+#include "base/minmax.h"
 #include "catalogue/config.h"
+#include "catalogue/kept_records.h"
+#include "catalogue/min_insync.h"
 #include "decide/access/access.h"
 #include "decide/access/plan_internal.h"
 #include "decide/assign.h"
@@ -11,9 +14,12 @@
 #include "decide/masks/plan_personal.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_keys.h"
 #include "decide/plan_steps.h"
+#include "decide/reserved_names.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/tier.h"
+#include "policy/defaults.h"
 #include "policy/delivery/quarantine.h"
 
 #include <stdio.h>
@@ -69,29 +75,24 @@ static struct view_config *read_configs(struct plan *p)
     return list;
 }
 
-/* min.insync.replicas as the request would have it. */
-static int32_t min_insync_of(const struct request *r, const struct view_config *config, int32_t now)
+/* min.insync.replicas as the request would have it. `t` is NULL for a new topic. */
+static int32_t min_insync_of(const struct request *r, const struct view_config *config,
+                             const struct view_topic *t)
 {
-    struct view_topic t;
-    config_defaults(&t);
-    if (!r->topic.replace_configs)
-        t.min_insync_replicas = now;
+    int32_t unstated = t ? min_insync_unstated(t) : 1;
     for (size_t i = 0; i < r->topic.config_n; i++) {
         if (!slice_eq_str(config[i].name, "min.insync.replicas"))
             continue;
-        if (config[i].value.p)
-            config_apply(&config[i], &t);
-        else
-            config_defaults(&t);
+        return config[i].value.p ? (int32_t)slice_to_int(config[i].value, INT32_MAX) : unstated;
     }
-    return t.min_insync_replicas;
+    return t && !r->topic.replace_configs ? t->min_insync_replicas : unstated;
 }
 
-static bool check_min_insync(struct plan *p, const struct view_config *config, int32_t now,
-                             int32_t replicas)
+static bool check_min_insync(struct plan *p, const struct view_config *config,
+                             const struct view_topic *t, int32_t replicas)
 {
-    int32_t asked = min_insync_of(p->r, config, now);
-    if (asked <= replicas || asked == now)
+    int32_t asked = min_insync_of(p->r, config, t);
+    if (asked <= replicas || (t && asked == t->min_insync_replicas))
         return true;
     outcome_set(p->out, ERR_INVALID, "config.invalid",
                 "min.insync.replicas=%d, but the topic has %d replica%s", asked, replicas,
@@ -154,6 +155,11 @@ static bool check_new_topic(struct plan *p, bool is_linked)
                         : "");
         return false;
     }
+    const char *reserved = reserved_name_reason(p, r->name);
+    if (reserved && !quarantine_returns(p->v, r->name)) {
+        outcome_set(out, ERR_DENIED, "topic.governed", "%s", reserved);
+        return false;
+    }
     if (!is_linked && !quarantine_returns(p->v, r->name) &&
         !prefix_allows_topic(p, r->name, SLICE_NULL))
         return false;
@@ -193,9 +199,9 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
                           const struct view_config *config, size_t config_n)
 {
     const struct request *r = p->r;
-    p->topic_id = topic_new_id(p, name);
+    plan_set_topic_id(p, topic_new_id(p, name));
     p->out->topic_id = p->topic_id;
-    p->policies_checked = true; /* that the name is ungoverned follows from them */
+    plan_note_policies_checked(p); /* that the name is ungoverned follows from them */
     struct row t = row_new(TABLE_TOPIC);
     t.cell[TOPIC_NAME].b = name;
     t.cell[TOPIC_ID].b = arena_copy(&p->arena, slice_of(p->topic_id.bytes, 16));
@@ -207,6 +213,8 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
     topic_put_claim(p, name);
     internal_mark_topic(p, name, t.cell[TOPIC_ID].b);
     topic_put_partitions(p, t.cell[TOPIC_ID].b, NULL, r->topic.partitions, replicas);
+    if (r->topic.leaves_replicas && replicas < DEFAULT_REPLICAS)
+        growth_record_choice(p, p->topic_id, false);
     for (size_t i = 0; i < config_n; i++)
         if (config[i].value.p)
             put_config(p, t.cell[TOPIC_ID].b, &config[i]);
@@ -222,16 +230,16 @@ static void decide_completed(struct plan *p, const struct view_topic *t,
     struct request completed;
     if (!internal_complete_request(p, t, &completed))
         return;
-    p->r = &completed;
+    plan_substitute_request(p, &completed);
     decide(p);
-    p->r = asked;
+    plan_substitute_request(p, asked);
 }
 
 static void create_topic(struct plan *p)
 {
     struct view_config *config = check_new_topic(p, false) ? read_configs(p) : NULL;
     size_t config_n = p->r->topic.config_n;
-    if (!config || !check_min_insync(p, config, 1, p->r->topic.replicas) ||
+    if (!config || !check_min_insync(p, config, NULL, p->r->topic.replicas) ||
         !tiering_check_settings(p, NULL, config) || adoption_at_creation(p, config, &config_n) ||
         !personal_allows_creation(p, p->r->name))
         return;
@@ -243,7 +251,7 @@ static void create_topic(struct plan *p)
 
 void decide_topic_create(struct plan *p)
 {
-    p->action = "topic.create";
+    plan_set_action(p, "topic.create");
     if (decide_ladder(p))
         return;
     if (view_topic_live(p->v, p->r->name))
@@ -254,7 +262,7 @@ void decide_topic_create(struct plan *p)
 
 void decide_topic_delete(struct plan *p)
 {
-    p->action = "topic.delete";
+    plan_set_action(p, "topic.delete");
     const struct view_topic *t = ungoverned(p, "writ delete topic NAME");
     if (t && consent_for_loss(p, t->name))
         outcome_set(p->out, ERR_DENIED, "topic.governed",
@@ -268,7 +276,7 @@ void decide_topic_delete(struct plan *p)
 void decide_partitions_add(struct plan *p)
 {
     const struct request *r = p->r;
-    p->action = "partitions.add";
+    plan_set_action(p, "partitions.add");
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
     if (!t || !ladder_is_not(p, t) || !link_allows_change(p, t, "partition count"))
         return;
@@ -280,12 +288,12 @@ void decide_partitions_add(struct plan *p)
         return;
     }
     int32_t replicas = partition_replicas_wanted(&t->partition[0]);
-    if (!placeable(p, t->partitions_n, replicas))
+    if (!placeable(p, t->partitions_n, replicas) || !keys_allow_partitions(p, t))
         return;
     struct row row = topic_row_of(p, t);
     facts_put(&p->facts, &row, leaf_of(t)->rev);
     topic_put_partitions(p, row.cell[TOPIC_ID].b, t, r->topic.partitions, replicas);
-    p->topic_id = t->id;
+    plan_set_topic_id(p, t->id);
     char old[16];
     snprintf(old, sizeof old, "%d", t->partitions_n);
     plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name,
@@ -335,14 +343,15 @@ static void change_config(struct plan *p, const struct view_topic *t, const stru
 static void groups_require_two(struct plan *p, const struct view_topic *t)
 {
     struct view_config config = {SLICE_LIT("min.insync.replicas"), SLICE_LIT("2")};
-    bool in_sync = t->min_insync_replicas < 2;
+    bool in_sync = t->min_insync_wanted < 2;
     for (int32_t i = 0; i < t->partitions_n; i++)
         in_sync &= t->partition[i].target_n == 0 && t->partition[i].isr_n >= GROUPS_REPLICAS;
-    p->topic_id = p->out->topic_id = t->id;
+    p->out->topic_id = t->id;
+    plan_set_topic_id(p, t->id);
     if (!in_sync)
         return;
     struct bytes fields = {0};
-    p->action = "config.set";
+    plan_set_action(p, "config.set");
     change_config(p, t, &config, &fields);
     struct row row = topic_row_of(p, t);
     facts_put(&p->facts, &row, leaf_of(t)->rev);
@@ -364,7 +373,7 @@ void decide_groups_topic(struct plan *p)
     };
     const struct view_topic *t = view_topic_live(p->v, name);
     int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
-    p->action = "topic.create";
+    plan_set_action(p, "topic.create");
     if (t) {
         groups_require_two(p, t);
         return;
@@ -443,15 +452,30 @@ static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct 
     return true;
 }
 
+/* A longer retention.ms must neither lift a quarantine's limit nor seem to. */
+static bool lifts_kept_limit(struct plan *p, const struct view_topic *t,
+                             const struct view_config *config)
+{
+    int64_t limit_ms = view_is_quarantine(t) ? view_longest_retention_ms(p->v, t) : -1;
+    int64_t wanted_ms = retention_after(p, t, config).retention_ms;
+    if (limit_ms < 0 || (wanted_ms >= 0 && wanted_ms <= max_i64(limit_ms, t->retention_ms)))
+        return false;
+    outcome_set(p->out, ERR_DENIED, "topic.governed",
+                "a Policy's retention.max or personal data limits the retention of %.*s: redrive "
+                "its records in time",
+                SLICE_FMT(t->name));
+    return true;
+}
+
 static void set_configs(struct plan *p)
 {
     const struct request *r = p->r;
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
     const struct view_config *config = t && ladder_is_not(p, t) ? read_configs(p) : NULL;
-    if (!config ||
-        !check_min_insync(p, config, t->min_insync_replicas, placing_replicas_of(p, t)) ||
+    if (!config || !check_min_insync(p, config, t, placing_replicas_of(p, t)) ||
         contradicts_link(p, t, config) || cuts_alone(p, t, config) ||
-        !compaction_may_begin(p, t, config) || !tiering_check_settings(p, t, config))
+        lifts_kept_limit(p, t, config) || !compaction_may_begin(p, t, config) ||
+        !tiering_check_settings(p, t, config))
         return;
     struct bytes fields = {0};
     struct view_config mark = compaction_mark(p, t, config);
@@ -470,8 +494,8 @@ static void set_configs(struct plan *p)
     if (fields.n) {
         struct row row = topic_row_of(p, t);
         facts_put(&p->facts, &row, leaf_of(t)->rev);
-        p->topic_id = t->id;
-        int32_t min_insync = min_insync_of(r, config, t->min_insync_replicas);
+        plan_set_topic_id(p, t->id);
+        int32_t min_insync = min_insync_of(r, config, t);
         if (min_insync != t->min_insync_replicas)
             placing_topic(p, t, min_insync, 0);
         plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name, bytes_slice(&fields));
@@ -482,7 +506,7 @@ static void set_configs(struct plan *p)
 void decide_config_set(struct plan *p)
 {
     const struct view_topic *t = view_topic_live(p->v, p->r->name);
-    p->action = "config.set";
+    plan_set_action(p, "config.set");
     if (t)
         decide_completed(p, t, set_configs);
     else
@@ -504,7 +528,7 @@ void topic_create_linked(struct plan *p)
 {
     const struct request *r = p->r;
     struct view_config *config = check_new_topic(p, true) ? read_configs(p) : NULL;
-    if (!config || !check_min_insync(p, config, 1, r->topic.replicas) ||
+    if (!config || !check_min_insync(p, config, NULL, r->topic.replicas) ||
         !tiering_check_settings(p, NULL, config))
         return;
     config[r->topic.config_n] = linked_mark(p, &(struct view_topic){0}, config);

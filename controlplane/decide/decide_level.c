@@ -7,8 +7,11 @@
 #include "decide/decisions.h"
 
 #include "base/check.h"
+#include "catalogue/kept_records.h"
 #include "catalogue/proofs/retired_keys.h"
+#include "catalogue/restore/last_backup.h"
 #include "catalogue/schemas/legacy.h"
+#include "decide/restore/restore.h"
 
 /* Nodes and commands of release 0.7.0 follow the present rules only if the row has this number. */
 enum { STORED_EDITION = 2027 };
@@ -23,9 +26,17 @@ void plan_put_upgraded(struct plan *p, int64_t upgraded_ms)
 static void put_level(struct plan *p, enum view_level level)
 {
     ASSERT(level > p->v->level && level >= VIEW_LEVEL_LIVE);
+    int64_t kept_since_ms = view_kept_since_ms(p->v);
+    if (p->v->level < VIEW_LEVEL_EIGHTH && level >= VIEW_LEVEL_EIGHTH)
+        kept_since_ms = p->r->now_ms;
     struct row row = meta_row(META_KEY_LEVEL, level, SLICE_LIT(""));
-    p->raised_to = level;
+    if (kept_since_ms > 0)
+        row.cell[META_CONTENT].b =
+            slice_str(arena_printf(&p->arena, "%lld", (long long)kept_since_ms));
+    plan_raise_level(p, level);
     facts_put_any(&p->facts, &row);
+    if (p->v->level < VIEW_LEVEL_EIGHTH && level >= VIEW_LEVEL_EIGHTH && view_has_backup(p->v))
+        backup_locations_note_unknown(p, p->v->backup_ms);
     if (p->v->upgraded_ms == INT64_MAX)
         plan_put_upgraded(p, p->r->now_ms);
 }
@@ -110,10 +121,10 @@ bool plan_needs(struct plan *p, enum feature feature)
 void decide_level(struct plan *p)
 {
     enum view_level common = highest_common_level(p->c);
-    p->action = "cluster.level";
+    plan_set_action(p, "cluster.level");
     if (p->v->level < VIEW_LEVEL_LIVE)
         migrate(p);
     else if (common > p->v->level)
         put_level(p, common);
-    bytes_printf(&p->detail, ",\"level\":%d", (int)plan_level(p));
+    plan_add_detail(p, ",\"level\":%d", (int)plan_level(p));
 }

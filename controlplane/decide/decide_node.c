@@ -1,5 +1,7 @@
 /* Members of the cluster: they register, are fenced and serve again, are drained and go. */
 #include "base/check.h"
+#include "catalogue/replica_growth.h"
+#include "decide/access/decide_node_keys.h"
 #include "decide/chosen_role.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
@@ -16,7 +18,7 @@ bool node_get(struct plan *p, int32_t id, struct row *out)
 
 void node_target(struct plan *p, int32_t id)
 {
-    p->target = slice_str(arena_printf(&p->arena, "Node/%d", id));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Node/%d", id)));
     p->node_id = id;
 }
 
@@ -162,7 +164,7 @@ static void put_listeners(struct plan *p)
 void decide_node_register(struct plan *p)
 {
     const struct view_node *n = &p->r->registration.node;
-    p->action = "node.register";
+    plan_set_action(p, "node.register");
     if (!node_ok(p, n))
         return;
     struct row r;
@@ -187,6 +189,7 @@ void decide_node_register(struct plan *p)
     r.cell[NODE_FENCED].i = is_sole(p) ? 0 : fenced + 1;
     facts_put(&p->facts, &r, found ? rev : 0);
     put_listeners(p);
+    node_keys_record(p, n);
     if (is_older_folder(p))
         history_note_lost(p, LOST_BY_REPLACEMENT, n->id);
     node_target(p, n->id);
@@ -250,7 +253,7 @@ static void put_node(struct plan *p, const struct row *r)
 void decide_node_fence(struct plan *p)
 {
     struct row r;
-    p->action = "node.fence";
+    plan_set_action(p, "node.fence");
     if (!about(p, &r) || r.cell[NODE_FENCED].i)
         return;
     r.cell[NODE_FENCED].i = 1;
@@ -265,7 +268,7 @@ void decide_node_fence(struct plan *p)
 void decide_node_unfence(struct plan *p)
 {
     struct row r;
-    p->action = "node.unfence";
+    plan_set_action(p, "node.unfence");
     if (!about(p, &r) || !is_member(p, &r) || !r.cell[NODE_FENCED].i)
         return;
     r.cell[NODE_FENCED].i = 0;
@@ -280,7 +283,7 @@ void decide_node_unfence(struct plan *p)
 void decide_node_demote(struct plan *p)
 {
     struct row r;
-    p->action = "node.demote";
+    plan_set_action(p, "node.demote");
     if (!about(p, &r))
         return;
     struct placing g;
@@ -314,6 +317,8 @@ static bool has_room(struct plan *p, int32_t node)
             const struct view_partition *x = &t->partition[k];
             const int32_t *list = x->target_n ? x->target : x->replicas;
             int32_t n = partition_replicas_wanted(x);
+            if (left >= 1 && replica_growth_may_undo(p->v, t, x))
+                continue;
             if (n > replicas && view_ids_have(list, n, node)) {
                 most = t;
                 replicas = n;
@@ -365,7 +370,7 @@ static void start_drain(struct plan *p, struct row *r, bool removing)
 void decide_node_drain(struct plan *p)
 {
     struct row r;
-    p->action = p->r->node.drain ? "node.drain" : "node.drain-end";
+    plan_set_action(p, p->r->node.drain ? "node.drain" : "node.drain-end");
     if (!plan_owner(p, -1, SLICE_NULL) || !about(p, &r))
         return;
     if (p->r->node.drain) {
@@ -392,7 +397,7 @@ void decide_node_remove(struct plan *p)
 {
     struct row r;
     /* "node.remove" is who asked for it; what the controller does last has a name of its own. */
-    p->action = p->r->node.drain ? "node.remove" : "node.gone";
+    plan_set_action(p, p->r->node.drain ? "node.remove" : "node.gone");
     if (!plan_owner(p, -1, SLICE_NULL) || !about(p, &r))
         return;
     size_t held = replicas_on(p->v, p->r->node.id);
@@ -421,14 +426,15 @@ void decide_node_remove(struct plan *p)
     r.cell[NODE_DRAINING].i = r.cell[NODE_REMOVING].i = 0;
     put_node(p, &r);
     tokens_sweep(p, p->r->node.id);
-    p->strict = true; /* nothing may come to lie on it meanwhile */
+    secrets_note_exposed(p);
+    plan_require_same_version(p); /* nothing may come to lie on it meanwhile */
 }
 
 void decide_node_role(struct plan *p)
 {
     struct row r;
     const struct request_node *n = &p->r->node;
-    p->action = "node.role";
+    plan_set_action(p, "node.role");
     if (!about(p, &r))
         return;
     if (!slice_eq_str(n->role, "voter") && !slice_eq_str(n->role, "observer")) {
@@ -474,6 +480,8 @@ void node_joins(struct plan *p, int32_t id)
         r.cell[NODE_ROLE].b = SLICE_LIT("observer"); /* else it votes again if it did before */
     if (found && slice_eq_str(r.cell[NODE_PHASE].b, PHASE_MEMBER))
         history_note_lost(p, LOST_BY_REPLACEMENT, id);
+    if (found && !slice_eq_str(r.cell[NODE_PHASE].b, PHASE_GONE))
+        secrets_note_exposed(p);
     r.cell[NODE_PHASE].b = slice_str(PHASE_JOINING);
     r.cell[NODE_INCARNATION].i = (int64_t)n->incarnation;
     r.cell[NODE_BROKER_EPOCH].i++;

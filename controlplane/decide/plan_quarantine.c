@@ -115,23 +115,24 @@ static const struct view_topic *hindered_by(struct plan *p, struct slice name)
     return view_topic_live(p->v, other.p ? other : of);
 }
 
-/* Such a name is reserved for that topic's team. */
-static void check_hindered(struct plan *p, int index, struct slice name)
+/* Such a name is reserved for that topic's team. Returns whether that is violated. */
+static bool check_hindered(struct plan *p, int index, struct slice name)
 {
     const struct view_topic *of = p->r->owner_checked ? hindered_by(p, name) : NULL;
-    if (of && of->contract && !plan_is_member(p, of->contract->team, p->r->principal))
-        plan_violation(
-            p, index, VIOLATION_OWNER_REQUIRED, "/name",
-            "the name %.*s is reserved for the quarantine of %.*s, a topic of the team %.*s",
-            SLICE_FMT(name), SLICE_FMT(of->name), SLICE_FMT(of->contract->team));
+    if (!of || !of->contract || plan_is_member(p, of->contract->team, p->r->principal))
+        return false;
+    plan_violation(p, index, VIOLATION_OWNER_REQUIRED, "/name",
+                   "the name %.*s is reserved for the quarantine of %.*s, a topic of the team %.*s",
+                   SLICE_FMT(name), SLICE_FMT(of->name), SLICE_FMT(of->contract->team));
+    return true;
 }
 
 bool quarantine_is_named(struct plan *p, int index, struct slice name)
 {
     const struct view_topic *t = view_topic_live(p->v, name);
     if (!t)
-        check_hindered(p, index, name);
-    if (!t || !view_is_quarantine(t))
+        return check_hindered(p, index, name);
+    if (!view_is_quarantine(t))
         return false;
     plan_violation(p, index, VIOLATION_QUARANTINE_TAKEN, "/name",
                    "%.*s is the quarantine of another topic and cannot have a contract",
@@ -156,7 +157,7 @@ void decide_redrive(struct plan *p)
     struct view_resolved from = view_resolve(p->v, p->r->name);
     const struct view_topic *t = from.hands_back ? from.of : view_topic_live(p->v, p->r->name);
     struct row now;
-    p->action = "redrive";
+    plan_set_action(p, "redrive");
     if (!t || !t->contract || !view_topic_live(p->v, p->r->name)) {
         outcome_set(p->out, ERR_NOT_FOUND, "topic.unknown", "there is no contract %.*s",
                     SLICE_FMT(p->r->name));
@@ -166,9 +167,9 @@ void decide_redrive(struct plan *p)
     bool found = meta_get(p->c, "redriven", &now);
     struct row row = meta_row(META_KEY_REDRIVEN, p->r->now_ms, t->name);
     facts_put(&p->facts, &row, found ? now.rev : 0);
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name)));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name))));
     if (from.hands_back) /* dead letters; topic names need no escaping */
-        bytes_printf(&p->detail, ",\"from\":\"%.*s\"", SLICE_FMT(p->r->name));
+        plan_add_detail(p, ",\"from\":\"%.*s\"", SLICE_FMT(p->r->name));
 }
 
 bool quarantine_returns(const struct view *v, struct slice name)

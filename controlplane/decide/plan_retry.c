@@ -8,6 +8,7 @@
 #include "decide/decisions.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
+#include "decide/record_counts.h"
 #include "decide/soft_delete.h"
 #include "policy/delivery/dead_letters.h"
 
@@ -116,11 +117,10 @@ static void guard_retention(struct plan *p, int index, const struct view_topic *
 {
     if (now_ms < 0 || (t->retention_ms >= 0 && now_ms >= t->retention_ms))
         return;
-    struct record_facts f = plan_records(p, t);
-    if (f.known && f.records == 0)
+    if (!plan_may_have_records(p, t))
         return;
     plan_guard(p, index, GUARD_LOSES_RECORDS, "/retention/time",
-               "a shorter retention may delete retry records of %.*s", SLICE_FMT(t->name));
+               "a shorter retention may delete retry records: %s", plan_describe_records(p, t));
     consent_ask_second(p, t, "shorten the retention of the topic");
 }
 
@@ -195,17 +195,12 @@ void plan_ladders(struct plan *p, int index, const struct contract *k)
 
 bool ladder_is_named(struct plan *p, int index, struct slice name)
 {
-    struct view_resolved named = view_resolve(p->v, name);
-    struct ladder_name l = named.parent;
-    if (!named.hands_back) { /* but the request may reserve the name */
-        const struct request_document *d =
-            ladder_name_parse(name, &l) ? plan_document(p, DOCUMENT_TOPIC, l.topic) : NULL;
-        if (!d || d->document->topic.retry.n == 0)
-            return false;
-    }
+    const struct view_topic *t = view_topic_live(p->v, name);
+    if (!t || !view_is_ladder(t))
+        return false;
     plan_violation(p, index, VIOLATION_RETRY_TAKEN, "/name",
                    "%.*s is a retry or dead-letter topic of %.*s and cannot have a contract",
-                   SLICE_FMT(name), SLICE_FMT(l.topic));
+                   SLICE_FMT(name), SLICE_FMT(t->parent.topic));
     return true;
 }
 
@@ -253,6 +248,11 @@ static struct slice creating_team(struct plan *p, const struct ladder_name *l)
     struct slice principal = has_worker ? asked->config[0].value : p->r->principal;
     struct slice named = view_retry_team(p->v, l, SLICE_NULL);
     bool is_consumer = has_worker || p->r->owner_checked || !p->v->access;
+
+    /* A node adds a retry topic for the copies of dead letters, whose team is already known. */
+    const struct view_topic *dead = view_ladder_topic(p->v, l, LADDER_DEAD);
+    if (dead && !p->r->owner_checked && leaf_of(dead)->body->retry_team.n > 0)
+        return leaf_of(dead)->body->retry_team;
     if (named.n && (!is_consumer || team_includes(p->v, named, principal) ||
                     view_group_webhook(p->v, ladder_group(l, room), l->topic)))
         return named;
@@ -291,8 +291,10 @@ static bool make(struct plan *p, const struct contract *k, const struct ladder_n
     add_field(&fields, "/partitions", SLICE_LIT("null"), number(p, "", partitions).value);
     plan_change_fields(p, "create", DOCUMENT_TOPIC, name, bytes_slice(&fields));
     bytes_free(&fields);
-    if (rung == l->rung)
-        p->topic_id = p->out->topic_id = id;
+    if (rung == l->rung) {
+        p->out->topic_id = id;
+        plan_set_topic_id(p, id);
+    }
     return true;
 }
 
@@ -403,7 +405,7 @@ static void make_dead_letters(struct plan *p)
     struct ladder_name l;
     bool is_dead = ladder_name_parse(p->r->name, &l) && l.rung == LADDER_DEAD;
     const struct view_topic *of = is_dead ? view_topic_live(p->v, l.topic) : NULL;
-    p->strict = true;
+    plan_require_same_version(p);
     if (!of || !of->contract) {
         outcome_set(p->out, ERR_INVALID, "name.invalid",
                     "%.*s is not the dead-letter topic of a topic with a contract",
@@ -413,7 +415,8 @@ static void make_dead_letters(struct plan *p)
     char group[LADDER_NAME_SIZE];
     const struct view_topic *t = view_dead_letters(p->v, l.topic, ladder_group(&l, group));
     if (t) { /* the leader of another partition was first */
-        p->topic_id = p->out->topic_id = t->id;
+        p->out->topic_id = t->id;
+        plan_set_topic_id(p, t->id);
         return;
     }
     choose_dead_name(p, &l);
@@ -421,7 +424,8 @@ static void make_dead_letters(struct plan *p)
     t = view_topic_kept(p->v, ladder_name_of(&l, LADDER_DEAD, group));
     if (t && t->kind == TOPIC_DEAD_LETTERS) {
         soft_delete_undo(p, t);
-        p->topic_id = p->out->topic_id = t->id;
+        p->out->topic_id = t->id;
+        plan_set_topic_id(p, t->id);
         return;
     }
     if (has_room(p, of->contract, 0, 1))
@@ -437,11 +441,6 @@ bool decide_ladder(struct plan *p)
         make_dead_letters(p);
         return true;
     }
-    if (p->r->topic.partitions == REQUEST_GROUP_TOPIC && named.is_offered) {
-        make_wanted(p, view_topic_live(p->v, l.topic), &l);
-        p->strict = true;
-        return true;
-    }
     if (is_restored(p) && ladder_name_parse(p->r->name, &l)) {
         const struct contract *k = view_topic_live(p->v, l.topic)->contract;
         if (has_room(p, k, 0, 1))
@@ -450,11 +449,12 @@ bool decide_ladder(struct plan *p)
     }
     if (!of || view_topic_live(p->v, p->r->name))
         return false;
-    if ((size_t)l.rung > of->contract->retry.n)
-        outcome_set(p->out, ERR_DENIED, "topic.governed", "the contract of %.*s has %zu delays",
+    if ((size_t)l.rung > of->contract->retry.n && !named.is_offered)
+        outcome_set(p->out, ERR_DENIED, "topic.governed",
+                    "the name is reserved for a retry topic of %.*s, whose contract has %zu delays",
                     SLICE_FMT(l.topic), of->contract->retry.n);
     else
         make_wanted(p, of, &l);
-    p->strict = true; /* the topics are derived from the contract */
+    plan_require_same_version(p); /* the topics are derived from the contract */
     return true;
 }

@@ -28,6 +28,11 @@ void compaction_check_contract(struct plan *p, int index, const struct contract 
  * deprecated topics that another kind of document begins to use. */
 void plan_tell_deprecations(struct plan *p, const struct document *d);
 
+/* ---- plan_kept_records.c: Guards a change that lowers the limit on a topic's quarantined records,
+ * waiting retries and dead letters. */
+/* Called for a contract of the request, and for one that a new or changed Policy covers. */
+void plan_kept_records(struct plan *p, int index, const struct contract *k);
+
 /* ---- plan_listing.c: What a change of `derived_topics` means for running consumers. Internal to
  * the module. */
 /* Called for a new, changed or unchanged contract. Only reports impacts. */
@@ -45,11 +50,6 @@ bool object_store_is_named(struct plan *p, int index, struct slice name);
 bool object_store_is_not(struct plan *p, const struct view_topic *t);
 /* Returns why a topic of this name cannot have an object store, or NULL if it can. */
 const char *object_store_obstacle(struct plan *p, struct slice topic);
-
-/* ---- plan_partitioner.c: What it means for an existing topic that `key.partitioner` is set,
- * changed or removed. */
-/* `old` is NULL for a new topic, and may have no contract. */
-void plan_partitioner(struct plan *p, const struct contract *now, const struct view_topic *old);
 
 /* ---- plan_producers.c: Changes of a contract, other than of its schemas, that affect running
  * producers. */

@@ -475,15 +475,16 @@ static bool oversees(const struct access_question *q)
             also_allows(*q, operation, ACCESS_TOPIC, SLICE_LIT("")));
 }
 
-static bool has_narrow_allow(const struct access_question *q, size_t least_bytes)
+/* NULL: there is none. */
+static const struct item *find_narrow_allow(const struct access_question *q, size_t least_bytes)
 {
     const struct part *source[SOURCES_MAX];
     for (size_t i = least_bytes > 0 && !q->bounds ? sources(q, source) : 0; i-- > 0;) {
         const struct item *it = search(source[i], q, 0);
         if (it && !it->deny && it->text.n >= least_bytes)
-            return true;
+            return it;
     }
-    return false;
+    return NULL;
 }
 
 /* ---- the decision ---- */
@@ -524,8 +525,12 @@ void access_decide(const struct access_question *question, struct access_answer 
                                   !changes_foreign_subject(&q, question->need.resource));
         *out = (struct access_answer){.allowed = allowed, .why = ACCESS_BY_TOKEN};
     }
-    if (out->allowed && internal.team.n && !internal.is_member && !internal.producer.n &&
-        !has_narrow_allow(&q, internal.entry_bytes) && !oversees(&q))
+    if (!out->allowed || !internal.team.n || internal.is_member || internal.producer.n)
+        return;
+    const struct item *narrow = find_narrow_allow(&q, internal.entry_bytes);
+    if (narrow)
+        *out = (struct access_answer){true, narrow->why, narrow->rule};
+    else if (!oversees(&q))
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
 }
 
@@ -583,6 +588,23 @@ bool access_has_cluster_acl(const struct access_question *q)
                 return true;
         }
     return false;
+}
+
+/* A Grant that covers any other type of resource also covers the cluster or its Policies. */
+void access_visit_hosts(const struct access_question *question,
+                        void (*visit)(void *arg, struct slice entry), void *arg)
+{
+    static const enum access_resource resources[] = {ACCESS_TOPIC, ACCESS_GROUP, ACCESS_CLUSTER,
+                                                     ACCESS_TRANSACTIONAL_ID, ACCESS_POLICY};
+    const struct part *source[SOURCES_MAX];
+    struct access_question q = *question;
+    for (size_t r = 0; q.rules && r < sizeof resources / sizeof *resources; r++) {
+        q.need.resource = resources[r];
+        for (size_t i = sources(&q, source); i-- > 0;)
+            for (size_t k = 0; source[i]->has_hosts && k < source[i]->n; k++)
+                for (size_t h = 0; h < source[i]->item[k].hosts_n; h++)
+                    visit(arg, source[i]->item[k].host[h]);
+    }
 }
 
 /* ---- administrators ---- */

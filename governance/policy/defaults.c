@@ -4,11 +4,11 @@
 #include "base/json_read.h"
 #include "base/json_write.h"
 #include "base/minmax.h"
+#include "policy/kept_list.h"
 #include "policy/limits.h"
 #include "policy/parse.h"
 #include "policy/partitioner.h"
 #include "policy/policy.h"
-#include "policy/record_age.h"
 
 #include <stdio.h>
 
@@ -353,13 +353,16 @@ static void collect(struct completion *c)
     if (json_type(c->doc, given) == JSON_OBJECT)
         collect_given(c, given);
     for (struct entry *e = out->item; e < out->item + out->n; e++)
-        e->use = is_omitted(c->doc, path_value(c->doc, c->node, e->path)) ? ENTRY_SUPPLIED
-                                                                          : ENTRY_STATED;
+        e->use = !is_omitted(c->doc, path_value(c->doc, c->node, e->path)) ? ENTRY_STATED
+                 : kept_value_is_undeclared(e->path, e->json)              ? ENTRY_MEANINGLESS
+                                                                           : ENTRY_SUPPLIED;
 }
 
 int32_t defaults_replicas(const struct defaults_source *source, struct slice topic,
                           const struct contract *stored)
 {
+    if (stored && source->adds_replicas && source->adds_replicas(source->arg, topic))
+        return stored->replicas;
     int32_t nodes_n = source->nodes_n;
     if (source->awaited_nodes)
         nodes_n += source->awaited_nodes(source->arg, topic);
@@ -374,13 +377,26 @@ static bool has_standard(const struct contract *c, const char *path)
     return !contract_states(c, contract_field(path)) && contract_default_entry(c, path).n == 0;
 }
 
-/* Three defaults would stop the producers of an existing topic, move its keys or give access to it.
+/* A new topic gives JSON keys one spelling. In an existing topic that would move them, so it keeps
+ * what it has. */
+static void choose_key_spelling(const struct completion *c, struct contract *now)
+{
+    const struct defaults_source *source = c->source;
+    if (contract_key_schema(now) != SCHEMA_JSON || !has_standard(now, "key.canonical"))
+        return;
+    if (c->stored)
+        now->key.canonical = c->stored->key.canonical;
+    else
+        now->key.canonical = !(source->exists && source->exists(source->arg, c->topic));
+}
+
+/* Two defaults would stop the producers of an existing topic, move its keys or give access to it.
  * Omitting the field does not keep its value, because the file would then mean something else on a
  * test node. */
 static void check_existing_topic(const struct completion *c, const struct contract *now,
                                  struct document_errors *errors)
 {
-    static const struct contract without = {.timestamp.past_ms = CONTRACT_PAST_FOREVER};
+    static const struct contract without = {0};
     const struct defaults_source *source = c->source;
     if (!c->stored &&
         !(source->precedes_upgrade && source->precedes_upgrade(source->arg, c->topic)))
@@ -393,12 +409,6 @@ static void check_existing_topic(const struct completion *c, const struct contra
                             "of them use that hash",
                             was->key.partitioner ? partitioner_name(was->key.partitioner) : "any",
                             partitioner_name(now->key.partitioner));
-    if (now->timestamp.past_ms < 0 && contract_past_ms(now) >= 0 &&
-        was->timestamp.past_ms == CONTRACT_PAST_FOREVER)
-        document_errors_add(errors, VIOLATION_FIELD_MISSING, "/timestamp/past",
-                            "the default would begin to reject records that are older "
-                            "than retention.time, such as reprocessed ones: state timestamp.past: "
-                            "forever to accept them, or a maximum age");
     if (was->access == CONTRACT_ACCESS_LISTED && has_standard(now, "access"))
         document_errors_add(errors, VIOLATION_FIELD_MISSING, "/access",
                             "the default would let the topic's team and all its logins read and "
@@ -615,6 +625,8 @@ struct document *document_parse_with_defaults(const struct json_doc *doc, uint32
         unstate_supplied(&d->topic, &c);
         note_supplied(d, &c.list);
     }
+    if (d)
+        choose_key_spelling(&c, &d->topic);
     name_origins(&c.list, &own);
     if (d)
         check_existing_topic(&c, &d->topic, &own);

@@ -175,12 +175,6 @@ static const struct field_choice dead_letters[] = {
     END_OF_CHOICES,
 };
 
-const struct field_choice field_stale_rules[] = {
-    {"serve", STALE_SERVE, true, NULL},
-    {"refuse", STALE_REFUSE, true, NULL},
-    END_OF_CHOICES,
-};
-
 const struct field_choice field_flushes[] = {
     {"sync", FLUSH_SYNC, true, "acknowledged after it is synced to disk"},
     {"replicated", FLUSH_REPLICATED, true,
@@ -346,7 +340,8 @@ static const struct field topic_fields[] = {
      .standard = "none", .later = true, .about = "How a key identifies its schema, as for values."},
     {"key.canonical", FIELD_BOOL, AT(contract, key.canonical), .standard = "false", .later = true,
      .about = "Whether HTTP routes write JSON keys in [one spelling](events.md#json-keys), as "
-              "Confluent's REST Proxy does."},
+              "Confluent's REST Proxy does. If it is omitted, a new topic with `key.format: json` "
+              "gets true, and an existing one keeps its value."},
     {"key.partitioner", FIELD_CHOICE, AT(contract, key.partitioner), .choices = partitioners,
      .standard = "murmur2", .later = true, .otherwise = "any",
      .about = "The hash that [maps a key to its "
@@ -422,13 +417,11 @@ static const struct field topic_fields[] = {
               "uncompacted. Default: 50."},
     {"timestamp.source", FIELD_CHOICE, AT(contract, timestamp.source), .choices = timestamps,
      .standard = "null", .later = true,
-     .about = "The source of record timestamps, which are used for lookups and retention. Default: "
-              "`create`."},
+     .about = "The source of record timestamps. Default: `create`."},
     {"timestamp.past", FIELD_DURATION, AT(contract, timestamp.past_ms), .least = 1000,
      .most = INT64_MAX, .standard = "null", .later = true, .may_be_forever = true,
-     .about = "Maximum age of a record's timestamp; older records are rejected. With `forever`, "
-              "records older than `retention.time` are deleted within minutes. Default: "
-              "`retention.time`, or no limit if `retention.cleanup` is `compact`."},
+     .about =
+         "Maximum age of a record's timestamp; older records are rejected. Default: `forever`."},
     {"timestamp.future", FIELD_DURATION, AT(contract, timestamp.future_ms), .least = 1000,
      .most = INT64_MAX, .standard = "1h", .later = true,
      .about = "How far a record's timestamp may be ahead of the cluster's clock; `forever` means "
@@ -448,7 +441,8 @@ static const struct field topic_fields[] = {
     {"replicas", FIELD_INT, AT(contract, replicas), .least = 1, .most = POLICY_REPLICAS_MAX,
      .standard = "3", .otherwise = "1",
      .about = "Number of nodes that hold each partition. In a cluster of fewer than three nodes, "
-              "the default is one on each."},
+              "the default is one on each, and [grows with the "
+              "cluster](../how-to/change-a-contract.md#change-the-replication-factor)."},
     {"limits.record", FIELD_SIZE, AT(contract, record_limit_bytes), .least = 1,
      .most = POLICY_RECORD_MAX_BYTES, .standard = "1MiB",
      .about =
@@ -537,12 +531,6 @@ static const struct field topic_fields[] = {
      .later = true,
      .about = "With access control, the [rights of the topic's "
               "team](../how-to/permissions.md#what-a-team-may-do)."},
-    {"stale", FIELD_CHOICE, AT(contract, stale), .choices = field_stale_rules, .standard = "null",
-     .later = true,
-     .about = "Whether records can be read while masks and permissions [may be "
-              "outdated](../how-to/"
-              "personal-data.md#refuse-reads-under-outdated-masks-and-permissions). Default: "
-              "as the Policy says, or `serve`."},
     {"deprecated.successor", FIELD_NAME, AT(contract, deprecated.successor), .least = 1,
      .most = POLICY_TOPIC_NAME_MAX, .standard = "null", .later = true,
      .about = "Marks the topic as [deprecated](../how-to/change-a-contract.md#deprecate-a-topic), "

@@ -4,8 +4,8 @@
 #include "base/codec.h"
 #include "policy/defaults.h"
 #include "policy/delivery/retry.h"
+#include "policy/kept_list.h"
 #include "policy/parse.h"
-#include "policy/record_age.h"
 #include "protovalidate/protovalidate.h"
 #include "schema/gaps.h"
 
@@ -28,7 +28,7 @@ struct circumstances {
 struct earlier_default {
     const char *path, *value;
     enum treatment (*treat)(const struct contract *c, struct slice schema);
-    const char *line;                              /* NULL: it is made from the retention */
+    const char *line;                              /* that ends a risk */
     const char *risk;                              /* NULL: the value is no risk */
     bool (*matters)(const struct circumstances *); /* NULL: the risk always exists */
     bool is_not_of_policies; /* a null in `policy_defaults` never selected this value */
@@ -96,12 +96,6 @@ static enum treatment treat_derived(const struct contract *c, struct slice schem
     return has_some ? KEEP : AT_ONCE;
 }
 
-static enum treatment treat_past(const struct contract *c, struct slice schema)
-{
-    (void)schema;
-    return contract_past_ms(c) >= 0 ? KEEP : AT_ONCE;
-}
-
 /* ---- Risks ---- */
 
 static bool has_room(const struct circumstances *x)
@@ -135,11 +129,6 @@ static bool has_partitions(const struct circumstances *x)
     return x->c->partitions > 1;
 }
 
-static bool expires(const struct circumstances *x)
-{
-    return x->c->retention.time_ms >= 0 && x->c->retention.cleanup != CLEANUP_COMPACT;
-}
-
 static const struct earlier_default rows[KEPT_VALUES_MAX] = {
     {"replicas", "1", .treat = keep, .risk = "one disk holds the only copy of a record",
      .line = "replicas: 3", .matters = has_room},
@@ -163,10 +152,6 @@ static const struct earlier_default rows[KEPT_VALUES_MAX] = {
     {"key.partitioner", "any", .treat = keep,
      .risk = "different clients can put one key into different partitions",
      .line = "key: {partitioner: murmur2}", .matters = has_partitions},
-    {"timestamp.past", "forever", .treat = treat_past,
-     .risk =
-         "a record that is older than the retention is acknowledged, and deleted within minutes",
-     .matters = expires, .is_not_of_policies = true},
     {"derived_topics", "listed", .treat = treat_derived,
      .risk = "subscriptions by pattern also get quarantined records, retries and dead letters",
      .line = "derived_topics: unlisted"},
@@ -210,34 +195,15 @@ static const struct earlier_default *row_of_entry(struct slice path, struct slic
 
 bool kept_value_is_entry(struct slice path, struct slice json)
 {
-    return row_of_entry(path, json) != NULL;
+    return row_of_entry(path, json) != NULL || kept_value_is_undeclared(path, json);
 }
 
 bool kept_value_has_ended(const struct contract *c, struct slice path, struct slice json)
 {
     const struct earlier_default *row = row_of_entry(path, json);
+    if (kept_value_is_undeclared(path, json))
+        return !contract_masks_without_show(c);
     return row != NULL && !has_value_of(row, c);
-}
-
-/* Keeps the list sorted by path, and replaces an entry of the same path. */
-static void put_entry(struct defaults *list, const char *path, const char *json, struct arena *a)
-{
-    struct defaults old = *list;
-    size_t n = 0, next = 0;
-    list->paths.item = arena_zalloc(a, old.paths.n + 1, sizeof *list->paths.item);
-    list->values.item = arena_zalloc(a, old.paths.n + 1, sizeof *list->values.item);
-    for (; next < old.paths.n && slice_cmp(old.paths.item[next], slice_str(path)) < 0; next++) {
-        list->paths.item[n] = old.paths.item[next];
-        list->values.item[n++] = old.values.item[next];
-    }
-    list->paths.item[n] = slice_str(path);
-    list->values.item[n++] = slice_str(json);
-    next += next < old.paths.n && slice_eq_str(old.paths.item[next], path);
-    for (; next < old.paths.n; next++) {
-        list->paths.item[n] = old.paths.item[next];
-        list->values.item[n++] = old.values.item[next];
-    }
-    list->paths.n = list->values.n = n;
 }
 
 /* ---- Reading a stored contract ---- */
@@ -258,17 +224,29 @@ static bool has_earlier_default(const struct parse *p, const struct contract *c,
     return f->later ? !contract_states(c, f) : has_value_of(row, c);
 }
 
+/* Without the marker, a text did not have the value `forever` that a Policy had supplied. */
+static void read_past(const struct parse *p, struct contract *c)
+{
+    c->timestamp.had_past_default = p->has_marker;
+    if (c->timestamp.past_ms < 0 && c->timestamp.source != TIMESTAMP_APPEND &&
+        slice_eq_str(contract_default_entry(c, "timestamp.past"), "\"forever\""))
+        c->timestamp.past_ms = CONTRACT_PAST_FOREVER;
+}
+
 void kept_values_read(struct parse *p, struct contract *c)
 {
+    read_past(p, c);
+    if (contract_masks_without_show(c) &&
+        !slice_eq_str(contract_default_entry(c, KEPT_MASK_PATH), "null"))
+        kept_list_put(&c->defaults, KEPT_MASK_PATH, KEPT_MASK_JSON, p->arena);
     for (const struct earlier_default *row = rows; row < rows + KEPT_VALUES_MAX; row++) {
         const struct field *f = contract_field(row->path);
-        bool is_in_tag = strcmp(row->path, "timestamp.past") == 0 && c->timestamp.past_ms >= 0;
-        if (is_in_tag || !has_earlier_default(p, c, row))
+        if (!has_earlier_default(p, c, row))
             continue;
         switch (row->treat(c, p->cut ? p->schema : c->value.schema_text)) {
         case KEEP:
             parse_set_text(p, f, c, row->value);
-            put_entry(&c->defaults, row->path, json_of(row, p->arena), p->arena);
+            kept_list_put(&c->defaults, row->path, json_of(row, p->arena), p->arena);
             break;
         case WITH_NEXT_CHANGE:
             field_set_add(&c->provisional, contract_field_index(f));
@@ -278,17 +256,6 @@ void kept_values_read(struct parse *p, struct contract *c)
             break;
         }
     }
-}
-
-static void write_line(const struct earlier_default *row, const struct contract *c,
-                       char out[KEPT_LINE_SIZE])
-{
-    char retention[TIME_TEXT_SIZE];
-    duration_text(c->retention.time_ms, retention);
-    if (row->line != NULL)
-        (void)snprintf(out, KEPT_LINE_SIZE, "%s", row->line);
-    else
-        (void)snprintf(out, KEPT_LINE_SIZE, "timestamp: {past: %s}", retention);
 }
 
 bool contract_has_provisional(const struct contract *c, const char *path)
@@ -311,7 +278,13 @@ size_t contract_kept_values(const struct contract *c, const struct schema *value
             continue;
         ASSERT(has_value_of(row, c));
         out[n] = (struct kept_value){.path = row->path, .value = row->value, .risk = row->risk};
-        write_line(row, c, out[n++].line);
+        (void)snprintf(out[n++].line, KEPT_LINE_SIZE, "%s", row->line);
     }
+    ASSERT(n < KEPT_VALUES_MAX); /* some rows have no risk */
+    if (contract_keeps_undeclared(c))
+        out[n++] = (struct kept_value){
+            KEPT_MASK_PATH, KEPT_MASK_VALUE,
+            "readers without clearance see headers that the contract does not declare",
+            "personal: {show: [value, key, attachments]}"};
     return n;
 }

@@ -7,8 +7,16 @@ int64_t contract_past_ms(const struct contract *c)
 {
     if (c->timestamp.source == TIMESTAMP_APPEND || c->timestamp.past_ms == CONTRACT_PAST_FOREVER)
         return -1;
-    bool follows_retention = c->timestamp.past_ms < 0 && c->retention.cleanup != CLEANUP_COMPACT;
-    return follows_retention ? c->retention.time_ms : c->timestamp.past_ms;
+    return c->timestamp.past_ms;
+}
+
+bool contract_rejected_as_expired(const struct contract *c, int64_t timestamp_ms, int64_t now_ms)
+{
+    if (!c->timestamp.had_past_default || c->timestamp.past_ms >= 0)
+        return false;
+    if (c->retention.cleanup == CLEANUP_COMPACT || c->retention.time_ms < 0)
+        return false;
+    return timestamp_ms >= 0 && now_ms - timestamp_ms > c->retention.time_ms;
 }
 
 int64_t contract_unfinished_ms(const struct contract *c, int64_t retention_ms, int64_t most_ms)

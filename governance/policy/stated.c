@@ -58,7 +58,7 @@ static bool has_default(const struct field *f, const struct contract *c, int32_t
 
 /* ---- The stored text: a comma before each path, and one at the end ---- */
 
-static bool text_lists(struct slice text, const char *path)
+bool stated_text_lists(struct slice text, const char *path)
 {
     char item[64];
     int n = snprintf(item, sizeof item, ",%s,", path);
@@ -72,7 +72,7 @@ void contract_read_stated(struct contract *c, struct slice text, int32_t default
     c->stated = (struct field_set){0};
     for (size_t i = 0; i < t->n; i++) {
         const struct field *f = &t->field[i];
-        if (text.n > 0 ? text_lists(text, f->path)
+        if (text.n > 0 ? stated_text_lists(text, f->path)
                        : field_is_count(slice_str(f->path)) && !has_default(f, c, default_replicas))
             field_set_add(&c->stated, i);
     }
@@ -125,6 +125,11 @@ bool contract_leaves_count(const struct contract *c, const char *path)
     return !contract_states(c, contract_field(path));
 }
 
+bool contract_has_policy_default(const struct contract *c, const char *path)
+{
+    return contract_default_entry(c, path).n > 0;
+}
+
 /* The list without its numbers of replicas, which concern only this cluster. */
 static struct defaults without_counts(struct defaults all, struct arena *a)
 {
@@ -156,6 +161,9 @@ void document_write_export(const struct document *d, struct bytes *out)
             field_is_written(f, c) && !field_is_count(slice_str(f->path)) && !has_default(f, c, 0))
             field_set_add(&written, i);
     }
+    /* In another cluster the topic is new, and would otherwise spell its JSON keys differently. */
+    if (contract_key_schema(c) == SCHEMA_JSON && !contract_has_policy_default(c, "key.canonical"))
+        field_set_add(&written, contract_field_index(contract_field("key.canonical")));
     if (c->defaults.paths.item != NULL) {
         exported.topic.defaults = without_counts(c->defaults, &arena);
         field_set_add(&written, contract_field_index(contract_field("policy_defaults")));

@@ -16,8 +16,6 @@
     X(WRITE_NOT_GRANTED, "write.not-granted",                                                      \
       "The connection's principal does not belong to a producer that is granted this topic.",      \
       "Grant the topic to a producer, or sign the record.")                                        \
-    X(ACKS_REQUIRED, "acks.required",                                                              \
-      "With acks=0, a rejection cannot be reported to the client.", "Use acks=all.")               \
     X(RECORD_TOO_LARGE, "record.too-large", "The record is larger than the contract allows.",      \
       "Send a smaller record, or raise limits.record in the contract.")                            \
     X(KEY_REQUIRED, "key.required", "The contract requires a key.", "Send a key.")                 \
@@ -27,9 +25,8 @@
     X(HEADER_MISSING, "header.missing", "A header that the contract requires is absent.",          \
       "Send the header.")                                                                          \
     X(TYPE_MISMATCH, "type.mismatch",                                                              \
-      "Reserved for a record that declares a different message type. No check gives this "         \
-      "verdict.",                                                                                  \
-      "Send it to the topic of its type.")                                                         \
+      "A redrive has found a dead letter that belongs to another topic.",                          \
+      "Redrive that topic's dead letters too.")                                                    \
     X(SCHEMA_MISSING, "schema.missing", "The record carries no schema id.",                        \
       "Use a serializer that matches the contract's framing.")                                     \
     X(SCHEMA_UNKNOWN, "schema.unknown", "No schema has this id.", "Register the schema.")          \
@@ -84,7 +81,7 @@
       "Use timestamps in milliseconds; check the clock.")                                          \
     X(TIMESTAMP_PAST, "timestamp.past",                                                            \
       "The record's timestamp is older than the contract allows.",                                 \
-      "Use timestamps in milliseconds; for old events, set timestamp.source: append.")             \
+      "Use timestamps in milliseconds; for old events, raise timestamp.past.")                     \
     X(ACCESS_DENIED, "access.denied",                                                              \
       "Access control denied a write, or a request that precedes one. Only the ledger shows this " \
       "code; the client receives Kafka's authorization error.",                                    \

@@ -13,6 +13,11 @@ struct admit_job *admit_job_new(void)
 void admit_job_again(struct admit_job *job)
 {
     mem_free(job->refusal);
+    mem_free(job->is_dropped);
+    mem_free(job->dropped);
+    job->is_dropped = NULL;
+    job->dropped = NULL;
+    job->dropped_n = 0;
     mem_free(job->signature);
     mem_free(job->id_of);
     mem_free(job->spared);
@@ -34,6 +39,11 @@ void admit_job_again(struct admit_job *job)
     buf_unref(job->kept);
     job->away = job->kept = NULL;
     job->away_set = 0;
+    for (size_t i = 0; i < job->forwards_n; i++)
+        buf_unref(job->forward[i].batch);
+    mem_free(job->forward);
+    job->forward = NULL;
+    job->forwards_n = 0;
     job->refusal = NULL;
     job->signature = NULL;
     job->id_of = NULL;
@@ -55,6 +65,7 @@ void admit_job_free(struct admit_job *job)
     if (job->view)
         view_unref(job->view);
     buf_unref(job->buf);
+    mem_free(job->writer);
     mem_free(job->stored);
     mem_free(job->seen);
     mem_free(job->repeats);

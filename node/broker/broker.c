@@ -10,6 +10,7 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/history_start.h"
 #include "broker/partitions/isr.h"
+#include "broker/partitions/kept_records.h"
 #include "broker/partitions/lead_check.h"
 #include "broker/partitions/objects/serve.h"
 #include "broker/partitions/objects/steps.h"
@@ -28,6 +29,7 @@
 #include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/superseded.h"
 #include "broker/partitions/team_storage.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/tiering.h"
@@ -43,6 +45,7 @@
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/permissions.h"
 #include "broker/sessions/quotas.h"
+#include "broker/sessions/requests.h"
 #include "broker/sessions/sessions.h"
 #include "broker/sessions/share_session.h"
 #include "broker/site.h"
@@ -72,6 +75,10 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_QUEUE_ALONE] = queues_serve_alone,
     [PEER_CALL_TEAM_STORAGE] = team_storage_serve,
     [PEER_CALL_LEAD_CHECK] = lead_check_serve,
+    [PEER_CALL_COMMITTED] = kept_records_serve_committed,
+    [PEER_CALL_COPIES] = kept_records_serve_copies,
+    [PEER_CALL_QUEUE_LIST] = queue_shard_serve_list,
+    [PEER_CALL_COMPACTION] = superseded_serve_limits,
 };
 
 /* ---- life ---- */
@@ -220,7 +227,7 @@ static void broker_check_store(struct broker *b)
 static void broker_tick(struct broker *b)
 {
     broker_budgets_step(b);
-    conn_expire_rows(b);
+    requests_expire(b);
     broker_site_step(b);
     broker_timers_fire(b);
     login_tick(b);
@@ -230,8 +237,10 @@ static void broker_tick(struct broker *b)
         store_tick(b->store, b->now_ms, &b->ops, broker_moved, b);
         waiters_tell(b);
         if (!b->config.borrowed) {
+            committed_send(b);
             start_retain(b);
             cuts_forget_deleted(b);
+            superseded_send_limits(b);
             cleaner_tick(b);
             (void)discard_expire(b);
         }
@@ -456,17 +465,27 @@ static void broker_set_time(struct broker *b, const struct event *ev, int64_t no
     }
 }
 
+/* Completes the requests whose partitions have changed, and begins those that are due. Returns
+ * whether one has begun. */
+static bool broker_serve(struct broker *b)
+{
+    bool has_begun = false;
+    for (waiters_tell(b); requests_step(b); waiters_tell(b))
+        has_begun = true;
+    return has_begun;
+}
+
 /* Items 3 to 5 of broker_step. */
 static void broker_settle(struct broker *b)
 {
-    waiters_tell(b);
+    (void)broker_serve(b);
     do {
         groups_step(b);
         do {
             fetch_look_again(b);
             waiters_tell(b);
         } while (peer_calls_step(b) || b->partitions.dirty);
-    } while (transactions_step(b) || queues_step(b));
+    } while (transactions_step(b) || queues_step(b) || broker_serve(b));
     isr_flush(b);
     history_start_step(b);
     deferred_sync_step(b);
@@ -485,8 +504,8 @@ static void broker_settle(struct broker *b)
  * 1. The time comes first, because everything reads it. The event and its waiters precede the
  *    timers, so that a request that the event completes does not time out in the same step.
  * 2. Timers and periodic work change logs, roles and ISRs, so the waiters are told again.
- * 3. Groups, fetches, peer calls, transactions and queues create work for one another. They repeat
- *    until none is left, because no event would come for it.
+ * 3. Groups, fetches, peer calls, transactions, queues and the requests that follow their responses
+ *    create work for one another. They repeat until none is left, because no event would come.
  * 4. Requests to the controller and to leaders follow, so that one carries all that the step has
  *    changed. repair_notice follows the reads, any of which can find damage.
  * 5. The flush writes the appends of the whole step together. Followers may then have them, which
@@ -502,9 +521,9 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     struct buf *noted = ev->notes ? buf_ref(ev->frame) : NULL;
     b->notes = ev->notes;
     broker_route(b, ev);
+    (void)broker_serve(b);
     b->notes = NULL;
     buf_unref(noted);
-    waiters_tell(b);
     broker_tick(b);
     broker_second(b);
     isr_sweep(b);
@@ -519,7 +538,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     b->flush_is_due = ev->more_follow;
     do
         broker_settle(b);
-    while (b->partitions.changed);
+    while (b->partitions.changed || requests_have_work(b));
     broker_check_store(b);
     b->fx = NULL;
 }

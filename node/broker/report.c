@@ -6,6 +6,7 @@
 #include "broker/partitions/discard.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
+#include "broker/partitions/forward.h"
 #include "broker/partitions/objects/steps.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/once/once_ask.h"
@@ -253,9 +254,11 @@ static void check_conn(const struct broker *b, const struct conn *c)
         /* An answer that is ready has gone out unless an earlier one is missing. */
         ASSERT(row != c->first || row->state == ROW_ACTIVE || c->closing ||
                (row->state == ROW_QUEUED && c->rest.place));
+        ASSERT(row->state != ROW_DUE && row->state != ROW_SENT);
         last = row;
         n++;
     }
+    ASSERT(!c->is_ready);
     ASSERT(n == c->pending && last == c->last);
 }
 
@@ -290,7 +293,7 @@ static void check_partition(const struct broker *b, const struct partition *p)
                ((part->state == PART_QUARANTINING || part->state == PART_ASKING) &&
                 part == p->admission.first));
         ASSERT((part->state == PART_QUARANTINING) ==
-               (part->away && peer_call_is_pending(part->away)));
+               ((part->away && peer_call_is_pending(part->away)) || forward_is_pausing(part)));
         ASSERT((part->state == PART_ASKING) ==
                (once_ask_waits(part) || object_claim_is_pending(part)));
         ASSERT((part->state == PART_JUDGING) ==

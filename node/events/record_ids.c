@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/field_path.h"
 #include "base/mem.h"
+#include "base/text_encoding.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/schemas/subjects.h"
 #include "events/id_forms.h"
@@ -13,6 +14,7 @@
 #include "policy/masks/personal.h"
 #include "policy/masks/pseudonym.h"
 #include "policy/trace/correlation.h"
+#include "policy/trace/id_headers.h"
 #include "policy/trace/trace_id.h"
 #include "schema/field_path.h"
 
@@ -443,7 +445,7 @@ static void add_at(struct record_ids *x, const struct indexed_part *part, struct
 /* A byte order mark makes JSON invalid, but the rejection must still be found. */
 static bool parse_json(struct record_ids *x, struct slice text)
 {
-    (void)slice_take(&text, "\xEF\xBB\xBF");
+    (void)text_take_mark(&text);
     return text.n && json_parse(&x->doc, text, &values_limits, NULL) == 0;
 }
 

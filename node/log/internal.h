@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/map.h"
+#include "log/arrivals.h"
 #include "log/batch.h"
 #include "log/batch_reader.h"
 #include "log/commit.h"
@@ -102,11 +103,11 @@ struct log_gone {
 /* What overdue.c has found out under the present settings. */
 struct log_overdue {
     uint32_t generation; /* of the plog */
-    bool timed;          /* first_ms is the time of the record at `first` */
-    int64_t offset;      /* retention asks for this log start */
-    uint64_t segment;    /* handle and position of the last look by size */
-    uint64_t position;
-    int64_t first, first_ms, again_ms;
+    uint32_t position;   /* of the last look by size, in the segment with this handle */
+    uint64_t segment;
+    int64_t offset;              /* retention asks for this log start */
+    int64_t first_end, first_ms; /* the record before first_end has this time; 0: none is known */
+    int64_t again_ms;
 };
 
 struct plog {
@@ -120,6 +121,7 @@ struct plog {
     int64_t start_wanted; /* what has been asked for */
     int64_t start_packed; /* what the group under way holds */
     struct log_overdue overdue;
+    struct arrivals arrivals;
     int64_t aged[LOG_AGES_N]; /* end offsets at least so many LOG_AGE_STEP_MS ago */
     int64_t hole_start;       /* the log start for which a hole was last considered */
     uint64_t hole_serial;     /* of the entry with a hole that is not synced yet; 0: none */
@@ -130,14 +132,14 @@ struct plog {
     uint32_t touched_at;    /* its place in commits.touched, while a group is packed */
     uint64_t touched_lsn;   /* the end of the last group with one of its records */
     uint64_t strict_lsn;    /* ... and with one whose sync cannot be deferred */
-    int32_t unsynced_epoch; /* plog_epoch_is_unsynced; 0: none */
     int64_t durable_offset; /* synced in the journal; valid until touched_lsn is synced */
     struct log_mark end, synced, written, stable; /* `synced` includes deferred batches */
     uint32_t generation; /* rises with each truncation, so that no file name comes twice */
     uint32_t generation_packed, generation_durable;
-    uint32_t rewinds;      /* see struct plog_segments */
-    uint32_t holds;        /* rows, entries and the group under way that point here */
-    struct log_gone *gone; /* owned; in order of cut */
+    uint32_t rewinds;       /* see struct plog_segments */
+    uint32_t holds;         /* rows, entries and the group under way that point here */
+    int32_t unsynced_epoch; /* plog_epoch_is_unsynced; 0: none */
+    struct log_gone *gone;  /* owned; in order of cut */
     uint32_t gone_n, gone_cap;
     /* Owned: segments that compaction took, until the journal has it; so many are in its group. */
     struct log_gone *replaced;
@@ -169,6 +171,7 @@ struct plog {
     bool deleted;     /* gone for the caller */
     bool delete_packed;
     bool files_removed;
+    bool defers_expiry;
     struct log_row *row_first, *row_last; /* segment writes under way, in order */
     struct log_row *row_pack;             /* of the group being packed */
     /* A run under way (large.c): entries from this serial on wait for it, up to the other they are
@@ -495,6 +498,13 @@ void log_row_issue(const struct log_row *r, struct disk_ops *ops);
 bool log_row_is_void(const struct log_row *r);
 void log_store_fail(struct store *s, const char *what, int status);
 extern const uint8_t log_zeros[16384]; /* to fill up with */
+
+/* ---- arrival.c ---- */
+/* For a producer's batch that is about to be appended. */
+void log_arrival_note(struct store *s, struct plog *p, const struct log_batch *b, int64_t time_ms);
+void log_arrivals_tick(struct store *s, struct plog *p, int64_t time_ms, bool thins);
+void log_arrivals_replay(struct arrivals *a, struct slice inline_bytes); /* of a WATERMARK record */
+int64_t log_arrived_since(const struct plog *p, int64_t time_ms); /* an offset, or INT64_MAX */
 
 /* ---- plog.c: the books of one partition, and where to find it ---- */
 struct plog *log_plog_new(struct store *s, const struct plog_id *id, uint32_t no);

@@ -39,7 +39,7 @@ KEY("join-token-file", join_token_file, TEXT, "", 0, 1000, "/run/secrets/join-to
     "File whose first line is the join token. It is read only at the first start.")                \
 KEY("admin-token-file", admin_token_file, TEXT, "", 0, 1000, "/run/secrets/admin-token",           \
     "File with the admin token for a cluster that this node creates: 32 random bytes in "          \
-    "base64url. An existing cluster keeps its token. Empty: a token is generated.")                \
+    "base64url. An existing cluster keeps its token. Empty: only the nodes have tokens.")          \
 KEY("new-cluster", new_cluster, BOOL, "off", 0, 0, NULL,                                          \
     "Allows a node with an id above 1 to start a new cluster from an empty data directory. "       \
     "Otherwise such a node refuses to start, because its disk may be unmounted or lost. Pass "     \
@@ -65,11 +65,12 @@ KEY("cluster-nodes", cluster_nodes, LIST, "", 0, 16000, "writ-1,writ-2,writ-3", 
     "is found by its host name, and gives the defaults of node and advertise-host.")               \
 KEY("cluster-secret-file", cluster_secret_file, TEXT, "", 0, 1000, "/run/secrets/cluster-secret",  \
     "File with a random secret of at least 32 characters, the same on all nodes. Whoever has "     \
-    "it can join the cluster and obtain the admin token. Changes take effect immediately.")        \
+    "it can join the cluster and so become root. Changes take effect immediately.")        \
 KEY("form-cluster", form_cluster, TEXT, "on", 1, 15, NULL,                                         \
-    "off: the named nodes never form a new cluster, even if all are empty; cluster-id has "        \
-    "this effect too. restore: a new cluster keeps clients out until writ restore has "            \
-    "finished. standby: a new cluster is the standby of another.")                                 \
+    "on: the named nodes form a cluster once, and record that outside their data directories. "    \
+    "off: they never form one; cluster-id has this effect too. restore: they form one whenever "   \
+    "all are empty, and it keeps clients out until writ restore has finished. standby: like "      \
+    "on, but the cluster is the standby of another.")                                              \
 KEY("initial-voters", initial_voters, NUMBER, "3", 1, 7, NULL,                                     \
     "How many of the first named nodes are voters of a new cluster: 1, 3, 5 or 7. With fewer "     \
     "names, the largest odd number of them.")                                                      \
@@ -274,14 +275,15 @@ KEY("group-max-members", group_max_members, NUMBER, "10000", 1, 1000000, NULL,  
     "Maximum number of members in a group; additional members are rejected.")                      \
 KEY("group-memory", group_memory_bytes, SIZE, "64MiB", MIB(1), GIB(64), NULL,                      \
     "Memory limit for the groups of one partition of __consumer_offsets. When it is reached, "     \
-    "the largest holder can create no more. Transactional IDs and queues have as much again.")     \
+    "the largest holder's oldest idle groups expire. Transactional IDs and queues have as much "   \
+    "again.")                                                                                      \
 KEY("group-lag-interval", group_lag_ms, DURATION, "5s", 0, SECONDS(3600), NULL,                    \
     "How often a node measures the lag of the groups it coordinates, for metrics. 0: never.")      \
 KEY("client-telemetry-interval", client_telemetry_ms, DURATION, "30s", 0, SECONDS(300), NULL,      \
     "How often Kafka clients push their metrics (KIP-714), for writ flows. 0: never.")             \
 KEY("offsets-retention", offsets_retention_ms, DURATION, "7d", SECONDS(1), DAYS(36500), NULL,      \
-    "How long committed offsets are kept after a group loses its last member or stops reading "    \
-    "their topic.")                                                                                \
+    "How much longer than their topic's retention unused offsets are kept. A group that has "      \
+    "been unused for this time raises no lag alarms.")                                             \
 KEY("transaction-max-timeout", transaction_max_timeout_ms, DURATION, "15m", 1000, DAYS(7), NULL,   \
     "Maximum transaction timeout that a producer may request. An open transaction blocks "         \
     "read_committed consumers of its partitions.")                                                 \

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "cli/terminal.h"
 #include "identity/cluster_file.h"
+#include "identity/secret_file.h"
 #include "main/conf.h"
 #include "main/init_addresses.h"
 #include "main/production/production.h"
@@ -47,11 +48,12 @@ static const char help[] =
     "                listeners): 1@10.0.0.1:9292,2@10.0.0.2:9292,3@10.0.0.3:9292. It configures\n"
     "                no TLS or logins, so it needs --open unless these are loopback addresses\n"
     "  --token-file  the admin token to use, taken from an earlier cluster (writ\n"
-    "                restore --token-out); by default the cluster generates one\n"
+    "                restore --token-out); by default a new one is generated\n"
     "  --out         the output directory; it is created if it does not exist\n\n"
     "Without the production profile, DIR/node-ID.conf is a node's commented configuration, and\n"
     "DIR/node-ID.bundle holds the cluster's id and certificate authority, the node's certificate\n"
-    "and keys, and the list of voters.\n"
+    "and keys, and the list of voters. DIR/admin.token has the generated admin token, of which\n"
+    "the nodes store only a digest.\n"
     "A bundle is a secret. Copy each bundle only to its node, start the node with\n"
     "  writ serve --config node-ID.conf --data DIR --bundle node-ID.bundle\n"
     "and then delete the bundle; the node has copied it into its data directory. Never use a "
@@ -62,7 +64,7 @@ static const char help[] =
     "instead of starting a new cluster.\n";
 
 /* What a configuration is written from. */
-struct wish {
+struct init_options {
     char host[LINK_VOTERS_MAX][HOST_MAX]; /* as it stands in an address: [::1] */
     size_t hosts_n;                       /* 0: --voters says it, and little is written */
     char data[TEXT_MAX], governance[16], out[TEXT_MAX];
@@ -100,8 +102,8 @@ static void put_first_lines(struct bytes *out, const struct link_bundle *b,
 }
 
 /* All that the node needs, with what it means. */
-static void put_all_lines(struct bytes *out, const struct link_bundle *b, const struct wish *w,
-                          size_t i)
+static void put_all_lines(struct bytes *out, const struct link_bundle *b,
+                          const struct init_options *w, size_t i)
 {
     static const struct {
         const char *key;
@@ -140,7 +142,7 @@ static void put_all_lines(struct bytes *out, const struct link_bundle *b, const 
 }
 
 static int write_conf(int dir_fd, const struct link_bundle *b, const struct link_voter *self,
-                      const struct wish *w, size_t i, struct err *err)
+                      const struct init_options *w, size_t i, struct err *err)
 {
     char name[64];
     struct bytes text = {0};
@@ -158,29 +160,43 @@ static int write_conf(int dir_fd, const struct link_bundle *b, const struct link
     return rc;
 }
 
-/* The token of an earlier cluster: the secret that the first voters share is made of it. */
-static int take_token(const char *path, struct link_bundle *b, size_t n, struct err *err)
+static int read_token(const char *path, uint8_t secret[32], struct err *err)
 {
     char text[128] = "";
-    uint8_t secret[sizeof b->secret];
     size_t got = 0;
-    FILE *f = fopen(path, "r");
-    if (!f)
-        return err_set(err, ERR_IO, "%s: %s", path, strerror(errno));
-    bool read = fgets(text, sizeof text, f) != NULL;
-    fclose(f);
-    text[strcspn(text, "\r\n")] = 0;
-    if (!read || !base64url_get(slice_str(text), secret, sizeof secret, &got) ||
-        got != sizeof secret)
-        return err_set(err, ERR_INVALID, "%s does not contain a Writ cluster token", path);
-    for (size_t i = 0; i < n; i++)
-        memcpy(b[i].secret, secret, sizeof secret);
-    sodium_memzero(secret, sizeof secret);
+    int rc = secret_file_line(path, text, sizeof text, err);
+    if (rc == 0 && (!base64url_get(slice_str(text), secret, 32, &got) || got != 32))
+        rc = err_set(err, ERR_INVALID, "%s does not contain a Writ cluster token", path);
     sodium_memzero(text, sizeof text);
-    return 0;
+    return rc;
 }
 
-static int make(const struct link_voter *voter, size_t n, const struct wish *w, struct err *err)
+/* The admin token is that of an earlier cluster, or a new one. The bundles get only its digest. */
+static int choose_token(const char *path, uint8_t secret[32], struct link_bundle *b, size_t n,
+                        struct err *err)
+{
+    int rc = 0;
+    if (path)
+        rc = read_token(path, secret, err);
+    else
+        randombytes_buf(secret, 32);
+    for (size_t i = 0; i < n && rc == 0; i++)
+        link_bundle_set_admin(&b[i], secret);
+    return rc;
+}
+
+static int write_token(int dir_fd, const uint8_t secret[32], struct err *err)
+{
+    char line[LINK_TOKEN_TEXT_SIZE];
+    link_token_text(secret, line);
+    line[sizeof line - 1] = '\n';
+    int rc = small_file_store(dir_fd, ADMIN_TOKEN_FILE, 0600, slice_of(line, sizeof line), err);
+    sodium_memzero(line, sizeof line);
+    return rc;
+}
+
+static int make(const struct link_voter *voter, size_t n, const struct init_options *w,
+                struct err *err)
 {
     const char *out = w->out;
     if (mkdir(out, 0700) < 0 && errno != EEXIST)
@@ -189,9 +205,10 @@ static int make(const struct link_voter *voter, size_t n, const struct wish *w, 
     if (dir_fd < 0)
         return err_set(err, ERR_IO, "%s cannot be opened: %s", out, strerror(errno));
     struct link_bundle *b = mem_zalloc(n, sizeof *b);
+    uint8_t secret[32];
     int rc = link_bundles_make(voter, n, b, err);
-    if (!rc && w->token_file)
-        rc = take_token(w->token_file, b, n, err);
+    if (!rc)
+        rc = choose_token(w->token_file, secret, b, n, err);
     for (size_t i = 0; i < n; i++) {
         b[i].await_restore = w->restore;
         b[i].is_standby = w->standby;
@@ -200,6 +217,9 @@ static int make(const struct link_voter *voter, size_t n, const struct wish *w, 
         rc = write_bundle(dir_fd, &b[i], err);
     for (size_t i = 0; i < n && !rc; i++)
         rc = write_conf(dir_fd, &b[i], &voter[i], w, i, err);
+    if (!rc && !w->token_file)
+        rc = write_token(dir_fd, secret, err);
+    sodium_memzero(secret, sizeof secret);
     for (size_t i = 0; i < n && !rc; i++)
         printf("%s/node-%d.bundle\n", out, b[i].identity.node_id);
     if (!rc && fflush(stdout) == 0 && !w->hosts_n)
@@ -255,7 +275,7 @@ static bool known(int argc, char **argv)
     return true;
 }
 
-/* ---- what is wished ---- */
+/* ---- The options ---- */
 
 /* It stands in quotes in the configuration. */
 static bool is_folder(const char *text)
@@ -288,7 +308,7 @@ static bool ask(const char *question, const char *fallback, char *out, size_t ca
     return true;
 }
 
-static bool ask_host(struct wish *w, size_t i, size_t n)
+static bool ask_host(struct init_options *w, size_t i, size_t n)
 {
     char question[64], text[HOST_MAX];
     struct err err;
@@ -303,8 +323,8 @@ static bool ask_host(struct wish *w, size_t i, size_t n)
     return false;
 }
 
-/* The wish by questions; false: it was broken off. */
-static bool converse(struct wish *w)
+/* Asks for the options. Returns false if the user cancels. */
+static bool converse(struct init_options *w)
 {
     char text[16] = "";
     size_t n = 0;
@@ -335,7 +355,7 @@ static bool converse(struct wish *w)
 
 /* ---- the command ---- */
 
-static void tell_next(const struct wish *w)
+static void tell_next(const struct init_options *w)
 {
     fprintf(stderr, "\nOn each machine, from %s:\n", w->out);
     for (size_t i = 0; i < w->hosts_n; i++)
@@ -350,7 +370,7 @@ static void tell_next(const struct wish *w)
 }
 
 /* Voters from the hosts, or from --voters. */
-static int take_voters(const struct wish *w, const char *voters, struct link_voter *voter,
+static int take_voters(const struct init_options *w, const char *voters, struct link_voter *voter,
                        size_t *n, struct err *err)
 {
     struct bytes text = {0};
@@ -368,7 +388,7 @@ static int refuse(const struct err *err, int status)
 }
 
 /* What the flags say; 0, or the exit status after a message. */
-static int take_flags(int argc, char **argv, struct wish *w, const char **voters,
+static int take_flags(int argc, char **argv, struct init_options *w, const char **voters,
                       const char **hosts)
 {
     const char *out = flag(argc, argv, "--out"), *data = flag(argc, argv, "--data");
@@ -407,7 +427,7 @@ static bool are_on_loopback(const struct link_voter *voter, size_t n)
 }
 
 /* Passes on the flags, or the answers that were given in their place. */
-static int run_production(const struct wish *w)
+static int run_production(const struct init_options *w)
 {
     struct bytes hosts = {0};
     for (size_t i = 0; i < w->hosts_n; i++)
@@ -440,7 +460,7 @@ static const char *production_flag(int argc, char **argv)
 int init_run(int argc, char **argv)
 {
     struct link_voter voter[LINK_VOTERS_MAX];
-    struct wish w = {.hosts_n = 0};
+    struct init_options w = {.hosts_n = 0};
     const char *voters, *hosts, *of_production = production_flag(argc, argv);
     struct err err;
     size_t n;

@@ -381,7 +381,7 @@ static int start_runtime(struct node *n, struct err *err)
                    .transaction_timeout_max_ms = (int32_t)c->transaction_max_timeout_ms,
                    .login_session_ms = c->login_lifetime_ms,
                    .tokens = {.check = n->oidc ? issuer_check : NULL, .arg = n->oidc},
-                   .tier = conf_tier(c),
+                   .tier = start_tier_config(n),
                    .seed = seed[0]},
         .tier_store = *c->tier_store ? &tier_store : NULL,
         .store = store_config_of(c, seed[1]),
@@ -428,6 +428,7 @@ static int start_control(struct node *n, struct err *err)
         .data = n->folder.path,
         .dir_fd = n->folder.dir_fd,
         .bundle = n->bundle,
+        .admin_token_file = c->admin_token_file,
         .logs = n->logs,
         .peers = n->peers,
         .peer_listen = listen,
@@ -556,6 +557,7 @@ int node_run_data(struct node *n, struct err *err)
     int rc = check_cluster(n, n->first_view, err);
     if (rc)
         return rc;
+    start_tier_run(n);
     runtime_set_broker_epoch(n->runtime, n->broker_epoch);
     rc = runtime_run(n->runtime, n->first_view, err);
     if (rc)
@@ -589,6 +591,7 @@ static int start_admin(struct node *n, struct err *err)
         .listen = doors_admin_is_plain(n) ? n->config.admin_listen : NULL,
         .trusted_proxies = n->config.trusted_proxies,
         .folder = &n->folder,
+        .admin_sha256 = n->bundle->admin_sha256,
         .ca_cert_pem = n->bundle->identity.ca_cert_pem,
         .cert_pem = n->bundle->identity.cert_pem,
         .runtime = n->runtime,

@@ -159,9 +159,9 @@ def ended_webhook(c, i):
     c.call("DELETE", f"/v1/webhooks/partner-{i}")
 
 
-@operation(100 * DAYS, commands="group reset", kept_years=7 / DAYS, most=256)
+@operation(100 * DAYS, commands="group reset", kept_years=14 / DAYS, most=256)
 def one_off_group(c, i):
-    """It is abandoned, and expires after `offsets-retention`."""
+    """It is abandoned, and expires after its topic's retention and `offsets-retention`."""
     c.kafka(lambda admin: admin.alter_consumer_group_offsets([ConsumerGroupTopicPartitions(f"age-notebook-{i}", [TopicPartition(LOG, 0, 0)])]))
 
 
@@ -173,7 +173,7 @@ def group_with_settings(c, i):
 
 
 def await_erasures(c):
-    wait(lambda: not c.call("GET", "/v1/erasures?state=pending&limit=1")["items"], PATIENCE_S)
+    wait(lambda: all(e["state"] == "awaiting-backups" for e in c.call("GET", "/v1/erasures?state=pending&limit=1000")["items"]), PATIENCE_S)
 
 
 @operation(200 * DAYS, "ERASURE ERASURE_PACK ERASURE_NODE", "erase", least=32, most=256, at_once=1, finish=await_erasures, is_scaled=False,

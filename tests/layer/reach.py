@@ -22,7 +22,7 @@ import compiled
 import system_files
 
 RUNS_SUITE = {"quick": "tests/run", "gate": ".ci/run", "soak": ".ci/soak"}
-ENTRY_POINTS = (".ci/run", ".ci/release-steps", ".ci/soak")
+ENTRY_POINTS = (".ci/run", ".ci/release.toml", ".ci/release-tests", ".ci/soak")
 FOUND_IN_PATH = ("tests/clients/suites/sarama/docker",)  # a client's own tests run it by its name
 NOT_TESTS = {"bench", "corpus", "node_modules", "target", "__pycache__"}
 
@@ -43,6 +43,8 @@ def files(root):
 def code(path):
     """A file's text without comment lines and docstrings: to mention a script is not to run it."""
     text = path.read_text(errors="replace")
+    if path.suffix == ".toml":  # its triple quotes enclose commands
+        return re.sub(r"(?m)^\s*#.*", "", text)
     return re.sub(r'^\s*#.*|^\s*"""[\s\S]*?"""', "", text, flags=re.MULTILINE)
 
 

@@ -87,7 +87,7 @@ ROOMS = {
     "kafkaclient": ("node", False, ["base", "os", "httpclient", "apiclient", "wire", "group"]),
     "backup": ("node", False, ["base", "bodies", "schema", "sign", "policy", "audit", "httpclient", "cli", "wire", "kafkaclient",
                                "txn", "group", "queue", "catalogue", "decide", "os", "apiclient", "documents", "s3", "events",
-                               "admit", "attachments", "tier", "tierstore"]),
+                               "admit", "attachments", "log", "tier", "tierstore"]),
     "commands": ("node", False, ["base", "bodies", "schema", "sign", "policy", "catalogue", "cli", "wire", "events", "kafkaclient", "os", "apiclient",
                                  "documents", "csv"]),
     "surveyor": ("node", False, ["base", "schema", "sasl", "os", "httpclient", "apiclient", "cli", "survey", "wire", "mirror", "kafkaclient", "backup"]),
@@ -130,7 +130,7 @@ def module_of(path: str) -> str:
 
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).
-MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/outage.h", "catalogue/development.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/groups/view_groups.h", "catalogue/history/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/replies/relations.h", "catalogue/restore/view_hold.h", "catalogue/history/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/principal_teams.h", "catalogue/access/team_quotas.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
+MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/outage.h", "catalogue/kept_records.h", "catalogue/retention.h", "catalogue/development.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/groups/view_groups.h", "catalogue/history/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/restore/backup_locations.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/replies/relations.h", "catalogue/restore/view_hold.h", "catalogue/history/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/principal_teams.h", "catalogue/access/team_quotas.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
 MEETING_ROOMS = {"admit", "broker", "kafka"}
 
 # The parts of node/broker, each a subdirectory with a field of its name in struct broker, and the headers of other
@@ -144,7 +144,7 @@ BROKER_PARTS = {
     # A queue reads the log of a partition that this node leads.
     "queues": ["partitions/partition.h", "partitions/queue_hooks.h", "partitions/record_time.h", "partitions/repair/repair.h",
                "partitions/repair/repair_peer.h", "partitions/retry_delay.h", "partitions/transactions/stable.h", "partitions/tier/read.h",
-               "partitions/visible.h",
+               "partitions/visible.h", "partitions/team_storage.h",
                "partitions/unfinished.h"],
 }
 
@@ -162,7 +162,9 @@ PURE_CALLS = r"""
 ROOM_CALLS = {
     # mem.h and check.h are the doors to the heap and to the end of the process; a decimal is printed
     # and read by the C library in the "C" locale that no room changes.
-    "base": r"malloc calloc realloc free madvise abort write __errno_location",
+    # Base64, SipHash, iconv and the parsing of addresses are functions of their arguments.
+    "base": r"""malloc calloc realloc free madvise abort write __errno_location inet_pton inet_aton
+        sodium_base64_encoded_len sodium_bin2base64 sodium_base642bin crypto_shorthash_siphash24 iconv iconv_open iconv_close""",
     # Byte functions of libraries: no I/O, no state but what the caller holds.
     "json": r"pcre2_\w+_8 __u?(mod|div)ti3 __umodti3",
     # RE2's cache changes no result (cel/regex.h). The rest converts doubles and divides 128 bits.
@@ -194,7 +196,7 @@ ROOM_CALLS = {
     "events": r"crypto_\w+ SHA256 EVP_(MD_CTX_|Digest|sha256)\w*",
     "formation": r"crypto_\w+ sodium_memzero",
     "webhook": r"crypto_\w+ EVP_MAC_\w+",
-    "tier": r"SHA256",
+    "tier": r"SHA256 EVP_\w+",
     "broker": r"SHA256\w* EVP_\w+",
 }
 
@@ -211,21 +213,42 @@ LONG_FILES: dict[str, int] = {}
 CYCLES: dict[str, int] = {}
 
 # How often a file of tests/system imports one that has cases. Only falls: shared code belongs in tests/system/support.
-TEST_FILE_IMPORTS = 211
+TEST_FILE_IMPORTS = 163
 
 # What controlplane/bodies replaces. The numbers only fall: whoever removes some lowers them.
-UNTYPED_BODIES = {"uses of cJSON": 1100, "hand-written schemas": 189}
+UNTYPED_BODIES = {"uses of cJSON": 1099, "hand-written schemas": 189}
 
 # Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
-# Plans and the two routes that explain permissions describe clearance, but return no part of a record.
+# Plans and the reports about permissions describe clearance, but return no part of a record.
 SINGLE_RULES = [
     (r"\b(view_is_cleared|view_is_cleared_api|view_team_is_cleared|view_decide_clearance|access_decide_clearance)\(",
      ("governance/access/", "controlplane/catalogue/access/disclosure.c", "controlplane/catalogue/masks/view_personal.",
-      "controlplane/decide/", "controlplane/api/access/permissions.c", "controlplane/api/masks/personal.c"),
+      "controlplane/decide/", "controlplane/catalogue/access/accessors.c", "controlplane/api/access/explanation.c",
+      "controlplane/api/masks/personal.c"),
      "ask view_disclose instead"),
-    (r"[=!]= STALE_REFUSE", ("governance/policy/", "controlplane/catalogue/access/disclosure.c"), "ask view_disclose instead"),
     (r"\b(plog_truncate|plog_reset)\(", ("node/log/", "node/broker/partitions/cut.c"), "use broker/partitions/cut.h"),
     (r"\brebuild_(before_truncation|truncated|reset)\(", ("node/broker/partitions/rebuild.", "node/broker/partitions/cut.c"),
      "use broker/partitions/cut.h"),
+    (r'(?i)\\xef\\xbb|\\xff\\xfe|\\xfe\\xff|== 0xfeff\b|\biconv(_open)?\(|\[0\] == 0xf[ef] && \S+\[1\] == 0xf[ef]',
+     ("governance/base/text_encoding.c",), "use base/text_encoding.h"),
+    # These read what may be binary, what the system or Writ itself wrote, or what they decode themselves.
+    (r"\bfile_read\(",
+     ("controlplane/os/", "controlplane/apiclient/client_pins.c", "controlplane/cli/applications/", "controlplane/cli/contexts/context_add.c",
+      "controlplane/cli/erasure/erase.c", "controlplane/cli/explain.c", "controlplane/cli/records/prove.c", "controlplane/cli/sign.c",
+      "controlplane/documents/bundle_protobuf.c", "node/commands/backup/erasing.c", "node/commands/backup/secrets.c",
+      "node/commands/survey/out_directory.c", "node/commands/survey/settings.c", "node/identity/secret_file.c", "node/main/dev/"),
+     "read a user's text with file_read_text"),
     (r'"~[01]"', ("governance/base/field_path.",), "use base/field_path.h"),
+    # The libraries in governance/clients are built without the rest of Writ.
+    (r"\bsodium_(bin2base64|base642bin)\(|\bEVP_(En|De)code(Block|Update)\(|xyz0123456789(\+/|-_)\"",
+     ("governance/base/base64.c", "governance/clients/"), "use the base64 functions of base/codec.h"),
+    (r"0x736f6d65|\bcrypto_shorthash(_siphash24)?\(", ("governance/base/map.c",), "use hash_bytes"),
+    (r"\bstrptime\(|\[10\] [=!]= '[Tt]'|\[4\] [=!]= '-'[^;]*\[7\] [=!]= '-'|\[2\] [=!]= ':'[^;]*\[5\] [=!]= ':'|% 400\b",
+     ("governance/base/rfc3339.c", "governance/base/quantity.c", "governance/clients/"), "use base/rfc3339.h"),
+    (r"\b(inet_(pton|aton|addr)|uv_inet_pton)\(|(strstr|memmem)\([^;]*\"::\"", ("governance/base/ip.c",), "use base/ip.h"),
+    (r"%%%02[Xx]|== '%'[^;]*\b(hex_digit|json_hex4|isxdigit)\(|\bcurl_easy_(un)?escape\b", ("governance/base/percent.c",),
+     "use base/percent.h"),
+    # uri_secrets.c finds URLs in any text. The name of a Kafka listener, as in SASL_SSL://host, is no scheme.
+    (r'"://"\) \+ 3|\w = strstr\([^;]*"://"\)[,;]|SLICE_LIT\("://"\)|slice_take\([^;]*"://"\)|"[:\]]?/\?#?"\)',
+     ("governance/base/uri_secrets.c", "node/commands/survey/brokers.c"), "use base/uri_parts.h"),
 ]

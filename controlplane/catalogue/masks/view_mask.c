@@ -7,6 +7,8 @@
 #include "catalogue/schemas/subject.h"
 #include "catalogue/schemas/subjects.h"
 #include "policy/masks/personal.h"
+#include "policy/masks/schema_marks.h"
+#include "policy/masks/undeclared.h"
 #include "policy/parse.h"
 
 #include <stdatomic.h>
@@ -37,52 +39,6 @@ static void add_subject(struct masked_part *m, const struct contract *c, const s
     }
 }
 
-struct pointer_list {
-    struct slice *pointer, *value;
-    size_t n;
-};
-
-/* The items of a list of `personal` that lie in one part. `values` is parallel to it, or NULL. */
-static struct pointer_list pointers_in(enum personal_place place, const struct name_list *items,
-                                       const struct slice *values, struct arena *a)
-{
-    struct pointer_list l = {arena_zalloc(a, items->n + 1, sizeof *l.pointer),
-                             arena_zalloc(a, items->n + 1, sizeof *l.value), 0};
-    for (size_t i = 0; i < items->n; i++)
-        if (personal_item_parse(items->item[i], &l.pointer[l.n]) == place)
-            l.value[l.n++] = values ? values[i] : SLICE_NULL;
-    return l;
-}
-
-static struct schema_marks marks_of_contract(const struct contract *c, bool is_key, struct arena *a)
-{
-    const struct personal *p = &c->personal;
-    enum personal_place place = is_key ? PERSONAL_IN_KEY : PERSONAL_IN_VALUE;
-    struct pointer_list marked = pointers_in(place, &p->fields, NULL, a);
-    struct pointer_list shown = pointers_in(place, &p->show, NULL, a);
-    struct pointer_list replaced =
-        pointers_in(place, &p->replace_pointers, p->replace_values.item, a);
-    struct pointer_list ids = pointers_in(place, &p->pseudonym_places, p->pseudonym_kinds.item, a);
-    return (struct schema_marks){.pointer = marked.pointer,
-                                 .pointers_n = marked.n,
-                                 .tag = p->tags.item,
-                                 .tags_n = is_key && c->key.schema_text.n == 0 ? 0 : p->tags.n,
-                                 .replace_pointer = replaced.pointer,
-                                 .replace_json = replaced.value,
-                                 .replacements_n = replaced.n,
-                                 .type = is_key ? SLICE_NULL : c->type,
-                                 .is_framed =
-                                     (is_key ? c->key.framing : c->value.framing) != FRAMING_NONE,
-                                 .is_closed = personal_is_closed(p),
-                                 .shown = shown.pointer,
-                                 .shown_n = shown.n,
-                                 .pseudonym_pointer = ids.pointer,
-                                 .pseudonym_kind = ids.value,
-                                 .pseudonyms_n = ids.n,
-                                 .lists_types = !is_key && c->value.subjects == SUBJECTS_RECORD,
-                                 .is_text = is_key && c->key.format == KEY_STRING};
-}
-
 /* `own` is the version of the topic's subject that `schema` stands for, or NULL. */
 static void make_part(struct view_mask *m, bool is_key, const struct view *v,
                       const struct view_topic *t, struct schema *schema,
@@ -105,7 +61,8 @@ static void make_part(struct view_mask *m, bool is_key, const struct view *v,
     if (own)
         part->version[part->versions_n] = version_named(own->schema, own->version);
     part->schema[part->versions_n++] = schema;
-    struct schema_marks marks = marks_of_contract(c, is_key, &m->arena);
+    struct schema_marks marks = personal_schema_marks(c, is_key, &m->arena);
+    marks.needs_declaration &= !m->is_as_written;
     part->mask = schema_mask_new(part->schema, part->versions_n, &marks);
 }
 
@@ -117,13 +74,19 @@ static struct view_mask *mask_new(const struct contract *c)
     return m;
 }
 
-struct view_mask *view_mask_proposed(const struct view *v, const struct view_topic *topic,
-                                     const struct contract *c, struct schema *schema)
+static bool has_key_part(const struct view_mask *m)
 {
+    return personal_masks_key(&m->contract->personal) ||
+           (!m->is_as_written && contract_limits_key(m->contract));
+}
+
+static struct view_mask *make_proposed(struct view_mask *m, const struct view *v,
+                                       const struct view_topic *topic, struct schema *schema)
+{
+    const struct contract *c = m->contract;
     ASSERT(c);
-    struct view_mask *m = mask_new(c);
     make_part(m, false, v, topic, schema, NULL);
-    if (!personal_masks_key(&c->personal))
+    if (!has_key_part(m))
         return m;
     struct document d = {.kind = DOCUMENT_TOPIC, .name = c->name, .topic = *c};
     struct document_errors reported = {0};
@@ -135,11 +98,25 @@ struct view_mask *view_mask_proposed(const struct view *v, const struct view_top
     return m;
 }
 
+struct view_mask *view_mask_proposed(const struct view *v, const struct view_topic *topic,
+                                     const struct contract *c, struct schema *schema)
+{
+    return make_proposed(mask_new(c), v, topic, schema);
+}
+
+struct view_mask *view_mask_as_written(const struct view *v, const struct view_topic *topic,
+                                       const struct contract *c, struct schema *schema)
+{
+    struct view_mask *m = mask_new(c);
+    m->is_as_written = true;
+    return make_proposed(m, v, topic, schema);
+}
+
 struct schema_mask *view_mask_of_versions(const struct contract *c, bool is_key,
                                           struct schema *const *version, size_t n)
 {
     struct arena a = {0};
-    struct schema_marks marks = marks_of_contract(c, is_key, &a);
+    struct schema_marks marks = personal_schema_marks(c, is_key, &a);
     struct schema_mask *m = schema_mask_new(version, n, &marks);
     arena_free(&a);
     return m;
@@ -178,7 +155,7 @@ static struct view_mask *mask_of_topic(const struct view *v, const struct view_t
 {
     struct view_mask *m = mask_new(t->contract);
     make_part_of_topic(m, false, v, t);
-    if (personal_masks_key(&t->contract->personal))
+    if (has_key_part(m))
         make_part_of_topic(m, true, v, t);
     const struct name_list *places = &t->contract->personal.subject_places;
     m->subject_names = arena_zalloc(&m->arena, places->n + 1, sizeof *m->subject_names);
@@ -242,7 +219,7 @@ bool view_mask_hides_item(const struct view_mask *m, struct slice item)
             return personal_marks_key(p);
         return m->key.is_broken || personal_drops_key(p) || schema_mask_hides(m->key.mask, detail);
     case PERSONAL_IN_HEADER:
-        return personal_marks_header(p, detail);
+        return contract_hides_header(m->contract, detail);
     case PERSONAL_IN_ATTACHMENTS:
         return personal_marks_attachments(p);
     case PERSONAL_INVALID:
@@ -257,6 +234,26 @@ bool view_mask_hides_from_filter(const struct view_mask *m, struct slice pointer
     return view_mask_hides_item(m, pointer) &&
            (m->value.is_broken || !personal_is_closed(&m->contract->personal) ||
             schema_mask_follow_listed(m->value.mask, pointer, SLICE_NULL) != LISTED_SHOWN);
+}
+
+/* The writer's schema comes last but one, so that the present versions keep their indexes. */
+bool view_mask_widens_with_writer(const struct view_mask *m, bool is_key, struct schema *writer)
+{
+    const struct masked_part *part = is_key ? &m->key : &m->value;
+    size_t n = part->versions_n;
+    if (!part->mask || !part->schema[n - 1])
+        return false;
+    struct arena a = {0};
+    struct slice pointer;
+    struct schema **version = arena_zalloc(&a, n + 2, sizeof(struct schema *));
+    memcpy(version, part->schema, n * sizeof(struct schema *));
+    version[n] = writer;
+    version[n + 1] = part->schema[n - 1];
+    struct schema_mask *with = view_mask_of_versions(m->contract, is_key, version, n + 2);
+    bool widens = !schema_mask_find_exposed(part->mask, with, &a, &pointer) || pointer.p;
+    schema_mask_free(with);
+    arena_free(&a);
+    return widens;
 }
 
 struct field_names view_field_names(const struct view *v, const struct view_topic *origin,

@@ -67,6 +67,27 @@ bool adoption_topic_of(struct slice context, struct slice subject, struct slice 
     return false;
 }
 
+/* Imports and links name their IDs, and copy what has happened elsewhere. */
+const struct view_topic *view_compacted_topic_of(const struct view *v,
+                                                 const struct request_subject *r)
+{
+    if (r->change != SUBJECT_REGISTER || r->id != 0)
+        return NULL;
+    struct slice subject = r->subject, name;
+    bool is_key, is_writers = view_subject_is_writers(v, r->context, subject);
+    if (is_writers)
+        subject.n -= strlen(SUBJECT_WRITERS_SUFFIX);
+    if (!adoption_topic_of(r->context, subject, &name, &is_key) || !is_key)
+        return NULL;
+
+    const struct view_topic *t = view_topic_live(v, name);
+    if (!t || t->cleanup == CLEANUP_DELETE)
+        return NULL;
+    if (is_writers && t->contract->key.framing != FRAMING_CONFLUENT)
+        return NULL;
+    return t;
+}
+
 bool adoption_made(const struct view_topic *t)
 {
     return t->contract && contract_is_adopted(t->contract);
@@ -156,7 +177,8 @@ struct adoption adoption_of(const struct view *v, struct slice name, struct aren
     if (t && !t->deleted)
         return (struct adoption){.settings = t,
                                  .partitions = t->partitions_n,
-                                 .replicas = partition_replicas_wanted(&t->partition[0])};
+                                 .replicas = partition_replicas_wanted(&t->partition[0]),
+                                 .replica_choice = replica_choice_of(t)};
     struct view_topic *settings = arena_alloc(a, sizeof *settings);
     int32_t nodes = 0;
     adoption_defaults(v, name, settings);
@@ -322,7 +344,9 @@ static void put_timestamps(const struct view *v, const struct view_topic *t,
     bool has_source = t->log_append_time || (has_setting(t, "message.timestamp.type") &&
                                              view_has_default(v, t->name, "timestamp.source"));
     bool has_future = !t->log_append_time && future_ms != standard->timestamp_after_max_ms;
-    bool has_past = !t->log_append_time && t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
+    /* A node of 0.7.0 would otherwise reject records that are older than the retention. */
+    bool has_past = !view_allows(v, FEATURE_RETENTION_FROM_ARRIVAL) && !t->log_append_time &&
+                    t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
                     !view_has_default(v, t->name, "timestamp.past");
     if (!has_source && !has_future && !has_past)
         return;
@@ -344,7 +368,7 @@ static void put_settings(const struct view *v, const struct adoption *of,
     struct view_topic standard = {0};
     config_defaults(&standard);
     json_member_int(w, "partitions", of->partitions);
-    if (of->by_policy || view_topic_live(v, t->name))
+    if (of->by_policy || (view_topic_live(v, t->name) && of->replica_choice != REPLICAS_LEFT))
         json_member_int(w, "replicas", of->replicas);
     if (min_insync_of(v, of) != standard.min_insync_replicas ||
         has_setting(t, "min.insync.replicas"))

@@ -4,6 +4,7 @@
 #ifndef CATALOGUE_ADOPTION_H
 #define CATALOGUE_ADOPTION_H
 
+#include "catalogue/replica_growth.h"
 #include "catalogue/schemas/subjects.h"
 
 /* Was the topic's contract created by a policy? */
@@ -16,6 +17,10 @@ const struct view_version *adoption_version(const struct view *v, struct slice n
  * form. */
 bool adoption_topic_of(struct slice context, struct slice subject, struct slice *name,
                        bool *is_key);
+/* The compacted topic whose keys would carry the ID that this request registers, or NULL. */
+struct request_subject;
+const struct view_topic *view_compacted_topic_of(const struct view *v,
+                                                 const struct request_subject *r);
 /* Do the modes of the topic's subjects allow a policy to give it a contract? They do not while the
  * registry is read-only, or while further versions are being imported. */
 bool adoption_is_allowed(const struct view *v, struct slice name);
@@ -33,6 +38,7 @@ struct slice adoption_schema(const struct view *v, const struct view_version *of
 struct adoption {
     const struct view_topic *settings; /* the topic's name and Kafka settings */
     int32_t partitions, replicas;
+    enum replica_choice replica_choice;
     struct slice team, mode; /* empty: the policy's; without one, no team and `enforce` */
     struct rule_list rules;  /* copied conditions (conditions.h) */
     bool by_policy;          /* false: it is for a person to read and edit */

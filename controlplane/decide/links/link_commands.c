@@ -2,12 +2,14 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/replica_growth.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/assign.h"
 #include "decide/decisions.h"
 #include "decide/links/links.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
+#include "decide/record_counts.h"
 #include "decide/soft_delete.h"
 #include "policy/name_list.h"
 
@@ -90,6 +92,12 @@ static void promote_by_force(struct plan *p, const struct view_topic *t)
 static void start_promotion(struct plan *p, const struct view_topic *t)
 {
     struct link_handover options = p->r->link.handover;
+    /* The source's ACLs are changed only on request, so the request has to make the choice. */
+    if (!options.denies_writes)
+        plan_guard(p, -1, GUARD_SOURCE_WRITABLE, "",
+                   "%.*s would stay writable at the source, and records that a producer still "
+                   "writes there are never copied: add --deny-writes, which closes it with an ACL",
+                   SLICE_FMT(t->name));
     options.merges = options.quiet_ms > 0 || options.denies_writes ||
                      link_of(p)->producers == LINK_PRODUCERS_WAIT;
     start(p, t, LINK_PROMOTING, options);
@@ -161,19 +169,12 @@ static void tell_idle_webhook(struct plan *p, const struct webhook *w)
                 SLICE_FMT(w->topic));
 }
 
-/* The name of a derived topic begins with its parent's. */
 static void tell_derived(struct plan *p, const struct view_topic *t)
 {
-    struct slice prefix = slice_str(arena_printf(&p->arena, "%.*s.", SLICE_FMT(t->name)));
-    for (size_t i = view_topic_find(p->v, prefix);
-         i < p->v->topics_n && slice_starts(view_topic_at(p->v, i)->name, prefix); i++) {
-        const struct view_topic *derived = view_topic_at(p->v, i);
-        if (view_parent(p->v, derived) != t)
-            continue;
-        struct record_facts f = plan_records(p, derived);
-        if (!f.known || f.records > 0)
+    const struct view_topic *derived;
+    for (size_t at = 0; (derived = view_next_derived(p->v, t, &at));)
+        if (plan_may_have_records(p, derived))
             tell_not_reverted(p, derived);
-    }
 }
 
 static bool revert_merges(const struct plan *p, const struct link_status *s)
@@ -443,9 +444,9 @@ static bool has_valid_options(struct plan *p)
 void decide_link_command(struct plan *p)
 {
     const struct request_link *asked = &p->r->link;
-    p->action = asked->action == LINK_PROMOTE  ? "link.promote"
-                : asked->action == LINK_REVERT ? "link.revert"
-                                               : "link.resync";
+    plan_set_action(p, asked->action == LINK_PROMOTE  ? "link.promote"
+                       : asked->action == LINK_REVERT ? "link.revert"
+                                                      : "link.resync");
     if (asked->timeout_ms < 0 || asked->timeout_ms > TIMEOUT_MAX_MS) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the timeout must be at most 7d");
         return;

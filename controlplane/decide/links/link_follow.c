@@ -82,22 +82,24 @@ static void follow_with_contract(struct plan *p, const struct view_topic *t)
 }
 
 /* The topic may have fewer replicas here than at the source, and must outlast the loss of one,
- * unless a Policy requires more. */
+ * unless a Policy requires more. A value of 1 is set only if the source's topic states it, so that
+ * the topic otherwise gets the default when it has three replicas. */
 static void choose_min_insync(struct plan *p, struct request_topic *asked, int32_t required)
 {
     struct view_config *config = arena_zalloc(&p->arena, asked->config_n + 1, sizeof *config);
     struct slice name = SLICE_LIT("min.insync.replicas");
-    int64_t wanted = 0;
+    int64_t at_source = 0;
     size_t n = 0;
     for (size_t i = 0; i < asked->config_n; i++) {
         if (slice_eq(asked->config[i].name, name))
-            wanted = max_i64(
-                min_i64(slice_to_int(asked->config[i].value, INT32_MAX), asked->replicas - 1), 1);
+            at_source = slice_to_int(asked->config[i].value, INT32_MAX);
         else
             config[n++] = asked->config[i];
     }
-    wanted = max_i64(wanted, min_i64(required, asked->replicas));
-    if (wanted > 0)
+    int64_t wanted =
+        max_i64(min_i64(at_source, asked->replicas - 1), min_i64(required, asked->replicas));
+    wanted = max_i64(wanted, 1);
+    if (wanted > 1 || at_source == 1)
         config[n++] =
             (struct view_config){name, slice_str(arena_printf(&p->arena, "%d", (int)wanted))};
     asked->config = config;
@@ -118,15 +120,16 @@ static void follow_without_contract(struct plan *p, const struct view_topic *t)
     as_kafka.name = r->link.text;
     as_kafka.topic = (struct request_topic){.partitions = r->link.partitions,
                                             .replicas = (int32_t)min_i64(replicas, nodes),
+                                            .leaves_replicas = replicas >= DEFAULT_REPLICAS,
                                             .config = r->link.config,
                                             .config_n = r->link.config_n};
     choose_min_insync(p, &as_kafka.topic, rules.min_insync_min);
-    p->r = &as_kafka;
+    plan_substitute_request(p, &as_kafka);
     if (t)
         topic_alter_linked(p, t);
     else
         topic_create_linked(p);
-    p->r = r;
+    plan_substitute_request(p, r);
 }
 
 void decide_link_follow(struct plan *p, const struct link_document *l)
@@ -135,7 +138,7 @@ void decide_link_follow(struct plan *p, const struct link_document *l)
     const struct view_topic *t = view_topic_live(p->v, asked->text);
     const struct topic_link *old = t ? t->link : NULL;
     bool grows = t && asked->partitions > t->partitions_n;
-    p->action = "link.follow";
+    plan_set_action(p, "link.follow");
     if (!may_follow(p, l, t) || (t && t->contract && !old && !may_link_contract(p, t)))
         return;
     if (!t || !t->contract)
@@ -149,9 +152,10 @@ void decide_link_follow(struct plan *p, const struct link_document *l)
     memcpy(now.source_id, asked->source_id, sizeof now.source_id);
     /* A promotion that is under way must not end without the new partitions. */
     bool is_overtaken = grows && now.status.state != LINK_FOLLOWING;
+    const struct topic_id *created = &p->topic_id;
     if (!old || is_overtaken || has_source_id(old) != has_source_id(&now))
-        link_put(p, t ? &t->id : &p->topic_id, &now);
+        link_put(p, t ? &t->id : created, &now);
     if (t && !old)
         link_tell_state(p, t->name, NULL, &now.status);
-    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(asked->text)));
+    plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(asked->text))));
 }

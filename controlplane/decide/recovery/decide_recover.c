@@ -2,6 +2,7 @@
  * replicas, and a topic that lost some records its previous count (view_topic.replicas_wanted). */
 #include "base/minmax.h"
 #include "catalogue/tier/tier_rows.h"
+#include "decide/access/decide_node_keys.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
 #include "decide/decisions.h"
@@ -177,8 +178,10 @@ static void put_nodes(struct plan *p)
         facts_put(&p->facts, &row, row.rev);
     }
     history_note_lost(p, LOST_BY_RECOVERY, 0);
-    bytes_printf(&p->detail, ",\"survivors\":[%s],\"lost\":[%s]", bytes_cstr(&lists[1]),
-                 bytes_cstr(&lists[0]));
+    if (lists[0].n > 0 || r->salvage)
+        secrets_note_exposed(p);
+    plan_add_detail(p, ",\"survivors\":[%s],\"lost\":[%s]", bytes_cstr(&lists[1]),
+                    bytes_cstr(&lists[0]));
     bytes_free(&lists[0]);
     bytes_free(&lists[1]);
 }
@@ -260,7 +263,7 @@ static bool may_lose_records(const struct recovery *r, const struct view_partiti
     for (int32_t i = 0; i < old->replicas_n; i++)
         if (!recover_survives(r, old->replicas[i]))
             return true;
-    return x->state != RECOVER_IN_SYNC;
+    return x->state != RECOVER_IN_SYNC || r->has_damage;
 }
 
 static void put_topic(struct plan *p, const struct view_topic *t, struct tally *y)
@@ -304,7 +307,8 @@ static void skip_producer_ids(struct plan *p)
     facts_put_any(&p->facts, &after);
 }
 
-/* Opens a restore for whichever backup comes first. Its end releases the held partitions. */
+/* Opens a restore for whichever backup comes first. Its end releases the held partitions. This is
+ * done even if the catalogue knows no backup, because the survivors may have missed the first. */
 static void await_restore(struct plan *p)
 {
     struct row open = meta_row(META_KEY_RESTORING, RESTORE_BESIDE, SLICE_LIT(""));
@@ -324,8 +328,9 @@ void decide_recover(struct plan *p)
         decide_salvage(p);
         return;
     }
-    p->action = "cluster.recover";
-    p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id)));
+    plan_set_action(p, "cluster.recover");
+    plan_set_target(
+        p, slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id))));
     plan_note_accepted(p, GUARD_LOSES_RECORDS);
     put_nodes(p);
     for (size_t i = 0; i < p->v->topics_all_n; i++)
@@ -337,8 +342,8 @@ void decide_recover(struct plan *p)
         hold_after_recovery(p);
     if (r->awaits_restore)
         await_restore(p);
-    bytes_printf(
-        &p->detail, ",\"partitions\":{\"in_sync\":%zu,\"behind\":%zu,\"lost\":%zu,\"first\":[%s]}",
+    plan_add_detail(
+        p, ",\"partitions\":{\"in_sync\":%zu,\"behind\":%zu,\"lost\":%zu,\"first\":[%s]}",
         y.of[RECOVER_IN_SYNC], y.of[RECOVER_BEHIND], y.of[RECOVER_LOST], bytes_cstr(&y.told));
     bytes_free(&y.told);
 }

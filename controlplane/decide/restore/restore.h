@@ -2,6 +2,7 @@
 #ifndef DECIDE_RESTORE_RESTORE_H
 #define DECIDE_RESTORE_RESTORE_H
 
+#include "catalogue/retention.h"
 #include "decide/plan.h"
 #include "decide/restore/restoring.h"
 
@@ -12,14 +13,29 @@ bool hold_begin_restore(struct plan *p, enum view_restore kind, uint64_t restore
 void hold_end_restore(struct plan *p); /* the view still has the restore */
 void hold_after_recovery(struct plan *p);
 void hold_after_failover(struct plan *p);
-bool hold_surplus(struct plan *p); /* returns whether that begins to keep clients out */
-void hold_open(struct plan *p);    /* RESTORE_STEP_OPEN */
+void hold_open(struct plan *p); /* RESTORE_STEP_OPEN */
+
+/* Records that clients can read these topics again, so that their expired records stay for a while
+ * (catalogue/retention.h). A decision may do so once. */
+void returns_put(struct plan *p, const struct topic_return *added, size_t n);
+void returns_put_topic(struct plan *p, const struct view_topic *t);
 
 /* ---- decide_saved_secrets.c: Saves and restores the secrets of
  * catalogue/restore/saved_secrets.h. */
 void saved_secrets_decide(struct plan *p); /* RESTORE_STEP_SECRET */
 /* In RESTORE_STEP_SAVED: records whether the backup lacks secrets. */
 void saved_secrets_note_backup(struct plan *p);
+
+/* ---- decide_backup_damage.c: Records and clears the row of catalogue/restore/backup_damage.h. */
+void backup_damage_record(struct plan *p); /* RESTORE_STEP_DAMAGED */
+void backup_damage_clear(struct plan *p);  /* RESTORE_STEP_INTACT */
+
+/* ---- decide_backup_locations.c: The rows of catalogue/restore/backup_locations.h. */
+void backup_locations_note_run(struct plan *p); /* RESTORE_STEP_LOCATION */
+void backup_locations_merge(struct plan *p);    /* RESTORE_STEP_SITE_LOCATIONS */
+void backup_locations_give_up(struct plan *p);  /* RESTORE_STEP_GIVE_UP */
+/* A backup has finished at that time. Unless any location is known, erasures wait for that one. */
+void backup_locations_note_unknown(struct plan *p, int64_t time_ms);
 
 /* ---- restoring_history.c: The saved histories of a topic's partitions. A unit has them in two
  * arrays: "histories" has the texts of their chains (catalogue/history/history_chain.h), and "ends"

@@ -180,6 +180,8 @@ bool restore_meta(struct restoring *x, struct row *r)
         if (key == META_KEY_LINK_SOURCE && !x->fresh &&
             view_document_by_name(x->p->v, DOCUMENT_LINK, slice_from(name, strlen(meta_name(key)))))
             return true; /* the cluster's own Link may have another source */
+        if (key == META_KEY_BACKUP_LOCATION && !x->fresh)
+            return true; /* it may be a backup of another cluster */
         if (key == META_KEY_ACCEPTED && !x->fresh)
             return true; /* in a cluster that is in use, it would hide another object's finding */
         if ((key == META_KEY_LINK_OWNER || key == META_KEY_SUBJECT_OWNER) &&
@@ -309,8 +311,9 @@ static void put_document(struct restoring *x, struct row *r, struct document *d)
     document_row_text(r)->b = bytes_slice(&text);
     restoring_put(x, r);
     bytes_free(&text);
-    x->p->policies_moved |= d->kind == DOCUMENT_POLICY;
-    x->p->created_of[d->kind]++;
+    if (d->kind == DOCUMENT_POLICY)
+        plan_note_policies_moved(x->p);
+    plan_count_restored(x->p, d->kind);
 }
 
 /* Grants outlive the teams that they name. Returns NULL unless the team revives one. */

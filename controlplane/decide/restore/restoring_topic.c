@@ -265,6 +265,8 @@ static bool put_plain(struct returning *t)
     c[TOPIC_TEAM].b = c[TOPIC_CONTENT].b = SLICE_LIT("");
     c[TOPIC_SCHEMA].b = c[TOPIC_EXAMPLES].b = SLICE_LIT("");
     restoring_put(t->x, t->row);
+    if (view_allows(t->x->p->v, FEATURE_REPLICA_GROWTH))
+        put_saved_state(t, TOPIC_STATE_STATED, STATED_TEXT_MAX_BYTES);
     return put_settings(t);
 }
 
@@ -415,7 +417,7 @@ static bool put_topic(struct returning *t)
     t->row->cell[TOPIC_ID].b = slice_of(id->bytes, sizeof id->bytes);
     put_identity(t, saved_id);
     topic_put_claim(p, t->name);
-    p->first_epoch = history_unused_epoch(p);
+    plan_set_first_epoch(p, history_unused_epoch(p));
     topic_put_partitions(p, t->row->cell[TOPIC_ID].b, NULL, (int32_t)t->partitions,
                          (int32_t)t->replicas);
     if (t->replicas_wanted)

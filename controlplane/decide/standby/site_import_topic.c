@@ -1,6 +1,7 @@
 /* The local half of a copied topic: its name, its partitions and its replicas. */
 #include "base/minmax.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/min_insync.h"
 #include "catalogue/tier/tier_rows.h"
 #include "decide/assign.h"
 #include "decide/placing.h"
@@ -83,7 +84,7 @@ static void add_partitions(struct importing *x, const struct imported_topic *t,
                     "no node of this site can take new partitions");
         return;
     }
-    p->first_epoch = (int32_t)shape->cell[SHAPE_EPOCH].i + EPOCH_SLACK;
+    plan_set_first_epoch(p, (int32_t)shape->cell[SHAPE_EPOCH].i + EPOCH_SLACK);
     topic_put_partitions(p, t->id, t->old, (int32_t)shape->cell[SHAPE_PARTITIONS].i,
                          (int32_t)min_i64(wanted, nodes));
 }
@@ -130,6 +131,8 @@ static int32_t next_min_insync(struct importing *x, const struct imported_topic 
         document_free(d);
     } else if (import_get(x, &r)) {
         config_apply(&(struct view_config){r.cell[CONFIG_NAME].b, r.cell[CONFIG_VALUE].b}, &next);
+    } else {
+        return min_insync_unstated(t->old);
     }
     return next.min_insync_replicas;
 }

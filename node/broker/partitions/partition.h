@@ -2,7 +2,9 @@
 #ifndef BROKER_PARTITIONS_PARTITION_H
 #define BROKER_PARTITIONS_PARTITION_H
 
+#include "broker/committed_call.h"
 #include "broker/state.h"
+#include "log/place.h"
 #include "policy/partitioner.h"
 
 #include <sys/queue.h>
@@ -35,7 +37,8 @@ struct topic_row {
     uint64_t ended_deferral;              /* the version of the last one that was given up */
     uint64_t described_in;                /* request row that already lists it; avoids duplicates */
     struct early_producers early;
-    struct team_storage *storage; /* NULL: its team has no limit (team_storage.h) */
+    struct team_storage *storage; /* NULL: no limit applies to it (team_storage.h) */
+    int64_t longest_retention_ms; /* view_longest_retention_ms */
 };
 
 struct produce_queue {
@@ -104,7 +107,36 @@ struct partition_sender {
     int64_t until_ms; /* it is forgotten then */
 };
 
-/* In a quarantine: the time of its first record, kept to spare the disk (quarantine_report.c). */
+/* In a retry or dead-letter topic: an offset that the coordinator of a reader has reported. */
+struct partition_committed {
+    int64_t offset, heard_ms;
+    struct partition_version version;
+};
+
+struct partition_kept {
+    struct partition_committed committed[COMMITTED_READERS];
+    struct plog_place place; /* of the first kept record */
+};
+
+/* On a leader: what retention waits for, on behalf of queues (unfinished.h). */
+struct partition_unfinished {
+    int64_t doubted_ms; /* a queue that was stored by then may not be open */
+    int64_t asked_ms;   /* since when a list of the queues has been needed; 0: it is not */
+    /* Retention is about to delete the records below expiring_end. Those from expiring_from on
+     * become dead letters if they are begun. */
+    int64_t expiring_from, expiring_end;
+    bool ends_locks;                       /* also those that a worker holds */
+    int64_t awaited_end, awaited_since_ms; /* the oldest deletion that still waits; 0: none */
+};
+
+/* What compaction waits for, on behalf of queues (superseded.h). */
+struct partition_superseded {
+    int64_t blocked_since_ms;   /* on a leader: when it gave up a round; 0: the last one finished */
+    int64_t again_ms;           /* the earliest time of the next round */
+    int64_t below, purge_below; /* the followers' limits, as last sent or received */
+};
+
+/* The time of the first kept record, remembered to spare the disk (quarantine_report.c). */
 struct partition_oldest {
     int64_t offset, time_ms;
     struct partition_version version;
@@ -367,7 +399,25 @@ struct partition {
      * Cut: likewise. */
     struct partition_gap gap;
 
-    /* A cache of a quarantine's age.
+    /* Which records are kept.
+     * Owner: kept_records.c
+     * New leader: its versions are outdated.
+     * Cut: likewise. */
+    struct partition_kept kept;
+
+    /* Retention of the records that queues have not finished.
+     * Owner: unfinished.c
+     * New leader: it begins anew if this node leads.
+     * Cut: likewise. */
+    struct partition_unfinished unfinished;
+
+    /* Compaction of such records.
+     * Owner: superseded.c
+     * New leader: no change.
+     * Cut: no change. */
+    struct partition_superseded superseded;
+
+    /* A cache of the age of kept records.
      * Owner: broker/quarantine_report.c
      * New leader: its version is outdated.
      * Cut: likewise. */

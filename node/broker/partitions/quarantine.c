@@ -2,6 +2,7 @@
  * matching quarantine partition, which may be this node, in a peer call. */
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/sequence.h"
+#include "broker/partitions/team_storage.h"
 
 #include "policy/delivery/quarantine.h"
 
@@ -28,6 +29,17 @@ bool quarantine_exists(const struct broker *b, const struct topic_row *t)
     return (t->view->contract || view_is_rung(t->view)) && quarantine_of(b, t) != NULL;
 }
 
+bool quarantine_is_full(const struct broker *b, const struct produce_part *part)
+{
+    /* A redrive only returns records, and this batch may have sent its invalid ones already. */
+    const struct topic_row *t = part->partition->topic;
+    if (!t->view->governed || t->view->contract->mode != MODE_QUARANTINE || part_is_redrive(part) ||
+        part->away_set)
+        return false;
+    const struct topic_row *q = quarantine_of(b, t);
+    return q && !team_storage_can_keep(q);
+}
+
 size_t quarantine_max_bytes(const struct broker *b)
 {
     int64_t room = (int64_t)store_room_max(b->store) - HEAD_BYTES;
@@ -46,36 +58,13 @@ static void quarantine_answered(struct broker *b, struct peer_call *call, int16_
 const char *quarantine_send(struct broker *b, struct produce_part *part)
 {
     const struct topic_row *q = quarantine_of(b, part->partition->topic);
+    const struct slice batch = buf_bytes(part->job->away);
     if (!q)
         return "the topic has no quarantine yet; try again";
-    int32_t index = part->partition->index % q->view->partitions_n;
-    int32_t leader = q->view->partition[index].leader;
-    if (!peer_is_reachable(b, leader))
+    if (!quarantine_call(b, part, q, batch, part->partition->leader_epoch, quarantine_answered))
         return "the quarantine's partition has no leader; try again";
-    struct wire_peer_quarantine message = {.topic = q->name,
-                                           .partition = index,
-                                           .leader_epoch = q->view->partition[index].leader_epoch,
-                                           .acks = part->acks == 1 ? 1 : -1,
-                                           .from_partition = part->partition->index,
-                                           .from_epoch = part->partition->leader_epoch,
-                                           .queue_epoch = -1,
-                                           .transactional_id = part->gate.id,
-                                           .transaction = part->gate.id.p ? part->gate.number : -1,
-                                           .records = buf_bytes(part->job->away)};
-    struct bytes payload = {0};
-    int code = wire_encode_data(WIRE_DATA_peer_quarantine, 0, &message, &payload);
-    ASSERT(code == 0);
-    if (!part->away)
-        part->away = arena_alloc(part->append->arena, sizeof *part->away);
-    *part->away = (struct peer_call){.done = quarantine_answered, .arg = part};
-    part->state = PART_QUARANTINING;
-    peer_call(b, part->away,
-              &(struct peer_request){.kind = PEER_CALL_QUARANTINE,
-                                     .node = leader,
-                                     .principal = part->append->principal,
-                                     .timeout_ms = BROKER_QUARANTINE_WAIT_MS,
-                                     .payload = bytes_slice(&payload)});
-    bytes_free(&payload);
+    if (!part_is_redrive(part))
+        team_storage_add_kept(b, q, batch.n);
     return NULL;
 }
 

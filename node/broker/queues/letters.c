@@ -2,6 +2,7 @@
  * time. The batch's sequence number is saved with them first, so the topic
  * recognizes the batch if this leader or the next one sends it again. */
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/team_storage.h"
 #include "broker/partitions/visible.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
@@ -15,7 +16,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { SEQUENCE_MAX = 1 << 30, CREATE_AGAIN_MS = 5000, NUMBER_SIZE = 24 };
+enum { SEQUENCE_MAX = 1 << 30, CREATE_AGAIN_MS = 5000, ROOM_AGAIN_MS = 500, NUMBER_SIZE = 24 };
 
 /* ---- reasons ---- */
 
@@ -81,6 +82,20 @@ static const char *cause_text(enum queue_cause cause)
                : "the consumer released the record on its last attempt";
 }
 
+/* Which of the two it was is not stored, so the topic's settings must tell. */
+static const char *eviction_text(const struct led_queue *q, int64_t offset,
+                                 char text[QUEUE_REASON_MAX_BYTES])
+{
+    const struct view_topic *t = q->partition->topic->view;
+    const char *release = queue_releases_find(&q->releases, offset), *remover = "retention";
+    if (t->compaction.on)
+        remover = t->cleanup == CLEANUP_COMPACT ? "compaction" : "retention or compaction";
+    (void)snprintf(text, QUEUE_REASON_MAX_BYTES,
+                   "%s was about to remove the record before the group had finished it%s%s",
+                   remover, *release ? "; it was last released with the reason: " : "", release);
+    return text;
+}
+
 struct wire_record queue_letters_without_failure(const struct wire_record *record,
                                                  const struct wire_record_header *own, size_t own_n,
                                                  struct bytes *kept)
@@ -108,6 +123,11 @@ static void letter_add(struct led_queue *q, const struct queue_letter *letter,
 {
     struct queue_reason reason = reason_of(&q->writer, letter->offset);
     struct slice why = slice_str(reason.text ? reason.text : cause_text(letter->cause));
+    char eviction[QUEUE_REASON_MAX_BYTES];
+    if (letter->cause == QUEUE_UNTRIED) {
+        why = slice_str(eviction_text(q, letter->offset, eviction));
+        reason.principal = NULL;
+    }
     if (!record)
         why = SLICE_LIT("the record's batch cannot be decoded, so the record was not copied");
     char partition[NUMBER_SIZE], offset[NUMBER_SIZE], attempts[NUMBER_SIZE];
@@ -154,7 +174,7 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
     if (r->batch.records_count == 0) {
         led_queue_skip_empty_batch(
             b, q, letter->offset,
-            min_i64(wire_batch_last_offset(&r->batch), queue_front(q->core) - 1));
+            min_i64(queue_reader_last(r, letter->offset), queue_front(q->core) - 1));
         return QUEUE_READ_FOUND;
     }
     const struct queue_decoded *d = queue_reader_decode(b, r);
@@ -226,6 +246,7 @@ static void batch_build(struct broker *b, struct led_queue *q)
     if (!has_letters) {
         reasons_drop(writer, NULL);
         writer->failing_ms = 0;
+        writer->is_urgent = false;
         return;
     }
     queue_reader_init(&reader, q, visible_offset(b, AUDIENCE_TOOL, q->partition, false));
@@ -280,19 +301,8 @@ static const struct view_topic *dead_topic(struct broker *b, struct led_queue *q
     if (t)
         return t;
     bool asks = name.p != NULL;
-    if (asks) {
-        struct request *r = request_new(REQUEST_TOPIC_CREATE);
-        r->name = arena_copy(&r->arena, name);
-        r->topic.partitions = REQUEST_DEAD_LETTERS_ONLY;
-        if (q->client->name.n > 0) {
-            struct view_config *worker = arena_alloc(&r->arena, sizeof *worker);
-            *worker = (struct view_config){SLICE_LIT(RETRY_WORKER_SETTING),
-                                           arena_copy(&r->arena, q->client->name)};
-            r->topic.config = worker;
-            r->topic.config_n = 1;
-        }
-        (void)catalogue_ask(b, r, NULL, 0, topic_asked);
-    }
+    if (asks)
+        (void)catalogue_ask(b, dead_letters_request(name, q->client->name), NULL, 0, topic_asked);
     write_failed(b, q, asks && !q->writer.failing_ms ? QUEUE_AGAIN_MS * 5 : CREATE_AGAIN_MS);
     return NULL;
 }
@@ -340,6 +350,19 @@ void queue_letters_send(struct broker *b, struct peer_call *call, const struct v
     bytes_free(&payload);
 }
 
+/* A queue that has found no room waits for it, even if its letters were urgent and are written. */
+static void await_room(struct broker *b, struct led_queue *q)
+{
+    if (!q->writer.lacks_room)
+        return;
+    const struct view_topic *t = queue_letters_topic(b, q->name.topic, q->name.group);
+    q->writer.lacks_room = t && !team_storage_can_keep(topic_by_id(b, t->id.bytes));
+    if (q->writer.lacks_room)
+        led_queue_wake_in(b, q, ROOM_AGAIN_MS);
+    else
+        q->notified = true;
+}
+
 void queue_letters_step(struct broker *b, struct led_queue *q)
 {
     ASSERT(q->core);
@@ -347,6 +370,7 @@ void queue_letters_step(struct broker *b, struct led_queue *q)
     if (peer_call_is_pending(&writer->call) || b->now_ms < writer->again_ms)
         return;
     writer->again_ms = 0;
+    await_room(b, q);
     if (writer->is_outdated) { /* it is built again with the same sequence number */
         writer->is_outdated = false;
         builder_clear(writer);
@@ -357,8 +381,19 @@ void queue_letters_step(struct broker *b, struct led_queue *q)
     if (writer->batch.n == 0 || queue_saved(q->core) < writer->change)
         return;
     const struct view_topic *t = dead_topic(b, q);
+    if (!t)
+        return;
+
+    /* Without room the records stay unfinished, and the queue waits so that no more fail. The
+     * topic must not grow meanwhile, so urgent letters exceed the room by what was begun. */
+    const struct topic_row *dead = topic_by_id(b, t->id.bytes);
+    writer->lacks_room = !team_storage_can_keep(dead);
+    if (writer->lacks_room && !writer->is_urgent) {
+        write_failed(b, q, ROOM_AGAIN_MS);
+        return;
+    }
+    team_storage_add_kept(b, dead, writer->batch.n);
     writer->call.done = write_done;
-    if (t)
-        queue_letters_send(b, &writer->call, t, q->name.partition, q->partition->leader_epoch,
-                           &writer->batch);
+    queue_letters_send(b, &writer->call, t, q->name.partition, q->partition->leader_epoch,
+                       &writer->batch);
 }

@@ -86,6 +86,21 @@ static enum queue_read range_find_tiered(struct broker *b, struct queue_reader *
     return r->range.size_bytes > 0 ? QUEUE_READ_FOUND : QUEUE_READ_END;
 }
 
+/* Such a range has one batch, which is in memory like those of the tier. */
+static enum queue_read range_find_copy(struct broker *b, struct queue_reader *r, int64_t offset)
+{
+    r->tiered = queue_copies_read(b, r->queue, offset);
+    r->queue->is_downloading = !r->tiered;
+    if (!r->tiered)
+        return QUEUE_READ_LATER;
+    r->aborted = SLICE_NULL;
+    r->range = (struct plog_range){.size_bytes = buf_bytes(r->tiered).n,
+                                   .first_offset = offset,
+                                   .next_offset = offset + 1,
+                                   .verified = true};
+    return QUEUE_READ_FOUND;
+}
+
 static bool range_read(struct broker *b, const struct queue_reader *r, uint64_t position, void *out,
                        size_t n)
 {
@@ -101,6 +116,9 @@ static enum queue_read range_find(struct broker *b, struct queue_reader *r, int6
     struct err err = {0};
     bool is_retry = offset < queue_head(q->core)->front;
     r->tiered = NULL;
+    r->is_copy = queue_copies_cover(q, offset);
+    if (r->is_copy)
+        return range_find_copy(b, r, offset);
     if (tier_serves(q->partition, offset))
         return range_find_tiered(b, r, offset, is_retry);
     if (q->unreadable || repair_blocks(q->partition, offset))
@@ -153,7 +171,7 @@ enum queue_read queue_reader_seek(struct broker *b, struct queue_reader *r, int6
         led_queue_wake_in(b, r->queue, 1); /* other requests get their turn */
         return QUEUE_READ_LATER;
     }
-    if (!has_batch || offset >= r->range.next_offset) {
+    if (!has_batch || offset >= r->range.next_offset || queue_copies_cover(r->queue, offset)) {
         r->size_bytes = r->chunk_n = 0;
         enum queue_read found = range_find(b, r, offset);
         if (found != QUEUE_READ_FOUND)
@@ -166,6 +184,11 @@ enum queue_read queue_reader_seek(struct broker *b, struct queue_reader *r, int6
         if (!header_read(b, r, r->position + r->size_bytes))
             return read_failed(r->queue, offset, "the header of a batch cannot be read");
     return QUEUE_READ_FOUND;
+}
+
+int64_t queue_reader_last(const struct queue_reader *r, int64_t offset)
+{
+    return queue_copies_next(r->queue, offset + 1, wire_batch_last_offset(&r->batch)) - 1;
 }
 
 bool queue_reader_is_aborted(const struct queue_reader *r)

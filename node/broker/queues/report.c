@@ -5,6 +5,7 @@
 #include "broker/partitions/tier/read.h"
 #include "broker/queues/led_queue.h"
 #include "broker/queues/queues.h"
+#include "log/arrival.h"
 #include "policy/delivery/dead_letters.h"
 
 #include <stdio.h>
@@ -21,6 +22,7 @@ static int64_t record_age_ms(const struct broker *b, const struct led_queue *q, 
     if (offset >= q->partition->high_watermark ||
         !partition_time_near(b, q->partition, offset, &time_ms))
         return 0;
+    time_ms = plog_retention_time(q->partition->log, offset, time_ms);
     return time_ms >= 0 && time_ms < b->time_ms ? b->time_ms - time_ms : 0;
 }
 
@@ -37,8 +39,8 @@ static bool is_at_risk(const struct led_queue *q, const struct queue_stats *s, i
     int64_t end = plog_end_offset(log), offsets = end - partition_start(q->partition);
     if (k->retention.size_bytes <= 0 || offsets <= 0)
         return false;
-    double behind_bytes =
-        (double)partition_size_bytes(q->partition) * (double)(end - s->start) / (double)offsets;
+    double behind_bytes = (double)partition_size_bytes(q->partition) *
+                          (double)min_i64(end - s->start, offsets) / (double)offsets;
     return behind_bytes * 100 >= (double)k->retention.size_bytes * BROKER_QUEUE_RISK_PERCENT;
 }
 
@@ -174,6 +176,8 @@ static struct queue_problem problem_of(const struct broker *b, const struct led_
     uint64_t value[GAUGES];
     if (q->lost_ms && b->now_ms - q->lost_ms < BROKER_QUEUE_LOSS_ALARM_MS)
         return PROBLEM(QUEUE_LOST);
+    if (q->writer.lacks_room)
+        return PROBLEM(QUEUE_LETTERS_LACK_ROOM);
     struct queue_problem of_name =
         q->policy.dead_letters || q->writer.failing_ms ? name_problem_of(b, q) : no_problem;
     if (of_name.format)

@@ -31,6 +31,7 @@ struct save {
     uint64_t saved;       /* records */
     uint64_t bytes;       /* written */
     int64_t unfinished_ms;
+    int64_t previous_began_ms; /* of the run before this one; 0: there was none */
     int64_t cluster_ms; /* the cluster's time; 0: it is unknown, or the node doubts its clock */
     /* The history that is being saved, or NULL, and a copy of its earlier list of files. */
     struct manifest_partition *current, before;
@@ -42,12 +43,16 @@ struct save {
     bool storage_failed;        /* in the last save_read, the leader could not read the records */
     bool is_restoring;          /* a restore is open */
     bool audit_incomplete;      /* cuts may be unknown */
+    bool manifest_was_corrected;
+    bool has_damage; /* the backup has damage that this run cannot repair */
     struct histories histories;
     struct save_ahead *ahead; /* save_ahead.c; NULL outside save_records */
     struct save_tip *tip;     /* save_tips.c: for each element of `bound`; or NULL */
     struct erasing erasing;
-    bool only_erases; /* --erasures: the run saves nothing, so the backup keeps its time */
-    size_t refused;   /* entries of m.missing not caused by unavailable nodes */
+    int64_t
+        erasure_sequence; /* the run's first list of erasures has all steps up to it; 0: unknown */
+    bool only_erases;     /* --erasures: the run saves nothing, so the backup keeps its time */
+    size_t refused;       /* entries of m.missing not caused by unavailable nodes */
 };
 
 struct save_topic {
@@ -74,9 +79,9 @@ int save_commit(struct save *s, struct err *err);
 /* Records and reports that something is missing from the backup. */
 void save_missing(struct save *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* If the partition's last file is small, moves it into *data to be rewritten with new records.
- * If it is damaged, it is dropped instead and p->end is lowered. */
+ * If that reveals damage, the file stays, and the caller must repair it. */
 int save_take_small(struct save *s, struct manifest_partition *p, struct bytes *data,
-                    struct manifest_chunk *chunk, struct err *err);
+                    struct manifest_chunk *chunk, bool *damaged, struct err *err);
 /* Drops the files that end at or before `start`. */
 void save_drop_before(struct save *s, struct manifest_partition *p, int64_t start);
 /* Drops the file p->chunk[i] and all later ones. */
@@ -109,6 +114,15 @@ int save_check_resync(struct save *s, struct err *err);
 void save_read_changes(struct save *s);
 /* Lowers a position from before a change of history, as the coordinator does when it is asked. */
 void save_rewind_offset(struct save *s, struct offset *o);
+
+/* save_location.c. A report that fails is only a warning. */
+/* The cluster compares locations as text, so each gets one spelling. */
+struct slice save_location_name(const char *where, struct arena *a);
+void save_read_erasure_sequence(struct save *s);           /* before save_read_erasures */
+void save_report_begun(struct save *s, const char *where); /* after it, before any record */
+/* After the commit of a run that has applied its erasures to every file. */
+void save_report_erased(struct save *s, const char *where);
+void save_report_given_erasures(struct save *s, const char *where); /* likewise, for --erasures */
 
 /* save_forget.c */
 enum save_kept {
@@ -169,12 +183,21 @@ int save_records(struct save *s, struct err *err);
 /* Handles the result of reading a file of the backup. If the file is damaged, prints a warning,
  * sets *damaged and returns 0. */
 int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err);
-/* Whether a directory lacks the file. False for a bucket, where each file would cost a request. */
-bool save_is_absent(struct save *s, const struct manifest_file *f);
-/* Reads a file only to see whether it is damaged. */
-int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged, struct err *err);
-/* Discards the damaged files that hold no records, so that this run writes them again. */
-int save_check_own_files(struct save *s, struct err *err);
+/* For the damaged files without records that this run does not replace in any case: discards those
+ * that it can write again, and reports the others. */
+void save_repair_own_files(struct save *s);
+/* The same for log->chunk[i]. `site` is NULL for the cluster's own log. */
+void save_repair_audit_file(struct save *s, const char *site, struct manifest_partition *log,
+                            size_t i);
+
+/* save_verify.c */
+/* Reads the files that are due, or all with --repair, and sets their is_damaged. */
+int save_verify_files(struct save *s, struct err *err);
+/* After all repairs: if damaged files remain, sets s->has_damage and makes the run incomplete. */
+void save_note_damage(struct save *s);
+/* Sends s->has_damage to the cluster, for writ doctor and the alarm. A failure is only a warning.
+ */
+void save_report_condition(struct save *s, const char *where);
 
 /* save_erasures.c */
 /* Before any record is read. Returns an exit code. */
@@ -208,6 +231,8 @@ bool save_was_resynced(struct save *s);
 bool save_take_from_partner(struct save *s, const char *cluster_id);
 /* Whether the cluster has recorded a complete backup. */
 bool save_was_ever_complete(struct save *s);
+/* Whether the cluster has this entry of its own log, or of that of another site. */
+bool save_has_audit_entry(struct save *s, const char *site, int64_t seq);
 int save_audit(struct save *s, struct err *err);
 
 #endif

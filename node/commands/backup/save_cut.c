@@ -74,11 +74,21 @@ bool save_cut_is_undone(const struct manifest_partition *p, const struct bound *
            ((p->cut != NULL && start <= p->cut->start) || (p->restored && p->chunks_n > 0));
 }
 
+/* As a node does with its own (log/arrival.c). */
+static void settle_arrivals(struct arrivals *a, int64_t now_ms)
+{
+    if (arrivals_are_ahead(a, now_ms))
+        arrivals_cap(a, now_ms);
+    arrivals_thin(a, now_ms);
+}
+
 void save_follow_start(struct save *s, const struct manifest_topic *t, const struct bound *b)
 {
     struct manifest_partition *p = kept_latest(&t->partition[b->partition]);
     int64_t start = b->offset[BOUND_START], now_ms = s->cluster_ms, time_ms = -1, bytes = -1;
     bool by_cut = start <= p->cut_before || s->audit_incomplete;
+    if (now_ms > 0)
+        settle_arrivals(&p->arrivals, now_ms);
     if (save_cut_is_undone(p, b))
         return;
     if (!by_cut || save_forgets(s, t, KEPT_CUT))
@@ -125,9 +135,9 @@ int save_trim_first_file(struct save *s, const struct manifest_topic *t, int32_t
     bool damaged;
     int rc = save_tolerate(s, manifest_get(s->location, &trimmed.file, &old, err), &damaged, err);
     if (damaged) {
-        save_missing(s,
-                     "%s/%d without its deleted records: its first file is damaged; add --repair",
-                     t->name, partition);
+        p->chunk[0].file.is_damaged = true; /* for the next run */
+        save_missing(s, "%s/%d without its deleted records: its first file is damaged", t->name,
+                     partition);
         s->refused++;
     }
     for (struct slice left = rc == 0 && !damaged ? bytes_slice(&old) : SLICE_NULL;

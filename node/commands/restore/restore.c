@@ -139,6 +139,16 @@ static int finish(struct restore *r, int exit)
         exit = cli_fail(r->unreachable == r->failures ? CLI_UNREACHABLE : CLI_REFUSED,
                         "the restore is incomplete: %zu %s named above %s be restored", r->failures,
                         r->failures == 1 ? "part" : "parts", r->dry_run ? "cannot" : "could not");
+    else if (exit == 0 && r->beside && r->left_out > 0)
+        exit = cli_fail(CLI_REFUSED, "the restore is incomplete: %zu %s named above %s left out",
+                        r->left_out, r->left_out == 1 ? "part" : "parts",
+                        r->dry_run         ? "would be"
+                        : r->left_out == 1 ? "was"
+                                           : "were");
+    else if (exit == 0 && stays_open &&
+             r->selection.topic == NULL) /* or other runs have work left */
+        exit = cli_fail(CLI_REFUSED,
+                        "the restore is incomplete: clients are kept out of some partitions");
     if ((stays_open || ended != 0) && !r->was_ended)
         (void)fprintf(stderr,
                       "The restore is still open%s. Run the command again to continue it, "
@@ -195,11 +205,9 @@ static int restore_all(struct restore *r)
     if (exit == 0)
         exit = restore_find_removed(r);
     if (exit == 0)
-        exit = secrets_restore_pseudonyms(
-            r->l.location, &r->m, r->c,
-            view_topic_with_pseudonyms(r->saved.view) != NULL &&
-                !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id),
-            &r->secrets_key);
+        exit = secrets_restore_pseudonyms(r->l.location, &r->m, r->c,
+                                          view_topic_with_pseudonyms(r->saved.view) != NULL,
+                                          &r->secrets_key);
     if (exit == 0 && r->beside)
         exit = refill_find_held(r);
     if (exit == 0 && !r->dry_run)

@@ -100,6 +100,8 @@ static void warn_left_out(struct restore *r, const struct manifest_topic *t)
         restore_add_word(&text, owner->name);
     }
     restore_add_options(&text, r->c, applies_again);
+    if (parts_accepts(r->c, "changes-pseudonyms"))
+        bytes_add_str(&text, " --accept changes-pseudonyms");
     if (!needs_other_cluster)
         restore_add_options(&text, r->c, is_connection_option);
     (void)fprintf(stderr, "%s\n", bytes_cstr(&text));
@@ -115,6 +117,7 @@ void restore_warn_earlier(struct restore *r)
     for (size_t i = r->m.earlier_n; i-- > 0;)
         if (is_left_out(r, &r->m.earlier[i]) && n++ < EARLIER_WARNINGS_MAX)
             warn_left_out(r, &r->m.earlier[i]);
+    r->left_out += n;
     if (n > EARLIER_WARNINGS_MAX)
         (void)fprintf(stderr,
                       "In all, %zu older topics were left out; writ backup --verify lists them.\n",

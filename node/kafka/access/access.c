@@ -4,6 +4,7 @@
 #include "access/rules.h"
 #include "broker/coordinators/groups.h"
 #include "broker/sessions/permissions.h"
+#include "catalogue/access/disclosure.h"
 #include "catalogue/access/view_permits.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
@@ -70,16 +71,15 @@ static bool has_damage(const struct topic_row *t)
     return false;
 }
 
-/* Jobs, which have API tokens, are exempt. So are the emergency operations that use such a
- * connection: an administrator's restore, the saving of a deposed site's surplus, and a repair. */
+/* A repair uses such a connection too, and must read the damaged topic. */
 static bool backup_obeys_denies(const struct asker *a, const struct conn *c,
                                 struct access_need need, struct slice name)
 {
-    const struct view *v = a->b->view;
     return need.operation == ACCESS_READ && need.resource == ACCESS_TOPIC &&
-           a->row->header.api_key == WIRE_FETCH && !view_name_internal(name) &&
-           c->caller.via != CALLER_NAMED_TOKEN && !c->administers &&
-           v->site.status.role != SITE_DEPOSED && !has_damage(topic_by_name(a->b, name));
+           a->row->header.api_key == WIRE_FETCH &&
+           view_backup_obeys_denies(a->b->view, name, c->caller.via == CALLER_NAMED_TOKEN,
+                                    c->administers) &&
+           !has_damage(topic_by_name(a->b, name));
 }
 
 static bool asker_is_denied(void *arg, struct access_need need, struct slice name)
@@ -173,12 +173,16 @@ bool access_is_own_webhook(const struct broker *b, const struct request_row *row
 }
 
 /* Is this the check of access_may_redrive for the first retry topic of the client's own group? The
- * permission to write there is checked as for any consumer. */
+ * permission to write there is checked as for any consumer, but a webhook's team needs none. */
 static bool redrives_to_own_group(const struct asker *a, struct access_need need,
                                   const struct view_resolved *to)
 {
-    if (need.operation != ACCESS_ALTER || !to->hands_back || to->parent.rung != 1 ||
-        !is_redrive(a->row))
+    char room[LADDER_NAME_SIZE];
+    if (!to->hands_back || to->parent.rung != 1 || !is_redrive(a->row))
+        return false;
+    if (need.operation != ACCESS_ALTER &&
+        !(need.operation == ACCESS_WRITE &&
+          access_is_own_webhook(a->b, a->row, ladder_group(&to->parent, room), to->parent.topic)))
         return false;
     const struct view_topic *dead = view_ladder_topic(a->b->view, &to->parent, LADDER_DEAD);
     return dead && access_may_redrive_own(a->b, a->row, dead->name);
@@ -192,11 +196,9 @@ static bool redrives_ladder(struct asker *a, struct access_need need, struct sli
         return true;
     if (redrives_to_own_group(a, need, &r))
         return true;
-    return r.hands_back &&
-           is_step_of_redrive(a->row->header.api_key, need.operation, r.parent.rung) &&
-           !asker_is_denied(a, need, name) &&
-           asker_may(a, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, r.parent.topic) &&
-           asker_may(a, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, r.parent.topic);
+    const struct permit_rules rules = rules_of(a);
+    return is_step_of_redrive(a->row->header.api_key, need.operation, r.parent.rung) &&
+           view_permits_redrive_of_all(&rules, &r, need, name);
 }
 
 /* The requests of writ group reset for a queue. */

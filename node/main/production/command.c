@@ -116,7 +116,7 @@ static const char *path_in(struct production *p, const char *directory, const ch
 static int read_certificates(const char *path, struct bytes *out, struct err *err)
 {
     struct bytes text = {0};
-    int rc = file_read(path, INPUT_MAX_BYTES, &text, err);
+    int rc = file_read_text(path, INPUT_MAX_BYTES, &text, err);
     if (rc == 0 && certificates_copy(bytes_slice(&text), out) == 0)
         rc = err_set(err, ERR_INVALID, "%s has no certificate in PEM", path);
     erase_text(&text);
@@ -128,7 +128,7 @@ static int read_authority(struct production *p, const char *directory, struct er
     const char *key = path_in(p, directory, "ca", ".key");
     int rc = read_certificates(path_in(p, directory, "ca", ".crt"), &p->authority.chain, err);
     if (rc == 0 && access(key, F_OK) == 0)
-        rc = file_read(key, INPUT_MAX_BYTES, &p->authority.key, err);
+        rc = file_read_text(key, INPUT_MAX_BYTES, &p->authority.key, err);
     return rc;
 }
 
@@ -142,7 +142,8 @@ static int certify_host(struct production *p, size_t i, struct key_pair *out, st
     if (supplied && access(supplied, F_OK) == 0) {
         rc = read_certificates(supplied, &out->chain, err);
         if (rc == 0)
-            rc = file_read(path_in(p, directory, host, ".key"), INPUT_MAX_BYTES, &out->key, err);
+            rc = file_read_text(path_in(p, directory, host, ".key"), INPUT_MAX_BYTES, &out->key,
+                                err);
     } else if (p->authority.key.n > 0) {
         rc = certificates_issue(&p->authority, p->name, p->names_n, out, err);
     } else {
@@ -194,11 +195,11 @@ static int check_unused(const char *path, struct err *err)
 }
 
 /* Without an administrator, the operator needs the admin token. */
-static void make_login(struct production *p, struct link_production *out)
+static void make_login(struct production *p, const uint8_t secret[32], struct link_production *out)
 {
     if (p->o.restore || p->o.standby) {
         struct bytes *token = add_output(p, "admin", ".token", 0600);
-        base64url_add(token, slice_of(p->bundle[0].secret, sizeof p->bundle[0].secret));
+        base64url_add(token, slice_of(secret, 32));
         bytes_add_u8(token, '\n');
         return;
     }
@@ -234,18 +235,21 @@ static int make_bundles(struct production *p, struct err *err)
         (void)snprintf(voter[i].address, sizeof voter[i].address, "%.250s:%d", o->host[i].address,
                        INIT_PEER_PORT);
     }
+    uint8_t secret[32];
     int rc = link_bundles_make(voter, o->hosts_n, p->bundle, err);
-    if (rc == 0 && o->token_file)
-        rc = secret_file_admin_token(o->token_file, p->bundle[0].secret, err);
     if (rc != 0)
         return rc;
-    make_login(p, &production);
+    randombytes_buf(secret, sizeof secret);
+    if (o->token_file && (rc = secret_file_admin_token(o->token_file, secret, err)) != 0)
+        return rc;
+    make_login(p, secret, &production);
     for (size_t i = 0; i < o->hosts_n; i++) {
-        memmove(p->bundle[i].secret, p->bundle[0].secret, sizeof p->bundle[i].secret);
+        link_bundle_set_admin(&p->bundle[i], secret);
         p->bundle[i].await_restore = o->restore;
         p->bundle[i].is_standby = o->standby;
         p->bundle[i].production = production;
     }
+    sodium_memzero(secret, sizeof secret);
     return 0;
 }
 
@@ -448,7 +452,7 @@ static int write_production(struct production *p, struct err *err)
     if (rc == 0)
         rc = take_names(p, err);
     if (rc == 0 && o->backup_environment)
-        rc = file_read(o->backup_environment, INPUT_MAX_BYTES, &p->backup_environment, err);
+        rc = file_read_text(o->backup_environment, INPUT_MAX_BYTES, &p->backup_environment, err);
     for (size_t i = 0; rc == 0 && i < o->hosts_n; i++)
         rc = prepare_script(p, i, err);
     return rc != 0 ? rc : store_outputs(p, err);

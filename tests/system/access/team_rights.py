@@ -173,7 +173,8 @@ def test_owners_see_their_readers(n: Any) -> None:
     assert old.returncode == 0 and "read by groups that are hidden" in old.stdout and "billing" not in old.stdout + old.stderr, old
     assert send(n, "sam", "GET", "/v1/groups/billing-news.a")[0] == 403
     flows = send(n, "sam", "GET", "/v1/flows?topic=news.a")[1]["items"][0]
-    assert [(a["principal"], a["used"]) for a in flows["allowed"]] == [("team:billing", True)] and not flows["differences"], flows
+    assert [(a["principal"], a["used"]) for a in flows["allowed"] if "grant" in a] == [("team:billing", True)] and not flows["differences"], flows
+    assert {a["principal"] for a in flows["allowed"] if "grant" not in a} == {"team:news"}, flows
     apply(n, None, grant("news-no", "eve", effect="deny", operations=["describe"], groups=["billing-news.a"]))
     assert activity("eve")[0] == (0, True) and "billing-news" not in planned("eve")
     assert "impact: Topic news.a: read by groups that are hidden" in planned("eve")
@@ -202,7 +203,7 @@ def test_redrives(n: Any) -> None:
         redrive(name)
     redrive("jobs.a", "jobs-own")
     run(n, "bob", "redrive", "jobs.a", code=1)
-    assert "0 records went" in redrive("jobs.signed", code=0)
+    assert "0 records went" in redrive("jobs.signed")
     for operation, name in ("write", "jobs.a.retry-*"), ("delete", "jobs.a.dead.*"), ("alter", "jobs.a"):
         apply(n, None, grant("jobs-no", "bob", effect="deny", operations=[operation], topics=[name]))
         redrive("jobs.a")

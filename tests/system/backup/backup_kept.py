@@ -9,7 +9,6 @@ import sys
 import time
 from typing import Any
 
-from cluster import Cluster
 from kafka import KafkaAdminClient
 from kafka.admin import NewTopic
 from storage.damage import segment_with
@@ -17,6 +16,7 @@ from suites import suite
 from support.backup_shop import delete, metric, run
 from support.backups import Place, backup, json_of, restore, writ
 from support.raw_client import Client, Transactions
+from support.three_nodes import Cluster
 
 import node
 from backup.backup_bucket import WHERE, Handler, Store
@@ -112,6 +112,7 @@ def test_an_older_disk_and_a_killed_run_mix_nothing() -> None:
                 client.configure(TOPIC, "keyed", "cleanup.policy", "compact")
                 n.produce("paid", ["first"])
                 payer = Transactions(client, "payer")
+                backup(n, WHERE, env=store.env)  # the first run changes the catalogue, by registering its location
                 snapshot(n, place / "disk")
                 n.produce("keyed", ["a:old"], "-K:")
                 payer.produce("paid", b"old")
@@ -149,6 +150,7 @@ def test_an_older_disk_and_a_killed_run_mix_nothing() -> None:
 
 def test_a_refill_resumes_the_old_history() -> None:
     with Place() as place, node.Node(*OFF) as n:
+        backup(n, place / "b")  # registers the location, which changes the catalogue
         n.produce("t", lines("old", 0, 5))
         snapshot(n, place / "disk")
         n.produce("t", lines("old", 5, 10))
@@ -350,8 +352,7 @@ def test_cut_records_that_are_damaged_hide_no_others() -> None:
         assert done.returncode == 1 and "1 offsets between 3 and 5" in done.stderr, done
 
         done = backup(n, place / "b", "--topic", "forgotten", "--forget-deleted", check=False)
-        assert done.returncode == 1 and "forgotten/0 without its deleted records" in done.stderr, done
-        backup(n, place / "b", "--topic", "forgotten", "--forget-deleted", "--repair")
+        assert done.returncode == 1 and "Not saved: kept/0" in done.stderr and "Not saved: forgotten" not in done.stderr, done
         assert b"rec-000" not in pathlib.Path(files(place, "topics/forgotten/*/0/*")[0]).read_bytes()
 
 

@@ -6,12 +6,13 @@ import struct
 import subprocess
 import sys
 import time
+from unittest.mock import ANY
 
 from kafka import KafkaAdminClient
 from kafka.admin import NewPartitions
 from suites import suite
 from support.backup_shop import delete
-from support.backups import Place, backup, json_of, restore, writ
+from support.backups import Place, backup, json_of, open_recovered, restore, writ
 from support.object_stores import SmallStore
 from support.raw_client import Client, Transactions
 
@@ -111,7 +112,8 @@ def test_a_refill_that_cannot_add_the_records_fails() -> None:
         backup(n, place / "b")
         roll_back(n, place / "disk")
         n.produce("t", ["new"])
-        assert "Left as it is" in restore(n, place / "b", "--beside").stderr
+        done = restore(n, place / "b", "--beside", check=False)
+        assert done.returncode == 1 and "Left as it is" in done.stderr and "is incomplete" in done.stderr, done
         done = restore(n, place / "b", "--beside", "--topic", "t", "--accept", "loses-records", check=False)
         assert done.returncode == 1 and "other records" in done.stderr, done
 
@@ -151,6 +153,7 @@ def test_a_refill_includes_transactions_outside_the_cut() -> None:
 
 def test_a_refill_finds_the_outcome_of_open_transactions() -> None:
     with Place() as place, node.Node(*OFF) as n:
+        backup(n, place / "b")  # registers the location, which changes the catalogue
         create_on(n, 1, "t")
         with Client(n) as client:
             good, bad = Transactions(client, "good"), Transactions(client, "bad")
@@ -195,6 +198,7 @@ def recover_within_a_transaction(n: node.Node, place: Place) -> None:
     backup(n, place / "mixed", "--topic", "orders")
     writ("recover", "--data", place / "disk", "--accept", "loses-records", "--accept", "split-cluster")
     roll_back(n, place / "disk")
+    open_recovered(n.data)
 
 
 def committed(n: node.Node, group: str) -> list[int]:
@@ -232,6 +236,7 @@ def test_a_refill_returns_no_offset_that_new_records_have_reused() -> None:
         backup(n, place / "b")
         writ("recover", "--data", place / "disk", "--accept", "loses-records", "--accept", "split-cluster")
         roll_back(n, place / "disk")
+        open_recovered(n.data)
         n.produce("orders", ["new"] * 4)
         restore(n, place / "b", "--beside")
         assert committed(n, "g") == [1]
@@ -374,7 +379,7 @@ def test_a_damaged_log_of_offsets_does_not_rewind_the_saved_ones() -> None:
         n.produce("t", ["new"])
         done = backup(n, place / "b", check=False)
         assert done.returncode != 0 and "1 new records" in done.stdout, done
-        assert json_of(place / "b")["groups"] == groups
+        assert json_of(place / "b")["groups"] == groups | {"checked_ms": ANY}
 
 
 def test_saving_again_keeps_the_old_files_until_it_has_as_much() -> None:

@@ -1,19 +1,18 @@
 """Queues with real nodes: dead letters and writ redrive, backups, and the failure of a node."""
-import contextlib
 import fcntl
 import json
 import os
+import re
 import subprocess
 import sys
-import time
 from typing import Any
 
-from cluster import Cluster
-from kafka import KafkaProducer
 from suites import suite
 from support.command_line import apply, writ
+from support.old_records import create_without_contract, send_old
 from support.share_worker import ACCEPT, REJECT, RELEASE, Worker
 from support.standby_node import SiteNode, pair
+from support.three_nodes import Cluster
 
 import node
 from node import BINARY
@@ -56,13 +55,13 @@ def test_a_backup_has_the_queue_and_a_redrive_returns_its_dead_letters() -> None
             assert gauge(new, "waiting_records", "mail") == 1
             writ(new, "topic", "cut", JOBS, "--partition", "0", "--before", "1", "--accept", "loses-records")
             asked = json.loads(writ(new, "redrive", JOBS, "--group", "mail", "--dry-run", "-o", "json"))
-            assert (asked["topic"], asked["accepted"], asked["refused"]) == (JOBS, 1, 1) and mail.take() == {}, asked
+            assert (asked["topic"], asked["accepted"], asked["refused"]) == (JOBS, 2, 0) and mail.take() == {}, asked
             told = writ(new, "redrive", JOBS, "--group", "mail")
-            assert "1 record went back to the group mail, 1 is still refused" in told and "no longer has the record" in told, told
+            assert "2 records went back to the group mail" in told, told
             new.produce(JOBS, ["new"])
-            assert mail.process({3: ACCEPT, 4: ACCEPT}) == {3: 1, 4: 1}
+            assert mail.process({0: ACCEPT, 3: ACCEPT, 4: ACCEPT}) == {0: 1, 3: 1, 4: 1}
             assert other.process({4: ACCEPT}) == {4: 1}
-            assert dead_letters(new) == ["cut"] and "the topic no longer has the record" in writ(new, "read", DEAD, "--from", "start")
+            assert dead_letters(new) == []
 
             records = ("group", "records", "mail", "--topic", JOBS)
             [item] = json.loads(writ(new, *records, "-o", "json"))["items"]
@@ -71,7 +70,7 @@ def test_a_backup_has_the_queue_and_a_redrive_returns_its_dead_letters() -> None
             assert " ready " in writ(new, *records)
             started = new.http("POST", "/v1/groups/mail/records", {"topic": JOBS, "give_up": "0:2", "message": "obsolete"})
             assert started[0] == 202, started
-            node.wait(lambda: dead_letters(new) == ["cut", "later"])
+            node.wait(lambda: dead_letters(new) == ["later"])
             assert "obsolete" in writ(new, "read", DEAD, "--from", "start")
 
 
@@ -102,12 +101,13 @@ def backlog_alarms(n: node.Node, words: str = "retention") -> list[str]:
 
 def leave_backlog(n: node.Node, groups: list[str], partitions: int = 1) -> None:
     """Each partition gets a record that has used 90% of its retention, and that no worker has reached."""
+    hour_ms = 3600000
+    create_without_contract(n, JOBS, 10 * hour_ms, partitions)
+    for partition in range(partitions):
+        send_old(n, JOBS, 9 * hour_ms, partition)
     declare(n, retention={"time": "10h"}, partitions=partitions)
     for group in groups:
         writ(n, "group", "reset", group, "--share", "--topic", JOBS, "--to", "earliest", "--execute")
-    with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka, acks="all", retries=100)) as producer:
-        for partition in range(partitions):
-            producer.send(JOBS, b"old", partition=partition, timestamp_ms=int((time.time() - 9 * 3600) * 1000)).get(60)
 
 
 @suite("soak")
@@ -230,8 +230,9 @@ def test_a_redrive_leaves_out_the_deleted_letters_of_a_batch() -> None:
 
 
 def test_a_redrive_keeps_the_dead_letters_that_cannot_return() -> None:
-    def redrive(*flags: str) -> Any:
-        return json.loads(writ(n, "redrive", JOBS, "--group", "mail", "-o", "json", *flags))
+    def redrive(*flags: str, is_complete: bool = False) -> Any:
+        told = writ(n, "redrive", JOBS, "--group", "mail", "-o", "json", *flags, code=0 if is_complete or "--dry-run" in flags else 1)
+        return json.loads(re.sub(r"(?m)^writ: the redrive is incomplete.*$", "", told))
 
     with node.Node(*FLAGS) as n:
         declare(n, retry=["1d"], event="change", key={"format": "string"})
@@ -259,7 +260,7 @@ def test_a_redrive_keeps_the_dead_letters_that_cannot_return() -> None:
         # A consumer group of the same name gets the dead letters of the former queue as retries.
         writ(n, "delete", "group", "mail")
         writ(n, "group", "reset", "mail", "--topic", JOBS, "--to", "latest", "--execute")
-        told = redrive()
+        told = redrive(is_complete=True)
         assert (told["topic"], told["accepted"], dead_letters(n)) == (retries, 3, []), told
 
 

@@ -70,7 +70,7 @@ def test_long_summaries_in_reports_backups_and_restores() -> None:
         with LinkNode(*ON) as new:
             restore(new, place / "old", "--erasures", place / "new/erasures.json")
             assert (people(new, "shop.log"), people(new, "shop.table")) == ([(1, "bob"), (5, "eve")], [(1, "bob")])
-            assert [(r["reference"], r["state"], r["topics"]) for r in reports(new)] == [(r["reference"], "done", r["topics"]) for r in before]
+            assert [(r["reference"], r["state"], r["topics"]) for r in reports(new)] == [(r["reference"], "awaiting-backups", r["topics"]) for r in before]
 
 
 @suite("soak")
@@ -88,7 +88,7 @@ def test_long_a_reopened_summary_keeps_later_records() -> None:
         pathlib.Path(place / "list").write_text(n.command("erase", "export").stdout)
         n.command("delete", "topic", "shop.orders", "--now", *ACCEPT)
         restore(n, place / "b", "--beside", "--topic", "shop.orders", "--erasures", place / "list")
-        node.wait(lambda: not send(n, None, "GET", "/v1/erasures?state=pending")[1]["items"], 120)
+        n.command("erase", "status", "--timeout", "120s")
         assert people(n, "shop.orders") == people(n, "shop.payments") == [(2, "ada")]
 
 

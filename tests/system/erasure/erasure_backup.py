@@ -45,6 +45,22 @@ def chunks(where):
     return {str(p) for p in pathlib.Path(where).rglob("*.batches")}
 
 
+def test_a_run_repairs_the_list_of_erasures():
+    with Place() as place, LinkNode(*ON) as n:
+        make(n, "shop.people", **SUBJECT)
+        send(n, "shop.people", "ada")
+        erase_ada(n)
+        backup(n, place / "b")
+        file = pathlib.Path(place / "b/erasures.json")
+        intact, inode = file.read_bytes(), file.stat().st_ino
+        backup(n, place / "b")
+        assert file.stat().st_ino == inode
+        for damaged in intact[:-9], intact.replace(b"DSR-1", b"DSR-3"):
+            file.write_bytes(damaged)
+            backup(n, place / "b")
+            assert file.read_bytes() == intact
+
+
 def test_a_run_reaches_what_only_the_backup_has():
     """Records that were cut, a deleted topic, a key's earlier value, and the files of a killed run."""
     with Place() as place, LinkNode(*ON) as n:
@@ -264,7 +280,7 @@ def test_long_a_range_that_the_cluster_has_skipped():
         assert files_with(MARKER, place / "b") == []
 
 
-def test_a_damaged_file_is_named_until_it_is_repaired():
+def test_a_damaged_file_is_saved_again_without_erased_records():
     with Place() as place, LinkNode(*ON) as n:
         make(n, "shop.people", **SUBJECT)
         send(n, "shop.people", "bob", "ada")
@@ -272,10 +288,7 @@ def test_a_damaged_file_is_named_until_it_is_repaired():
         with open(*chunks(place / "b"), "ab") as f:
             f.write(b"!")
         erase_ada(n)
-        for _ in range(2):
-            done = backup(n, place / "b", check=False)
-            assert done.returncode == 1 and "the removal of erased records from shop.people/0" in done.stderr, done
-        backup(n, place / "b", "--repair")
+        assert "larger than the manifest says" in backup(n, place / "b").stderr
         assert files_with(MARKER, place / "b") == []
 
 

@@ -219,7 +219,7 @@ def test_a_redriven_record_leaves_its_quarantine(n: TierNode) -> None:
     n.make_topic("shop.redriven", value=OBJECT, mode="quarantine")
     write(n, "shop.redriven", {"total": -1, "mail": "was@quarantined"}, b"not JSON")
     n.make_topic("shop.redriven", value={"format": "json", "schema": {"type": "object"}}, mode="quarantine")
-    n.command("redrive", "shop.redriven")
+    n.command("redrive", "shop.redriven", code=1)
     n.command("erase", "shop.redriven", "--partition", "0", "--offsets", str(offsets(n, "shop.redriven")[0]), *LOSES)
     assert not files_with("was@quarantined", n.data) and len(offsets(n, "shop.redriven.quarantine")) == 1
 
@@ -409,7 +409,7 @@ def test_long_offsets_that_were_lost_or_skipped() -> None:
         n.command("topic", "skip", "shop.a", "0", *LOSES)
         assert "was skipped" in n.command("erase", *words, "2", *LOSES, code=1).stderr
         report = json.loads(n.command("erase", *words, "2", *LOSES, "--accept", "incomplete", "-o", "json").stdout)
-        assert (report["state"], [g["reason"] for g in report["not_covered"]]) == ("done", ["skipped"]), report
+        assert (report["state"], [g["reason"] for g in report["not_covered"]]) == ("awaiting-backups", ["skipped"]), report
         backup(n, place / "b")
         assert not files_with("secret-1", place / "b")
         n.command("delete", "topic", "shop.a", "--now", *LOSES)

@@ -139,6 +139,7 @@ def test_a_retry_keeps_its_pseudonyms(n: EventsNode) -> None:
 
 def test_the_plan_checks_the_lists(n: EventsNode) -> None:
     nested = {"format": "json", "schema": {"type": "object", "properties": {"row": of_json("a")["schema"]}}}
+    free = {"format": "json", "schema": {"type": "object"}}
     members = {"format": "json", "schema": {"type": "object", "additionalProperties": of_json("id")["schema"]}}
     lines = {"format": "json", "schema": {"type": "array", "uniqueItems": True, "items": of_json("sku", "to")["schema"]}}
     assert "personal.unknown" not in plan(n, topic("x", members, show=["/*"], pseudonyms={"/*/id": "customer"}))
@@ -147,7 +148,7 @@ def test_the_plan_checks_the_lists(n: EventsNode) -> None:
             (topic("x", members, show=["/*/id"]), "personal.unknown", "add /* to personal.show"),
             (topic("x", lines, show=["/*/sku"]), "personal.withholds", "/*/to"),
             (topic("x", show=["/Plan"]), "personal.unknown", "match exactly"), (topic("x", nested, show=["/row"]), "personal.unknown", "/row/**"),
-            (topic("x", nested, show=["/row/**"]), "personal.open", "added there later"), (topic("x", show=["key/id"]), "personal.unknown", "key"),
+            (topic("x", free, show=["/**"]), "reveals-data", "whatever producers put"), (topic("x", show=["key/id"]), "personal.unknown", "key"),
             (topic("x", of_avro("id", kind="int"), pseudonyms={"/id": "customer"}), "personal.no-mask", "63-bit"),
             (topic("x", nested, fields=["/row"], pseudonyms={"/row/a": "customer"}), "personal.unknown", "within a marked field"),
             (topic("x", more={"key": {"required": True}}, show=[]), "personal.keyless", "no keys"),
@@ -232,7 +233,7 @@ def test_a_sample_prints_no_key_of_a_map(n: EventsNode) -> None:
     told = writ(n, "plan", "-f", "-", "--sample", "10", stdin=json.dumps(document))
     assert "that of /seats/*/mail at" in told and "miller" not in told, told
     n.produce("shop.marked", [json.dumps({"note": MAIL, "mail": MAIL})])
-    told = writ(n, "plan", "-f", "-", "--sample", "10", stdin=json.dumps(marked | {"value": of_json("mail", "note", "new")}))
+    told = writ(n, "plan", "-f", "-", "--sample", "10", "--accept", "reveals-data", stdin=json.dumps(marked | {"value": of_json("mail", "note", "new")}))
     assert "is visible" not in told, told
 
 
@@ -289,6 +290,19 @@ def fill(n: Any) -> str:
     return str(read(n, "shop.t")[0]["key"])
 
 
+def test_a_restore_that_changes_pseudonyms_stops_at_a_guard() -> None:
+    with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as new:
+        pseudonym, place = fill(old), f"{old.base}/b"
+        old.command("backup", place)
+        old.command("restore", place, "--beside")
+        for words in ("--dry-run",), ("--beside",), ():
+            assert "--accept changes-pseudonyms" in new.command("restore", place, *words, code=1).stderr
+        assert new.http("GET", "/v1/topics/shop.t")[0] == 404
+        new.command("restore", place, "--accept", "changes-pseudonyms")
+        new.command("restore", "--open")
+        assert read(new, "shop.t")[0]["key"] != pseudonym
+
+
 @suite("soak")
 def test_long_a_restore_keeps_the_pseudonyms() -> None:
     with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as new:
@@ -302,10 +316,11 @@ def test_long_a_restore_keeps_the_pseudonyms() -> None:
         token = old.command("token", "add", "ada", "--role", "administrator").stdout.strip()
         assert old.events("POST", "/v1/personal/secret/export", {"key": "0" * 64}, token=token, admin=True).status == 403
 
-        assert "add --secrets" in new.command("restore", place).stderr
+        assert "add --secrets" in new.command("restore", place, code=1).stderr
+        new.command("restore", place, "--accept", "changes-pseudonyms")
         new.command("restore", "--open")
         assert read(new, "shop.t")[0]["key"] not in (pseudonym, MAIL)
-        assert "will differ" in new.command("restore", place, "--beside").stderr
+        assert "would differ" in new.command("restore", place, "--beside", code=1).stderr
         assert "--replace-secret" in new.command("restore", place, "--beside", *secrets, code=1).stderr
         new.command("restore", place, "--beside", "--replace-secret", *secrets)
         assert "will differ" not in new.command("restore", place, "--beside").stderr

@@ -11,11 +11,9 @@ import struct
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 from typing import Any
 
-from cluster import Cluster
 from faults import DAY, Clocks, Faulty
 from groups import Member
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
@@ -27,15 +25,18 @@ from membership.fitness import Stallable
 from storage.damage import LINES, change
 from storage.snapshots import Snapshots, outdated_node_is_elected
 from suites import needs, suite
+from support.abandoned_groups import abandon_groups
 from support.command_line import apply, writ
 from support.issuer import Issuer
 from support.link_node import LinkNode
 from support.object_stores import SmallStore
+from support.old_records import create_without_contract, send_old
 from support.ports import port_stem
 from support.prometheus import TESTED, Altered, Prometheus, fires, rule_groups
 from support.raw_client import Client, Transactions, text
 from support.share_worker import Worker
 from support.standby_node import SiteNode, pair
+from support.three_nodes import Cluster
 from support.tier_node import TierNode
 from support.tls_door import Authority
 from support.webhook_receiver import Receiver
@@ -77,11 +78,11 @@ def commit(n: node.Node, group: str, offsets: dict[str, int]) -> None:
         consumer.commit({TopicPartition(name, 0): OffsetAndMetadata(offset, "") for name, offset in offsets.items()})
 
 
-def send(n: node.Node, name: str, headers: list[list[tuple[str, bytes]]], time_ms: int | None = None) -> None:
+def send(n: node.Node, name: str, headers: list[list[tuple[str, bytes]]]) -> None:
     """One record for each list of headers. The node may reject them."""
     with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka.split(","), acks="all", linger_ms=20)) as producer:
         for some in headers:
-            producer.send(name, b"v", headers=some, timestamp_ms=time_ms)
+            producer.send(name, b"v", headers=some)
         producer.flush()
 
 
@@ -167,7 +168,8 @@ def test_a_healthy_cluster_is_silent() -> None:
        "GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate")
 def test_consumers() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p, Client(n) as client, Client(n) as joiner:
-        declare(n, topic("old"), topic("busy"), topic("retried", retry=["1h"]),
+        create_without_contract(n, "old", 10 * HOUR_MS)
+        declare(n, topic("busy"), topic("retried", retry=["1h"]),
                 topic("compacted", retention={"cleanup": "compact"}, compaction={"max_lag": "1s"}))
         commit(n, "g", {"old": 0, "busy": 0})
         n.produce("retried.retry-1.g", ["creates the group's topics"], *REASON)
@@ -175,7 +177,7 @@ def test_consumers() -> set[str]:
         transactions.produce("compacted", b"v")
         transactions.end()
         p.scrape()
-        p.fire("GroupFallsBehind", "GroupHasNobody", by=lambda: send(n, "old", [[]], int(time.time() * 1000) - HOUR_MS))
+        p.fire("GroupFallsBehind", "GroupHasNobody", by=lambda: send_old(n, "old", HOUR_MS))
         member = Member(n, "stuck", "busy", "-X", "enable.auto.commit=false")
         try:
             p.fire("GroupNeverCatchesUp", "GroupNeverCommits", by=lambda: n.produce("busy", ["v"] * 200), repeat=True)
@@ -235,12 +237,13 @@ def test_queues_of_webhooks() -> set[str]:
 @fires("QueueFull", "QueueRecordsAtRisk", "QueueRecordsDropped", "QueueRecordsLost")
 def test_queues() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p:
+        create_without_contract(n, "old", 10 * HOUR_MS)
+        send_old(n, "old", 9 * HOUR_MS)
         declare(n, topic("old", retention={"time": "10h"}), topic("ordered", queue={"ordering": "key"}),
                 topic("brief"), topic("dropping", queue={"dead_letters": "drop"}))
-        with Worker(n, "old", "g") as old, Worker(n, "ordered", "g") as ordered:
+        with contextlib.ExitStack() as workers, Worker(n, "ordered", "g") as ordered:
             p.scrape()
-            send(n, "old", [[]], int(time.time() * 1000) - 9 * HOUR_MS)
-            p.fire("QueueRecordsAtRisk", by=old.take)
+            p.fire("QueueRecordsAtRisk", by=lambda: workers.enter_context(Worker(n, "old", "g")).take())
             node.wait(lambda: "retention will soon remove" in json.dumps(n.http("GET", "/v1/status")[1]))
             n.produce("ordered", ["v"] * 260000, "-k", "same")
             p.fire("QueueFull", by=ordered.take, repeat=True)
@@ -249,6 +252,21 @@ def test_queues() -> set[str]:
             p.fire("QueueRecordsDropped", by=lambda: dropping.process({0: 3}))
             n.produce("brief", ["v"])
             p.fire("QueueRecordsLost", by=lambda: writ(n, "topic", "cut", "brief", "--before", "end", "--accept", "loses-records"))
+        return p.fired
+
+
+@suite("soak")
+@fires("DeadLettersAtRisk", "WritKeptRecordsNearlyFull", "WritKeptRecordsFull")
+def test_kept_records() -> set[str]:
+    with node.Node(*settings()) as n, watch(n) as p:
+        declare(n, topic("jobs", retry=["1s"], retention={"time": "1s"}),
+                {"kind": "Quota", "name": "shop", "principal": "team:shop", "storage": "100KiB"})
+        p.fire("WritKeptRecordsNearlyFull", by=lambda: n.produce("jobs.dead.g", ["x" * 80000], *REASON))
+        p.fire("WritKeptRecordsFull", by=lambda: n.produce("jobs.dead.g", ["x" * 15000], *REASON))
+        writ(n, "topic", "cut", "jobs.dead.g", "--before", "end", "--accept", "loses-records")
+        p.end("WritKeptRecordsFull")
+        apply(n, {"kind": "Policy", "name": "brief", "prefix": "jobs", "retention": {"max": "60s"}})
+        p.fire("DeadLettersAtRisk", by=lambda: n.produce("jobs.dead.g", ["x"], *REASON))
         return p.fired
 
 
@@ -262,7 +280,8 @@ def test_quarantines() -> set[str]:
         assert p.value('writ_quarantine_records{topic="keyed"}') == 1
         limit = ConfigResource("topic", "keyed.quarantine", {"retention.bytes": "100000"})
         p.fire("QuarantineRecordsAtRisk", by=lambda: admin.alter_configs([limit]))
-        node.wait(lambda: "WARNING: quarantined records expire soon" in str(writ(n, "status", "--check")))
+        node.wait(lambda: "records of keyed.quarantine will soon be deleted" in str(n.http("GET", "/v1/status")[1]["alarms"]))
+        assert "WARNING: quarantined records expire soon" in writ(n, "status")
         writ(n, "topic", "cut", "keyed.quarantine", "--before", "end", "--accept", "loses-records")
         p.end("QuarantineRecordsAtRisk")
         p.fire("RecordsQuarantined", by=lambda: send(n, "keyed", [[]] * 5))
@@ -294,6 +313,15 @@ def test_consumers_miss_withheld_records() -> set[str]:
         assert p.value('writ_masked_withheld_total{topic="shop.people"}') == 0
         n.produce("shop.people", ["no JSON", personal_readers.person(2)])
         p.fire("RecordsWithheld", by=lambda: n.consume("shop.people"))
+        return p.fired
+
+
+@suite("soak")
+@fires("GroupsExpiredEarly")
+def test_groups_expire_early() -> set[str]:
+    with node.Node(*settings(group_memory="1MiB", groups_partitions=1)) as n, watch(n) as p:
+        declare(n, topic("orders"))
+        p.fire("GroupsExpiredEarly", by=lambda: abandon_groups(n, "orders"))
         return p.fired
 
 
@@ -366,7 +394,7 @@ def restart(n: node.Node, **values: object) -> None:
 
 @needs("prometheus")
 @fires("WritDamagedRecords", "WritDamageLost", "WritAuditDamaged", "WritCompactionFails", "WritDiskSlow", "WritDiskNearlyFull",
-       "WritWritesRefused", "WritNodeDown", "WritRestoreOpen", "WritClusterHeld")
+       "WritWritesRefused", "WritNodeDown", "WritRestoreOpen", "WritClusterHeld", "WritBackupDamaged")
 def test_disks() -> set[str]:
     with Faulty(*settings(journal_direct="off", scrub_rate=0)) as n, watch(n) as p:
         declare(n, topic("t"), topic("slow"), topic("compacted", retention={"cleanup": "compact"}, compaction={"max_lag": "1s"}))
@@ -383,6 +411,9 @@ def test_disks() -> set[str]:
         p.fire("WritCompactionFails", by=lambda: n.produce("compacted", ["k:1", "k:2"], "-K:"))
         node.wait(lambda: "compaction fails" in writ(n, "status"))
         n.heal()
+        Path(n.base, "backup").mkdir()
+        Path(n.base, "backup/manifest.json").write_text("damaged", "utf-8")
+        p.fire("WritBackupDamaged", by=lambda: writ(n, "backup", f"{n.base}/backup", code=1))
         p.fire("WritRestoreOpen", by=lambda: n.http("POST", "/v1/restore", {"backup": "b", "clients_stay": True, "hold": True}))
         p.fire("WritClusterHeld", by=lambda: n.http("DELETE", "/v1/restore"))
         assert n.http("DELETE", "/v1/restore/hold")[1] == {"was_held": True}
@@ -442,6 +473,23 @@ def test_an_erasure_that_no_standby_confirms() -> set[str]:
         assert "erasure 1 has been waiting for more than an hour" in writ(n, "status")
         writ(n, "token", "revoke", "site")
         p.end("WritErasurePending")
+        return p.fired
+
+
+@suite("soak")
+@needs("prometheus")
+@fires("WritErasureAwaitsBackup")
+def test_an_erasure_that_a_backup_has_not_applied() -> set[str]:
+    with Clocks(*settings()) as n, watch(n) as p:
+        declare(n, topic("t"))
+        n.produce("t", ["v"])
+        writ(n, "backup", f"{n.base}/b", "--topic", "t")
+        writ(n, "erase", "t", "--partition", "0", "--offsets", "0", "--accept", "loses-records")
+        p.scrape()
+        p.fire("WritErasureAwaitsBackup", by=lambda: n.set(27 * 3600, 1))
+        assert "erasure 1 has been waiting for more than 26 hours for the backup" in writ(n, "status")
+        writ(n, "erase", "give-up", f"{n.base}/b")
+        p.end("WritErasureAwaitsBackup")
         return p.fired
 
 
@@ -632,7 +680,7 @@ def test_cluster_loses_records() -> set[str]:
 def test_links() -> set[str]:
     with LinkNode() as source, LinkNode() as n, watch(n) as p:
         link_status.follow(source, n, "old", "old.a", "old.b", "old.c")
-        link_status.writ(n, "link", "promote", "old", "--topic", "old.a")
+        link_status.writ(n, "link", "promote", "old", "--accept", "source-writable", "--topic", "old.a")
         p.scrape()
         p.fire("WritLinkSourceWritten", by=lambda: source.produce("old.a", ["late"]))
         p.fire("WritLinkTopicStopped", by=lambda: link_status.recreate(source, "old.b", ["new"]))

@@ -12,11 +12,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from cluster import Cluster
 from kafka import KafkaConsumer, KafkaProducer
 from suites import suite
 from support.command_line import apply, token, writ
 from support.raw_client import PRODUCE, Client, Transactions, batch, produce_request
+from support.three_nodes import Cluster
 
 from node import BINARY, Node, main, wait
 
@@ -103,12 +103,15 @@ def test_a_request_through_three_services() -> None:
 
         for wanted in (PARENT, TRACE, "o-1"):
             wait(lambda w=wanted: is_whole(trace(c, w)), seen=lambda w=wanted: trace(c, w))
-        told = json.loads(c.writ("trace", PARENT, "-o", "json").stdout)
+        done = c.writ("trace", PARENT, "-o", "json", check=False)
+        assert done.returncode == 1 and f"Not covered: node {victim} did not respond" in done.stderr, done
+        told = json.loads(done.stdout)
         first, again = told["items"][:2]
         assert told["missing"] == [victim] and told["total"] == 5 and told["id"] == TRACE, told
         assert (first["signed_by"], first["signature"], again["reason"]) == ("web/k1", "valid", "bank is down"), told
         assert first["time"] <= first["groups"][0]["time"] <= again["time"] and first["groups"][0]["exact"], told
-        done = c.writ("trace", TRACE)
+        done = c.writ("trace", TRACE, check=False)
+        assert done.returncode == 1 and "the trace is incomplete" in done.stderr, done
         for text in ("t.orders/0@0", "signed by web/k1", "group billing", "bank is down", "payload.invalid at /total"):
             assert text in done.stdout, done.stdout
         assert f"node {victim} did not respond" in done.stderr and "failed attempts" in done.stderr, done.stderr
@@ -331,7 +334,7 @@ def test_a_redrive(n: Any) -> None:
 
 def test_the_audit_filter_knows_every_action(n: Any) -> None:
     source = "".join(p.read_text() for p in (Path(__file__).parents[3] / "controlplane/decide").rglob("*.c"))
-    statements = re.findall(r"p->action = [^;]*;|actions\[\w*\] = [^;]*;|\[SUBJECT_\w+\] = {.*", source)
+    statements = re.findall(r"plan_set_action\([^;]*;|actions\[\w*\] = [^;]*;|\[SUBJECT_\w+\] = {.*", source)
     actions = {a for s in statements for a in re.findall(r'"([a-z.-]+)"', s)}
     assert actions > {"damage.skipped", "tier.commit", "webhook.hold", "subject.reserve"}, actions
     for action in *actions, "login", "CreateTopics":

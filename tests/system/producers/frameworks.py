@@ -99,10 +99,12 @@ def test_status_shows_quarantines() -> None:
         rows = {**contract("rows", record(ID)), "mode": "quarantine"}
         apply(n, rows, {**rows, "name": "unused"})
         assert produce(n, "rows", (None, b"bad"), (None, b"worse"))[0] == 0
-        node.wait(lambda: "rows.quarantine has 2 records; the oldest expires at" in status())
+        node.wait(lambda: "rows.quarantine has up to 2 records: see" in status())
+        apply(n, {"kind": "Policy", "name": "brief", "prefix": "rows", "retention": {"max": "14d"}})
+        node.wait(lambda: "rows.quarantine has up to 2 records; the oldest expires at" in status())
         assert "unused" not in (told := status()) and "WARNING" not in told, told
         expires = datetime.fromisoformat(n.http("GET", "/v1/status")[1]["quarantines"][0]["expires_at"])
-        assert timedelta(days=13.9) < expires - datetime.now(UTC) < timedelta(days=14.1)  # two retention periods
+        assert timedelta(days=13.9) < expires - datetime.now(UTC) < timedelta(days=14.1)
         token = writ(n, "token", "add", "other", "--role", "viewer", "--prefix", "other.").stdout.strip()
         assert n.http("GET", "/v1/status", token=False, headers={"Authorization": "Bearer " + token})[1]["quarantines"] == []
         apply(n, {**rows, "mode": "off"})
@@ -441,11 +443,12 @@ def test_neighbours() -> None:
             code, message, errors = produce(n, "rows", *records, client=client)
             assert errors == {**dict.fromkeys(range(10)), 7: verdict}, errors
             assert code == INVALID_RECORD and "another of the 10 records" in str(message) and verdict in str(message)
+            assert str(message).startswith("stored, but" if client.startswith("connector") else "not stored"), message
         produce(n, "rows", *records, (None, b""))
         node.wait(lambda: len(n.http("GET", "/v1/rejections")[1]["items"]) >= 9)
         entries = n.http("GET", "/v1/rejections?order=asc")[1]["items"]
-        assert [e["neighbours"] for e in entries] == [9] * 8 + [0], entries
-        assert "shared a batch with these: 72" in writ(n, "rejections").stderr
+        assert [e["neighbours"] for e in entries] == [9] * 4 + [0] + [9] * 3 + [0], entries
+        assert "shared a batch with these: 63" in writ(n, "rejections").stderr
 
 
 def test_version_numbers_agree() -> None:

@@ -11,7 +11,6 @@ import uuid
 from collections.abc import Iterator
 from typing import Any
 
-from cluster import Cluster
 from governing import TEAM
 from suites import suite
 from support.command_line import writ
@@ -30,6 +29,7 @@ from support.signing import (
     verified,
     writ_sign,
 )
+from support.three_nodes import Cluster
 from support.transcripts import assert_in_order, typed
 
 import node
@@ -313,7 +313,7 @@ def test_redrive_and_restores() -> None:
         record = (ORDERS, b"k", b"{}")
         post(n, (*record, [(writ_sign.SIGNATURE_HEADER, new_key(n).sign(*record))]))
         apply(n, unsigned(ORDERS, mode="quarantine", headers={"required": ["tenant"]}))
-        writ(n, "redrive", ORDERS)
+        writ(n, "redrive", ORDERS, code=1)
         assert prove(n, ORDERS + ".quarantine", 1)["contract_version"] == 2
         apply(n, unsigned(ORDERS, mode="quarantine"))
         writ(n, "redrive", ORDERS)

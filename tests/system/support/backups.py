@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import tempfile
 
-from node import BINARY
+from node import BINARY, wait
 
 
 class Place:
@@ -40,11 +40,22 @@ def backup(c, where, *words, **more):
 
 
 def restore(c, where, *words, **more):
-    """Also opens a cluster that was empty, as an operator would afterwards."""
+    """Also opens what the restore has held, as an operator would afterwards."""
     done = writ("restore", where, "--data", c.me["data"], *words, **more)
-    if "The cluster is held" in done.stderr and "--hold" not in words:
+    if ("The cluster is held" in done.stderr or "The restored topics are held" in done.stderr) and "--hold" not in words:
         writ("restore", "--open", "--data", c.me["data"])
     return done
+
+
+def open_recovered(data):
+    """Admits clients to a recovered cluster as soon as it runs, and refills nothing."""
+    def is_opened():
+        done = writ("restore", "--open", "--data", data, check=False)
+        if "--give-up" in done.stderr and done.returncode:
+            writ("restore", "--give-up", "--data", data, check=False)
+        return done.returncode == 0
+
+    wait(is_opened, 120)
 
 
 def key(path):

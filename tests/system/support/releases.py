@@ -8,13 +8,13 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
-from cluster import Cluster
 from governing import PRODUCER, TEAM, TOPIC
 from suites import RELEASES
 
 import node
 from support.keyed_records import put
 from support.link_node import LinkNode
+from support.three_nodes import Cluster
 from support.upgrade_state import StateOf030
 from support.upgrade_state_0_4_0 import StateOf040
 from support.upgrade_state_0_5_0 import StateOf050
@@ -25,7 +25,7 @@ from support.webhook_receiver import Receiver
 MAIN = "main"
 CLUSTER_LEVELS = {release: level for level, release in enumerate([*RELEASES, MAIN])}  # the highest cluster level of each
 AVRO = {"type": "record", "name": "Order", "fields": [{"name": "total", "type": "long"}]}
-REMOVED_FIELDS = {"Topic": ("edition", "behaviour"), "Policy": ("safeguards",)}
+REMOVED_FIELDS = {"Topic": ("edition", "behaviour", "stale"), "Policy": ("safeguards", "stale")}
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 # What a record is, besides its bytes: partition, offset, time, key, headers.
 RECORD = "%p %o %T %k %h %s\n"

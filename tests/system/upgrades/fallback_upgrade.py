@@ -41,6 +41,18 @@ def cut(n: Any, before: str, topic: str = "shop.people") -> None:
 
 
 @needs("previous release")
+def test_an_upgrade_reopens_no_erasure() -> None:
+    with Place() as place, Upgraded(1, PREVIOUS) as n:
+        fill(n)
+        run(PREVIOUS, n, "backup", place / "b")
+        run(PREVIOUS, n, "erase", "shop.people", "--partition", "0", "--offsets", "0", *ACCEPT)
+        n.restart_all()
+        node.wait(lambda: len(n.levels()) == 2)
+        run(MAIN, n, "erase", "shop.people", "--partition", "0", "--offsets", "1", *ACCEPT)
+        assert [n.http("GET", f"/v1/erasures/{number}")[1]["state"] for number in (1, 2)] == ["done", "awaiting-backups"]
+
+
+@needs("previous release")
 def test_the_previous_release_keeps_a_fallback() -> None:
     with Place() as place, Upgraded(1, PREVIOUS) as n:
         where, fallback = place / "b", place / f"b/release-{PREVIOUS}"
@@ -217,7 +229,7 @@ def test_an_erasure_during_a_run_is_applied_to_a_location_of_0_4_0() -> None:
         n.produce("shop.people", [CY])
         store.before = erase_once
         run(MAIN, n, "backup", WHERE, env=store.env)
-        assert "finished afterwards" in run(MAIN, n, "erase", "status", "1", "-o", "json").stdout
+        assert WHERE in run(MAIN, n, "erase", "status", "1").stdout  # only a run that begins later counts
         assert not [name for name, data in store.objects.items() if ADA.encode() in data]
 
 

@@ -1,5 +1,6 @@
 /* Contracts that earlier releases stored, and the fields that they wrote into users' files. */
 #include "defaults_help.h"
+#include "policy/kept_list.h"
 #include "policy/kept_values.h"
 #include "policy/record_age.h"
 #include "policy_help.h"
@@ -41,7 +42,7 @@ static void test_earlier_contract_keeps_what_clients_rely_on(void **state)
     assert_string_equal(listed(&c.stored->topic, 3),
                         "replicas: 3; value: {formats: assert}; value: {compatibility: FULL}; "
                         "value: {accept: compatible}; key: {partitioner: murmur2}; "
-                        "timestamp: {past: 7d}; derived_topics: unlisted");
+                        "derived_topics: unlisted");
     const struct contract *k = apply(&c, FILE_OF(EMAIL, ",'partitions':3,'mode':'quarantine'"));
     assert_true(c.is_changed && k->replicas == 1 && !k->value.check_formats);
     assert_true(k->value.accept == ACCEPT_LATEST && k->key.partitioner == PARTITIONER_UNSET);
@@ -103,8 +104,7 @@ static void test_defaults_of_an_earlier_policy_stay(void **state)
                   "'min_insync_replicas':1,'behaviour':{'decoding':'newest'},'policy_defaults':{"
                   "'behaviour.decoding':'newest','replicas':3,'value.compatibility':'BACKWARD',"
                   "'value.formats':'assert'}"));
-    assert_string_equal(listed(k, 3), "min_insync_replicas: 2; value: {accept: compatible}; "
-                                      "timestamp: {past: 7d}");
+    assert_string_equal(listed(k, 3), "min_insync_replicas: 2; value: {accept: compatible}");
     assert_stable(&c, FILE_OF(EMAIL, ""));
     release(&c);
 }
@@ -116,6 +116,7 @@ static void test_earlier_policy_without_a_limit_of_age(void **state)
     (void)state;
     set_stored(&c, EARLIER(PLAIN, ",'policy_defaults':{'timestamp.past':'forever'}"));
     assert_int_equal(contract_past_ms(&c.stored->topic), -1);
+    assert_false(c.stored->topic.timestamp.had_past_default);
     assert_stable(&c, FILE_OF(PLAIN, ""));
     release(&c);
 }
@@ -130,9 +131,29 @@ static void test_value_after_a_withdrawn_default_is_kept(void **state)
                     ",'edition':2027,'signing':{'foreign':'ignore'},'derived_topics':'unlisted',"
                     "'queue':{'dead_letters':'keep'},'policy_defaults':{'key.partitioner':null,"
                     "'timestamp.past':null,'value.compatibility':null,'value.formats':null}"));
-    assert_true(k->access == CONTRACT_ACCESS_TEAM && contract_past_ms(k) == k->retention.time_ms);
+    assert_true(k->access == CONTRACT_ACCESS_TEAM && contract_past_ms(k) == -1);
+    assert_true(k->timestamp.had_past_default);
     assert_true(!k->value.check_formats && k->key.partitioner == PARTITIONER_UNSET);
     assert_stable(&c, FILE_OF(EMAIL, ",'edition':2027"));
+    release(&c);
+}
+
+#define MASK(more) ",'personal':{'mode':'mask','fields':['/a']" more "}"
+
+static void test_only_an_earlier_mask_keeps_undeclared_headers(void **state)
+{
+    struct cluster c = {0};
+    (void)state;
+    assert_true(contract_keeps_undeclared(set_stored(&c, EARLIER(PLAIN, MASK("")))));
+    assert_stable(&c, FILE_OF(PLAIN, MASK("")));
+    assert_stable(&c, FILE_OF(PLAIN, MASK("") ",'policy_defaults':{}"));
+    assert_true(contract_keeps_undeclared(apply(&c, FILE_OF(PLAIN, MASK(",'tags':['PII']")))));
+    assert_non_null(strstr(listed(&c.stored->topic, 1), "personal: {show:"));
+    assert_false(contract_keeps_undeclared(apply(&c, FILE_OF(PLAIN, MASK(",'show':['key']")))));
+    assert_false(contract_keeps_undeclared(apply(&c, FILE_OF(PLAIN, MASK("")))));
+    assert_stable(&c, FILE_OF(PLAIN, MASK("")));
+    set_stored(&c, EARLIER(PLAIN, ""));
+    assert_false(contract_keeps_undeclared(apply(&c, FILE_OF(PLAIN, MASK("")))));
     release(&c);
 }
 
@@ -177,6 +198,8 @@ static void test_removed_field_is_dropped_only_if_it_states_what_remains(void **
     assert_non_null(apply(&c, TOPIC(BYTES)));
     assert_stable(
         &c, TOPIC(BYTES ",'edition':2027,'behaviour':{'decoding':'writer','empty_any':null}"));
+    assert_stable(&c, TOPIC(BYTES ",'stale':'refuse'"));
+    assert_stable(&c, TOPIC(BYTES ",'stale':'serve'"));
     help_refused(quoted(TOPIC(BYTES ",'edition':'none'")), "field.unknown", "/edition",
                  "remove it");
     help_refused(quoted(TOPIC(BYTES ",'behaviour':{'decoding':'newest'}")), "field.unknown",
@@ -189,6 +212,7 @@ static void test_removed_field_is_dropped_only_if_it_states_what_remains(void **
                  "has no field");
     assert_non_null(parse_alone(&c,
                                 "{'kind':'Policy','name':'p','safeguards':{'schemas':true},"
+                                "'stale':'refuse',"
                                 "'defaults':{'behaviour':{'decoding':'writer'},'partitions':2}}"));
     document_write(c.document[0], &text);
     assert_true(!strstr(bytes_cstr(&text), "safeguards") &&
@@ -208,6 +232,7 @@ int main(void)
         cmocka_unit_test(test_defaults_of_an_earlier_policy_stay),
         cmocka_unit_test(test_earlier_policy_without_a_limit_of_age),
         cmocka_unit_test(test_value_after_a_withdrawn_default_is_kept),
+        cmocka_unit_test(test_only_an_earlier_mask_keeps_undeclared_headers),
         cmocka_unit_test(test_timestamp_in_a_tag),
         cmocka_unit_test(test_removed_field_is_dropped_only_if_it_states_what_remains),
     };
