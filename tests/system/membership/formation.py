@@ -13,7 +13,7 @@ import urllib.request
 from suites import suite
 from support.ports import port_stem
 
-from node import BINARY, main, wait
+from node import BINARY, Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 PATIENCE_S = 120
@@ -393,6 +393,20 @@ def test_a_bundle_is_used_once():
         c.kill(1)
         c.start(1, bundle=bundle("second"))
         assert recorded() != first
+
+
+@suite("soak")
+def test_a_fresh_development_cluster_forms_again() -> None:
+    with tempfile.TemporaryDirectory() as directory:
+        secret, wrapper = pathlib.Path(directory, "secret"), pathlib.Path(directory, "wrapper")
+        secret.write_text(secrets.token_urlsafe(32))
+        secret.chmod(0o600)
+        wrapper.write_text('for word; do [[ $word == --bundle || $last == --bundle ]] || kept+=("$word"); last=$word; done; exec "${kept[@]}"')
+        stem = port_stem()
+        named = "--set", f"cluster-nodes=127.0.0.1:{stem}1", "--set", f"cluster-secret-file={secret}"
+        for _ in range(2):
+            with Node("--fresh", *named, env={"DEV_CLUSTER_WRAP": f"bash {wrapper}", "DEV_CLUSTER_TIMEOUT": "30"}):
+                assert secret.with_suffix(".formed").exists()
 
 
 if __name__ == "__main__":
