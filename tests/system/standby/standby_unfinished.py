@@ -252,6 +252,8 @@ def test_a_resync_empties_a_tier_only_if_it_truncates_its_markers():
             writer.end()
             wait(lambda: all(values(b, topic) == ["shared"] for topic in topics))
             a.drain("ordinary")
+            # A second copy would now stay on the disk, and the next primary's log keeps the epochs of the divergence.
+            a.admin("alter_configs", [ConfigResource("TOPIC", "ordinary", {"remote.storage.enable": "true"})])
             writer.produce("spanning", b"cut")
             for topic in topics:
                 holder.produce(topic, b"open")  # keeps the tier below the divergence
@@ -263,8 +265,6 @@ def test_a_resync_empties_a_tier_only_if_it_truncates_its_markers():
         a.kill()
         b.start()
         b.fail_over()
-        # A second copy would now stay on the disk.
-        b.admin("alter_configs", [ConfigResource("TOPIC", "ordinary", {"remote.storage.enable": "true"})])
         a.start()
         a.await_role("deposed")
         saved = json.loads(a.command("link", "resync", "site", "--save", f"{a.base}/surplus", "-o", "json").stdout)
