@@ -13,6 +13,7 @@ from support.link_node import OFFSET_FETCH
 from support.raw_client import (
     OFFSET_COMMIT,
     PRODUCE,
+    RETRIABLE,
     Transactions,
     one_partition,
     produce_request,
@@ -56,9 +57,20 @@ class Logs:
 
     def commit_much(self, groups, topic, offset):
         rest = struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + one_partition(topic, 0, struct.pack(">q", offset) + text("m" * 4000))
-        with self.raw(GROUPS) as client:
-            for group in groups:
-                client.call(OFFSET_COMMIT, 2, text(group) + rest, -2)
+        pending = list(groups)
+
+        def commit_pending():
+            """Connects anew each time, because the coordinator returns to its preferred node after a restart."""
+            with self.raw(GROUPS) as client:
+                while pending:
+                    (error,) = struct.unpack_from(">h", client.send(OFFSET_COMMIT, 2, text(pending[0]) + rest), -2)
+                    if error in RETRIABLE:
+                        return False
+                    assert error == 0, error
+                    pending.pop(0)
+            return True
+
+        node.wait(commit_pending)
 
     def rewrite_groups(self, topic):
         """Commits until the log of groups starts beyond its present end."""
