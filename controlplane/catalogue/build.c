@@ -6,6 +6,7 @@
 #include "catalogue/access/ticket_key.h"
 #include "catalogue/development.h"
 #include "catalogue/document_row.h"
+#include "catalogue/earlier_contracts.h"
 #include "catalogue/erasure/erasure_topics.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/groups/group_settings.h"
@@ -297,6 +298,78 @@ static void settle_erasures(struct view_full *full, const struct part_erasures *
         change_topics(full, &all);
 }
 
+/* ---- earlier contracts ---- */
+
+/* The name of a derived topic is its parent's, a dot, and more. */
+static bool has_ladder(const struct view *v, const struct view_topic *t)
+{
+    for (size_t i = view_topic_find(v, t->name); i < v->topics_n; i++) {
+        const struct view_topic *other = view_topic_at(v, i);
+        if (!slice_starts(other->name, t->name) ||
+            (other->name.n > t->name.n && other->name.p[t->name.n] > '.'))
+            break;
+        if (view_is_ladder(other) && slice_eq(other->parent.topic, t->name))
+            return true;
+    }
+    return false;
+}
+
+struct earlier_changes {
+    struct changes changes;
+    struct map names; /* of the topics in `changes` */
+};
+
+/* `t` may be NULL. */
+static void renew_earlier(struct catalogue *c, const struct view *v, const struct view_topic *t,
+                          struct earlier_changes *all)
+{
+    if (!t || earlier_contracts_version(leaf_of(t)->earlier) == v->version ||
+        map_put(&all->names, t->name, all))
+        return;
+    struct leaf_topic *leaf = leaf_topic_move(leaf_of(t), NULL, 0);
+    earlier_contracts_unref(leaf->earlier);
+    leaf->earlier = earlier_contracts_make(c, v, t);
+    change(&all->changes, t, leaf);
+}
+
+static bool has_policy_rules(const struct view *v, struct slice name)
+{
+    const struct view_document *d = view_document_by_name(v, DOCUMENT_POLICY, name);
+    return d && d->document->policy.rules.n > 0;
+}
+
+/* A topic with a retry or dead-letter topic has its earlier contracts. They are read again when the
+ * topic or the rules of a Policy change. */
+static void settle_earlier(struct catalogue *c, struct view_full *full, const struct view *old,
+                           const struct touched *t)
+{
+    const struct view *v = &full->v;
+    struct earlier_changes all = {0};
+    bool renews_all = t->everything;
+    map_init(&all.names, 0);
+    for (size_t i = 0; i < t->names_n && !renews_all; i++) {
+        const struct touched_name *n = &t->name[i];
+        if (n->kind == DOCUMENT_POLICY)
+            renews_all = has_policy_rules(old, n->name) || has_policy_rules(v, n->name);
+        const struct view_topic *topic =
+            n->kind == DOCUMENT_TOPIC && n->partitions_n == 0 ? view_topic_live(v, n->name) : NULL;
+        if (topic && view_is_ladder(topic))
+            topic = view_parent(v, topic);
+        if (topic && topic->contract && !leaf_of(topic)->earlier && has_ladder(v, topic))
+            renew_earlier(c, v, topic, &all);
+    }
+    for (size_t i = 0; renews_all && i < v->topics_n; i++) {
+        const struct view_topic *topic = view_topic_at(v, i);
+        if (view_is_ladder(topic))
+            renew_earlier(c, v, view_parent(v, topic), &all);
+        else if (leaf_of(topic)->earlier)
+            renew_earlier(c, v, topic, &all);
+    }
+    map_free(&all.names);
+    if (all.changes.n)
+        change_topics(full, &all.changes);
+}
+
 static struct part_topics *build_deleted(struct catalogue *c, const struct part_topics *old,
                                          const struct touched *t)
 {
@@ -526,6 +599,7 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
         settle_level(full);
     settle_policies(full, &old->v, t);
     settle_erasures(full, old->parts.erasures);
+    settle_earlier(c, full, &old->v, t);
     p->deleted =
         t->tombstones_n ? build_deleted(c, old->parts.deleted, t) : SHARE(old->parts.deleted);
     p->nodes = t->nodes ? build_nodes(c) : SHARE(old->parts.nodes);

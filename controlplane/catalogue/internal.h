@@ -29,8 +29,10 @@ struct leaf_topic {
     struct leaf_body *body; /* a reference: shared by leaves that differ in placement only */
     uint64_t
         *partition_rev; /* of each partition's row; in the block of v.partition, which is owned */
-    struct partition_tier *tier; /* owned: v.tier */
-    struct leaf_link *link;      /* owned: v.link */
+    struct partition_tier *tier;       /* owned: v.tier */
+    struct leaf_link *link;            /* owned: v.link */
+    struct earlier_contracts *earlier; /* a reference, or NULL (earlier_contracts.h) */
+    bool is_earlier;                   /* it is one of those of another leaf, and in no view */
     uint64_t rev;
     uint8_t content[DIGEST_BYTES]; /* of the whole document */
 };

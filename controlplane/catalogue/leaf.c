@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/poison.h"
 #include "catalogue/config.h"
+#include "catalogue/earlier_contracts.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/min_insync.h"
@@ -179,6 +180,7 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
     memcpy(leaf->content, old->content, sizeof leaf->content);
     atomic_fetch_add_explicit(&leaf->body->refs, 1, memory_order_relaxed);
     rule_set_ref(leaf->v.rules);
+    leaf->earlier = earlier_contracts_ref(old->earlier);
     size_t total = (size_t)old->v.partitions_n, k = 0;
     size_t conflict_bytes = total * sizeof *old->v.conflict;
     if (old->v.conflict)
@@ -353,6 +355,7 @@ static void body_unref(struct leaf_body *b)
 void leaf_topic_free(struct leaf_topic *leaf)
 {
     rule_set_unref(leaf->v.rules);
+    earlier_contracts_unref(leaf->earlier);
     body_unref(leaf->body);
     mem_free((void *)(uintptr_t)leaf->v.partition);
     mem_free((void *)(uintptr_t)leaf->v.conflict);
@@ -439,6 +442,21 @@ struct leaf_topic *leaf_topic_make(struct catalogue *c, const struct row *row,
     sqlite3_reset(c->configs);
     lay_free(&l);
     leaf_settings(&leaf->v);
+    return leaf;
+}
+
+struct leaf_topic *leaf_earlier_make(struct catalogue *c, const struct view_topic *t,
+                                     const struct row *history)
+{
+    static const struct packed_text no_examples;
+    struct packed_text schema = text_find(c, history->cell[HISTORY_SCHEMA].b);
+    struct leaf_topic *leaf = leaf_new(t->name, &schema, &no_examples);
+    leaf->is_earlier = true;
+    leaf->body->document = document_of_cut(&c->json, history->cell[HISTORY_DOCUMENT].b, &schema);
+    leaf->v.contract = &leaf->body->document->topic;
+    leaf->v.version = (uint64_t)history->cell[HISTORY_VERSION].i;
+    leaf->v.schema_id = (int32_t)history->cell[HISTORY_SCHEMA_ID].i;
+    leaf->v.updated_ms = history->cell[HISTORY_TIME].i;
     return leaf;
 }
 

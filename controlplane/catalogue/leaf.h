@@ -13,6 +13,9 @@ struct leaf_topic **leaf_topics_all(struct catalogue *c, size_t *n);
 /* The same topic with other rows for these partitions, which are sorted by number. */
 struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
                                    const struct touched_partition *moved, size_t n);
+/* The topic with the contract of a row of topic_history, without partitions and settings. */
+struct leaf_topic *leaf_earlier_make(struct catalogue *c, const struct view_topic *t,
+                                     const struct row *history);
 struct leaf_topic *leaf_deleted_make(const struct row *row);
 struct leaf_document *leaf_document_make(struct catalogue *c, const struct row *row);
 struct leaf_document *leaf_document_of(struct document *d); /* takes it */

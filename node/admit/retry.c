@@ -2,13 +2,14 @@
  * dead letters that an operator redrives. They are validated against the contract of their
  * original topic, and the batch is rebuilt with the retry headers after each record's own.
  *
- * A retry topic accepts only valid records, because the group processes them like records of the
- * original topic. The dead-letter topic accepts all records and notes any violation, so that a
- * record that was valid under an older contract or key can still be stored. A dead letter of
+ * A retry topic accepts only records that the contract or an earlier version of it accepts
+ * (earlier.h), because the group processes them like records of the original topic. The dead-letter
+ * topic accepts all records and notes any violation, so that a consumer is never stuck. A letter of
  * another topic (letter_origin.h) is validated against that topic's contract, and put into a batch
  * of its own. */
 #include "admit/scratch.h"
 
+#include "admit/earlier.h"
 #include "admit/letter_origin.h"
 #include "admit/written_back.h"
 #include "base/codec.h"
@@ -228,7 +229,8 @@ static bool is_valid(struct ladder *l, const struct parent *p, const struct wire
     bool is_masked = contract_masks(of->contract) && admit_is_masked_by(of, record);
     const struct judge_context *ctx = is_masked ? &p->masked.ctx : &p->judging.ctx;
     return !p->judges ||
-           judge_record(ctx, rec, l->scratch->judge, out, &unused) == VERDICT_ACCEPTED;
+           judge_record(ctx, rec, l->scratch->judge, out, &unused) == VERDICT_ACCEPTED ||
+           admit_earlier_accepts(&p->judging, rec, is_masked, l->scratch->judge);
 }
 
 /* Sends the current record to the dead-letter topic instead of this retry topic. */

@@ -63,15 +63,14 @@ void rule_history_trim(struct catalogue *c, struct facts *f)
         facts_put_any(f, &from);
 }
 
-void rule_history_write(struct catalogue *c, struct slice topic, struct json_writer *w)
+void rule_history_write_list(struct catalogue *c, const struct view *v, struct slice topic,
+                             struct json_writer *w)
 {
     const char *key = meta_name(META_KEY_POLICY_RULES);
-    size_t from, n = view_documents_of(cat_view(c), DOCUMENT_POLICY, &from);
-    json_member_int(w, "policies_from_ms", meta_number(c, key, 0));
-    json_name(w, "policies");
+    size_t from, n = view_documents_of(v, DOCUMENT_POLICY, &from);
     json_begin_array(w);
     for (size_t i = from; i < from + n; i++) {
-        const struct view_document *d = view_document_at(cat_view(c), i);
+        const struct view_document *d = view_document_at(v, i);
         if (d->document->policy.rules.n > 0 && slice_starts(topic, d->document->policy.prefix))
             rule_history_put(w, d, -1);
     }
@@ -86,4 +85,11 @@ void rule_history_write(struct catalogue *c, struct slice topic, struct json_wri
     }
     sqlite3_finalize(st);
     json_end_array(w);
+}
+
+void rule_history_write(struct catalogue *c, struct slice topic, struct json_writer *w)
+{
+    json_member_int(w, "policies_from_ms", meta_number(c, meta_name(META_KEY_POLICY_RULES), 0));
+    json_name(w, "policies");
+    rule_history_write_list(c, cat_view(c), topic, w);
 }

@@ -15,5 +15,8 @@ void rule_history_trim(struct catalogue *c, struct facts *f);
 /* Writes the members "policies", the past and current versions that match the topic, and
  * "policies_from_ms", before which some may be missing. */
 void rule_history_write(struct catalogue *c, struct slice topic, struct json_writer *w);
+/* Writes only the array "policies", with the current versions from `v`. */
+void rule_history_write_list(struct catalogue *c, const struct view *v, struct slice topic,
+                             struct json_writer *w);
 
 #endif

@@ -63,6 +63,18 @@ static const struct view_version *version_with(const struct view_subject *s, int
     return NULL;
 }
 
+/* The version of the subject that the contract of `t` has, also if that is an earlier contract. */
+static const struct view_version *version_of_contract(const struct view_subject *s,
+                                                      const struct view_topic *t)
+{
+    if (!leaf_of(t)->is_earlier)
+        return view_contract_version(s);
+    for (size_t i = s->versions_n; i-- > 0;)
+        if (s->version[i].since && s->version[i].time_ms <= t->updated_ms)
+            return &s->version[i];
+    return NULL;
+}
+
 enum { INTERCHANGEABLE = 1, RESOLVES = 2, RELATION_BITS = 2 };
 
 /* How a schema relates to the contract's schema, whose ID is `own_id`. This is needed for every
@@ -93,7 +105,7 @@ enum view_taken view_topic_takes(const struct view *v, const struct view_topic *
     const struct view_version *its = version_with(subject, s->id);
     if (!its && subject)
         its = version_with(view_topic_writers(v, t, is_key), s->id);
-    const struct view_version *now = its ? view_contract_version(subject) : NULL;
+    const struct view_version *now = its ? version_of_contract(subject, t) : NULL;
     if (!its)
         return VIEW_OTHER_SUBJECT;
     if (is_key && now && now->schema->id == s->id)
@@ -107,7 +119,7 @@ enum view_taken view_topic_takes(const struct view *v, const struct view_topic *
         return VIEW_RETIRED;
     /* since == 0 means that it was never a version of the contract. */
     if (accept != ACCEPT_LATEST && its->subject == subject && its->since &&
-        its->version >= now->since)
+        its->version >= now->since && its->version <= now->version)
         return VIEW_TAKEN;
     if (!(is_key ? view_topic_key_schema(t, &own) : view_topic_schema(t, &own)) || !own)
         return VIEW_RETIRED;
