@@ -3,12 +3,13 @@
  * accepts it by name, and the refusal tells what would happen. */
 #include "api/internal.h"
 
+#include "api/accepts_loss.h"
 #include "catalogue/deferral.h"
 #include "catalogue/partition.h"
 
 #define GUARD "loses-records"
 
-static bool accepts_loss(struct api_ctx *x)
+bool api_accepts_loss(struct api_ctx *x)
 {
     struct slice rest = api_query(x, "accept");
     while (rest.n) {
@@ -187,7 +188,7 @@ void api_elect_leader(struct api_ctx *x)
     int32_t chosen;
     if (!take_node(x, at, unclean, &chosen))
         return;
-    if (view_conflict_of(t, number) && (chosen < 0 || !accepts_loss(x))) {
+    if (view_conflict_of(t, number) && (chosen < 0 || !api_accepts_loss(x))) {
         refuse_conflict(x, t, number, chosen);
         return;
     }
@@ -199,7 +200,7 @@ void api_elect_leader(struct api_ctx *x)
                     number, SLICE_FMT(t->name), ids(x, at->replicas, at->replicas_n));
         return;
     }
-    if (unclean && at->leader < 0 && !accepts_loss(x)) {
+    if (unclean && at->leader < 0 && !api_accepts_loss(x)) {
         if (chosen < 0 && deferral_awaits_comparison(x->view, t, number))
             refuse_comparison(x, t, number);
         else
@@ -210,7 +211,7 @@ void api_elect_leader(struct api_ctx *x)
     struct request_partition *one = arena_zalloc(&r->arena, 1, sizeof *one);
     /* Without the guard, the election stays clean even if the leader goes at this moment. */
     *one = (struct request_partition){
-        .topic = t->id, .partition = number, .unclean = unclean && accepts_loss(x)};
+        .topic = t->id, .partition = number, .unclean = unclean && api_accepts_loss(x)};
     int32_t *node = arena_alloc(&r->arena, sizeof *node);
     *node = chosen;
     one->replica = node;

@@ -2,11 +2,15 @@
 #include "api/standby/site_status.h"
 #include "api/visible.h"
 
+#include "api/accepts_loss.h"
 #include "api/group_unknown.h"
 #include "base/codec.h"
 #include "base/json_value.h"
+#include "catalogue/access/view_permits.h"
+#include "policy/plan_code.h"
 #include "policy/webhooks/webhook_group.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 struct item {
@@ -301,20 +305,73 @@ static void answer_deleted(struct api_ctx *x)
     x->resp->status = 204;
 }
 
+/* Returns the first of the group's retry and dead-letter topics whose records the caller may not
+ * delete at once, or NULL. The rule is that of Kafka's DeleteRecords. */
+static const struct view_topic *find_protected_topic(struct api_ctx *x, struct slice group)
+{
+    for (size_t i = 0; i < x->view->topics_n; i++) {
+        char room[LADDER_NAME_SIZE];
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (view_is_ladder(t) && slice_eq(ladder_group(&t->parent, room), group) &&
+            (view_deletion_needs_approval(x->view, t->name) ||
+             !api_sees(x, (struct access_need){ACCESS_DELETE, ACCESS_TOPIC}, t->name)))
+            return t;
+    }
+    return NULL;
+}
+
+/* `t` is the result of find_protected_topic. */
+static const char *discard_advice(const struct view *v, const struct view_topic *t)
+{
+    if (!t)
+        return "To delete them with the group, accept loses-records";
+    if (view_deletion_needs_approval(v, t->name))
+        return "Discarding them needs an approval: first empty the group's retry and dead-letter "
+               "topics with writ topic cut TOPIC --before end";
+    return "Discarding them needs the permission to delete the group's retry and dead-letter "
+           "topics";
+}
+
+static void refuse_loss(struct api_ctx *x, const struct api_pending *p, struct slice counts)
+{
+    api_problem(x, 422, plan_code_name(GUARD_LOSES_RECORDS),
+                "records wait for the group %.*s (retries: up to %" PRIu64
+                ", dead letters: up to %" PRIu64 "). To keep them, use writ group rename. %.*s",
+                (int)(p->name.n > 250 ? 250 : p->name.n), (const char *)p->name.p,
+                be64_get(counts.p), be64_get(counts.p + sizeof(uint64_t)), SLICE_FMT(p->item));
+}
+
 static void on_own_deleted(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
-    (void)p;
-    (void)r;
-    answer_deleted(x);
+    if (r->body.n == 2 * sizeof(uint64_t))
+        refuse_loss(x, p, bytes_slice(&r->body));
+    else
+        answer_deleted(x);
+}
+
+/* Passes on the coordinator's refusal to lose records. Returns false if there is none. */
+static bool relay_guard(struct api_ctx *x, const struct api_part *part, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        struct slice code, detail;
+        const struct api_response response = {.content_type = "application/problem+json",
+                                              .body = part[i].body};
+        if (part[i].status == 422 && api_problem_read(&response, x->arena, &code, &detail)) {
+            api_problem(x, 422, plan_code_name(GUARD_LOSES_RECORDS), "%.*s", SLICE_FMT(detail));
+            return true;
+        }
+    }
+    return false;
 }
 
 static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                        size_t n)
 {
-    bool busy = false, done = false;
+    bool busy = false, done = false, is_unconfirmed = false;
     for (size_t i = 0; i < n; i++) {
         done |= part[i].status == 204;
         busy |= part[i].status == 409;
+        is_unconfirmed |= part[i].status == 503;
     }
     if (done)
         answer_deleted(x);
@@ -327,6 +384,12 @@ static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct ap
         api_problem(x, 409, "group.not-empty",
                     "the group has members: stop them, or wait until their sessions have expired "
                     "(writ describe group lists them)");
+    else if (relay_guard(x, part, n))
+        return;
+    else if (is_unconfirmed && !coordinator_denies(part, n))
+        api_problem(x, 503, "group.unavailable",
+                    "the deletion is not confirmed, because the group's coordinator or a leader of "
+                    "its retry and dead-letter topics is unavailable; try again");
     else
         answer_nobody(x, p, part, n);
 }
@@ -339,6 +402,10 @@ void api_delete_group(struct api_ctx *x)
     p->on_reply = on_own_deleted;
     p->on_gathered = on_deleted;
     if (api_scope_node(x)) {
+        const struct view_topic *protected = find_protected_topic(x, p->name);
+        p->item = slice_str(discard_advice(x->view, protected));
+        p->question.group_deletion = (struct api_group_deletion){
+            .name = p->name, .discards = api_accepts_loss(x) && !protected};
         api_ask(x, p);
         return;
     }

@@ -96,6 +96,13 @@ struct api_unused {
     bool deletes;
 };
 
+/* The reply is empty if the group was deleted. If waiting records prevent that, it has the numbers
+ * of retries and of dead letters, each in 64 bits, big-endian. */
+struct api_group_deletion {
+    struct slice name;
+    bool discards;
+};
+
 struct api_kafka {
     int32_t node; /* 0: this one */
     bool backs_up;
@@ -142,8 +149,9 @@ struct api_question {
         struct flows_selection flows;   /* listFlows */
         struct asyncapi_scope asyncapi; /* getAsyncApi, getAsyncApiYaml */
         struct api_groups_page groups;  /* listGroups */
-        struct api_issuer_step issuer;  /* beginIssuerSignIn */
-        struct api_operation work;      /* getOperation */
+        struct api_group_deletion group_deletion; /* deleteGroup */
+        struct api_issuer_step issuer;            /* beginIssuerSignIn */
+        struct api_operation work;                /* getOperation */
     };
 };
 

@@ -4,6 +4,7 @@
 #include "api/group_unknown.h"
 #include "auditstore/ledger_notes.h"
 #include "auditstore/ledger_replies.h"
+#include "base/codec.h"
 #include "base/log.h"
 #include "wire/error.h"
 
@@ -52,27 +53,37 @@ void answer_group(struct ask *a)
 static void with_deleted(void *arg, int16_t error, const struct broker_unused *unused)
 {
     struct ask *a = arg;
+    const struct broker_deletion d = a->deletion;
+    bool is_guarded =
+        error == WIRE_E_NON_EMPTY_GROUP && !d.discards && (d.retries > 0 || d.dead_letters > 0);
     struct err err = {0};
     (void)unused;
     log_event(LOG_INFO, "main", error ? "group not deleted" : "group deleted",
-              LOG_S("group", a->question->name),
+              LOG_S("group", a->question->group_deletion.name),
               LOG_S("principal", caller_principal(a->question->caller)),
-              LOG_T("correlation_id", a->correlation_id), LOG_I("error", error));
-    if (error == WIRE_E_NON_EMPTY_GROUP)
+              LOG_T("correlation_id", a->correlation_id), LOG_I("error", error),
+              LOG_I("retries", d.retries), LOG_I("dead_letters", d.dead_letters));
+    if (is_guarded) {
+        bytes_add_be64(&a->reply->body, (uint64_t)d.retries);
+        bytes_add_be64(&a->reply->body, (uint64_t)d.dead_letters);
+    } else if (error == WIRE_E_NON_EMPTY_GROUP) {
         err_set(&err, ERR_CONFLICT, "the group has members: stop them first");
-    else if (error == WIRE_E_NOT_COORDINATOR)
+    } else if (error == WIRE_E_NOT_COORDINATOR) {
         err_set(&err, ERR_NOT_FOUND, "this node does not coordinate the group");
-    else if (error == WIRE_E_GROUP_ID_NOT_FOUND || error == WIRE_E_INVALID_GROUP_ID)
+    } else if (error == WIRE_E_GROUP_ID_NOT_FOUND || error == WIRE_E_INVALID_GROUP_ID) {
         err_set(&err, ERR_NOT_FOUND, "there is no such group");
-    else if (error)
+    } else if (error) {
         err_set(&err, ERR_UNAVAILABLE,
                 "the group's coordinator cannot confirm the deletion yet: try again");
-    ask_done(a, error ? &err : NULL);
+    }
+    ask_done(a, err.code ? &err : NULL);
 }
 
 void answer_group_delete(struct ask *a)
 {
-    runtime_delete_groups(a->config->runtime, a->question->name, NULL, with_deleted, a);
+    const struct api_group_deletion *q = &a->question->group_deletion;
+    a->deletion = (struct broker_deletion){.discards = q->discards};
+    runtime_delete_group(a->config->runtime, q->name, &a->deletion, with_deleted, a);
 }
 
 static void forget_rejected_replies(void *arg, struct ledger *l)

@@ -49,5 +49,5 @@ void answer_unused(struct ask *a)
     bytes_add_slice(&u->who, q->principal);
     u->for_ms = q->for_ms;
     u->deletes = q->deletes;
-    runtime_delete_groups(a->config->runtime, SLICE_NULL, u, with_result, a);
+    runtime_delete_unused(a->config->runtime, u, with_result, a);
 }

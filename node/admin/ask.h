@@ -13,6 +13,7 @@
 
 #include "api/question.h"
 #include "base/json.h"
+#include "broker/waiting_call.h"
 
 struct flight;
 
@@ -25,6 +26,7 @@ struct ask {
     const char *correlation_id;
     struct flight *flight;
     int (*ledger)(struct ask *a, struct ledger *l, struct err *err); /* set by ask_ledger */
+    struct broker_deletion deletion; /* of deleteGroup, which lends it to the data thread */
 };
 
 #define HERE(operation, function)   int function(struct ask *a, struct err *err);

@@ -2,6 +2,7 @@
 #include "broker/coordinators/coordinators.h"
 #include "broker/coordinators/groups.h"
 #include "broker/coordinators/queue_shard.h"
+#include "broker/coordinators/waiting_groups.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/deferred_sync.h"
 #include "broker/partitions/discard.h"
@@ -37,6 +38,7 @@
 #include "broker/partitions/topics.h"
 #include "broker/partitions/transactions/txn_cuts.h"
 #include "broker/partitions/waiters.h"
+#include "broker/partitions/waiting.h"
 #include "broker/queues/acknowledge.h"
 #include "broker/queues/queues.h"
 #include "broker/reset.h"
@@ -79,6 +81,8 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_COPIES] = kept_records_serve_copies,
     [PEER_CALL_QUEUE_LIST] = queue_shard_serve_list,
     [PEER_CALL_COMPACTION] = superseded_serve_limits,
+    [PEER_CALL_WAITING] = waiting_serve,
+    [PEER_CALL_WAITING_NOTICE] = waiting_serve_notice,
 };
 
 /* ---- life ---- */
@@ -165,6 +169,8 @@ void broker_free(struct broker *b)
     sessions_free(b);
     queues_free(b);
     unused_scans_free(b);
+    group_deletions_free(b);
+    waiting_groups_free(b);
     groups_free_all(b);
     partitions_free(b);
     broker_flows_free(b);
@@ -238,6 +244,7 @@ static void broker_tick(struct broker *b)
         waiters_tell(b);
         if (!b->config.borrowed) {
             committed_send(b);
+            waiting_groups_tick(b);
             start_retain(b);
             cuts_forget_deleted(b);
             superseded_send_limits(b);
@@ -415,7 +422,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         if (ev->unused)
             unused_scan_begin(b, ev->id, ev->unused);
         else
-            groups_delete(b, ev->id, ev->group);
+            groups_delete(b, ev->id, ev->group, ev->deletion);
         break;
     case EVENT_RESET:
         reset_begin(b, ev->id);

@@ -136,6 +136,7 @@ struct event {
     struct result *result;    /* CATALOGUE: taken */
     struct slice group;       /* GROUP_DELETE: borrowed during the step */
     struct broker_unused *unused; /* GROUP_DELETE, in place of `group`; borrowed until the effect */
+    struct broker_deletion *deletion; /* GROUP_DELETE, with `group`; likewise, and may be NULL */
     uint64_t free_bytes, total_bytes, watermark_bytes; /* SPACE: of the volume */
     uint64_t reserved_bytes;                           /* SPACE: see struct volume_space */
     uint64_t sync_ns;                                  /* SPACE: store_set_sync_ns */

@@ -26,13 +26,15 @@ enum peer_call_kind {
     PEER_CALL_POSITIONS = 12,   /* how far have groups read? (positions_ask.h) */
     PEER_CALL_QUEUE_ACKS = 13,  /* apply what a member sent to the former leader (queue_calls.h) */
     PEER_CALL_QUEUE_ALONE = 14, /* give this member no records for now */
-    PEER_CALL_OBJECT_LOCATE = 15, /* where are this object's chunks? (objects/locate.c) */
-    PEER_CALL_TEAM_STORAGE = 16,  /* how many bytes do teams have there? (team_storage.h) */
-    PEER_CALL_LEAD_CHECK = 17,    /* is this the newest leader epoch? (lead_check.h) */
-    PEER_CALL_COMMITTED = 18,     /* one-way: groups have committed so far (committed_call.h) */
-    PEER_CALL_COPIES = 19,        /* read or delete a queue's redriven letters (copies_call.h) */
-    PEER_CALL_QUEUE_LIST = 20,    /* which queues must this leader open? (queue_calls.h) */
-    PEER_CALL_COMPACTION = 21,    /* one-way: followers may compact so far (superseded.h) */
+    PEER_CALL_OBJECT_LOCATE = 15,  /* where are this object's chunks? (objects/locate.c) */
+    PEER_CALL_TEAM_STORAGE = 16,   /* how many bytes do teams have there? (team_storage.h) */
+    PEER_CALL_LEAD_CHECK = 17,     /* is this the newest leader epoch? (lead_check.h) */
+    PEER_CALL_COMMITTED = 18,      /* one-way: groups have committed so far (committed_call.h) */
+    PEER_CALL_COPIES = 19,         /* read or delete a queue's redriven letters (copies_call.h) */
+    PEER_CALL_QUEUE_LIST = 20,     /* which queues must this leader open? (queue_calls.h) */
+    PEER_CALL_COMPACTION = 21,     /* one-way: followers may compact so far (superseded.h) */
+    PEER_CALL_WAITING = 22,        /* do retries or dead letters wait? (waiting_call.h) */
+    PEER_CALL_WAITING_NOTICE = 23, /* one-way: some have begun to wait */
     PEER_CALL_KINDS,
 };
 

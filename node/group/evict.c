@@ -81,7 +81,7 @@ static void evict_oldest(struct group_shard *s)
     for (size_t i = 0; i < n && left_bytes > 0; i++) {
         struct group *g = all[i].group;
         int64_t unused_ms = group_unused_ms(s, g->id);
-        if (unused_ms < 0 || has_kept_offsets(g))
+        if (unused_ms < 0 || has_kept_offsets(g) || expire_is_prevented(g))
             continue;
         if (!write_has_room(s->store, GROUP_BATCH_MAX_BYTES, GROUP_PENDING_COMMITS_MAX_BYTES))
             break;

@@ -4,7 +4,8 @@
  * so they outlast the first record that it has not read. The time counts from its last commit to
  * any partition of the topic or, if that is later, from when it became empty. An old client's own
  * retention time replaces only offsets_retention_ms. While a group has members, only offsets in
- * topics to which none of them subscribes expire. */
+ * topics to which none of them subscribes expire. A group without members keeps all while it has
+ * retries or dead letters. */
 #include "group/expire.h"
 
 #include "base/minmax.h"
@@ -88,7 +89,7 @@ static bool row_may_expire(const struct offset_row *row)
     if (config->keeps && config->keeps(config->keeps_arg, row->topic->name))
         return false;
     if (g->state == GROUP_EMPTY)
-        return true;
+        return !expire_is_prevented(g);
     return g->state == GROUP_STABLE && slice_eq_str(g->protocol_type, "consumer") &&
            !members_subscribe(g, row->topic->name);
 }
@@ -100,7 +101,8 @@ static void expire_one(struct group_shard *s)
     if (!c->in_rows)
         return;
     if (c->row == NULL) { /* behind the last row */
-        if (g->state == GROUP_EMPTY && g->live_n == 0 && g->pending.n == 0 && !g->share.is)
+        if (g->state == GROUP_EMPTY && g->live_n == 0 && g->pending.n == 0 && !g->share.is &&
+            !expire_is_prevented(g))
             write_group_gone(g);
     } else if (row_is_due(c->row) && row_may_expire(c->row)) {
         write_offset_gone(c->row);

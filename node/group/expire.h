@@ -6,6 +6,11 @@
 #include "group/internal.h"
 
 /* ---- expire.c ---- */
+static inline bool expire_is_prevented(const struct group *g)
+{
+    const struct group_config *config = &g->shard->config;
+    return config->may_have_records && config->may_have_records(config->topics_arg, g->id);
+}
 void expire_look_at_clock(struct group_shard *s);
 int64_t expire_interval_ms(const struct group_shard *s); /* between two passes over all offsets */
 void expire_tick(struct group_shard *s);

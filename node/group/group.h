@@ -110,6 +110,9 @@ struct group_config {
     struct slice (*topic_id)(const void *arg, struct slice topic);
     /* How long the topic keeps its records; -1: for ever. NULL: 0 for every topic. */
     int64_t (*retention_ms)(const void *arg, struct slice topic);
+    /* May the group's retry or dead-letter topics have records? Then it does not expire. NULL: no.
+     */
+    bool (*may_have_records)(const void *arg, struct slice group_id);
     /* May partition counts be stored (added_partitions.h)? NULL: never. */
     bool (*counts_partitions)(const void *arg);
     /* The sum of group_held_bytes over the node's shards. NULL: this is the only one. */
@@ -320,6 +323,9 @@ uint64_t group_shard_written(const struct group_shard *s);
 /* One reply: 0, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, or a retriable one. */
 void group_delete(struct group_shard *s, const struct group_call *call, struct slice group_id,
                   int64_t now_ms, struct group_out *out);
+/* Stores the group, also if it has never had a member. Returns false if there was nothing to do, or
+ * no room. */
+bool group_create_empty(struct group_shard *s, struct slice group_id, int64_t now_ms);
 /* The holder of the group, or that of unknown state. The pointer is borrowed. */
 struct holder *group_holder(const struct group_shard *s, struct slice group_id);
 /* The memory of the holder's groups. */

@@ -1,5 +1,6 @@
-/* DeleteGroups (42): groups without members, each settled by its own coordinator. */
-#include "broker/coordinators/groups.h"
+/* DeleteGroups (42): groups without members or waiting records, each settled by its own
+ * coordinator. */
+#include "broker/coordinators/waiting_groups.h"
 #include "group/share.h"
 #include "kafka/handlers.h"
 #include "kafka/queues/share.h"
@@ -43,7 +44,7 @@ static void delete_begin(struct broker *b, struct request_row *row)
             continue;
         struct group_call call = row_group_call(row, (uint32_t)i);
         row->left++;
-        int16_t refused = groups_delete_at(b, c, &call, req->groups_names[i]);
+        int16_t refused = group_deletion_begin(b, c, &call, req->groups_names[i], NULL);
         if (refused) {
             error[i] = refused;
             row->left--;

@@ -43,7 +43,8 @@ struct group_delete {
     bool is_reset;
     uint64_t id;
     struct bytes group;
-    struct broker_unused *unused; /* owned; may be NULL */
+    struct broker_unused *unused;     /* owned; may be NULL */
+    struct broker_deletion *deletion; /* borrowed; may be NULL */
     runtime_groups_done *done;
     void *arg;
 };

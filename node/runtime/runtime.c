@@ -608,12 +608,20 @@ void runtime_renew(struct runtime *rt, const struct runtime_tls *tls)
     runtime_ask_broker(rt, renew, r);
 }
 
-void runtime_delete_groups(struct runtime *rt, struct slice group_id, struct broker_unused *unused,
+void runtime_delete_group(struct runtime *rt, struct slice group_id,
+                          struct broker_deletion *deletion, runtime_groups_done *done, void *arg)
+{
+    struct group_delete *d = MEM_NEW(struct group_delete);
+    *d = (struct group_delete){.deletion = deletion, .done = done, .arg = arg};
+    bytes_add_slice(&d->group, group_id);
+    post(rt, MESSAGE_GROUP_DELETE, 0, d);
+}
+
+void runtime_delete_unused(struct runtime *rt, struct broker_unused *unused,
                            runtime_groups_done *done, void *arg)
 {
     struct group_delete *d = MEM_NEW(struct group_delete);
     *d = (struct group_delete){.unused = unused, .done = done, .arg = arg};
-    bytes_add_slice(&d->group, group_id);
     post(rt, MESSAGE_GROUP_DELETE, 0, d);
 }
 

@@ -129,11 +129,14 @@ void runtime_take_client(struct runtime *rt, int fd, struct filter *filter, stru
  * begin from now on. Copied; from any thread. */
 void runtime_renew(struct runtime *rt, const struct runtime_tls *tls);
 
-/* Deletes a consumer group (copied) if this node coordinates it, or carries out `unused` (taken)
- * if that is not NULL. done comes on the data thread with the error of EFFECT_GROUP_DONE; not when
- * the thread ends meanwhile. */
+/* Deletes a consumer group (copied) if this node coordinates it. done comes on the data thread with
+ * the error of EFFECT_GROUP_DONE; not when the thread ends meanwhile. `deletion` is borrowed until
+ * then. */
 typedef void runtime_groups_done(void *arg, int16_t error, const struct broker_unused *unused);
-void runtime_delete_groups(struct runtime *rt, struct slice group_id, struct broker_unused *unused,
+void runtime_delete_group(struct runtime *rt, struct slice group_id,
+                          struct broker_deletion *deletion, runtime_groups_done *done, void *arg);
+/* Likewise, carries out `unused`, which is taken. */
+void runtime_delete_unused(struct runtime *rt, struct broker_unused *unused,
                            runtime_groups_done *done, void *arg);
 /* Likewise, empties a node of writ dev (broker/reset.h). */
 void runtime_reset(struct runtime *rt, runtime_groups_done *done, void *arg);

@@ -62,7 +62,8 @@ static void begin_delete(struct runtime *rt, struct group_delete *d)
     struct event ev = {.kind = d->is_reset ? EVENT_RESET : EVENT_GROUP_DELETE,
                        .id = ++rt->deletes_n,
                        .group = bytes_slice(&d->group),
-                       .unused = d->unused};
+                       .unused = d->unused,
+                       .deletion = d->deletion};
     d->id = ev.id;
     d->next = rt->deletes;
     rt->deletes = d;

@@ -24,14 +24,16 @@ static void committed_flush(struct committed_calls *calls, size_t node_at)
     bytes_free(payload);
 }
 
-/* The group's first unprocessed offset; -1: it has none. A queue has no committed offsets. */
-static int64_t committed_offset(const struct coordinator *c, const struct queue_name *name)
+/* A queue has no committed offsets. */
+int64_t committed_offset(const struct coordinator *c, struct slice group, struct slice topic,
+                         int32_t partition)
 {
+    const struct queue_name name = {group, topic, partition};
     struct group_offset_fact committed;
     struct queue_progress queue;
-    if (group_offset_find(c->shard, name->group, name->topic, name->partition, &committed))
+    if (group_offset_find(c->shard, group, topic, partition, &committed))
         return committed.offset;
-    return queue_offsets_find(c, name, &queue) ? queue.start : -1;
+    return queue_offsets_find(c, &name, &queue) ? queue.start : -1;
 }
 
 static void committed_add(struct committed_calls *calls, const struct view_topic *t,
@@ -43,7 +45,7 @@ static void committed_add(struct committed_calls *calls, const struct view_topic
         return;
     for (int32_t i = 0; i < t->partitions_n; i++) {
         const struct view_node *leader = view_node_by_id(b->view, t->partition[i].leader);
-        int64_t offset = committed_offset(c, &(struct queue_name){group, t->name, i});
+        int64_t offset = committed_offset(c, group, t->name, i);
 
         /* Until a change of history is settled, an offset may refer to other records. */
         struct partition_history history = view_history(t, i);

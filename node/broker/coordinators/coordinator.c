@@ -16,18 +16,21 @@ void groups_done(struct broker *b, uint64_t id, int16_t error)
     e->error = error;
 }
 
+void groups_reply(struct broker *b, const struct group_reply *reply)
+{
+    if (reply->request & GROUPS_ASKED_BY_EVENT)
+        groups_done(b, reply->request & ~GROUPS_ASKED_BY_EVENT,
+                    reply->error == WIRE_E_NOT_COORDINATOR ? WIRE_E_COORDINATOR_NOT_AVAILABLE
+                                                           : reply->error);
+    else
+        b->coordinators.deliver(b, reply);
+}
+
 static void groups_deliver(struct broker *b)
 {
     struct group_out *out = &b->coordinators.replies;
-    for (size_t i = 0; i < out->n; i++) {
-        const struct group_reply *reply = &out->reply[i];
-        if (reply->request & GROUPS_ASKED_BY_EVENT)
-            groups_done(b, reply->request & ~GROUPS_ASKED_BY_EVENT,
-                        reply->error == WIRE_E_NOT_COORDINATOR ? WIRE_E_COORDINATOR_NOT_AVAILABLE
-                                                               : reply->error);
-        else
-            b->coordinators.deliver(b, reply);
-    }
+    for (size_t i = 0; i < out->n; i++)
+        groups_reply(b, &out->reply[i]);
     group_out_clear(out);
 }
 
@@ -292,6 +295,7 @@ static void coordinator_loaded(struct broker *b, struct coordinator *c)
     group_shard_loaded(c->shard, b->now_ms);
     c->state = COORDINATOR_SERVES;
     queue_shard_loaded(b, c);
+    b->coordinators.waiting.survey_ms = b->now_ms;
     coordinator_forget_gone(b, c);
     group_reconcile_topics(c->shard, topic_has_tombstone);
     coordinator_mark(b, c);

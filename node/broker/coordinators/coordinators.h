@@ -19,6 +19,9 @@ int64_t coordinators_deadline_ms(const struct broker *b);
 
 /* ---- committed_send.c: The coordinator's side of PEER_CALL_COMMITTED (committed_call.h). */
 void committed_send(struct broker *b); /* if it is time */
+/* The group's first unprocessed offset; -1: it has none. */
+int64_t committed_offset(const struct coordinator *c, struct slice group, struct slice topic,
+                         int32_t partition);
 
 /* ---- group_memory.c: The memory of group coordinators, each of which has the limit
  * group-memory. */

@@ -1,6 +1,7 @@
 /* Gives group coordinators access to the view's topics and group settings. */
 #include "base/minmax.h"
 #include "broker/coordinators/groups.h"
+#include "broker/coordinators/waiting_groups.h"
 #include "catalogue/kept_records.h"
 
 static const struct view *view_of(const void *arg)
@@ -111,6 +112,12 @@ static int64_t retention_ms(const void *arg, struct slice topic)
     return t->cleanup == CLEANUP_DELETE ? view_longest_retention_ms(view_of(arg), t) : -1;
 }
 
+/* The broker is not const for this, because its index is made when it is first needed. */
+static bool may_have_records(const void *arg, struct slice group_id)
+{
+    return waiting_group_may_have_records((struct broker *)(uintptr_t)arg, group_id);
+}
+
 static bool counts_partitions(const void *arg)
 {
     return view_allows(view_of(arg), FEATURE_ADDED_PARTITIONS);
@@ -138,6 +145,7 @@ void groups_show_topics(const struct broker *b, struct group_config *config)
     config->adjust_offset = adjust_offset;
     config->topic_id = topics_id;
     config->retention_ms = retention_ms;
+    config->may_have_records = may_have_records;
     config->counts_partitions = counts_partitions;
     config->node_held_bytes = node_held_bytes;
     config->topics_arg = b;

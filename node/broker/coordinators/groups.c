@@ -297,36 +297,25 @@ const struct webhook *groups_webhook(const struct broker *b, struct slice group_
 
 /* ---- an operator deletes a group ---- */
 
+/* Deleting its group would make a webhook send its records again. A consumer group with the same
+ * name only blocks the webhook, and can be deleted. */
+bool groups_is_in_use(const struct broker *b, const struct coordinator *c, struct slice group_id)
+{
+    struct group_fact g;
+    return group_find_fact(c->shard, group_id, &g) &&
+           (strcmp(g.state, "Empty") != 0 ||
+            (group_fact_is_share(&g) && groups_webhook(b, group_id)));
+}
+
 /* The group's tombstone follows those of its queues in the log, so the reply waits for both. */
 int16_t groups_delete_at(struct broker *b, struct coordinator *c, const struct group_call *call,
                          struct slice group_id)
 {
-    bool is_idle_share = group_share_idle(c->shard, group_id) == 0;
-    /* Deleting its group would make a webhook send its records again. A consumer group with the
-     * same name only blocks the webhook, and can be deleted. */
-    if (is_idle_share && groups_webhook(b, group_id))
+    if (groups_is_in_use(b, c, group_id))
         return WIRE_E_NON_EMPTY_GROUP;
-    if (is_idle_share)
+    if (group_share_idle(c->shard, group_id) == 0)
         queue_offsets_forget(b, c, group_id);
     group_delete(c->shard, call, group_id, b->now_ms, &b->coordinators.replies);
     groups_called(b, c);
     return 0;
-}
-
-/* NOT_COORDINATOR is the answer of a node that has nothing to do with the group: one that had may
- * have deleted it, and says COORDINATOR_NOT_AVAILABLE. */
-void groups_delete(struct broker *b, uint64_t id, struct slice group_id)
-{
-    struct coordinator *c;
-    int16_t error = groups_find(b, group_id, true, &c);
-    if (!c) {
-        bool here =
-            error == WIRE_E_COORDINATOR_LOAD_IN_PROGRESS || error == WIRE_E_INVALID_GROUP_ID;
-        groups_done(b, id, here ? error : WIRE_E_NOT_COORDINATOR);
-        return;
-    }
-    struct group_call call = {.request = id | GROUPS_ASKED_BY_EVENT};
-    error = groups_delete_at(b, c, &call, group_id);
-    if (error)
-        groups_done(b, id, error);
 }

@@ -98,9 +98,12 @@ bool groups_ask_topic(struct broker *b, struct request_row *row, catalogue_done 
 void groups_called(struct broker *b, struct coordinator *c);
 /* For whom a shard answers that asks not by a request: EFFECT_GROUP_DONE. */
 #define GROUPS_ASKED_BY_EVENT ((uint64_t)1 << 63)
-void groups_delete(struct broker *b, uint64_t id, struct slice group_id); /* EVENT_GROUP_DELETE */
-/* Deletes a group of any kind, with its queues. Returns 0 if the reply of group_delete follows,
- * possibly during this call, and otherwise the error. */
+void groups_reply(struct broker *b, const struct group_reply *reply); /* as if a shard had */
+/* Does it have members, or does a webhook deliver with it? Then it cannot be deleted. */
+bool groups_is_in_use(const struct broker *b, const struct coordinator *c, struct slice group_id);
+/* Deletes a group of any kind, with its queues, whatever waits for it (group_deletion_begin).
+ * Returns 0 if the reply of group_delete follows, possibly during this call, and otherwise the
+ * error. */
 int16_t groups_delete_at(struct broker *b, struct coordinator *c, const struct group_call *call,
                          struct slice group_id);
 void groups_done(struct broker *b, uint64_t id, int16_t error);

@@ -5,10 +5,22 @@
 #include "group/group.h"
 #include "txn/coordinator.h"
 
+#include <sys/queue.h>
+
 struct broker;
 
 /* Hands a group's reply to the request whose ID it carries. */
 typedef void group_reply_function(struct broker *b, const struct group_reply *reply);
+
+/* See waiting_groups.h. */
+struct waiting_groups {
+    struct waiting_index *index;   /* owned; made when it is needed */
+    struct waiting_survey *survey; /* owned; the regular one, while it is pending */
+    int64_t survey_ms;             /* when the next one is due */
+    uint64_t surveys_n;
+    LIST_HEAD(, group_deletion) deletions; /* owned */
+    size_t deletions_n;
+};
 
 struct coordinators {
     group_reply_function *deliver;
@@ -22,6 +34,7 @@ struct coordinators {
     struct txn_stats txns_gone;
     int64_t committed_send_ms; /* when committed_send next does so */
     struct unused_scan *scans; /* owned list */
+    struct waiting_groups waiting;
 };
 
 #endif

@@ -3,6 +3,7 @@
 #include "broker/coordinators/queue_offsets.h"
 #include "broker/coordinators/queue_shard.h"
 #include "broker/coordinators/txn_shard.h"
+#include "broker/coordinators/waiting_groups.h"
 #include "group/share.h"
 
 enum {
@@ -88,6 +89,19 @@ static bool is_unused(struct broker *b, const struct coordinator *c, const struc
            group_unused_ms(c->shard, g->id) >= for_ms;
 }
 
+static void note_queue_retries(void *arg, const struct queue_progress *q)
+{
+    *(bool *)arg |= q->waiting > 0;
+}
+
+/* Only the deletion of a single group may delete retries and dead letters (deletion.c). */
+static bool has_failed_records(struct broker *b, const struct coordinator *c, struct slice id)
+{
+    bool has_retries = false;
+    queue_offsets_each(c, id, note_queue_retries, &has_retries);
+    return has_retries || waiting_group_may_have_records(b, id);
+}
+
 /* Returns the number of its queues. */
 static size_t delete_group(struct broker *b, struct coordinator *c, struct slice id, bool is_share)
 {
@@ -108,7 +122,7 @@ static size_t examine_group(struct broker *b, struct coordinator *c, struct unus
     size_t rows = g->offsets_n;
     if (!is_meant(s->request, g->holder, g->team))
         return 0;
-    if (!is_unused(b, c, g, s->request->for_ms))
+    if (!is_unused(b, c, g, s->request->for_ms) || has_failed_records(b, c, id))
         return rows;
     note_found(&s->request->groups, id);
     return s->request->deletes ? rows + delete_group(b, c, id, group_fact_is_share(g)) : rows;

@@ -33,16 +33,23 @@ void kept_records_serve_committed(struct broker *b, struct peer_incoming *in)
     peer_reply(b, in, 0, SLICE_NULL);
 }
 
-/* The highest offset that this leader has heard of since that time; 0: none. */
-static int64_t committed_since(const struct partition *p, int64_t since_ms)
+/* The highest offset that this leader has heard of since that time, from `first_reader` and those
+ * after it; 0: none. */
+static int64_t committed_since(const struct partition *p, enum committed_by first_reader,
+                               int64_t since_ms)
 {
     int64_t offset = 0;
-    for (int reader = 0; reader < COMMITTED_READERS; reader++) {
+    for (int reader = (int)first_reader; reader < COMMITTED_READERS; reader++) {
         const struct partition_committed *c = &p->kept.committed[reader];
         if (c->heard_ms >= since_ms && partition_has_version(p, c->version))
             offset = max_i64(offset, c->offset);
     }
     return offset;
+}
+
+int64_t kept_records_committed_for_group(const struct broker *b, const struct partition *p)
+{
+    return committed_since(p, COMMITTED_BY_SPRING, b->now_ms - COMMITTED_VALID_MS);
 }
 
 /* ---- retention ---- */
@@ -61,7 +68,7 @@ int64_t kept_records_limit_start(const struct broker *b, const struct partition 
 
     /* Only a recent offset counts, because the group may have been reset or deleted since. Without
      * one, as while its coordinator is unavailable, every record is kept. */
-    int64_t first_kept = committed_since(p, b->now_ms - COMMITTED_VALID_MS);
+    int64_t first_kept = committed_since(p, COMMITTED_BY_GROUP, b->now_ms - COMMITTED_VALID_MS);
 
     /* The limit applies to kept records too. It is longer than the usual retention. */
     ASSERT(limit_ms < 0 || limit_ms > t->retention_ms);
@@ -74,7 +81,7 @@ int64_t kept_records_limit_start(const struct broker *b, const struct partition 
 int64_t kept_records_estimate_first(const struct broker *b, const struct partition *p)
 {
     ASSERT(view_keeps_records(p->topic->view));
-    int64_t first = committed_since(p, INT64_MIN);
+    int64_t first = committed_since(p, COMMITTED_BY_GROUP, INT64_MIN);
 
     /* Most records of a retry topic have been processed. A new leader that has not heard so yet
      * would otherwise raise alarms and reject records. A coordinator of release 0.7.0 never says

@@ -15,6 +15,8 @@ int64_t kept_records_limit_start(const struct broker *b, const struct partition 
 int64_t kept_records_estimate_first(const struct broker *b, const struct partition *p);
 /* The size of the log from there on. May read from the disk when that offset has moved. */
 int64_t kept_records_size_bytes(const struct broker *b, struct partition *p);
+/* In a retry topic: how far other groups have recently committed on its group's behalf; or 0. */
+int64_t kept_records_committed_for_group(const struct broker *b, const struct partition *p);
 void kept_records_serve_committed(struct broker *b, struct peer_incoming *in);
 void kept_records_serve_copies(struct broker *b, struct peer_incoming *in); /* copies_serve.c */
 

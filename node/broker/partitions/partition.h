@@ -39,6 +39,11 @@ struct topic_row {
     struct early_producers early;
     struct team_storage *storage; /* NULL: no limit applies to it (team_storage.h) */
     int64_t longest_retention_ms; /* view_longest_retention_ms */
+    /* Of a retry or dead-letter topic, at its group's coordinator (waiting_survey.c). */
+    struct {
+        uint64_t number;        /* of the newest survey or notice */
+        int64_t empty_until_ms; /* it counts as empty before then */
+    } surveyed;
 };
 
 struct produce_queue {
@@ -110,6 +115,12 @@ struct partition_sender {
 /* In a retry or dead-letter topic: an offset that the coordinator of a reader has reported. */
 struct partition_committed {
     int64_t offset, heard_ms;
+    struct partition_version version;
+};
+
+/* In such a topic: the group's coordinator knows that records below `end` wait. */
+struct partition_reported {
+    int64_t end;
     struct partition_version version;
 };
 
@@ -404,6 +415,12 @@ struct partition {
      * New leader: its versions are outdated.
      * Cut: likewise. */
     struct partition_kept kept;
+
+    /* What the group's coordinator knows of waiting records.
+     * Owner: waiting.c
+     * New leader: its version is outdated.
+     * Cut: likewise. */
+    struct partition_reported reported;
 
     /* Retention of the records that queues have not finished.
      * Owner: unfinished.c

@@ -69,6 +69,7 @@ struct partitions {
     struct scrubber *scrubber; /* owned */
     struct tiering *tiering;   /* owned */
     struct redactor *redactor; /* owned */
+    int64_t groups_topic_ms;   /* when waiting.c may next have that topic created */
     unsigned pool_checks_n;    /* ranges that the pool is verifying */
 
     /* Erasures (erase.c). */

@@ -11,6 +11,7 @@
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/produce.h"
 #include "broker/partitions/queue_hooks.h"
+#include "broker/partitions/waiting.h"
 
 static void tell_readers(struct broker *b, struct partition *p, unsigned change)
 {
@@ -71,7 +72,10 @@ void waiters_tell(struct broker *b)
         struct partition *p = b->partitions.changed;
         if (p->changed & CHANGED_LOG)
             offsets_moved(b, p); /* may record further changes */
-        tell(b, p, partition_take_changes(b, p));
+        unsigned change = partition_take_changes(b, p);
+        tell(b, p, change);
+        if (p->lead && change & CHANGED_WATERMARK && view_is_ladder(p->topic->view))
+            waiting_notify(b, p);
     }
 }
 
