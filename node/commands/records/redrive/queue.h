@@ -4,7 +4,7 @@
 
 #include "cli/tool.h"
 #include "commands/client/kafka.h"
-#include "commands/records/redrive_refusals.h"
+#include "commands/records/redrive/refusals.h"
 #include "wire/batch.h"
 
 /* Was this batch of dead letters written by the group's queue on the topic? */

@@ -1,10 +1,10 @@
-#include "commands/records/superseded.h"
+#include "commands/records/redrive/superseded.h"
 
 #include "base/codec.h"
 #include "base/json_value.h"
 #include "base/mem.h"
 #include "commands/client/records.h"
-#include "commands/records/redrive_parts.h"
+#include "commands/records/redrive/parts.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
 #include "policy/frameworks.h"

@@ -1,4 +1,4 @@
-#include "commands/records/redrive_queue.h"
+#include "commands/records/redrive/queue.h"
 
 #include "commands/client/records.h"
 #include "policy/delivery/retry.h"

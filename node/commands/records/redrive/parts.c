@@ -1,4 +1,4 @@
-#include "commands/records/redrive_parts.h"
+#include "commands/records/redrive/parts.h"
 
 #include "base/mem.h"
 #include "policy/delivery/quarantine.h"

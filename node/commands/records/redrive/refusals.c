@@ -1,4 +1,4 @@
-#include "commands/records/redrive_refusals.h"
+#include "commands/records/redrive/refusals.h"
 
 #include "base/mem.h"
 #include "policy/delivery/dead_letter_reasons.h"
