@@ -84,6 +84,11 @@ static const uint8_t *skip_other(struct cel_run *run, const struct avro_type *t,
     return p;
 }
 
+const uint8_t *avro_skip(const struct avro_type *t, const uint8_t *p)
+{
+    return skip_value(&(struct cel_run){.steps = INT64_MAX}, t, p);
+}
+
 /* ---- values ---- */
 
 static inline void time_value(const struct avro_binding *b, int64_t v, struct cel_value *out)

@@ -27,6 +27,7 @@ struct avro_binding {
     struct avro_binding *pending; /* the next that has yet to be filled in */
 };
 
+const uint8_t *avro_skip(const struct avro_type *t, const uint8_t *p); /* a well-formed value */
 struct cel_class avro_record_class(const struct cel_type *type);
 cel_lazy_next avro_next_item;
 

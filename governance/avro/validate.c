@@ -1,4 +1,5 @@
 /* Validates a binary value against its schema, using one frame per open record, array or map. */
+#include "avro/edit.h"
 #include "avro/internal.h"
 #include "avro/reader.h"
 
@@ -29,6 +30,7 @@ struct run {
     int64_t steps; /* remaining work budget */
     enum schema_verdict verdict;
     struct schema_problem *problem;
+    bool ignores_logical;
 };
 
 static void put_path(const struct run *v, struct bytes *out)
@@ -88,7 +90,8 @@ static bool check_logical(struct run *v, const struct avro_type *t, int64_t numb
                           struct slice bytes)
 {
     const char *why = logical_check(t, number, bytes);
-    return why == NULL || fail(v, SCHEMA_INVALID, t, "logicalType", "%s", why);
+    return why == NULL || v->ignores_logical ||
+           fail(v, SCHEMA_INVALID, t, "logicalType", "%s", why);
 }
 
 static bool check_text(struct run *v, const struct avro_type *t, struct slice text)
@@ -277,10 +280,10 @@ static bool judge_all(struct run *v, const struct avro_type *t)
                                       "%zu bytes follow the value", (size_t)(v->r.end - v->r.p));
 }
 
-static enum schema_verdict judge_value(const struct avro_schema *s, struct slice value,
-                                       struct avro_scratch *scratch, struct schema_problem *problem)
+static struct run run_for(const struct avro_schema *s, struct slice value,
+                          struct avro_scratch *scratch, struct schema_problem *problem)
 {
-    struct run v = {
+    return (struct run){
         .r = {value.p, slice_end(value)},
         .start = value.p,
         .schema = s,
@@ -288,8 +291,22 @@ static enum schema_verdict judge_value(const struct avro_schema *s, struct slice
         .steps = AVRO_STEPS_BASE + (int64_t)value.n * AVRO_STEPS_PER_BYTE,
         .problem = problem,
     };
+}
+
+static enum schema_verdict judge_value(const struct avro_schema *s, struct slice value,
+                                       struct avro_scratch *scratch, struct schema_problem *problem)
+{
+    struct run v = run_for(s, value, scratch, problem);
     judge_all(&v, s->root);
     return v.verdict;
+}
+
+bool avro_is_well_formed(const struct avro_schema *s, struct slice value,
+                         struct avro_scratch *scratch)
+{
+    struct run v = run_for(s, value, scratch, NULL);
+    v.ignores_logical = true;
+    return judge_all(&v, s->root);
 }
 
 /* If an invalid value results from a common mistake, returns a description of it; otherwise

@@ -47,6 +47,9 @@ struct cel_env {
     /* Patterns are known to be valid, and are compiled at first use. Threads must not share such a
      * program. */
     bool defers_patterns;
+    /* The data may violate its types, so a call can reach the overloads for other kinds too, as in
+     * int(a) for an int that was written as a string. */
+    bool expects_invalid;
 };
 
 enum cel_problem_kind {
@@ -115,7 +118,7 @@ static inline struct cel_run cel_run_for(size_t record_bytes, struct arena *scra
 {
     int64_t steps = CEL_STEPS_BASE + CEL_STEPS_PER_BYTE * (int64_t)record_bytes;
     return (struct cel_run){steps < CEL_STEPS_MAX ? steps : CEL_STEPS_MAX, CEL_MEMORY_BYTES_MAX,
-                            scratch, host};
+                            scratch, host, false};
 }
 
 enum cel_status {

@@ -234,6 +234,8 @@ static bool reachable(const struct cel_compiler *c, const struct cel_overload *o
             return false; /* the evaluator sees only that it is a list */
         if (fixed)
             kind = n->operands[i]->value.kind;
+        else if (c->env->expects_invalid && n->operands[i]->kind != NODE_CONSTANT)
+            kind = CEL_DYN;
         if (wanted != kind && wanted < CEL_DYN && kind != CEL_DYN &&
             (fixed || !cel_kind_is_number(wanted) || !cel_kind_is_number(kind)))
             return false;

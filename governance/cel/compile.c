@@ -47,7 +47,7 @@ struct cel_program *cel_compile(const struct cel_env *env, struct slice source,
         .env = env,
         .source = {.kept = &p->arena, .temporary = &temporary, .problem = problem},
         .program = p,
-        .folding = {CEL_FOLD_STEPS_MAX, CEL_FOLD_BYTES_MAX, &p->arena, env->host},
+        .folding = {CEL_FOLD_STEPS_MAX, CEL_FOLD_BYTES_MAX, &p->arena, env->host, false},
     };
     p->info.first_variable = -1;
     bool ok = run_passes(&c, source);

@@ -33,8 +33,9 @@ static bool find_entry(struct cel_run *run, const struct cel_value *v, struct sl
                        struct cel_value *out)
 {
     struct cel_value key = cel_string(name);
-    return (v->kind == CEL_MAP || (v->kind == CEL_MESSAGE && v->object.cls->type->open)) &&
-           cel_find(run, v, &key, out);
+    bool is_open = v->kind == CEL_MESSAGE &&
+                   (v->object.cls->type->open || (run->expects_invalid && v->object.cls->find));
+    return (v->kind == CEL_MAP || is_open) && cel_find(run, v, &key, out);
 }
 
 static struct cel_value without_fields(const struct cel_value *v, struct slice name)

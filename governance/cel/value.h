@@ -127,6 +127,9 @@ struct cel_run {
     size_t memory_bytes;   /* remaining */
     struct arena *scratch; /* without a limit of its own; the caller resets it */
     void *host;            /* for the host's classes and functions */
+    /* The data may violate its types. A string that is not in its declared format is then a string,
+     * and dyn finds the members that a closed message must not have. */
+    bool expects_invalid;
 };
 
 enum { CEL_BYTES_PER_STEP = 8 }; /* scanned or created */

@@ -6,5 +6,5 @@ writ_room(NAME json PURE
                   optimise.c place.c plain.c problem.c quick.c record_format.c regex.c run.c scratch.c union.c
                   cursor.c cursor_text.c cursor_types.c terms.c mask.c mask_fill.c mask_outline.c mask_replace.c
                   gaps.c pattern_match.c pattern_table.c mask_scalar.c record_types.c regex_sample.c
-                  demands.c generate.c solve.c solve_container.c solve_invalid.c solve_scalar.c solve_string.c
+                  demands.c edit.c generate.c solve.c solve_container.c solve_invalid.c solve_scalar.c solve_string.c
           USES base cel LIBS libpcre2-8)

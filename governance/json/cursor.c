@@ -33,6 +33,8 @@ void json_shape_string(struct cel_run *run, const struct json_shape *shape, stru
         cel_timestamp_read(text, true, out);
     else
         *out = shape->text == FORM_DATE ? cel_lazy_date(text) : base64_value(run, text);
+    if (run->expects_invalid && out->kind == CEL_ERROR && run->steps >= 0)
+        cel_set_string(out, text);
 }
 
 void json_shape_integer(const struct json_shape *shape, uint64_t magnitude, bool negative,

@@ -165,3 +165,24 @@ enum schema_verdict msgpack_from_json(const void *schema, const struct conversio
     arena_free(&e.arena);
     return verdict;
 }
+
+void msgpack_put_map_head(struct bytes *out, uint32_t entries)
+{
+    put_length(out, entries, 0x80, 15, 0, 0xde);
+}
+
+void msgpack_put_text(struct bytes *out, struct slice text)
+{
+    put_length(out, (uint32_t)text.n, 0xa0, 31, 0xd9, 0xda);
+    bytes_add_slice(out, text);
+}
+
+/* No form has the length within the type byte. */
+void msgpack_put_binary(struct bytes *out, struct slice bytes)
+{
+    if (bytes.n == 0)
+        bytes_add_be16(out, 0xc400);
+    else
+        put_length(out, (uint32_t)bytes.n, 0, 0, 0xc4, 0xc5);
+    bytes_add_slice(out, bytes);
+}

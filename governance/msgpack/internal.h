@@ -40,6 +40,11 @@ void reader_timestamp_text(int64_t seconds, uint32_t nanos, char out[READER_TIME
 bool quick_is_valid(const struct json_program *program, struct slice value,
                     struct json_scratch_run *scratch);
 
+/* encode.c: these append an item in its shortest form. */
+void msgpack_put_map_head(struct bytes *out, uint32_t entries);
+void msgpack_put_text(struct bytes *out, struct slice text);
+void msgpack_put_binary(struct bytes *out, struct slice bytes);
+
 /* real.cc: writes the shortest decimal, in JSON syntax, that parses back to the same number,
  * which must be finite. Writes at most 32 bytes and no NUL, and returns the length. */
 size_t real_text(double v, char *out);

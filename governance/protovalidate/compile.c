@@ -176,7 +176,7 @@ static void prune_fields(struct pv_message *m)
  * occur many times, its rules are therefore evaluated here, once. */
 static void skip_valid_unset_fields(struct protovalidate *v, struct arena *scratch)
 {
-    struct cel_run run = {PV_UNSET_STEPS_MAX, PV_UNSET_BYTES_MAX, scratch, NULL};
+    struct cel_run run = {PV_UNSET_STEPS_MAX, PV_UNSET_BYTES_MAX, scratch, NULL, false};
     for (struct pv_message *m = v->first; m; m = m->next)
         for (uint32_t i = 0; m->holders && i < m->fields_n; i++)
             m->field[i].skips_unset =

@@ -2,6 +2,7 @@ writ_room(NAME events PURE
   SOURCES
     chunk.c cursor.c filter.c hidden_ids.c id_forms.c search_text.c item.c record_condition.c record_ids.c record_subject.c shown_key.c signer.c spelling.c strays.c topic_schema.c value.c versions.c webhook_filter.c
     client/call.c client/delegate.c client/pool.c client/produce.c
+    expression/correction.c expression/decoder.c expression/rewrite.c expression/selection.c
     http/dispatch.c http/exchange.c http/field_list.c http/origins.c http/routes.c http/websocket.c http/websocket_route.c
     keys/coverage.c keys/key_routes.c keys/search.c
     loop/lifecycle.c loop/loop.c loop/placement.c loop/quotas.c loop/shared.c

@@ -23,6 +23,10 @@ bool judge_rules(struct rule_input *in, struct rule_scratch *s, struct verdict *
 /* Writes a step for each rule, at most RULE_SET_MAX + 1, and returns their number. */
 size_t judge_rules_explain(struct rule_input in, struct rule_scratch *s, struct judge_step *steps);
 
+/* ---- rule_run.c: The variables `key`, if it has no schema, and `time`. */
+void rule_plain_key(const struct contract *c, struct slice key, struct cel_value *out);
+struct cel_value rule_time_value(int64_t time_ms);
+
 /* ---- rule_confluent.c: The tests of strings that Confluent's executors add to CEL, for `dialect:
  * confluent`. */
 extern const struct cel_overloads rule_confluent_functions;
@@ -30,6 +34,8 @@ extern const struct cel_overloads rule_confluent_functions;
 /* ---- rule_variables.c: The variables `headers` and `writer` of rules. Their values borrow the
  * arguments. */
 extern const struct cel_type rule_headers_type, rule_writer_type;
+
+enum { RULE_ALL_HEADERS = 1 }; /* as the `aux` of the headers: also those that Writ adds */
 
 struct cel_value rule_headers_value(const struct judge_record *rec);
 /* `signer` is NULL if the record is not signed. */

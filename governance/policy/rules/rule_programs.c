@@ -186,7 +186,7 @@ struct rule_programs *rule_programs_new(const struct rule_set *s, struct schema 
     return p;
 }
 
-static void rule_types_free(struct rule_types *t)
+void rule_types_free(struct rule_types *t)
 {
     for (struct rule_cursor *c = t->cursors, *next; c; c = next) {
         next = c->next;

@@ -81,6 +81,7 @@ struct rule_programs *rule_set_programs(struct rule_set *s, struct schema *value
 struct schema_cursor;
 const struct schema_cursor *rule_types_cursor(struct rule_types *t, struct schema *writer,
                                               struct schema_cursor **temporary);
+void rule_types_free(struct rule_types *t);
 
 /* Compiles one rule for the given types of value and key. Texts go into the arena. Rules whose
  * patterns are limited together share `effort`. */

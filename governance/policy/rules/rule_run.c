@@ -33,7 +33,7 @@ void rule_run_end(struct rule_run *r)
 
 /* ---- variables ---- */
 
-static void plain_key(const struct contract *c, struct slice key, struct cel_value *out)
+void rule_plain_key(const struct contract *c, struct slice key, struct cel_value *out)
 {
     struct slice bare;
     if (c->key.window != KEY_WINDOW_NONE && frameworks_strip_window(c->key.window, key, &bare))
@@ -56,7 +56,7 @@ static void payload_value(struct rule_run *r, enum rule_dialect dialect, bool is
         schema_cursor_open(cursor, p->is_framed ? frame_index(&frame) : NULL, &frame.payload,
                            &r->cel, out);
     } else if (is_key) {
-        plain_key(r->programs->contract, r->in->rec->key, out);
+        rule_plain_key(r->programs->contract, r->in->rec->key, out);
     } else {
         *out = cel_bytes(r->in->rec->value);
     }
@@ -72,7 +72,7 @@ static bool time_is_arrival(const struct rule_run *r)
     return r->programs->contract->timestamp.source == TIMESTAMP_APPEND && arrival_ms(r) != 0;
 }
 
-static struct cel_value time_value(int64_t time_ms)
+struct cel_value rule_time_value(int64_t time_ms)
 {
     return time_ms < 0 ? cel_error("the record has no timestamp")
                        : cel_timestamp_of_units(time_ms, 1000);
@@ -84,9 +84,9 @@ static void load_variable(struct rule_run *r, enum rule_dialect dialect, int var
     if (variable == RULE_HEADERS)
         *out = rule_headers_value(r->in->rec);
     else if (variable == RULE_TIME)
-        *out = time_value(time_is_arrival(r) ? arrival_ms(r) : r->in->rec->timestamp_ms);
+        *out = rule_time_value(time_is_arrival(r) ? arrival_ms(r) : r->in->rec->timestamp_ms);
     else if (variable == RULE_NOW)
-        *out = time_value(arrival_ms(r));
+        *out = rule_time_value(arrival_ms(r));
     else if (variable == RULE_WRITER)
         *out = rule_writer_value(&r->cel, r->in->ctx, r->in->signer);
     else

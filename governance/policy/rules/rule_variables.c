@@ -19,6 +19,11 @@ static bool is_added_by_writ(struct slice name)
            slice_starts(name, SLICE_LIT("retry-"));
 }
 
+static bool is_visible(const struct cel_value *headers, struct slice name)
+{
+    return headers->aux == RULE_ALL_HEADERS || !is_added_by_writ(name);
+}
+
 /* The next header of this name at or after `from`, or self->object.n. */
 static size_t header_named(struct cel_run *run, const struct cel_value *self, struct slice name,
                            size_t from)
@@ -52,7 +57,7 @@ static bool header_value(struct cel_run *run, const struct cel_value *self, size
 static bool headers_find(struct cel_run *run, const struct cel_value *self,
                          const struct cel_value *key, struct cel_value *out)
 {
-    size_t i = key->kind == CEL_STRING && !is_added_by_writ(key->s)
+    size_t i = key->kind == CEL_STRING && is_visible(self, key->s)
                    ? header_named(run, self, key->s, 0)
                    : self->object.n;
     return i < self->object.n && header_value(run, self, i, out);
@@ -65,7 +70,7 @@ static bool headers_next(struct cel_run *run, const struct cel_value *self, stru
     struct cel_value unused;
     while (it->at[0] < self->object.n && run->steps >= 0) {
         size_t i = it->at[0]++;
-        if (header_named(run, self, h[i].name, 0) == i && !is_added_by_writ(h[i].name) &&
+        if (header_named(run, self, h[i].name, 0) == i && is_visible(self, h[i].name) &&
             header_value(run, self, i, out ? out : &unused)) {
             *key = checked_text(run, h[i].name, "the name of a header is not UTF-8 text");
             return true;

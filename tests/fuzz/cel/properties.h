@@ -23,17 +23,17 @@ static inline void check_evaluation(struct order *o, const struct cel_program *p
                                     struct slice source, struct arena *a)
 {
     struct cel_value v, again;
-    struct cel_run run = {FUZZ_STEPS, FUZZ_MEMORY_BYTES, a, NULL};
+    struct cel_run run = {FUZZ_STEPS, FUZZ_MEMORY_BYTES, a, NULL, false};
     enum cel_status status = cel_eval(p, o->values, &run, &v);
     ASSERT(a->used_bytes <= FUZZ_MEMORY_BYTES);
     ASSERT((status == CEL_EVAL_OK) == (v.kind != CEL_ERROR));
     if (status == CEL_EVAL_LIMIT)
         return;
     int64_t steps = FUZZ_STEPS - run.steps;
-    run = (struct cel_run){steps, FUZZ_MEMORY_BYTES, a, NULL};
+    run = (struct cel_run){steps, FUZZ_MEMORY_BYTES, a, NULL, false};
     ASSERT(cel_eval(p, o->values, &run, &again) == status);
     assert_same(&v, &again);
-    run = (struct cel_run){(int64_t)source.n % steps, FUZZ_MEMORY_BYTES, a, NULL};
+    run = (struct cel_run){(int64_t)source.n % steps, FUZZ_MEMORY_BYTES, a, NULL, false};
     ASSERT(cel_eval(p, o->values, &run, &again) == CEL_EVAL_LIMIT);
     if (!o->env.standard) /* where a constant adapts like a literal */
         return;
@@ -41,7 +41,7 @@ static inline void check_evaluation(struct order *o, const struct cel_program *p
         o->variables[i].constant = &o->values[i];
     struct cel_problem problem;
     struct cel_program *folded = cel_compile(&o->env, source, &problem);
-    run = (struct cel_run){FUZZ_STEPS, FUZZ_MEMORY_BYTES, a, NULL};
+    run = (struct cel_run){FUZZ_STEPS, FUZZ_MEMORY_BYTES, a, NULL, false};
     if (folded && cel_eval(folded, NULL, &run, &again) != CEL_EVAL_LIMIT)
         assert_same(&v, &again);
     cel_program_free(folded);

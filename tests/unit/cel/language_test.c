@@ -306,11 +306,11 @@ static void prices(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct cel_program *p = compiled(&o, cases[i].source);
         for (int64_t steps = 0; steps <= cases[i].steps; steps++) {
-            struct cel_run run = {steps, cases[i].memory_bytes, &a, NULL};
+            struct cel_run run = {steps, cases[i].memory_bytes, &a, NULL, false};
             assert_int_equal(cel_eval(p, o.values, &run, &v),
                              steps < cases[i].steps ? CEL_EVAL_LIMIT : CEL_EVAL_OK);
         }
-        struct cel_run run = {CEL_STEPS_MAX, cases[i].memory_bytes - 1, &a, NULL};
+        struct cel_run run = {CEL_STEPS_MAX, cases[i].memory_bytes - 1, &a, NULL, false};
         if (cases[i].memory_bytes > 0)
             assert_int_equal(cel_eval(p, o.values, &run, &v), CEL_EVAL_LIMIT);
         cel_program_free(p);
