@@ -42,6 +42,7 @@ bool request_is_bookkeeping(const struct request *r)
     case REQUEST_RECORDS_READ:
     case REQUEST_PERSONAL_READ:
     case REQUEST_GROUP_RESET:
+    case REQUEST_GROUP_RENAMED:
     case REQUEST_GROUPS_DELETED:
     case REQUEST_UNUSED_DELETED:
     case REQUEST_TRANSACTION_ABORTED:

@@ -77,12 +77,20 @@ static const struct cli_command commands[] = {
      "as group.reset.\n\n"
      "  writ group records mailer -t shop.emails\n"
      "  writ group records mailer -t shop.emails --retry all\n"},
+    {"group rename", "OLD NEW", 2, 2, NULL, true, true, NULL,
+     "move the offsets, retries and dead letters of a group to a new name",
+     "Moves the offsets or queues, waiting retries, dead letters and settings of a stopped group, "
+     "and deletes it. NEW must have no offsets or failed records of its own. If the command is "
+     "interrupted, run it again.\n\n"
+     "You need the read permission on both groups and on the topics, and the delete permission on "
+     "OLD. The audit log records the rename as group.rename.\n\n"
+     "  writ group rename billing payments-billing\n"},
     {"group reset", "GROUP", 1, 1, reset_options, true, true, NULL,
      "reset the offsets of a consumer group or a share group",
      "Shows the current and the new offset of each partition. Nothing is changed unless you add "
      "--execute, which requires that the group has no members. An offset outside the range of a "
-     "partition is replaced by the nearest valid one. A share group forgets its unfinished "
-     "records and their delivery counts.\n\n"
+     "partition is replaced by the nearest valid one. The group gets each record from the new "
+     "offsets on once: it skips their waiting retries, and keeps those of earlier records.\n\n"
      "You need the read permission on the group and on the topics. The audit log records the reset "
      "as group.reset.\n\n"
      "  writ group reset billing --to earliest\n"

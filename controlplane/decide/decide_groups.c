@@ -21,11 +21,13 @@ void decide_groups_deleted(struct plan *p)
             p, slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->audit.value[0].name))));
 }
 
-/* Records a reset of offsets or an aborted transaction, which a broker has carried out. */
+/* Records a reset of offsets, a rename or an aborted transaction, which a broker has carried out.
+ */
 void decide_audited(struct plan *p)
 {
     const struct request *r = p->r;
     const char *action = r->kind == REQUEST_GROUP_RESET      ? "group.reset"
+                         : r->kind == REQUEST_GROUP_RENAMED  ? "group.rename"
                          : r->kind == REQUEST_UNUSED_DELETED ? "unused.delete"
                                                              : "transaction.abort";
     struct json_writer w;

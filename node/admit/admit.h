@@ -96,6 +96,7 @@ struct admit_job {
     bool base_is_final;      /* it was the batch's turn when it was noted */
     int64_t base_offset;
     bool redrives;          /* the records come back from the quarantine */
+    bool moves;             /* with that: retries or dead letters only change their place */
     bool lists_violations;  /* in `violation` */
     bool principal_granted; /* found by admit_judge */
     struct buf *buf;        /* owned reference */

@@ -164,6 +164,12 @@ static struct slice count_text(int n, char room[NUMBER_SIZE])
     return n > 0 ? slice_str(room) : SLICE_NULL;
 }
 
+/* A dead letter that moves to another group stays as it is. */
+static bool is_moved_letter(const struct ladder *l)
+{
+    return l->job->moves && l->name.rung == LADDER_DEAD;
+}
+
 /* Adds the current record to a new batch of p's. verdict is why it stays a dead letter, or why the
  * contract rejects it, or NULL. */
 static void add(struct ladder *l, const struct parent *p, struct wire_batch_builder *to,
@@ -174,7 +180,8 @@ static void add(struct ladder *l, const struct parent *p, struct wire_batch_buil
     char attempts_text[NUMBER_SIZE], redrives_text[NUMBER_SIZE], refused[REFUSED_SIZE];
     bool is_delivered = p == &l->own && !verdict;
     int attempts = count_of(l->said[LADDER_ATTEMPTS]) + !job->redrives;
-    int redrives = count_of(l->said[LADDER_REDRIVES]) + (job->redrives && is_delivered);
+    int redrives =
+        count_of(l->said[LADDER_REDRIVES]) + (job->redrives && !job->moves && is_delivered);
     if (verdict) {
         struct verdict shown = *verdict;
         shown.detail[verdict_public_detail(verdict).n] = '\0';
@@ -185,10 +192,12 @@ static void add(struct ladder *l, const struct parent *p, struct wire_batch_buil
         [LADDER_ORIGIN] = cut(l->said[LADDER_ORIGIN], LADDER_ORIGIN_MAX_BYTES),
         [LADDER_ATTEMPTS] =
             count_text(attempts > l->name.rung ? attempts : l->name.rung, attempts_text),
-        [LADDER_BY] = job->redrives ? l->said[LADDER_BY] : job->principal,
+        [LADDER_BY] = job->redrives && !job->moves ? l->said[LADDER_BY] : job->principal,
         [LADDER_NEXT] = is_delivered ? l->next : SLICE_NULL,
         [LADDER_REDRIVES] = count_text(redrives, redrives_text),
-        [LADDER_REFUSED] = verdict ? slice_str(refused) : SLICE_NULL,
+        [LADDER_REFUSED] = verdict              ? slice_str(refused)
+                           : is_moved_letter(l) ? l->said[LADDER_REFUSED]
+                                                : SLICE_NULL,
     };
     size_t n = l->headers_n, before_bytes = to->records.n;
     for (int i = 0; i < LADDER_HEADERS; i++)
@@ -354,6 +363,8 @@ static void take_record(struct ladder *l, const struct wire_record *record)
     take_apart(l, record, &rec);
     if (!is_handed_back(l, &verdict)) {
         admit_refuse(l->job, l->batch, record, &verdict);
+    } else if (is_moved_letter(l)) {
+        add(l, &l->own, &l->own.kept, record, NULL);
     } else if (l->job->redrives && slice_eq_str(l->said[LADDER_REASON], NO_RECORD)) {
         verdict = foreign_verdict(l, "which has only the record's position");
         pass_on(l, record, &verdict); /* it would arrive as a tombstone */

@@ -5,8 +5,10 @@
 #include "base/mem.h"
 #include "events/read/limits.h"
 #include "policy/limits.h"
+#include "wire/cursor_commit.h"
 
-enum { VERSION = 1, VERSION_BITS = 7, ORDER_BITS = 6, TIME_BITS = 61, CRC_BYTES = 4 };
+enum { VERSION = 1, VERSION_STAMPED = 2 };
+enum { VERSION_BITS = 7, ORDER_BITS = 6, TIME_BITS = 61, CRC_BYTES = 4 };
 
 static uint32_t hash_of(struct slice s)
 {
@@ -136,7 +138,9 @@ void cursor_write(const struct cursor *c, struct bytes *scratch, struct bytes *o
 {
     struct bit_writer w = {.out = scratch};
     bytes_clear(scratch);
-    put_bits(&w, VERSION, VERSION_BITS);
+    put_bits(&w, c->stamp != CURSOR_STAMP_NONE ? VERSION_STAMPED : VERSION, VERSION_BITS);
+    if (c->stamp != CURSOR_STAMP_NONE)
+        put_bits(&w, (uint64_t)c->stamp, TIME_BITS);
     put_bits(&w, c->backward, 1);
     put_number(&w, c->n, 0);
     for (size_t i = 0; i < c->n; i++)
@@ -198,8 +202,14 @@ static void get_topic(struct bit_reader *r, struct cursor *c)
 static bool get_cursor(struct slice in, struct cursor *out)
 {
     struct bit_reader r = {.in = slice_of(in.p, in.n - CRC_BYTES)};
-    if (hash_of(r.in) != be32_get(in.p + r.in.n) || get_bits(&r, VERSION_BITS) != VERSION)
+    uint64_t version = get_bits(&r, VERSION_BITS);
+    if (hash_of(r.in) != be32_get(in.p + r.in.n) ||
+        (version != VERSION && version != VERSION_STAMPED))
         return false;
+    if (version == VERSION_STAMPED) {
+        out->stamp = (int64_t)get_bits(&r, TIME_BITS);
+        r.failed |= out->stamp < CURSOR_STAMP_FIRST || out->stamp > CURSOR_STAMP_MAX;
+    }
     out->backward = get_bits(&r, 1) != 0;
     uint64_t n = get_number(&r, 0);
     r.failed |= n == 0 || n > READ_TOPICS_MAX;

@@ -37,6 +37,7 @@ struct cursor_topic {
 
 struct cursor {
     bool backward; /* of a reader that goes from newer to older records */
+    int64_t stamp; /* of the group from which the reader has started (wire/cursor_commit.h) */
     size_t n;
     struct cursor_topic *topic; /* owned */
 };

@@ -4,5 +4,5 @@ writ_room(NAME group PURE
           rewrite.c expire.c answer.c reconcile.c mixed.c heartbeat.c modern_describe.c modern_load.c
           share_divide.c
           share_assign.c share.c rebalance.c join.c sync.c describe.c offsets.c load.c cycle.c
-          shard.c entry.c unused.c transaction.c topic_ids.c added_partitions.c evict.c
+          shard.c entry.c unused.c transaction.c topic_ids.c added_partitions.c cursor_commits.c renames.c evict.c
   USES base timer usage wire LIBS libpcre2-8)

@@ -248,6 +248,10 @@ struct group_commit {
     /* By a link: likewise accepted. An item that changes nothing, or that the group has committed
      * itself, gets OPERATION_NOT_ATTEMPTED; UNSTABLE_OFFSET_COMMIT if that is not known yet. */
     bool is_copy;
+    /* By a reader over HTTP (cursor_commits.h). stamped_since_ms: when such commits began to have
+     * stamps in this cluster. */
+    bool is_of_cursor;
+    int64_t stamped_since_ms;
     /* Within a transaction: they wait for group_transaction_end. */
     bool transactional;
     int64_t producer_id, number;
@@ -297,7 +301,8 @@ enum group_entry_kind {
     GROUP_ENTRY_OFFSETS = RECORD_TRANSACTION_OFFSETS,
     GROUP_ENTRY_QUEUE = RECORD_QUEUE,
     GROUP_ENTRY_TOPIC = RECORD_TOPIC,
-    GROUP_ENTRY_PARTITIONS = RECORD_PARTITIONS
+    GROUP_ENTRY_PARTITIONS = RECORD_PARTITIONS,
+    GROUP_ENTRY_RENAME = RECORD_RENAME
 };
 /* While the shard loads: forgets the pending offsets of transactions so far. */
 void group_entry_forget_transactions(struct group_shard *s);

@@ -102,6 +102,7 @@ struct offset_row {
     struct committed committed;     /* the value that is committed */
     uint64_t seq;                   /* of the last record written; 0: it was read from the log */
     bool deleted;                   /* that record is a tombstone */
+    bool is_of_cursor;              /* a reader over HTTP has written that record */
     uint32_t pending_n;             /* its uncommitted records */
     uint32_t record_bytes;          /* of the last record other than a tombstone */
     struct offset_row *prev, *next; /* in the group */

@@ -23,7 +23,8 @@
     /* The head or a page of a queue (queue/store.h). */                                           \
     SAVED(RECORD_QUEUE, 1002, read_queue)                                                          \
     LEFT_OUT(RECORD_TOPIC, 1003, "the ID of a topic with offsets: a restore commits them again")   \
-    LEFT_OUT(RECORD_PARTITIONS, 1004, "a topic's partition count: a commit records it again")
+    LEFT_OUT(RECORD_PARTITIONS, 1004, "a topic's partition count: a commit records it again")      \
+    LEFT_OUT(RECORD_RENAME, 1005, "an unfinished rename: a restore brings both groups back")
 
 #define GROUP_KIND_NUMBER(name, number, what) name = (number),
 enum group_record_kind { GROUP_RECORD_KINDS(GROUP_KIND_NUMBER, GROUP_KIND_NUMBER) };

@@ -168,7 +168,8 @@ static int load_record(struct group_shard *s, const struct wire_record *r, struc
     if (kind == RECORD_MEMBER)
         return modern_load_record(s, r, err);
     if (kind == GROUP_ENTRY_TRANSACTION || kind == GROUP_ENTRY_OFFSETS ||
-        kind == GROUP_ENTRY_QUEUE || kind == GROUP_ENTRY_TOPIC || kind == GROUP_ENTRY_PARTITIONS)
+        kind == GROUP_ENTRY_QUEUE || kind == GROUP_ENTRY_TOPIC || kind == GROUP_ENTRY_PARTITIONS ||
+        kind == GROUP_ENTRY_RENAME)
         entry_load(s, r);
     else
         s->stats.records_skipped++;

@@ -1,5 +1,6 @@
 /* Committed offsets: commit, fetch, delete, and whole groups deleted. */
 #include "group/at_limit.h"
+#include "group/cursor_commits.h"
 #include "group/internal.h"
 #include "group/kinds.h"
 #include "group/topic_ids.h"
@@ -110,6 +111,7 @@ static void commit_write(struct group *g, const struct group_commit *c)
                                   .metadata = item->metadata,
                                   .expires_ms = expires ? time_ms + c->retention_ms : -1};
         write_offset(row, &value);
+        row->is_of_cursor = c->is_of_cursor;
         if (!c->is_copy)
             waiting_offsets_drop(s, g->id, item->topic, item->partition);
         s->stats.commits++;
@@ -138,6 +140,8 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
     struct group *g;
     s->now_ms = now_ms;
     int16_t error = commit_refusal(s, call->version, c, &g);
+    if (error == 0 && c->is_of_cursor)
+        error = cursor_commit_check(g, c);
     if (error != 0) {
         group_answer(out, call, error, NULL);
         return;

@@ -25,6 +25,11 @@ static const char *choose_origin(const struct broker *b, const struct request_ro
     case WIRE_PURPOSE_REDRIVE: /* writes_refused checks who may redrive */
         *origin = APPEND_REDRIVE;
         return NULL;
+    case WIRE_PURPOSE_MOVE:
+        *origin = APPEND_REDRIVE;
+        return row->conn->by_api && view_resolve(b->view, req->topic).hands_back
+                   ? NULL
+                   : "only a command moves records, and only to a retry or dead-letter topic";
     case WIRE_PURPOSE_REDRIVE_DRY_RUN:
         *origin = APPEND_REDRIVE_DRY_RUN;
         return NULL;
@@ -141,6 +146,7 @@ static void append_request_begin(struct broker *b, struct request_row *row)
                                    req->arrivals};
     a->done = append_finish;
     const char *why_not = choose_origin(b, row, &a->origin);
+    a->moves = req->purpose == WIRE_PURPOSE_MOVE;
     if (req->purpose == WIRE_PURPOSE_UNCONVERTED) {
         a->acks = 1;
         a->lists_outcomes = true;
@@ -151,8 +157,10 @@ static void append_request_begin(struct broker *b, struct request_row *row)
     writes_charge(b, row, row->conn);
     struct slice topic = req->topic.n ? req->topic : writes_topic_name(b, row, req->topic_id);
     bool is_copy = a->origin == APPEND_STANDBY;
+    /* A move needs no more than a consumer does, which can send the same records back. */
+    enum append_origin checked = a->moves ? APPEND_CLIENT : a->origin;
     int16_t refused = why_not               ? WIRE_E_INVALID_REQUEST
-                      : topic.n && !is_copy ? writes_refused(b, row, a->origin, topic)
+                      : topic.n && !is_copy ? writes_refused(b, row, checked, topic)
                                             : 0;
     if (refused)
         append_fail(b, a->part, refused, why_not);

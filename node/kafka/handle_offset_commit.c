@@ -4,6 +4,7 @@
 #include "broker/partitions/lead.h"
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/off_primary.h"
+#include "catalogue/kept_records.h"
 #include "kafka/access/audit.h"
 #include "kafka/groups/group_requests.h"
 #include "kafka/handlers.h"
@@ -11,6 +12,7 @@
 #include "kafka/restoring.h"
 #include "kafka/software.h"
 #include "wire/client_ids.h"
+#include "wire/cursor_commit.h"
 
 enum { RESET_OFFSETS_AUDITED = 100 };
 enum { LOAD_WAIT_MS = 2000, LOAD_POLL_MS = 20 }; /* the member's heartbeats wait as long */
@@ -183,6 +185,9 @@ static void commit_begin(struct broker *b, struct request_row *row)
         .item = work->item,
         .items_n = work->n,
         .is_copy = commit_is_copy(row),
+        .is_of_cursor = access_is_for_http_client(row) && work->n > 0 &&
+                        cursor_commit_stamp(work->item[0].metadata) >= 0,
+        .stamped_since_ms = view_kept_since_ms(b->view),
         .restores =
             req->generation_id_or_member_epoch == GROUP_GENERATION_RESTORE && restore_by(b, row),
     };

@@ -4,10 +4,12 @@
 #include "broker/coordinators/groups.h"
 #include "broker/partitions/lead_check.h"
 #include "broker/partitions/retry_delay.h"
+#include "catalogue/features.h"
 #include "group/added_partitions.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 #include "kafka/software.h"
+#include "wire/cursor_commit.h"
 
 enum { FETCH_SEVERAL = 8, FETCH_STABLE = 7, FETCH_GROUP_ERROR = 2 };
 
@@ -118,6 +120,27 @@ static void offsets_follow_history(const struct broker *b, const struct request_
             }
             p->committed_offset = req->omits_copied && now.is_copied ? -1 : now.offset;
             p->committed_leader_epoch = now.leader_epoch;
+        }
+    }
+}
+
+/* A reader over HTTP takes its cursor's stamp from the metadata (wire/cursor_commit.h). */
+static void offsets_add_stamps(const struct broker *b, struct request_row *row,
+                               const struct coordinator *c, told_group *out)
+{
+    struct group_offset_fact stored;
+    if (!access_is_for_http_client(row) || !view_allows(b->view, FEATURE_CURSOR_STAMPS))
+        return;
+    for (int32_t i = 0; i < out->topics_n; i++) {
+        const struct wire_offset_fetch_response_group_topic *t = &out->topics[i];
+        for (int32_t k = 0; k < t->partitions_n; k++) {
+            struct wire_offset_fetch_response_group_partition *p = &t->partitions[k];
+            if (cursor_commit_stamp(p->metadata) >= 0)
+                continue;
+            bool is_stored =
+                group_offset_find(c->shard, out->group_id, t->name, p->partition_index, &stored);
+            p->metadata = cursor_commit_metadata(
+                &row->arena, is_stored ? stored.committed_ms : CURSOR_STAMP_FIRST, p->metadata);
         }
     }
 }
@@ -256,6 +279,7 @@ static void offsets_of(struct broker *b, struct request_row *row, const asked_gr
         offsets_follow_history(b, row, c, out);
         offsets_of_added_partitions(row, c, out);
         offsets_add_assigned(row, c, out);
+        offsets_add_stamps(b, row, c, out);
     }
     if (c && ((const struct wire_offset_fetch_request *)row->request)->require_stable)
         offsets_hold_back(c, out);

@@ -69,7 +69,7 @@ static const struct caller *letter_writer(const struct broker *b, const struct r
                                           const struct view_topic *t)
 {
     bool has_letters = t->kind == TOPIC_DEAD_LETTERS || (view_is_rung(t) && part_is_redrive(part));
-    if (!has_letters)
+    if (!has_letters || part->append->moves)
         return NULL;
     const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     struct caller *writer = arena_zalloc(part->append->arena, 1, sizeof *writer);
@@ -88,6 +88,10 @@ void writes_add(struct broker *b, const struct request_row *row, struct produce_
         return;
     }
     struct partition *p = restore_find_partition(b, row, t, partition, &error);
+    if (p && part->append->moves && records.n == 0) { /* it tests whether a move would work */
+        append_fail(b, part, 0, NULL);
+        return;
+    }
     if (p) {
         part->is_copy = is_from_link(b, row, p->topic->view);
         part->writer = letter_writer(b, row, part, p->topic->view);

@@ -242,6 +242,7 @@ int main(int argc, char **argv)
                                             {"topic cut", cut_run},
                                             {"get", sizes_get_run},
                                             {"group records", group_records_run},
+                                            {"group rename", group_rename_run},
                                             {"group reset", group_reset_run},
                                             {"transaction list", transaction_list_run},
                                             {"transaction abort", transaction_abort_run}};

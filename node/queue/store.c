@@ -343,6 +343,49 @@ void queue_store_replace(struct queue_store *s, const struct queue_state *state)
         write_head(s, row, &head);
 }
 
+/* Adds the page's records before `end` to *pages, and counts them in *head. */
+static void keep_before(const struct stored_page *page, int64_t end, struct queue_head *head,
+                        struct bytes *pages)
+{
+    struct slice bytes = slice_of(page->bytes, page->n);
+    struct bytes kept = {0};
+    struct queue_stored_span span;
+    int64_t base = page->number * QUEUE_PAGE_OFFSETS;
+    uint16_t next_in = 0, next_out = 0;
+    while (bytes.n > 0 && queue_span_get(&bytes, &next_in, &span) && base + span.first < end) {
+        span.last = (uint16_t)min_i64(span.last, end - base - 1);
+        span.lock.until_ms = 0;
+        queue_span_put(&kept, &next_out, &span);
+        head->start = min_i64(head->start, base + span.first);
+        head->unfinished += span.last - span.first + 1;
+        if (span.number > 0 && !span.given_up)
+            head->waiting += span.last - span.first + 1;
+    }
+    if (kept.n > 0)
+        queue_pages_add(pages, page->number, bytes_slice(&kept));
+    bytes_free(&kept);
+}
+
+void queue_store_move_front(struct queue_store *s, const struct queue_state *state)
+{
+    ASSERT(state->pages.n == 0 && state->head.start == state->head.front);
+    const struct stored_queue *row = row_find(s, &state->name);
+    struct queue_state moved = *state;
+    struct bytes pages = {0};
+    if (row && row->has_head &&
+        memcmp(row->head.topic_id, state->head.topic_id, sizeof row->head.topic_id) == 0) {
+        /* Spans from the old front on are left over from an interrupted save. */
+        int64_t end = min_i64(head_now(s, row).front, state->head.front);
+        for (size_t i = 0; i < row->pages_n; i++)
+            keep_before(&row->page[i], end, &moved.head, &pages);
+        moved.head.redrive = row->head.redrive;
+        moved.head.resumed_ms = row->head.resumed_ms;
+    }
+    moved.pages = bytes_slice(&pages);
+    queue_store_replace(s, &moved);
+    bytes_free(&pages);
+}
+
 void queue_store_delete(struct queue_store *s, const struct queue_name *name)
 {
     if (row_find(s, name))

@@ -41,6 +41,9 @@ bool queue_store_save(struct queue_store *s, const struct queue_state *save);
 size_t queue_store_growth(const struct queue_store *s, const struct queue_state *save);
 /* Replaces or creates a whole queue, and fences its leader. */
 void queue_store_replace(struct queue_store *s, const struct queue_state *state);
+/* Like queue_store_replace, for a state without pages. The queue's unfinished records before the
+ * new front stay as they are, but without their locks. */
+void queue_store_move_front(struct queue_store *s, const struct queue_state *state);
 void queue_store_delete(struct queue_store *s, const struct queue_name *name);
 
 /* Queues are numbered in the order of their names, until the store next changes. */

@@ -17,7 +17,7 @@ enum { WIRE_PEER_CALL = 10000 };
 
 /* Tables with a row for each API are indexed by slot: Kafka's keys are their own slots, and the
  * private keys above WIRE_PEER_CALL follow. */
-enum { WIRE_PRIVATE_SLOT = 100, WIRE_API_SLOTS = 109 };
+enum { WIRE_PRIVATE_SLOT = 100, WIRE_API_SLOTS = 110 };
 #define WIRE_SLOT(key) ((key) < WIRE_PEER_CALL ? (key) : (key)-WIRE_PEER_CALL + WIRE_PRIVATE_SLOT)
 
 static inline int16_t wire_key_of_slot(uint8_t slot)

@@ -20,6 +20,7 @@ enum wire_append_purpose {
     WIRE_PURPOSE_LINK = 7,
     WIRE_PURPOSE_STANDBY = 8,
     WIRE_PURPOSE_WAITING = 9,
+    WIRE_PURPOSE_MOVE = 10,
 };
 
 #endif

@@ -13,6 +13,10 @@
 /* Redrive uses producer IDs at or above this value, which the cluster never assigns. */
 #define QUARANTINE_PRODUCER_ID (1LL << 62)
 
+/* The headers of a record that a redrive has corrected. The first is SOURCE/PARTITION/OFFSET. */
+#define REDRIVE_ORIGINAL_HEADER     "writ-original"
+#define REDRIVE_CORRECTED_BY_HEADER "writ-corrected-by"
+
 /* X(symbol, "name", "description"), in the order of the headers in a record */
 #define QUARANTINE_HEADERS_LIST(X)                                                                 \
     X(CODE, "writ-code", "the verdict code, as in the ledger: payload.invalid")                    \

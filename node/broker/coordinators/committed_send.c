@@ -37,7 +37,7 @@ int64_t committed_offset(const struct coordinator *c, struct slice group, struct
 }
 
 static void committed_add(struct committed_calls *calls, const struct view_topic *t,
-                          struct slice group, enum committed_by reader)
+                          struct slice group, enum retry_reader reader)
 {
     struct broker *b = calls->broker;
     struct coordinator *c;
@@ -64,32 +64,14 @@ static void committed_add(struct committed_calls *calls, const struct view_topic
     }
 }
 
-/* Returns NAME for NAME-0, NAME-1 and so on, and SLICE_NULL for any other group. */
-static struct slice without_number(struct slice group)
-{
-    size_t n = group.n;
-    while (n > 0 && group.p[n - 1] >= '0' && group.p[n - 1] <= '9')
-        n--;
-    if (n == group.n || n < 2 || group.p[n - 1] != '-')
-        return SLICE_NULL;
-    return slice_of(group.p, n - 1);
-}
-
 static void committed_add_topic(struct committed_calls *calls, const struct view_topic *t)
 {
-    char group_room[LADDER_NAME_SIZE], room[LADDER_NAME_SIZE];
-    struct slice group = ladder_group(&t->parent, group_room);
-    committed_add(calls, t, group, COMMITTED_BY_GROUP);
-
-    /* Spring also reads dead letters in a group of its own, but by default only to log them. */
-    if (!view_is_rung(t))
-        return;
-    struct ladder_name spring = {.topic = group, .group = t->parent.group};
-    committed_add(calls, t, ladder_name_of(&spring, t->parent.rung, room), COMMITTED_BY_SPRING);
-    spring.topic = without_number(group);
-    if (spring.topic.p)
-        committed_add(calls, t, ladder_name_of(&spring, t->parent.rung, room),
-                      COMMITTED_BY_SPRING_NUMBERED);
+    char room[LADDER_NAME_SIZE];
+    for (enum retry_reader reader = RETRY_READER_GROUP; reader < RETRY_READERS; reader++) {
+        struct slice group = retry_reader_name(&t->parent, reader, room);
+        if (group.p)
+            committed_add(calls, t, group, reader);
+    }
 }
 
 void committed_send(struct broker *b)

@@ -243,7 +243,10 @@ static int16_t alter(struct broker *b, struct coordinator *c, struct queue_offse
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     state.head.leader_epoch = t->partition[item->partition].leader_epoch;
     memcpy(state.head.topic_id, t->id.bytes, sizeof state.head.topic_id);
-    queue_store_replace(c->queues, &state);
+    if (work->request->keeps_unfinished && !item->saved.p)
+        queue_store_move_front(c->queues, &state);
+    else
+        queue_store_replace(c->queues, &state);
     (void)ask_add(work, item->topic, item->partition);
     return 0;
 }

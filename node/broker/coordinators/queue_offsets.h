@@ -38,6 +38,7 @@ struct queue_offsets {
     struct slice group;
     struct queue_offsets_item *item;
     uint32_t items_n;
+    bool keeps_unfinished; /* ALTER: those before an item's `start` */
     /* Called once, never from within queue_offsets_begin. A change is replicated by then. */
     void (*done)(struct broker *b, struct queue_offsets *request);
     void *owner;

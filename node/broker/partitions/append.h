@@ -43,6 +43,7 @@ enum append_library {
 /* Everything here is borrowed, and must remain valid until `done`. */
 struct append {
     enum append_origin origin;
+    bool moves;          /* with APPEND_REDRIVE: see admit_job */
     struct buf *buf;     /* holds the batches, whose headers are patched in place */
     struct arena *arena; /* for the parts and their results */
     struct slice principal, client_id;

@@ -15,7 +15,7 @@ static void committed_take(struct broker *b, const uint8_t *entry)
     struct partition *p = partition_find(b, topic_by_id(b, entry), index, &error);
 
     /* A coordinator with another epoch may not know of a change of the partition's history. */
-    if (!p || leader_epoch != p->leader_epoch || reader >= COMMITTED_READERS)
+    if (!p || leader_epoch != p->leader_epoch || reader >= RETRY_READERS)
         return;
 
     /* A tool can commit any offset, but nobody has processed records that do not exist. */
@@ -35,11 +35,11 @@ void kept_records_serve_committed(struct broker *b, struct peer_incoming *in)
 
 /* The highest offset that this leader has heard of since that time, from `first_reader` and those
  * after it; 0: none. */
-static int64_t committed_since(const struct partition *p, enum committed_by first_reader,
+static int64_t committed_since(const struct partition *p, enum retry_reader first_reader,
                                int64_t since_ms)
 {
     int64_t offset = 0;
-    for (int reader = (int)first_reader; reader < COMMITTED_READERS; reader++) {
+    for (int reader = (int)first_reader; reader < RETRY_READERS; reader++) {
         const struct partition_committed *c = &p->kept.committed[reader];
         if (c->heard_ms >= since_ms && partition_has_version(p, c->version))
             offset = max_i64(offset, c->offset);
@@ -49,7 +49,7 @@ static int64_t committed_since(const struct partition *p, enum committed_by firs
 
 int64_t kept_records_committed_for_group(const struct broker *b, const struct partition *p)
 {
-    return committed_since(p, COMMITTED_BY_SPRING, b->now_ms - COMMITTED_VALID_MS);
+    return committed_since(p, RETRY_READER_SPRING, b->now_ms - COMMITTED_VALID_MS);
 }
 
 /* ---- retention ---- */
@@ -68,7 +68,7 @@ int64_t kept_records_limit_start(const struct broker *b, const struct partition 
 
     /* Only a recent offset counts, because the group may have been reset or deleted since. Without
      * one, as while its coordinator is unavailable, every record is kept. */
-    int64_t first_kept = committed_since(p, COMMITTED_BY_GROUP, b->now_ms - COMMITTED_VALID_MS);
+    int64_t first_kept = committed_since(p, RETRY_READER_GROUP, b->now_ms - COMMITTED_VALID_MS);
 
     /* The limit applies to kept records too. It is longer than the usual retention. */
     ASSERT(limit_ms < 0 || limit_ms > t->retention_ms);
@@ -81,7 +81,7 @@ int64_t kept_records_limit_start(const struct broker *b, const struct partition 
 int64_t kept_records_estimate_first(const struct broker *b, const struct partition *p)
 {
     ASSERT(view_keeps_records(p->topic->view));
-    int64_t first = committed_since(p, COMMITTED_BY_GROUP, INT64_MIN);
+    int64_t first = committed_since(p, RETRY_READER_GROUP, INT64_MIN);
 
     /* Most records of a retry topic have been processed. A new leader that has not heard so yet
      * would otherwise raise alarms and reject records. A coordinator of release 0.7.0 never says

@@ -125,7 +125,7 @@ struct partition_reported {
 };
 
 struct partition_kept {
-    struct partition_committed committed[COMMITTED_READERS];
+    struct partition_committed committed[RETRY_READERS];
     struct plog_place place; /* of the first kept record */
 };
 

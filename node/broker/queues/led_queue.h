@@ -97,6 +97,7 @@ struct led_queue {
     struct broker_timer timer;
     int64_t used_ms;
     int64_t sent_ms, checked_ms; /* of the last call, and of the last that succeeded */
+    int64_t working_until_ms;    /* a worker that has taken records counts as running so long */
     bool token_unchecked;        /* it delivers nothing until its token has been tested */
     int64_t wake_ms;             /* when takes should look again; 0: when something happens */
     int64_t trimmed;             /* the log start when it was last looked at */

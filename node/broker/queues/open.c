@@ -14,6 +14,7 @@
 #include "base/minmax.h"
 #include "catalogue/groups/view_groups.h"
 #include "policy/webhooks/webhook_group.h"
+#include "wire/group_rename.h"
 
 _Static_assert((int)LADDER_RUNGS_MAX <= (int)QUEUE_DELAYS_MAX, "a queue takes all delays");
 
@@ -372,8 +373,10 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
         set_client(b, q, settings->client);
     q->settings = *settings;
     q->settings.client = SLICE_NULL;
-    if (!settings->must_exist)
+    if (!settings->must_exist) {
         q->has_worker = !view_group_webhook(b->view, group, q->name.topic);
+        q->working_until_ms = b->now_ms + WIRE_RENAME_WORKER_IDLE_MS;
+    }
     q->used_ms = b->now_ms;
     q->is_unrequested = false;
     led_queue_mark(b, q);

@@ -5,6 +5,7 @@
 enum {
     FETCH_VERSION = 12,
     PRODUCE_VERSION = 9,
+    DELETE_VERSION = 2,
     FETCH_WAIT_MS = 500,
     APPEND_TIMEOUT_MS = 30000,
 };
@@ -189,4 +190,27 @@ int records_append_request(struct kafka *k, struct wire_append_request req,
     return restores ? err_set(err, rc, "%.*s/%d: %.*s", SLICE_FMT(topic), partition,
                               SLICE_FMT(r->error_message))
                     : err_set(err, rc, "%.*s", SLICE_FMT(r->error_message));
+}
+
+int records_delete(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                   struct err *err)
+{
+    struct wire_delete_records_request_partition p = {.partition_index = partition,
+                                                      .offset = offset};
+    struct wire_delete_records_request_topic t = {
+        .name = topic, .partitions = &p, .partitions_n = 1};
+    const struct wire_delete_records_request req = {
+        .topics = &t, .topics_n = 1, .timeout_ms = APPEND_TIMEOUT_MS};
+    void *decoded = NULL;
+    int32_t node;
+    int rc = kafka_leader(k, topic, partition, &node, err);
+    if (rc == 0)
+        rc = kafka_call(k, node, WIRE_DELETE_RECORDS, DELETE_VERSION, &req, &decoded, err);
+    if (rc != 0)
+        return rc;
+    const struct wire_delete_records_response *r = decoded;
+    if (r->topics_n != 1 || r->topics[0].partitions_n != 1)
+        return err_set(err, ERR_CORRUPT, "node %d sent a response to a different request", node);
+    return kafka_error_of("delete", r->topics[0].partitions[0].error_code, "topic", topic,
+                          partition, err);
 }

@@ -69,6 +69,10 @@ int records_append(struct kafka *k, enum wire_append_purpose purpose, struct sli
 int records_append_request(struct kafka *k, struct wire_append_request req,
                            const struct wire_append_response **response, struct err *err);
 
+/* Raises the partition's log start to the offset. */
+int records_delete(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                   struct err *err);
+
 /* Like kafka_error, for one partition of a Fetch. It names the Grant if clearance is missing. */
 int records_error(const struct wire_fetch_response_partition *got, struct slice topic,
                   struct err *err);

@@ -63,7 +63,8 @@ static int restart_queue(struct kafka *k, const struct offset *o, struct err *er
     struct wire_alter_share_group_offsets_request_partition at = {
         .partition_index = o->partition, .start_offset = min_i64(state.head.start, o->offset)};
     struct wire_alter_share_group_offsets_request_topic topic = {o->topic, &at, 1};
-    struct wire_alter_share_group_offsets_request request = {o->group, &topic, 1};
+    struct wire_alter_share_group_offsets_request request = {
+        .group_id = o->group, .topics = &topic, .topics_n = 1};
     void *response = NULL;
     int32_t node;
     int rc = kafka_coordinator(k, o->group, &node, err);

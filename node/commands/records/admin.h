@@ -6,6 +6,7 @@
 #include "cli/tool.h"
 
 int group_reset_run(struct cli *c);
+int group_rename_run(struct cli *c);
 int transaction_list_run(struct cli *c);
 int transaction_abort_run(struct cli *c);
 int link_failover_run(struct cli *c);

@@ -5,6 +5,8 @@
 #include "base/mem.h"
 #include "cli/table.h"
 #include "commands/client/kafka.h"
+#include "commands/records/group/offsets.h"
+#include "commands/records/group/reset_retries.h"
 #include "wire/client_ids.h"
 
 #include <errno.h>
@@ -32,6 +34,7 @@ struct reset_topic {
     struct slice name;
     struct move *move; /* one for each partition */
     int32_t n;
+    int32_t partitions_n; /* also those that are not reset */
 };
 
 struct reset {
@@ -46,6 +49,7 @@ struct reset {
     size_t moves_n;
     bool exists, is_share;
     int members;
+    struct reset_retries retries;
 };
 
 /* ---- Options ---- */
@@ -166,7 +170,9 @@ static struct reset_topic *add_topic(struct reset *r, struct slice name, bool ch
         return NULL;
     MEM_ROOM(r->topic, r->topics_n, r->topics_cap, 8);
     struct reset_topic *t = &r->topic[r->topics_n++];
-    *t = (struct reset_topic){.name = arena_copy(&r->arena, name), .n = found->partitions_n};
+    *t = (struct reset_topic){.name = arena_copy(&r->arena, name),
+                              .n = found->partitions_n,
+                              .partitions_n = found->partitions_n};
     t->move = arena_zalloc(&r->arena, (size_t)t->n, sizeof *t->move);
     for (int32_t i = 0; i < t->n; i++)
         t->move[i] = (struct move){.partition = i, .chosen = chosen, .current = -1};
@@ -203,11 +209,21 @@ static int choose_topic(struct reset *r, const char *text)
     return 0;
 }
 
+/* Is it a retry or dead-letter topic of the group, whose offsets follow those of its parent? Only
+ * `latest` skips waiting records, and going back would repeat every earlier attempt. */
+static bool follows_parent(const struct reset *r, struct slice topic)
+{
+    char room[LADDER_NAME_SIZE];
+    struct ladder_name l;
+    return r->target != TO_LATEST && r->target != TO_NONE && ladder_name_parse(topic, &l) &&
+           slice_eq(ladder_group(&l, room), r->group) && kafka_topic(&r->k, l.topic) != NULL;
+}
+
 /* Without --topic, this also chooses the topic. */
 static void note_current(struct reset *r, struct slice topic, int32_t partition, int64_t offset)
 {
     struct reset_topic *t = find_topic(r, topic);
-    if (t == NULL && cli_value(r->c, "topic") == NULL)
+    if (t == NULL && cli_value(r->c, "topic") == NULL && !follows_parent(r, topic))
         t = add_topic(r, topic, true);
     if (t != NULL && partition >= 0 && partition < t->n)
         t->move[partition].current = offset;
@@ -219,16 +235,13 @@ static int fetch_share_offsets(struct reset *r, struct err *err)
     struct wire_describe_share_group_offsets_request_group group = {r->group, NULL, -1};
     struct wire_describe_share_group_offsets_request req = {&group, 1};
     void *response = NULL;
-    int32_t node;
-    int rc = kafka_coordinator(&r->k, r->group, &node, err);
-    if (rc == 0)
-        rc = kafka_call(&r->k, node, WIRE_DESCRIBE_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION, &req,
-                        &response, err);
+    int rc = offsets_call(&r->k, r->group, WIRE_DESCRIBE_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION,
+                          &req, &response, err);
     if (rc != 0)
         return rc;
     const struct wire_describe_share_group_offsets_response *got = response;
     if (got->groups_n != 1)
-        return err_set(err, ERR_CORRUPT, "node %d sent an incomplete response", node);
+        return err_set(err, ERR_CORRUPT, "the coordinator sent an incomplete response");
     for (int32_t i = 0; i < got->groups->topics_n; i++) {
         const struct wire_describe_share_group_offsets_response_topic *t = &got->groups->topics[i];
         for (int32_t k = 0; k < t->partitions_n; k++)
@@ -242,17 +255,14 @@ static int fetch_committed(struct reset *r, struct err *err)
 {
     struct wire_offset_fetch_request req = wire_offset_fetch_request_default;
     void *response = NULL;
-    int32_t node;
-    if (!r->exists) /* looking for a coordinator could create the offsets topic, even in a preview
-                     */
+    if (!r->exists) /* looking for a coordinator could create the offsets topic in a preview */
         return 0;
     if (r->is_share)
         return fetch_share_offsets(r, err);
     req.group_id = r->group;
     req.topics_n = -1;
-    int rc = kafka_coordinator(&r->k, r->group, &node, err);
-    if (rc == 0)
-        rc = kafka_call(&r->k, node, WIRE_OFFSET_FETCH, OFFSET_FETCH_VERSION, &req, &response, err);
+    int rc = offsets_call(&r->k, r->group, WIRE_OFFSET_FETCH, OFFSET_FETCH_VERSION, &req, &response,
+                          err);
     if (rc != 0)
         return rc;
     const struct wire_offset_fetch_response *got = response;
@@ -363,6 +373,33 @@ static int find_offsets(struct reset *r)
     return fail(rc, &err);
 }
 
+static int plan_retries_of(struct reset *r, const struct reset_topic *t, struct err *err)
+{
+    char group_room[LADDER_NAME_SIZE], room[LADDER_NAME_SIZE];
+    const struct ladder_name l = {t->name, ladder_group_spell(r->group, group_room), 0};
+    struct replay *replay = replay_new(&r->arena, t->name, t->partitions_n);
+    int rc = 0;
+    for (const struct move *m = t->move; m != t->move + t->n; m++)
+        replay->offset[m->partition] = m->next;
+    for (int rung = LADDER_DEAD; l.group.p && rc == 0 && rung <= LADDER_RUNGS_MAX; rung++) {
+        struct slice name = ladder_name_of(&l, rung, room);
+        if (name.p && kafka_topic(&r->k, name) && follows_parent(r, name) && !find_topic(r, name))
+            rc = reset_retries_plan(&r->retries, arena_copy(&r->arena, name), replay, err);
+    }
+    return rc;
+}
+
+/* A queue's retries wait at their own offsets, and its coordinator keeps them. */
+static int plan_retries(struct reset *r)
+{
+    struct err err = {0};
+    int rc = 0;
+    r->retries = (struct reset_retries){.k = &r->k, .arena = &r->arena};
+    for (size_t i = 0; !r->is_share && rc == 0 && i < r->topics_n; i++)
+        rc = plan_retries_of(r, &r->topic[i], &err);
+    return fail(rc, &err);
+}
+
 /* ---- The commit ---- */
 
 static struct wire_offset_commit_request commit_request(struct reset *r)
@@ -386,30 +423,14 @@ static struct wire_offset_commit_request commit_request(struct reset *r)
     return req;
 }
 
-static int commit_error(const struct reset *r, int16_t code, struct slice topic, int32_t partition,
-                        struct err *err)
-{
-    if (code == WIRE_E_UNKNOWN_MEMBER_ID || code == WIRE_E_NON_EMPTY_GROUP)
-        return err_set(err, ERR_CONFLICT,
-                       "group %.*s has active members. Stop its consumers and try again; writ "
-                       "describe group lists them",
-                       SLICE_FMT(r->group));
-    if (code == WIRE_E_TOPIC_AUTHORIZATION_FAILED || code == WIRE_E_UNKNOWN_TOPIC_OR_PARTITION)
-        return kafka_error_of("read", code, "topic", topic, partition, err);
-    return kafka_error_of("read", code, "group", r->group, -1, err);
-}
-
 /* The coordinator checks that the group is empty, so a consumer that joins meanwhile is safe.
  * *stored counts the offsets that it accepted. */
 static int commit_once(struct reset *r, const struct wire_offset_commit_request *req,
                        size_t *stored, struct err *err)
 {
     void *response = NULL;
-    int32_t node;
-    int rc = kafka_coordinator(&r->k, r->group, &node, err);
-    if (rc == 0)
-        rc =
-            kafka_call(&r->k, node, WIRE_OFFSET_COMMIT, OFFSET_COMMIT_VERSION, req, &response, err);
+    int rc = offsets_call(&r->k, r->group, WIRE_OFFSET_COMMIT, OFFSET_COMMIT_VERSION, req,
+                          &response, err);
     if (rc != 0)
         return rc;
     const struct wire_offset_commit_response *got = response;
@@ -419,17 +440,21 @@ static int commit_once(struct reset *r, const struct wire_offset_commit_request 
             const struct wire_offset_commit_response_partition *p = &got->topics[i].partitions[k];
             *stored += p->error_code == 0;
             if (rc == 0 && p->error_code != WIRE_E_OPERATION_NOT_ATTEMPTED)
-                rc = commit_error(r, p->error_code, got->topics[i].name, p->partition_index, err);
+                rc = offsets_error(p->error_code, r->group, got->topics[i].name, p->partition_index,
+                                   err);
         }
     if (rc == 0 && *stored != r->moves_n)
-        return err_set(err, ERR_CORRUPT, "node %d sent an incomplete response", node);
+        return err_set(err, ERR_CORRUPT, "the coordinator sent an incomplete response");
     return rc;
 }
 
 static int alter_share_offsets(struct reset *r, size_t *stored, struct err *err)
 {
     struct wire_alter_share_group_offsets_request req = {
-        r->group, arena_zalloc(&r->arena, r->topics_n, sizeof *req.topics), (int32_t)r->topics_n};
+        .group_id = r->group,
+        .topics = arena_zalloc(&r->arena, r->topics_n, sizeof *req.topics),
+        .topics_n = (int32_t)r->topics_n,
+        .keeps_unfinished = r->target == TO_TIME || r->target == TO_EARLIEST};
     for (size_t i = 0; i < r->topics_n; i++) {
         const struct reset_topic *t = &r->topic[i];
         struct wire_alter_share_group_offsets_request_partition *p =
@@ -441,23 +466,20 @@ static int alter_share_offsets(struct reset *r, size_t *stored, struct err *err)
         req.topics[i] = (struct wire_alter_share_group_offsets_request_topic){t->name, p, t->n};
     }
     void *response = NULL;
-    int32_t node;
-    int rc = kafka_coordinator(&r->k, r->group, &node, err);
-    if (rc == 0)
-        rc = kafka_call(&r->k, node, WIRE_ALTER_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION, &req,
-                        &response, err);
+    int rc = offsets_call(&r->k, r->group, WIRE_ALTER_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION,
+                          &req, &response, err);
     if (rc != 0)
         return rc;
     const struct wire_alter_share_group_offsets_response *got = response;
     *stored = 0;
-    rc = commit_error(r, got->error_code, SLICE_NULL, -1, err);
+    rc = offsets_error(got->error_code, r->group, SLICE_NULL, -1, err);
     for (int32_t i = 0; i < got->responses_n; i++) {
         const struct wire_alter_share_group_offsets_response_topic *t = &got->responses[i];
         for (int32_t k = 0; k < t->partitions_n; k++) {
             *stored += t->partitions[k].error_code == 0;
             if (rc == 0)
-                rc = commit_error(r, t->partitions[k].error_code, t->topic_name,
-                                  t->partitions[k].partition_index, err);
+                rc = offsets_error(t->partitions[k].error_code, r->group, t->topic_name,
+                                   t->partitions[k].partition_index, err);
         }
     }
     return rc;
@@ -471,17 +493,16 @@ static int delete_error(const struct reset *r, int16_t code, struct slice topic,
         return err_set(err, ERR_CONFLICT,
                        "group %.*s still reads %.*s. Stop its consumers, or delete its webhook",
                        SLICE_FMT(r->group), SLICE_FMT(topic));
-    return commit_error(r, code, topic, -1, err);
+    return offsets_error(code, r->group, topic, -1, err);
 }
 
-static int delete_share_offsets(struct reset *r, int32_t node, const struct reset_topic *t,
-                                struct err *err)
+static int delete_share_offsets(struct reset *r, const struct reset_topic *t, struct err *err)
 {
     struct wire_delete_share_group_offsets_request_topic topic = {t->name};
     struct wire_delete_share_group_offsets_request req = {r->group, &topic, 1};
     void *response = NULL;
-    int rc = kafka_call(&r->k, node, WIRE_DELETE_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION, &req,
-                        &response, err);
+    int rc = offsets_call(&r->k, r->group, WIRE_DELETE_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION,
+                          &req, &response, err);
     if (rc != 0)
         return rc;
     const struct wire_delete_share_group_offsets_response *got = response;
@@ -491,8 +512,7 @@ static int delete_share_offsets(struct reset *r, int32_t node, const struct rese
     return rc;
 }
 
-static int delete_committed(struct reset *r, int32_t node, const struct reset_topic *t,
-                            struct err *err)
+static int delete_committed(struct reset *r, const struct reset_topic *t, struct err *err)
 {
     struct wire_offset_delete_request_topic topic = {
         t->name, arena_zalloc(&r->arena, (size_t)t->n, sizeof *topic.partitions), t->n};
@@ -500,8 +520,8 @@ static int delete_committed(struct reset *r, int32_t node, const struct reset_to
     void *response = NULL;
     for (int32_t k = 0; k < t->n; k++)
         topic.partitions[k].partition_index = t->move[k].partition;
-    int rc =
-        kafka_call(&r->k, node, WIRE_OFFSET_DELETE, OFFSET_DELETE_VERSION, &req, &response, err);
+    int rc = offsets_call(&r->k, r->group, WIRE_OFFSET_DELETE, OFFSET_DELETE_VERSION, &req,
+                          &response, err);
     if (rc != 0)
         return rc;
     const struct wire_offset_delete_response *got = response;
@@ -513,13 +533,11 @@ static int delete_committed(struct reset *r, int32_t node, const struct reset_to
 
 static int delete_offsets(struct reset *r, size_t *deleted, struct err *err)
 {
-    int32_t node;
-    int rc = kafka_coordinator(&r->k, r->group, &node, err);
+    int rc = 0;
     *deleted = 0;
     for (const struct reset_topic *t = r->topic; rc == 0 && t != r->topic + r->topics_n; t++) {
         if (t->n > 0)
-            rc = r->is_share ? delete_share_offsets(r, node, t, err)
-                             : delete_committed(r, node, t, err);
+            rc = r->is_share ? delete_share_offsets(r, t, err) : delete_committed(r, t, err);
         *deleted += rc == 0 ? (size_t)t->n : 0;
     }
     return rc;
@@ -551,6 +569,18 @@ static int commit(struct reset *r)
     return rc;
 }
 
+static int skip_replaced_retries(struct reset *r)
+{
+    struct err err = {0};
+    (void)snprintf(r->k.client_id, sizeof r->k.client_id, "writ-group-retries"); /* no reset */
+    int rc = fail(reset_retries_apply(&r->retries, &err), &err);
+    if (rc != 0)
+        (void)fputs("The offsets were reset, but the group would also get some records as retries. "
+                    "To complete the reset, run it again with --shift 0.\n",
+                    stderr);
+    return rc;
+}
+
 /* ---- Output ---- */
 
 static void write_result(const struct reset *r, bool executed, struct bytes *out)
@@ -579,6 +609,7 @@ static void write_result(const struct reset *r, bool executed, struct bytes *out
             json_end_object(&w);
         }
     json_end_array(&w);
+    reset_retries_write(&r->retries.counts, &w);
     json_end_object(&w);
 }
 
@@ -601,6 +632,7 @@ static void print_result(const struct reset *r, bool executed, const struct byte
         table_note("The requested offset is out of range in %zu partition%s, so the nearest valid "
                    "offset is used.",
                    clamped, clamped == 1 ? "" : "s");
+    reset_retries_print(&r->retries.counts);
     if (executed)
         table_note("%s %zu offset%s of group %.*s.", r->target == TO_NONE ? "Deleted" : "Reset",
                    r->moves_n, r->moves_n == 1 ? "" : "s", SLICE_FMT(r->group));
@@ -650,8 +682,12 @@ int group_reset_run(struct cli *c)
         rc = choose_partitions(&r);
     if (rc == 0 && r.target != TO_NONE)
         rc = find_offsets(&r);
+    if (rc == 0)
+        rc = plan_retries(&r);
     if (rc == 0 && execute)
         rc = commit(&r);
+    if (rc == 0 && execute)
+        rc = skip_replaced_retries(&r);
     if (rc == 0)
         rc = report(&r, execute);
     kafka_close(&r.k);

@@ -139,6 +139,7 @@ static void commit(struct exchange *x)
         on_done(&c->request, &problem);
         return;
     }
+    c->part.stamp = c->given.stamp;
     x->state = c;
     x->on_interrupt = on_interrupt;
     if (cursor_count(&c->part, POSITION_DEFERRED) > 0)

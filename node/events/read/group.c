@@ -1,5 +1,9 @@
 #include "events/read/group.h"
 
+#include "base/minmax.h"
+#include "catalogue/features.h"
+#include "wire/cursor_commit.h"
+
 enum {
     FIND_VERSION = 3,
     FETCH_VERSION = 7,
@@ -63,6 +67,11 @@ static void finish(struct group_request *r, int16_t error)
     if (error == WIRE_E_GROUP_AUTHORIZATION_FAILED || error == WIRE_E_TOPIC_AUTHORIZATION_FAILED)
         read_problem_set(&p, 403, "access.denied", "%.*s has no permission to read as group %.*s",
                          SLICE_FMT(caller_principal(&r->exchange->caller)), SLICE_FMT(r->group));
+    else if (error == WIRE_E_STALE_MEMBER_EPOCH)
+        read_problem_set(&p, 409, "cursor.outdated",
+                         "the offsets of group %.*s were reset, and this commit would undo that: "
+                         "read again with the parameter group and without a cursor",
+                         SLICE_FMT(r->group));
     else if (error == WIRE_E_UNKNOWN_MEMBER_ID || error == WIRE_E_REBALANCE_IN_PROGRESS ||
              error == WIRE_E_ILLEGAL_GENERATION)
         read_problem_set(&p, 409, "group.active",
@@ -104,6 +113,7 @@ static void on_committed(void *arg, const struct call_result *result)
 static void send_commit(struct group_request *r, int32_t node, struct arena *a)
 {
     struct wire_offset_commit_request request = wire_offset_commit_request_default;
+    bool has_stamps = view_allows(gateway_view(r->exchange->gateway), FEATURE_CURSOR_STAMPS);
     request.group_id = r->group;
     request.topics_n = (int32_t)r->cursor->n;
     request.topics = arena_zalloc(a, r->cursor->n, sizeof *request.topics);
@@ -124,6 +134,9 @@ static void send_commit(struct group_request *r, int32_t node, struct arena *a)
             p->committed_leader_epoch = from->position[k].epoch;
             if (p->committed_leader_epoch == 0 && is_outdated(topic, k, p->committed_offset, 0))
                 p->committed_metadata = SLICE_LIT(REAL_EPOCH_0);
+            if (has_stamps)
+                p->committed_metadata =
+                    cursor_commit_metadata(a, r->cursor->stamp, p->committed_metadata);
         }
     }
     call(r, node, WIRE_OFFSET_COMMIT, COMMIT_VERSION, &request, on_committed);
@@ -140,7 +153,9 @@ static struct position position_of(const struct view_topic *t,
     struct position at = {p->committed_offset < POSITION_MAX ? p->committed_offset : POSITION_MAX,
                           -1};
     int32_t epoch = p->committed_leader_epoch;
-    bool known = epoch > 0 || (epoch == 0 && slice_eq_str(p->metadata, REAL_EPOCH_0));
+    struct slice text = p->metadata;
+    (void)cursor_commit_take_stamp(&text);
+    bool known = epoch > 0 || (epoch == 0 && slice_eq_str(text, REAL_EPOCH_0));
     if (known && is_outdated(t, p->partition_index, at.offset, epoch))
         at.epoch = epoch;
     return at;
@@ -161,6 +176,19 @@ static int16_t take_offsets(const struct view *v, struct cursor_topic *to,
     return 0;
 }
 
+/* The stamp of a reader that starts from these offsets. Without any, the coordinator has none. */
+static int64_t newest_stamp(const struct wire_offset_fetch_response *response)
+{
+    int64_t newest = CURSOR_STAMP_NONE;
+    for (int32_t i = 0; i < response->topics_n; i++)
+        for (int32_t k = 0; k < response->topics[i].partitions_n; k++) {
+            int64_t stamp = cursor_commit_stamp(response->topics[i].partitions[k].metadata);
+            if (stamp >= 0)
+                newest = max_i64(newest, max_i64(stamp, CURSOR_STAMP_FIRST));
+        }
+    return newest;
+}
+
 static void on_fetched(void *arg, const struct call_result *result)
 {
     const struct wire_offset_fetch_response *response = result->response;
@@ -173,6 +201,10 @@ static void on_fetched(void *arg, const struct call_result *result)
             if (slice_eq(response->topics[i].name, r->topic[k]))
                 error = take_offsets(gateway_view(r->exchange->gateway), &r->cursor->topic[k],
                                      &response->topics[i]);
+
+    /* A cursor that only gains a topic keeps its stamp, because its other positions are older. */
+    if (error == 0 && r->cursor->stamp == CURSOR_STAMP_NONE)
+        r->cursor->stamp = newest_stamp(response);
     finish(r, error);
 }
 

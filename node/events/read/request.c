@@ -242,6 +242,7 @@ bool read_request_parse(struct read_request *r, struct exchange *x, bool paged,
     text = text.n > 0 ? text : q->cursor;
     if (text.n > 0 && cursor_read(text, &given, &err) != 0)
         return fail(problem, 400, "cursor.invalid", err.msg);
+    cursor->stamp = given.stamp;
     cursor->backward =
         q->order == ORDER_NEWEST || (q->order == ORDER_DEFAULT && paged && given.backward);
     if (cursor->backward ? q->from == FROM_DEFAULT || q->from == FROM_EARLIEST

@@ -61,6 +61,11 @@ bool access_is_administrator(const struct broker *b, const struct request_row *r
 bool access_is_writer(const struct broker *b, const struct request_row *row, struct slice topic);
 /* Is the client the gateway itself, acting for a webhook or a link? */
 bool access_is_gateway(const struct request_row *row);
+/* Does the gateway send this request in the name of one of its clients? */
+static inline bool access_is_for_http_client(const struct request_row *row)
+{
+    return row->conn && row->conn->by_gateway && !access_is_gateway(row);
+}
 /* May the client redrive the topic's rejected records? Only via the admin listener (writ
  * redrive). */
 bool access_may_redrive(const struct broker *b, const struct request_row *row, struct slice topic);

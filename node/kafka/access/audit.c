@@ -88,6 +88,8 @@ static void anonymous_done(struct broker *b, const struct request_row *row, cons
 
 static const char *action_of(uint32_t kind)
 {
+    if (kind == REQUEST_GROUP_RENAMED)
+        return "group.rename";
     return kind == REQUEST_GROUP_RESET ? "group.reset" : "transaction.abort";
 }
 

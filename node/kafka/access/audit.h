@@ -28,7 +28,8 @@ static inline bool audit_by_admin_listener(const struct request_row *row)
     return row->conn && row->conn->by_api;
 }
 /* Adds an entry to the chained log for something that this client has done, without waiting for
- * it. kind is REQUEST_GROUP_RESET or REQUEST_TRANSACTION_ABORTED; the values are copied. */
+ * it. kind is REQUEST_GROUP_RESET, _GROUP_RENAMED or _TRANSACTION_ABORTED; the values are copied.
+ */
 void audit_done(struct broker *b, const struct request_row *row, enum request_kind kind,
                 const char *target_kind, struct slice name, const struct view_config *value,
                 size_t n);

@@ -291,6 +291,7 @@ static void alter_begin(struct broker *b, struct request_row *row)
         }
     }
     if (any_valid) {
+        request->keeps_unfinished = req->keeps_unfinished;
         request->error = group_share_claim(c->shard, req->group_id, NULL, b->now_ms);
         if (!request->error)
             request->error = group_share_idle(c->shard, req->group_id);

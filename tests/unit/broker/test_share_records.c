@@ -399,7 +399,8 @@ static int16_t alter(struct world *w, uint64_t c, const char *topic, int64_t sta
 {
     struct wire_alter_share_group_offsets_request_partition p = {0, start};
     struct wire_alter_share_group_offsets_request_topic t = {slice_str(topic), &p, 1};
-    struct wire_alter_share_group_offsets_request req = {GROUP, &t, 1};
+    struct wire_alter_share_group_offsets_request req = {
+        .group_id = GROUP, .topics = &t, .topics_n = 1};
     const struct wire_alter_share_group_offsets_response *r =
         world_call(w, c, WIRE_ALTER_SHARE_GROUP_OFFSETS, 0, &req);
     return r->error_code ? r->error_code : r->responses[0].partitions[0].error_code;

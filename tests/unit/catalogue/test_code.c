@@ -123,6 +123,7 @@ static void fill_topic(struct request *r)
         break;
     case REQUEST_GROUPS_DELETED:
     case REQUEST_GROUP_RESET:
+    case REQUEST_GROUP_RENAMED:
     case REQUEST_PERSONAL_READ:
     case REQUEST_TRANSACTION_ABORTED:
     case REQUEST_UNUSED_DELETED:

@@ -1,0 +1,26 @@
+/* The steps of GroupRename (def/group_rename.def). Their values are part of the protocol. */
+#ifndef WIRE_GROUP_RENAME_H
+#define WIRE_GROUP_RENAME_H
+
+#include <stdbool.h>
+
+enum wire_rename_step {
+    WIRE_RENAME_DESCRIBE_OLD = 1,
+    WIRE_RENAME_DESCRIBE_NEW = 2,
+    WIRE_RENAME_CREATE_TOPIC = 3,
+    WIRE_RENAME_BEGIN = 4,
+    WIRE_RENAME_COPY_SETTINGS = 5,
+    WIRE_RENAME_STORE_QUEUE = 6,
+    WIRE_RENAME_END = 7,
+};
+
+/* Without a request for so long, a queue's workers over HTTP count as stopped. */
+enum { WIRE_RENAME_WORKER_IDLE_MS = 2000 };
+
+/* The other steps go to the coordinator of the old group. */
+static inline bool wire_rename_is_at_new(int step)
+{
+    return step == WIRE_RENAME_DESCRIBE_NEW || step == WIRE_RENAME_STORE_QUEUE;
+}
+
+#endif
