@@ -115,6 +115,7 @@ struct api_attempt {
     const char *action; /* static: the operation of a change; NULL: it only reads */
     char target[300];   /* "Topic/shop.orders", or "" */
     bool of_documents;  /* its targets stand in the body: api_attempt_documents */
+    bool accepts_loss;  /* deleteGroup: it has the guard loses-records */
 };
 /* "Kind/name" of each document of a call's body, in their order, each ended by a NUL byte. */
 void api_attempt_documents(struct slice body, struct bytes *out);

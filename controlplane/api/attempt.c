@@ -1,6 +1,7 @@
 /* Describes a rejected request for the audit log. Targets are named as they are for successful
  * changes, so that one query finds both. */
 #include "api/attempt.h"
+#include "api/accepts_loss.h"
 
 #include "api/internal.h"
 #include "base/json_value.h"
@@ -80,6 +81,7 @@ void attempt_describe(struct api_ctx *x, struct api_attempt *out)
     if (r->need.operation == ACCESS_DESCRIBE && !decides && r->handle != api_apply)
         return;
     out->action = r->operation;
+    out->accepts_loss = r->handle == api_delete_group && api_accepts_loss(x);
     if (r->handle == api_apply) /* do not parse an unauthenticated caller's body */
         out->of_documents = caller_has_entered(&x->caller) || !x->api->config.token_required;
     else if (r->handle == api_add_token)

@@ -2,6 +2,7 @@
  * so that every node's audit log records who deleted them. */
 #include "decide/decisions.h"
 #include "decide/plan.h"
+#include "policy/name_list.h"
 
 void decide_groups_deleted(struct plan *p)
 {
@@ -12,6 +13,8 @@ void decide_groups_deleted(struct plan *p)
         return;
     for (size_t i = 0; i < r->audit.values_n; i++)
         plan_list_deleted_group(p, r->audit.value[i].name);
+    if (name_list_has_str(r->accept, plan_code_name(GUARD_LOSES_RECORDS)))
+        plan_note_accepted(p, GUARD_LOSES_RECORDS);
     /* An entry without a fact would not count as a change, and would not be audited. */
     bool found = meta_get(p->c, "groups_deleted", &now);
     struct row row = meta_row(META_KEY_GROUPS_DELETED, r->now_ms, SLICE_LIT(""));

@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "policy/plan_code.h"
 #include "threads/thread.h"
 
 #include <string.h>
@@ -26,6 +27,10 @@ static struct request *request_for_group(const struct flight *f)
     group->name = arena_copy(&told->arena, slice_str(slash ? slash + 1 : ""));
     told->audit.value = group;
     told->audit.values_n = 1;
+    if (f->attempt.accepts_loss) {
+        told->accept.item = arena_zalloc(&told->arena, 1, sizeof *told->accept.item);
+        told->accept.item[told->accept.n++] = plan_code_slice(GUARD_LOSES_RECORDS);
+    }
     return told;
 }
 
