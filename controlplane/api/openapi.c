@@ -237,7 +237,8 @@ static void put_admin_operation(struct api_ctx *x, struct json_writer *w, const 
             (struct route_response){503, "Not ready; the response lists the reasons", content};
     bool optional = !r->request || !strcmp(r->request, "JoinTokenRequest") ||
                     !strcmp(r->request, "ReplaceRequest") || !strcmp(r->request, "BackupReport") ||
-                    !strcmp(r->request, "ProposalDecision");
+                    !strcmp(r->request, "ProposalDecision") ||
+                    !strcmp(r->request, "RedriveExpressions");
     const char *about =
         strcmp(r->method, "PUT") == 0 && r->request && strstr(r->request, "Document")
             ? "The body can also be the response to a GET of this path, with the "

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 enum { WORDS_MAX = 64, TOPICS_MAX = 50, TEXT_MAX_BYTES = 1024, ID_RANDOM_BYTES = 8 };
+enum { SETS_MAX = 32, GUARDS_MAX = 3, EXPRESSION_MAX_BYTES = 100000 /* a word of a command */ };
 enum { SAMPLE_DEFAULT = 1000, SAMPLE_MAX = 1000000 };
 
 struct draft {
@@ -20,6 +21,7 @@ struct draft {
     struct slice document;
     const char **word;
     size_t words_n;
+    size_t text_max_bytes; /* of the values that are added next */
 };
 
 static void add_word(struct draft *d, const char *word)
@@ -27,9 +29,9 @@ static void add_word(struct draft *d, const char *word)
     d->word[d->words_n++] = word;
 }
 
-static bool is_plain(struct slice text)
+static bool is_plain(struct slice text, size_t max_bytes)
 {
-    return text.n > 0 && text.n <= TEXT_MAX_BYTES && !slice_find(text, 0);
+    return text.n > 0 && text.n <= max_bytes && !slice_find(text, 0);
 }
 
 /* These functions return false after responding with a problem. */
@@ -43,8 +45,9 @@ static bool reject(struct draft *d, const char *member, const char *expected)
 static bool add_value(struct draft *d, uint32_t at, const char *member, const char *option)
 {
     struct slice text = json_string_or_null(&d->body, at, d->x->arena);
-    if (!is_plain(text))
-        return reject(d, member, "a string of 1 to 1024 bytes");
+    if (!is_plain(text, d->text_max_bytes))
+        return reject(d, member,
+                      arena_printf(d->x->arena, "a string of 1 to %zu bytes", d->text_max_bytes));
     add_word(d, arena_printf(&d->p->arena, "--%s=%.*s", option, SLICE_FMT(text)));
     return true;
 }
@@ -80,7 +83,7 @@ static bool add_flag(struct draft *d, const char *member, const char *flag)
 
 static bool begin(struct draft *d, struct api_ctx *x, const char *const *members, size_t n)
 {
-    *d = (struct draft){.x = x, .p = api_pending_new(x)};
+    *d = (struct draft){.x = x, .p = api_pending_new(x), .text_max_bytes = TEXT_MAX_BYTES};
     d->word = arena_zalloc(&d->p->arena, WORDS_MAX, sizeof *d->word);
     return api_body(x, &d->body) && api_known_members(x, &d->body, 0, members, n);
 }
@@ -142,7 +145,9 @@ static void finish(struct draft *d, bool valid, const char *kind, struct slice a
     struct api_ctx *x = d->x;
     struct arena *a = &d->p->arena;
     struct bytes input = {0}, id = {0};
-    if (valid && (is_plain(argument) || reject(d, "the name", "a string of 1 to 1024 bytes")) &&
+    if (valid &&
+        (is_plain(argument, TEXT_MAX_BYTES) ||
+         reject(d, "the name", "a string of 1 to 1024 bytes")) &&
         write_input(d, &input)) {
         add_word(d, "--");
         add_word(d, arena_strdup(a, argument));
@@ -167,12 +172,16 @@ static void finish(struct draft *d, bool valid, const char *kind, struct slice a
 
 void api_start_redrive(struct api_ctx *x)
 {
-    static const char *const members[] = {"group", "dry_run", "overwrite", "accept"};
+    static const char *const members[] = {"group", "dry_run", "overwrite", "accept",
+                                          "where", "set",     "discard"};
     struct draft d;
-    bool valid = begin(&d, x, members, 4) && api_topic_or_404(x) &&
+    bool valid = begin(&d, x, members, sizeof members / sizeof *members) && api_topic_or_404(x) &&
                  api_gets_real_data(x, x->param[0], PURPOSE_COMPARE) && add_text(&d, "group") &&
                  add_flag(&d, "dry_run", "--dry-run") && add_flag(&d, "overwrite", "--overwrite") &&
-                 add_list(&d, "accept", "accept", 1);
+                 add_list(&d, "accept", "accept", GUARDS_MAX) &&
+                 add_flag(&d, "discard", "--discard");
+    d.text_max_bytes = EXPRESSION_MAX_BYTES;
+    valid = valid && add_text(&d, "where") && add_list(&d, "set", "set", SETS_MAX);
     finish(&d, valid, "redrive", x->param[0]);
 }
 
@@ -284,7 +293,7 @@ static void find_operation(struct api_ctx *x, bool cancels)
     struct slice id = x->param[0], rest = id;
     int32_t node = (int32_t)slice_take_digits(&rest, 9);
     bool is_here = node == x->api->config.node_id || (x->call->passed_on && api_scope_node(x));
-    if (!is_plain(id) || (!is_here && !view_node_by_id(x->view, node))) {
+    if (!is_plain(id, TEXT_MAX_BYTES) || (!is_here && !view_node_by_id(x->view, node))) {
         reject_unknown(x);
         return;
     }

@@ -1,4 +1,5 @@
 /* `<topic>.quarantine`: a topic without a contract that only the cluster writes to. */
+#include "decide/decisions.h"
 #include "decide/plan_steps.h"
 
 #include "decide/placing.h"
@@ -151,6 +152,31 @@ bool quarantine_is_free(struct plan *p, const struct view_topic *t)
     return false;
 }
 
+/* The values are those of api/redrive.c: `set` may repeat, and `reveals` is the hidden item that
+ * one of them copies. */
+static void add_expressions(struct plan *p, const struct view_topic *t)
+{
+    const struct request_audit *given = &p->r->audit;
+    struct json_writer w;
+    for (size_t i = 0; i < given->values_n; i++) {
+        if (slice_eq_str(given->value[i].name, "reveals"))
+            plan_guard(
+                p, -1, GUARD_REVEALS_DATA, "",
+                "the correction copies %.*s, which the mask of %.*s hides, to a visible field",
+                SLICE_FMT(given->value[i].value), SLICE_FMT(t->name));
+    }
+    plan_add_detail(p, ",\"expressions\":");
+    plan_detail_writer(p, &w);
+    json_begin_array(&w);
+    for (size_t i = 0; i < given->values_n; i++) {
+        json_begin_object(&w);
+        json_name_slice(&w, given->value[i].name);
+        json_put_string(&w, given->value[i].value);
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+}
+
 /* Records who redrove rejected records, and when. The brokers move the records themselves. */
 void decide_redrive(struct plan *p)
 {
@@ -170,6 +196,8 @@ void decide_redrive(struct plan *p)
     plan_set_target(p, slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name))));
     if (from.hands_back) /* dead letters; topic names need no escaping */
         plan_add_detail(p, ",\"from\":\"%.*s\"", SLICE_FMT(p->r->name));
+    if (p->r->kind == REQUEST_REDRIVE_EDIT && plan_needs(p, FEATURE_RESOLVED_RECORDS))
+        add_expressions(p, t);
 }
 
 bool quarantine_returns(const struct view *v, struct slice name)

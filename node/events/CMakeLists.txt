@@ -9,7 +9,7 @@ writ_room(NAME events PURE
     objects/download.c objects/transfer.c objects/upload.c
     queue/acknowledge.c queue/decoder.c queue/queue_query.c queue/queue_routes.c queue/receipt.c queue/take.c
     queue/watch.c
-    read/commits.c read/feed.c read/fetch.c read/flows.c read/group.c read/page.c read/read_query.c
+    read/commits.c read/expression_filter.c read/feed.c read/fetch.c read/flows.c read/group.c read/page.c read/read_query.c
     read/request.c read/scan.c read/seen.c read/sse.c read/start.c read/subscription.c read/ticket.c
     read/ticket_routes.c read/topic.c
     send/batcher.c send/broken_text.c send/cloudevents.c send/convert.c send/envelope.c send/headers.c send/lanes.c

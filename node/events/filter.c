@@ -1,10 +1,15 @@
 #include "events/filter.h"
 
 #include "base/codec.h"
+#include "base/decimal.h"
 #include "base/field_path.h"
 #include "events/read/limits.h"
 #include "events/search_text.h"
 #include "events/spelling.h"
+
+#define FILTER_WHERE_FORMS                                                                         \
+    "where=/POINTER=TEXT tests only for equality, as in /status=paid; for other comparisons, "     \
+    "write an expression, as in where=value.total >= 100"
 
 /* ---- parsing ---- */
 
@@ -110,6 +115,17 @@ static int add_contains(struct filter *f, struct filter_term t, struct arena *a,
     return add_term(f, t, a, err);
 }
 
+/* "status=paid" is not valid CEL, and most likely lacks the slash of its pointer. */
+static bool is_expression(struct slice where)
+{
+    struct slice rest, name = split(where, '=', &rest);
+    size_t n = 0;
+    while (n < name.n && !slice_find(SLICE_LIT(" !<>(\"'"), (char)name.p[n]))
+        n++;
+    bool lacks_slash = n == name.n && rest.p != NULL && !slice_starts(rest, SLICE_LIT("="));
+    return name.n > 0 && name.p[0] != '/' && !lacks_slash;
+}
+
 int filter_add(struct filter *f, struct slice name, struct slice value, struct arena *a,
                struct err *err)
 {
@@ -131,15 +147,48 @@ int filter_add(struct filter *f, struct slice name, struct slice value, struct a
         t.name = split(value, colon != NULL && (!equals || colon < equals) ? ':' : '=', &t.value);
         if (t.name.n == 0)
             return err_set(err, ERR_INVALID, "header must be NAME or NAME=VALUE");
+    } else if (slice_eq_str(name, "where") && is_expression(value)) {
+        t.kind = FILTER_EXPRESSION;
     } else if (slice_eq_str(name, "where")) {
         t.kind = FILTER_WHERE;
         t.name = split(value, '=', &t.value);
         if (t.value.p == NULL)
-            return err_set(err, ERR_INVALID, "where must be POINTER=VALUE, such as /status=paid");
+            return err_set(err, ERR_INVALID, FILTER_WHERE_FORMS);
     } else if (!slice_eq_str(name, "key") && !slice_eq_str(name, "search_key")) {
         return err_set(err, ERR_INVALID, "\"%.*s\" is not a filter", SLICE_FMT(name));
     }
     return add_term(f, t, a, err);
+}
+
+static bool is_number_text(struct slice text)
+{
+    struct decimal unused;
+    return decimal_parse(text, &unused);
+}
+
+/* Is it "/total>=100", "/total = 100", "/total==100", "/total=>100" or the like? Other texts that
+ * begin with such a character, such as "<none>" or "~/bin", are values. */
+static bool has_other_operator(const struct filter_term *t)
+{
+    struct slice name = t->name, text = t->value;
+    if (slice_find(name, '<') || slice_find(name, '>'))
+        return true;
+    if (name.n > 1 && name.p[name.n - 2] != '/' &&
+        slice_find(SLICE_LIT("! ^$*"), (char)name.p[name.n - 1]))
+        return true;
+    if (slice_take(&text, "=") || slice_take(&text, "~"))
+        return text.n > 0 && text.p[0] != '/';
+    return (slice_take(&text, "<") || slice_take(&text, ">")) && is_number_text(text);
+}
+
+int filter_add_requested(struct filter *f, struct slice name, struct slice value, struct arena *a,
+                         struct err *err)
+{
+    int rc = filter_add(f, name, value, a, err);
+    if (rc == 0 && slice_eq_str(name, "where") && f->first->kind == FILTER_WHERE &&
+        has_other_operator(f->first))
+        return err_set(err, ERR_INVALID, FILTER_WHERE_FORMS);
+    return rc;
 }
 
 /* ---- matching ---- */
@@ -364,7 +413,7 @@ void filter_project(const struct filter *f, struct item_ref r, struct bytes *out
     project(&s, 0, out);
 }
 
-static bool returns(const struct filter *f, struct slice pointer)
+bool filter_returns(const struct filter *f, struct slice pointer)
 {
     for (const struct filter_term *t = f->first; t != NULL; t = t->next)
         if (t->kind == FILTER_FIELD && slice_starts(pointer, t->name) &&
@@ -376,8 +425,8 @@ static bool returns(const struct filter *f, struct slice pointer)
 bool filter_is_within(const struct filter *f, const struct filter *bound)
 {
     for (const struct filter_term *t = f->first; t != NULL && bound->has_fields; t = t->next)
-        if (t->kind == FILTER_CONTAINS ||
-            ((t->kind == FILTER_WHERE || t->kind == FILTER_FIELD) && !returns(bound, t->name)))
+        if (t->kind == FILTER_CONTAINS || ((t->kind == FILTER_WHERE || t->kind == FILTER_FIELD) &&
+                                           !filter_returns(bound, t->name)))
             return false;
     return true;
 }

@@ -3,6 +3,7 @@
  *
  *   key=TEXT, key_base64=BYTES   the record has one of these keys
  *   header=NAME, header=NAME=TEXT, where=/POINTER=TEXT   all of these hold
+ *   where=EXPRESSION             not tested here, but by read/expression_filter.h
  *   contains=TEXT                the key, a header or the value contains it; not for tickets
  *   search, search_key, search_header   contains, key and header in any spelling; not for tickets
  *   fields=/A,/B/C               only these parts of the value are returned */
@@ -17,7 +18,8 @@ enum filter_kind {
     FILTER_HEADER,
     FILTER_WHERE,
     FILTER_FIELD,
-    FILTER_CONTAINS
+    FILTER_CONTAINS,
+    FILTER_EXPRESSION
 };
 
 struct filter_term {
@@ -42,11 +44,15 @@ bool filter_is_parameter(struct slice name);
 /* 0, ERR_INVALID or ERR_LIMIT. */
 int filter_add(struct filter *f, struct slice name, struct slice value, struct arena *a,
                struct err *err);
+/* The same for a new request. It also rejects a `where` that seems to have another operator. */
+int filter_add_requested(struct filter *f, struct slice name, struct slice value, struct arena *a,
+                         struct err *err);
 bool filter_matches(const struct filter *f, struct item_ref r);
 /* For a record that was filtered out: has it an item_warning, and might it match but for that? */
 bool filter_is_in_doubt(const struct filter *f, struct item_ref r);
 /* Appends the parts of the value that `fields` names, as JSON. */
 void filter_project(const struct filter *f, struct item_ref r, struct bytes *out);
+bool filter_returns(const struct filter *f, struct slice pointer); /* by its `fields` */
 /* Whether `f` neither returns nor tests a part of the value that `bound` does not return. */
 bool filter_is_within(const struct filter *f, const struct filter *bound);
 

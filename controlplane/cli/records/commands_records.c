@@ -72,6 +72,7 @@ static const struct cli_option read_options[] = {
     {"to", 0, "WHERE", "where to stop (exclusive); takes the same values as --from"},
     {"partition", 'p', "N", "only this partition (default: all, ordered by time)"},
     {"key", 'k', "KEY", "only records with this key, given as displayed or as raw bytes"},
+    {"where", 0, "EXPRESSION", "only records for which this CEL expression is true"},
     {"limit", 'n', "N",
      "print the last N records, or the first N with --from (default: the last 10)"},
     {"follow", 'f', NULL, "keep printing new records as they arrive"},
@@ -115,13 +116,22 @@ static const struct cli_option redrive_options[] = {
     {"dry-run", 0, NULL, "validate the records but write nothing"},
     {"group", 0, "GROUP",
      "redrive the dead letters of this consumer group instead of the quarantine"},
+    {"where", 0, "EXPRESSION",
+     "only records for which this CEL expression is true; the others stay as they are"},
+    {"set", 0, "POINTER=EXPRESSION",
+     "correct this field of each value; null removes it; can be repeated"},
+    {"discard", 0, NULL, "delete the records instead of writing them"},
+    {"sign", 0, "FILE", "with --set: sign the corrected records with this secret key file"},
+    {"kid", 0, "PRODUCER/KEY", "full name of the signing key (default: the name in the file)"},
     {"overdue", 0, "SERVICE",
      "with --group: redrive the service's overdue records whose cause is no-reply or "
      "reply-rejected"},
     {"overwrite", 0, NULL,
      "with compaction or event: change, also write records whose key has been written or deleted "
      "since"},
-    {"accept", 0, "GUARD", "override the named guard: restores-deleted-keys"},
+    {"accept", 0, "GUARD",
+     "override the named guard: loses-records, reveals-data or restores-deleted-keys; can be "
+     "repeated"},
     END_OF_OPTIONS,
 };
 static const struct cli_option rejection_options[] = {
@@ -206,7 +216,10 @@ static const struct cli_command records[] = {
      "  writ read shop.orders --from 2026-12-21T10:00:00Z --to 2026-12-21T10:05:00Z\n"
      "  writ read shop.orders --partition 2 --from 1200 --limit 1\n"
      "  writ read shop.orders --key o-1\n"
+     "  writ read shop.orders --where 'value.total >= 100'\n"
      "  writ read shop.orders --follow\n\n"
+     "--where sees value, key, headers, time, partition and offset, and for failed records the "
+     "reason. If it fails on a record, the command reports that, and the exit code is 1.\n\n"
      "A time in --from or --to stands for the first record of each partition with that time or a "
      "later one. If timestamps are out of order, the result can therefore omit records of the "
      "period, and include others.\n\n"
@@ -249,7 +262,7 @@ static const struct cli_command records[] = {
      "  writ overdue billing\n"
      "  writ overdue billing --dismiss shop.orders/0@17 --reason 'refunded by hand'\n"},
     {"redrive", "TOPIC", 1, 1, redrive_options, true, true, NULL,
-     "resubmit quarantined records to their topic",
+     "resubmit, correct or discard quarantined records and dead letters",
      "Validates the quarantined records against the current contract and writes those that pass to "
      "the topic. Time rules use the time at which a record first arrived; the signer's key and "
      "grants are checked as they are now. Records that still fail are appended to TOPIC.quarantine "
@@ -263,7 +276,12 @@ static const struct cli_command records[] = {
      "HTTP queue or a webhook go back to that group at their original offsets.\n\n"
      "  writ redrive shop.orders --dry-run    # count the records that would pass\n"
      "  writ redrive shop.orders\n"
-     "  writ redrive shop.orders --group billing\n"},
+     "  writ redrive shop.orders --group billing\n\n"
+     "The expressions of --where and --set see value, key, headers, time, partition, offset and "
+     "reason. A record on which one fails stays, and is reported. A corrected record must satisfy "
+     "the current contract. With --dry-run, a few records are shown before and after.\n\n"
+     "  writ redrive shop.orders --where '!has(value.currency)' --set '/currency=\"EUR\"'\n"
+     "  writ redrive shop.orders --where 'key == \"o-17\"' --discard --accept loses-records\n"},
     {"topic cut", "NAME", 1, 1, cut_options, true, false, NULL,
      "delete the records of a topic before an offset or a time",
      "Works with and without a contract. Without --accept loses-records the command shows how many "

@@ -98,12 +98,17 @@ static bool has_json_members(const struct stored_types *t)
 
 static const char *advice_for(const struct stored_source *s, const struct cel_problem *problem)
 {
+    if (problem->kind == CEL_PROBLEM_SYNTAX && slice_starts(s->text, SLICE_LIT("/")))
+        return " (an expression names a field as in value.customer.id == \"c-17\")";
     if (problem->kind != CEL_PROBLEM_TYPE)
         return "";
     if (strstr(problem->message, "unknown variable") && problem->offset == 0 && !s->result)
         return " (a string needs double quotes, which the shell must keep: '/currency=\"EUR\"')";
     if (has_json_members(s->types) && strstr(problem->message, "has no field"))
         return " (dyn(value).NAME reads a field that the schema lacks)";
+    if (has_json_members(s->types) && s->types->has_reason &&
+        strstr(problem->message, " cannot be "))
+        return " (dyn(value.NAME) reads a field that has another type than in the schema)";
     return "";
 }
 

@@ -9,7 +9,7 @@
 
 enum { STORED_EARLIER_MAX = 8 }; /* versions whose fields an expression can name */
 
-/* What it points to must outlive the expressions. */
+/* It is read only while an expression is compiled. */
 struct stored_types {
     const struct contract *contract; /* NULL: there is none */
     struct schema *schema[2];        /* of values and of keys; NULL: there is none */

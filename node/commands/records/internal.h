@@ -49,6 +49,7 @@ struct printer {
     bool raw;              /* print the stored bytes of keys and values */
 };
 
+enum topic_kind printer_topic_kind(const struct printer *p); /* dead letters count as retries */
 void printer_record(struct printer *p, const struct reader_record *r);
 /* True if `key` matches the record's key, either as raw bytes or as shown in any output format. */
 bool printer_has_key(struct printer *p, const struct reader_record *r, struct slice key);

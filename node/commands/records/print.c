@@ -213,12 +213,17 @@ static void add_json(struct printer *p, const struct reader_record *r, const str
     json_end_object(&w);
 }
 
-static struct sign_record select_record(struct printer *p, const struct reader_record *r)
+enum topic_kind printer_topic_kind(const struct printer *p)
 {
     struct slice of;
-    enum topic_kind kind = p->origin.n == p->topic.n ? TOPIC_PLAIN : TOPIC_RETRY;
     if (quarantine_name(p->topic, &of) && slice_eq(of, p->origin))
-        kind = TOPIC_QUARANTINE;
+        return TOPIC_QUARANTINE;
+    return p->origin.n == p->topic.n ? TOPIC_PLAIN : TOPIC_RETRY;
+}
+
+static struct sign_record select_record(struct printer *p, const struct reader_record *r)
+{
+    enum topic_kind kind = printer_topic_kind(p);
     if (p->warnings.used_bytes)
         arena_reset(&p->warnings);
     p->values.place =

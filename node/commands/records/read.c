@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "cli/terminal.h"
 #include "commands/records/internal.h"
+#include "commands/records/read_where.h"
 #include "policy/delivery/dead_letters.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
@@ -27,6 +28,7 @@ struct look {
     struct kafka k;
     struct reader r;
     struct printer p;
+    struct read_where where;
     struct slice key;  /* filter by this key; p == NULL: no filter */
     int32_t partition; /* -1: all */
     uint64_t limit;    /* 0: none */
@@ -150,7 +152,8 @@ static int apply_bound(struct look *l, const char *option)
 static bool is_wanted(void *arg, const struct reader_record *rec)
 {
     struct look *l = arg;
-    return l->key.p == NULL || printer_has_key(&l->p, rec, l->key);
+    return (l->key.p == NULL || printer_has_key(&l->p, rec, l->key)) &&
+           read_where_test(&l->where, rec);
 }
 
 /* Asked only after a refusal, so that a permitted read costs no further request. */
@@ -185,7 +188,10 @@ static int find_start(struct look *l)
     if (rc == 0)
         rc = apply_bound(l, "to");
     if (rc == 0 && l->last) {
-        rc = last_find(&l->r, l->limit, l->key.p != NULL ? is_wanted : NULL, l, &err);
+        bool has_filter = l->key.p != NULL || l->where.selection != NULL;
+        l->where.is_searching = true;
+        rc = last_find(&l->r, l->limit, has_filter ? is_wanted : NULL, l, &err);
+        l->where.is_searching = false;
         if (rc != 0 && stopped == 0)
             return cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
     }
@@ -299,7 +305,9 @@ static void tell_none(const struct look *l)
     bool any = false;
     for (int32_t i = 0; i < l->r.partitions_n; i++)
         any |= l->r.partition[i].next > 0;
-    if (l->key.p != NULL)
+    if (l->where.selection != NULL)
+        (void)fprintf(stderr, "No records match.\n");
+    else if (l->key.p != NULL)
         (void)fprintf(stderr, "No records with this key.\n");
     else if (l->last)
         (void)fprintf(stderr, any ? "No records; any earlier ones have been deleted.\n"
@@ -351,6 +359,8 @@ int read_run(struct cli *c)
     l.p.values.readable =
         cli_flag(c, "readable") || (c->format == CLI_TABLE && terminal_columns() > 0);
     if (rc == 0)
+        rc = read_where_open(&l.where, &l.p);
+    if (rc == 0)
         rc = kafka_open(&l.k, cli_nodes(c));
     if (rc == 0) {
         l.k.trouble_max_ms = c->audit_end ? 0 : OPEN_TROUBLE_MS;
@@ -381,6 +391,7 @@ int read_run(struct cli *c)
     if (rc == CLI_REFUSED && stopped == 0 && may_request_access(c))
         (void)fprintf(stderr, "To ask its team for access: writ access request %s --reason TEXT\n",
                       c->argument[0]);
+    rc = read_where_close(&l.where, l.last && shown < l.limit, rc);
     kafka_close(&l.k);
     printer_free(&l.p);
     if (stopped != 0) { /* die by the signal, as the shell expects */

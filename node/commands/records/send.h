@@ -8,6 +8,9 @@
 #include "policy/verdict.h"
 
 int send_run(struct cli *c);
+/* Reads the options --sign, which must be given, and --kid. *kid borrows from them or from *key.
+ * Returns 0, or an exit code after printing a message. */
+int send_read_key(const struct cli *c, struct key_file *key, const char **kid);
 
 /* Turns values into records in the envelope form (send_record.c). */
 struct send_writer {

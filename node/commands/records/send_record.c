@@ -21,38 +21,10 @@ static bool has_schema(const struct send_writer *w, bool is_key)
     return schema && schema_format_of(schema) != SCHEMA_BYTES && (is_key || !w->raw);
 }
 
-static bool guid_parse(struct slice text, uint8_t guid[16])
-{
-    uint8_t hex[32];
-    size_t n = 0;
-    for (size_t i = 0; i < text.n && n < sizeof hex; i++)
-        if (text.p[i] != '-')
-            hex[n++] = text.p[i];
-    return hex_get(slice_of(hex, n), guid, 16, &n) && n == 16;
-}
-
-/* Asks the registry how a version of the contract's schema (0: the latest) is identified in a
- * record. Returns its number, or 0. */
 static int64_t ask_version(struct send_writer *w, bool is_key, int64_t version,
                            struct frame_name *name)
 {
-    struct arena arena = {0};
-    struct json_doc doc = {0};
-    struct bytes path = {0};
-    int64_t id = 0;
-    bytes_add_str(&path, "/subjects");
-    path_add(&path, w->cli->argument[0]);
-    bytes_printf(&path, "-%s/versions/%s", is_key ? "key" : "value",
-                 version ? arena_printf(&arena, "%lld", (long long)version) : "latest");
-    bool ok = named_ask(&w->sources.named, bytes_cstr(&path), NULL, &arena, &doc) &&
-              json_int64(&doc, json_get(&doc, 0, "id"), &id) &&
-              json_int64(&doc, json_get(&doc, 0, "version"), &version) &&
-              guid_parse(json_string(&doc, json_get(&doc, 0, "guid"), &arena), name->guid);
-    name->id = (int32_t)id;
-    json_free(&doc);
-    arena_free(&arena);
-    bytes_free(&path);
-    return ok ? version : 0;
+    return sources_find_version(&w->sources, w->cli->argument[0], is_key, version, name);
 }
 
 /* The versions since the last incompatible change. The node has the last word on each record. */
@@ -87,13 +59,9 @@ static int open_converter(struct send_writer *w, bool is_key)
     c->list_older = list_older;
     c->arg = w;
     c->is_generated = w->generates;
-    if (!w->converts_here || c->framing == FRAMING_NONE ||
-        ask_version(w, is_key, 0, &c->current.name))
+    if (!w->converts_here || c->framing == FRAMING_NONE)
         return 0;
-    return cli_fail(
-        CLI_REFUSED,
-        "the ID of the contract's schema cannot be read from /subjects/%s-%s/versions/latest",
-        w->cli->argument[0], is_key ? "key" : "value");
+    return sources_find_current(&w->sources, w->cli->argument[0], is_key, &c->current.name);
 }
 
 static int cover_header(struct send_writer *w, struct slice name)
@@ -108,20 +76,25 @@ static int cover_header(struct send_writer *w, struct slice name)
     return 0;
 }
 
-static int take_signer(struct send_writer *w, const char *path)
+int send_read_key(const struct cli *c, struct key_file *key, const char **kid)
 {
-    const struct cli *c = w->cli;
+    const char *path = cli_value(c, "sign");
     struct err err = {0};
-    if (key_file_read(path, &w->key, &err) != 0)
+    if (key_file_read(path, key, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
-    if (!w->key.has_secret)
+    if (!key->has_secret)
         return cli_fail(CLI_USAGE, "%s contains a public key; signing requires the secret key",
                         path);
-    w->kid = cli_value(c, "kid") ? cli_value(c, "kid") : w->key.kid;
-    if (!strchr(w->kid, '/'))
+    *kid = cli_value(c, "kid") ? cli_value(c, "kid") : key->kid;
+    if (!strchr(*kid, '/'))
         return cli_usage(
             c, "specify the key with --kid PRODUCER/KEY, as named in the Producer document");
-    int rc = 0;
+    return 0;
+}
+
+static int take_signer(struct send_writer *w)
+{
+    int rc = send_read_key(w->cli, &w->key, &w->kid);
     for (size_t i = 0; rc == 0 && i < w->given.r.headers_n; i++)
         rc = cover_header(w, w->given.header[i].name);
     return rc;
@@ -152,7 +125,7 @@ int send_writer_open(struct send_writer *w, const struct cli *c)
     w->has_key_bytes = byte_literal_read(w->record_key, &w->key_bytes);
     int rc = record_take(c, &w->given);
     if (rc == 0 && key_file)
-        rc = take_signer(w, key_file);
+        rc = take_signer(w);
     if (rc == 0)
         rc = sources_open(&w->sources, &w->values, c, slice_str(c->argument[0]), false);
     if (rc == 0)

@@ -192,3 +192,45 @@ void sources_close(struct sources *s, struct values *v)
     bytes_free(&s->path);
     bytes_free(&s->response);
 }
+
+static bool guid_parse(struct slice text, uint8_t guid[16])
+{
+    uint8_t hex[32];
+    size_t n = 0;
+    for (size_t i = 0; i < text.n && n < sizeof hex; i++)
+        if (text.p[i] != '-')
+            hex[n++] = text.p[i];
+    return hex_get(slice_of(hex, n), guid, 16, &n) && n == 16;
+}
+
+int64_t sources_find_version(struct sources *s, const char *topic, bool is_key, int64_t version,
+                             struct frame_name *name)
+{
+    struct arena arena = {0};
+    struct json_doc doc = {0};
+    struct bytes path = {0};
+    int64_t id = 0;
+    bytes_add_str(&path, "/subjects");
+    path_add(&path, topic);
+    bytes_printf(&path, "-%s/versions/%s", is_key ? "key" : "value",
+                 version ? arena_printf(&arena, "%lld", (long long)version) : "latest");
+    bool ok = named_ask(&s->named, bytes_cstr(&path), NULL, &arena, &doc) &&
+              json_int64(&doc, json_get(&doc, 0, "id"), &id) &&
+              json_int64(&doc, json_get(&doc, 0, "version"), &version) &&
+              guid_parse(json_string(&doc, json_get(&doc, 0, "guid"), &arena), name->guid);
+    name->id = (int32_t)id;
+    json_free(&doc);
+    arena_free(&arena);
+    bytes_free(&path);
+    return ok ? version : 0;
+}
+
+int sources_find_current(struct sources *s, const char *topic, bool is_key, struct frame_name *name)
+{
+    if (sources_find_version(s, topic, is_key, 0, name))
+        return 0;
+    return cli_fail(
+        CLI_REFUSED,
+        "the ID of the contract's schema cannot be read from /subjects/%s-%s/versions/latest",
+        topic, is_key ? "key" : "value");
+}

@@ -31,6 +31,13 @@ int sources_open(struct sources *s, struct values *v, const struct cli *c, struc
 void sources_refresh(struct sources *s, struct values *v);
 /* The schema's ID is known only if `key` has it in its prefix. */
 struct key_rules sources_key_rules(struct sources *s, const struct values *v, struct slice key);
+/* Finds how a version of the topic's schema (0: the latest) is identified in a record. Returns its
+ * number, or 0. */
+int64_t sources_find_version(struct sources *s, const char *topic, bool is_key, int64_t version,
+                             struct frame_name *name);
+/* The same for the contract's schema. Returns 0, or an exit code after printing a message. */
+int sources_find_current(struct sources *s, const char *topic, bool is_key,
+                         struct frame_name *name);
 void sources_close(struct sources *s, struct values *v);
 const struct producer_key *sources_find_key(void *arg, const char *kid); /* a signer_find_key */
 

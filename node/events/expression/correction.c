@@ -61,6 +61,15 @@ static bool is_required_member(const struct correction *c, struct place_path pat
            schema_places_find(&c->places, path).is_required;
 }
 
+/* The console sends an edited value as JSON, which may be longer than an expression, and may have
+ * numbers and escapes that CEL lacks. */
+static bool is_whole_json(struct correction *c, const struct assignment *a)
+{
+    struct json_doc *doc = &c->decoder.topic.values->doc;
+    return a->pointer.n == 0 && json_parse(doc, a->expression, &values_limits, NULL) == 0 &&
+           json_type(doc, 0) >= JSON_ARRAY;
+}
+
 static int add_assignment(struct correction *c, struct slice text, struct err *err)
 {
     struct assignment a;
@@ -71,10 +80,13 @@ static int add_assignment(struct correction *c, struct slice text, struct err *e
     for (size_t i = 0; i < c->n; i++)
         if (paths_overlap(path, c->edit[i].path))
             return err_set(err, ERR_INVALID, "another assignment sets this field, or a part of it");
-    c->expression[c->n] = stored_assignment_new(&c->decoder.types, path, a.expression, err);
-    if (!c->expression[c->n])
-        return ERR_INVALID;
-    c->edit[c->n] = (struct value_edit){.pointer = a.pointer, .path = path};
+    c->edit[c->n] = (struct value_edit){.pointer = a.pointer, .path = path, .json = a.expression};
+    c->is_known[c->n] = is_whole_json(c, &a);
+    if (!c->is_known[c->n]) {
+        c->expression[c->n] = stored_assignment_new(&c->decoder.types, path, a.expression, err);
+        if (!c->expression[c->n])
+            return ERR_INVALID;
+    }
     c->keeps_null[c->n++] = is_required_member(c, path);
     return 0;
 }
@@ -209,10 +221,18 @@ static void print_value(struct values *v, struct rule_payload p, struct slice st
     bytes_free(&base64);
 }
 
-void correction_print(struct correction *c, struct bytes *before, struct bytes *after)
+void correction_print_original(const struct expression_topic *t, const struct expression_record *r,
+                               struct bytes *out)
 {
-    struct values *v = c->decoder.topic.values;
-    expression_decoder_decode(&c->decoder, false, STORED_NEEDS_PAYLOAD);
-    print_value(v, c->decoder.record.part[0].payload, c->decoder.whole.value, before);
-    print_value(v, c->rewrite.payload, c->rewrite.result.value, after);
+    struct expression_decoder d;
+    expression_decoder_init(&d, t);
+    expression_decoder_begin(&d, r);
+    expression_decoder_decode(&d, false, STORED_NEEDS_PAYLOAD);
+    print_value(t->values, d.record.part[0].payload, r->wire->value, out);
+    expression_decoder_free(&d);
+}
+
+void correction_print_result(struct correction *c, struct bytes *out)
+{
+    print_value(c->decoder.topic.values, c->rewrite.payload, c->rewrite.result.value, out);
 }

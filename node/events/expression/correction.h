@@ -25,8 +25,11 @@ void correction_free(struct correction *c); /* NULL is allowed */
  * until the next call. */
 bool correction_apply(struct correction *c, const struct expression_record *r,
                       struct corrected *out, const char **why);
-/* For a preview: appends the value of the last correction_apply, which has succeeded, as one line
- * of JSON each. The record must still be valid. */
-void correction_print(struct correction *c, struct bytes *before, struct bytes *after);
+
+/* For a preview, these append a value as one line of JSON, even if it violates its schema. */
+void correction_print_original(const struct expression_topic *t, const struct expression_record *r,
+                               struct bytes *out);
+/* Of the last correction_apply, which has succeeded. */
+void correction_print_result(struct correction *c, struct bytes *out);
 
 #endif

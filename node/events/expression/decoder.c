@@ -22,7 +22,10 @@ void expression_decoder_init(struct expression_decoder *d, const struct expressi
                   .earlier = find_earlier,
                   .arg = t->values,
                   .has_reason = t->kind == TOPIC_QUARANTINE || t->kind == TOPIC_RETRY ||
-                                t->kind == TOPIC_DEAD_LETTERS}};
+                                t->kind == TOPIC_DEAD_LETTERS},
+        .window = t->contract ? t->contract->key.window : KEY_WINDOW_NONE};
+    bytes_add_slice(&d->origin, t->origin);
+    d->topic.origin = bytes_slice(&d->origin);
 }
 
 static void release_payloads(struct expression_decoder *d)
@@ -37,6 +40,7 @@ void expression_decoder_free(struct expression_decoder *d)
     bytes_free(&d->shown[0]);
     bytes_free(&d->shown[1]);
     bytes_free(&d->reason);
+    bytes_free(&d->origin);
 }
 
 /* Writ appends its headers to the record's own, so the last of a name counts. */
@@ -105,8 +109,7 @@ static void find_payload(struct expression_decoder *d, bool is_key)
     const struct values_part *part = is_key ? &v->key : &v->value;
     struct sign_record r = d->whole;
     struct rule_payload found;
-    if (is_key && d->topic.contract &&
-        !frameworks_strip_window(d->topic.contract->key.window, r.key, &r.key))
+    if (is_key && !frameworks_strip_window(d->window, r.key, &r.key))
         return;
     if (values_find_writer(v, part, &r))
         found = v->written;

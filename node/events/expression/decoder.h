@@ -6,8 +6,10 @@
 #include "policy/expression/stored_expression.h"
 
 struct expression_decoder {
-    struct expression_topic topic;
+    struct expression_topic topic; /* its contract, like `types`, is only for compiling */
     struct stored_types types;
+    enum contract_window window;
+    struct bytes origin;
     struct stored_record record; /* borrows from the record that was last begun */
     struct sign_record whole;
     unsigned has[2]; /* by is_key: a set of stored_need */

@@ -10,19 +10,14 @@ struct selection {
     struct err failure;
 };
 
-struct selection *selection_new(const struct expression_topic *t, struct slice expression,
-                                struct err *err)
+int selection_add(struct selection **selection, const struct expression_topic *t,
+                  struct slice expression, struct err *err)
 {
-    struct selection *s = MEM_NEW(struct selection);
-    expression_decoder_init(&s->decoder, t);
-    if (selection_add(s, expression, err) == 0)
-        return s;
-    selection_free(s);
-    return NULL;
-}
-
-int selection_add(struct selection *s, struct slice expression, struct err *err)
-{
+    if (!*selection) {
+        *selection = MEM_NEW(struct selection);
+        expression_decoder_init(&(*selection)->decoder, t);
+    }
+    struct selection *s = *selection;
     struct stored_expression *e = stored_condition_new(&s->decoder.types, expression, err);
     if (!e)
         return ERR_INVALID;
@@ -40,6 +35,11 @@ void selection_free(struct selection *s)
     expression_decoder_free(&s->decoder);
     mem_free(s->condition);
     mem_free(s);
+}
+
+void selection_use_values(struct selection *s, struct values *values)
+{
+    s->decoder.topic.values = values;
 }
 
 /* As with &&, a condition that is false decides, even if another has failed. */

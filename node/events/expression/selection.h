@@ -6,8 +6,9 @@
 
 #include "events/value.h"
 
-/* Where the records are. What it points to is borrowed by everything that is made from it, which
- * must be made again when the schemas of `values` change. */
+/* Where the records are. A correction borrows all of it. A selection borrows only `values` after
+ * its expressions have been added, and reads the records of later schemas with the types that it
+ * has. */
 struct expression_topic {
     struct values *values;           /* prepared for the topic that has the contract */
     const struct contract *contract; /* NULL: there is none */
@@ -25,13 +26,13 @@ enum selection_result { SELECTION_NO, SELECTION_YES, SELECTION_FAILED };
 
 struct selection; /* one thread at a time may use it */
 
-/* The expression is copied. NULL: ERR_INVALID, and the message has the column and the mistake. */
-struct selection *selection_new(const struct expression_topic *t, struct slice expression,
-                                struct err *err);
-/* Adds an expression that must be true as well. All share one budget for a record. Returns 0, or an
- * error as above. */
-int selection_add(struct selection *s, struct slice expression, struct err *err);
-void selection_free(struct selection *s); /* NULL is allowed */
+/* Adds an expression that must be true as well, and first makes *s if that is NULL. All share one
+ * budget for a record. The text is copied. Returns 0, or ERR_INVALID with the column and the
+ * mistake. Free *s in either case. */
+int selection_add(struct selection **s, const struct expression_topic *t, struct slice expression,
+                  struct err *err);
+void selection_free(struct selection *s);                              /* NULL is allowed */
+void selection_use_values(struct selection *s, struct values *values); /* in place of the others */
 /* With SELECTION_FAILED, *why says why, until the next call. It never quotes the record, so equal
  * texts can be counted together. The caller must report these records. */
 enum selection_result selection_test(struct selection *s, const struct expression_record *r,

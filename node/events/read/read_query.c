@@ -93,7 +93,7 @@ int read_query_add(struct read_query *q, struct slice name, struct slice value, 
     enum parameter_id id = parameter_find(event_routes[ROUTE_READ].parameters, name);
     if (filter_is_parameter(name) || id == PARAM_FILTER_CONTAINS || id == PARAM_FILTER_SEARCH ||
         id == PARAM_FILTER_SEARCH_KEY || id == PARAM_FILTER_SEARCH_HEADER)
-        return filter_add(&q->filter, name, value, a, err);
+        return filter_add_requested(&q->filter, name, value, a, err);
     if (!id || id == PARAM_READ_TICKET || id == PARAM_READ_LAST_EVENT_ID)
         return 0; /* the route handles or rejects these */
     unsigned bit = id - PARAM_READ_FROM;

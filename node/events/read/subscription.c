@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "events/loop/limits.h"
 #include "events/loop/quotas.h"
+#include "events/read/expression_filter.h"
 #include "events/read/fetch.h"
 #include "events/read/parts.h"
 #include "events/read/scan.h"
@@ -14,6 +15,7 @@ enum {
     /* Work is counted in bytes, plus a fixed amount for each record. */
     RECORD_WORK = 500,
     SIGNATURE_WORK = 10000,
+    STEP_WORK = 8,          /* of an expression */
     SLICE_WORK = 512 << 10, /* of one subscription before the next has its turn */
     TURN_WORK = 16 << 20,   /* of all before the loop handles input again */
     PROGRESS_FIRST_MS = 1000,
@@ -39,6 +41,7 @@ struct subscription {
     void *arg;
     struct read_request request;
     struct read_topic *topic[READ_TOPICS_MAX];
+    struct expression_filter expressions;
     struct read_start *start; /* the lookup that is under way, or NULL */
     struct quota_payer payer;
     int64_t quota_turn_ms; /* from then on it may deliver one record beyond the quota; 0: unset */
@@ -109,6 +112,7 @@ void subscription_close(struct subscription *s)
     LIST_REMOVE(s, in_all);
     gateway_timer_stop(all->fetcher.gateway, &s->timer);
     scan_free(&s->scan);
+    expression_filter_free(&s->expressions);
     for (size_t i = 0; i < s->request.topics_n; i++)
         read_fetcher_leave(&all->fetcher, s->topic[i]);
     gateway_release_payer(all->fetcher.gateway, &s->payer);
@@ -167,6 +171,7 @@ void subscription_put_progress(const struct subscription *s, struct json_writer 
     json_member_time_if(w, "scanned_to", s->scanned > 0, s->scanned_to_ms);
     if (s->undecodable > 0)
         json_member_int(w, "undecodable", s->undecodable);
+    expression_filter_put_failures(&s->expressions, w);
     if (s->scan.failed_n == 0)
         return;
     json_name(w, "unavailable");
@@ -227,11 +232,12 @@ static void send_progress(struct subscription *s)
     subscription_put_progress(s, &w);
     s->progress_due_ms = 0;
     s->failed_told = s->scan.failed_n;
+    s->expressions.has_news = false;
     send_event(s, "progress", &w);
 }
 
 /* Returns the record as the reader gets it, or an empty slice if it is filtered out. */
-static struct slice select_record(struct subscription *s, struct item_ref item)
+static struct slice select_record(struct subscription *s, size_t topic, struct item_ref item)
 {
     const struct read_query *q = &s->request.query;
     const struct filter *bound = s->request.ticket ? &s->request.ticket->filter : &q->filter;
@@ -241,6 +247,8 @@ static struct slice select_record(struct subscription *s, struct item_ref item)
         s->undecodable += filter_is_in_doubt(bound, item) && filter_is_in_doubt(&q->filter, item);
         return SLICE_NULL;
     }
+    if (!expression_filter_matches(&s->expressions, topic, item))
+        return SLICE_NULL;
     unsigned withholds = s->request.ticket ? s->request.ticket->withholds : 0;
     struct item_form form = {.is_raw = q->raw,
                              .without_key = withholds & TICKET_KEYS,
@@ -263,7 +271,7 @@ static size_t offer_record(struct subscription *s, const struct scan_result *fou
     struct slice signature;
     bool verifies =
         item.record->item == NULL && wire_record_header_find(wire, SIGN_HEADER_NAME, &signature);
-    struct slice json = select_record(s, item);
+    struct slice json = select_record(s, found->topic, item);
     feed_recount(found->chunk);
     s->scanned++;
     s->scanned_to_ms = found->record->time_ms;
@@ -356,7 +364,7 @@ static void pause_page(struct subscription *s, enum scan_step step)
 /* Sends a progress event if one is due. Returns when the stream must run again, or INT64_MAX. */
 static int64_t tell_progress(struct subscription *s, int64_t now_ms)
 {
-    if (!s->scan.moved && s->failed_told == s->scan.failed_n) {
+    if (!s->scan.moved && s->failed_told == s->scan.failed_n && !s->expressions.has_news) {
         s->progress_due_ms = 0;
         return INT64_MAX;
     }
@@ -413,6 +421,10 @@ static size_t deliver(struct subscription *s)
     size_t work = 0;
     while (!s->closed) {
         struct scan_result found;
+        if (is_complete(s) && !s->sink->paged && s->expressions.has_news) {
+            send_progress(s);
+            continue;
+        }
         if (is_complete(s)) {
             s->sink->ended(s->arg, NULL);
             break;
@@ -427,6 +439,7 @@ static size_t deliver(struct subscription *s)
         enum scan_step step = work < SLICE_WORK ? scan_next(&s->scan, &found) : SCAN_PENDING;
         if (step == SCAN_RECORD) {
             work += offer_record(s, &found);
+            work += STEP_WORK * expression_filter_take_steps(&s->expressions);
         } else if (step == SCAN_GAP) {
             work += RECORD_WORK;
             send_gap(s, &found);
@@ -662,7 +675,11 @@ struct subscription *subscription_open(struct exchange *x, const struct ticket *
     for (size_t i = 0; i < s->request.topics_n; i++)
         s->topic[i] = enter_topic(s, i);
     LIST_INSERT_HEAD(&all->all, s, in_all);
-    s->start = read_start_find(x, &s->request, &s->scan.cursor, 0, on_start_found, s);
     request_turn(&all->fetcher);
+    if (!expression_filter_open(&s->expressions, &s->request, s->topic, problem)) {
+        subscription_close(s);
+        return NULL;
+    }
+    s->start = read_start_find(x, &s->request, &s->scan.cursor, 0, on_start_found, s);
     return s;
 }

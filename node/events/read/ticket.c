@@ -71,7 +71,7 @@ int ticket_request_add(struct ticket_request *r, struct slice name, struct slice
             err, ERR_INVALID,
             "a ticket has ttl, include, key, key_base64, header, where and fields, not \"%.*s\"",
             SLICE_FMT(name));
-    int rc = filter_add(&r->filter, name, value, a, err);
+    int rc = filter_add_requested(&r->filter, name, value, a, err);
     if (rc == 0) {
         put_string(&r->terms, name);
         put_string(&r->terms, value);

@@ -5,6 +5,7 @@
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/webhooks/webhooks.h"
+#include "events/read/expression_filter.h"
 #include "events/read/subscription.h"
 
 enum { BODY_MAX_BYTES = 16 << 10 };
@@ -46,6 +47,8 @@ static bool term_is_masked(struct exchange *x, const struct filter_term *t,
 {
     struct webhook same = {0};
     struct slice condition = t->name;
+    if (t->kind == FILTER_EXPRESSION)
+        return expression_filter_is_masked(t->value, mask);
     if (t->kind == FILTER_WHERE)
         return view_mask_hides_from_filter(mask, t->name);
     if (t->kind == FILTER_HEADER && t->value.p != NULL)
@@ -120,6 +123,8 @@ static void mint(struct exchange *x)
     int rc = x->body.n > 0 ? ticket_request_parse(&request, x->body, &x->arena, &err) : 0;
     for (size_t i = 0; i < x->query_n && rc == 0; i++)
         rc = ticket_request_add(&request, x->query[i].name, x->query[i].value, &x->arena, &err);
+    if (rc == 0)
+        rc = expression_filter_check(&request.filter, gateway_view(x->gateway), topic, &err);
     if (rc != 0)
         exchange_problem(x, 400, "body.invalid", "%s", err.msg);
     else if (filter_needs_clearance(x, topic, &request))

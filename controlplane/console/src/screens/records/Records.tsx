@@ -69,7 +69,7 @@ function Coverage({
   selection: Selection;
   more: Action<[], void>;
 }) {
-  const { items, scanned, scanned_to, incomplete, undecodable } = reading;
+  const { items, scanned, scanned_to, incomplete, undecodable, where_failed, where_error } = reading;
   const backward = selection.start.order === "newest";
   const ended = !reading.more && !incomplete && !reading.unavailable?.length;
   const reach = ended
@@ -79,9 +79,10 @@ function Coverage({
     ? `${plural(items.length, "match", "matches")} in ${plural(scanned, "record")}`
     : plural(items.length, "record");
   const doubt = undecodable && `${plural(undecodable, "record")} undecodable or ambiguous`;
+  const failed = where_failed && `${plural(where_failed, "record")} not tested (${where_error})`;
   return (
     <div className="table-foot">
-      <span>{[found, reach, doubt].filter(Boolean).join(", ")}.</span>
+      <span>{[found, reach, doubt, failed].filter(Boolean).join(", ")}.</span>
       <span className="grow" />
       {items.length > 0 && (
         <Download

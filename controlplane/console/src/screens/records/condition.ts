@@ -3,6 +3,7 @@
 /** The likely mistake in a condition that has found nothing. */
 export function conditionMistake(scope: string, text: string): string | undefined {
   if (scope !== "where" && scope !== "header") return undefined;
+  if (scope === "where" && !/^[/=]/.test(text)) return undefined; // The node has checked an expression.
   const [, name = "", value = ""] = (scope === "where" ? /^([^=]*)=?(.*)$/s : /^([^=:]*)[=:]?(.*)$/s).exec(text) ?? [];
   if (/[!<>~]$/.test(name) || /^[=<>~]/.test(value)) return "The only comparison is a single =.";
   if (/\s$/.test(name) || /^\s/.test(value)) return "Write no spaces between the name and the value.";

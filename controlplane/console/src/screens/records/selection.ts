@@ -28,7 +28,7 @@ export const SCOPES = [
   ["contains", "Anywhere", "Search keys, headers and values"],
   ["key", "Key", "Text, integer, UUID or 0x and hex"],
   ["header", "Header", "NAME or NAME=VALUE"],
-  ["where", "Field", "/customer/id=c-217"],
+  ["where", "Field", "/customer/id=c-217, or value.total >= 100"],
 ] as const;
 
 export function useSelection(topic: string): Selection {

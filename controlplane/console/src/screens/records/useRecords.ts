@@ -29,6 +29,8 @@ export interface RecordPage {
   scanned: number;
   scanned_to?: string | null;
   undecodable?: number;
+  where_failed?: number;
+  where_error?: string;
   gaps?: Gap[];
   unavailable?: unknown[];
 }
@@ -47,11 +49,11 @@ export function readPage(url: string, signal?: AbortSignal): Promise<RecordPage>
 export function selectionPages(topic: string, filter: Query, start: Query): PageReader {
   return async (cursor, signal) => {
     const query = { ...filter, ...(cursor ? { cursor } : start), limit: DOWNLOAD_PAGE_SIZE };
-    const { items, more, next, unavailable, gaps, undecodable } = await readPage(
+    const { items, more, next, unavailable, gaps, undecodable, where_failed } = await readPage(
       withQuery(topicPath(topic, "/records"), query),
       signal,
     );
-    const partial = unavailable?.length || gaps?.length || undecodable;
+    const partial = unavailable?.length || gaps?.length || undecodable || where_failed;
     return {
       items,
       next: more ? next : null,
@@ -61,7 +63,12 @@ export function selectionPages(topic: string, filter: Query, start: Query): Page
 }
 
 function totals(old: Reading, page: RecordPage) {
-  return { scanned: old.scanned + page.scanned, undecodable: (old.undecodable ?? 0) + (page.undecodable ?? 0) };
+  return {
+    scanned: old.scanned + page.scanned,
+    undecodable: (old.undecodable ?? 0) + (page.undecodable ?? 0),
+    where_failed: (old.where_failed ?? 0) + (page.where_failed ?? 0),
+    where_error: old.where_error ?? page.where_error,
+  };
 }
 
 function appended(old: Reading, page: RecordPage): Reading {
