@@ -66,9 +66,12 @@ bool api_manages_own_queue(struct api_ctx *x)
         return view_is_own_webhook_api(&q, api_group_name(x), body_string(x, "topic"));
     if (is_operation(x, "getGroup") || is_operation(x, "startReset"))
         return view_is_own_webhook_group_api(&q, api_group_name(x));
-    struct slice group = is_operation(x, "beginRedrive")   ? api_query(x, "group")
-                         : is_operation(x, "startRedrive") ? body_string(x, "group")
-                                                           : SLICE_NULL;
+    struct slice group = SLICE_NULL;
+    if (is_operation(x, "beginRedrive") || is_operation(x, "getRedriveState") ||
+        is_operation(x, "takeRedriveStep") || is_operation(x, "discardRecords"))
+        group = api_query(x, "group");
+    else if (is_operation(x, "startRedrive"))
+        group = body_string(x, "group");
     const struct view_topic *dead = group.n ? view_dead_letters(x->view, x->param[0], group) : NULL;
     return dead && view_may_redrive_own_api(&q, dead->name);
 }

@@ -46,6 +46,12 @@ static bool has_undecodable_records(struct api_ctx *x)
            !document_fits_release_0_7(view_topic_document(t, x->arena));
 }
 
+/* A command that makes no claims could store records that another redrive is correcting. */
+static bool has_redrive_claims(struct api_ctx *x)
+{
+    return view_allows(x->view, FEATURE_RESOLVED_RECORDS);
+}
+
 static const struct requirement {
     const char *operation;
     enum view_level least; /* of the command */
@@ -57,6 +63,7 @@ static const struct requirement {
     {"saveCatalogue", VIEW_LEVEL_SEVENTH, 409, "back up this cluster", NULL},
     {"noteBackup", VIEW_LEVEL_SEVENTH, 409, "back up this cluster", NULL},
     {"beginRedrive", VIEW_LEVEL_SEVENTH, 409, "redrive records", NULL},
+    {"beginRedrive", VIEW_LEVEL_EIGHTH, 409, "redrive records", has_redrive_claims},
     {"getTopic", VIEW_LEVEL_EIGHTH, 409, "read this topic's contract", has_undecodable_records},
     /* Commands before 0.8.0 choose unsafe defaults unless the response has a member "edition". */
     {"getCluster", VIEW_LEVEL_EIGHTH, 409, "restore a backup or export contracts", NULL},

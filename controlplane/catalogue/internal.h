@@ -59,13 +59,15 @@ struct leaf_body {
     struct partition_history *history; /* owned, its changes too */
     struct slice *abandoned;           /* owned, its slices too (site_histories.h) */
     int32_t history_n, abandoned_n;
-    bool was_tiered;                /* tier_rows.h */
-    struct slice schema_starts;     /* owned (schema_history.h) */
-    struct slice stated;            /* owned (policy/stated.h) */
-    struct slice skips;             /* owned (skips.h) */
-    struct slice retry_team;        /* owned (team_quotas.h) */
-    struct slice internal_team;     /* owned */
-    struct view_cut *cut;           /* owned */
+    bool was_tiered;                     /* tier_rows.h */
+    struct slice schema_starts;          /* owned (schema_history.h) */
+    struct slice stated;                 /* owned (policy/stated.h) */
+    struct slice skips;                  /* owned (skips.h) */
+    struct slice retry_team;             /* owned (team_quotas.h) */
+    struct slice internal_team;          /* owned */
+    struct view_cut *cut;                /* owned */
+    struct partition_resolved *resolved; /* owned */
+    int32_t resolved_n;
     struct view_deferral *deferral; /* owned */
     struct view_config *config;     /* owned, its slices too */
     size_t config_n;

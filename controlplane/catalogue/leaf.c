@@ -12,6 +12,7 @@
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/min_insync.h"
 #include "catalogue/proofs/retired_keys.h"
+#include "catalogue/redrive/resolved.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/tier/tier_rows.h"
 #include "policy/rules/rule_set.h"
@@ -284,6 +285,20 @@ static void take_cut(struct leaf_topic *leaf, struct slice text)
     }
 }
 
+static void take_resolved(struct leaf_topic *leaf, const struct row *r)
+{
+    struct leaf_body *b = leaf->body;
+    int32_t partition = topic_state_partition(TOPIC_STATE_RESOLVED, r->cell[CONFIG_NAME].b);
+    if (!b->resolved) {
+        b->resolved_n = leaf->v.partitions_n;
+        leaf->v.resolved = b->resolved = mem_zalloc((size_t)b->resolved_n + 1, sizeof *b->resolved);
+    }
+    if (partition < 0 || partition >= b->resolved_n)
+        return;
+    resolved_free(&b->resolved[partition]);
+    (void)resolved_read(r->cell[CONFIG_VALUE].b, &b->resolved[partition]);
+}
+
 /* False: the row is a setting. */
 static bool take_state(const struct row *r, struct leaf_topic *leaf)
 {
@@ -337,6 +352,9 @@ static void body_unref(struct leaf_body *b)
     }
     mem_free(b->config);
     mem_free(b->cut);
+    for (int32_t i = 0; i < b->resolved_n; i++)
+        resolved_free(&b->resolved[i]);
+    mem_free(b->resolved);
     mem_free(b->deferral);
     mem_free((void *)(uintptr_t)b->schema_starts.p);
     mem_free((void *)(uintptr_t)b->stated.p);

@@ -69,6 +69,7 @@ struct request {
         struct request_partitions partitions;
         struct request_tier tier;
         struct request_cut cut;
+        struct request_redrive redrive;
         struct request_damage damage;
         struct request_producer_ids producer_ids;
         struct request_group group;

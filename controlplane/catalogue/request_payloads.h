@@ -133,6 +133,11 @@ struct request_cut {
     int32_t n;
 };
 
+struct request_redrive {
+    const struct redrive_step *step; /* by ascending partition (redrive/resolved.h) */
+    int32_t n;
+};
+
 enum damage_event {
     DAMAGE_EVENT_FOUND,
     DAMAGE_EVENT_REPAIRED,

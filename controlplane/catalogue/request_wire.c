@@ -44,6 +44,7 @@ LAYOUT(partitions,
        FIELD(partitions.cause, count));
 LAYOUT(tier, FIELD(tier, tier));
 LAYOUT(cut, FIELD(cut.n, count));
+LAYOUT(redrive, FIELD(redrive.n, count));
 LAYOUT(damage,
        FIELD(damage.event, count),
        FIELD(damage.node_id, node.id),
@@ -178,6 +179,9 @@ bool request_can_be_forwarded(const struct request *r)
     case REQUEST_SUBJECT:
     case REQUEST_RECOVER:
     case REQUEST_CUT:
+    case REQUEST_REDRIVE_STEP:
+    case REQUEST_REDRIVE_END:
+    case REQUEST_DISCARD:
         return false;
     default:
         return true;

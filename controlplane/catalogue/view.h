@@ -117,8 +117,9 @@ struct view_topic {
     int32_t replicas_wanted, min_insync_wanted;
     const struct view_cut *cut; /* writ topic cut: for the first cuts_n partitions */
     int32_t cuts_n;
-    const struct partition_history *history; /* view_history; NULL: no partition has a change */
-    const struct view_conflict *conflict;    /* by partition, or NULL; see view_conflict_of */
+    const struct partition_resolved *resolved; /* by partition, or NULL (redrive/resolved.h) */
+    const struct partition_history *history;   /* view_history; NULL: no partition has a change */
+    const struct view_conflict *conflict;      /* by partition, or NULL; see view_conflict_of */
     const struct view_deferral *deferral;
     int32_t deferrals_n;
     enum contract_cleanup cleanup;

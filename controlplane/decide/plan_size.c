@@ -1,6 +1,7 @@
 #include "decide/plan_size.h"
 
 #include "catalogue/erasure/erasure_progress.h"
+#include "catalogue/redrive/resolved.h"
 #include "catalogue/tier/tier_rows.h"
 #include "policy/links/link.h"
 
@@ -21,6 +22,8 @@ static enum room_class request_class(const struct request *r)
         return r->link.action == LINK_FOLLOW ? ROOM_ORDINARY : ROOM_UPKEEP;
     case REQUEST_LINK_RULES:
         return r->link_rules.rule == LINK_ACLS ? ROOM_ACCESS : ROOM_ORDINARY;
+    case REQUEST_REDRIVE_STEP: /* a redrive of all records adds only a few bytes */
+        return r->redrive.step && r->redrive.step->claim.epoch > 0 ? ROOM_ORDINARY : ROOM_UPKEEP;
     default:
         return room_class_of_kind(r->kind);
     }

@@ -97,6 +97,8 @@ struct admit_job {
     int64_t base_offset;
     bool redrives;          /* the records come back from the quarantine */
     bool moves;             /* with that: retries or dead letters only change their place */
+    bool corrects;          /* they have been corrected, by the sender */
+    bool lists_spared;      /* in `spared_index` */
     bool lists_violations;  /* in `violation` */
     bool principal_granted; /* found by admit_judge */
     struct buf *buf;        /* owned reference */
@@ -139,6 +141,8 @@ struct admit_job {
     struct admit_spared
         *spared; /* owned; in mode shadow. Kinds beyond the first are only counted */
     size_t spared_n;
+    int32_t *spared_index; /* owned; of every record that was spared, ascending */
+    size_t spared_indexes_n, spared_indexes_cap;
     struct admit_refusal *traced; /* owned; the quarantined records that have an ID */
     size_t traced_n;
     struct record_ids *ids; /* owned; only during admit_judge, from the first invalid record on */

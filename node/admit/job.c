@@ -21,6 +21,9 @@ void admit_job_again(struct admit_job *job)
     mem_free(job->signature);
     mem_free(job->id_of);
     mem_free(job->spared);
+    mem_free(job->spared_index);
+    job->spared_index = NULL;
+    job->spared_indexes_n = job->spared_indexes_cap = 0;
     mem_free(job->misplaced);
     job->misplaced = NULL;
     job->misplaced_n = 0;

@@ -168,8 +168,13 @@ static int16_t judge_batch_error(const struct admit_job *job, int32_t records_n)
 static void judge_as_it_came(const struct admit_job *job, const struct admit_returned *was,
                              struct judge_context *ctx)
 {
-    struct slice principal = was->said[QUARANTINE_PRINCIPAL];
+    struct slice principal = was->said[QUARANTINE_PRINCIPAL], signature;
     ctx->came_ms = was->came_ms;
+    if (job->corrects) { /* it is the sender's record, and a new signature gives it a new time */
+        if (wire_record_header_find(&was->record, SIGN_HEADER_NAME, &signature))
+            ctx->came_ms = 0;
+        return;
+    }
     if (!slice_eq(principal, ctx->principal))
         ctx->principal_granted = view_principal_may_write(job->view, principal, ctx->topic);
     ctx->principal = principal;
@@ -222,7 +227,7 @@ static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
         return false;
     }
     /* The window has passed since, and with it the memory: the signature stays used. */
-    if (job->redrives &&
+    if (job->redrives && !job->corrects &&
         slice_eq_str(was->said[QUARANTINE_CODE], verdict_code_name(VERDICT_SIGNATURE_REPLAYED))) {
         admit_seen_verdict(VERDICT_SIGNATURE_REPLAYED, verdict);
         return false;
@@ -467,7 +472,10 @@ static bool judge_job(struct admit_job *job, struct admit_scratch *scratch, size
         return true;
     }
     judge_progress(scratch, PROGRESS_BYTES);
-    if (view_is_ladder(job->topic))
+    if (job->corrects && !admit_names_corrector(job, &batch, records))
+        admit_fail(job, WIRE_E_INVALID_RECORD,
+                   "a corrected record must name its original and its sender");
+    else if (view_is_ladder(job->topic))
         admit_ladder(job, &batch, records, scratch);
     else if (job->redrives && !job->topic->contract)
         admit_fail(job, WIRE_E_INVALID_RECORD,

@@ -46,3 +46,18 @@ bool admit_returned(struct admit_returned *r, struct err *err)
     record->headers = headers;
     return true;
 }
+
+bool admit_names_corrector(const struct admit_job *job, const struct wire_batch *batch,
+                           struct slice records)
+{
+    struct wire_record_iter it;
+    struct wire_record record;
+    struct slice original, by;
+    wire_record_iter_init(&it, records, batch, true);
+    while (wire_record_next(&it, &record, NULL) == 1)
+        if (!wire_record_header_find(&record, REDRIVE_ORIGINAL_HEADER, &original) ||
+            !wire_record_header_find(&record, REDRIVE_CORRECTED_BY_HEADER, &by) ||
+            !slice_eq(by, job->principal))
+            return false;
+    return true;
+}

@@ -239,7 +239,8 @@ static bool is_valid(struct ladder *l, const struct parent *p, const struct wire
     const struct judge_context *ctx = is_masked ? &p->masked.ctx : &p->judging.ctx;
     return !p->judges ||
            judge_record(ctx, rec, l->scratch->judge, out, &unused) == VERDICT_ACCEPTED ||
-           admit_earlier_accepts(&p->judging, rec, is_masked, l->scratch->judge);
+           (!l->job->corrects &&
+            admit_earlier_accepts(&p->judging, rec, is_masked, l->scratch->judge));
 }
 
 /* Sends the current record to the dead-letter topic instead of this retry topic. */
@@ -257,7 +258,7 @@ static void take_own(struct ladder *l, const struct wire_record *record,
     struct verdict verdict;
     if (is_valid(l, &l->own, record, rec, &verdict))
         add(l, &l->own, &l->own.kept, record, NULL);
-    else if (l->name.rung == LADDER_DEAD)
+    else if (l->name.rung == LADDER_DEAD && !l->job->corrects) /* as in the dry run of a queue */
         add(l, &l->own, &l->own.kept, record, &verdict);
     else if (passes_on(l))
         pass_on(l, record, &verdict);
@@ -288,7 +289,7 @@ static bool begin_parent(struct ladder *l, struct parent *p, const struct view_t
         return false;
     }
     /* If the topic stores invalid records, its consumers receive them and may retry them. */
-    p->judges = of->governed && of->contract->mode != MODE_SHADOW;
+    p->judges = job->corrects || (of->governed && of->contract->mode != MODE_SHADOW);
     p->judging.ctx.handed_back = true;
     p->judging.ctx.principal_granted = true; /* access control decides who may retry */
     if (contract_masks(of->contract))

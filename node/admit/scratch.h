@@ -60,6 +60,10 @@ struct admit_returned {
 /* r->record as it lies there becomes what it was. */
 bool admit_returned(struct admit_returned *r, struct err *err);
 
+/* Does every record have the headers of a correction by the job's principal? */
+bool admit_names_corrector(const struct admit_job *job, const struct wire_batch *batch,
+                           struct slice records);
+
 /* A batch of which records go to the quarantine (split.c). */
 struct admit_split {
     struct admit_job *job;

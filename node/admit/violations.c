@@ -137,6 +137,10 @@ void admit_spare(struct admit_job *job, const struct wire_record *record,
     bool traced = trace(job, record, verdict);
     size_t i = find_kind(job, verdict);
     job->spared_code[verdict->code]++;
+    if (job->lists_spared) {
+        MEM_ROOM(job->spared_index, job->spared_indexes_n, job->spared_indexes_cap, 16);
+        job->spared_index[job->spared_indexes_n++] = admit_place(job, record->index);
+    }
     if (job->lists_violations)
         list_violation(job, admit_place(job, record->index), verdict, false);
     if (verdict_is_of_rule(verdict->code)) {

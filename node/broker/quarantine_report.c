@@ -14,7 +14,7 @@ enum { QUARANTINE_AT_RISK_PERCENT = 80, AT_RISK_ALARMS_MAX = 3 };
 static int64_t oldest_arrival_ms(const struct broker *b, struct partition *p, int64_t start)
 {
     struct partition_oldest *o = &p->oldest;
-    if (p->outcomes || view_erased(p->topic->view, p->index))
+    if (p->outcomes || p->topic->view->resolved || view_erased(p->topic->view, p->index))
         start = unread_first(b, p, start, p->high_watermark).offset;
     if (o->time_ms > 0 && o->offset == start && partition_has_version(p, o->version))
         return o->time_ms;

@@ -2,6 +2,7 @@
  * states its purpose, and each purpose is open to one kind of connection. */
 #include "broker/damage.h"
 #include "broker/partitions/links/early_producers.h"
+#include "broker/partitions/redrive/conditions.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/standby/standby_align.h"
 #include "kafka/handlers.h"
@@ -87,6 +88,8 @@ static void append_finish(struct broker *b, struct append *a)
     resp.record_errors = writes_record_errors(&row->arena, a->part);
     resp.record_errors_n = a->part->record_errors_n;
     resp.repeats = a->part->repeats;
+    resp.rejected = a->part->rejected;
+    resp.rejected_n = a->part->rejected_n;
     const struct partition *copy = a->origin == APPEND_STANDBY && !resp.error_code
                                        ? find_copy(b, req, &resp.error_code)
                                        : NULL;
@@ -125,6 +128,32 @@ static void list_early_producers(struct broker *b, struct request_row *row)
     row_answer(b, row, &resp);
 }
 
+static struct append_redrive redrive_of(const struct wire_append_request *req)
+{
+    if (req->purpose != WIRE_PURPOSE_REDRIVE && req->purpose != WIRE_PURPOSE_REDRIVE_DRY_RUN)
+        return (struct append_redrive){0};
+    return (struct append_redrive){.serial = req->claim_serial,
+                                   .source_partition = req->source_partition,
+                                   .is_selection = req->is_selection,
+                                   .corrects = req->is_selection && req->corrects,
+                                   .is_compared = req->compared_end >= 0,
+                                   .compared_end = req->compared_end};
+}
+
+static void find_claimed(struct broker *b, struct request_row *row)
+{
+    const struct wire_append_request *req = row->request;
+    const struct append_redrive redrive = redrive_of(req);
+    struct wire_append_response resp = wire_append_response_default;
+    resp.error_code = writes_refused(b, row, APPEND_REDRIVE_DRY_RUN, req->topic);
+    const struct partition *p = resp.error_code ? NULL
+                                                : partition_find(b, topic_by_name(b, req->topic),
+                                                                 req->partition, &resp.error_code);
+    if (p)
+        resp.error_code = redrive_find_claimed(b, p, &redrive, &resp.base_offset);
+    row_answer(b, row, &resp);
+}
+
 static void append_request_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_append_request *req = row->request;
@@ -136,6 +165,10 @@ static void append_request_begin(struct broker *b, struct request_row *row)
         list_early_producers(b, row);
         return;
     }
+    if (req->purpose == WIRE_PURPOSE_REDRIVE_DRY_RUN && req->finds_only) {
+        find_claimed(b, row);
+        return;
+    }
     struct append_work *work = row->work = arena_alloc(&row->arena, sizeof *work);
     struct append *a = &work->append;
     work->row = row;
@@ -144,6 +177,7 @@ static void append_request_begin(struct broker *b, struct request_row *row)
     a->catalogue_version = (uint64_t)req->catalogue_version;
     a->link = (struct append_link){req->session, req->start_offset, req->opens_session, req->term,
                                    req->arrivals};
+    a->redrive = redrive_of(req);
     a->done = append_finish;
     const char *why_not = choose_origin(b, row, &a->origin);
     a->moves = req->purpose == WIRE_PURPOSE_MOVE;

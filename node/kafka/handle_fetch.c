@@ -547,6 +547,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     /* Only the search for a key's records (events/keys) fetches like this. */
     bool searches = row->conn->by_gateway && req->reports_state && !work->committed;
     work->audience = fetch_audience(row->conn, searches);
+    work->copies_log = work->audience == AUDIENCE_BACKUP || fetch_is_by_standby(row);
     work->has_rack = follower < 0 && req->rack_id.n > 0;
     work->broker_epoch = (uint64_t)req->replica_state.replica_epoch;
     work->view_version = work->clearance_version = b->view->version;

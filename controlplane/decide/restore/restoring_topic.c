@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/config.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/redrive/resolved.h"
 #include "catalogue/restore/archive.h"
 #include "catalogue/schemas/schema_history.h"
 #include "decide/assign.h"
@@ -216,15 +217,38 @@ static void put_setting(struct returning *t, struct row *r)
     facts_put_any(&p->facts, r);
 }
 
+/* Without this row, records that were redriven or discarded would return. */
+static bool put_resolved(struct returning *t, struct row *r)
+{
+    struct partition_resolved state;
+    int32_t partition = topic_state_partition(TOPIC_STATE_RESOLVED, r->cell[CONFIG_NAME].b);
+    if (partition < 0 || r->cell[CONFIG_VALUE].b.n > RESOLVED_TEXT_MAX_BYTES ||
+        !resolved_read(r->cell[CONFIG_VALUE].b, &state))
+        return false;
+    resolved_free(&state);
+    r->cell[CONFIG_TOPIC].b = t->row->cell[TOPIC_ID].b;
+    if (plan_needs(t->x->p, FEATURE_RESOLVED_RECORDS)) /* or the whole plan fails */
+        facts_put_any(&t->x->p->facts, r);
+    return true;
+}
+
 static bool put_settings(struct returning *t)
 {
     const struct json_doc *d = t->x->doc;
     uint32_t list = json_get(d, t->x->unit, table_of(TABLE_CONFIG)->name);
     struct row r;
-    if (json_type(d, list) != JSON_ARRAY || d->node[list].count >= CONFIG_NAMES_MAX)
+    int settings_n = 0;
+    if (json_type(d, list) != JSON_ARRAY)
         return false;
     for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
         if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r))
+            return false;
+        if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_RESOLVED) {
+            if (!put_resolved(t, &r))
+                return false;
+            continue;
+        }
+        if (++settings_n >= CONFIG_NAMES_MAX)
             return false;
         if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_CUT)
             continue; /* release 0.2.0 exports it as a setting */

@@ -43,7 +43,8 @@ static bool changes_copied_state(struct plan *p)
     while (facts_next(&reader, &f) == 1)
         if (changes_copied_row(p, &f))
             return true;
-    return p->waits.n > 0 || r->consent.change != 0 || r->kind == REQUEST_REDRIVE;
+    return p->waits.n > 0 || r->consent.change != 0 || r->kind == REQUEST_REDRIVE ||
+           r->kind == REQUEST_REDRIVE_EDIT;
 }
 
 /* Rejects the plan if it changes what a standby copies, at a site that accepts no writes. */

@@ -32,6 +32,16 @@ struct append_link {
     struct slice arrivals; /* also for APPEND_RESTORE; borrowed from the request */
 };
 
+/* For a redrive, as in the request Append (redrive/conditions.h). */
+struct append_redrive {
+    int64_t serial; /* of the source's state with the sender's claim; 0: it has none */
+    int32_t source_partition;
+    bool is_selection; /* if a record is rejected, none is stored or returned to the source */
+    bool corrects;
+    bool is_compared; /* the sender has compared the keys with the records below: */
+    int64_t compared_end;
+};
+
 /* Client libraries that need a rejection in a form of their own (rejected.h). */
 enum append_library {
     APPEND_LIBRARY_OTHER,
@@ -61,6 +71,7 @@ struct append {
     bool can_split; /* the library halves a batch that gets MESSAGE_TOO_LARGE, and loses nothing */
     struct append_source source;
     struct append_link link;
+    struct append_redrive redrive;
     void (*done)(struct broker *b, struct append *a);
 
     struct produce_part *part; /* with the results (produce.h) */

@@ -3,6 +3,7 @@
 
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/redrive/resolved.h"
 
 enum { BATCH_COST_BYTES = 512 };  /* in addition to its size, so that small ones are limited too */
 enum { SAMPLE_BYTES = 64 << 10 }; /* that are read if every offset seems to be a letter */
@@ -16,15 +17,28 @@ struct letter_scan {
     bool is_stopped;
 };
 
-/* The log can start within a batch. */
-static int64_t count_letters_from(struct slice bytes, int64_t from)
+static int64_t resolved_letters(const struct partition *p, int64_t from, int64_t end)
 {
+    return view_resolved_count(p->topic->view, p->index, from, end);
+}
+
+/* The log can start within a batch. */
+static int64_t count_letters_from(const struct partition *p, const struct wire_batch *batch,
+                                  struct slice bytes, int64_t from)
+{
+    int64_t end = wire_batch_last_offset(batch) + 1, resolved = resolved_letters(p, from, end);
+    if (batch->records_count == wire_batch_offsets(batch))
+        return end - from - resolved;
+    if (from == batch->base_offset && resolved == 0)
+        return batch->records_count;
     struct admit_scratch *scratch = admit_scratch_new();
     struct admit_cursor c;
     int64_t n = 0;
     if (admit_cursor_open(&c, scratch, 0, bytes))
-        while (wire_record_next(&c.it, &c.record, NULL) == 1)
-            n += wire_record_offset(&c.batch, &c.record) >= from;
+        while (wire_record_next(&c.it, &c.record, NULL) == 1) {
+            int64_t offset = wire_record_offset(batch, &c.record);
+            n += offset >= from && resolved_letters(p, offset, offset + 1) == 0;
+        }
     admit_scratch_free(scratch);
     return n;
 }
@@ -39,10 +53,11 @@ static bool count_letter_batch(void *arg, int64_t base_offset, struct slice byte
                     wire_batch_parse(bytes, &batch, NULL);
     if (s->is_stopped)
         return false;
+    batch.base_offset = base_offset;
     bool is_aborted = batch.attributes & WIRE_BATCH_TRANSACTIONAL &&
                       partition_is_aborted(s->p, batch.producer_id, base_offset);
     if (!is_aborted && !(batch.attributes & WIRE_BATCH_CONTROL))
-        s->records += base_offset < s->at ? count_letters_from(bytes, s->at) : batch.records_count;
+        s->records += count_letters_from(s->p, &batch, bytes, max_i64(s->at, base_offset));
     s->at = max_i64(s->at, base_offset + wire_batch_offsets(&batch));
     s->has_other_offsets |= batch.records_count < wire_batch_offsets(&batch);
     s->budget_bytes -= (int64_t)bytes.n + BATCH_COST_BYTES;
@@ -59,14 +74,14 @@ static void count_partition_letters(const struct broker *b, struct partition *p,
                             .budget_bytes = *budget_bytes,
                             .sample_bytes = SAMPLE_BYTES};
     sum->partitions++;
-    sum->bounds += s.at + s.end;
+    sum->bounds += s.at + s.end + resolved_letters(p, s.at, s.end);
     if (s.at >= s.end)
         return;
     s.has_other_offsets =
         p->outcomes || erasures_count(view_erased(p->topic->view, p->index), s.at, s.end) > 0;
     if (s.budget_bytes <= 0 || plog_scan(b->store, p->log, s.at, count_letter_batch, &s, NULL) ||
         s.is_stopped) {
-        s.records += max_i64(s.end - s.at, 0);
+        s.records += max_i64(s.end - s.at, 0) - resolved_letters(p, s.at, s.end);
         sum->is_upper_bound |= s.has_other_offsets && s.at < s.end;
     }
     sum->records += s.records;

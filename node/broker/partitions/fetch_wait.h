@@ -84,7 +84,8 @@ struct fetch_work {
     bool hides_gaps; /* for Kafka clients; replicas and Writ's commands get the stored log */
     bool marks_gaps; /* the filler is a transaction marker (fetch_gaps.c) */
     bool reports_withheld;
-    uint32_t pieces, searches;     /* since all parts were last checked */
+    bool copies_log;           /* for a backup or a standby, which also get the resolved records */
+    uint32_t pieces, searches; /* since all parts were last checked */
     uint32_t tiered_n, tier_waits; /* likewise: parts that the tier serves, and those that wait */
     bool committed;                /* a consumer with isolation.level=read_committed */
     bool has_rack;                 /* a consumer with a rack, which may read from followers */

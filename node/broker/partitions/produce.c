@@ -20,6 +20,7 @@
 #include "broker/partitions/produce_room.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/rebuild.h"
+#include "broker/partitions/redrive/conditions.h"
 #include "broker/partitions/rejected.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
@@ -339,6 +340,10 @@ static bool part_store(struct broker *b, struct produce_part *part)
 static bool part_forward_and_store(struct broker *b, struct produce_part *part)
 {
     const char *why = NULL;
+    enum redrive_decision conditions =
+        part_is_redrive(part) ? redrive_check_conditions(b, part) : REDRIVE_PROCEED;
+    if (conditions != REDRIVE_PROCEED)
+        return conditions == REDRIVE_REFUSED;
     switch (forward_letters(b, part, &why)) {
     case FORWARD_WAIT:
         return false;
@@ -365,8 +370,10 @@ static struct sequence_result part_sequence(struct broker *b, struct produce_par
             return (struct sequence_result){.is_duplicate = true, .stored = r.stored};
         return r;
     }
-    if (!part->job->error)
+    if (!part->job->error) {
         produce_tell_returned(part);
+        redrive_list_rejected(part);
+    }
     return sequence_returned(b, part);
 }
 

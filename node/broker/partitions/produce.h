@@ -60,7 +60,9 @@ struct produce_part {
     const char *error_message;         /* in the append's arena, or NULL */
     struct record_error *record_error; /* in the append's arena */
     int32_t record_errors_n;
-    int32_t repeats;                      /* in a redrive: records left out by `once` */
+    int32_t repeats;   /* in a redrive: records left out by `once` */
+    int32_t *rejected; /* in a selection: indexes, in the append's arena */
+    int32_t rejected_n;
     struct wire_produce_outcome *outcome; /* outcomes.h; in the append's arena */
     int32_t outcomes_n;
 };

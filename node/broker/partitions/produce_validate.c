@@ -57,6 +57,8 @@ void produce_judge(struct broker *b, struct produce_part *part)
         part->job->partition = p->index;
         part->job->redrives = part_is_redrive(part);
         part->job->moves = part->append->moves;
+        part->job->corrects = part->append->redrive.corrects;
+        part->job->lists_spared = part->append->redrive.is_selection;
         part->job->lists_violations = outcomes_are_wanted(part) || part->span;
         part->job->away_max_bytes = quarantine_max_bytes(b);
         part->job->drops_invalid = part->acks == 0; /* no response can tell what to send again */

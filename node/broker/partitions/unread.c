@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/redrive/resolved.h"
 #include "log/tail.h"
 
 enum {
@@ -65,11 +66,13 @@ static bool search_batch(void *arg, int64_t base_offset, struct slice bytes)
     struct search *s = arg;
     struct wire_batch batch = {0};
     s->at = base_offset > s->at ? base_offset : s->at;
+    s->at = min_i64(view_resolved_skip(s->p->topic->view, s->p->index, s->at), s->end);
     if (s->at >= s->end)
         return false;
-    enum holds holds = wire_batch_parse(bytes, &batch, NULL)
-                           ? HOLDS_RECORD
-                           : header_holds(s->p, &batch, base_offset, s->at);
+    bool is_parsed = wire_batch_parse(bytes, &batch, NULL) == 0;
+    if (is_parsed && s->at >= base_offset + wire_batch_offsets(&batch))
+        return ++s->passed < BATCHES_MAX;
+    enum holds holds = is_parsed ? header_holds(s->p, &batch, base_offset, s->at) : HOLDS_RECORD;
     if (holds != HOLDS_NONE && batch.attributes & WIRE_BATCH_TRANSACTIONAL &&
         tier_aborted_has(s->aborted, batch.producer_id, base_offset))
         holds = HOLDS_NONE;
@@ -91,6 +94,7 @@ bool unread_is_known_empty(const struct partition *p, int64_t from, int64_t end)
 
 struct unread unread_first(const struct broker *b, struct partition *p, int64_t from, int64_t end)
 {
+    from = view_resolved_skip(p->topic->view, p->index, from);
     bool resumes = is_in_gap(p, from);
     struct search s = {.p = p, .at = resumes ? p->gap.to : from, .end = end};
     if (s.at >= end)
@@ -104,9 +108,23 @@ struct unread unread_first(const struct broker *b, struct partition *p, int64_t 
     return (struct unread){s.at, s.at == end};
 }
 
+/* Resolved records count as erased ones. */
 static int64_t erased_offsets(const struct partition *p, int64_t from, int64_t end)
 {
-    return erasures_count(view_erased(p->topic->view, p->index), from, end);
+    const struct view_topic *t = p->topic->view;
+    const struct partition_erasures *e = view_erased(t, p->index);
+    int64_t n = view_resolved_count(t, p->index, from, end);
+    if (n == 0)
+        return erasures_count(e, from, end);
+
+    /* An erased record may be resolved too. */
+    int64_t counted_end = from;
+    for (size_t i = e ? erasures_find(e, from) : 0; e && i < e->range_n; i++) {
+        int64_t first = max_i64(e->range[i].first, counted_end);
+        counted_end = max_i64(first, min_i64(e->range[i].last + 1, end));
+        n += counted_end - first - view_resolved_count(t, p->index, first, counted_end);
+    }
+    return n;
 }
 
 static bool is_near_end(const struct partition *p, int64_t from, int64_t end)

@@ -15,6 +15,7 @@ enum { AT_LEADER_EPOCH = 12 }; /* in a batch's header */
 struct queue_copy {
     int64_t batch_offset; /* in the retry topic */
     struct buf *batch;    /* owned; NULL: it was not in the last response */
+    bool is_corrected;    /* so it takes the place of a record that the log still has */
 };
 
 struct queue_copies {
@@ -49,6 +50,12 @@ bool queue_letter_origin(const struct wire_record *letter, int64_t *offset)
         return false;
     *offset = slice_to_int(text, INT64_MAX);
     return *offset >= 0;
+}
+
+bool queue_letter_is_corrected(const struct wire_record *letter)
+{
+    struct slice by;
+    return wire_record_header_find(letter, REDRIVE_CORRECTED_BY_HEADER, &by);
 }
 
 bool queue_letter_next_header(struct wire_header_iter *it, struct wire_record_header *h)
@@ -184,12 +191,15 @@ static void copies_load(struct queue_copies *c, const struct view_topic *t, stru
             continue;
         uint64_t id = (uint64_t)it.origin + 1;
         struct queue_copy *copy = idmap_get(&c->by_origin, id);
+        if (copy && copy->batch_offset > it.batch.base_offset) /* it was corrected again */
+            continue;
         if (!copy) {
             copy = MEM_NEW(struct queue_copy);
             idmap_put(&c->by_origin, id, copy);
         }
         buf_unref(copy->batch);
-        *copy = (struct queue_copy){it.batch.base_offset, batch_of_copy(q, &it)};
+        *copy = (struct queue_copy){it.batch.base_offset, batch_of_copy(q, &it),
+                                    queue_letter_is_corrected(&it.record)};
         MEM_ROOM(c->loaded, c->loaded_n, c->loaded_cap, 16);
         c->loaded[c->loaded_n++] = id;
         c->last_origin = max_i64(c->last_origin, it.origin);
@@ -332,7 +342,7 @@ bool queue_copies_fill_gaps(const struct partition *p)
 
 void queue_copies_opened(struct broker *b, struct led_queue *q)
 {
-    if (queue_copies_fill_gaps(q->partition) && queue_stats(q->core).unfinished > 0)
+    if (queue_stats(q->core).unfinished > 0)
         (void)copies_open(b, q);
 }
 
@@ -340,13 +350,16 @@ int64_t queue_copies_next(const struct led_queue *q, int64_t first, int64_t last
 {
     const struct queue_copies *c = q->copies;
     struct queue_record r;
-    if (!c || !queue_copies_fill_gaps(q->partition))
+    if (!c)
         return last + 1;
+    bool fills_gaps = queue_copies_fill_gaps(q->partition);
 
     /* Until the scan has ended, any unfinished record may have a copy. */
-    for (; queue_record_from(q->core, first, &r) && r.offset <= last; first = r.offset + 1)
-        if (!c->is_scanned || idmap_get(&c->by_origin, (uint64_t)r.offset + 1))
+    for (; queue_record_from(q->core, first, &r) && r.offset <= last; first = r.offset + 1) {
+        const struct queue_copy *copy = idmap_get(&c->by_origin, (uint64_t)r.offset + 1);
+        if (!c->is_scanned || (copy && (fills_gaps || copy->is_corrected)))
             return r.offset;
+    }
     return last + 1;
 }
 
@@ -379,7 +392,7 @@ struct buf *queue_copies_read(struct broker *b, struct led_queue *q, int64_t off
 {
     struct queue_copies *c = copies_open(b, q);
     const struct queue_copy *copy = c ? idmap_get(&c->by_origin, (uint64_t)offset + 1) : NULL;
-    if (copy && copy->batch)
+    if (copy && copy->batch && c->is_scanned) /* or a later copy may follow */
         return copy->batch;
     if (copy) {
         c->wanted = offset + 1;

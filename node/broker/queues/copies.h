@@ -1,7 +1,8 @@
 /* A dead letter outlasts its record. To return such a letter to its queue, a redrive stores a
  * *copy* in the group's first retry topic, and makes the record's offset unfinished again, although
  * it is below the log start or compaction has removed it. The queue delivers the copy at that
- * offset, so its workers notice nothing.
+ * offset, so its workers notice nothing. A corrected letter always returns as a copy, and the last
+ * copy of an offset applies.
  *
  * Nothing else is stored. A queue that may have such unfinished offsets scans the retry
  * topic, and forgets those that have no copy. When the others are finished, it deletes the copies.
@@ -40,6 +41,7 @@ bool queue_copy_next(struct queue_copy_iter *it); /* passes over erased copies *
 /* ---- letters and their copies ---- */
 
 bool queue_letter_origin(const struct wire_record *letter, int64_t *offset);
+bool queue_letter_is_corrected(const struct wire_record *letter);
 /* Passes over the headers that describe a failure. */
 bool queue_letter_next_header(struct wire_header_iter *it, struct wire_record_header *h);
 

@@ -1,5 +1,6 @@
 #include "broker/queues/redrive.h"
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/redrive/conditions.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
@@ -9,6 +10,7 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/groups/view_groups.h"
+#include "catalogue/redrive/resolved.h"
 #include "policy/delivery/dead_letter_reasons.h"
 #include "policy/webhooks/webhook_group.h"
 
@@ -109,7 +111,7 @@ static enum fate fate_of(const struct search *s, const struct wire_record *recor
     const struct wire_record *letter = &s->next->letter;
     if (is_copy(letter, record))
         return FATE_RETURNS;
-    if (s->next->offset >= s->reused_from)
+    if (s->next->offset >= s->reused_from || queue_letter_is_corrected(letter))
         return FATE_MISSING;
     /* The letter of a batch that could not be decoded only says where the record is. */
     return letter->key.p || letter->value.p ? FATE_ALTERED : FATE_RETURNS;
@@ -171,8 +173,9 @@ static bool has_expired(const struct returning *one, const struct partition *p)
     if (one->offset < partition_start(p))
         return true;
 
-    /* Compaction has removed it, unless its offset has been lost or assigned again. */
-    return queue_copies_fill_gaps(p) && one->offset < plog_end_offset(p->log) &&
+    /* It has been corrected or compacted, unless its offset has been lost or assigned again. */
+    return (queue_letter_is_corrected(&one->letter) || queue_copies_fill_gaps(p)) &&
+           one->offset < plog_end_offset(p->log) &&
            one->offset < history_reused_from(view_history(p->topic->view, p->index));
 }
 
@@ -301,7 +304,7 @@ static void revived(struct broker *b, struct queue_ack *ack)
 {
     struct queue_redrive *r = ack->owner;
     struct bytes batch = {0};
-    if (r->item.error || r->response.missing == 0) {
+    if (r->item.error || r->response.missing == 0 || r->request->is_selection) {
         finish(b, r, r->item.error, NULL);
         return;
     }
@@ -318,19 +321,41 @@ static void revived(struct broker *b, struct queue_ack *ack)
     bytes_free(&batch);
 }
 
+/* Identifies the batch. Only a selection has an epoch above 0. */
+static uint64_t batch_id(const struct wire_batch *header)
+{
+    uint64_t position =
+        (uint64_t)(uint16_t)header->producer_epoch << 32 | (uint32_t)header->base_sequence;
+    return random_mix((uint64_t)header->producer_id + position);
+}
+
+/* A record that is not stable yet has not been delivered, and will follow the letters. */
+static bool letters_are_overtaken(const struct broker *b, const struct queue_redrive *r,
+                                  struct partition *p)
+{
+    const struct wire_queue_redrive_request *req = r->request;
+    return req->compared_end >= 0 && req->compared_end < plog_stable_offset(p->log) &&
+           redrive_is_overtaken(b, p, req->compared_end, req->records, req->superseded,
+                                req->superseded_n);
+}
+
 /* Returns Kafka's error. */
 static int16_t revive(struct broker *b, struct queue_redrive *r, struct led_queue *q)
 {
     const struct returning *end = r->record + r->header.records_count;
-    uint64_t id = random_mix((uint64_t)r->header.producer_id + (uint32_t)r->header.base_sequence);
+    uint64_t id = batch_id(&r->header);
     uint64_t last = queue_last_redrive(q->core);
     r->response.last_batch = (int64_t)last;
     r->response.is_repeat = last == id;
     /* Only the last batch is remembered, so this one may have come back before it. */
     r->response.is_overtaken =
         last != id && r->request->is_conditional && r->request->last_batch != (int64_t)last;
-    if (r->response.is_repeat || r->response.is_overtaken)
+    if (r->response.is_repeat)
+        r->response.rejected_n = 0;
+    if (r->response.is_repeat || r->response.is_overtaken || r->response.rejected_n > 0)
         return 0;
+    if (letters_are_overtaken(b, r, q->partition))
+        return WIRE_E_INVALID_UPDATE_VERSION;
     /* If the queue has not yet learned that a letter is stored, it would finish the record later.
      */
     for (const struct returning *one = r->record; one < end; one++)
@@ -377,6 +402,32 @@ static const char *why_nobody_delivers(const struct broker *b, const struct queu
            "or start a worker of its group, and repeat the command";
 }
 
+/* Returns Kafka's error. With `finds_only`, it reads the claimed batch's producer into the header.
+ */
+static int16_t check_claim(const struct broker *b, struct queue_redrive *r)
+{
+    const struct wire_queue_redrive_request *req = r->request;
+    const struct view_topic *dead = view_dead_letters(b->view, req->topic, req->group_id);
+    int16_t error = redrive_check_claim(dead, req->partition, req->claim_serial);
+    if (error || !req->finds_only)
+        return error;
+    if (req->claim_serial <= 0)
+        return WIRE_E_INVALID_REQUEST;
+    r->header.producer_id = dead->resolved[req->partition].claim.producer_id;
+    r->header.producer_epoch = dead->resolved[req->partition].claim.epoch;
+    return 0;
+}
+
+static const char *explain_error(int16_t error)
+{
+    if (error == WIRE_E_POLICY_VIOLATION)
+        return "the group has too many unfinished records: run the command again when it has "
+               "processed some";
+    if (error == WIRE_E_INVALID_UPDATE_VERSION)
+        return "the keys of the records keep being written: run the command again";
+    return error == WIRE_E_PRODUCER_FENCED ? "another redrive is running" : NULL;
+}
+
 static void queue_is_open(struct broker *b, struct queue_take *take)
 {
     struct queue_redrive *r = take->owner;
@@ -385,7 +436,7 @@ static void queue_is_open(struct broker *b, struct queue_take *take)
         error ? NULL : led_queue_partition(b, &r->topic, r->request->partition, &error);
     struct led_queue *q = p ? led_queue_find(p, r->request->group_id) : NULL;
     const char *why = p || error == QUEUE_E_NO_STATE ? why_nobody_delivers(b, r, q) : NULL;
-    if (why) {
+    if (why && !r->request->finds_only) {
         finish(b, r, WIRE_E_POLICY_VIOLATION, why);
         return;
     }
@@ -400,13 +451,16 @@ static void queue_is_open(struct broker *b, struct queue_take *take)
                 : NULL);
         return;
     }
-    if (!r->request->dry_run)
+    error = check_claim(b, r);
+    if (!error && r->request->finds_only)
+        r->response.is_repeat = queue_last_redrive(q->core) == batch_id(&r->header);
+    else if (!error && !r->request->dry_run)
         error = revive(b, r, q);
-    if (error || r->request->dry_run || r->response.is_overtaken) {
-        finish(b, r, error,
-               error == WIRE_E_POLICY_VIOLATION ? "the group has too many unfinished records: run "
-                                                  "the command again when it has processed some"
-                                                : NULL);
+    /* The response that a batch has come back waits until that is stored. */
+    bool is_unchanged =
+        r->request->dry_run || r->response.is_overtaken || r->response.rejected_n > 0;
+    if (error || (is_unchanged && !r->response.is_repeat)) {
+        finish(b, r, error, explain_error(error));
         return;
     }
     r->ack = (struct queue_ack){.item = &r->item, .items_n = 1, .done = revived, .owner = r};
@@ -416,8 +470,23 @@ static void queue_is_open(struct broker *b, struct queue_take *take)
     led_queue_notify(b, q);
 }
 
+/* A selection returns as a whole or not at all. Returns whether any letter cannot. */
+static bool list_rejected(struct queue_redrive *r)
+{
+    if (!r->request->is_selection)
+        return false;
+    r->response.rejected =
+        arena_zalloc(r->arena, (size_t)r->header.records_count + 1, sizeof(int32_t));
+    r->response.rejected_n = 0;
+    for (int32_t i = 0; i < r->header.records_count; i++)
+        if (r->record[i].fate != FATE_RETURNS && r->record[i].fate != FATE_EXPIRED)
+            r->response.rejected[r->response.rejected_n++] = i;
+    return r->response.rejected_n > 0;
+}
+
 static void fates_known(struct broker *b, struct queue_redrive *r)
 {
+    (void)list_rejected(r);
     for (const struct returning *one = r->record; one < r->record + r->header.records_count;
          one++) {
         ASSERT(one->fate != FATE_EXPIRED);
@@ -459,7 +528,7 @@ static void records_found(struct broker *b, struct queue_redrive *r, const struc
     char room[LADDER_NAME_SIZE];
     struct slice name = copies_name(b, r, room);
     bool may_copy = req->can_copy && name.p && view_allows(b->view, FEATURE_QUEUE_COPIES);
-    if (!may_copy || !expired_find(b, r, p) || req->dry_run) {
+    if (!may_copy || !expired_find(b, r, p) || req->dry_run || list_rejected(r)) {
         expired_settle(r, FATE_RETURNS);
         fates_known(b, r);
         return;
@@ -499,6 +568,8 @@ void queue_redrive(struct broker *b, struct queue_redrive *r)
     r->timer.fire = search_step;
     if (!led_queue_partition(b, &r->topic, r->request->partition, &error))
         finish(b, r, error, NULL);
+    else if (r->request->finds_only)
+        fates_known(b, r); /* of no letters */
     else if (!letters_read(r))
         finish(b, r, WIRE_E_INVALID_RECORD, "the batch of dead letters is malformed");
     else

@@ -136,6 +136,15 @@ static bool is_redrive(const struct request_row *row)
            (req->purpose == WIRE_PURPOSE_REDRIVE || req->purpose == WIRE_PURPOSE_REDRIVE_DRY_RUN);
 }
 
+/* The retry topic to which the request sends dead letters. A dry run may name the dead-letter topic
+ * instead, because a queue has no retry topic before it needs one. */
+static int rung_of_destination(const struct request_row *row, int rung)
+{
+    const struct wire_append_request *req = row->request;
+    bool is_dry_run = is_redrive(row) && req->purpose == WIRE_PURPOSE_REDRIVE_DRY_RUN;
+    return is_dry_run && rung == LADDER_DEAD ? 1 : rung;
+}
+
 /* Also checks the request type: the same operations could delete a topic or create retry topics. */
 static bool is_step_of_redrive(int16_t api_key, enum access_operation operation, int rung)
 {
@@ -178,7 +187,7 @@ static bool redrives_to_own_group(const struct asker *a, struct access_need need
                                   const struct view_resolved *to)
 {
     char room[LADDER_NAME_SIZE];
-    if (!to->hands_back || to->parent.rung != 1 || !is_redrive(a->row))
+    if (!to->hands_back || !is_redrive(a->row) || rung_of_destination(a->row, to->parent.rung) != 1)
         return false;
     if (need.operation != ACCESS_ALTER &&
         !(need.operation == ACCESS_WRITE &&
@@ -197,7 +206,8 @@ static bool redrives_ladder(struct asker *a, struct access_need need, struct sli
     if (redrives_to_own_group(a, need, &r))
         return true;
     const struct permit_rules rules = rules_of(a);
-    return is_step_of_redrive(a->row->header.api_key, need.operation, r.parent.rung) &&
+    return is_step_of_redrive(a->row->header.api_key, need.operation,
+                              rung_of_destination(a->row, r.parent.rung)) &&
            view_permits_redrive_of_all(&rules, &r, need, name);
 }
 
@@ -224,6 +234,8 @@ static struct slice redriven_topic(const struct broker *b, const struct request_
                                    struct slice name)
 {
     const struct view_topic *t = view_topic_by_name(b->view, name);
+    if (is_redrive(row) && ((const struct wire_append_request *)row->request)->corrects)
+        return SLICE_NULL; /* it writes new values, like any producer */
     if (is_redrive(row))
         return t && view_is_ladder(t) ? t->parent.topic : name;
     bool is_source = t && (t->kind == TOPIC_DEAD_LETTERS || t->kind == TOPIC_QUARANTINE);

@@ -46,11 +46,28 @@ static bool has_erased(const struct partition *p, const struct queue_take_part *
     return false;
 }
 
+/* A share group may read a quarantine or dead letters. */
+static bool has_resolved(const struct partition *p, const struct queue_take_part *taken)
+{
+    struct wire_batch batch;
+    for (uint32_t i = 0; p->topic->view->resolved && i < taken->pieces_n; i++) {
+        const struct send_part *s = &taken->piece[i];
+        if (!s->buf && redact_has_resolved(p, s->range.first_offset, s->range.next_offset))
+            return true;
+        for (struct slice rest = s->buf ? s->bytes : SLICE_NULL;
+             !wire_batch_parse(rest, &batch, NULL); rest = slice_from(rest, batch.bytes.n))
+            if (redact_has_resolved(p, batch.base_offset, wire_batch_last_offset(&batch) + 1))
+                return true;
+    }
+    return false;
+}
+
 static bool needs_redaction(const struct broker *b, const struct share_work *work,
                             const struct share_part *part)
 {
     const struct partition *p = share_has_records(part) ? partition_of(b, part) : NULL;
-    return p && (share_is_masked(b, work, p->topic) || has_erased(p, part->taken));
+    return p && (share_is_masked(b, work, p->topic) || has_erased(p, part->taken) ||
+                 has_resolved(p, part->taken));
 }
 
 /* Do the file ranges still hold what the take has found in an earlier step? */

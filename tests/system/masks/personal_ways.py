@@ -79,7 +79,8 @@ OTHER_ROUTES = names("""
     listIdsByGuid getLatestWithMetadata getSubjectConfig getSubjectMode listAssociations listSubjectAssociations
     acceptFinding revokeFinding dismissOverdue requestAccess changeOwnPassword
     beginSession endSession createSignInLink beginIssuerSignIn startRedrive startSample startReset cancelOperation putTopic deleteTopic
-    electLeader explainRecord beginRedrive compactTopic cutTopic planCut planDeletion undeleteTopic deleteGroup putTeam deleteTeam
+    electLeader explainRecord beginRedrive getRedriveState takeRedriveStep discardRecords
+    compactTopic cutTopic planCut planDeletion undeleteTopic deleteGroup putTeam deleteTeam
     putProducer deleteProducer addKey revokeKey putPolicy deletePolicy putGrant deleteGrant putQuota deleteQuota putWebhook
     deleteWebhook rotateWebhookSecret testWebhook putWebhookHeaders pauseWebhook resumeWebhook putAccess putUser deleteUser planChange
     applyChange validatePayload acceptProposal refuseProposal acceptChange refuseChange drainNode undrainNode promoteNode demoteNode

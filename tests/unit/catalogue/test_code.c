@@ -123,6 +123,7 @@ static void fill_topic(struct request *r)
         break;
     case REQUEST_GROUPS_DELETED:
     case REQUEST_GROUP_RESET:
+    case REQUEST_REDRIVE_EDIT:
     case REQUEST_GROUP_RENAMED:
     case REQUEST_PERSONAL_READ:
     case REQUEST_TRANSACTION_ABORTED:
@@ -359,7 +360,9 @@ static void test_damaged_requests(void **state)
 /* Their payloads are not encoded, so the controller must not decide them. */
 static void test_local_kinds_are_not_decoded(void **state)
 {
-    static const enum request_kind kinds[] = {REQUEST_SUBJECT, REQUEST_RECOVER, REQUEST_CUT};
+    static const enum request_kind kinds[] = {REQUEST_SUBJECT,     REQUEST_RECOVER,
+                                              REQUEST_CUT,         REQUEST_REDRIVE_STEP,
+                                              REQUEST_REDRIVE_END, REQUEST_DISCARD};
     struct request *r = example(REQUEST_LEVEL), *back;
     struct bytes b = {0};
     (void)state;

@@ -9,10 +9,17 @@ static bool has_range(const struct fetch_part *part)
     return part->partition && !part->error && part->range.size_bytes > 0;
 }
 
+static bool has_resolved(const struct fetch_part *part)
+{
+    return part->partition->topic->view->resolved && part->work->follower < 0 &&
+           !part->work->copies_log &&
+           redact_has_resolved(part->partition, part->range.first_offset, part->range.next_offset);
+}
+
 static bool needs_redaction(const struct fetch_part *part)
 {
     return has_range(part) &&
-           (part->is_masked ||
+           (part->is_masked || has_resolved(part) ||
             (part->partition->topic->view->erasures && part->work->follower < 0 &&
              redact_has_erased(part->partition, part->range.first_offset, part->range.next_offset,
                                part->tiered != NULL)));
@@ -44,6 +51,7 @@ static void add_part(struct broker *b, struct redact_job *job, struct fetch_part
         return;
     }
     item->part = (uint32_t)(part - part->work->part);
+    item->keeps_resolved = part->work->copies_log;
     item->from = part->is_masked ? part->from : 0;
     item->room = part->max_bytes > 0 ? (uint64_t)part->max_bytes : 0;
     if (part->tiered)

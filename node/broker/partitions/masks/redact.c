@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "broker/partitions/erasure/erasure.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/redrive/resolved.h"
 #include "log/tail.h"
 
 enum { LOG_EVERY_MS = 60000 };
@@ -42,6 +43,11 @@ bool redact_has_erased(const struct partition *p, int64_t first, int64_t next, b
         if (e->range[i].last >= first)
             return true;
     return false;
+}
+
+bool redact_has_resolved(const struct partition *p, int64_t first, int64_t next)
+{
+    return view_resolved_count(p->topic->view, p->index, first, next) > 0;
 }
 
 /* ---- withheld records ---- */

@@ -26,8 +26,9 @@ struct redact_omission {
 struct redact_item {
     uint32_t part; /* the owner's index */
     bool masks;
-    int64_t from;  /* records below it are left out without being counted */
-    uint64_t room; /* no further batch is taken once the result has this size */
+    bool keeps_resolved; /* catalogue/redrive/resolved.h */
+    int64_t from;        /* records below it are left out without being counted */
+    uint64_t room;       /* no further batch is taken once the result has this size */
     /* For a queue: only these records are kept, and empty batches are left out. Owned. */
     struct queue_acquired *only;
     size_t only_n;
@@ -67,6 +68,8 @@ struct redaction {
 
 /* May these offsets have erased records that the local log, or else the tier, still holds? */
 bool redact_has_erased(const struct partition *p, int64_t first, int64_t next, bool is_tiered);
+
+bool redact_has_resolved(const struct partition *p, int64_t first, int64_t next);
 
 /* Returns NULL if the owner must wait for its turn. All items together stop at `room` bytes. */
 struct redact_job *redaction_begin(struct broker *b, struct redaction *r, uint64_t room);

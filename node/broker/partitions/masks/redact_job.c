@@ -2,6 +2,7 @@
 
 #include "admit/mask.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/redrive/resolved.h"
 #include "wire/batch_filter.h"
 
 /* The first acquired range that ends at or after the offset; NULL if there is none. */
@@ -41,6 +42,12 @@ static void note_withheld(struct redact_item *item, int64_t offset, uint64_t rec
     item->withheld += records;
 }
 
+static bool hides_resolved(const struct redact_item *item, int64_t first, int64_t last)
+{
+    return !item->keeps_resolved &&
+           view_resolved_count(item->topic, item->partition, first, last + 1) > 0;
+}
+
 static bool is_left_out(void *arg, const struct record_identity *record)
 {
     struct redact_item *item = arg;
@@ -48,7 +55,8 @@ static bool is_left_out(void *arg, const struct record_identity *record)
     const struct queue_acquired *range = acquired_from(item, offset);
     if (offset < item->from || (item->only && (!range || offset < range->first)))
         return true;
-    if (!erasures_contain(view_erased(item->topic, item->partition), record))
+    if (!hides_resolved(item, offset, offset) &&
+        !erasures_contain(view_erased(item->topic, item->partition), record))
         return false;
     note_omitted(item, (struct redact_omission){offset, offset, false});
     return true;
@@ -83,6 +91,7 @@ static bool redact_batch(struct redact_job *job, struct admit_masking *m,
     struct err err;
     size_t before = out->n;
     if (!item->masks && !item->only &&
+        !hides_resolved(item, batch->base_offset, wire_batch_last_offset(batch)) &&
         !erasures_overlap(view_erased(item->topic, item->partition), batch->base_offset,
                           wire_batch_last_offset(batch), batch->partition_leader_epoch)) {
         bytes_add_slice(out, batch->bytes);

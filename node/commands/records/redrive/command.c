@@ -1,17 +1,15 @@
-/* writ redrive: its options, its source and destination, and the order of its steps. */
+/* writ redrive: its options, and the order of its steps. */
 #include "commands/records/read.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "commands/records/redrive/edit.h"
 #include "commands/records/redrive/parts.h"
 #include "commands/records/redrive/state.h"
-#include "policy/delivery/dead_letters.h"
-#include "policy/delivery/quarantine.h"
 
 #include <inttypes.h>
 #include <signal.h>
 
-#define DELETED_KEYS_GUARD "restores-deleted-keys"
 #define STILL_REFUSED_ADVICE                                                                       \
     "These stay in %s. To handle them as they are, let the group consume that topic.\n"
 
@@ -22,11 +20,100 @@ static void on_signal(int number)
     stopped = number;
 }
 
+/* ---- options ---- */
+
+static bool has_selection(const struct redrive *r)
+{
+    return cli_value(r->c, "where") != NULL || r->corrects || r->discards;
+}
+
+static int check_options(const struct redrive *r)
+{
+    const char *guard;
+    for (size_t i = 0; (guard = cli_value_at(r->c, "accept", i)) != NULL; i++)
+        if (strcmp(guard, DELETED_KEYS_GUARD) != 0 && strcmp(guard, "loses-records") != 0 &&
+            strcmp(guard, "reveals-data") != 0)
+            return cli_usage(r->c, "the guards of a redrive are " DELETED_KEYS_GUARD
+                                   ", loses-records and reveals-data");
+    if (r->discards && (r->corrects || r->overwrites))
+        return cli_usage(r->c, "--discard cannot be combined with --set or --overwrite");
+    if (has_selection(r) && cli_value(r->c, "overdue") != NULL)
+        return cli_usage(r->c, "--overdue cannot be combined with --where, --set or --discard");
+    return 0;
+}
+
+/* ---- preparation. These functions return an exit code. ---- */
+
+static int fail(const struct redrive *r, int rc, const struct err *err)
+{
+    if (r->exit_code != 0)
+        return r->exit_code;
+    return cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err->msg);
+}
+
+static int open_edit(struct redrive *r)
+{
+    struct err err = {0};
+    redrive_enter_partition(r, 0);
+    int rc = redrive_load_state(r, &err); /* for the principal */
+    if (rc != 0)
+        return fail(r, rc, &err);
+    if (r->lacks_claims)
+        return cli_fail(CLI_REFUSED, "--where, --set and --discard need every node at release "
+                                     "0.8.0 or a later one");
+    return redrive_edit_open(r->c, slice_str(r->principal), &r->edit);
+}
+
+/* Records the redrive in the audit log before anything is changed. */
+static int record_in_audit_log(const struct redrive *r)
+{
+    struct bytes path = {0}, body = {0};
+    struct answer a;
+    bytes_add_str(&path, "/v1/topics");
+    path_add(&path, r->name);
+    bytes_add_str(&path, "/redrive");
+    query_add(&path, "group", r->group);
+    if (redrive_accepts(r, "reveals-data"))
+        query_add(&path, "accept", "reveals-data");
+    if (r->edit != NULL)
+        redrive_edit_audit(r->edit, &body);
+    int rc = answer_get(r->c, "POST", bytes_cstr(&path), body.n > 0 ? &body : NULL, &a);
+    answer_free(&a);
+    bytes_free(&body);
+    bytes_free(&path);
+    return rc;
+}
+
+/* How the quarantine's records return to their topic. */
+static int read_contract(struct redrive *r)
+{
+    struct superseded *s = &r->superseded;
+    int rc = redrive_read_layout(r->c, r->name, &r->layout);
+    if (rc == 0 && (!r->overwrites || r->edit != NULL))
+        rc = superseded_init(s, r->c, r->name);
+    r->is_keyed = superseded_applies(s);
+    if (r->overwrites)
+        s->compacted = s->of_changes = false;
+    return rc;
+}
+
+static int prepare(struct redrive *r)
+{
+    int rc = has_selection(r) ? open_edit(r) : 0;
+    if (rc == 0 && !r->is_dry_run)
+        rc = record_in_audit_log(r);
+    if (rc == 0 && r->group == NULL)
+        rc = read_contract(r);
+    return rc != 0 ? rc : kafka_open(&r->k, cli_nodes(r->c));
+}
+
+/* ---- the run ---- */
+
 static int find_superseded(struct redrive *r, struct err *err)
 {
     char memory[TIME_TEXT_SIZE];
-    int rc = superseded_scan(&r->superseded, &r->k, r->topic, slice_str(r->source), err);
-    if (rc != 0 || r->superseded.doubtful == 0 || cli_value(r->c, "accept") != NULL)
+    int rc = redrive_scan_keys(r, err);
+    if (rc != 0 || r->superseded.doubtful == 0 || redrive_accepts(r, DELETED_KEYS_GUARD))
         return rc;
     duration_text(r->superseded.memory_ms, memory);
     if (!r->superseded.compacted)
@@ -48,160 +135,92 @@ static int find_superseded(struct redrive *r, struct err *err)
     return r->is_dry_run ? 0 : rc;
 }
 
-/* A queue's dead-letter topic may have the fallback name. */
-static void find_dead_letters(struct redrive *r)
+static int redrive_within(struct redrive *r, const struct redrive_bounds *bounds, int32_t n,
+                          struct err *err)
 {
-    char room[LADDER_NAME_SIZE];
-    struct ladder_name l;
-    if (r->group == NULL || !ladder_name_parse(slice_str(r->source), &l))
-        return;
-    struct slice name = dead_letters_fallback_name(&l, room);
-    if (name.p == NULL || kafka_topic(&r->k, name) == NULL ||
-        kafka_topic(&r->k, slice_str(r->source)) != NULL)
-        return;
-    mem_free(r->source);
-    r->source = mem_strndup(room, name.n);
+    if (r->total == 0 && r->group_is_missing)
+        return err_set(err, ERR_CONFLICT, "there is no group %s: it was deleted or renamed",
+                       r->group);
+    int rc = 0;
+    if (r->edit == NULL && r->total > 0 && superseded_applies(&r->superseded))
+        rc = find_superseded(r, err);
+    progress_start(&r->progress, "Judging");
+    if (rc == 0 && r->discards)
+        rc = redrive_discard(r, bounds, n, err);
+    else if (rc == 0 && r->edit != NULL)
+        rc = redrive_selection(r, bounds, n, err);
+    else if (rc == 0)
+        rc = redrive_all_records(r, bounds, n, err);
+    progress_end(&r->progress);
+    return rc;
 }
 
 /* Redrives up to the current end offsets. Records that are rejected again are appended after
  * them. */
-static int redrive_all(struct redrive *r, struct err *err)
+static int redrive_to_ends(struct redrive *r, struct err *err)
 {
-    find_dead_letters(r);
-    const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->source));
-    if (t == NULL && r->group != NULL)
-        return err_set(err, ERR_NOT_FOUND,
-                       "there is no topic %s: the group has no dead letters, or you lack read on "
-                       "the group or on the topic (writ access request %s)",
-                       r->source, r->c->argument[0]);
-    if (t == NULL)
-        return err_set(err, ERR_NOT_FOUND,
-                       "%.*s has no quarantine: no record was ever quarantined. For the dead "
-                       "letters of a group, use --group GROUP",
-                       SLICE_FMT(r->topic));
-    int32_t n = t->partitions_n;
-    int rc = 0;
-    t = kafka_topic(&r->k, r->topic);
-    r->layout.partitions_n = t != NULL ? t->partitions_n : 0;
-    r->superseded.layout = r->layout;
-    r->to_queue = r->group != NULL && kafka_topic(&r->k, r->topic) == NULL;
-    if (r->group != NULL) {
-        int64_t since_ms = 0;
-        do
-            rc = redrive_find_route(r->c, r->group, r->topic, &r->route, err);
-        while (kafka_again(&r->k, rc, &since_ms));
-    }
-    r->to_queue |= r->route == REDRIVE_TO_QUEUE;
-    int64_t *start = mem_zalloc((size_t)n, sizeof *start),
-            *end = mem_zalloc((size_t)n, sizeof *end);
+    int32_t n = 0;
+    int rc = redrive_find_topics(r, &n, err);
+    struct redrive_bounds *bounds = mem_zalloc((size_t)n + 1, sizeof *bounds);
     for (int32_t i = 0; i < n && rc == 0; i++) {
-        int64_t since_ms = 0;
-        do
-            rc = kafka_offsets(&r->k, slice_str(r->source), i, &start[i], &end[i], err);
-        while (kafka_again(&r->k, rc, &since_ms));
-        r->total += (uint64_t)(end[i] - start[i]);
+        rc = redrive_source_offsets(r, i, &bounds[i].start, &bounds[i].end, err);
+        r->total += (uint64_t)(bounds[i].end - bounds[i].start);
     }
-    if (rc == 0 && r->total > 0 && superseded_applies(&r->superseded))
-        rc = find_superseded(r, err);
-    progress_start(&r->progress, "Judging");
-    for (int32_t i = 0; i < n && rc == 0 && stopped == 0; i++)
-        rc = redrive_whole_range(r, i, &start[i], end[i], err);
-    progress_end(&r->progress);
-    mem_free(start);
-    mem_free(end);
+    if (rc == 0)
+        rc = redrive_within(r, bounds, n, err);
+    mem_free(bounds);
     return rc;
 }
 
-/* Records the redrive in the audit log before anything is changed. */
-static int record_in_audit_log(const struct redrive *r)
+/* Returns the exit code. */
+static int redrive_and_report(struct redrive *r, bool fails_if_incomplete)
 {
-    struct bytes path = {0};
-    struct answer a;
-    bytes_add_str(&path, "/v1/topics");
-    path_add(&path, r->c->argument[0]);
-    bytes_add_str(&path, "/redrive");
-    query_add(&path, "group", r->group);
-    int rc = answer_get(r->c, "POST", bytes_cstr(&path), NULL, &a);
-    answer_free(&a);
-    bytes_free(&path);
-    return rc;
-}
-
-/* Determines the source and destination topics. */
-static int find_names(struct redrive *r)
-{
-    char spelled[LADDER_NAME_SIZE], dead[LADDER_NAME_SIZE];
-    struct ladder_name l = {.topic = r->topic};
-    struct bytes name = {0};
-    if (r->group != NULL) {
-        l.group = ladder_group_spell(slice_str(r->group), spelled);
-        r->topic = ladder_name_of(&l, 1, r->rung);
-        if (l.group.n == 0 || r->topic.p == NULL)
-            return cli_usage(r->c, "--group must name a group that has retry topics");
-        bytes_add_slice(&name, ladder_name_of(&l, LADDER_DEAD, dead));
-    } else {
-        bytes_printf(&name, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(r->topic));
+    struct sigaction act = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
+    struct err err = {0};
+    r->k.stop = &stopped;
+    (void)sigaction(SIGINT, &act, NULL);
+    (void)sigaction(SIGTERM, &act, NULL);
+    int rc = kafka_metadata(&r->k, true, &err);
+    if (rc == 0)
+        rc = redrive_to_ends(r, &err);
+    /* An administrator who is denied the topic's records may still move them, but an expression
+     * would show what they contain. */
+    if ((rc == ERR_DENIED || rc == ERR_NOT_FOUND) && r->counts.seen == 0 && r->edit == NULL &&
+        kafka_read_as_backup(&r->k)) {
+        r->total = r->counts.undecided = 0;
+        redrive_forget_keys(r);
+        rc = redrive_to_ends(r, &err);
     }
-    r->source = mem_strndup(bytes_cstr(&name), name.n);
-    bytes_free(&name);
-    return 0;
+    if (r->counts.seen > 0 || rc == 0)
+        redrive_print_result(r);
+    if (r->counts.refused.n > 0 && r->group != NULL && !r->to_queue && r->edit == NULL)
+        (void)fprintf(stderr, STILL_REFUSED_ADVICE, r->source);
+    if (stopped != 0) {
+        (void)fprintf(stderr, "Stopped. Run the same command to resume.\n");
+        return CLI_REFUSED;
+    }
+    if (rc != 0)
+        return fail(r, rc, &err);
+    return fails_if_incomplete ? redrive_fail_if_incomplete(r) : 0;
 }
 
 static int run(struct cli *c, bool fails_if_incomplete)
 {
-    struct redrive r = {
-        .c = c, .topic = slice_str(c->argument[0]), .is_dry_run = cli_flag(c, "dry-run")};
-    struct sigaction act = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
-    struct err err = {0};
-    r.group = cli_value(c, "group");
-    int rc = find_names(&r);
-    if (rc == 0 && cli_value(c, "overdue") != NULL) {
-        mem_free(r.source);
-        return redrive_overdue(c, r.topic);
-    }
-    if (rc == 0 && cli_value(c, "accept") != NULL &&
-        strcmp(cli_value(c, "accept"), DELETED_KEYS_GUARD) != 0)
-        rc = cli_usage(c, "the only guard of a redrive is " DELETED_KEYS_GUARD);
-    if (rc == 0 && !r.is_dry_run)
-        rc = record_in_audit_log(&r);
-    if (rc == 0 && r.group == NULL)
-        rc = redrive_read_layout(c, c->argument[0], &r.layout);
-    if (rc == 0 && r.group == NULL && !cli_flag(c, "overwrite"))
-        rc = superseded_init(&r.superseded, c, c->argument[0]);
+    struct redrive r = {.c = c,
+                        .name = c->argument[0],
+                        .group = cli_value(c, "group"),
+                        .is_dry_run = cli_flag(c, "dry-run"),
+                        .corrects = cli_value(c, "set") != NULL,
+                        .discards = cli_flag(c, "discard"),
+                        .overwrites = cli_flag(c, "overwrite")};
+    int rc = redrive_find_names(&r);
     if (rc == 0)
-        rc = kafka_open(&r.k, cli_nodes(c));
-    if (rc == 0) {
-        r.k.stop = &stopped;
-        (void)sigaction(SIGINT, &act, NULL);
-        (void)sigaction(SIGTERM, &act, NULL);
-        rc = kafka_metadata(&r.k, true, &err);
-        if (rc == 0)
-            rc = redrive_all(&r, &err);
-        /* An administrator who is denied the topic's records may still move them. */
-        if ((rc == ERR_DENIED || rc == ERR_NOT_FOUND) && r.seen == 0 &&
-            kafka_read_as_backup(&r.k)) {
-            r.total = r.undecided = 0;
-            rc = redrive_all(&r, &err);
-        }
-        if (r.seen > 0 || rc == 0)
-            redrive_print_result(&r);
-        if (r.refused.n > 0 && r.group != NULL && !r.to_queue)
-            (void)fprintf(stderr, STILL_REFUSED_ADVICE, r.source);
-        if (rc != 0 && stopped == 0)
-            rc = cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
-        else if (stopped == 0 && fails_if_incomplete)
-            rc = redrive_fail_if_incomplete(&r);
-    }
-    if (stopped != 0) {
-        (void)fprintf(stderr, "Stopped. Run the same command to resume.\n");
-        rc = CLI_REFUSED;
-    }
-    superseded_free(&r.superseded);
-    superseded_free(&r.letters);
-    kafka_close(&r.k);
-    redrive_refusals_free(&r.refused);
-    bytes_free(&r.batch);
-    mem_free(r.source);
+        rc = check_options(&r);
+    if (rc == 0 && cli_value(c, "overdue") != NULL)
+        rc = redrive_overdue(c, r.topic);
+    else if (rc == 0 && (rc = prepare(&r)) == 0)
+        rc = redrive_and_report(&r, fails_if_incomplete);
+    redrive_free(&r);
     return rc;
 }
 

@@ -6,8 +6,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { REDRIVE_RECORDS_MAX_BYTES = 64 << 20 };
-
 struct routed_record {
     int32_t partition;
     struct wire_record record;
@@ -48,7 +46,7 @@ int32_t redrive_partition_of(struct key_layout layout, struct slice key, int32_t
                : origin;
 }
 
-static bool find_origin(const struct wire_record *record, int32_t *out)
+bool redrive_find_origin(const struct wire_record *record, int32_t *out)
 {
     struct slice text = SLICE_NULL;
     char number[16];
@@ -66,7 +64,7 @@ static int route_records(const struct wire_batch *b, struct key_layout layout, s
     int rc = wire_record_iter_open(&it, b, REDRIVE_RECORDS_MAX_BYTES, NULL, plain, err);
     while (rc >= 0 && (rc = wire_record_next(&it, &record, err)) == 1) {
         int32_t origin;
-        if (!find_origin(&record, &origin))
+        if (!redrive_find_origin(&record, &origin))
             return err_set(err, ERR_CORRUPT,
                            "offset %" PRId64
                            " of the quarantine does not name its source partition",
@@ -134,20 +132,23 @@ void redrive_parts_free(struct redrive_parts *parts)
     *parts = (struct redrive_parts){0};
 }
 
-int redrive_drop_deleted(struct wire_batch *b, int64_t start, struct bytes *room, struct err *err)
+int redrive_drop_deleted(struct wire_batch *b, int64_t start, const struct offset_set *resolved,
+                         struct bytes *room, struct err *err)
 {
     struct wire_batch whole = *b, rest = {0};
     struct bytes plain = {0};
     struct wire_record_iter it;
     struct wire_record record;
     struct wire_batch_builder builder;
-    if (b->base_offset >= start && b->records_count == wire_batch_offsets(b))
+    if (b->base_offset >= start && b->records_count == wire_batch_offsets(b) &&
+        offset_set_count(resolved, b->base_offset, wire_batch_last_offset(b) + 1) == 0)
         return 0;
     whole.attributes &= ~WIRE_BATCH_LOG_APPEND_TIME; /* so that the records keep their own times */
     int rc = wire_record_iter_open(&it, &whole, REDRIVE_RECORDS_MAX_BYTES, NULL, &plain, err);
     wire_batch_builder_init(&builder, wire_batch_codec(b));
     while (rc >= 0 && (rc = wire_record_next(&it, &record, err)) == 1)
-        if (wire_record_offset(&whole, &record) >= start)
+        if (wire_record_offset(&whole, &record) >= start &&
+            !offset_set_has(resolved, wire_record_offset(&whole, &record)))
             wire_batch_builder_copy(&builder, &whole, &record, NULL, 0);
     bytes_clear(room);
     if (rc == 0 && builder.records_count > 0)

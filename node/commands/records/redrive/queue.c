@@ -2,6 +2,7 @@
 
 #include "commands/client/records.h"
 #include "policy/delivery/retry.h"
+#include "wire/error.h"
 
 #include <string.h>
 
@@ -36,8 +37,9 @@ static bool has_position_in(const cJSON *group, struct slice topic)
     return false;
 }
 
-int redrive_find_route(const struct cli *c, const char *group, struct slice retry_topic,
-                       enum redrive_route *out, struct err *err)
+int redrive_find_route(const struct cli *c, const char *topic, const char *group,
+                       struct slice retry_topic, enum redrive_route *out, bool *is_missing,
+                       struct err *err)
 {
     struct bytes path = {0};
     struct answer a;
@@ -47,9 +49,9 @@ int redrive_find_route(const struct cli *c, const char *group, struct slice retr
     *out = REDRIVE_BY_WRITER;
     if (strcmp(protocol, "classic") == 0 || strcmp(protocol, "consumer") == 0)
         *out = REDRIVE_TO_RETRY_TOPIC;
-    else if (has_position_in(a.json, slice_str(c->argument[0])) &&
-             !has_position_in(a.json, retry_topic))
+    else if (has_position_in(a.json, slice_str(topic)) && !has_position_in(a.json, retry_topic))
         *out = REDRIVE_TO_QUEUE;
+    *is_missing = rc == 0 && a.status == 404;
     bool is_known = rc == 0 && a.status < 500;
     answer_free(&a);
     bytes_free(&path);
@@ -62,13 +64,18 @@ static int send_once(struct queue_return *q, struct err *err)
     void *response = NULL;
     int32_t node;
     int rc = kafka_leader(q->k, req->topic, req->partition, &node, err);
-    if (rc == 0)
-        rc = kafka_call(q->k, node, WIRE_QUEUE_REDRIVE, 0, req, &response, err);
+    if (rc != 0)
+        return rc;
+    rc = kafka_call(q->k, node, WIRE_QUEUE_REDRIVE, 0, req, &response, err);
+    q->may_have_returned |= rc != 0 && !req->dry_run;
     if (rc != 0)
         return rc;
     const struct wire_queue_redrive_response *got = response;
     q->response = *got;
     q->response.error_message = SLICE_NULL;
+    q->may_have_returned |=
+        !req->dry_run && (got->error_code != 0 ? wire_error_is_retriable(got->error_code)
+                                               : !got->is_overtaken && !got->needs_copies);
     if (got->error_code != 0 && got->error_message.n > 0)
         return err_set(err, ERR_CONFLICT, "%.*s", SLICE_FMT(got->error_message));
     return kafka_error_of("alter", got->error_code, "topic", req->topic, req->partition, err);
@@ -102,30 +109,4 @@ int redrive_to_queue(struct queue_return *q, struct err *err)
             return 0;
     }
     return err_set(err, ERR_CONFLICT, "another redrive is running");
-}
-
-int redrive_copies_to_queue(struct queue_return *q, struct slice retry_topic,
-                            struct redrive_refusals *refused, struct err *err)
-{
-    const struct wire_append_response *answer = NULL;
-    int64_t since_ms = 0;
-    int rc;
-    do {
-        if (kafka_topic(q->k, retry_topic) == NULL) /* the queue's leader has asked for it */
-            rc = err_set(err, ERR_UNAVAILABLE,
-                         "the topic %.*s, through which old dead letters return, was not created: "
-                         "see the node's log",
-                         SLICE_FMT(retry_topic));
-        else
-            rc = records_append(q->k, WIRE_PURPOSE_REDRIVE, retry_topic, q->request.partition,
-                                q->request.records, &answer, err);
-    } while (kafka_again(q->k, rc, &since_ms));
-    if (rc != 0)
-        return rc;
-    redrive_refusals_add_rejected(refused, answer);
-    q->request.copies_offset = answer->base_offset;
-    rc = redrive_to_queue(q, err);
-    if (rc == 0 && !q->was_taken && q->response.needs_copies)
-        return err_set(err, ERR_CORRUPT, "the node did not say where it has stored the records");
-    return rc;
 }

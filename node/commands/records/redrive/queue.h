@@ -17,10 +17,11 @@ enum redrive_route {
     REDRIVE_TO_RETRY_TOPIC
 };
 
-/* The route is not known if the group does not exist, or the caller may not describe it.
- * ERR_UNAVAILABLE: its coordinator does not respond. */
-int redrive_find_route(const struct cli *c, const char *group, struct slice retry_topic,
-                       enum redrive_route *out, struct err *err);
+/* The route is not known if the group does not exist, which sets *is_missing, or the caller may not
+ * describe it. ERR_UNAVAILABLE: its coordinator does not respond. */
+int redrive_find_route(const struct cli *c, const char *topic, const char *group,
+                       struct slice retry_topic, enum redrive_route *out, bool *is_missing,
+                       struct err *err);
 
 /* Zero-initialize it, and keep it for the whole redrive. */
 struct queue_return {
@@ -29,15 +30,12 @@ struct queue_return {
     int64_t end; /* of the batch in them */
     struct wire_queue_redrive_request request;
     struct wire_queue_redrive_response response; /* without its message */
+    bool may_have_returned;                      /* result, also after an error */
     bool was_taken; /* result: another redrive has returned the batch */
 };
 
 /* Returns the batch of the request to its queue, unless another redrive has done so or the response
  * has `needs_copies`. */
 int redrive_to_queue(struct queue_return *q, struct err *err);
-/* After such a response: stores the batch in the group's first retry topic, from which the queue
- * will deliver it, and returns it to the queue. Counts the letters that the contract rejects. */
-int redrive_copies_to_queue(struct queue_return *q, struct slice retry_topic,
-                            struct redrive_refusals *refused, struct err *err);
 
 #endif

@@ -4,7 +4,7 @@
 #include "policy/delivery/dead_letter_reasons.h"
 #include "policy/delivery/retry.h"
 
-static void refusals_add(struct redrive_refusals *all, struct slice text, int32_t n)
+void redrive_refusals_add(struct redrive_refusals *all, struct slice text, int32_t n)
 {
     size_t i = 0;
     if (n <= 0)
@@ -25,23 +25,25 @@ void redrive_refusals_add_rejected(struct redrive_refusals *all,
                                    const struct wire_append_response *answer)
 {
     for (int32_t i = 0; i < answer->record_errors_n; i++)
-        refusals_add(all, answer->record_errors[i].batch_index_error_message,
-                     answer->record_errors[i].batch_index);
+        redrive_refusals_add(all, answer->record_errors[i].batch_index_error_message,
+                             answer->record_errors[i].batch_index);
 }
 
 void redrive_refusals_add_staying(struct redrive_refusals *all,
                                   const struct wire_queue_redrive_response *got)
 {
-    refusals_add(all, SLICE_LIT(DEAD_LETTER_MISSING),
-                 got->missing - got->superseded - got->foreign - got->altered - got->filtered);
-    refusals_add(all, SLICE_LIT(DEAD_LETTER_FOREIGN), got->foreign);
-    refusals_add(all, SLICE_LIT(DEAD_LETTER_ALTERED), got->altered);
-    refusals_add(all, SLICE_LIT(DEAD_LETTER_FILTERED), got->filtered);
+    redrive_refusals_add(all, SLICE_LIT(DEAD_LETTER_MISSING),
+                         got->missing - got->superseded - got->foreign - got->altered -
+                             got->filtered);
+    redrive_refusals_add(all, SLICE_LIT(DEAD_LETTER_FOREIGN), got->foreign);
+    redrive_refusals_add(all, SLICE_LIT(DEAD_LETTER_ALTERED), got->altered);
+    redrive_refusals_add(all, SLICE_LIT(DEAD_LETTER_FILTERED), got->filtered);
 }
 
 void redrive_refusals_add_forgotten(struct redrive_refusals *all, int32_t n)
 {
-    refusals_add(all, SLICE_LIT(DEAD_LETTER_SUPERSEDED "; to deliver it, add --overwrite"), n);
+    redrive_refusals_add(all, SLICE_LIT(DEAD_LETTER_SUPERSEDED "; to deliver it, add --overwrite"),
+                         n);
 }
 
 void redrive_refusals_free(struct redrive_refusals *all)

@@ -16,6 +16,7 @@ struct redrive_refusals {
     size_t reasons_n;
 };
 
+void redrive_refusals_add(struct redrive_refusals *all, struct slice text, int32_t n);
 void redrive_refusals_add_rejected(struct redrive_refusals *all,
                                    const struct wire_append_response *answer);
 void redrive_refusals_add_staying(struct redrive_refusals *all,

@@ -1,8 +1,6 @@
 /* Reads and deletes the records of a quarantine or a dead-letter topic. */
 #include "commands/records/redrive/state.h"
 
-enum { DELETE_VERSION = 2, TIMEOUT_MS = 30000 };
-
 bool redrive_write_again(struct redrive *r, int *rc, int64_t *since_ms, struct err *err)
 {
     if (*rc == ERR_UNAVAILABLE && !r->is_dry_run && kafka_has_other_primary(&r->k))
@@ -12,35 +10,26 @@ bool redrive_write_again(struct redrive *r, int *rc, int64_t *since_ms, struct e
     return kafka_again(&r->k, *rc, since_ms);
 }
 
-int redrive_delete_before(struct redrive *r, int32_t partition, int64_t offset, struct err *err)
+int redrive_source_offsets(struct redrive *r, int32_t partition, int64_t *start, int64_t *end,
+                           struct err *err)
 {
-    struct wire_delete_records_request_partition p = wire_delete_records_request_partition_default;
-    struct wire_delete_records_request_topic t = wire_delete_records_request_topic_default;
-    struct wire_delete_records_request req = wire_delete_records_request_default;
-    const struct wire_delete_records_response *got;
-    void *response = NULL;
     int64_t since_ms = 0;
-    int32_t node;
     int rc;
-    p.partition_index = partition;
-    p.offset = offset;
-    t.name = slice_str(r->source);
-    t.partitions = &p;
-    t.partitions_n = 1;
-    req.topics = &t;
-    req.topics_n = 1;
-    req.timeout_ms = TIMEOUT_MS;
-    do {
-        rc = kafka_leader(&r->k, t.name, partition, &node, err);
-        if (rc == 0)
-            rc = kafka_call(&r->k, node, WIRE_DELETE_RECORDS, DELETE_VERSION, &req, &response, err);
-        got = response;
-        if (rc == 0 && (got->topics_n != 1 || got->topics[0].partitions_n != 1))
-            rc = err_set(err, ERR_CORRUPT, "node %d sent an unexpected response", node);
-        if (rc == 0)
-            rc = kafka_error_of("delete", got->topics[0].partitions[0].error_code, "topic", t.name,
-                                partition, err);
-    } while (redrive_write_again(r, &rc, &since_ms, err));
+    do
+        rc = kafka_offsets(&r->k, slice_str(r->source), partition, start, end, err);
+    while (kafka_again(&r->k, rc, &since_ms));
+    return rc;
+}
+
+int redrive_delete_before(struct redrive *r, int64_t offset, struct err *err)
+{
+    int64_t since_ms = 0;
+    int rc;
+    do
+        rc = records_delete(&r->k, slice_str(r->source), r->partition.index, offset, err);
+    while (redrive_write_again(r, &rc, &since_ms, err));
+    if (rc == 0 && offset > r->partition.start)
+        r->partition.start = offset;
     return rc;
 }
 
@@ -50,8 +39,8 @@ struct fetched {
     struct records_aborted aborted;
 };
 
-static int visit_batches(struct redrive *r, int32_t partition, struct fetched *f, int64_t *next,
-                         int64_t end, redrive_visit visit, bool *waits, struct err *err)
+static int visit_batches(struct redrive *r, struct fetched *f, int64_t *next, int64_t end,
+                         redrive_visit visit, void *arg, bool *waits, struct err *err)
 {
     struct slice records = bytes_slice(&f->records);
     struct wire_batch b;
@@ -61,12 +50,12 @@ static int visit_batches(struct redrive *r, int32_t partition, struct fetched *f
             return rc;
         bool has_records = !records_are_void(&f->aborted, &b) && b.records_count > 0;
         int64_t batch_end = wire_batch_last_offset(&b) + 1;
-        rc = visit(r, partition, has_records ? &b : NULL, *next, batch_end, waits, err);
+        rc = visit(arg, has_records ? &b : NULL, *next, batch_end, waits, err);
         if (rc != 0 || *waits)
             return rc;
         *next = batch_end;
         records = slice_from(records, b.bytes.n);
-        progress_step(&r->progress, r->seen, r->total);
+        progress_step(&r->progress, r->counts.seen + r->counts.unselected, r->total);
     }
     return 0;
 }
@@ -83,9 +72,10 @@ static bool skip_deleted(struct redrive *r, int32_t partition, int64_t *next)
     return true;
 }
 
-int redrive_read(struct redrive *r, int32_t partition, int64_t *next, int64_t end,
-                 redrive_visit visit, struct err *err)
+int redrive_read(struct redrive *r, int64_t *next, int64_t end, redrive_visit visit, void *arg,
+                 struct err *err)
 {
+    const int32_t partition = r->partition.index;
     int rc = 0;
     bool waits = false;
     while (rc == 0 && !waits && *next < end && !redrive_is_stopped(r)) {
@@ -104,11 +94,11 @@ int redrive_read(struct redrive *r, int32_t partition, int64_t *next, int64_t en
             break;
         bytes_add_slice(&f.records, got->records);
         records_aborted_take(&f.aborted, got);
-        rc = visit_batches(r, partition, &f, next, end, visit, &waits, err);
+        rc = visit_batches(r, &f, next, end, visit, arg, &waits, err);
         bytes_free(&f.records);
         records_aborted_free(&f.aborted);
     }
     if (rc == 0 && waits)
-        r->undecided += (uint64_t)(end - *next);
+        r->counts.undecided += (uint64_t)(end - *next);
     return rc;
 }

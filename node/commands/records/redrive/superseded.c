@@ -16,19 +16,21 @@ enum { DELETE_RETENTION_MS = 24 * 60 * 60 * 1000 }; /* default if the contract s
 enum { OPEN_PAUSE_MS = 100, OPEN_WAIT_MS = 3000 };  /* for a transaction to end */
 enum { ANY_PARTITION = -1 };
 
+/* A record's origin, according to its quarantine headers. */
+struct origin {
+    int32_t partition;
+    int64_t offset; /* -1: not known */
+    int64_t came_ms;
+};
+
 struct write {
     bool present;
     bool stamped; /* time_ms is the broker's append time */
     bool early;   /* written before this redrive began */
     int32_t partition;
     int64_t offset, time_ms;
-};
-
-/* A record's origin, according to its quarantine headers. */
-struct origin {
-    int32_t partition;
-    int64_t offset; /* -1: not known */
-    int64_t came_ms;
+    bool is_selected;      /* by a redrive, which may have left older records of its key behind */
+    struct origin arrival; /* of such a record, without the partition */
 };
 
 /* Under ANY_PARTITION, `produced` is the write with the latest timestamp. */
@@ -222,6 +224,23 @@ static bool compares_partitions(const struct superseded *s)
     return s->of_changes && !s->of_queue && s->topic.partitions_n > 1;
 }
 
+/* Only a selection uses a producer epoch above 0. */
+static void note_arrival(const struct wire_batch *b, const struct wire_record *record,
+                         struct write *w)
+{
+    struct slice time = SLICE_NULL, offset = SLICE_NULL;
+    w->is_selected =
+        b->producer_epoch > 0 &&
+        wire_record_header_find(record, quarantine_header_name[QUARANTINE_TIME], &time) &&
+        time_parse(time, &w->arrival.came_ms);
+    if (!w->is_selected)
+        return;
+    (void)wire_record_header_find(record, QUARANTINE_OFFSET_HEADER, &offset);
+    w->arrival.offset = number_of(offset);
+    w->time_ms = w->arrival.came_ms; /* a correction may have given it a later one */
+    w->stamped = false;
+}
+
 static void note_write(struct superseded *s, const struct reader_record *r, bool early)
 {
     const struct wire_batch *b = &s->topic.partition[r->partition].batch;
@@ -232,6 +251,8 @@ static void note_write(struct superseded *s, const struct reader_record *r, bool
                           .partition = r->partition,
                           .offset = r->offset,
                           .time_ms = r->time_ms};
+    if (redriven)
+        note_arrival(b, &r->wire, &write);
     struct writes *w = map_get(&s->keys, key_of(s, r->partition, r->wire.key));
     if (w != NULL)
         *(redriven ? &w->redriven : &w->produced) = write;
@@ -387,13 +408,29 @@ static bool is_later(const struct write *w, const struct origin *o, int64_t time
     return w->time_ms >= o->came_ms || (!w->stamped && w->time_ms >= time_ms);
 }
 
-/* A redrive preserves the quarantine's order, so a redriven record can only overtake one that a
+/* A redrive of all records preserves their order, so a redriven record can only overtake one that a
  * redrive rejected again. Such a record carries the offset that it would have had. */
 static bool has_overtaken(const struct write *w, const struct origin *o, int64_t time_ms)
 {
     if (w->offset < o->offset)
         return false;
     return w->stamped || w->time_ms == time_ms ? w->early : w->time_ms > time_ms;
+}
+
+/* A selection can overtake any record. Of two that arrived together, the offsets decide. */
+static bool arrived_later(const struct write *w, const struct origin *o)
+{
+    if (w->arrival.came_ms != o->came_ms)
+        return w->arrival.came_ms > o->came_ms;
+    return w->arrival.offset != o->offset ? w->arrival.offset > o->offset : w->early;
+}
+
+static bool is_overtaken_by_redrive(const struct write *w, const struct origin *o,
+                                    bool was_rejected_again, int64_t time_ms)
+{
+    if (w->is_selected)
+        return arrived_later(w, o);
+    return w->present && was_rejected_again && has_overtaken(w, o, time_ms);
 }
 
 /* The offsets of two partitions cannot be compared. */
@@ -442,11 +479,10 @@ bool superseded_has(struct superseded *s, const struct wire_batch *b,
         return w != NULL && (w->produced.offset > o.offset || w->redriven.offset > o.offset);
     int64_t time_ms = wire_record_timestamp(b, record);
     bool rejected_again = b->producer_id >= QUARANTINE_PRODUCER_ID;
-    return w != NULL &&
-           ((w->produced.present && is_later(&w->produced, &o, time_ms)) ||
-            (w->redriven.present && rejected_again && has_overtaken(&w->redriven, &o, time_ms)) ||
-            is_later_elsewhere(s, record, o, time_ms) ||
-            is_later_at_destination(s, record, o, time_ms));
+    return w != NULL && ((w->produced.present && is_later(&w->produced, &o, time_ms)) ||
+                         is_overtaken_by_redrive(&w->redriven, &o, rejected_again, time_ms) ||
+                         is_later_elsewhere(s, record, o, time_ms) ||
+                         is_later_at_destination(s, record, o, time_ms));
 }
 
 bool superseded_is_forgotten(struct superseded *s, const struct wire_record *letter)
@@ -457,6 +493,45 @@ bool superseded_is_forgotten(struct superseded *s, const struct wire_record *let
         return false;
     const struct writes *w = map_get(&s->keys, key_of(s, o.partition, letter->key));
     return w != NULL && !w->produced.present && !w->redriven.present;
+}
+
+bool superseded_is_doubtful(struct superseded *s, const struct wire_record *record)
+{
+    struct origin o = origin_of(s, record);
+    if (record->key.p == NULL)
+        return false;
+    const struct writes *w =
+        map_get(&s->keys, key_of(s, destination_of(s, record, &o), record->key));
+    return w != NULL && w->old > 0 && !w->produced.present && !w->redriven.present;
+}
+
+int64_t superseded_compared_end(const struct superseded *s, int32_t partition)
+{
+    bool is_read = superseded_applies(s) && partition >= 0 && partition < s->topic.partitions_n;
+    return is_read ? s->topic.partition[partition].next : -1;
+}
+
+void superseded_add_with_arrival(struct wire_batch_builder *to, int64_t time_ms,
+                                 const struct wire_record *record)
+{
+    size_t n = (size_t)record->headers_count;
+    struct wire_record_header *header = mem_zalloc(n + 2, sizeof *header);
+    struct wire_header_iter it;
+    wire_header_iter_init(&it, record);
+    for (size_t i = 0; i < n; i++)
+        (void)wire_header_next(&it, &header[i]);
+    bool has_offset = n > 0 && slice_eq_str(header[n - 1].key, QUARANTINE_OFFSET_HEADER);
+    size_t theirs_n = (size_t)QUARANTINE_HEADERS + has_offset, added_n = 1 + (size_t)has_offset;
+    if (n >= theirs_n) { /* otherwise the node rejects it */
+        struct wire_record_header *added = &header[n - theirs_n], *theirs = added + added_n;
+        memmove(theirs, added, theirs_n * sizeof *header);
+        added[0] = theirs[QUARANTINE_TIME];
+        if (has_offset)
+            added[1] = theirs[QUARANTINE_HEADERS];
+        n += added_n;
+    }
+    wire_batch_builder_add(to, time_ms, record->key, record->value, header, n);
+    mem_free(header);
 }
 
 int superseded_filter(struct superseded *s, const struct wire_batch *b, bool marks,

@@ -51,6 +51,15 @@ bool superseded_has(struct superseded *s, const struct wire_batch *b,
 /* For a queue's dead letter that is not superseded: has compaction removed its record all the same?
  * Its key was then deleted, and the tombstone has expired. */
 bool superseded_is_forgotten(struct superseded *s, const struct wire_record *letter);
+/* Is the record among those that `doubtful` counts? */
+bool superseded_is_doubtful(struct superseded *s, const struct wire_record *record);
+/* Up to which offset the partition has been read. The node checks the rest when it stores the
+ * records. -1: no keys are compared. */
+int64_t superseded_compared_end(const struct superseded *s, int32_t partition);
+/* Adds a quarantined record of a selection. It keeps the headers that say when it arrived, from
+ * which a later redrive learns which records of its key are older. */
+void superseded_add_with_arrival(struct wire_batch_builder *to, int64_t time_ms,
+                                 const struct wire_record *record);
 /* Appends the quarantine's batch without its superseded records, or nothing if none is left, and
  * sets *left_out to their number. With `marks`, they remain and get QUARANTINE_KEEP_HEADER. */
 int superseded_filter(struct superseded *s, const struct wire_batch *b, bool marks,

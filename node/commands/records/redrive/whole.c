@@ -15,36 +15,21 @@
 #include "policy/delivery/quarantine.h"
 #include "wire/error.h"
 
-static int64_t producer_of(const struct redrive *r, int32_t partition)
+static int64_t producer_of(const struct redrive *r)
 {
     const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->source));
-    uint64_t id = t != NULL ? hash_bytes(slice_of(t->topic_id, 16), (uint64_t)partition) : 0;
+    uint64_t id =
+        t != NULL ? hash_bytes(slice_of(t->topic_id, 16), (uint64_t)r->partition.index) : 0;
     return (int64_t)(id >> 2) | QUARANTINE_PRODUCER_ID;
 }
 
-static int no_retry_topic(const struct redrive *r, struct err *err)
+static void set_producer(struct redrive *r, const struct wire_batch *b)
 {
-    return err_set(err, ERR_NOT_FOUND,
-                   "there is no topic %.*s: it is created when the group subscribes to it",
-                   SLICE_FMT(r->topic));
+    wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r), 0,
+                            (int32_t)(b->base_offset & INT32_MAX));
 }
 
-/* Reads what has been written to the topic after the dead letters. */
-static int read_later_writes(struct redrive *r, int32_t partition, bool *waits, struct err *err)
-{
-    struct superseded *s = &r->letters;
-    const char *topic = r->c->argument[0];
-    int rc = 0;
-    if (!s->of_queue && !cli_flag(r->c, "overwrite")) {
-        if (superseded_init(s, r->c, topic) != 0)
-            return err_set(err, ERR_CONFLICT, "the contract of %s cannot be read", topic);
-        s->of_queue = true;
-        if (superseded_applies(s))
-            rc = superseded_scan(s, &r->k, slice_str(topic), slice_str(r->source), err);
-        s->of_queue = rc == 0;
-    }
-    return rc != 0 || !superseded_applies(s) ? rc : superseded_catch_up(s, partition, waits, err);
-}
+/* ---- to a queue ---- */
 
 /* Sets r->batch to the dead letters, uncompressed. Those whose key has been written since are left
  * out, or, if they are to be kept, listed in the request, which has room for all. */
@@ -56,7 +41,7 @@ static int select_letters(struct redrive *r, const struct wire_batch *b, int32_t
     struct wire_record_iter it;
     struct wire_record letter;
     struct wire_batch_builder rest;
-    int rc = wire_record_iter_open(&it, b, 64 << 20, NULL, &plain, err);
+    int rc = wire_record_iter_open(&it, b, REDRIVE_RECORDS_MAX_BYTES, NULL, &plain, err);
     wire_batch_builder_init(&rest, WIRE_CODEC_NONE);
     while (rc >= 0 && (rc = wire_record_next(&it, &letter, err)) == 1) {
         bool superseded =
@@ -75,64 +60,68 @@ static int select_letters(struct redrive *r, const struct wire_batch *b, int32_t
     return rc;
 }
 
-static int hand_to_queue(struct redrive *r, int32_t partition, const struct wire_batch *b,
-                         bool *waits, struct err *err)
+static int send_letters(struct redrive *r, const struct wire_batch *b, struct err *err)
+{
+    const struct wire_append_response *copied;
+    set_producer(r, b);
+    r->queue.request.records = bytes_slice(&r->batch);
+    int rc = redrive_send_to_queue(r, err);
+    if (rc != 0 || !r->queue.response.needs_copies)
+        return rc;
+    rc = redrive_send_copies(r, &copied, err);
+    if (rc != 0)
+        return rc;
+    redrive_refusals_add_rejected(&r->counts.refused, copied);
+    return redrive_send_copied_to_queue(r, err);
+}
+
+static int hand_to_queue(struct redrive *r, const struct wire_batch *b, bool *waits,
+                         bool *is_overtaken, struct err *err)
 {
     struct queue_return *q = &r->queue;
     int32_t left_out = 0;
-    int rc = read_later_writes(r, partition, waits, err);
+    int rc = redrive_read_later_writes(r, waits, err);
     if (rc != 0 || *waits)
         return rc;
-    *q = (struct queue_return){
-        .k = &r->k,
-        .dead_letters = slice_str(r->source),
-        .end = wire_batch_last_offset(b) + 1,
-        .request = {.group_id = slice_str(r->group),
-                    .topic = slice_str(r->c->argument[0]),
-                    .partition = partition,
-                    .dry_run = r->is_dry_run,
-                    .can_copy = true,
-                    .copies_offset = -1,
-                    .superseded = mem_zalloc((size_t)b->records_count, sizeof(int32_t)),
-                    .last_batch = q->request.last_batch}};
+    redrive_prepare_queue(r);
+    q->end = wire_batch_last_offset(b) + 1;
+    q->request.superseded = mem_zalloc((size_t)b->records_count, sizeof(int32_t));
     rc = select_letters(r, b, &left_out, err);
-    if (rc == 0 && r->batch.n > 0) {
-        wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, partition), 0,
-                                (int32_t)(b->base_offset & INT32_MAX));
-        q->request.records = bytes_slice(&r->batch);
-        rc = redrive_to_queue(q, err);
-    }
-    if (rc == 0 && q->response.needs_copies)
-        rc = redrive_copies_to_queue(q, r->topic, &r->refused, err);
+    if (rc == 0 && r->batch.n > 0)
+        rc = send_letters(r, b, err);
     mem_free(q->request.superseded);
+    *is_overtaken = rc != 0 && redrive_was_overtaken(q->response.error_code);
     r->to_queue |= rc == 0;
     if (rc != 0 || q->was_taken)
         return rc;
-    redrive_refusals_add_staying(&r->refused, &q->response);
-    redrive_refusals_add_forgotten(&r->refused,
+    redrive_refusals_add_staying(&r->counts.refused, &q->response);
+    redrive_refusals_add_forgotten(&r->counts.refused,
                                    q->request.superseded_n - (r->letters.keeps ? left_out : 0));
-    r->seen += (uint64_t)b->records_count;
-    r->left_out += (uint64_t)left_out;
+    r->counts.seen += (uint64_t)b->records_count;
+    r->counts.left_out += (uint64_t)left_out;
     return 0;
 }
 
-/* Without a retry topic, a client's dead letters have nowhere to go. The group's queue, if there is
- * one, puts them behind its own. */
-static int hand_on_foreign(struct redrive *r, int32_t partition, const struct wire_batch *b,
-                           bool *waits, struct err *err)
+static int return_letters(struct redrive *r, const struct wire_batch *b, bool *waits,
+                          struct err *err)
 {
-    int rc = hand_to_queue(r, partition, b, waits, err);
-    return rc == ERR_CONFLICT && r->queue.response.error_code != WIRE_E_POLICY_VIOLATION
-               ? no_retry_topic(r, err)
-               : rc;
+    bool is_overtaken = true;
+    int rc = 0;
+    for (int i = 0; is_overtaken && i < REDRIVE_OVERTAKEN_MAX; i++) {
+        is_overtaken = false;
+        rc = hand_to_queue(r, b, waits, &is_overtaken, err);
+    }
+    if (redrive_is_of_queue(b, slice_str(r->name), slice_str(r->group)))
+        return rc;
+    return redrive_explain_missing_queue(r, rc, err);
 }
 
-/* Submits records of the quarantine's partition `from` to one partition of the destination. */
-static int submit(struct redrive *r, int32_t from, const struct wire_batch *b, int32_t partition,
-                  struct err *err)
+/* ---- to a topic ---- */
+
+static int submit_once(struct redrive *r, const struct wire_batch *b, int32_t partition,
+                       bool *is_overtaken, struct err *err)
 {
-    const struct wire_append_response *answer = NULL;
-    int64_t since_ms = 0;
+    const struct wire_append_response *response = NULL;
     int32_t left_out = 0;
     bool keeps = r->superseded.keeps && !r->is_dry_run;
     int rc = 0;
@@ -141,32 +130,42 @@ static int submit(struct redrive *r, int32_t from, const struct wire_batch *b, i
         rc = superseded_filter(&r->superseded, b, keeps, &r->batch, &left_out, err);
     else
         bytes_add_slice(&r->batch, b->bytes);
-    if (rc != 0)
-        return rc;
-    if (r->batch.n > 0) {
+    if (rc == 0 && r->batch.n > 0) {
         wire_batch_clear_attributes(r->batch.p,
                                     WIRE_BATCH_LOG_APPEND_TIME | WIRE_BATCH_TRANSACTIONAL);
-        wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, from), 0,
-                                (int32_t)(b->base_offset & INT32_MAX));
-        do
-            rc = records_append(&r->k,
-                                r->is_dry_run ? WIRE_PURPOSE_REDRIVE_DRY_RUN : WIRE_PURPOSE_REDRIVE,
-                                r->topic, partition, bytes_slice(&r->batch), &answer, err);
-        while (redrive_write_again(r, &rc, &since_ms, err));
+        set_producer(r, b);
+        rc = redrive_append(r, redrive_append_request(r, partition), &response, err);
     }
+    *is_overtaken = response != NULL && redrive_was_overtaken(response->error_code);
     /* An interrupted redrive already stored this batch, at a time when fewer of its records were
      * superseded or deleted. */
-    if (rc == ERR_CONFLICT && (left_out > 0 || r->is_cut) && answer != NULL &&
-        answer->error_code == WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER)
+    if (rc == ERR_CONFLICT && (left_out > 0 || r->is_cut) && response != NULL &&
+        response->error_code == WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER)
         return 0;
     if (rc != 0)
         return rc;
-    if (answer != NULL)
-        redrive_refusals_add_rejected(&r->refused, answer);
-    r->repeats += answer != NULL ? (uint64_t)answer->repeats : 0;
-    r->left_out += (uint64_t)left_out;
-    r->seen += (uint64_t)b->records_count;
+    if (response != NULL) {
+        redrive_refusals_add_rejected(&r->counts.refused, response);
+        r->counts.repeats += (uint64_t)response->repeats;
+    }
+    r->counts.left_out += (uint64_t)left_out;
+    r->counts.seen += (uint64_t)b->records_count;
     return 0;
+}
+
+/* Submits records to one partition of the destination. */
+static int submit(struct redrive *r, const struct wire_batch *b, int32_t partition, bool *waits,
+                  struct err *err)
+{
+    bool is_overtaken;
+    int rc = submit_once(r, b, partition, &is_overtaken, err);
+    for (int i = 0; is_overtaken && i < REDRIVE_OVERTAKEN_MAX; i++) {
+        rc = superseded_catch_up(&r->superseded, partition, waits, err);
+        if (rc != 0 || *waits)
+            break;
+        rc = submit_once(r, b, partition, &is_overtaken, err);
+    }
+    return rc;
 }
 
 /* Reads what has been written since to the partitions that have rejected the records, and to those
@@ -174,7 +173,7 @@ static int submit(struct redrive *r, int32_t from, const struct wire_batch *b, i
 static int catch_up(struct redrive *r, const struct redrive_parts *parts, bool *waits,
                     struct err *err)
 {
-    int rc = 0;
+    int rc = redrive_scan_keys(r, err);
     for (size_t i = 0; i < parts->n && rc == 0 && !*waits; i++)
         rc = superseded_catch_up(&r->superseded, parts->part[i].partition, waits, err);
     if (rc == 0 && !*waits && parts->left >= 0)
@@ -182,50 +181,51 @@ static int catch_up(struct redrive *r, const struct redrive_parts *parts, bool *
     return rc;
 }
 
-/* Submits one batch. Sets *waits and does nothing if an open transaction in the topic may have
- * written its keys. */
-static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b, bool *waits,
-                     struct err *err)
+/* Submits one batch. Sets *waits if an open transaction in the topic may have written its keys. */
+static int hand_over(struct redrive *r, const struct wire_batch *b, bool *waits, struct err *err)
 {
     struct redrive_parts parts = {0};
-    if (r->route == REDRIVE_TO_QUEUE ||
-        (r->route == REDRIVE_BY_WRITER && r->group != NULL &&
-         redrive_is_of_queue(b, slice_str(r->c->argument[0]), slice_str(r->group))))
-        return hand_to_queue(r, from, b, waits, err);
-    if (r->group != NULL && kafka_topic(&r->k, r->topic) == NULL)
-        return hand_on_foreign(r, from, b, waits, err);
+    if (redrive_goes_to_queue(r, b))
+        return return_letters(r, b, waits, err);
     /* A group's retry and dead-letter topics all have the same number of partitions. */
     if (r->group != NULL)
-        return submit(r, from, b, from, err);
+        return submit(r, b, r->partition.index, waits, err);
     int rc = redrive_parts_of(b, r->layout, &parts, err);
     if (rc == 0 && superseded_applies(&r->superseded))
         rc = catch_up(r, &parts, waits, err);
     for (size_t i = 0; i < parts.n && rc == 0 && !*waits; i++)
-        rc = submit(r, from, &parts.part[i].batch, parts.part[i].partition, err);
+        rc = submit(r, &parts.part[i].batch, parts.part[i].partition, waits, err);
     redrive_parts_free(&parts);
     return rc;
 }
 
-static int redrive_batch(struct redrive *r, int32_t partition, const struct wire_batch *batch,
-                         int64_t first, int64_t end, bool *waits, struct err *err)
+static int redrive_batch(void *arg, const struct wire_batch *batch, int64_t first, int64_t end,
+                         bool *waits, struct err *err)
 {
+    struct redrive *r = arg;
     int rc = 0;
     if (batch != NULL) {
         struct wire_batch rest = *batch;
         struct bytes room = {0};
         r->is_cut = batch->base_offset < first;
-        rc = redrive_drop_deleted(&rest, first, &room, err);
+        rc = redrive_drop_deleted(&rest, first, &r->partition.state.offsets, &room, err);
         if (rc == 0 && rest.records_count > 0)
-            rc = hand_over(r, partition, &rest, waits, err);
+            rc = hand_over(r, &rest, waits, err);
         bytes_free(&room);
     }
     if (rc != 0 || *waits || r->is_dry_run)
         return rc;
-    return redrive_delete_before(r, partition, end, err);
+    rc = redrive_delete_before(r, end, err);
+    if (rc == 0)
+        r->partition.may_have_stored = false;
+    return rc;
 }
 
-int redrive_whole_range(struct redrive *r, int32_t partition, int64_t *next, int64_t end,
-                        struct err *err)
+int redrive_whole_range(struct redrive *r, int64_t *next, int64_t end, struct err *err)
 {
-    return redrive_read(r, partition, next, end, redrive_batch, err);
+    ASSERT(r->is_dry_run || r->lacks_claims || redrive_claim_is_whole(&r->partition.state.claim));
+    uint64_t written = redrive_written(&r->counts);
+    int rc = redrive_read(r, next, end, redrive_batch, r, err);
+    r->partition.records += (int64_t)(redrive_written(&r->counts) - written);
+    return rc;
 }
