@@ -3,7 +3,6 @@
 #include "api/bodies.h"
 #include "api/masks/clearance.h"
 #include "base/codec.h"
-#include "catalogue/internal.h"
 #include "catalogue/masks/view_assignment.h"
 #include "policy/masks/personal.h"
 
@@ -98,7 +97,7 @@ static struct request *request_with_expressions(const struct expression_audit *a
 void api_begin_redrive(struct api_ctx *x)
 {
     struct slice name = x->param[0], group = api_query(x, "group");
-    struct expression_audit audit = {.x = x, .topic = view_topic_live(x->view, name)};
+    struct expression_audit audit = {.x = x, .topic = view_topic_by_name(x->view, name)};
     if (!api_gets_real_data(x, name, PURPOSE_COMPARE))
         return;
     if (group.p) { /* redrive the group's dead letters */
