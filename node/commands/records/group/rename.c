@@ -9,6 +9,7 @@
 #include "base/random.h"
 #include "commands/records/group/offsets.h"
 #include "commands/records/group/waiting.h"
+#include "commands/records/redrive/exclusion.h"
 #include "policy/delivery/dead_letters.h"
 #include "wire/group_rename.h"
 
@@ -132,7 +133,7 @@ static int find_waiting(struct rename *r, const struct group_state *g, struct wa
 {
     int rc = await_topic(r, t->name, err);
     if (rc == 0)
-        rc = waiting_find(&r->k, &r->arena, t->name, g->is_share, t, err);
+        rc = waiting_find_topic(&r->k, &r->arena, t->name, g->is_share, t, err);
     if (rc != 0 || !g->is_share || t->parent.rung == LADDER_DEAD)
         return rc;
     for (int32_t i = 0; i < t->partitions_n; i++) {
@@ -367,7 +368,7 @@ static int start_reader(struct rename *r, struct slice topic, enum retry_reader 
 {
     char room[LADDER_NAME_SIZE];
     struct waiting_topic t;
-    int rc = waiting_find(&r->k, &r->arena, topic, false, &t, err);
+    int rc = waiting_find_topic(&r->k, &r->arena, topic, false, &t, err);
     if (rc != 0 || t.reader_kind != RETRY_READER_GROUP)
         return rc;
     struct slice reader = retry_reader_name(&t.parent, kind, room);
@@ -403,32 +404,45 @@ static int move_consumed_letters(struct rename *r, struct waiting_move *move,
     if (!committed || find_position(&r->new, move->destination, rest->partition))
         return 0;
     struct waiting_range consumed = *rest;
-    int64_t start = 0, end = 0, since_ms = 0;
+    struct waiting_range copies = {.topic = move->destination, .partition = rest->partition};
     consumed.end = min_i64(committed->offset, rest->end);
     rest->from = max_i64(rest->from, consumed.end);
     int rc = waiting_move(move, &consumed, err);
+    if (rc == 0)
+        rc = waiting_find_all(&r->k, &copies, err);
     if (rc != 0)
         return rc;
-    do
-        rc = kafka_offsets(&r->k, move->destination, rest->partition, &start, &end, err);
-    while (kafka_again(&r->k, rc, &since_ms));
-    if (rc != 0)
-        return rc;
-    return offsets_commit_one(&r->k, r->new.name, move->destination, rest->partition, end, err);
+    return offsets_commit_one(&r->k, r->new.name, copies.topic, copies.partition, copies.end, err);
+}
+
+/* A redrive that ran meanwhile would deliver a letter that the new group has too. */
+static int move_letters_of_partition(struct rename *r, struct redrive_exclusion *exclusion,
+                                     struct waiting_move *move, struct waiting_range range,
+                                     struct err *err)
+{
+    if (range.from == range.end)
+        return 0;
+    int rc = redrive_exclude_partition(exclusion, range.partition, &move->resolved, err);
+    if (rc == 0)
+        rc = waiting_find_all(&r->k, &range, err);
+    if (rc == 0)
+        rc = move_consumed_letters(r, move, &range, err);
+    return rc != 0 ? rc : waiting_move(move, &range, err);
 }
 
 static int move_dead_letters(struct rename *r, int32_t source, struct err *err)
 {
     const struct waiting_topic *t = &r->old.topic[source];
+    const char *parent = arena_strdup(&r->arena, t->parent.topic);
     struct waiting_move move = move_of(r, source);
+    struct redrive_exclusion *exclusion = NULL;
     int rc = 0;
     move.save = delete_letters;
-    for (int32_t i = 0; rc == 0 && i < t->partitions_n; i++) {
-        struct waiting_range rest = t->range[i];
-        rc = move_consumed_letters(r, &move, &rest, err);
-        if (rc == 0)
-            rc = waiting_move(&move, &rest, err);
-    }
+    if (redrive_exclusion_open(r->c, parent, r->c->argument[0], &exclusion) != 0)
+        rc = err_set(err, ERR_UNAVAILABLE, "%.*s cannot be opened", SLICE_FMT(t->name));
+    for (int32_t i = 0; rc == 0 && i < t->partitions_n; i++)
+        rc = move_letters_of_partition(r, exclusion, &move, t->range[i], err);
+    redrive_exclusion_close(exclusion);
     r->dead_letters += move.moved;
     return rc;
 }

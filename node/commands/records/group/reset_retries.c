@@ -115,7 +115,7 @@ int reset_retries_plan(struct reset_retries *r, struct slice topic, const struct
                        struct err *err)
 {
     struct waiting_topic t;
-    int rc = waiting_find(r->k, r->arena, topic, false, &t, err);
+    int rc = waiting_find_topic(r->k, r->arena, topic, false, &t, err);
     for (int32_t i = 0; rc == 0 && i < t.partitions_n; i++)
         rc = plan_partition(r, &t, i, replay, err);
     return rc;

@@ -15,6 +15,16 @@ enum { BATCH_PLAIN_MAX_BYTES = 64 << 20 };
 
 /* ---- finding ---- */
 
+int waiting_find_all(struct kafka *k, struct waiting_range *range, struct err *err)
+{
+    int64_t since_ms = 0;
+    int rc;
+    do
+        rc = kafka_offsets(k, range->topic, range->partition, &range->from, &range->end, err);
+    while (kafka_again(k, rc, &since_ms));
+    return rc;
+}
+
 /* A reader of Spring's counts only if it has committed, and if the caller may know of it. */
 static int skip_committed(struct kafka *k, struct arena *a, struct waiting_topic *t,
                           enum retry_reader kind, struct err *err)
@@ -39,8 +49,8 @@ static int skip_committed(struct kafka *k, struct arena *a, struct waiting_topic
     return rc;
 }
 
-int waiting_find(struct kafka *k, struct arena *a, struct slice name, bool is_share,
-                 struct waiting_topic *out, struct err *err)
+int waiting_find_topic(struct kafka *k, struct arena *a, struct slice name, bool is_share,
+                       struct waiting_topic *out, struct err *err)
 {
     char room[LADDER_NAME_SIZE];
     const struct wire_metadata_response_topic *t = kafka_topic(k, name);
@@ -53,12 +63,8 @@ int waiting_find(struct kafka *k, struct arena *a, struct slice name, bool is_sh
     out->range = arena_zalloc(a, (size_t)out->partitions_n, sizeof *out->range);
     int rc = 0;
     for (int32_t i = 0; rc == 0 && i < out->partitions_n; i++) {
-        struct waiting_range *range = &out->range[i];
-        int64_t since_ms = 0;
-        *range = (struct waiting_range){.topic = name, .partition = i};
-        do
-            rc = kafka_offsets(k, name, i, &range->from, &range->end, err);
-        while (kafka_again(k, rc, &since_ms));
+        out->range[i] = (struct waiting_range){.topic = name, .partition = i};
+        rc = waiting_find_all(k, &out->range[i], err);
     }
     if (is_share || out->parent.rung == LADDER_DEAD)
         return rc;
@@ -253,7 +259,8 @@ static int build_copies(struct scan *s, const struct wire_batch *b, struct bytes
     wire_batch_builder_init(&copies, wire_batch_codec(b));
     while (rc >= 0 && (rc = wire_record_next(&it, &record, err)) == 1) {
         int64_t offset = wire_record_offset(b, &record);
-        if (!scan_includes(s, offset) || (m->selects && !m->selects(m->arg, &record)))
+        if (!scan_includes(s, offset) || (m->resolved && offset_set_has(m->resolved, offset)) ||
+            (m->selects && !m->selects(m->arg, &record)))
             continue;
         add_copy(m, &copies, b, &record);
         end = offset + 1;

@@ -3,6 +3,7 @@
 #ifndef COMMANDS_GROUP_WAITING_H
 #define COMMANDS_GROUP_WAITING_H
 
+#include "catalogue/redrive/offset_set.h"
 #include "commands/client/records.h"
 #include "policy/delivery/retry_readers.h"
 
@@ -25,8 +26,11 @@ struct waiting_topic {
 
 /* Finds the retries that their reader has not committed past, or all dead letters. A share group
  * has no commits. `name` is borrowed, and the rest of *out is in the arena. */
-int waiting_find(struct kafka *k, struct arena *a, struct slice name, bool is_share,
-                 struct waiting_topic *out, struct err *err);
+int waiting_find_topic(struct kafka *k, struct arena *a, struct slice name, bool is_share,
+                       struct waiting_topic *out, struct err *err);
+
+/* Sets the range to all that its partition has now. */
+int waiting_find_all(struct kafka *k, struct waiting_range *range, struct err *err);
 
 typedef void waiting_visit(void *arg, const struct wire_record *record, int64_t offset);
 /* Visits the committed records of the range, masked if the caller has no clearance. `record` is
@@ -40,6 +44,7 @@ struct waiting_move {
     /* A move with the same ID and selection stores no record again. Each source needs its own. */
     uint64_t id;
     bool (*selects)(void *arg, const struct wire_record *record); /* NULL: all */
+    const struct offset_set *resolved; /* NULL, or offsets that are not moved */
     struct slice old_group, new_group; /* if set, replaced in the headers of a queue's letters */
     /* Records that all before `offset` has moved. It is called after this many batches, and at the
      * end of the range. */
