@@ -2,7 +2,7 @@
  * states its purpose, and each purpose is open to one kind of connection. */
 #include "broker/damage.h"
 #include "broker/partitions/links/early_producers.h"
-#include "broker/partitions/redrive/conditions.h"
+#include "broker/partitions/redrive/produce_redrive.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/standby/standby_align.h"
 #include "kafka/handlers.h"

@@ -130,7 +130,7 @@ def module_of(path: str) -> str:
 
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).
-MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/outage.h", "catalogue/kept_records.h", "catalogue/retention.h", "catalogue/development.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/groups/view_groups.h", "catalogue/history/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/restore/backup_locations.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/replies/relations.h", "catalogue/restore/view_hold.h", "catalogue/history/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/principal_teams.h", "catalogue/access/team_quotas.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
+MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/outage.h", "catalogue/kept_records.h", "catalogue/redrive/resolved.h", "catalogue/retention.h", "catalogue/development.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/groups/view_groups.h", "catalogue/history/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/restore/backup_locations.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/replies/relations.h", "catalogue/restore/view_hold.h", "catalogue/history/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/principal_teams.h", "catalogue/access/team_quotas.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
 MEETING_ROOMS = {"admit", "broker", "kafka"}
 
 # The parts of node/broker, each a subdirectory with a field of its name in struct broker, and the headers of other
@@ -144,7 +144,7 @@ BROKER_PARTS = {
     # A queue reads the log of a partition that this node leads.
     "queues": ["partitions/partition.h", "partitions/queue_hooks.h", "partitions/record_time.h", "partitions/repair/repair.h",
                "partitions/repair/repair_peer.h", "partitions/retry_delay.h", "partitions/transactions/stable.h", "partitions/tier/read.h",
-               "partitions/visible.h", "partitions/team_storage.h",
+               "partitions/visible.h", "partitions/team_storage.h", "partitions/redrive/conditions.h",
                "partitions/unfinished.h"],
 }
 

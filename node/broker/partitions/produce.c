@@ -20,7 +20,7 @@
 #include "broker/partitions/produce_room.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/rebuild.h"
-#include "broker/partitions/redrive/conditions.h"
+#include "broker/partitions/redrive/produce_redrive.h"
 #include "broker/partitions/rejected.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"

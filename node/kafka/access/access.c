@@ -138,7 +138,7 @@ static bool is_redrive(const struct request_row *row)
 
 /* The retry topic to which the request sends dead letters. A dry run may name the dead-letter topic
  * instead, because a queue has no retry topic before it needs one. */
-static int rung_of_destination(const struct request_row *row, int rung)
+static int destination_number(const struct request_row *row, int rung)
 {
     const struct wire_append_request *req = row->request;
     bool is_dry_run = is_redrive(row) && req->purpose == WIRE_PURPOSE_REDRIVE_DRY_RUN;
@@ -187,7 +187,7 @@ static bool redrives_to_own_group(const struct asker *a, struct access_need need
                                   const struct view_resolved *to)
 {
     char room[LADDER_NAME_SIZE];
-    if (!to->hands_back || !is_redrive(a->row) || rung_of_destination(a->row, to->parent.rung) != 1)
+    if (!to->hands_back || !is_redrive(a->row) || destination_number(a->row, to->parent.rung) != 1)
         return false;
     if (need.operation != ACCESS_ALTER &&
         !(need.operation == ACCESS_WRITE &&
@@ -207,7 +207,7 @@ static bool redrives_ladder(struct asker *a, struct access_need need, struct sli
         return true;
     const struct permit_rules rules = rules_of(a);
     return is_step_of_redrive(a->row->header.api_key, need.operation,
-                              rung_of_destination(a->row, r.parent.rung)) &&
+                              destination_number(a->row, r.parent.rung)) &&
            view_permits_redrive_of_all(&rules, &r, need, name);
 }
 
