@@ -198,7 +198,7 @@ set_tests_properties(cluster_sim_replies PROPERTIES TIMEOUT 600 LABELS "unit;slo
 
 # Quarantined records, waiting retries and dead letters, which retention leaves alone.
 target_sources(cluster_sim PRIVATE kept.c)
-foreach(name IN ITEMS kept_records_limit_start view_longest_retention_ms committed_send team_storage_can_keep)
+foreach(name IN ITEMS kept_records_limit_start view_longest_retention_ms committed_send team_storage_can_keep group_create_empty)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 add_test(NAME cluster_sim_kept COMMAND cluster_sim --kept --count 6 --quiet)

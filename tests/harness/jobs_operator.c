@@ -171,6 +171,17 @@ static bool is_durably_deleted(struct cluster *c, const struct jobs *j)
            group_shard_stored(shard) == group_shard_written(shard);
 }
 
+/* A group without members is not deleted while retries or dead letters wait for it. */
+static bool has_failed_records(struct cluster *c, const struct jobs *j)
+{
+    const struct sim_node *n = &c->node[net_find(c, j->admin.conn)->server];
+    const struct group_shard *shard = NULL;
+    struct group_fact fact;
+    return j->admin.task == JOBS_DELETE_GROUP && n->serving &&
+           broker_group(n->broker, slice_str(j->group), &shard) == 0 &&
+           group_find_fact(shard, slice_str(j->group), &fact) && fact.members_n == 0;
+}
+
 static void operator_heard(struct cluster *c, struct line *l, void *answer)
 {
     struct jobs *j = OWNER_OF(l, struct jobs, admin.line);
@@ -191,6 +202,8 @@ static void operator_heard(struct cluster *c, struct line *l, void *answer)
     }
     int error = task_error(o->task, answer);
     cluster_trace(c, "%s: task %d of the operator has the result %d", j->topic, o->task, error);
+    if (error == WIRE_E_NON_EMPTY_GROUP && has_failed_records(c, j))
+        o->task = JOBS_DELETE_OFFSETS;
     if (error && !(error == WIRE_E_GROUP_ID_NOT_FOUND && is_durably_deleted(c, j)))
         return;
     task_doubt(j, DOUBT_ENDS);

@@ -1,6 +1,6 @@
 /* Quarantined records, waiting retries and dead letters in topics whose retention is two seconds.
  * A group commits some of them, a Policy limits others, and one team has little room. Invariants
- * 280 to 282. */
+ * 280 to 282, and 284. */
 #include "broker/coordinators/coordinators.h"
 #include "broker/partitions/kept_records.h"
 #include "broker/partitions/team_storage.h"
@@ -27,6 +27,7 @@ enum {
     PLANT_COMMITS_NOT_SENT,
     PLANT_LIMIT_IGNORED,
     PLANT_ROOM_IGNORED,
+    PLANT_GROUP_NOT_CREATED,
 };
 
 enum fate { KEPT_FOREVER, KEPT_UNTIL_COMMITTED, KEPT_UNTIL_LIMIT, KEPT_WHILE_ROOM };
@@ -71,6 +72,7 @@ static const struct cluster_plant kept_plants[] = {
     {PLANT_COMMITS_NOT_SENT, "281", "leaders never learn what groups have committed"},
     {PLANT_LIMIT_IGNORED, "281", "kept records outlast a Policy's maximum"},
     {PLANT_ROOM_IGNORED, "282", "a quarantine grows beyond its team's room"},
+    {PLANT_GROUP_NOT_CREATED, "284", "dead letters do not create their group"},
     {0},
 };
 
@@ -100,6 +102,12 @@ WRAPPED(void, committed_send, struct broker *b)
 WRAPPED(bool, team_storage_can_keep, const struct topic_row *t)
 {
     return cluster_planted((enum plant)PLANT_ROOM_IGNORED) || __real_team_storage_can_keep(t);
+}
+
+WRAPPED(bool, group_create_empty, struct group_shard *s, struct slice group_id, int64_t now_ms)
+{
+    return !cluster_planted((enum plant)PLANT_GROUP_NOT_CREATED) &&
+           __real_group_create_empty(s, group_id, now_ms);
 }
 
 /* ---- writers ---- */
@@ -275,9 +283,22 @@ static void kept_stepped(struct cluster *c, struct sim_node *n)
     }
 }
 
-/* 281 */
+static bool group_exists(const struct cluster *c, const char *group)
+{
+    const struct group_shard *shard;
+    for (const struct sim_node *n = c->node; n < c->node + c->nodes; n++)
+        if (n->serving && broker_group(n->broker, slice_str(group), &shard) == 0 &&
+            group_find_fact(shard, slice_str(group), &(struct group_fact){0}))
+            return true;
+    return false;
+}
+
+/* 281 and 284 */
 static bool kept_is_done(struct cluster *c, char *why, size_t size)
 {
+    (void)snprintf(why, size, "a group that has only dead letters does not exist");
+    if (!group_exists(c, "other"))
+        return false;
     for (const struct kept_writer *w = kept->writer; w < kept->writer + PLACES; w++) {
         (void)snprintf(why, size, "the writer of %s does not finish", w->place->topic);
         if (!writer_has_enough(w) || w->line.at.asked)
