@@ -92,6 +92,8 @@ static void put_settings(struct plan *p, const struct contract *k, int64_t delay
                          struct slice id, const struct view_topic *old, struct bytes *fields)
 {
     int64_t most = k->record_limit_bytes > BATCH_BYTES ? k->record_limit_bytes : BATCH_BYTES;
+    if (old && old->max_message_bytes - HEADERS_BYTES > most) /* for those of earlier versions */
+        most = old->max_message_bytes - HEADERS_BYTES;
     const struct view_config setting[SETTINGS_N] = {
         number(p, VIEW_LADDER_DELAY, delay_ms),
         number(p, "retention.ms", retention_of(k, delay_ms)),

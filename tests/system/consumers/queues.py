@@ -257,9 +257,12 @@ def test_a_redrive_keeps_the_dead_letters_that_cannot_return() -> None:
             mail.process({4: REJECT})
             node.wait(lambda: len(dead_letters(n)) == 3)
 
-        # A consumer group of the same name gets the dead letters of the former queue as retries.
-        writ(n, "delete", "group", "mail")
+        assert "dead letters: up to 3" in writ(n, "delete", "group", "mail", code=1)
+        writ(n, "delete", "group", "mail", "--accept", "loses-records")
+
+        # A consumer group gets the dead letters of a former queue, which earlier releases have left, as retries.
         writ(n, "group", "reset", "mail", "--topic", JOBS, "--to", "latest", "--execute")
+        n.produce("jobs.dead.mail", list("abc"), "-H", f"__dlq.errors.topic={JOBS}", "-H", "__dlq.errors.group=mail")
         told = redrive(is_complete=True)
         assert (told["topic"], told["accepted"], dead_letters(n)) == (retries, 3, []), told
 

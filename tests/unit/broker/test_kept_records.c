@@ -122,13 +122,25 @@ static void test_records_stay_until_their_group_has_committed(void **state)
     world_free(s.w);
 }
 
-static void test_the_offsets_of_a_deleted_group_do_not_count(void **state)
+static void delete_offset(struct shop *s, const char *group, const char *topic)
+{
+    struct wire_offset_delete_request_partition p = {0};
+    struct wire_offset_delete_request_topic t = {
+        .name = slice_str(topic), .partitions = &p, .partitions_n = 1};
+    struct wire_offset_delete_request req = {
+        .group_id = slice_str(group), .topics = &t, .topics_n = 1};
+    const struct wire_offset_delete_response *r =
+        world_call(s->w, s->conn, WIRE_OFFSET_DELETE, 0, &req);
+    assert_true(r->error_code == 0 && r->topics[0].partitions[0].error_code == 0);
+}
+
+static void test_deleted_offsets_do_not_count(void **state)
 {
     (void)state;
     struct shop s = open_with_records(STRICT);
     commit(&s, "mail", DEAD, 3);
     world_run_ms(s.w, SETTLE_MS);
-    assert_int_equal(world_delete_group(s.w, "mail"), 0);
+    delete_offset(&s, "mail", DEAD);
     world_run_ms(s.w, COMMITTED_VALID_MS);
     go_to_day(&s, 30);
     assert_starts(&s, 0, 0, 0);
@@ -256,9 +268,9 @@ static void crash(struct shop *s)
 }
 
 /* The records a, b and c are dead letters, and have left the topic. */
-static struct shop open_with_expired_letters(struct worker *a)
+static struct shop open_with_expired_letters(struct worker *a, const char *fields)
 {
-    struct shop s = open_jobs(1, "");
+    struct shop s = open_jobs(1, fields);
     *a = worker_of(s.w, "a");
     put_jobs(&s, 0, "abcd");
     assert_string_equal(take(a, 9), "0-3x1");
@@ -274,7 +286,7 @@ static void test_a_late_redrive_delivers_copies(void **state)
 {
     (void)state;
     struct worker a;
-    struct shop s = open_with_expired_letters(&a);
+    struct shop s = open_with_expired_letters(&a, "");
     struct client_fetched got[2];
     assert_int_equal(redrive(&s, 0)->missing, 0);
     assert_true(redrive(&s, 0)->is_repeat);
@@ -301,11 +313,23 @@ static void test_a_late_redrive_delivers_copies(void **state)
     world_free(s.w);
 }
 
+static void test_a_copy_that_an_earlier_version_accepts_returns(void **state)
+{
+    (void)state;
+    struct worker a;
+    struct shop s = open_with_expired_letters(&a, "");
+    apply_jobs(&s, ",\"headers\":{\"required\":[\"new\"]}");
+    assert_int_equal(redrive(&s, 0)->missing, 0);
+    a.wait_ms = 5000;
+    assert_string_equal(take(&a, 9), "0-2x1");
+    world_free(s.w);
+}
+
 static void test_a_copy_that_the_contract_rejects_stays_a_dead_letter(void **state)
 {
     (void)state;
     struct worker a;
-    struct shop s = open_with_expired_letters(&a);
+    struct shop s = open_with_expired_letters(&a, ",\"mode\":\"shadow\"");
     struct client_fetched got[4];
     apply_jobs(&s, ",\"headers\":{\"required\":[\"new\"]}");
     assert_int_equal(redrive(&s, 0)->missing, 0);
@@ -319,7 +343,7 @@ static void test_a_queue_goes_on_when_its_copies_are_deleted(void **state)
 {
     (void)state;
     struct worker a;
-    struct shop s = open_with_expired_letters(&a);
+    struct shop s = open_with_expired_letters(&a, "");
     assert_int_equal(redrive(&s, 0)->missing, 0);
     world_apply(s.w, "[" POLICY("30d") "]");
     go_to_day(&s, 70);
@@ -431,13 +455,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_records_stay_until_their_group_has_committed),
-        cmocka_unit_test(test_the_offsets_of_a_deleted_group_do_not_count),
+        cmocka_unit_test(test_deleted_offsets_do_not_count),
         cmocka_unit_test(test_a_queue_can_process_its_dead_letters),
         cmocka_unit_test(test_a_quarantine_shows_its_setting_or_a_lower_limit),
         cmocka_unit_test(test_a_policy_limits_them_after_an_alarm),
         cmocka_unit_test(test_personal_data_limits_them_after_an_alarm),
         cmocka_unit_test(test_a_limit_below_their_age_needs_a_guard),
         cmocka_unit_test(test_a_late_redrive_delivers_copies),
+        cmocka_unit_test(test_a_copy_that_an_earlier_version_accepts_returns),
         cmocka_unit_test(test_a_copy_that_the_contract_rejects_stays_a_dead_letter),
         cmocka_unit_test(test_a_queue_goes_on_when_its_copies_are_deleted),
         cmocka_unit_test(test_a_team_may_fill_a_tenth_of_a_disk),

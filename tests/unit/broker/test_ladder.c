@@ -417,10 +417,14 @@ static void test_redrive(void **state)
     struct shop s = open_ladder();
     struct client_producer none = CLIENT_PRODUCER_NONE;
     struct client_fetched got[4];
-    struct client_record r[] = {with(&s, signed_record(&s, LARGE), "writ-retry-reason", "a"),
-                                with(&s, signed_record(&s, GOOD), "writ-retry-reason", "b")};
+    struct client_record r[] = {
+        with(&s, signed_record(&s, "{\"total\":101}"), "writ-retry-reason", "a"),
+        with(&s, signed_record(&s, LARGE), "writ-retry-reason", "b")};
     assert_int_equal(client_produce(s.w, s.conn, DEAD, 0, &none, r, 2).error, 0);
-    shop_apply(&s, "," CONTRACT(10, TWO));
+    shop_apply(&s, "," CONTRACT(10, TWO)); /* the version before accepts the second */
+    world_crash(s.w);
+    world_start(s.w, NULL);
+    s.conn = world_connect(s.w);
     assert_int_equal(redrive(&s), 0);
     assert_int_equal(redrive(&s), 0); /* its answer was lost */
     assert_int_equal(shown(&s, RUNG_1), 0);
@@ -435,6 +439,22 @@ static void test_redrive(void **state)
     says(got, "writ-retry-next", "(none)");
     assert_non_null(memmem(got->record.headers.p, got->record.headers.n, "payload.invalid", 15));
     assert_int_equal(shown(&s, T), 0);
+    world_free(s.w);
+}
+
+static void test_no_version_accepts_a_revoked_key(void **state)
+{
+    (void)state;
+    struct shop s = open_ladder();
+    struct client_record r = signed_record(&s, LARGE);
+    struct request *revoke = request_new(REQUEST_KEY_REVOKE);
+    shop_apply(&s, "," CONTRACT(10, TWO ",\"headers\":{\"required\":[\"new\"]}"));
+    assert_int_equal(hand_back(&s, RUNG_1, r), 0);
+    revoke->name = SLICE_LIT("shop");
+    revoke->key.id = SLICE_LIT("main");
+    revoke->key.reason = SLICE_LIT("stolen");
+    assert_string_equal(outcome(&s, revoke), "");
+    assert_int_equal(hand_back(&s, RUNG_1, r), WIRE_E_INVALID_RECORD);
     world_free(s.w);
 }
 
@@ -499,6 +519,7 @@ int main(void)
         cmocka_unit_test(test_a_group_begins_at_the_start_of_its_rungs),
         cmocka_unit_test(test_who_may),
         cmocka_unit_test(test_redrive),
+        cmocka_unit_test(test_no_version_accepts_a_revoked_key),
         cmocka_unit_test(test_a_retry_is_lag_only_when_it_is_due),
         cmocka_unit_test(test_who_redrives_may_no_more),
     };
