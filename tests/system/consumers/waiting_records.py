@@ -119,7 +119,7 @@ def test_a_group_is_deleted_only_with_its_records(n: MemberNode) -> None:
         wait(lambda: send(n, "bob", "GET", f"/v1/groups/{group}")[0] == 200)
         assert group in writ(n, "get", "groups", by=bob)
         [described] = client.call("DescribeGroups", {"groups": [group]})["groups"]
-        assert described["group_state"] == "Empty", described
+        assert described["group_state"] == b"Empty", described
         assert client.call("DeleteGroups", {"groups_names": [group]})["results"][0]["error_code"] == NON_EMPTY_GROUP
     told = writ(n, "delete", "group", group, by=bob, code=1)
     assert "retries: up to 2, dead letters: up to 1" in told and "loses-records" in told, told
