@@ -99,12 +99,14 @@ static int read_contract(struct redrive *r)
 
 static int prepare(struct redrive *r)
 {
-    int rc = has_selection(r) ? open_edit(r) : 0;
+    int rc = kafka_open(&r->k, cli_nodes(r->c));
+    if (rc == 0 && has_selection(r))
+        rc = open_edit(r);
     if (rc == 0 && !r->is_dry_run)
         rc = record_in_audit_log(r);
     if (rc == 0 && r->group == NULL)
         rc = read_contract(r);
-    return rc != 0 ? rc : kafka_open(&r->k, cli_nodes(r->c));
+    return rc;
 }
 
 /* ---- the run ---- */
