@@ -377,10 +377,12 @@ static int plan_retries_of(struct reset *r, const struct reset_topic *t, struct 
 {
     char group_room[LADDER_NAME_SIZE], room[LADDER_NAME_SIZE];
     const struct ladder_name l = {t->name, ladder_group_spell(r->group, group_room), 0};
-    struct replay *replay = replay_new(&r->arena, t->name, t->partitions_n);
+    struct replay *replay = arena_alloc(&r->arena, sizeof *replay);
+    struct replay_range *again = arena_zalloc(&r->arena, (size_t)t->partitions_n, sizeof *again);
+    *replay = (struct replay){t->name, again, t->partitions_n};
     int rc = 0;
     for (const struct move *m = t->move; m != t->move + t->n; m++)
-        replay->offset[m->partition] = m->next;
+        again[m->partition] = (struct replay_range){m->next, m->end};
     for (int rung = LADDER_DEAD; l.group.p && rc == 0 && rung <= LADDER_RUNGS_MAX; rung++) {
         struct slice name = ladder_name_of(&l, rung, room);
         if (name.p && kafka_topic(&r->k, name) && follows_parent(r, name) && !find_topic(r, name))

@@ -4,6 +4,7 @@ writ_test(NAME group_simulation SOURCES test_simulation.c USES group wire base A
 writ_test_run(NAME group_simulation_long OF group_simulation ARGS 1000 60 LABELS soak)
 writ_test(NAME group_store SOURCES test_store.c store_log.c USES group wire base)
 writ_test(NAME group_topic_ids SOURCES test_topic_ids.c store_log.c USES group wire base)
+writ_test(NAME group_resets SOURCES test_resets.c store_log.c USES group wire base)
 writ_test(NAME group_evict SOURCES test_evict.c store_log.c USES group usage wire base)
 writ_test(NAME group_pieces SOURCES test_pieces.c store_log.c USES group wire base)
 writ_test(NAME group_transaction SOURCES test_transaction.c store_log.c USES group wire base)

@@ -19,16 +19,6 @@ struct retry_skip {
     int64_t first_kept; /* INT64_MAX: there is none */
 };
 
-struct replay *replay_new(struct arena *a, struct slice topic, int32_t partitions_n)
-{
-    struct replay *replay = arena_alloc(a, sizeof *replay);
-    *replay = (struct replay){topic, arena_zalloc(a, (size_t)partitions_n, sizeof(int64_t)),
-                              partitions_n};
-    for (int32_t i = 0; i < partitions_n; i++)
-        replay->offset[i] = -1;
-    return replay;
-}
-
 /* ---- one record ---- */
 
 enum retry_fate { RETRY_REPLACED, RETRY_KEPT, RETRY_WITHOUT_ORIGIN };
@@ -57,9 +47,9 @@ static enum retry_fate fate_of(const struct replay *replay, const struct wire_re
         partition >= 0 && slice_take(&origin, "/") ? slice_to_int(origin, INT64_MAX) : -1;
     if (offset < 0 || partition >= replay->partitions_n)
         return RETRY_WITHOUT_ORIGIN;
-    int64_t first = replay->offset[partition];
-    return first >= 0 && offset >= first && !is_corrected_letter(record) ? RETRY_REPLACED
-                                                                         : RETRY_KEPT;
+    const struct replay_range *again = &replay->partition[partition];
+    bool comes_again = offset >= again->first && offset < again->end;
+    return comes_again && !is_corrected_letter(record) ? RETRY_REPLACED : RETRY_KEPT;
 }
 
 /* ---- planning ---- */
@@ -141,8 +131,10 @@ static int commit_progress(void *arg, const struct waiting_range *range, int64_t
 static uint64_t move_id(const struct retry_skip *skip)
 {
     uint64_t id = skip->source_id;
-    for (int32_t i = 0; i < skip->replay->partitions_n; i++)
-        id = random_mix(id + (uint64_t)skip->replay->offset[i]);
+    for (int32_t i = 0; i < skip->replay->partitions_n; i++) {
+        const struct replay_range *again = &skip->replay->partition[i];
+        id = random_mix(id + (again->first < again->end ? (uint64_t)again->first : UINT64_MAX));
+    }
     return id;
 }
 

@@ -10,14 +10,14 @@
 #include "base/json_write.h"
 #include "commands/records/group/waiting.h"
 
-/* The new offsets of the group in one topic. */
+/* The records of one topic that the group gets after the reset. */
 struct replay {
     struct slice topic;
-    int64_t *offset; /* by partition; -1: it is not reset */
+    struct replay_range {
+        int64_t first, end; /* empty if the partition is not reset */
+    } * partition;
     int32_t partitions_n;
 };
-
-struct replay *replay_new(struct arena *a, struct slice topic, int32_t partitions_n); /* all -1 */
 
 struct retry_counts {
     int64_t replaced, kept;
