@@ -175,8 +175,8 @@ static int correct_record(struct correction *c)
                           c->edit, c->n, &c->failure);
 }
 
-bool correction_apply(struct correction *c, const struct expression_record *r,
-                      struct corrected *out, const char **why)
+bool correction_make(struct correction *c, const struct expression_record *r, struct corrected *out,
+                     const char **why)
 {
     expression_decoder_begin(&c->decoder, r);
     bool ok = correct_record(c) == 0;

@@ -23,13 +23,13 @@ struct correction *correction_new(const struct expression_topic *t,
 void correction_free(struct correction *c); /* NULL is allowed */
 /* The result has yet to be validated. False: *why is set, as by selection_test. Both are valid
  * until the next call. */
-bool correction_apply(struct correction *c, const struct expression_record *r,
-                      struct corrected *out, const char **why);
+bool correction_make(struct correction *c, const struct expression_record *r, struct corrected *out,
+                     const char **why);
 
 /* For a preview, these append a value as one line of JSON, even if it violates its schema. */
 void correction_print_original(const struct expression_topic *t, const struct expression_record *r,
                                struct bytes *out);
-/* Of the last correction_apply, which has succeeded. */
+/* Of the last correction_make, which has succeeded. */
 void correction_print_result(struct correction *c, struct bytes *out);
 
 #endif

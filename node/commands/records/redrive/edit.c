@@ -182,7 +182,7 @@ int redrive_edit_correct(struct redrive_edit *e, struct wire_record *out, struct
     ASSERT(e->correction && e->batch);
     struct corrected value;
     const char *text = NULL;
-    if (!correction_apply(e->correction, &e->record, &value, &text))
+    if (!correction_make(e->correction, &e->record, &value, &text))
         return err_set(why, ERR_INVALID, "--set: %s", text);
     if (e->previewed && e->previewed->after.n == 0)
         correction_print_result(e->correction, &e->previewed->after);
