@@ -181,7 +181,7 @@ void decide_discard(struct plan *p)
         if (!discard_in_partition(p, t, &request->step[i], &records))
             return;
     }
-    plan_add_body(p, "{\"records\":%lld}", (long long)records);
+    plan_add_body(p, "\"records\":%lld}", (long long)records);
     if (records == 0)
         return;
     struct slice team = team_for_deletion(p->v, t, p->r->principal);

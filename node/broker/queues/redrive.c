@@ -329,12 +329,13 @@ static uint64_t batch_id(const struct wire_batch *header)
     return random_mix((uint64_t)header->producer_id + position);
 }
 
-/* A record that is not stable yet has not been delivered, and will follow the letters. */
+/* A record that is not stable yet has not been delivered, and will follow the letters. A log that
+ * has been compared ends after their records, so not at 0. */
 static bool letters_are_overtaken(const struct broker *b, const struct queue_redrive *r,
                                   struct partition *p)
 {
     const struct wire_queue_redrive_request *req = r->request;
-    return req->compared_end >= 0 && req->compared_end < plog_stable_offset(p->log) &&
+    return req->compared_end > 0 && req->compared_end < plog_stable_offset(p->log) &&
            redrive_is_overtaken(b, p, req->compared_end, req->records, req->superseded,
                                 req->superseded_n);
 }
