@@ -52,7 +52,7 @@ def search_and_download(c, page):
         page.field("Search the records").fill(text)
         page.shows("1 match in 1,101 records")
     page.field("Search in").select_option(label="Field")
-    for text, error in ("a=1", "not a JSON Pointer"), ("/a>=1", "The only comparison"):
+    for text, error in ("a=1", "not a JSON Pointer"), ("/a>=1", "tests only for equality"), ('/a="b"', "without quotes"):
         page.field("Search the records").fill(text)
         page.shows(error)
 
@@ -70,10 +70,12 @@ def correct_and_delete(c, page):
     page.shows("The record would be accepted.")
     page.check("correction")
     page.button("Send").click()
-    page.shows("Stored in partition 2")
+    page.shows("The corrected record is stored")
     page.button("Send").dispatch_event("click", {"detail": 2})  # the second half of a double click
-    page.shows("Stored in partition 2")
-    assert [(r["key_base64"], r["headers"], r["value"]) for r in stored(c, "shop.orders")] == [(KEY, HEADERS, {"n": 1})]
+    page.shows("The corrected record is stored")
+    assert [(r["key_base64"], r["headers"][:-2], r["value"]) for r in stored(c, "shop.orders")] == [(KEY, HEADERS, {"n": 1})]
+    assert stored(c, "shop.orders")[0]["headers"][-2] == {"name": "writ-original", "value": "shop.orders.quarantine/2/0"}
+    assert stored(c, "shop.orders.quarantine") == []
     page.field("Tombstone").check()
     page.get_by_role("dialog").get_by_label("Partition").select_option("1")
     page.button("Send").click()

@@ -8,3 +8,5 @@ writ_test(NAME events_placement SOURCES test_placement.c USES events)
 writ_test(NAME events_pool SOURCES test_pool.c USES events)
 writ_test(NAME events_record_condition SOURCES test_record_condition.c ../catalogue/help.c
           USES events decide catalogue LIBS libsodium ALONE)
+writ_test(NAME events_expression SOURCES test_expression.c USES events)
+writ_test(NAME events_correction_property SOURCES test_correction_property.c USES events)

@@ -17,8 +17,8 @@ export function CopyDialog({ record, ...events }: { record: StoredRecord; onSent
     () => topic.data && raw.data && copyDraft(record, raw.data, topic.data.document),
     [record, raw.data, topic.data],
   );
-  const note = origin && "The original stays in the quarantine. If it becomes valid later, a redrive stores it too.";
-  if (topic.data && draft) return <SendDialog topic={topic.data} initial={draft} note={note} {...events} />;
+  if (topic.data && draft)
+    return <SendDialog topic={topic.data} initial={draft} original={origin ? record : undefined} {...events} />;
   return (
     <Dialog title="Send a copy" onClose={events.onClose}>
       <ErrorNotice error={topic.error ?? raw.error} />

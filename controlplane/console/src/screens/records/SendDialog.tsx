@@ -8,8 +8,9 @@ import { stringifyJson, type Num } from "../../lib/json";
 import { topicPath } from "../../lib/urls";
 import { Button, Command, Dialog, ErrorNotice, Loading, Notice, Text } from "../../ui";
 import { useDenial } from "../shared/ActionButton";
-import { textAt, type TopicItem } from "../shared/types";
-import { envelopeOf, sendArguments, type Draft } from "./draft";
+import { textAt, type StoredRecord, type TopicItem } from "../shared/types";
+import { correctOriginal, discardOriginal } from "./correction";
+import { correctedValue, envelopeOf, sendArguments, type Draft } from "./draft";
 import { DraftFields } from "./DraftFields";
 import { Verdict, type Explanation } from "./Verdict";
 
@@ -18,13 +19,15 @@ const INVALID_DRAFT = "draft.invalid";
 interface Outcome {
   partition?: number | null;
   offset?: Num | null;
+  corrected?: boolean;
   duplicate?: boolean;
   quarantined?: boolean;
   detail?: string;
   violation?: { path: string; detail: string };
 }
 
-function outcomeText({ partition, offset, duplicate, quarantined }: Outcome): string {
+function outcomeText({ partition, offset, corrected, duplicate, quarantined }: Outcome): string {
+  if (corrected) return "The corrected record is stored, and the original has left the quarantine.";
   if (quarantined) return "The record is in the quarantine.";
   if (duplicate) return "The topic already has this record.";
   return `Stored in partition ${String(partition)} at offset ${String(offset)}.`;
@@ -59,15 +62,29 @@ function useVerdict(name: string, draft: Draft) {
   return { ...verdict, current: settled === draft && !verdict.loading };
 }
 
+/** `value` is the correctedValue. Any other edit of an original is sent as a new record. */
+async function store(topic: string, record: unknown, original?: StoredRecord, value?: string): Promise<Outcome> {
+  if (original && value !== undefined) {
+    await correctOriginal(topic, original, value);
+    return { corrected: true };
+  }
+  const raw = stringifyJson(record);
+  const headers = { "Content-Type": "application/vnd.writ.records+json" };
+  const { records } = await post<{ records: Outcome[] }>(topicPath(topic, "/records"), {}, { raw, headers });
+  const outcome = records[0] ?? {};
+  return original ? { ...outcome, detail: await discardOriginal(topic, original) } : outcome;
+}
+
 interface SendDialogProps {
   topic: TopicItem;
   initial: Draft;
-  note?: string;
+  /** The quarantined record that the first stored one replaces. */
+  original?: StoredRecord;
   onSent: () => void;
   onClose: () => void;
 }
 
-export function SendDialog({ topic, initial, note, onSent, onClose }: SendDialogProps) {
+export function SendDialog({ topic, initial, original, onSent, onClose }: SendDialogProps) {
   // An unsent edit returns only where it began, not in the copy of another record.
   const [name] = useState(() => `record ${topic.name} ${digest(JSON.stringify(initial))}`);
   const { value: draft, set: setDraft, restored, forget } = useDraft(name, () => initial);
@@ -76,13 +93,13 @@ export function SendDialog({ topic, initial, note, onSent, onClose }: SendDialog
     onClose();
   };
   const { data, error, current } = useVerdict(topic.name, draft);
+  const [unresolved, setUnresolved] = useState(original);
   const sending = useAction(async () => {
-    const raw = stringifyJson(data?.record);
-    const headers = { "Content-Type": "application/vnd.writ.records+json" };
-    const { records } = await post<{ records: Outcome[] }>(topicPath(topic.name, "/records"), {}, { raw, headers });
+    const outcome = await store(topic.name, data?.record, unresolved, correctedValue(draft, initial));
+    setUnresolved(undefined);
     forget();
     onSent();
-    return records[0];
+    return outcome;
   });
   const edit = (changes: Partial<Draft>) => {
     setDraft({ ...draft, ...changes });
@@ -130,7 +147,7 @@ export function SendDialog({ topic, initial, note, onSent, onClose }: SendDialog
             </Notice>
           )}
           {verdict?.explanation && <Verdict explanation={verdict.explanation} topic={verdict.topic} />}
-          {note && <p className="muted">{note}</p>}
+          {unresolved && <p className="muted">This record replaces the original, which leaves the quarantine.</p>}
           {signs && (
             <p className="muted">
               This topic requires a signature. The console never handles secret keys, so send with the command below.

@@ -1,0 +1,1 @@
+writ_fuzzer(NAME events_expression SOURCES fuzz_expression.c USES events)
