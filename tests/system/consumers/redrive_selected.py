@@ -285,21 +285,20 @@ def test_no_race_replaces_a_newer_value() -> None:
 
 @suite("soak")
 def test_a_standby_and_a_backup_know_what_is_resolved() -> None:
-    with pair(SiteNode, SiteNode, *FLAGS) as (a, b), node.Node(*FLAGS) as new:
+    with pair(SiteNode, SiteNode, "--governance", "on", *FLAGS) as (a, b), node.Node(*FLAGS) as new:
         directory = os.path.join(a.base, "backup")
         apply(a, *OWNERS, jobs())
         fill(a, range(4))
-        writ(a, "backup", directory, "--topic", JOBS)
-        redrive(a, "--where", "value.n == 1", *CORRECT)
-        redrive(a, "--where", "value.n == 3", "--discard", *ACCEPT)
-        writ(a, "backup", directory, "--topic", JOBS)
+        writ(a, "backup", directory)
+        assert redrive(a, "--where", "value.n == 1", *CORRECT)["corrected"] == 1
+        assert redrive(a, "--where", "value.n == 3", "--discard", *ACCEPT)["discarded"] == 1
+        writ(a, "backup", directory)
         writ(new, "restore", directory)
         writ(new, "restore", "--open")
-        apply(new, *OWNERS)
         a.switch_over(b)
         for n in b, new:
             fill(n, range(4, 6))
-            assert numbers(n, QUARANTINE) == [0, 2, 4, 5]
+            assert numbers(n, QUARANTINE) == [0, 2, 4, 5], (n is new, read(n, QUARANTINE))
             assert redrive(n, *CORRECT)["corrected"] == 4
             assert numbers(n, JOBS) == [0, 1, 2, 4, 5]
 
