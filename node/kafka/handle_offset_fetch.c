@@ -4,7 +4,6 @@
 #include "broker/coordinators/groups.h"
 #include "broker/partitions/lead_check.h"
 #include "broker/partitions/retry_delay.h"
-#include "catalogue/features.h"
 #include "group/added_partitions.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"

@@ -14,6 +14,8 @@ enum wire_rename_step {
     WIRE_RENAME_END = 7,
 };
 
+#define WIRE_RENAME_NEEDS_UPGRADE "renaming a group needs every node at this release or a later one"
+
 /* Without a request for so long, a queue's workers over HTTP count as stopped. */
 enum { WIRE_RENAME_WORKER_IDLE_MS = 2000 };
 

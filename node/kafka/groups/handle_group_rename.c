@@ -2,7 +2,6 @@
  * checks the permissions for both names, and can be repeated. */
 #include "broker/coordinators/queue_offsets.h"
 #include "broker/coordinators/queue_shard.h"
-#include "catalogue/features.h"
 #include "group/renames.h"
 #include "group/share.h"
 #include "kafka/access/checks.h"
@@ -179,7 +178,7 @@ static void describe(struct rename_work *w)
 /* ---- the new group's topics and settings ---- */
 
 /* The contract may have lost delays since the old group got its topics. */
-static int counterpart_rung(const struct view *v, const struct view_topic *old)
+static int counterpart_number(const struct view *v, const struct view_topic *old)
 {
     const struct view_topic *of = view_parent(v, old);
     int delays = of && of->contract ? (int)of->contract->retry.n : 0;
@@ -229,7 +228,7 @@ static void create_topic(struct rename_work *w)
     const struct ladder_name l = {.topic = old->parent.topic,
                                   .group = ladder_group_spell(req->new_group, group_room)};
     const struct view_topic *found = view_dead_letters(v, l.topic, req->new_group);
-    int rung = found ? counterpart_rung(v, old) : LADDER_DEAD;
+    int rung = found ? counterpart_number(v, old) : LADDER_DEAD;
     struct slice name = l.group.p ? ladder_name_of(&l, rung, room) : SLICE_NULL;
     if (name.p && rung != LADDER_DEAD)
         found = view_ladder_topic(v, &l, rung);
@@ -363,8 +362,7 @@ static void check_names(struct rename_work *w)
     check_permission(w, ACCESS_DELETE, req->old_group);
     check_permission(w, ACCESS_READ, req->new_group);
     if (!view_allows(b->view, FEATURE_GROUP_RENAME))
-        set_error(w, WIRE_E_POLICY_VIOLATION,
-                  "renaming a group needs every node at this release or a later one");
+        set_error(w, WIRE_E_POLICY_VIOLATION, WIRE_RENAME_NEEDS_UPGRADE);
     if (groups_webhook(b, req->old_group) || groups_webhook(b, req->new_group))
         set_error(w, WIRE_E_NON_EMPTY_GROUP,
                   "a webhook delivers with one of the groups: delete the webhook first, and "

@@ -260,9 +260,8 @@ def test_masked_records_move_only_with_clearance(n: MemberNode) -> None:
     assert unread(n, "pay-l", retries) == [0, 1]
 
 
-@suite("soak")
 def test_a_killed_rename_is_completed_by_the_next(n: MemberNode) -> None:
-    topic, count = "shop.g", 150
+    topic, count = "shop.g", 40
     contract(n, topic, retry=["1h"])
     place(n, topic, 0)
     fail(n, topic, "dead.pay-h", *range(count))

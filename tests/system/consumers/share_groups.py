@@ -47,7 +47,7 @@ def check_administration(n: Node) -> None:
     moved = json.loads(writ("group", "reset", "media-resizers", "--shift", "-2", "--execute", "-o", "json"))["partitions"]
     assert [(p["current"], p["new"]) for p in moved] == [(5, 3)], moved
     wait(lambda: f'writ_group_lag_records{{group="media-resizers",topic="{TOPIC}",partition="0"}} 2\n' in n.http("GET", "/metrics")[1])
-    writ("delete", "group", "media-resizers")
+    writ("delete", "group", "media-resizers", "--accept", "loses-records")  # its dead letter
     assert n.http("GET", "/v1/groups/media-resizers")[0] == 404
     writ("group", "reset", "media-resizers", "--topic", TOPIC, "--to", "earliest", "--execute")
     assert group(n)["group_protocol"] == "classic" and group(n)["lag"] == 5, group(n)

@@ -44,12 +44,30 @@ struct rename {
 
 /* ---- requests ---- */
 
+/* A node of an earlier release closes the connection when it gets a request that it does not know.
+ */
+static bool has_older_coordinator(struct rename *r, struct slice group)
+{
+    struct err ignored;
+    void *response = NULL;
+    if (offsets_call(&r->k, group, WIRE_API_VERSIONS, 0, &wire_api_versions_request_default,
+                     &response, &ignored) != 0)
+        return false;
+    const struct wire_api_versions_response *got = response;
+    for (int32_t i = 0; i < got->api_keys_n; i++)
+        if (got->api_keys[i].api_key == WIRE_GROUP_RENAME)
+            return false;
+    return got->error_code == 0;
+}
+
 static int step_once(struct rename *r, const struct wire_group_rename_request *req,
                      const struct wire_group_rename_response **out, struct err *err)
 {
     struct slice group = wire_rename_is_at_new(req->step) ? r->new.name : r->old.name;
     void *response = NULL;
     int rc = offsets_call(&r->k, group, WIRE_GROUP_RENAME, 0, req, &response, err);
+    if (rc == ERR_UNAVAILABLE && has_older_coordinator(r, group))
+        return err_set(err, ERR_CONFLICT, WIRE_RENAME_NEEDS_UPGRADE);
     if (rc != 0)
         return rc;
     const struct wire_group_rename_response *got = *out = response;
