@@ -353,13 +353,16 @@ static void on_own_deleted(struct api_ctx *x, struct api_pending *p, const struc
 static bool relay_guard(struct api_ctx *x, const struct api_part *part, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        struct slice code, detail;
-        const struct api_response response = {.content_type = "application/problem+json",
-                                              .body = part[i].body};
-        if (part[i].status == 422 && api_problem_read(&response, x->arena, &code, &detail)) {
+        struct json_doc doc = {0};
+        bool is_guard =
+            part[i].status == 422 && json_parse(&doc, bytes_slice(&part[i].body), NULL, NULL) == 0;
+        if (is_guard) {
+            struct slice detail = json_get_text(&doc, 0, "detail", x->arena);
             api_problem(x, 422, plan_code_name(GUARD_LOSES_RECORDS), "%.*s", SLICE_FMT(detail));
-            return true;
         }
+        json_free(&doc);
+        if (is_guard)
+            return true;
     }
     return false;
 }

@@ -6,7 +6,7 @@
 #include "catalogue/access/ticket_key.h"
 #include "catalogue/development.h"
 #include "catalogue/document_row.h"
-#include "catalogue/earlier_contracts.h"
+#include "catalogue/earlier_state.h"
 #include "catalogue/erasure/erasure_topics.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/groups/group_settings.h"
@@ -301,7 +301,7 @@ static void settle_erasures(struct view_full *full, const struct part_erasures *
 /* ---- earlier contracts ---- */
 
 /* The name of a derived topic is its parent's, a dot, and more. */
-static bool has_ladder(const struct view *v, const struct view_topic *t)
+static bool has_retry_topics(const struct view *v, const struct view_topic *t)
 {
     for (size_t i = view_topic_find(v, t->name); i < v->topics_n; i++) {
         const struct view_topic *other = view_topic_at(v, i);
@@ -323,8 +323,8 @@ struct earlier_changes {
 static void renew_earlier(struct catalogue *c, const struct view *v, const struct view_topic *t,
                           struct earlier_changes *all)
 {
-    if (!t || earlier_contracts_version(leaf_of(t)->earlier) == v->version ||
-        map_put(&all->names, t->name, all))
+    const struct earlier_contracts *had = t ? leaf_of(t)->earlier : NULL;
+    if (!t || (had && had->catalogue_version == v->version) || map_put(&all->names, t->name, all))
         return;
     struct leaf_topic *leaf = leaf_topic_move(leaf_of(t), NULL, 0);
     earlier_contracts_unref(leaf->earlier);
@@ -355,7 +355,7 @@ static void settle_earlier(struct catalogue *c, struct view_full *full, const st
             n->kind == DOCUMENT_TOPIC && n->partitions_n == 0 ? view_topic_live(v, n->name) : NULL;
         if (topic && view_is_ladder(topic))
             topic = view_parent(v, topic);
-        if (topic && topic->contract && !leaf_of(topic)->earlier && has_ladder(v, topic))
+        if (topic && topic->contract && !leaf_of(topic)->earlier && has_retry_topics(v, topic))
             renew_earlier(c, v, topic, &all);
     }
     for (size_t i = 0; renews_all && i < v->topics_n; i++) {

@@ -2,33 +2,11 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/earlier_state.h"
 #include "catalogue/leaf.h"
 #include "catalogue/proofs/rule_history.h"
 #include "policy/parse.h"
 #include "policy/rules/rule_set.h"
-
-/* A version of a Policy with rules for the topic. */
-struct policy_period {
-    struct document *document; /* owned */
-    int64_t from_ms, until_ms;
-};
-
-struct earlier_terms {
-    const struct view_topic *contract;
-    struct rule_set *rules; /* a reference, or NULL */
-};
-
-/* Immutable once made. */
-struct earlier_contracts {
-    _Atomic uint32_t refs;
-    uint64_t catalogue_version;
-    struct leaf_topic *version[CATALOGUE_HISTORY_MAX]; /* references */
-    size_t versions_n;
-    struct policy_period *policy; /* owned */
-    size_t policies_n, policies_cap;
-    struct earlier_terms *terms; /* owned; the newest first */
-    size_t terms_n, terms_cap;
-};
 
 /* ---- Policies ---- */
 
@@ -148,33 +126,6 @@ struct earlier_contracts *earlier_contracts_make(struct catalogue *c, const stru
     read_policies(e, c, v, t->name);
     read_versions(e, c, t);
     return e;
-}
-
-struct earlier_contracts *earlier_contracts_ref(struct earlier_contracts *e)
-{
-    if (e)
-        atomic_fetch_add_explicit(&e->refs, 1, memory_order_relaxed);
-    return e;
-}
-
-void earlier_contracts_unref(struct earlier_contracts *e)
-{
-    if (!e || atomic_fetch_sub_explicit(&e->refs, 1, memory_order_acq_rel) != 1)
-        return;
-    for (size_t i = 0; i < e->terms_n; i++)
-        rule_set_unref(e->terms[i].rules);
-    for (size_t i = 0; i < e->policies_n; i++)
-        document_free(e->policy[i].document);
-    for (size_t i = 0; i < e->versions_n; i++)
-        leaf_topic_free(e->version[i]);
-    mem_free(e->terms);
-    mem_free(e->policy);
-    mem_free(e);
-}
-
-uint64_t earlier_contracts_version(const struct earlier_contracts *e)
-{
-    return e ? e->catalogue_version : 0;
 }
 
 /* ---- validating ---- */

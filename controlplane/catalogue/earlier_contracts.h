@@ -16,17 +16,4 @@ bool view_earlier_judging_begin(struct view_judging *j, const struct view *v,
                                 const struct view_topic *t, size_t i, struct slice principal,
                                 int64_t now_ms);
 
-/* ---- for the module ---- */
-
-struct catalogue;
-struct earlier_contracts;
-
-/* Reads them from the rows. `v` has the current Policies. Returns one reference. */
-struct earlier_contracts *earlier_contracts_make(struct catalogue *c, const struct view *v,
-                                                 const struct view_topic *t);
-/* These accept NULL. */
-struct earlier_contracts *earlier_contracts_ref(struct earlier_contracts *e);
-void earlier_contracts_unref(struct earlier_contracts *e);
-uint64_t earlier_contracts_version(const struct earlier_contracts *e); /* of the catalogue; or 0 */
-
 #endif

@@ -1,5 +1,4 @@
 #include "catalogue/leaf.h"
-#include "catalogue/document_row.h"
 #include "catalogue/history/skips.h"
 
 #include "base/check.h"
@@ -7,11 +6,10 @@
 #include "base/mem.h"
 #include "base/poison.h"
 #include "catalogue/config.h"
-#include "catalogue/earlier_contracts.h"
+#include "catalogue/earlier_state.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/min_insync.h"
-#include "catalogue/proofs/retired_keys.h"
 #include "catalogue/redrive/resolved.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/tier/tier_rows.h"
@@ -170,6 +168,28 @@ static void move_tier(struct leaf_topic *leaf, const struct leaf_topic *old,
         if (moved[i].is_tier)
             tier_set(leaf, moved[i].number, moved[i].tier);
     tier_settle(leaf);
+}
+
+static struct earlier_contracts *earlier_contracts_ref(struct earlier_contracts *e)
+{
+    if (e)
+        atomic_fetch_add_explicit(&e->refs, 1, memory_order_relaxed);
+    return e;
+}
+
+void earlier_contracts_unref(struct earlier_contracts *e)
+{
+    if (!e || atomic_fetch_sub_explicit(&e->refs, 1, memory_order_acq_rel) != 1)
+        return;
+    for (size_t i = 0; i < e->terms_n; i++)
+        rule_set_unref(e->terms[i].rules);
+    for (size_t i = 0; i < e->policies_n; i++)
+        document_free(e->policy[i].document);
+    for (size_t i = 0; i < e->versions_n; i++)
+        leaf_topic_free(e->version[i]);
+    mem_free(e->terms);
+    mem_free(e->policy);
+    mem_free(e);
 }
 
 struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
@@ -643,42 +663,5 @@ struct leaf_topic *leaf_deleted_make(const struct row *row)
     leaf->v.updated_ms = row->cell[DELETED_TIME].i;
     leaf->v.deleted = true;
     leaf->rev = row->rev;
-    return leaf;
-}
-
-/* --- teams, producers, policies ------------------------------------------------------------------
- */
-
-static void load_keys(struct catalogue *c, struct document *d)
-{
-    if (!c->keys)
-        c->keys = rows_query(&c->rows, "SELECT * FROM producer_key WHERE producer=? AND state<2"
-                                       " ORDER BY position");
-    struct producer *p = &d->producer;
-    struct producer_key *list =
-        arena_zalloc(&d->arena, CATALOGUE_KEYS_PER_PRODUCER_MAX, sizeof *list);
-    size_t n = 0;
-    rows_bind_slice(c->keys, 1, p->name, true);
-    while (rows_step(c->keys) && n < CATALOGUE_KEYS_PER_PRODUCER_MAX) {
-        struct row r;
-        rows_column_row(c->keys, TABLE_KEY, &r);
-        list[n++] = key_of_row(&r, &d->arena);
-    }
-    sqlite3_reset(c->keys);
-    p->key = list;
-    p->keys_n = n;
-}
-
-struct leaf_document *leaf_document_make(struct catalogue *c, const struct row *row)
-{
-    struct row r = *row;
-    struct document *d = document_of(document_row_text(&r)->b);
-    if (d->kind == DOCUMENT_PRODUCER)
-        load_keys(c, d);
-    struct leaf_document *leaf = leaf_document_of(d);
-    leaf->v.version = row->rev;
-    leaf->v.updated_ms = document_row_updated(&r)->i;
-    if (row->table->id == TABLE_DOCUMENT)
-        leaf->v.unchecked = arena_copy(&leaf->document->arena, row->cell[DOCUMENT_ROW_UNCHECKED].b);
     return leaf;
 }

@@ -2,6 +2,8 @@
 #include "catalogue/leaf.h"
 
 #include "base/mem.h"
+#include "catalogue/document_row.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "policy/name_list.h"
 
 /* For lookups by a key's ID or by a principal. */
@@ -49,5 +51,39 @@ struct leaf_document *leaf_document_of(struct document *d)
         index_producer(leaf);
         index_internal_topics(leaf);
     }
+    return leaf;
+}
+
+static void load_keys(struct catalogue *c, struct document *d)
+{
+    if (!c->keys)
+        c->keys = rows_query(&c->rows, "SELECT * FROM producer_key WHERE producer=? AND state<2"
+                                       " ORDER BY position");
+    struct producer *p = &d->producer;
+    struct producer_key *list =
+        arena_zalloc(&d->arena, CATALOGUE_KEYS_PER_PRODUCER_MAX, sizeof *list);
+    size_t n = 0;
+    rows_bind_slice(c->keys, 1, p->name, true);
+    while (rows_step(c->keys) && n < CATALOGUE_KEYS_PER_PRODUCER_MAX) {
+        struct row r;
+        rows_column_row(c->keys, TABLE_KEY, &r);
+        list[n++] = key_of_row(&r, &d->arena);
+    }
+    sqlite3_reset(c->keys);
+    p->key = list;
+    p->keys_n = n;
+}
+
+struct leaf_document *leaf_document_make(struct catalogue *c, const struct row *row)
+{
+    struct row r = *row;
+    struct document *d = document_of(document_row_text(&r)->b);
+    if (d->kind == DOCUMENT_PRODUCER)
+        load_keys(c, d);
+    struct leaf_document *leaf = leaf_document_of(d);
+    leaf->v.version = row->rev;
+    leaf->v.updated_ms = document_row_updated(&r)->i;
+    if (row->table->id == TABLE_DOCUMENT)
+        leaf->v.unchecked = arena_copy(&leaf->document->arena, row->cell[DOCUMENT_ROW_UNCHECKED].b);
     return leaf;
 }

@@ -244,6 +244,7 @@ static void broker_tick(struct broker *b)
         waiters_tell(b);
         if (!b->config.borrowed) {
             committed_send(b);
+            waiting_tick(b);
             waiting_groups_tick(b);
             start_retain(b);
             cuts_forget_deleted(b);

@@ -21,13 +21,15 @@ static struct waiting_index *index_new(struct broker *b)
 {
     struct waiting_index *index = MEM_NEW(struct waiting_index);
     index->definitions_version = view_definitions_version(b->view);
-    map_init(&index->groups, b->partitions.topics_by_name.seed);
+    map_init(&index->groups, 0);
     arena_init(&index->arena, 0);
     for (size_t i = 0; i < b->view->topics_n; i++) {
         char room[LADDER_NAME_SIZE];
         const struct view_topic *t = view_topic_at(b->view, i);
         if (!view_is_ladder(t))
             continue;
+        if (index->groups.n == 0) /* clients choose the keys */
+            map_init(&index->groups, broker_random(b));
         struct waiting_topic *item = arena_zalloc(&index->arena, 1, sizeof *item);
         item->id = t->id;
         item->next = map_put(&index->groups, ladder_group(&t->parent, room), item);

@@ -199,3 +199,16 @@ void waiting_notify(struct broker *b, struct partition *p)
                          .node = coordinator,
                          .payload = slice_of(p->topic->id.bytes, sizeof p->topic->id.bytes)});
 }
+
+void waiting_tick(struct broker *b)
+{
+    if (!b->view || topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC)))
+        return;
+    for (size_t i = 0; i < b->view->topics_n; i++) {
+        const struct view_topic *v = view_topic_at(b->view, i);
+        const struct topic_row *t = view_is_ladder(v) ? topic_by_id(b, v->id.bytes) : NULL;
+        for (int32_t k = 0; t && k < t->partitions_n; k++)
+            if (t->partition[k] && t->partition[k]->lead)
+                waiting_notify(b, t->partition[k]);
+    }
+}

@@ -7,5 +7,7 @@
 void waiting_serve(struct broker *b, struct peer_incoming *in); /* PEER_CALL_WAITING */
 /* On the leader of such a topic: notifies the group's coordinator if records have begun to wait. */
 void waiting_notify(struct broker *b, struct partition *p);
+/* Until the groups' topic exists, no coordinator asks, so the leaders look for themselves. */
+void waiting_tick(struct broker *b);
 
 #endif
