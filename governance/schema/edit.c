@@ -70,7 +70,8 @@ struct edit_series {
     struct schema_editor *editor;
     enum schema_format format;
     struct slice value;
-    size_t n; /* of the edits that were made */
+    const struct json_doc *parsed; /* of the first value; may be NULL */
+    size_t n;                      /* of the edits that were made */
 };
 
 static int edit_next(struct edit_series *s, const struct proto_message *m,
@@ -83,6 +84,8 @@ static int edit_next(struct edit_series *s, const struct proto_message *m,
         rc = proto_edit(m, s->value, edit, out, err);
     else if (s->format == SCHEMA_MSGPACK)
         rc = msgpack_edit(s->value, edit, out, err);
+    else if (s->parsed && s->n == 1)
+        rc = json_edit(s->parsed, edit, out, err);
     else if (json_parse(&s->editor->doc, s->value, &edit_limits, NULL) == 0)
         rc = json_edit(&s->editor->doc, edit, out, err);
     else
@@ -142,7 +145,8 @@ static int edit_avro(const struct schema_edit_job *job, struct err *err)
 
 int schema_edit(struct schema_editor *e, const struct schema_edit_job *job, struct err *err)
 {
-    struct edit_series s = {e, schema_format_of(job->transition->target), job->frame.payload, 0};
+    struct edit_series s = {e, schema_format_of(job->transition->target), job->frame.payload,
+                            job->parsed, 0};
     int rc = 0;
     if (job->transition->problem)
         return err_set(err, ERR_INVALID, "%s", job->transition->problem);

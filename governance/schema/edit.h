@@ -33,6 +33,7 @@ struct schema_edit_job {
     const struct schema_transition *transition;
     struct frame frame; /* of a value that the writer can decode */
     bool is_framed;
+    const struct json_doc *parsed; /* of a payload that is JSON; may be NULL */
     const struct value_edit *edit; /* no path begins with another */
     size_t edits_n;
     struct bytes *index; /* the message index is appended first; may be `out` or NULL */

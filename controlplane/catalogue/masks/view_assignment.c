@@ -1,6 +1,7 @@
 #include "catalogue/masks/view_assignment.h"
 
 #include "catalogue/masks/view_mask.h"
+#include "policy/masks/hidden_headers.h"
 #include "policy/masks/personal.h"
 
 struct hidden_search {
@@ -8,11 +9,20 @@ struct hidden_search {
     struct slice found;
 };
 
-/* Every mask hides some headers. */
+/* Every mask hides some headers, also without marks. */
+bool view_mask_hides_read_item(const struct view_mask *m, struct slice item)
+{
+    struct slice name = item;
+    if (slice_take(&name, "header:") && (slice_eq_str(name, "*") || header_may_quote_record(name) ||
+                                         header_confirms_guess(view_mask_contract(m), name)))
+        return true;
+    return view_mask_hides_item(m, item);
+}
+
 static void note_if_hidden(void *arg, struct slice item)
 {
     struct hidden_search *s = arg;
-    if (!s->found.p && (slice_eq_str(item, "header:*") || view_mask_hides_item(s->mask, item)))
+    if (!s->found.p && view_mask_hides_read_item(s->mask, item))
         s->found = item;
 }
 

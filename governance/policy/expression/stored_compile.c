@@ -18,6 +18,20 @@ static struct schema *schema_of_part(const struct stored_types *t, bool is_key)
     return s && schema_format_of(s) != SCHEMA_BYTES ? s : NULL;
 }
 
+/* It has no program yet. */
+static struct stored_expression *new_expression(const struct stored_types *t)
+{
+    struct stored_expression *e = MEM_NEW(struct stored_expression);
+    e->keys.key.format = t->contract ? t->contract->key.format : KEY_BYTES;
+    e->keys.key.window = t->contract ? t->contract->key.window : KEY_WINDOW_NONE;
+    for (int is_key = 0; is_key < 2; is_key++) {
+        struct schema *schema = schema_of_part(t, is_key);
+        e->view[is_key].kind = schema ? VIEW_BY_SCHEMA : VIEW_AS_STORED;
+        e->view[is_key].types.types = schema ? schema_types_new(schema, false) : NULL;
+    }
+    return e;
+}
+
 static const struct cel_type *type_of_part(const struct stored_expression *e, bool is_key)
 {
     if (e->view[is_key].kind != VIEW_AS_STORED)
@@ -96,19 +110,36 @@ static bool has_json_members(const struct stored_types *t)
     return s && (schema_format_of(s) == SCHEMA_JSON || schema_format_of(s) == SCHEMA_MSGPACK);
 }
 
+static bool is_one_word(struct slice text)
+{
+    return text.n > 0 && !slice_find(text, '.') && !slice_find(text, '(') && !slice_find(text, '"');
+}
+
+/* Is it only the schema's description of the value that the expression contradicts? */
+static bool fits_any_value(const struct stored_source *s)
+{
+    struct stored_types without_schema = *s->types;
+    without_schema.schema[STORED_VALUE] = NULL;
+    struct stored_expression *e = new_expression(&without_schema);
+    struct cel_problem ignored;
+    bool fits = compile_as_shown(e, s, &ignored);
+    stored_expression_free(e);
+    return fits;
+}
+
 static const char *advice_for(const struct stored_source *s, const struct cel_problem *problem)
 {
     if (problem->kind == CEL_PROBLEM_SYNTAX && slice_starts(s->text, SLICE_LIT("/")))
         return " (an expression names a field as in value.customer.id == \"c-17\")";
+    if (problem->kind == CEL_WARNING_SYMBOL)
+        return " (to find a symbol that the schema lacks, convert the field with string())";
     if (problem->kind != CEL_PROBLEM_TYPE)
         return "";
-    if (strstr(problem->message, "unknown variable") && problem->offset == 0 && !s->result)
+    if (!s->result && problem->offset == 0 && is_one_word(s->text))
         return " (a string needs double quotes, which the shell must keep: '/currency=\"EUR\"')";
-    if (has_json_members(s->types) && strstr(problem->message, "has no field"))
-        return " (dyn(value).NAME reads a field that the schema lacks)";
-    if (has_json_members(s->types) && s->types->has_reason &&
-        strstr(problem->message, " cannot be "))
-        return " (dyn(value.NAME) reads a field that has another type than in the schema)";
+    if (has_json_members(s->types) && fits_any_value(s))
+        return " (dyn(value).NAME reads a member that the schema lacks or declares with another "
+               "type)";
     return "";
 }
 
@@ -135,15 +166,8 @@ static const struct cel_problem *find_unknown_symbol(const struct stored_express
 
 static struct stored_expression *compile_expression(const struct stored_source *s, struct err *err)
 {
-    struct stored_expression *e = MEM_NEW(struct stored_expression);
+    struct stored_expression *e = new_expression(s->types);
     struct cel_problem problem;
-    e->keys.key.format = s->types->contract ? s->types->contract->key.format : KEY_BYTES;
-    e->keys.key.window = s->types->contract ? s->types->contract->key.window : KEY_WINDOW_NONE;
-    for (int is_key = 0; is_key < 2; is_key++) {
-        struct schema *schema = schema_of_part(s->types, is_key);
-        e->view[is_key].kind = schema ? VIEW_BY_SCHEMA : VIEW_AS_STORED;
-        e->view[is_key].types.types = schema ? schema_types_new(schema, false) : NULL;
-    }
     if (!compile_program(e, s, &problem) && problem.kind == CEL_PROBLEM_TYPE &&
         !compile_as_shown(e, s, &problem) && e->view[STORED_VALUE].kind == VIEW_BY_SCHEMA)
         (void)compile_as_earlier(e, s);

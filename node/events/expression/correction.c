@@ -172,7 +172,7 @@ static int correct_record(struct correction *c)
         return rc != 0 ? rc : rewrite_whole(&c->rewrite, c->edit, &c->failure);
     expression_decoder_decode(&c->decoder, false, STORED_NEEDS_PAYLOAD);
     return rewrite_fields(&c->rewrite, c->decoder.whole.value, c->decoder.record.part[0].payload,
-                          c->edit, c->n, &c->failure);
+                          &c->decoder.topic.values->doc, c->edit, c->n, &c->failure);
 }
 
 bool correction_make(struct correction *c, const struct expression_record *r, struct corrected *out,

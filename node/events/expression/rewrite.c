@@ -16,6 +16,7 @@ struct rewrite_version {
 struct rewrite_input {
     const struct rewrite_version *version;
     struct rule_payload original;
+    const struct json_doc *parsed; /* of its payload; may be NULL */
     const struct value_edit *edit;
     size_t edits_n;
 };
@@ -103,6 +104,7 @@ static int edit_as(struct rewrite *w, const struct rewrite_input *in,
                                                                        : &in->version->to_itself,
                                         .frame = in->original.frame,
                                         .is_framed = in->original.is_framed,
+                                        .parsed = in->parsed,
                                         .edit = in->edit,
                                         .edits_n = in->edits_n,
                                         .index = begin_value(w, t),
@@ -136,13 +138,19 @@ static struct schema *any_json(struct rewrite *w)
 /* A corrected value names the current version. It keeps its own only if the contract accepts that,
  * and it is one of several record types or has a field that the current version lacks. */
 int rewrite_fields(struct rewrite *w, struct slice stored, struct rule_payload original,
-                   const struct value_edit *edit, size_t n, struct err *err)
+                   const struct json_doc *last_parsed, const struct value_edit *edit, size_t n,
+                   struct err *err)
 {
+    /* Decoding JSON has parsed it, so an equal address is not that of an earlier record. */
+    bool is_parsed = original.schema && schema_format_of(original.schema) == SCHEMA_JSON &&
+                     last_parsed->text.p == original.frame.payload.p &&
+                     last_parsed->text.n == original.frame.payload.n;
     if (!original.schema && w->current.schema)
         return err_set(err, ERR_INVALID, "the value cannot be decoded; set the whole value");
     if (!original.schema)
         original = (struct rule_payload){any_json(w), {.payload = stored}, false};
-    const struct rewrite_input in = {version_of(w, original.schema), original, edit, n};
+    const struct rewrite_input in = {version_of(w, original.schema), original,
+                                     is_parsed ? last_parsed : NULL, edit, n};
     const struct rewrite_target own = target_of_writer(original);
     if (!w->current.schema)
         return edit_as(w, &in, &own, err);

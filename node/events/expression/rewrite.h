@@ -34,9 +34,11 @@ void rewrite_free(struct rewrite *w);
 
 /* These return 0, or ERR_INVALID with a message that does not quote the value. */
 
-/* Changes fields. `stored` is the value as it is stored, and `original` is how it was decoded. */
+/* Changes fields. `stored` is the value as it is stored, and `original` is how it was decoded.
+ * `last_parsed` is the JSON that was parsed last, which is often its payload. */
 int rewrite_fields(struct rewrite *w, struct slice stored, struct rule_payload original,
-                   const struct value_edit *edit, size_t n, struct err *err);
+                   const struct json_doc *last_parsed, const struct value_edit *edit, size_t n,
+                   struct err *err);
 /* Writes the edit's result as the whole value. */
 int rewrite_whole(struct rewrite *w, const struct value_edit *edit, struct err *err);
 

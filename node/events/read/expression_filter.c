@@ -1,5 +1,6 @@
 #include "events/read/expression_filter.h"
 
+#include "catalogue/masks/view_assignment.h"
 #include "catalogue/masks/view_mask.h"
 #include "policy/expression/assignment.h"
 
@@ -79,9 +80,8 @@ struct mask_check {
 static void check_item_mask(void *arg, struct slice item)
 {
     struct mask_check *c = arg;
-    c->is_masked |= item.p[0] == '/'
-                        ? view_mask_hides_from_filter(c->mask, item)
-                        : slice_eq_str(item, "header:*") || view_mask_hides_item(c->mask, item);
+    c->is_masked |= item.p[0] == '/' ? view_mask_hides_from_filter(c->mask, item)
+                                     : view_mask_hides_read_item(c->mask, item);
 }
 
 bool expression_filter_is_masked(struct slice expression, const struct view_mask *mask)

@@ -171,7 +171,7 @@ def test_personal_data() -> None:
         for name in "shop.plain", "shop.masked":
             n.produce(name, ['{"total": 1, "email": "bob@x"}', '{"total": "2", "email": "bob@x"}', '{"total": "3", "email": "cy@x"}'])
 
-        is_bob = 'value.email == "bob@x"'
+        is_bob = 'has(value.email) && value.email == "bob@x"'
         assert [len(values(n, "shop.masked", token=who, where=is_bob)) for who in (ada, eve)] == [1, 0]
         assert [len(read(n, "shop.masked", "--where", is_bob, by=who)) for who in (ada, eve)] == [1, 0]
         assert n.events("POST", "/v1/topics/shop.masked/tickets", {"where": is_bob}, token=ada).status == 400
@@ -180,7 +180,7 @@ def test_personal_data() -> None:
         assert "bob@x" not in writ(n, "redrive", "shop.masked", *correct, "--dry-run", by=eve, code=1)
         writ(n, "redrive", "shop.plain", *correct, by=ada)
         writ(n, "redrive", "shop.masked", *correct, "--set", "/email=value.email.upperAscii()", by=ada)
-        for source in "value.email", 'dyn(value)["em" + "ail"]', "reason":
+        for source in "value.email", 'dyn(value)["em" + "ail"]', "reason", 'headers["writ-detail"]':
             printed = writ(n, "redrive", "shop.masked", "--set", "/total=3", "--set", f"/note={source}", by=ada, code=1)
             assert "reveals-data" in printed, printed
         writ(n, "redrive", "shop.masked", "--set", "/total=3", "--set", "/note=value.email", "--accept", "reveals-data", by=ada)
@@ -190,7 +190,7 @@ def test_personal_data() -> None:
         plain, masked, revealing = audited_expressions(n)
         assert plain == [{"where": is_bob}, {"set": "/total=int(value.total)"}]
         digest = hashlib.blake2b(b"bob@x", digest_size=16, key=bytes.fromhex(masked[-1]["salt"])).hexdigest()[:16]
-        assert masked[0] == {"where": f"value.email == #{digest}"} and {"reveals": "/email"} in revealing, (masked, revealing)
+        assert masked[0] == {"where": f"has(value.email) && value.email == #{digest}"} and {"reveals": "/email"} in revealing, (masked, revealing)
 
 
 if __name__ == "__main__":

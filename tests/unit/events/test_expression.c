@@ -147,6 +147,9 @@ static void test_failures_are_not_mismatches(void **state)
     open_topic(SCHEMA_JSON, FRAMING_NONE, "", ORDER_JSON);
     SELECTS("value.totl > 1", B("{}"), "did you mean 'total'?");
     SELECTS("value.total == 'x'", B("{}"), "column 13");
+    SELECTS("value.total == 'x'", B("{}"), "dyn(value).NAME");
+    SELECTS("dyn(value).total == 'x'", quoted("{'total':'x'}"), "yes");
+    SELECTS("string(value.currency) == 'eur'", quoted("{'currency':'eur'}"), "yes");
     SELECTS("value.total", B("{}"), "the result must be bool");
     SELECTS("value.currency == 'eur'", B("{}"), "column");
     SELECTS("/total=5", B("{}"), "as in value.customer.id");
