@@ -132,11 +132,13 @@ static struct append_redrive redrive_of(const struct wire_append_request *req)
 {
     if (req->purpose != WIRE_PURPOSE_REDRIVE && req->purpose != WIRE_PURPOSE_REDRIVE_DRY_RUN)
         return (struct append_redrive){0};
+    bool has_claim = req->claim_serial > 0; /* other senders leave all these fields zero */
     return (struct append_redrive){.serial = req->claim_serial,
                                    .source_partition = req->source_partition,
                                    .is_selection = req->is_selection,
                                    .corrects = req->is_selection && req->corrects,
-                                   .is_compared = req->compared_end >= 0,
+                                   .is_compared = req->compared_end > 0 ||
+                                                  (req->compared_end == 0 && has_claim),
                                    .compared_end = req->compared_end};
 }
 

@@ -280,3 +280,9 @@ add_test(NAME cluster_sim_plants COMMAND ${plants} --sample)
 add_test(NAME cluster_sim_plants_long COMMAND ${plants})
 set_tests_properties(cluster_sim_plants cluster_sim_plants_long PROPERTIES TIMEOUT 1800 LABELS "unit;slow" COST 100)
 set_property(TEST cluster_sim_plants_long APPEND PROPERTY LABELS soak)
+
+# Redrives that take each other's claims over.
+target_sources(cluster_sim PRIVATE redrives.c)
+target_link_options(cluster_sim PRIVATE "LINKER:--wrap=redrive_check_conditions")
+add_test(NAME cluster_sim_redrives COMMAND cluster_sim --redrives --count 6 --quiet)
+set_tests_properties(cluster_sim_redrives PROPERTIES TIMEOUT 600 LABELS "unit;slow")

@@ -50,6 +50,15 @@ void offset_set_add_below(struct offset_set *s, int64_t end)
     offset_set_free(&below);
 }
 
+void offset_set_remove_below(struct offset_set *s, int64_t end)
+{
+    struct offset_set rest = {0};
+    for (size_t i = 0; i < s->n; i++)
+        offset_set_add(&rest, max_i64(s->range[i].first, end), s->range[i].end);
+    offset_set_free(s);
+    *s = rest;
+}
+
 void offset_set_remove_from(struct offset_set *s, int64_t first)
 {
     while (s->n > 0 && s->range[s->n - 1].first >= first)

@@ -21,6 +21,7 @@ struct offset_set {
 void offset_set_add(struct offset_set *s, int64_t first, int64_t end);
 void offset_set_add_all(struct offset_set *s, const struct offset_set *more);
 void offset_set_add_below(struct offset_set *s, int64_t end);
+void offset_set_remove_below(struct offset_set *s, int64_t end);
 void offset_set_remove_from(struct offset_set *s, int64_t first);
 void offset_set_free(struct offset_set *s); /* leaves it empty */
 

@@ -5,8 +5,9 @@
 void resolved_write(const struct partition_resolved *r, struct bytes *out)
 {
     const struct redrive_claim *c = &r->claim;
-    bytes_printf(out, "%" PRId64 ":%" PRId64 ":%" PRId64 ":%d:%d:%d:", r->serial, r->history_ms,
-                 c->producer_id, c->epoch, c->destination, c->is_for_queue);
+    bytes_printf(out, "%" PRId64 ":%" PRId64 ":%" PRId64 ":%" PRId64 ":%d:%d:%d:", r->serial,
+                 r->history_ms, r->start, c->producer_id, c->epoch, c->destination,
+                 c->is_for_queue);
     offset_set_write(&c->offsets, out);
     bytes_add_u8(out, ';');
     offset_set_write(&r->offsets, out);
@@ -28,6 +29,7 @@ bool resolved_read(struct slice text, struct partition_resolved *out)
     *out = (struct partition_resolved){0};
     out->serial = take_field(&text, OFFSET_SET_END_MAX, &is_valid);
     out->history_ms = take_field(&text, INT64_MAX, &is_valid);
+    out->start = take_field(&text, OFFSET_SET_END_MAX, &is_valid);
     out->claim.producer_id = take_field(&text, INT64_MAX, &is_valid);
     out->claim.epoch = (int16_t)take_field(&text, INT16_MAX, &is_valid);
     out->claim.destination = (int32_t)take_field(&text, INT32_MAX, &is_valid);

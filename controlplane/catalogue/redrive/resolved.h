@@ -35,7 +35,11 @@ struct partition_resolved {
     int64_t serial;     /* rises with every change */
     int64_t history_ms; /* the time of the last change of history before it was written; 0: none */
     struct redrive_claim claim;
-    struct offset_set offsets; /* also has those below a log start that a redrive has seen */
+    /* The highest log start that a redrive has seen. `offsets` has all below it, but only the log
+     * start hides these: a standby raises that when it has the redriven records, and gets this
+     * state earlier. */
+    int64_t start;
+    struct offset_set offsets;
 };
 
 static inline bool redrive_claim_is_whole(const struct redrive_claim *c)
@@ -43,7 +47,7 @@ static inline bool redrive_claim_is_whole(const struct redrive_claim *c)
     return c->producer_id != 0 && c->epoch == 0;
 }
 
-/* The stored form is "SERIAL:HISTORY:PRODUCER:EPOCH:DESTINATION:QUEUE:CLAIMED;RESOLVED". */
+/* The stored form is "SERIAL:HISTORY:START:PRODUCER:EPOCH:DESTINATION:QUEUE:CLAIMED;RESOLVED". */
 void resolved_write(const struct partition_resolved *r, struct bytes *out);
 /* Returns false, and leaves *out empty, if the text is malformed. */
 bool resolved_read(struct slice text, struct partition_resolved *out);

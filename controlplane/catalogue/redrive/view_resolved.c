@@ -28,13 +28,13 @@ int64_t view_resolved_count(const struct view_topic *t, int32_t partition, int64
     if (!r)
         return 0;
     end = min_i64(end, valid_end(t, partition, r->history_ms));
-    return offset_set_count(&r->offsets, first, end);
+    return offset_set_count(&r->offsets, max_i64(first, r->start), end);
 }
 
 int64_t view_resolved_skip(const struct view_topic *t, int32_t partition, int64_t offset)
 {
     const struct partition_resolved *r = stored_state(t, partition);
-    if (!r)
+    if (!r || offset < r->start)
         return offset;
     int64_t next = offset_set_skip(&r->offsets, offset);
     return max_i64(offset, min_i64(next, valid_end(t, partition, r->history_ms)));
@@ -62,4 +62,8 @@ void view_resolved_copy(const struct view_topic *t, int32_t partition,
     offset_set_remove_from(&out->claim.offsets, end);
     offset_set_add_all(&out->offsets, &r->offsets);
     offset_set_remove_from(&out->offsets, end);
+    if (out->history_ms == r->history_ms)
+        out->start = r->start;
+    else /* this history may have a lower log start */
+        offset_set_remove_below(&out->offsets, r->start);
 }

@@ -1,5 +1,6 @@
 /* The steps of writ redrive, and its discards (catalogue/redrive/resolved.h). */
 #include "base/check.h"
+#include "base/minmax.h"
 #include "base/saturate.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/history/partition_history.h"
@@ -109,7 +110,8 @@ static bool apply_step(struct plan *p, const struct redrive_step *step,
     bool is_valid = read_offsets(p, step->resolves, &resolves) &&
                     read_offsets(p, step->claims, &r->claim.offsets);
     offset_set_add_all(&r->offsets, &resolves);
-    offset_set_add_below(&r->offsets, step->start);
+    r->start = max_i64(r->start, step->start);
+    offset_set_add_below(&r->offsets, r->start);
     offset_set_free(&resolves);
     return is_valid;
 }

@@ -5,6 +5,7 @@ writ_test(NAME catalogue_history_chain SOURCES test_history_chain.c USES catalog
 writ_test(NAME catalogue_erased_identity SOURCES erasure/test_erased_identity.c USES catalogue base)
 writ_test(NAME catalogue_erasure_list SOURCES erasure/test_erasure_list.c USES catalogue base)
 writ_test(NAME catalogue_values SOURCES test_values.c codecs.c USES api catalogue base ALONE)
+writ_test(NAME catalogue_resolved SOURCES test_resolved.c USES catalogue base)
 if(TARGET writ_schema)
   foreach(name config consent disclosure documents grants graves keys kafka quarantine restore schemas staged subjects
           production subject_edges threads users growth once permits queues rules webhooks key_model kinds

@@ -106,6 +106,7 @@ static void test_every_route(void **state)
                           !strcmp(route[i].path, "/v1/webhooks/{name}/secret") ||
                           !strcmp(route[i].path, "/v1/links/{name}/acls") ||
                           !strcmp(route[i].path, "/v1/links/{name}/histories") ||
+                          !strcmp(route[i].path, "/v1/topics/{name}/redrive-state") ||
                           !strcmp(route[i].path, "/v1/unused") ||
                           !strcmp(route[i].path, "/v1/damage");
         if (reads && privileged)
