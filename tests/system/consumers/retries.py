@@ -12,6 +12,7 @@ from support.command_line import apply as apply_documents
 from support.command_line import writ
 from support.events_node import EventsCluster
 from support.examples import example
+from support.failure_client import Client
 from support.team_member import MEMBER, MemberNode
 from support.three_nodes import Cluster
 from support.users import PASSWORD
@@ -112,12 +113,13 @@ def test_up_the_ladder_and_back() -> None:
             assert 'writ_retry_dead_records{topic="shop.orders",group="billing"} 2' in n.http("GET", "/metrics")[1]
 
             apply(n, ["300ms", "600ms", "200ms"], most=8)
-            n.produce(DEAD, ['e:{"total": 100}'], "-K:")  # no version accepts it
+            with Client(n, MEMBER) as member:
+                assert member.send(DEAD, [], b'{"total": 100}') == 0  # no version accepts it
             told = writ(n, "redrive", TOPIC, "--group", "billing", by=by, code=1)
             assert f"2 records went into {RUNG[0]}, 1 is still refused" in told, told
             node.wait(lambda: "writ-retry-redrives" in Path(a.path).read_text("utf-8"))
         assert [(r["key"], r["writ-retry-refused"].split()[0].rstrip(":")) for r in read(n, DEAD)] == [
-            ("e", "payload.invalid")]
+            ("k", "payload.invalid")]
         assert len(read(n, TOPIC, by=by)) == 4
         audited = n.http("GET", "/v1/audit?action=redrive")[1]["items"]
         assert (audited[0]["target"], audited[0]["detail"]["from"]) == ("Topic/shop.orders", DEAD), audited
