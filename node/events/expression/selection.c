@@ -3,9 +3,13 @@
 #include "base/mem.h"
 #include "events/expression/decoder.h"
 
+struct selection_term {
+    struct stored_expression *expression; /* owned */
+};
+
 struct selection {
     struct expression_decoder decoder;
-    struct stored_expression **condition; /* owned */
+    struct selection_term *term; /* owned */
     size_t n, cap;
     struct err failure;
 };
@@ -21,8 +25,8 @@ int selection_add(struct selection **selection, const struct expression_topic *t
     struct stored_expression *e = stored_condition_new(&s->decoder.types, expression, err);
     if (!e)
         return ERR_INVALID;
-    MEM_ROOM(s->condition, s->n, s->cap, 2);
-    s->condition[s->n++] = e;
+    MEM_ROOM(s->term, s->n, s->cap, 2);
+    s->term[s->n++].expression = e;
     return 0;
 }
 
@@ -31,9 +35,9 @@ void selection_free(struct selection *s)
     if (!s)
         return;
     for (size_t i = 0; i < s->n; i++)
-        stored_expression_free(s->condition[i]);
+        stored_expression_free(s->term[i].expression);
     expression_decoder_free(&s->decoder);
-    mem_free(s->condition);
+    mem_free(s->term);
     mem_free(s);
 }
 
@@ -50,8 +54,9 @@ enum selection_result selection_test(struct selection *s, const struct expressio
     expression_decoder_begin(&s->decoder, r);
     for (size_t i = 0; i < s->n && result != SELECTION_NO; i++) {
         bool is_true = false;
-        expression_decoder_prepare(&s->decoder, s->condition[i]);
-        if (stored_condition_test(s->condition[i], &s->decoder.record, &is_true, &s->failure) != 0)
+        expression_decoder_prepare(&s->decoder, s->term[i].expression);
+        if (stored_condition_test(s->term[i].expression, &s->decoder.record, &is_true,
+                                  &s->failure) != 0)
             result = SELECTION_FAILED;
         else if (!is_true)
             result = SELECTION_NO;
