@@ -56,6 +56,7 @@ OTHER_REQUESTS = names("""
     UnregisterBroker DescribeTransactions ListTransactions ConsumerGroupHeartbeat ConsumerGroupDescribe GetTelemetrySubscriptions
     PushTelemetry ListConfigResources DescribeTopicPartitions ShareGroupHeartbeat ShareGroupDescribe ShareAcknowledge
     DescribeShareGroupOffsets AlterShareGroupOffsets DeleteShareGroupOffsets Append QueueAcknowledge Site QueueRedrive QueueRestore
+    GroupRename
 """)
 # Each of these must succeed for the reader.
 QUERIES = names("""
