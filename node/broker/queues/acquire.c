@@ -259,14 +259,16 @@ static void acquire_batches(struct broker *b, struct acquisition *a, struct queu
     while (part->records_n < min_i64(wanted, locks)) {
         int64_t offset = queue_next(q->core);
         bool was_copy = a->reader.is_copy;
+        int64_t previous = a->reader.batch.base_offset;
         enum queue_read found = queue_reader_seek(b, &a->reader, offset);
         if (found == QUEUE_READ_FAILED && part->records_n == 0)
             part->error = WIRE_E_KAFKA_STORAGE_ERROR;
         if (found != QUEUE_READ_FOUND)
             break;
         /* A copy may lie within a batch of the log, but the batches of a response must ascend. */
+        bool follows_expired = was_copy && previous < partition_start(q->partition);
         if (part->records_n > 0 && a->reader.is_copy != was_copy &&
-            queue_copies_fill_gaps(q->partition))
+            (!follows_expired || queue_copies_fill_gaps(q->partition)))
             break;
         /* As in Kafka, only a new batch is acquired beyond the limit of a take. */
         bool whole =

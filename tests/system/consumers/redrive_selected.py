@@ -144,9 +144,10 @@ def test_the_dead_letters_of_a_queue() -> None:
         # A corrected record that fails again stays corrected.
         assert report(n, "mail", "reject", items).status < 300
         node.wait(lambda: dead_letters(n) == 4)
+        letters = [letter["value"] for letter in read(n, DEAD)]
         assert redrive(n, *group) == {"accepted": 4}
-        assert sorted((item["offset"], item["value"]["currency"]) for item in take_exactly(n, "mail", 4)) == [
-            (0, "USD"), (1, "EUR"), (2, "USD"), (3, "USD")]
+        again = sorted((item["offset"], item["value"]["currency"]) for item in take_exactly(n, "mail", 4))
+        assert again == [(0, "USD"), (1, "EUR"), (2, "USD"), (3, "USD")], (again, letters)
         assert take(n, "mail") == [] and dead_letters(n) == 0
 
 
