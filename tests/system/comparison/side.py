@@ -29,7 +29,7 @@ SETTINGS = ("group-initial-rebalance-delay=0ms", "groups-partitions=1", "memory=
 # Output that is not JSON is prose, and not compared, unless it is a document for programs.
 PRINTS_DOCUMENT = re.compile(r"-o yaml|--schema$|^(export|client-config|completion|new topic)\b")
 # The nodes reject these commands of release 0.7.0 (api/command_version.c), and `check` needs no node. The last is a first contract.
-NEEDS_OWN_RELEASE = re.compile(r"^(restore|export|client-config|whoami|user import|new topic|check|(plan|apply) -f shop.single)\b")
+NEEDS_OWN_RELEASE = re.compile(r"^(restore|redrive(?!.*--dry-run)|export|client-config|whoami|user import|new topic|check|(plan|apply) -f shop.single)\b")
 Result = dict[str, Any]
 Until = Callable[[Any], Any] | None
 
