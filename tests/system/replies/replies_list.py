@@ -109,24 +109,30 @@ def test_overdue_records_are_redriven(n: MemberNode) -> None:
         assert done.stdout and done.returncode == (1 if json.loads(done.stdout)["refused"] else 0), done
         return json.loads(done.stdout)
 
-    with Service(n, "redriven") as s:
+    def enforce(value: Any) -> None:
+        changed = topic(s.to, "shop", value=value, partitions=1, personal={"mode": "none"}, retry=["1h"], mode="enforce")
+        assert send(n, None, "POST", "/v1/apply", {"documents": [changed], "accept": ["breaks-schema"]})[0] == 200
+
+    with Service(n, "redriven", {"mode": "shadow"}) as s:
         ids = [f"o-{i}" for i in range(2100)]
-        s.ask("answered", "dead", "rejected", *ids, "unread")
+        s.ask("answered", "dead", "rejected", *ids)
+        assert s.write(s.to, {"id": "invalid", "total": "x"}) == 0  # no enforced version accepts it
+        enforce(VALUE)
+        s.ask("unread")
         assert s.write(s.to, {"id": "uncommitted"}) == 0 and s.write(s.reply, {"id": "answered"}) == 0
         assert s.write(s.reply, {"id": "rejected", "total": "x"}, {"id": "uncommitted", "total": "x"}) == INVALID_RECORD
         s.fail("dead", 1, "dead", "gave up")
-        s.commit(s.to, 3 + len(ids))
+        s.commit(s.to, 4 + len(ids))
         s.listed()
         early = writ_as(n, user("bob"), "redrive", s.to, "--group", "billing", "--overdue", s.name)
-        assert early.stdout.startswith("0 records") and f"{4 + len(ids)} unanswered records are not due yet" in early.stderr, early
+        assert early.stdout.startswith("0 records") and f"{5 + len(ids)} unanswered records are not due yet" in early.stderr, early
         s.declare(within="1s")
-        wait(lambda: redrive("--dry-run")["accepted"] == 1 + len(ids), seen=lambda: redrive("--dry-run"))
-        strict = {**VALUE, "schema": {"type": "object", "properties": {"id": {"type": "string", "not": {"const": "o-7"}}}}}
-        stricter = topic(s.to, "shop", value=strict, partitions=1, personal={"mode": "none"}, retry=["1h"])
-        assert send(n, None, "POST", "/v1/apply", {"documents": [stricter], "accept": ["breaks-schema"]})[0] == 200
-        assert [(r["accepted"], r["refused"]) for r in (redrive(), redrive())] == [(len(ids), 1), (0, 1)]
+        wait(lambda: redrive("--dry-run")["accepted"] == 2 + len(ids), seen=lambda: redrive("--dry-run"))
+        strict = {**VALUE, "schema": {"type": "object", "properties": {"id": {"type": "string", "not": {"enum": ["o-7", "invalid"]}}}}}
+        enforce(strict)
+        assert [(r["accepted"], r["refused"]) for r in (redrive(), redrive())] == [(1 + len(ids), 1), (0, 1)]
         copies = [json.loads(line) for line in writ(n, "read", f"{s.to}.retry-1.billing", "-n", "9999", "-o", "json").splitlines()]
-        assert sorted(c["value"]["id"] for c in copies) == sorted({"rejected", *ids} - {"o-7"})
+        assert sorted(c["value"]["id"] for c in copies) == sorted({"rejected", *ids})
         assert s.causes()[:2] == [("dead-letter", "gave up"), ("retrying", "overdue: reply-rejected")]
         assert "declares no replies" in writ(n, "redrive", s.to, "--group", "billing", "--overdue", "web", code=1)
 
