@@ -5,4 +5,5 @@ writ_room(NAME group PURE
           share_divide.c
           share_assign.c share.c rebalance.c join.c sync.c describe.c offsets.c load.c cycle.c
           shard.c entry.c unused.c transaction.c topic_ids.c added_partitions.c cursor_commits.c renames.c evict.c
+          deleted_offsets.c
   USES base timer usage wire LIBS libpcre2-8)

@@ -1,5 +1,6 @@
 #include "group/cursor_commits.h"
 
+#include "group/deleted_offsets.h"
 #include "wire/cursor_commit.h"
 
 /* Would the item replace an offset that its reader has not seen? */
@@ -24,13 +25,26 @@ static bool is_outdated(const struct committed *stored, const struct group_commi
     return stored_stamp < 0 && stored->leader_epoch < 0 && stored->time_ms > stamped_since_ms;
 }
 
-int16_t cursor_commit_check(const struct group *g, const struct group_commit *c)
+/* A reader that has not started from the group cannot be distinguished from a new one. */
+static bool precedes_deletion(struct group_shard *s, struct slice group_id,
+                              const struct group_commit_item *item)
+{
+    int64_t stamp = cursor_commit_stamp(item->metadata);
+    return stamp > CURSOR_STAMP_NONE && stamp < deleted_offsets_stamp(s, group_id, item->topic);
+}
+
+int16_t cursor_commit_check(struct group_shard *s, const struct group *g,
+                            const struct group_commit *c)
 {
     ASSERT(c->is_of_cursor);
-    for (size_t i = 0; g && i < c->items_n; i++) {
+    for (size_t i = 0; i < c->items_n; i++) {
         const struct group_commit_item *item = &c->item[i];
-        const struct offset_row *row =
-            item->error ? NULL : row_find(g, item->topic, item->partition);
+        if (item->error)
+            continue;
+        const struct offset_row *row = g ? row_find(g, item->topic, item->partition) : NULL;
+        bool is_missing = !row || row->deleted || !row->has_committed;
+        if (is_missing && precedes_deletion(s, c->group_id, item))
+            return WIRE_E_STALE_MEMBER_EPOCH;
         if (!row)
             continue;
 

@@ -9,6 +9,8 @@
 #include "group/expire.h"
 
 #include "base/minmax.h"
+#include "group/deleted_offsets.h"
+#include "group/renames.h"
 
 static bool row_is_due(const struct offset_row *row)
 {
@@ -115,13 +117,25 @@ int64_t expire_interval_ms(const struct group_shard *s)
     return min_i64(GROUP_EXPIRE_EVERY_MS, s->config.offsets_retention_ms);
 }
 
+void expire_entry(struct group_shard *s, enum group_entry_kind kind, struct slice name,
+                  int64_t since_ms)
+{
+    bool is_due = group_time_ms(s) - since_ms >= s->config.offsets_retention_ms &&
+                  !(s->config.time && s->config.time->doubted);
+    if (is_due && write_has_room(s->store, GROUP_BATCH_MAX_BYTES, GROUP_PENDING_COMMITS_MAX_BYTES))
+        (void)group_entry_put(s, kind, name, SLICE_NULL, NULL);
+}
+
 void expire_tick(struct group_shard *s)
 {
     struct store *st = s->store;
     if (s->now_ms < st->expiry_ms)
         return;
-    if (st->expiry.group == NULL)
+    if (st->expiry.group == NULL) {
+        group_renames_expire(s);
+        deleted_offsets_expire(s);
         cursor_start(&st->expiry, s);
+    }
     for (size_t n = 0; n < GROUP_STEP_ROWS && st->expiry.group; n++) {
         if (!write_has_room(st, GROUP_BATCH_MAX_BYTES, GROUP_PENDING_COMMITS_MAX_BYTES))
             break;

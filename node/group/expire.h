@@ -13,6 +13,9 @@ static inline bool expire_is_prevented(const struct group *g)
 }
 void expire_look_at_clock(struct group_shard *s);
 int64_t expire_interval_ms(const struct group_shard *s); /* between two passes over all offsets */
+/* Deletes the entry if offsets_retention_ms has passed since that time of day. */
+void expire_entry(struct group_shard *s, enum group_entry_kind kind, struct slice name,
+                  int64_t since_ms);
 void expire_tick(struct group_shard *s);
 
 /* ---- evict.c ---- */

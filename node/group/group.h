@@ -302,7 +302,8 @@ enum group_entry_kind {
     GROUP_ENTRY_QUEUE = RECORD_QUEUE,
     GROUP_ENTRY_TOPIC = RECORD_TOPIC,
     GROUP_ENTRY_PARTITIONS = RECORD_PARTITIONS,
-    GROUP_ENTRY_RENAME = RECORD_RENAME
+    GROUP_ENTRY_RENAME = RECORD_RENAME,
+    GROUP_ENTRY_DELETED = RECORD_DELETED
 };
 /* While the shard loads: forgets the pending offsets of transactions so far. */
 void group_entry_forget_transactions(struct group_shard *s);

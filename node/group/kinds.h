@@ -24,7 +24,8 @@
     SAVED(RECORD_QUEUE, 1002, read_queue)                                                          \
     LEFT_OUT(RECORD_TOPIC, 1003, "the ID of a topic with offsets: a restore commits them again")   \
     LEFT_OUT(RECORD_PARTITIONS, 1004, "a topic's partition count: a commit records it again")      \
-    LEFT_OUT(RECORD_RENAME, 1005, "an unfinished rename: a restore brings both groups back")
+    LEFT_OUT(RECORD_RENAME, 1005, "a rename: a restore brings both groups back")                   \
+    LEFT_OUT(RECORD_DELETED, 1006, "a deletion of offsets: older cursors fail after a restore")
 
 #define GROUP_KIND_NUMBER(name, number, what) name = (number),
 enum group_record_kind { GROUP_RECORD_KINDS(GROUP_KIND_NUMBER, GROUP_KIND_NUMBER) };

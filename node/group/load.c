@@ -169,7 +169,7 @@ static int load_record(struct group_shard *s, const struct wire_record *r, struc
         return modern_load_record(s, r, err);
     if (kind == GROUP_ENTRY_TRANSACTION || kind == GROUP_ENTRY_OFFSETS ||
         kind == GROUP_ENTRY_QUEUE || kind == GROUP_ENTRY_TOPIC || kind == GROUP_ENTRY_PARTITIONS ||
-        kind == GROUP_ENTRY_RENAME)
+        kind == GROUP_ENTRY_RENAME || kind == GROUP_ENTRY_DELETED)
         entry_load(s, r);
     else
         s->stats.records_skipped++;

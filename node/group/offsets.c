@@ -1,6 +1,7 @@
 /* Committed offsets: commit, fetch, delete, and whole groups deleted. */
 #include "group/at_limit.h"
 #include "group/cursor_commits.h"
+#include "group/deleted_offsets.h"
 #include "group/internal.h"
 #include "group/kinds.h"
 #include "group/topic_ids.h"
@@ -141,7 +142,7 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
     s->now_ms = now_ms;
     int16_t error = commit_refusal(s, call->version, c, &g);
     if (error == 0 && c->is_of_cursor)
-        error = cursor_commit_check(g, c);
+        error = cursor_commit_check(s, g, c);
     if (error != 0) {
         group_answer(out, call, error, NULL);
         return;
@@ -304,8 +305,10 @@ void group_offset_delete(struct group_shard *s, const struct group_call *call,
             item[i].error = WIRE_E_GROUP_SUBSCRIBED_TO_TOPIC;
         struct offset_row *row =
             item[i].error == 0 ? row_find(g, item[i].topic, item[i].partition) : NULL;
-        if (row)
+        if (row) {
+            deleted_offsets_note(row);
             write_offset_gone(row);
+        }
         if (item[i].error == 0 && item[i].partition >= 0)
             waiting_offsets_drop(s, g->id, item[i].topic, item[i].partition);
     }
@@ -375,6 +378,8 @@ void group_delete(struct group_shard *s, const struct group_call *call, struct s
         group_answer(out, call, WIRE_E_GROUP_ID_NOT_FOUND, NULL);
         return;
     }
+    for (const struct offset_row *row = g->first_row; row; row = row->next)
+        deleted_offsets_note(row);
     group_write_deletion(g);
     write_await(s, call);
 }

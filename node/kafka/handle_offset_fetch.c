@@ -5,6 +5,7 @@
 #include "broker/partitions/lead_check.h"
 #include "broker/partitions/retry_delay.h"
 #include "group/added_partitions.h"
+#include "group/deleted_offsets.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 #include "kafka/software.h"
@@ -138,8 +139,9 @@ static void offsets_add_stamps(const struct broker *b, struct request_row *row,
                 continue;
             bool is_stored =
                 group_offset_find(c->shard, out->group_id, t->name, p->partition_index, &stored);
-            p->metadata = cursor_commit_metadata(
-                &row->arena, is_stored ? stored.committed_ms : CURSOR_STAMP_FIRST, p->metadata);
+            int64_t stamp = is_stored ? stored.committed_ms
+                                      : deleted_offsets_stamp(c->shard, out->group_id, t->name);
+            p->metadata = cursor_commit_metadata(&row->arena, stamp, p->metadata);
         }
     }
 }

@@ -14,6 +14,9 @@ enum wire_rename_step {
     WIRE_RENAME_END = 7,
 };
 
+/* In place of a rename's ID: the old group has recently been renamed to this new name. */
+enum { WIRE_RENAME_ENDED = -1 };
+
 #define WIRE_RENAME_NEEDS_UPGRADE "renaming a group needs every node at this release or a later one"
 
 /* Without a request for so long, a queue's workers over HTTP count as stopped. */

@@ -68,10 +68,11 @@ static void finish(struct group_request *r, int16_t error)
         read_problem_set(&p, 403, "access.denied", "%.*s has no permission to read as group %.*s",
                          SLICE_FMT(caller_principal(&r->exchange->caller)), SLICE_FMT(r->group));
     else if (error == WIRE_E_STALE_MEMBER_EPOCH)
-        read_problem_set(&p, 409, "cursor.outdated",
-                         "the offsets of group %.*s were reset, and this commit would undo that: "
-                         "read again with the parameter group and without a cursor",
-                         SLICE_FMT(r->group));
+        read_problem_set(
+            &p, 409, "cursor.outdated",
+            "the offsets of group %.*s were reset or deleted, and this commit would undo that: "
+            "read again with the parameter group and without a cursor",
+            SLICE_FMT(r->group));
     else if (error == WIRE_E_UNKNOWN_MEMBER_ID || error == WIRE_E_REBALANCE_IN_PROGRESS ||
              error == WIRE_E_ILLEGAL_GENERATION)
         read_problem_set(&p, 409, "group.active",

@@ -1,5 +1,6 @@
 /* ConsumerGroupHeartbeat (68), the new consumer group protocol (KIP-848). The response is sent
  * once the state that it reports is on all in-sync replicas. */
+#include "group/renames.h"
 #include "kafka/groups/group_requests.h"
 #include "kafka/metadata/metadata.h"
 
@@ -44,6 +45,10 @@ static void beat_begin(struct broker *b, struct request_row *row)
     int16_t error = beat_refused(b, row, &why);
     if (!error)
         error = groups_find(b, req->group_id, false, &c);
+    if (!error && group_is_being_renamed(c->shard, req->group_id)) {
+        error = WIRE_E_INVALID_GROUP_ID;
+        why = GROUP_BEING_RENAMED;
+    }
     if (error) {
         beat_refuse(b, row, error, why);
         return;

@@ -322,11 +322,11 @@ static void begin(struct rename_work *w)
 {
     const struct wire_group_rename_request *req = w->row->request;
     const struct view_config name = {SLICE_LIT("new_name"), req->new_group};
-    const struct group_rename rename = {(int64_t)(broker_random(w->broker) >> 1 | 1),
-                                        req->new_group};
-    if (w->response.rename_id == 0 && group_rename_begin(w->coordinator->shard, w->group, rename))
-        w->response.rename_id = rename.id;
-    if (w->response.rename_id == 0)
+    int64_t id = (int64_t)(broker_random(w->broker) >> 1 | 1);
+    if (w->response.rename_id <= 0 &&
+        group_rename_begin(w->coordinator->shard, w->group, id, req->new_group))
+        w->response.rename_id = id;
+    if (w->response.rename_id <= 0)
         set_error(w, WIRE_E_COORDINATOR_NOT_AVAILABLE, NULL);
     else
         audit_done(w->broker, w->row, REQUEST_GROUP_RENAMED, "Group", w->group, &name, 1);
@@ -335,7 +335,7 @@ static void begin(struct rename_work *w)
 
 static void end(struct rename_work *w)
 {
-    group_rename_end(w->coordinator->shard, w->group);
+    group_rename_end(w->coordinator->shard, w->group, w->broker->now_ms);
     respond_when_replicated(w);
 }
 
@@ -377,11 +377,13 @@ static void check_group(struct rename_work *w)
     const struct group_rename rename = group_rename_find(w->coordinator->shard, w->group);
     if (groups_may_be_old(w->broker, w->coordinator))
         set_error(w, WIRE_E_NOT_COORDINATOR, NULL);
-    if (rename.id != 0 && !slice_eq(rename.new_name, req->new_group))
+    bool is_this_rename = rename.id != 0 && slice_eq(rename.new_name, req->new_group);
+    if (!is_this_rename && group_is_being_renamed(w->coordinator->shard, w->group))
         set_error(w, WIRE_E_POLICY_VIOLATION,
                   arena_printf(a, "the rename of %.*s to %.*s was interrupted: repeat it first",
                                SLICE_FMT(w->group), SLICE_FMT(rename.new_name)));
-    w->response.rename_id = rename.id;
+    if (is_this_rename)
+        w->response.rename_id = rename.ended_ms > 0 ? WIRE_RENAME_ENDED : rename.id;
     w->response.exists = group_find_fact(w->coordinator->shard, w->group, &fact);
     w->response.is_share = w->response.exists && group_fact_is_share(&fact);
     if (w->response.exists && fact.members_n > 0)

@@ -1,4 +1,5 @@
 /* ShareGroupHeartbeat (76) and ShareGroupDescribe (77), at the group's coordinator. */
+#include "group/renames.h"
 #include "group/share.h"
 #include "kafka/groups/group_requests.h"
 #include "kafka/queues/share.h"
@@ -33,6 +34,10 @@ static void beat_begin(struct broker *b, struct request_row *row)
     }
     if (!error)
         error = groups_find(b, req->group_id, true, &c);
+    if (!error && group_is_being_renamed(c->shard, req->group_id)) {
+        error = WIRE_E_INVALID_GROUP_ID;
+        why = GROUP_BEING_RENAMED;
+    }
     if (error) {
         beat_refuse(b, row, error, why);
         return;

@@ -1,25 +1,31 @@
 """A reset and a rename take a group's retries and dead letters into account, for a member of the group's team."""
+import asyncio
+import base64
 import contextlib
 import json
 import signal
 import subprocess
 import sys
 import time
+import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
+import websockets
 from suites import suite
 from support.command_line import writ
 from support.failure_client import Client, contract
 from support.team_member import MemberNode
-from support.teams import admins, send, set_up, team
+from support.teams import admins, apply, send, set_up, team
 from support.users import PASSWORD, user
 
 from node import BINARY, main, wait
 
 CASE_DEFAULTS = suite("gate")
 BOB = user("bob")
+BASIC = f"Basic {base64.b64encode(BOB.encode()).decode()}"
 GROUP_RESOURCE = 32
+INVALID_GROUP_ID = 24
 
 
 @contextlib.contextmanager
@@ -27,8 +33,7 @@ def shared() -> Iterator[tuple[MemberNode]]:
     with MemberNode("--governance", "on", "--set", "group-initial-rebalance-delay=0ms") as n:
         readers = {"kind": "Grant", "name": "pay", "principals": ["team:pay"], "role": "consumer", "topics": ["shop.*"], "groups": ["pay-*"]}
         writer = {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["sam"]}
-        own_topic = {"kind": "Topic", "name": "pay.x", "team": "pay", "value": {"format": "bytes"}}  # so it may delete its groups
-        set_up(n, "ada sam bob", admins("ada"), team("shop", "sam"), team("pay", "bob"), readers, writer, own_topic)
+        set_up(n, "ada sam bob", admins("ada"), team("shop", "sam"), team("pay", "bob"), readers, writer)
         yield (n,)
 
 
@@ -182,6 +187,54 @@ def test_a_commit_over_http_does_not_undo_a_reset(n: MemberNode) -> None:
     assert offsets(n, "pay-d") == {topic: 2}
 
 
+def cursor_of_page(n: Any, path: str) -> str:
+    return str(events(n, "GET", path)[1]["next"])
+
+
+def cursor_of_stream(n: Any, path: str) -> str:
+    headers = {"Authorization": BASIC, "Accept": "text/event-stream"}
+    with urllib.request.urlopen(urllib.request.Request(f"{n.url()}/v1/topics/{path}", headers=headers), timeout=60) as stream:
+        return [line.decode()[4:-1] for line in stream if line.startswith(b"id: ")][-1]
+
+
+def cursor_of_socket(n: Any, path: str) -> str:
+    async def receive() -> str:
+        async with websockets.connect(f"{n.url().replace('http://', f'ws://{BOB}@', 1)}/v1/topics/{path}") as socket:
+            messages = [json.loads(text) async for text in socket]
+            return str(next(m["cursor"] for m in messages if m["event"] == "record"))
+    return asyncio.run(receive())
+
+
+def test_no_cursor_undoes_a_reset_a_deletion_or_a_rename(n: MemberNode) -> None:
+    topic = "shop.l"
+    contract(n, topic)
+    place(n, topic, 0, 1, 2, 3)
+
+    def store(group: str, cursor: str) -> str | None:
+        return events(n, "POST", f"{topic}/commits", {"group": group, "cursor": cursor})[1].get("code")
+
+    changes = ("group reset {} --to earliest --execute", "group reset {} --delete --execute", "delete group {}", "group rename {0} {0}-new")
+    for read in cursor_of_page, cursor_of_stream, cursor_of_socket:
+        for number, change in enumerate(changes):
+            group = f"pay-{read.__name__}-{number}"
+            path = f"{topic}/records?limit=1&from=earliest&group={group}"
+            assert store(group, read(n, path)) is None
+            running = read(n, path)
+            writ(n, *change.format(group).split(), by=BOB)
+            assert store(group, running) == "cursor.outdated", (group, change)
+            assert offsets(n, group) == ({} if number else {topic: 0})
+            assert [store(group, read(n, path)), store(group, running)] == [None, "cursor.outdated"], (group, change)
+            assert offsets(n, group) == {topic: 1}
+
+
+def test_a_team_without_topics_deletes_only_its_own_groups(n: MemberNode) -> None:
+    contract(n, "shop.m")
+    apply(n, None, {"kind": "Grant", "name": "common", "principals": ["bob"], "role": "consumer", "topics": ["shop.m"], "groups": ["common"]})
+    for group, status in ("pay-m", 204), ("pay_unread", 403), ("common", 403):
+        writ(n, "group", "reset", group, "--topic", "shop.m", "--to", "0", "--execute")
+        assert send(n, "bob", "DELETE", f"/v1/groups/{group}")[0] == status, group
+
+
 # ---- renames ----
 
 def test_a_rename_moves_offsets_retries_and_dead_letters(n: MemberNode) -> None:
@@ -203,7 +256,10 @@ def test_a_rename_moves_offsets_retries_and_dead_letters(n: MemberNode) -> None:
     assert [(r["value"], r["headers"]) for r in records(n, topics[3])] == [(r["value"], r["headers"]) for r in letters]
     assert send(n, None, "GET", "/v1/groups/pay-e")[0] == 404
     assert [records(n, f"{topic}.{part}.pay-e") for part in ("retry-1", "retry-2", "dead")] == [[], [], []]
-    assert "there is no group pay-e" in writ(n, "group", "rename", "pay-e", "pay-e2", by=BOB, code=1)
+    assert "already been renamed" in writ(n, "group", "rename", "pay-e", "pay-e2", by=BOB)
+    assert "there is no group pay-e" in writ(n, "group", "rename", "pay-e", "pay-e3", by=BOB, code=1)
+    commit(n, "pay-e", topic, 0)  # another group of the same name
+    assert "of its own" in writ(n, "group", "rename", "pay-e", "pay-e2", by=BOB, code=1)
     wait(lambda: is_audited(n, "group.rename", "Group/pay-e", "pay-e2", "bob"))
 
 
@@ -260,6 +316,17 @@ def test_masked_records_move_only_with_clearance(n: MemberNode) -> None:
     assert unread(n, "pay-l", retries) == [0, 1]
 
 
+def join_errors(n: Any, group: str, topic: str) -> set[int]:
+    """The results of the first request of each protocol of groups."""
+    classic = {"group_id": group, "session_timeout_ms": 6000, "rebalance_timeout_ms": 6000, "protocol_type": "consumer",
+               "protocols": [{"name": "range", "metadata": b""}]}
+    beat = {"group_id": group, "member_id": "m" * 22, "member_epoch": 0, "subscribed_topic_names": [topic]}
+    requests = {"JoinGroup": classic, "ShareGroupHeartbeat": beat,
+                "ConsumerGroupHeartbeat": beat | {"rebalance_timeout_ms": 6000, "topic_partitions": []}}
+    with Client(n, "bob") as bob:
+        return {bob.call(name, request)["error_code"] for name, request in requests.items()}
+
+
 def test_a_killed_rename_is_completed_by_the_next(n: MemberNode) -> None:
     topic, count = "shop.g", 40
     contract(n, topic, retry=["1h"])
@@ -281,12 +348,16 @@ def test_a_killed_rename_is_completed_by_the_next(n: MemberNode) -> None:
             run.send_signal(signal.SIGKILL)
         if run.returncode == 0:  # the command was faster than this loop
             break
-        assert "repeat it first" in writ(n, "group", "rename", "pay-h", "pay-h3", by=BOB, code=1)
-    else:
-        writ(n, "group", "rename", "pay-h", "pay-h2", by=BOB)
+        said = writ(n, "group", "rename", "pay-h", "pay-h3", by=BOB, code=1)
+        if "there is no group" in said:  # it was killed after its last step
+            break
+        assert "repeat it first" in said, said
+        assert join_errors(n, "pay-h", topic) == {INVALID_GROUP_ID}
+    writ(n, "group", "rename", "pay-h", "pay-h2", by=BOB)
     moved = [unread(n, "pay-h2", f"{topic}.{part}.pay-h2") for part in ("dead", "retry-1")]
     assert moved == [list(range(count))] * 2, moved
     assert offsets(n, "pay-h2") == {topic: 1} and offsets(n, "pay-h") == {}
+    assert INVALID_GROUP_ID not in join_errors(n, "pay-h", topic)
 
 
 def test_a_rename_moves_a_queue(n: MemberNode) -> None:

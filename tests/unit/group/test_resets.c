@@ -1,5 +1,6 @@
-/* Commits of readers over HTTP around a reset, and the entry of a rename, through changes of the
- * coordinator. */
+/* Commits of readers over HTTP around a reset or a deletion, and the entry of a rename, through
+ * changes of the coordinator. */
+#include "group/deleted_offsets.h"
 #include "group/kinds.h"
 #include "group/renames.h"
 #include "store_log.h"
@@ -108,26 +109,56 @@ static void test_offsets_that_no_reset_has_set_stop_no_reader(void **state)
     }
 }
 
-static void test_a_rename_is_remembered_until_its_end(void **state)
+static void pass_retention(struct resets_fixture *f)
+{
+    group_shard_tick(f->shard, LATER_MS + f->config.offsets_retention_ms, &f->out);
+    log_settle(&f->log, f->shard, LATER_MS + f->config.offsets_retention_ms, &f->out);
+}
+
+static void test_a_deletion_holds_before_and_after_it_is_replicated(void **state)
 {
     struct resets_fixture *f = *state;
-    const struct slice old = SLICE_LIT("g");
-    assert_true(group_rename_begin(f->shard, old, (struct group_rename){7, SLICE_LIT("h")}));
+    const struct slice group = SLICE_LIT("g"), topic = SLICE_LIT("t");
+    assert_int_equal(commit(f, CURSOR_STAMP_FIRST, 8, 0, UPGRADE_MS), 0);
+    settle(f);
+    group_delete(f->shard, &(struct group_call){.request = 2}, group, LATER_MS, &f->out);
+    assert_int_equal(commit(f, CURSOR_STAMP_FIRST, 9, 0, LATER_MS), WIRE_E_STALE_MEMBER_EPOCH);
+    change_coordinator(f);
+    assert_int_equal(commit(f, CURSOR_STAMP_FIRST, 9, 0, LATER_MS), WIRE_E_STALE_MEMBER_EPOCH);
+    assert_int_equal(commit(f, deleted_offsets_stamp(f->shard, group, topic), 1, 0, LATER_MS), 0);
+    settle(f);
+    assert_int_equal(commit(f, CURSOR_STAMP_FIRST, 9, 0, LATER_MS), WIRE_E_STALE_MEMBER_EPOCH);
+    pass_retention(f);
+    assert_int_equal(deleted_offsets_stamp(f->shard, group, topic), CURSOR_STAMP_FIRST);
+}
+
+static void test_only_a_rename_that_has_ended_is_forgotten(void **state)
+{
+    struct resets_fixture *f = *state;
+    const struct slice old = SLICE_LIT("g"), unfinished = SLICE_LIT("u");
+    assert_true(group_rename_begin(f->shard, old, 7, SLICE_LIT("h")));
+    assert_true(group_rename_begin(f->shard, unfinished, 8, SLICE_LIT("v")));
     change_coordinator(f);
     assert_int_equal(group_rename_find(f->shard, old).id, 7);
-    assert_true(slice_eq_str(group_rename_find(f->shard, old).new_name, "h"));
+    assert_true(group_is_being_renamed(f->shard, old));
     assert_int_equal(group_rename_find(f->shard, SLICE_LIT("h")).id, 0);
-    group_rename_end(f->shard, old);
+    group_rename_end(f->shard, old, LATER_MS);
     change_coordinator(f);
+    assert_false(group_is_being_renamed(f->shard, old));
+    assert_true(slice_eq_str(group_rename_find(f->shard, old).new_name, "h"));
+    pass_retention(f);
     assert_int_equal(group_rename_find(f->shard, old).id, 0);
+    assert_true(group_is_being_renamed(f->shard, unfinished));
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, open_shard, close_shard)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {CASE(test_a_reset_holds_before_and_after_it_is_replicated),
-                                       CASE(test_offsets_that_no_reset_has_set_stop_no_reader),
-                                       CASE(test_a_rename_is_remembered_until_its_end)};
+    const struct CMUnitTest tests[] = {
+        CASE(test_a_reset_holds_before_and_after_it_is_replicated),
+        CASE(test_offsets_that_no_reset_has_set_stop_no_reader),
+        CASE(test_a_deletion_holds_before_and_after_it_is_replicated),
+        CASE(test_only_a_rename_that_has_ended_is_forgotten)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

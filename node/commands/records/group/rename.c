@@ -38,7 +38,7 @@ struct rename {
     struct arena arena;
     struct group_state old, new;
     struct slice *destination; /* for each topic of `old`; SLICE_NULL: nothing waits there */
-    int64_t id;                /* 0: it has not begun */
+    int64_t id;                /* 0: it has not begun; or WIRE_RENAME_ENDED */
     int64_t offsets, retries, dead_letters, rejected; /* that this run has moved */
 };
 
@@ -170,7 +170,7 @@ static int describe(struct rename *r, enum wire_rename_step step, struct group_s
     int rc = run_step(r, step, SLICE_NULL, &got, err);
     if (rc != 0)
         return rc;
-    if (step == WIRE_RENAME_DESCRIBE_OLD)
+    if (g == &r->old)
         r->id = got->rename_id;
     g->exists = got->exists;
     g->is_share = got->is_share;
@@ -236,6 +236,12 @@ static int check_workers_stopped(struct rename *r, struct err *err)
     return rc;
 }
 
+/* The old name may have been used again since an earlier rename. */
+static bool is_already_done(const struct rename *r)
+{
+    return r->id == WIRE_RENAME_ENDED && !r->old.exists && !has_state(&r->old);
+}
+
 static int check_groups(struct rename *r, struct err *err)
 {
     int rc = describe(r, WIRE_RENAME_DESCRIBE_OLD, &r->old, err);
@@ -244,15 +250,13 @@ static int check_groups(struct rename *r, struct err *err)
         if (rc == 0)
             rc = describe(r, WIRE_RENAME_DESCRIBE_OLD, &r->old, err);
     }
-    if (rc == 0)
-        rc = describe(r, WIRE_RENAME_DESCRIBE_NEW, &r->new, err);
-    if (rc != 0 || r->id != 0)
+    if (rc != 0 || is_already_done(r)) /* the new group may be running by now */
+        return rc;
+    rc = describe(r, WIRE_RENAME_DESCRIBE_NEW, &r->new, err);
+    if (rc != 0 || r->id > 0)
         return rc;
     if (!r->old.exists && !has_state(&r->old))
-        return err_set(err, ERR_NOT_FOUND,
-                       "there is no group %.*s. If an earlier command has renamed it, nothing is "
-                       "left to do",
-                       SLICE_FMT(r->old.name));
+        return err_set(err, ERR_NOT_FOUND, "there is no group %.*s", SLICE_FMT(r->old.name));
     if (has_state(&r->new) || (r->new.is_share && !r->old.is_share))
         return err_set(err, ERR_CONFLICT,
                        "group %.*s already has offsets, retries or dead letters of its own. Choose "
@@ -564,7 +568,9 @@ static int rename_group(struct rename *r, bool *has_begun, struct err *err)
 {
     const struct wire_group_rename_response *got = NULL;
     int rc = check_groups(r, err);
-    *has_begun = r->id != 0;
+    *has_begun = r->id > 0;
+    if (rc == 0 && is_already_done(r))
+        return 0;
     if (rc == 0)
         rc = prepare_destinations(r, err);
     if (rc != 0)
@@ -608,6 +614,11 @@ static int print_result(const struct rename *r)
                       r->rejected);
     if (r->c->format != CLI_TABLE)
         return print_json(r);
+    if (is_already_done(r)) {
+        (void)printf("Group %.*s has already been renamed to %.*s.\n", SLICE_FMT(r->old.name),
+                     SLICE_FMT(r->new.name));
+        return 0;
+    }
     int64_t retries = r->retries - r->rejected, dead_letters = r->dead_letters + r->rejected;
     (void)printf("Renamed group %.*s to %.*s: moved %" PRId64 " offset%s, %" PRId64
                  " waiting retr%s and %" PRId64 " dead letter%s.\n",
@@ -632,7 +643,9 @@ int group_rename_run(struct cli *c)
     if (rc != 0) {
         exit_code = cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
         if (has_begun)
-            (void)fputs("The rename is incomplete. Run the same command to resume.\n", stderr);
+            (void)fputs("The rename is incomplete, and the old group accepts no members. Run the "
+                        "same command to resume.\n",
+                        stderr);
     } else if (exit_code == 0) {
         exit_code = print_result(&r);
     }
