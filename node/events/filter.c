@@ -1,11 +1,11 @@
 #include "events/filter.h"
 
 #include "base/codec.h"
-#include "base/decimal.h"
 #include "base/field_path.h"
 #include "events/read/limits.h"
 #include "events/search_text.h"
 #include "events/spelling.h"
+#include "policy/webhooks/webhook_condition.h"
 
 #define FILTER_WHERE_FORMS                                                                         \
     "where=/POINTER=TEXT tests only for equality, as in /status=paid; for other comparisons, "     \
@@ -160,33 +160,13 @@ int filter_add(struct filter *f, struct slice name, struct slice value, struct a
     return add_term(f, t, a, err);
 }
 
-static bool is_number_text(struct slice text)
-{
-    struct decimal unused;
-    return decimal_parse(text, &unused);
-}
-
-/* Is it "/total>=100", "/total = 100", "/total==100", "/total=>100" or the like? Other texts that
- * begin with such a character, such as "<none>" or "~/bin", are values. */
-static bool has_other_operator(const struct filter_term *t)
-{
-    struct slice name = t->name, text = t->value;
-    if (slice_find(name, '<') || slice_find(name, '>'))
-        return true;
-    if (name.n > 1 && name.p[name.n - 2] != '/' &&
-        slice_find(SLICE_LIT("! ^$*"), (char)name.p[name.n - 1]))
-        return true;
-    if (slice_take(&text, "=") || slice_take(&text, "~"))
-        return text.n > 0 && text.p[0] != '/';
-    return (slice_take(&text, "<") || slice_take(&text, ">")) && is_number_text(text);
-}
-
 int filter_add_requested(struct filter *f, struct slice name, struct slice value, struct arena *a,
                          struct err *err)
 {
     int rc = filter_add(f, name, value, a, err);
     if (rc == 0 && slice_eq_str(name, "where") && f->first->kind == FILTER_WHERE &&
-        has_other_operator(f->first))
+        webhook_condition_has_other_operator(
+            (struct webhook_condition){f->first->name, f->first->value}))
         return err_set(err, ERR_INVALID, FILTER_WHERE_FORMS);
     return rc;
 }

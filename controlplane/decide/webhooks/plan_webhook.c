@@ -7,6 +7,8 @@
 #include "decide/plan_caller.h"
 #include "decide/plan_steps.h"
 #include "decide/webhooks/decide_webhook.h"
+#include "policy/name_list.h"
+#include "policy/webhooks/webhook_condition.h"
 
 /* The caller chooses where the records go, so a deny that applies to the caller counts too. */
 static bool is_denied_to_caller(struct plan *p, struct slice topic)
@@ -75,6 +77,26 @@ static void tell_former_topic(struct plan *p, const struct webhook *old, const s
             SLICE_FMT(old->topic));
 }
 
+/* A condition that the webhook has already, here, in a backup or at another site, keeps its
+ * meaning. */
+static void check_conditions(struct plan *p, int index, const struct webhook *w,
+                             const struct view_document *old)
+{
+    if (p->r->kind != REQUEST_APPLY || p->v->restore != RESTORE_NONE)
+        return;
+    for (size_t i = 0; i < w->filter.values.n; i++) {
+        struct slice text = w->filter.values.item[i];
+        struct webhook_condition c;
+        if (!webhook_condition_split(text, &c) || !webhook_condition_has_other_operator(c) ||
+            (old && name_list_has(old->document->webhook.filter.values, text)))
+            continue;
+        plan_violation(p, index, VIOLATION_VALUE_INVALID,
+                       arena_printf(&p->arena, "/filter/where/%zu", i),
+                       "POINTER=TEXT tests only for equality, as in /status=paid; make other "
+                       "comparisons in the receiver");
+    }
+}
+
 /* The start is the end of the log here, which can be far below the source's. */
 static void tell_start(struct plan *p, const struct webhook *w)
 {
@@ -97,6 +119,7 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
         plan_owner(p, index, old->document->webhook.team);
     plan_owner(p, index, w->team);
     check_topic(p, index, w);
+    check_conditions(p, index, w, old);
     clearance_report_webhook(p, w);
     approval_note(p, old ? old->document : NULL, d);
     plan_tell_webhook_filter(p, w);

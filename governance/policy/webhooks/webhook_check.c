@@ -1,4 +1,5 @@
 /* Checks of a Webhook, and of a Policy's `webhooks`, that the field tables cannot express. */
+#include "base/decimal.h"
 #include "base/field_path.h"
 #include "policy/delivery/retry.h"
 #include "policy/parse.h"
@@ -15,6 +16,25 @@ static bool is_value_condition(struct slice s)
     struct webhook_condition condition;
     return webhook_condition_split(s, &condition) && condition.pointer.n > 0 &&
            field_path_is_valid(condition.pointer);
+}
+
+static bool is_number_text(struct slice text)
+{
+    struct decimal unused;
+    return decimal_parse(text, &unused);
+}
+
+bool webhook_condition_has_other_operator(struct webhook_condition c)
+{
+    struct slice name = c.pointer, text = c.text;
+    if (slice_find(name, '<') || slice_find(name, '>'))
+        return true;
+    if (name.n > 1 && name.p[name.n - 2] != '/' &&
+        slice_find(SLICE_LIT("! ^$*"), (char)name.p[name.n - 1]))
+        return true;
+    if (slice_take(&text, "=") || slice_take(&text, "~"))
+        return text.n > 0 && text.p[0] != '/';
+    return (slice_take(&text, "<") || slice_take(&text, ">")) && is_number_text(text);
 }
 
 static bool is_network(struct slice s)

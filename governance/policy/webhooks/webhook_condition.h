@@ -1,4 +1,5 @@
-/* A condition of a webhook's `filter.where`, which has the form POINTER=TEXT. */
+/* A condition of a webhook's `filter.where` or a read's `where`, which has the form POINTER=TEXT.
+ */
 #ifndef POLICY_WEBHOOK_CONDITION_H
 #define POLICY_WEBHOOK_CONDITION_H
 
@@ -18,5 +19,9 @@ static inline bool webhook_condition_split(struct slice s, struct webhook_condit
     out->text = slice_from(s, out->pointer.n + 1);
     return true;
 }
+
+/* Is it "/total>=100", "/total = 100", "/total==100", "/total=>100" or the like? Other texts that
+ * begin with such a character, such as "<none>" or "~/bin", are values. */
+bool webhook_condition_has_other_operator(struct webhook_condition c);
 
 #endif

@@ -206,13 +206,41 @@ static void test_impacts_of_records_that_would_be_missed(void **state)
     assert_true(plan_says(&w, "[" CLOSED("n") "," WHERE("/m=1") "]", "webhook.unmatched"));
     world_must(&w, "[" CLOSED("n") "," WHERE("/n=1") "]", true);
     world_report(&w, "t.j", 0);
-    assert_true(plan_says(&w, "[" WHERE("/n>=1") "]", "webhook.unmatched"));
+    assert_true(plan_says(&w, "[" WHERE("/k=1") "]", "webhook.unmatched"));
+    world_refused(&w, "[" WHERE("/n>=1") "]", "value.invalid", "/documents/0/filter/where/0");
+    world_refused(&w, "[" WHERE("/n==1") "]", "value.invalid", "/documents/0/filter/where/0");
+    assert_false(plan_says(&w, "[" WHERE("/n=<none>") "]", "value.invalid"));
     assert_false(plan_says(&w, "[" WHERE("/n=2") "]", "webhook.unmatched"));
     assert_false(plan_says(&w, "[" WHERE("/on=true") "]", "webhook.unmatched"));
     assert_true(plan_says(&w, "[" CLOSED("m") "]", "webhook.unmatched"));
     assert_false(plan_says(&w, "[" CLOSED("m") "," WHERE("/m=1") "]", "webhook.unmatched"));
     assert_true(plan_says(&w, "[" HOOK("a", "t.j", "") "]", "webhook.topic"));
     assert_false(plan_says(&w, "[" HOOK("a", "t.a", ",\"concurrency\":2") "]", "webhook.topic"));
+    world_close(&w);
+}
+
+static void take_restore_step(struct world *w, struct request_restore step)
+{
+    struct request *r = world_request(w, REQUEST_RESTORE);
+    r->restore = step;
+    r->restore.backup_id = SLICE_LIT("b");
+    struct result result = world_do(w, r);
+    assert_int_equal(result.code, ERR_OK);
+    result_free(&result);
+}
+
+static void test_a_stored_condition_keeps_its_meaning(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    take_restore_step(&w, (struct request_restore){.step = RESTORE_STEP_BEGIN});
+    world_must(&w, "[" BASE "," POLICY("10.0.0.0/8") "," CLOSED("n") "," WHERE("/n>=1") "]", true);
+    take_restore_step(&w, (struct request_restore){.step = RESTORE_STEP_END});
+    world_must(&w,
+               "[" HOOK("j", "t.j", ",\"concurrency\":2,\"filter\":{\"where\":[\"/n>=1\"]}") "]",
+               true);
+    world_refused(&w, "[" WHERE("/n>=2") "]", "value.invalid", "/documents/0/filter/where/0");
     world_close(&w);
 }
 
@@ -292,6 +320,7 @@ int main(void)
         cmocka_unit_test(test_disabling),
         cmocka_unit_test(test_impacts_of_retention_and_ordering),
         cmocka_unit_test(test_impacts_of_records_that_would_be_missed),
+        cmocka_unit_test(test_a_stored_condition_keeps_its_meaning),
         cmocka_unit_test(test_impacts_of_permissions),
         cmocka_unit_test(test_a_long_retry_after_is_stored),
     };
