@@ -1,6 +1,7 @@
 #include "avro/place.h"
 
 #include "avro/internal.h"
+#include "cel/value.h"
 
 struct place_search {
     const struct avro_schema *schema;
@@ -59,4 +60,83 @@ static struct value_place search_place(struct place_search *search, const struct
 struct value_place avro_find_place(const struct avro_schema *s, struct place_path path)
 {
     return search_place(&(struct place_search){s, PLACE_WORK_MAX}, s->root, path);
+}
+
+/* ---- the types of an expression's result ---- */
+
+static const struct avro_type *own_part_type(const struct avro_type *t, struct slice step)
+{
+    if (t->kind == AVRO_MAP || (t->kind == AVRO_ARRAY && place_step_index(step) >= 0))
+        return t->part[0];
+    for (uint32_t i = 0; t->kind == AVRO_RECORD && i < t->n; i++)
+        if (slice_eq(t->field[i].name, step))
+            return t->part[i];
+    return NULL;
+}
+
+const struct avro_type *avro_part_type(const struct avro_type *t, struct slice step)
+{
+    if (!t || t->kind != AVRO_UNION)
+        return t ? own_part_type(t, step) : NULL;
+    const struct avro_type *found = NULL;
+    for (uint32_t i = 0; i < t->n; i++) {
+        const struct avro_type *part = own_part_type(t->part[i], step);
+        if (part && found)
+            return NULL;
+        found = part ? part : found;
+    }
+    return found;
+}
+
+const struct avro_type *avro_type_at(const struct avro_schema *s, struct place_path path)
+{
+    const struct avro_type *t = s->root;
+    for (size_t i = 0; i < path.n; i++)
+        t = avro_part_type(t, path.step[i]);
+    return t;
+}
+
+/* 0: expressions do not read the type as a value of this kind. A higher number is preferred. */
+static int branch_fit(const struct avro_schema *s, const struct avro_type *t,
+                      const struct cel_value *v)
+{
+    unsigned kind = place_kind_of(s, t);
+    bool is_binary = (t->kind == AVRO_BYTES || t->kind == AVRO_FIXED) && t->logical != LOGICAL_UUID;
+    switch (v->kind) {
+    case CEL_INT:
+        return kind == PLACE_INTEGER && (t->kind == AVRO_LONG || v->i == (int32_t)v->i);
+    case CEL_DOUBLE:
+        return t->kind == AVRO_DOUBLE ? 2 : t->kind == AVRO_FLOAT;
+    case CEL_DECIMAL:
+        return kind == PLACE_DECIMAL;
+    case CEL_STRING:
+        return kind == PLACE_TEXT && !is_binary;
+    case CEL_BYTES:
+        return kind == PLACE_TEXT && is_binary && (t->kind == AVRO_BYTES || t->n == v->s.n);
+    case CEL_TIMESTAMP:
+        return (kind & (PLACE_DATE | PLACE_LOCAL_TIMESTAMP | PLACE_TIMESTAMP)) != 0;
+    case CEL_DURATION:
+        return kind == PLACE_TIME;
+    case CEL_MESSAGE:
+        return t->kind == AVRO_RECORD && slice_eq(t->name, slice_str(v->object.cls->type->name));
+    default:
+        return 0;
+    }
+}
+
+struct avro_branch avro_branch_of(const struct avro_schema *s, const struct avro_type *t,
+                                  const struct cel_value *v)
+{
+    const struct avro_type *best = NULL;
+    int best_fit = 0, choices = 0;
+    for (uint32_t i = 0; t && t->kind == AVRO_UNION && i < t->n; i++) {
+        int fit = branch_fit(s, t->part[i], v);
+        choices += t->part[i]->kind != AVRO_NULL;
+        if (fit > 0 && fit >= best_fit) {
+            best = fit > best_fit ? t->part[i] : NULL;
+            best_fit = fit;
+        }
+    }
+    return best && choices > 1 ? (struct avro_branch){best, avro_branch_name(best)}
+                               : (struct avro_branch){t, SLICE_NULL};
 }

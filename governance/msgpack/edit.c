@@ -1,6 +1,9 @@
 /* The recursion is bounded by the length of the path. */
 #include "msgpack/edit.h"
 
+#include "base/codec.h"
+#include "base/map.h"
+#include "cel/times.h"
 #include "msgpack/internal.h"
 #include "msgpack/item.h"
 
@@ -31,6 +34,70 @@ static int put_new_value(const struct packed_editor *e)
     return msgpack_from_json(NULL, &c) == SCHEMA_VALID
                ? 0
                : value_edit_fail(e->edit, problem.message, e->err);
+}
+
+/* `texts` maps a text to the item that expressions read as it. A str is preferred. */
+static void note_text(struct map *texts, struct slice text, const uint8_t *item)
+{
+    if (item_at(item).kind == ITEM_STRING || !map_get(texts, text))
+        map_put(texts, text, (void *)(uintptr_t)item);
+}
+
+static void note_item(struct map *texts, const uint8_t *p)
+{
+    struct item item = item_at(p);
+    struct bytes base64 = {0};
+    int64_t seconds;
+    uint32_t nanos;
+    if (item.kind == ITEM_STRING) {
+        note_text(texts, slice_of(item.p, item.n), p);
+    } else if (item.kind == ITEM_BINARY) {
+        base64_add(&base64, slice_of(item.p, item.n));
+        note_text(texts, item.n > 0 ? bytes_slice(&base64) : SLICE_LIT(""), p);
+    } else if (item.kind == ITEM_EXT && *item.p == 0xff &&
+               reader_timestamp(slice_of(item.p + 1, item.n - 1), &seconds, &nanos)) {
+        char printed[READER_TIME_SIZE], computed[CEL_TIME_TEXT_SIZE];
+        struct cel_value time = cel_timestamp(seconds, nanos);
+        reader_timestamp_text(seconds, nanos, printed);
+        note_text(texts, slice_str(printed), p);
+        if (time.kind == CEL_TIMESTAMP)
+            note_text(texts, cel_time_text(&time, computed), p);
+    }
+    bytes_free(&base64);
+}
+
+static bool has_bin_or_extension(struct slice value)
+{
+    for (const uint8_t *p = value.p; p < slice_end(value); p = after_item(item_at(p)))
+        if (item_at(p).kind == ITEM_BINARY || item_at(p).kind == ITEM_EXT)
+            return true;
+    return false;
+}
+
+/* JSON has only text for a bin or a timestamp. Those that a new array or map has taken over from
+ * the one that it replaces get their types back. */
+static int replace_value(const struct packed_editor *e, struct slice old)
+{
+    enum item_kind kind = item_at(old.p).kind;
+    if ((kind != ITEM_ARRAY && kind != ITEM_MAP) || !has_bin_or_extension(old))
+        return put_new_value(e);
+    struct bytes converted = {0};
+    struct map texts = {0};
+    int rc = put_new_value(&(struct packed_editor){e->edit, &converted, e->err});
+    for (const uint8_t *p = old.p; p < slice_end(old); p = after_item(item_at(p)))
+        note_item(&texts, p);
+    for (size_t at = 0; rc == 0 && at < converted.n;) {
+        const uint8_t *p = converted.p + at;
+        struct item item = item_at(p);
+        const uint8_t *was =
+            item.kind == ITEM_STRING ? map_get(&texts, slice_of(item.p, item.n)) : NULL;
+        at += (size_t)(after_item(item) - p);
+        p = was ? was : p;
+        bytes_add(e->out, p, (size_t)(after_item(item_at(p)) - p));
+    }
+    map_free(&texts);
+    bytes_free(&converted);
+    return rc;
 }
 
 /* Writes the entry that the step names, with the maps that lead to the new value. */
@@ -119,7 +186,7 @@ static int edit_packed(const struct packed_editor *e, struct slice value, size_t
 {
     enum item_kind kind = item_at(value.p).kind;
     if (depth == e->edit->path.n)
-        return put_new_value(e);
+        return replace_value(e, value);
     if (kind == ITEM_MAP)
         return edit_packed_map(e, value, depth);
     if (kind == ITEM_ARRAY)

@@ -1,8 +1,10 @@
 #include "schema/result_json.h"
 
+#include "avro/place.h"
 #include "base/codec.h"
 #include "cel/decimal.h"
 #include "cel/times.h"
+#include "schema/compiled.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -19,7 +21,8 @@ struct result_writer {
     struct cel_run *run;
     struct json_writer json;
     struct slice step[PLACE_DEPTH_MAX];
-    size_t depth; /* may exceed the steps that are kept */
+    size_t depth;                 /* may exceed the steps that are kept */
+    const struct avro_type *avro; /* of the part that is written; NULL: it is not known */
     struct bytes text;
     struct cel_value error;
 };
@@ -105,8 +108,11 @@ static bool write_part(struct result_writer *w, struct slice step, const struct 
         return stop_writing(w, cel_error("the result nests too deeply"));
     if (w->depth < PLACE_DEPTH_MAX)
         w->step[w->depth] = step;
+    const struct avro_type *container = w->avro;
+    w->avro = avro_part_type(container, step);
     w->depth++;
     bool ok = write_result(w, v);
+    w->avro = container;
     w->depth--;
     return ok;
 }
@@ -173,7 +179,7 @@ static bool write_fields(struct result_writer *w, const struct cel_value *messag
     return true;
 }
 
-static bool write_result(struct result_writer *w, const struct cel_value *v)
+static bool write_by_kind(struct result_writer *w, const struct cel_value *v)
 {
     bool has_bytes = v->kind == CEL_STRING || v->kind == CEL_BYTES;
     if (!cel_charge(w->run, 1) || !cel_charge_bytes(w->run, has_bytes ? v->s.n : 0))
@@ -201,6 +207,23 @@ static bool write_result(struct result_writer *w, const struct cel_value *v)
     return true;
 }
 
+/* A value in a union of Avro names its branch, so that a copy keeps its type. */
+static bool write_result(struct result_writer *w, const struct cel_value *v)
+{
+    if (!w->avro)
+        return write_by_kind(w, v);
+    struct avro_branch branch = avro_branch_of(schema_compiled(w->places->schema), w->avro, v);
+    if (!branch.name.p)
+        return write_by_kind(w, v);
+    w->avro = branch.type;
+    json_begin_object(&w->json);
+    json_name_slice(&w->json, branch.name);
+    if (!write_by_kind(w, v))
+        return false;
+    json_end_object(&w->json);
+    return true;
+}
+
 struct cel_value schema_result_json(const struct schema_places *places, struct place_path field,
                                     const struct cel_value *result, struct cel_run *run,
                                     struct bytes *out)
@@ -211,6 +234,8 @@ struct cel_value schema_result_json(const struct schema_places *places, struct p
                               .error = cel_bool(true)};
     for (; w.depth < field.n; w.depth++)
         w.step[w.depth] = field.step[w.depth];
+    if (places && w.format == SCHEMA_AVRO)
+        w.avro = avro_type_at(schema_compiled(places->schema), field);
     json_writer_init(&w.json, out);
     (void)write_result(&w, result);
     bytes_free(&w.text);

@@ -1,6 +1,14 @@
 #include "policy/expression/internal.h"
 
+#include "base/codec.h"
+#include "base/field_path.h"
 #include "cel/paths.h"
+
+/* Names with two other letters, such as "note" and "name", are different words. */
+static bool is_misspelling(struct slice name, struct slice declared)
+{
+    return field_names_alike(name, declared) || text_distance(name, declared) <= 1;
+}
 
 /* An object that may have other members gets any name but one that looks like a mistake. */
 static int find_member(const struct cel_type **t, struct slice name, struct err *err)
@@ -9,7 +17,7 @@ static int find_member(const struct cel_type **t, struct slice name, struct err 
     const struct cel_field *f = cel_type_field(*t, name);
     f = f ? f : cel_type_visible_field(*t, name, &hidden);
     struct slice similar = f ? SLICE_NULL : cel_similar_field(*t, name);
-    if (similar.n > 0)
+    if (similar.n > 0 && (!(*t)->open || is_misspelling(name, similar)))
         return err_set(err, ERR_INVALID, "the schema has no field \"%.*s\"; did you mean \"%.*s\"?",
                        SLICE_FMT(name), SLICE_FMT(similar));
     if (!f && !(*t)->open)

@@ -267,6 +267,9 @@ static void test_msgpack_keeps_its_types(void **state)
     WRITES("/7=null", B("\x84" KEPT "\7\1"), B("\x83" KEPT));
     WRITES("/x/y=b'z'", B("\x80"), B("\x81\xa1x\x81\xa1y\xc4\1z"));
     WRITES("/1=null", B("\x92\1\2"), B("\x92\1\xc0"));
+    /* a bin, a timestamp, a str, and an item that is left out */
+    WRITES("/l=value.l.filter(x, x != 1)", B("\x81\xa1l\x94\xc4\1z\xd6\xff\0\0\0\1\xa1z\1"),
+           B("\x81\xa1l\x93\xc4\1z\xd6\xff\0\0\0\1\xa1z"));
     CORRECTS("/x=1", B("\x81\xa1"), "cannot be decoded");
 }
 
@@ -398,6 +401,34 @@ static void test_avro_of_another_version(void **state)
     WRITES("/a=5;/b=null", B("\0\0\0\0\1\2\4"), B("\0\0\0\0\2\x0a"));
 }
 
+#define NAMED(name) "{'type':'record','name':'" name "','fields':[" FIELD("n", "'string'") "]}"
+#define BRANCHES                                                                                   \
+    "['string','long','float','double','bytes'," NAMED("Card") "," NAMED("Bank") "," LOGICAL(      \
+        "int", "date") "]"
+
+static void test_a_copy_keeps_its_avro_branch(void **state)
+{
+    (void)state;
+    open_topic(SCHEMA_AVRO, FRAMING_NONE, "",
+               RECORD(FIELD("a", "{'type':'array','items':" BRANCHES "}")));
+    /* a Bank, bytes, the double 2, a date, a string that looks like one, and a long */
+    struct slice items = B("\14\14\2x\10\2x\6\0\0\0\0\0\0\0\x40\16\2\0\24"
+                           "1970-01-02\2\2\0");
+    WRITES("/a=value.a.filter(x, true)", items, items);
+    WRITES("=value", items, items);
+    WRITES("/a/0=value.a[0];/a/1=value.a[1]", items, items);
+    CORRECTS("/a=[{'Bank': {'n': 'y'}}]", items, "[{'Bank':{'n':'y'}}]");
+}
+
+static void test_an_open_object_takes_new_members(void **state)
+{
+    (void)state;
+    open_topic(SCHEMA_JSON, FRAMING_NONE, "", "{'type':'object','properties':{'name':{}}}");
+    WRITES("/note=1", B("{}"), quoted("{'note':1}"));
+    CORRECTS("/nme=1", B("{}"), "did you mean 'name'?");
+    CORRECTS("/NAME=1", B("{}"), "did you mean 'name'?");
+}
+
 static void add_item(void *arg, struct slice item)
 {
     bytes_printf(arg, "%.*s ", SLICE_FMT(item));
@@ -439,6 +470,8 @@ int main(void)
         cmocka_unit_test(test_protobuf_of_another_version),
         cmocka_unit_test(test_avro),
         cmocka_unit_test(test_avro_of_another_version),
+        cmocka_unit_test(test_a_copy_keeps_its_avro_branch),
+        cmocka_unit_test(test_an_open_object_takes_new_members),
         cmocka_unit_test(test_what_the_text_says),
     };
     return cmocka_run_group_tests(tests, NULL, close_topic);
