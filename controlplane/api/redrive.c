@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "catalogue/masks/view_assignment.h"
 #include "policy/masks/personal.h"
+#include "schema/cursor.h"
 
 #include <sodium.h>
 
@@ -18,13 +19,17 @@ struct expression_audit {
     size_t n;
     uint8_t salt[EXPRESSION_SALT_BYTES];
     bool has_digests;
+    struct schema_types *types; /* of a topic with personal data; may be NULL */
 };
 
 static void add_value(struct expression_audit *a, const char *name, struct slice text)
 {
-    if (text.n > AUDITED_EXPRESSION_MAX_BYTES)
-        text = slice_str(arena_printf(a->x->arena, "%.*s...", AUDITED_EXPRESSION_MAX_BYTES,
-                                      (const char *)text.p));
+    if (text.n > AUDITED_EXPRESSION_MAX_BYTES) {
+        int n = AUDITED_EXPRESSION_MAX_BYTES;
+        while (n > 0 && (text.p[n] & 0xC0) == 0x80) /* inside a character */
+            n--;
+        text = slice_str(arena_printf(a->x->arena, "%.*s...", n, (const char *)text.p));
+    }
     a->value[a->n++] = (struct view_config){slice_str(name), text};
 }
 
@@ -35,6 +40,22 @@ static struct slice audited_text(struct expression_audit *a, struct slice expres
         return expression;
     a->has_digests = true;
     return expression_with_digests(expression, a->salt, a->x->arena);
+}
+
+/* The key of a map can be personal data too. */
+static struct slice audited_pointer(struct expression_audit *a, struct slice pointer)
+{
+    if (!contract_has_personal_data(a->topic->contract))
+        return pointer;
+    const struct cel_type *root = a->types ? schema_types_root(a->types) : CEL_T(DYN);
+    return pointer_with_digests(root, pointer, a->salt, a->x->arena);
+}
+
+static struct slice audited_item(struct expression_audit *a, struct slice item)
+{
+    if (slice_starts(item, SLICE_LIT("key/")))
+        return SLICE_LIT("key");
+    return item.p[0] == '/' ? audited_pointer(a, item) : item;
 }
 
 /* Returns false after responding with the problem. */
@@ -48,12 +69,12 @@ static bool add_assignment(struct expression_audit *a, struct slice text)
         return false;
     }
     struct slice shown = audited_text(a, s.expression, s.pointer.n == 0);
-    add_value(
-        a, "set",
-        slice_str(arena_printf(x->arena, "%.*s=%.*s", SLICE_FMT(s.pointer), SLICE_FMT(shown))));
+    struct slice pointer = audited_pointer(a, s.pointer);
+    add_value(a, "set",
+              slice_str(arena_printf(x->arena, "%.*s=%.*s", SLICE_FMT(pointer), SLICE_FMT(shown))));
     struct slice hidden = view_assignment_reveals(x->view, a->topic, &s, x->arena);
     if (hidden.p)
-        add_value(a, "reveals", hidden);
+        add_value(a, "reveals", audited_item(a, hidden));
     return true;
 }
 
@@ -70,6 +91,10 @@ static bool read_expressions(struct expression_audit *a)
     (void)crypto_generichash(a->salt, sizeof a->salt, x->call->random, sizeof x->call->random, NULL,
                              0);
     a->value = arena_zalloc(x->arena, 2 * ASSIGNMENTS_MAX + 2, sizeof *a->value);
+    struct schema *schema = NULL;
+    if (contract_has_personal_data(a->topic->contract) && view_topic_schema(a->topic, &schema) &&
+        schema && schema_format_of(schema) != SCHEMA_BYTES)
+        a->types = schema_types_new(schema, false);
     if (ok && given->where.n > 0)
         add_value(a, "where", audited_text(a, given->where, false));
     for (size_t i = 0; ok && i < given->set.n; i++)
@@ -79,6 +104,7 @@ static bool read_expressions(struct expression_audit *a)
         hex_put(salt, slice_of(a->salt, EXPRESSION_SALT_BYTES));
         add_value(a, "salt", slice_of(salt, 2 * EXPRESSION_SALT_BYTES));
     }
+    schema_types_free(a->types);
     json_free(&doc);
     return ok;
 }

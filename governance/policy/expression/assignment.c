@@ -86,3 +86,36 @@ struct slice expression_with_digests(struct slice expression,
     bytes_free(&text);
     return result;
 }
+
+/* Returns false if the step's text may be data of a record. */
+static bool follow_declared(const struct cel_type **t, struct slice name)
+{
+    const char *hidden = NULL;
+    enum cel_kind kind = (*t)->kind;
+    const struct cel_field *f = kind == CEL_MESSAGE ? cel_type_field(*t, name) : NULL;
+    if (kind == CEL_MESSAGE && !f)
+        f = cel_type_visible_field(*t, name, &hidden);
+    *t = f ? f->type : kind == CEL_LIST || kind == CEL_MAP ? (*t)->element : CEL_T(DYN);
+    return f || slice_eq_str(name, "*") || (kind == CEL_LIST && place_step_index(name) >= 0);
+}
+
+struct slice pointer_with_digests(const struct cel_type *root, struct slice pointer,
+                                  const uint8_t salt[EXPRESSION_SALT_BYTES], struct arena *a)
+{
+    struct slice key = slice_of(salt, EXPRESSION_SALT_BYTES);
+    struct bytes text = {0};
+    for (const struct cel_type *t = root; pointer.n > 0;) {
+        struct field_step step = field_path_read(pointer, FIELD_PATH_AS_FILTER);
+        struct slice name = field_step_name(&step, a);
+        if (follow_declared(&t, name)) {
+            bytes_add_slice(&text, step.raw);
+        } else {
+            bytes_add_u8(&text, '/');
+            add_digest(&key, name, &text);
+        }
+        pointer = step.rest;
+    }
+    struct slice result = text.n > 0 ? arena_copy(a, bytes_slice(&text)) : SLICE_LIT("");
+    bytes_free(&text);
+    return result;
+}

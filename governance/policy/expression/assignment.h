@@ -27,5 +27,9 @@ bool expression_list_items(struct slice expression, struct arena *a, expression_
  * bytes or number. From a syntax error on, the rest is one digest. The result is in the arena. */
 struct slice expression_with_digests(struct slice expression,
                                      const uint8_t salt[EXPRESSION_SALT_BYTES], struct arena *a);
+/* The same for the steps of a pointer that `root` does not declare, such as the keys of a map. */
+struct cel_type;
+struct slice pointer_with_digests(const struct cel_type *root, struct slice pointer,
+                                  const uint8_t salt[EXPRESSION_SALT_BYTES], struct arena *a);
 
 #endif

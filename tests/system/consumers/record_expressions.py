@@ -1,4 +1,5 @@
 """Expressions over stored records: in writ read, in HTTP reads and tickets, and in corrections of every format."""
+import asyncio
 import contextlib
 import hashlib
 import json
@@ -8,19 +9,22 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
+import websockets
 from kafka import KafkaProducer
 from suites import suite
 from support.command_line import apply, token, writ
 from support.events_node import EventsNode
 from support.events_reader import Stream, page, path_of, values
 
+from gateway.events_websocket import receive, rejection
 from node import BINARY, main, wait
 
 CASE_DEFAULTS = suite("gate")
 ORDER = {"type": "object", "additionalProperties": False,
-         "properties": {"total": {"type": "number"}, "email": {"type": "string"}, "note": {"type": "string"}}}
+         "properties": {"total": {"type": "number"}, "email": {"type": "string"}, "note": {"type": "string"},
+                        "phones": {"type": "object", "additionalProperties": {"type": "string"}}}}
 PRODUCER = {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous", "admin", "ada", "eve"]}
-MASK = {"mode": "mask", "fields": ["/email"]}
+MASK = {"mode": "mask", "fields": ["/email", "/phones"]}
 
 
 @contextlib.contextmanager
@@ -67,6 +71,25 @@ def test_pages_and_streams(n: EventsNode) -> None:
     stream = Stream(n, "shop.pages", from_="earliest", where="value.total >= 100", limit=1)
     assert stream.value() == large[0] and stream.event().data["where_failed"] == 1
     stream.close()
+
+
+async def read_socket(n: EventsNode, name: str) -> None:
+    def connect(where: str) -> Any:
+        return websockets.connect(n.url().replace("http", "ws", 1) + path_of(name, from_="earliest", where=where), open_timeout=100)
+
+    assert [await rejection(connect(where)) for where in ("/total>=100", "value.totl > 1")] == [400, 400]
+    async with connect("value.total >= 100") as socket:
+        assert (await receive(socket, "record"))["key"] == "c"
+        await socket.send(json.dumps({"send": [{"key": "d", "value": {"total": 1}}, {"key": "e", "value": {"total": 100}}]}))
+        assert (await receive(socket, "record"))["key"] == "e"
+        await socket.send(json.dumps({"send": {"key": "f", "value": {}}}))
+        while (progress := await receive(socket, "progress")).get("where_failed") != 2:
+            assert progress["scanned"] < 6, progress
+
+
+def test_websocket(n: EventsNode) -> None:
+    fill(n, "shop.socket")
+    asyncio.run(read_socket(n, "shop.socket"))
 
 
 def test_tickets(n: EventsNode) -> None:
@@ -191,6 +214,14 @@ def test_personal_data() -> None:
         assert plain == [{"where": is_bob}, {"set": "/total=int(value.total)"}]
         digest = hashlib.blake2b(b"bob@x", digest_size=16, key=bytes.fromhex(masked[-1]["salt"])).hexdigest()[:16]
         assert masked[0] == {"where": f"has(value.email) && value.email == #{digest}"} and {"reveals": "/email"} in revealing, (masked, revealing)
+
+        by_key = "--set", "/phones/bob@x=null", "--set", '/note=value.phones["cy@x"]'
+        writ(n, "redrive", "shop.masked", *by_key, by=ada, code=1)
+        writ(n, "redrive", "shop.masked", *by_key, "--where", f'key in {json.dumps(["k"] * 200)}', "--accept", "reveals-data", by=ada)
+        wait(lambda: len(audited_expressions(n)) == 4, seen=lambda: audited_expressions(n))
+        where, removal, _, reveals, _ = audited_expressions(n)[-1]
+        assert where["where"].endswith("...") and removal["set"].startswith("/phones/#") and reveals["reveals"].startswith("/phones/#")
+        assert "cy@x" not in json.dumps(n.http("GET", "/v1/audit?action=redrive")[1])
 
 
 if __name__ == "__main__":
