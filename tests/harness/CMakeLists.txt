@@ -286,3 +286,9 @@ target_sources(cluster_sim PRIVATE redrives.c)
 target_link_options(cluster_sim PRIVATE "LINKER:--wrap=redrive_check_conditions")
 add_test(NAME cluster_sim_redrives COMMAND cluster_sim --redrives --count 6 --quiet)
 set_tests_properties(cluster_sim_redrives PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
+# The coordinator's part of a rename, and a reader over HTTP that commits after it.
+target_sources(cluster_sim PRIVATE renames.c)
+target_link_options(cluster_sim PRIVATE "LINKER:--wrap=group_rename_end" "LINKER:--wrap=deleted_offsets_note")
+add_test(NAME cluster_sim_renames COMMAND cluster_sim --renames --count 4 --quiet)
+set_tests_properties(cluster_sim_renames PROPERTIES TIMEOUT 600 LABELS "unit;slow")
