@@ -228,3 +228,16 @@ void json_shape_container(struct cel_run *run, const struct json_shape *shape, b
     else
         cel_lazy_collection(run, is_object ? &shape->map : &shape->list, from, out);
 }
+
+struct slice json_message_text(struct cel_run *run, const struct cel_value *v)
+{
+    if (v->kind != CEL_MESSAGE || v->object.cls->field != object_field)
+        return SLICE_NULL;
+    const struct cel_source *from = &cel_lazy_state(v)->from;
+    if (from->context != &json_text_syntax)
+        return SLICE_NULL;
+    uint32_t at = 0, left = 0;
+    for (struct slice name; json_text_syntax.next(run, from->data, &at, &left, &name);)
+        continue;
+    return run->steps >= 0 ? slice_of(from->data.p, at + 1) : SLICE_NULL;
+}

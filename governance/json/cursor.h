@@ -58,6 +58,10 @@ void json_shape_container(struct cel_run *run, const struct json_shape *shape, b
                           const struct json_syntax *syntax, struct slice data,
                           struct cel_value *out);
 
+/* The text of a message that is read from JSON. SLICE_NULL: it is another value, or the budget is
+ * exhausted. */
+struct slice json_message_text(struct cel_run *run, const struct cel_value *v);
+
 /* The field's number from 1, or 0. */
 uint32_t json_shape_lookup(struct cel_run *run, const struct json_shape *shape, struct slice name);
 

@@ -5,6 +5,7 @@
 #include "cel/decimal.h"
 #include "cel/times.h"
 #include "schema/compiled.h"
+#include "json/cursor.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -179,6 +180,16 @@ static bool write_fields(struct result_writer *w, const struct cel_value *messag
     return true;
 }
 
+/* An object that is copied within JSON keeps its text, and so the time zones of its times. */
+static bool write_object(struct result_writer *w, const struct cel_value *v)
+{
+    struct slice text = w->format == SCHEMA_JSON ? json_message_text(w->run, v) : SLICE_NULL;
+    if (!text.p)
+        return v->object.cls->next ? write_entries(w, v) : write_fields(w, v);
+    json_put_raw(&w->json, text);
+    return true;
+}
+
 static bool write_by_kind(struct result_writer *w, const struct cel_value *v)
 {
     bool has_bytes = v->kind == CEL_STRING || v->kind == CEL_BYTES;
@@ -191,7 +202,7 @@ static bool write_by_kind(struct result_writer *w, const struct cel_value *v)
     if (v->kind == CEL_LIST)
         return write_list(w, v);
     if (v->kind == CEL_MAP || v->kind == CEL_MESSAGE)
-        return v->object.cls->next ? write_entries(w, v) : write_fields(w, v);
+        return write_object(w, v);
     if (v->kind == CEL_NULL)
         json_put_null(&w->json);
     else if (v->kind == CEL_BOOL)
