@@ -287,6 +287,12 @@ static const struct proto_field *container_of_value(const struct proto_message *
     return proto_field_at(m, number == VALUE_NULL ? VALUE_STRUCT : number);
 }
 
+static const struct proto_field *edited_field(const struct proto_message *m, struct slice step)
+{
+    uint32_t i = proto_find_name(m->by_name, m->by_name_n, step);
+    return i == UINT32_MAX ? NULL : &m->field[i];
+}
+
 /* Struct, ListValue and Value stand for one of their fields, which has no step of its own. */
 static int edit_message(const struct wire_editor *e, const struct proto_message *m,
                         struct slice data, size_t depth, struct bytes *out)
@@ -297,8 +303,7 @@ static int edit_message(const struct wire_editor *e, const struct proto_message 
     } else if (m->known == KNOWN_STRUCT || m->known == KNOWN_LIST) {
         f = m->n > 0 ? m->field : NULL;
     } else {
-        uint32_t i = proto_find_name(m->by_name, m->by_name_n, e->edit->path.step[depth++]);
-        f = i == UINT32_MAX ? NULL : &m->field[i];
+        f = edited_field(m, e->edit->path.step[depth++]);
     }
     if (f)
         return edit_field(e, m, f, data, depth, out);
@@ -315,4 +320,27 @@ int proto_edit(const struct proto_message *m, struct slice value, const struct v
                struct bytes *out, struct err *err)
 {
     return edit_message(&(struct wire_editor){edit, err}, m, value, 0, out);
+}
+
+bool proto_edits_conflict(const struct proto_message *m, const struct value_edit *a,
+                          const struct value_edit *b)
+{
+    size_t common = a->path.n < b->path.n ? a->path.n : b->path.n;
+    for (size_t depth = 0; depth < common; depth++) {
+        if (!m || m->known != KNOWN_NONE)
+            return false;
+        const struct proto_field *f = edited_field(m, a->path.step[depth]);
+        const struct proto_field *other = edited_field(m, b->path.step[depth]);
+        if (!f || f != other)
+            return f && other && is_other_of_oneof(m, f, other->number) && !a->removes &&
+                   !b->removes;
+        m = f->message;
+        if (!f->repeated || ++depth == common)
+            continue;
+        if (!slice_eq(a->path.step[depth], b->path.step[depth]))
+            return false;
+        const struct proto_field *value = m && m->entry ? proto_field_at(m, ENTRY_VALUE) : NULL;
+        m = value ? value->message : m;
+    }
+    return true;
 }

@@ -119,6 +119,12 @@ static int edit_protobuf(struct edit_series *s, const struct schema_edit_job *jo
     const struct proto_message *m = target_message(t, written);
     if (!m)
         return err_set(err, ERR_INVALID, "the value is not a message that the contract describes");
+    for (size_t i = 0; i < job->edits_n; i++)
+        for (size_t k = 0; k < i; k++)
+            if (proto_edits_conflict(m, &job->edit[k], &job->edit[i]))
+                return value_edit_fail(
+                    &job->edit[i], "conflicts with another assignment to this field or its oneof",
+                    err);
     int rc = 0;
     s->value = frame.payload;
     for (size_t i = 0; i < job->edits_n && rc == 0; i++)

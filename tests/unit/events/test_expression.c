@@ -295,6 +295,9 @@ static void test_protobuf_keeps_unknown_fields(void **state)
     WRITES("/b=null", B("\x2a\1x"), B("\x2a\1x"));
     CORRECTS("/by/3={'a': 'x'};/by/0=null", B("\x22\0"), "'by':{'3':{");
     CORRECTS("/any/x/y=[1];/at=time", B(""), "'any':{'x':{'y':[1]}},'at':'1970-01-01T00:00:01Z'");
+    CORRECTS("/orderId=1;/order_id=2", B(""), "/order_id conflicts with another assignment");
+    CORRECTS("/all/0/a='x';/all/0/b/order_id=1", B("\x3a\0"), "conflicts with another assignment");
+    CORRECTS("/by/1/a='x';/by/2/b={};/a=null;/b={}", B(""), "'by':{'1':{");
     CORRECTS("/n/1=1", B("\x18\1"), "an item that the array does not have");
     CORRECTS("/by/x={}", B(""), "a key that the map cannot have");
     CORRECTS("/n=[4294967296]", B(""), "/n does not fit int32");
@@ -420,6 +423,16 @@ static void test_a_copy_keeps_its_avro_branch(void **state)
     CORRECTS("/a=[{'Bank': {'n': 'y'}}]", items, "[{'Bank':{'n':'y'}}]");
 }
 
+static void test_a_copied_object_keeps_its_text(void **state)
+{
+    (void)state;
+    open_topic(SCHEMA_JSON, FRAMING_NONE, "",
+               "{'properties':{'l':{'type':'array','items':" ORDER_JSON "}}}");
+#define LINE "{'at': '2026-01-31T09:30:00+02:00', 'total': 1.50, 'to': {'}': [1e400]} }"
+    WRITES("/l=value.l.filter(x, !has(x.count))", quoted("{'l':[{'count':1}, " LINE ", { }]}"),
+           quoted("{'l':[" LINE ",{ }]}"));
+}
+
 static void test_an_open_object_takes_new_members(void **state)
 {
     (void)state;
@@ -471,6 +484,7 @@ int main(void)
         cmocka_unit_test(test_avro),
         cmocka_unit_test(test_avro_of_another_version),
         cmocka_unit_test(test_a_copy_keeps_its_avro_branch),
+        cmocka_unit_test(test_a_copied_object_keeps_its_text),
         cmocka_unit_test(test_an_open_object_takes_new_members),
         cmocka_unit_test(test_what_the_text_says),
     };
