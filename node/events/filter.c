@@ -115,7 +115,8 @@ static int add_contains(struct filter *f, struct filter_term t, struct arena *a,
     return add_term(f, t, a, err);
 }
 
-/* "status=paid" is not valid CEL, and most likely lacks the slash of its pointer. */
+/* "status=paid" is not valid CEL, and most likely lacks the slash of its pointer.
+ * "value.status=paid" is an expression with a mistake. */
 static bool is_expression(struct slice where)
 {
     struct slice rest, name = split(where, '=', &rest);
@@ -123,7 +124,8 @@ static bool is_expression(struct slice where)
     while (n < name.n && !slice_find(SLICE_LIT(" !<>(\"'"), (char)name.p[n]))
         n++;
     bool lacks_slash = n == name.n && rest.p != NULL && !slice_starts(rest, SLICE_LIT("="));
-    return name.n > 0 && name.p[0] != '/' && !lacks_slash;
+    return name.n > 0 && name.p[0] != '/' &&
+           (!lacks_slash || slice_starts(name, SLICE_LIT("value.")));
 }
 
 int filter_add(struct filter *f, struct slice name, struct slice value, struct arena *a,

@@ -65,6 +65,7 @@ def test_pages_and_streams(n: EventsNode) -> None:
     for where in "/total>=100", "/total!=150", "/total>100", "/total==150", "/total = 150", "/total=>100", "/note=~x":
         status, detail = refusal(n, "shop.pages", where=where)
         assert status == 400 and "where=value.total >= 100" in detail, (where, detail)
+    assert 'did you mean "=="?' in refusal(n, "shop.pages", where="value.total=150")[1]
     status, detail = refusal(n, "shop.pages", where="value.totl > 1")
     assert status == 400 and 'did you mean "total"?' in detail, detail
 
