@@ -11,6 +11,11 @@
     "the key may have been written or deleted since, longer ago than the topic remembers; to "     \
     "redrive it anyway, add --accept " DELETED_KEYS_GUARD
 
+#define OTHER_VALUE_REASON                                                                         \
+    "the key has another value in the topic, and writ-retry-origin has no offset that shows "      \
+    "which "                                                                                       \
+    "is newer; to deliver the letter, add --overwrite"
+
 /* What has become of one attempt. With any other than the last two, the chunk is sent again. */
 enum attempt { ATTEMPT_REJECTED, ATTEMPT_OVERTAKEN, ATTEMPT_VALID, ATTEMPT_OVER };
 
@@ -59,6 +64,11 @@ static int catch_up(struct chunk *c, struct err *err)
     if (!superseded_applies(&r->superseded))
         return 0;
     int rc = redrive_scan_keys(r, err);
+    if (r->superseded.of_consumers) { /* a letter's partition says nothing about its origin */
+        for (int32_t i = 0; i < r->superseded.topic.partitions_n && rc == 0 && !c->waits; i++)
+            rc = superseded_catch_up(&r->superseded, i, &c->waits, err);
+        return rc;
+    }
     int32_t last = -1;
     for (size_t i = 0; i < c->n && rc == 0 && !c->waits; i++) {
         int32_t origin = c->item[i].origin;
@@ -71,13 +81,24 @@ static int catch_up(struct chunk *c, struct err *err)
     return superseded_catch_up(&r->superseded, c->item[0].destination, &c->waits, err);
 }
 
+static enum letter_status status_of(struct superseded *s, const struct selected *one)
+{
+    const struct wire_batch batch = {.producer_id =
+                                         one->was_rejected_again ? QUARANTINE_PRODUCER_ID : -1};
+    if (s->of_consumers)
+        return superseded_compare_letter(s, &one->record, one->stored);
+    return superseded_has(s, &batch, &one->record) ? LETTER_IS_SUPERSEDED : LETTER_IS_CURRENT;
+}
+
 static void compare_key(struct chunk *c, struct selected *one)
 {
     struct redrive *r = c->r;
     struct superseded *s = keys_of(c);
-    const struct wire_batch batch = {.producer_id =
-                                         one->was_rejected_again ? QUARANTINE_PRODUCER_ID : -1};
-    if (superseded_has(s, &batch, &one->record)) {
+    const enum letter_status status = status_of(s, one);
+    if (status == LETTER_MAY_BE_SUPERSEDED) {
+        redrive_refusals_add(&r->counts.refused, SLICE_LIT(OTHER_VALUE_REASON), 1);
+        one->fate = SELECTED_STAYS;
+    } else if (status == LETTER_IS_SUPERSEDED) {
         r->counts.left_out++;
         one->fate = s->keeps ? SELECTED_STAYS : SELECTED_RESOLVED;
         if (!s->keeps)
@@ -85,7 +106,7 @@ static void compare_key(struct chunk *c, struct selected *one)
     } else if (one->is_for_queue && superseded_is_forgotten(s, &one->record)) {
         redrive_refusals_add_forgotten(&r->counts.refused, 1);
         one->fate = SELECTED_STAYS;
-    } else if (!one->is_for_queue && superseded_is_doubtful(s, &one->record) &&
+    } else if (!one->is_for_queue && superseded_is_doubtful(s, &one->record, one->stored.time_ms) &&
                !redrive_accepts(r, DELETED_KEYS_GUARD)) {
         redrive_refusals_add(&r->counts.refused, SLICE_LIT(DOUBTFUL_REASON), 1);
         one->fate = SELECTED_STAYS;

@@ -19,6 +19,7 @@ struct selected {
     bool is_for_queue, is_by_queue; /* where it goes, and who has written it */
     int32_t origin, destination;    /* partitions of the topic */
     int64_t order;                  /* for a queue its offset in the topic, otherwise `offset` */
+    struct stored_letter stored;    /* if a consumer group's letters are compared */
     enum selected_fate fate;
 };
 

@@ -137,6 +137,25 @@ static int find_superseded(struct redrive *r, struct err *err)
     return r->is_dry_run ? 0 : rc;
 }
 
+/* Compares a consumer group's letters with the topic, if it has one value for each key. Only a
+ * selection can leave some of them where they are, and that needs claims. */
+static int prepare_consumers(struct redrive *r, struct err *err)
+{
+    struct superseded *s = &r->superseded;
+    if (superseded_init(s, r->c, r->name) != 0)
+        return err_set(err, ERR_CONFLICT, "the contract of %s cannot be read", r->name);
+    if (!superseded_applies(s))
+        return 0;
+    redrive_enter_partition(r, 0);
+    int rc = redrive_load_state(r, err);
+    if (rc != 0 || r->lacks_claims) {
+        s->compacted = s->of_changes = false;
+        return rc;
+    }
+    s->of_consumers = true;
+    return redrive_scan_keys(r, err);
+}
+
 static int redrive_within(struct redrive *r, const struct redrive_bounds *bounds, int32_t n,
                           struct err *err)
 {
@@ -144,12 +163,15 @@ static int redrive_within(struct redrive *r, const struct redrive_bounds *bounds
         return err_set(err, ERR_CONFLICT, "there is no group %s: it was deleted or renamed",
                        r->group);
     int rc = 0;
-    if (r->edit == NULL && r->total > 0 && superseded_applies(&r->superseded))
+    if (r->group != NULL && !r->to_queue && !r->overwrites && !r->discards && r->total > 0)
+        rc = prepare_consumers(r, err);
+    else if (r->edit == NULL && r->total > 0 && superseded_applies(&r->superseded))
         rc = find_superseded(r, err);
+    bool compares_letters = r->superseded.of_consumers && superseded_applies(&r->superseded);
     progress_start(&r->progress, "Judging");
     if (rc == 0 && r->discards)
         rc = redrive_discard(r, bounds, n, err);
-    else if (rc == 0 && r->edit != NULL)
+    else if (rc == 0 && (r->edit != NULL || compares_letters))
         rc = redrive_selection(r, bounds, n, err);
     else if (rc == 0)
         rc = redrive_all_records(r, bounds, n, err);

@@ -35,7 +35,7 @@ int redrive_scan_keys(struct redrive *r, struct err *err)
 {
     if (r->has_scanned || !superseded_applies(&r->superseded))
         return 0;
-    int rc = superseded_scan(&r->superseded, &r->k, r->topic, slice_str(r->source), err);
+    int rc = superseded_scan(&r->superseded, &r->k, slice_str(r->name), slice_str(r->source), err);
     r->has_scanned = rc == 0;
     return rc;
 }

@@ -22,6 +22,9 @@ static int scan_record(struct redrive_scan *s, const struct wire_batch *batch,
     struct redrive *r = s->r;
     struct wire_record corrected;
     struct err why;
+    s->stored = record;
+    if (r->edit == NULL)
+        return s->take(s->arg, batch, record, offset, err);
     enum redrive_edit_result result =
         redrive_edit_select(r->edit, slice_str(r->source), r->partition.index, batch, record, &why);
     if (result == REDRIVE_EDIT_SELECTED && !r->corrects)

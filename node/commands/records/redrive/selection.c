@@ -1,5 +1,6 @@
-/* A redrive with --where or --set. The selected records of a partition are collected in a window
- * of limited size, which is divided into chunks (chunk.h). All other records stay where they are.
+/* A redrive with --where or --set, or one in which a consumer group's letters may stay. The
+ * selected records of a partition are collected in a window of limited size, which is divided into
+ * chunks (chunk.h). All other records stay where they are.
  */
 #include "commands/records/redrive/chunk.h"
 
@@ -158,6 +159,8 @@ static int take_record(void *arg, const struct wire_batch *batch, const struct w
                            .offset = offset,
                            .batch_offset = batch->base_offset,
                            .was_rejected_again = batch->producer_id >= QUARANTINE_PRODUCER_ID};
+    if (s->r->superseded.of_consumers)
+        one.stored = superseded_describe_letter(batch, s->scan.stored);
     int rc = route(s, batch, &one, err);
     if (rc != 0)
         return rc;

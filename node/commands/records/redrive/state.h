@@ -167,6 +167,9 @@ int redrive_explain_missing_queue(const struct redrive *r, int rc, struct err *e
 /* Redrives all records in [*next, end), which begins at the log start, under a claim of all. */
 int redrive_whole_range(struct redrive *r, int64_t *next, int64_t end, struct err *err);
 
+/* Sets r->batch to the source's batch, with the identity under which such a redrive sends it. */
+void redrive_whole_identify(struct redrive *r, const struct wire_batch *b);
+
 /* ---- takeover.c ---- */
 
 /* Reads the state, waits while another run is making progress, and settles the claim of one that
@@ -197,6 +200,7 @@ struct redrive_scan {
     struct redrive *r;
     redrive_take take;
     void *arg;
+    const struct wire_record *stored; /* during `take`: the record without a correction */
     bool waits;       /* set by `take`, to leave the remaining records for a later run */
     bool has_staying; /* a record has been passed that stays in the source, at: */
     int64_t first_staying;

@@ -1,10 +1,12 @@
 #include "commands/records/redrive/superseded.h"
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "base/json_value.h"
 #include "base/mem.h"
 #include "commands/client/records.h"
 #include "commands/records/redrive/parts.h"
+#include "events/versions.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
 #include "policy/frameworks.h"
@@ -29,6 +31,7 @@ struct write {
     bool early;   /* written before this redrive began */
     int32_t partition;
     int64_t offset, time_ms;
+    uint64_t value_digest; /* only for a consumer group's dead letters */
     bool is_selected;      /* by a redrive, which may have left older records of its key behind */
     struct origin arrival; /* of such a record, without the partition */
 };
@@ -241,6 +244,30 @@ static void note_arrival(const struct wire_batch *b, const struct wire_record *r
     w->stamped = false;
 }
 
+static uint64_t digest_of(struct slice value)
+{
+    return value.p != NULL ? hash_bytes(value, 0) : 0;
+}
+
+/* To a consumer group, a redriven record is a write like any other. */
+static void note_write_for_consumers(struct superseded *s, const struct reader_record *r)
+{
+    struct writes *anywhere = map_get(&s->keys, key_of(s, ANY_PARTITION, r->wire.key));
+    if (anywhere == NULL)
+        return;
+    const struct write write = {.present = true,
+                                .partition = r->partition,
+                                .offset = r->offset,
+                                .time_ms = r->time_ms,
+                                .value_digest = digest_of(r->wire.value)};
+    struct write *last = &anywhere->produced;
+    if (!last->present || last->partition == r->partition || r->time_ms >= last->time_ms)
+        *last = write;
+    struct writes *here = map_get(&s->keys, key_of(s, r->partition, r->wire.key));
+    if (here != NULL)
+        here->produced = write;
+}
+
 static void note_write(struct superseded *s, const struct reader_record *r, bool early)
 {
     const struct wire_batch *b = &s->topic.partition[r->partition].batch;
@@ -273,7 +300,9 @@ static int read_topic(struct superseded *s, struct progress *progress, struct er
     uint64_t seen = 0;
     int rc;
     while ((rc = reader_next(&s->topic, 0, &r, err)) == 1) {
-        if (r->wire.key.p != NULL)
+        if (r->wire.key.p != NULL && s->of_consumers)
+            note_write_for_consumers(s, r);
+        else if (r->wire.key.p != NULL)
             note_write(s, r, progress != NULL);
         if (progress != NULL)
             progress_step(progress, ++seen, 0);
@@ -304,6 +333,36 @@ static int lower_to_time(struct superseded *s, int64_t time_ms, int64_t *from, s
     return rc;
 }
 
+/* The position that the consumer has noted in its dead letter. `came_ms` is the letter's time. */
+static struct origin consumed_origin_of(const struct superseded *s,
+                                        const struct wire_record *letter, int64_t time_ms)
+{
+    const struct record_place place =
+        record_place_of(TOPIC_DEAD_LETTERS, slice_str(s->topic.topic), letter, -1, -1, time_ms);
+    struct origin o = {.partition = place.partition, .offset = place.offset, .came_ms = time_ms};
+    bool is_known = o.offset >= 0 && o.partition < s->topic.partitions_n;
+    if (is_known && o.partition < s->histories_n) /* otherwise the offset has another record now */
+        is_known = o.offset <
+                   history_resume_since(history_of(&s->history[o.partition]), INT64_MAX, time_ms);
+    return is_known ? o : (struct origin){ANY_PARTITION, -1, time_ms};
+}
+
+/* Without an offset, only the whole topic shows the key's present value. */
+static void track_letter(struct superseded *s, const struct reader_record *r, int64_t now_ms,
+                         int64_t *from)
+{
+    const struct origin o = consumed_origin_of(s, &r->wire, r->time_ms);
+    /* Compaction removes a key's last value only together with a later tombstone. */
+    bool must_have_key = s->compacted && r->wire.value.p != NULL && o.offset >= 0 &&
+                         o.offset >= s->start[o.partition];
+    (void)track_key(s, ANY_PARTITION, r->wire.key);
+    track_key(s, o.partition, r->wire.key)->old += must_have_key || may_be_forgotten(s, &o, now_ms);
+    if (o.offset < 0)
+        memset(from, 0, (size_t)s->topic.partitions_n * sizeof *from);
+    else if (o.offset < from[o.partition])
+        from[o.partition] = o.offset;
+}
+
 /* Lowers from[i] to the offset from which partition i of the topic must be read. */
 static int read_quarantine(struct superseded *s, struct slice quarantine, int64_t *from,
                            struct err *err)
@@ -313,6 +372,12 @@ static int read_quarantine(struct superseded *s, struct slice quarantine, int64_
     int64_t now_ms = clock_now_ms(), oldest_ms = INT64_MAX;
     int rc = reader_open(&reader, s->topic.k, quarantine, err);
     while (rc >= 0 && (rc = reader_next(&reader, 0, &r, err)) == 1) {
+        if (s->of_consumers && is_compared(s, r->wire.key)) {
+            track_letter(s, r, now_ms, from);
+            if (compares_partitions(s) && r->time_ms < oldest_ms)
+                oldest_ms = r->time_ms;
+            continue;
+        }
         struct origin o = origin_of(s, &r->wire);
         if (!is_compared(s, r->wire.key) || o.partition < 0 || o.partition >= s->topic.partitions_n)
             continue;
@@ -343,6 +408,7 @@ int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
                                .windowed_from_bytes = s->windowed_from_bytes,
                                .keeps = s->keeps,
                                .of_queue = s->of_queue,
+                               .of_consumers = s->of_consumers,
                                .memory_ms = s->memory_ms,
                                .layout = s->layout,
                                .history = s->history,
@@ -485,6 +551,33 @@ bool superseded_has(struct superseded *s, const struct wire_batch *b,
                          is_later_at_destination(s, record, o, time_ms));
 }
 
+struct stored_letter superseded_describe_letter(const struct wire_batch *b,
+                                                const struct wire_record *letter)
+{
+    return (struct stored_letter){wire_record_timestamp(b, letter), digest_of(letter->value)};
+}
+
+enum letter_status superseded_compare_letter(struct superseded *s, const struct wire_record *letter,
+                                             struct stored_letter stored)
+{
+    ASSERT(s->of_consumers);
+    const struct origin o = consumed_origin_of(s, letter, stored.time_ms);
+    const struct writes *here =
+        letter->key.p ? map_get(&s->keys, key_of(s, o.partition, letter->key)) : NULL;
+    if (here == NULL)
+        return LETTER_IS_CURRENT;
+    const struct write *own = &here->produced;
+    const struct write *last = &track_key(s, ANY_PARTITION, letter->key)->produced;
+    if (o.offset < 0)
+        return own->present && own->value_digest != stored.value_digest ? LETTER_MAY_BE_SUPERSEDED
+                                                                        : LETTER_IS_CURRENT;
+    if (own->present && own->offset > o.offset)
+        return LETTER_IS_SUPERSEDED;
+    bool has_moved = compares_partitions(s) && last->present && last->partition != o.partition &&
+                     last->time_ms > (own->present ? own->time_ms : o.came_ms);
+    return has_moved ? LETTER_IS_SUPERSEDED : LETTER_IS_CURRENT;
+}
+
 bool superseded_is_forgotten(struct superseded *s, const struct wire_record *letter)
 {
     struct origin o = letter_origin_of(letter);
@@ -495,20 +588,22 @@ bool superseded_is_forgotten(struct superseded *s, const struct wire_record *let
     return w != NULL && !w->produced.present && !w->redriven.present;
 }
 
-bool superseded_is_doubtful(struct superseded *s, const struct wire_record *record)
+bool superseded_is_doubtful(struct superseded *s, const struct wire_record *record, int64_t time_ms)
 {
-    struct origin o = origin_of(s, record);
+    struct origin o =
+        s->of_consumers ? consumed_origin_of(s, record, time_ms) : origin_of(s, record);
     if (record->key.p == NULL)
         return false;
-    const struct writes *w =
-        map_get(&s->keys, key_of(s, destination_of(s, record, &o), record->key));
+    int32_t partition = s->of_consumers ? o.partition : destination_of(s, record, &o);
+    const struct writes *w = map_get(&s->keys, key_of(s, partition, record->key));
     return w != NULL && w->old > 0 && !w->produced.present && !w->redriven.present;
 }
 
 int64_t superseded_compared_end(const struct superseded *s, int32_t partition)
 {
     bool is_read = superseded_applies(s) && partition >= 0 && partition < s->topic.partitions_n;
-    return is_read ? s->topic.partition[partition].next : -1;
+    /* A consumer group's letters go to another log than the one that has been read. */
+    return is_read && !s->of_consumers ? s->topic.partition[partition].next : -1;
 }
 
 void superseded_add_with_arrival(struct wire_batch_builder *to, int64_t time_ms,

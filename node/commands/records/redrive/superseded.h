@@ -1,6 +1,6 @@
 /* Finds the quarantined records of a compacted topic, or of a topic of changes, whose key has been
  * written since. Redriving one would make an old value current, or bring back a deleted key. The
- * same holds for the workers of a queue and its dead letters. */
+ * same holds for a group and its dead letters. */
 #ifndef COMMANDS_SUPERSEDED_H
 #define COMMANDS_SUPERSEDED_H
 
@@ -17,6 +17,7 @@ struct superseded {
     size_t windowed_from_bytes; /* not 0: only for keys that have a window after this many bytes */
     bool keeps;                 /* superseded records stay where they are, and are not discarded */
     bool of_queue;              /* the records are a queue's dead letters; set before the scan */
+    bool of_consumers;          /* they are those of a consumer group; likewise */
     int64_t memory_ms;          /* minimum retention of a key's last write */
     struct key_layout layout;   /* by which the records return; set before the scan */
     /* The number of records whose key is not in the topic, which may have forgotten its deletion.
@@ -29,6 +30,18 @@ struct superseded {
     struct map keys; /* partition and key of each quarantined record -> its last writes */
     struct arena arena;
     struct bytes key;
+};
+
+/* What is compared of a consumer group's dead letter, as it was before any correction. */
+struct stored_letter {
+    int64_t time_ms;
+    uint64_t value_digest;
+};
+
+enum letter_status {
+    LETTER_IS_CURRENT,
+    LETTER_IS_SUPERSEDED,
+    LETTER_MAY_BE_SUPERSEDED, /* it names no offset, and its key has another value */
 };
 
 /* If not, no record is superseded; call only superseded_free. */
@@ -48,11 +61,17 @@ int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
 int superseded_catch_up(struct superseded *s, int32_t partition, bool *undecided, struct err *err);
 bool superseded_has(struct superseded *s, const struct wire_batch *b,
                     const struct wire_record *record);
+struct stored_letter superseded_describe_letter(const struct wire_batch *b,
+                                                const struct wire_record *letter);
+/* In place of superseded_has, for a consumer group's dead letter. */
+enum letter_status superseded_compare_letter(struct superseded *s, const struct wire_record *letter,
+                                             struct stored_letter stored);
 /* For a queue's dead letter that is not superseded: has compaction removed its record all the same?
  * Its key was then deleted, and the tombstone has expired. */
 bool superseded_is_forgotten(struct superseded *s, const struct wire_record *letter);
-/* Is the record among those that `doubtful` counts? */
-bool superseded_is_doubtful(struct superseded *s, const struct wire_record *record);
+/* Is the record among those that `doubtful` counts? `time_ms` is that of a stored_letter. */
+bool superseded_is_doubtful(struct superseded *s, const struct wire_record *record,
+                            int64_t time_ms);
 /* Up to which offset the partition has been read. The node checks the rest when it stores the
  * records. -1: no keys are compared. */
 int64_t superseded_compared_end(const struct superseded *s, int32_t partition);

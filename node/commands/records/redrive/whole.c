@@ -29,6 +29,13 @@ static void set_producer(struct redrive *r, const struct wire_batch *b)
                             (int32_t)(b->base_offset & INT32_MAX));
 }
 
+void redrive_whole_identify(struct redrive *r, const struct wire_batch *b)
+{
+    bytes_clear(&r->batch);
+    bytes_add_slice(&r->batch, b->bytes);
+    set_producer(r, b);
+}
+
 /* ---- to a queue ---- */
 
 /* Sets r->batch to the dead letters, uncompressed. Those whose key has been written since are left
@@ -126,7 +133,7 @@ static int submit_once(struct redrive *r, const struct wire_batch *b, int32_t pa
     bool keeps = r->superseded.keeps && !r->is_dry_run;
     int rc = 0;
     bytes_clear(&r->batch);
-    if (superseded_applies(&r->superseded))
+    if (r->group == NULL && superseded_applies(&r->superseded))
         rc = superseded_filter(&r->superseded, b, keeps, &r->batch, &left_out, err);
     else
         bytes_add_slice(&r->batch, b->bytes);
