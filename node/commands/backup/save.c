@@ -3,6 +3,7 @@
 #include "commands/backup/backup.h"
 
 #include "commands/backup/fallback.h"
+#include "commands/backup/save_resolved.h"
 #include "commands/backup/steps.h"
 #include "commands/migrate/resync.h"
 #include "commands/migrate/surplus.h"
@@ -40,6 +41,25 @@ static int read_catalogue(struct save *s)
         exit = parts_fail(&err);
     if (exit == 0)
         note_restoring(s);
+    return exit;
+}
+
+/* The same, after the cut. */
+static int read_catalogue_again(struct save *s)
+{
+    struct earlier_resolved earlier = {0};
+    struct bytes text = {0};
+    struct err err;
+    save_resolved_note(&earlier, &s->doc);
+    int exit = read_catalogue(s);
+    if (exit == 0) {
+        save_resolved_put_back(&earlier, &s->doc, bytes_slice(&s->catalogue), &text);
+        bytes_free(&s->catalogue);
+        s->catalogue = text;
+        if (json_parse(&s->doc, bytes_slice(&s->catalogue), NULL, &err) != 0)
+            exit = parts_fail(&err);
+    }
+    save_resolved_free(&earlier);
     return exit;
 }
 
@@ -115,7 +135,7 @@ static int save_all(struct save *s, const char *where, const struct secrets_key 
     if (exit != 0)
         return exit;
     save_report_begun(s, where);
-    exit = take_cut(s, &err) != 0 ? parts_fail(&err) : read_catalogue(s);
+    exit = take_cut(s, &err) != 0 ? parts_fail(&err) : read_catalogue_again(s);
     if (exit != 0)
         return exit;
     if (s->only == NULL)

@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "commands/migrate/surplus.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
 #include "txn/marker.h"
 
 enum {
@@ -35,6 +37,7 @@ struct copy {
     struct manifest_withheld *open; /* transactions whose marker has not been seen yet */
     size_t open_n, open_cap;
     int64_t open_since_ms; /* start of the wait for a transaction; 0: not waiting */
+    bool has_reported_redrive;
 };
 
 /* ---- open transactions ---- */
@@ -368,13 +371,30 @@ static int skip_damaged(struct copy *c, struct err *err)
     return write_chunk(c, err);
 }
 
+/* A redrive deletes records when it has stored them elsewhere, which is after this run's cut. */
+static void report_redriven(struct copy *c)
+{
+    struct slice topic = c->bound->topic, of;
+    struct ladder_name l;
+    bool is_source =
+        quarantine_name(topic, &of) || (ladder_name_parse(topic, &l) && l.rung == LADDER_DEAD);
+    if (!is_source || c->has_reported_redrive)
+        return;
+    c->has_reported_redrive = true;
+    c->s->refused++;
+    save_missing(c->s, "the records that left %s/%d during this run, as by a redrive; run it again",
+                 c->t->name, c->bound->partition);
+}
+
 /* Only the next run can tell whether a cut has moved the start, so the files are kept until then.
  */
 static void skip_deleted(struct copy *c)
 {
     ASSERT(c->deleted_end > 0 && c->records.n == 0);
-    if (!c->refetches)
+    if (!c->refetches) {
         kept_add_cut(&c->s->m, c->p, c->deleted_end, c->s->cluster_ms);
+        report_redriven(c);
+    }
     c->s->done += (uint64_t)(c->deleted_end - c->chunk.end);
     restart_at(c, c->deleted_end);
 }
