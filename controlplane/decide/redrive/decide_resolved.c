@@ -1,4 +1,6 @@
 /* The steps of writ redrive, and its discards (catalogue/redrive/resolved.h). */
+#include "decide/redrive/decide_resolved.h"
+
 #include "base/check.h"
 #include "base/minmax.h"
 #include "base/saturate.h"
@@ -92,6 +94,18 @@ static bool store_state(struct plan *p, const struct view_topic *t, int32_t part
     }
     bytes_free(&text);
     return fits;
+}
+
+void resolved_failed_over(struct plan *p, const struct view_topic *t, int32_t partition)
+{
+    struct partition_resolved r;
+    view_resolved_copy(t, partition, &r);
+    if (r.offsets.n > 0) { /* a claim stays, because its batch can be looked up */
+        offset_set_free(&r.offsets);
+        r.start = 0;
+        (void)store_state(p, t, partition, &r); /* it has only shrunk */
+    }
+    resolved_free(&r);
 }
 
 /* ---- steps ---- */

@@ -9,6 +9,7 @@
 #include "decide/erasure/decide_erasure.h"
 #include "decide/placing.h"
 #include "decide/plan.h"
+#include "decide/redrive/decide_resolved.h"
 #include "decide/restore/restore.h"
 #include "decide/restore/restoring.h"
 #include "decide/standby/standby.h"
@@ -192,10 +193,12 @@ static void lead_topic(struct placing *g, const struct view_topic *t, int64_t st
         now.leader_epoch +=
             (int32_t)min_i64(steps * SITE_EPOCH_JUMP, (INT32_MAX - old.partition_epoch) / 2);
         (void)placing_put(g, t, i, &old, &now);
-        if (p->v->site.status.role == SITE_TAKING_OVER)
-            history_failed_over(p, t, i, now.leader_epoch,
-                                map_get(&p->site_ends, end_key(&(struct request_site_end){
-                                                           .topic = t->id, .partition = i})));
+        if (p->v->site.status.role != SITE_TAKING_OVER)
+            continue;
+        resolved_failed_over(p, t, i);
+        history_failed_over(p, t, i, now.leader_epoch,
+                            map_get(&p->site_ends, end_key(&(struct request_site_end){
+                                                       .topic = t->id, .partition = i})));
     }
 }
 
