@@ -152,7 +152,7 @@ static void find_claimed(struct broker *b, struct request_row *row)
                                                 : partition_find(b, topic_by_name(b, req->topic),
                                                                  req->partition, &resp.error_code);
     if (p)
-        resp.error_code = redrive_find_claimed(b, p, &redrive, &resp.base_offset);
+        resp.error_code = redrive_find_claimed(b, p, &redrive, req->records, &resp.base_offset);
     row_answer(b, row, &resp);
 }
 

@@ -414,9 +414,8 @@ static int16_t check_claim(const struct broker *b, struct queue_redrive *r)
         return error;
     if (req->claim_serial <= 0)
         return WIRE_E_INVALID_REQUEST;
-    r->header.producer_id = dead->resolved[req->partition].claim.producer_id;
-    r->header.producer_epoch = dead->resolved[req->partition].claim.epoch;
-    return 0;
+    const struct redrive_claim *claim = &dead->resolved[req->partition].claim;
+    return redrive_identify_claimed(claim, req->records, &r->header) ? 0 : WIRE_E_INVALID_REQUEST;
 }
 
 static const char *explain_error(int16_t error)

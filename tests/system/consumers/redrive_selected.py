@@ -1,24 +1,32 @@
 """writ redrive --where, --set and --discard resolve each selected record once, and leave the others where they are."""
 import concurrent.futures
+import contextlib
+import itertools
 import json
 import os
 import random
 import re
 import signal
+import socket
+import socketserver
 import subprocess
 import sys
+import threading
 import time
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from suites import suite
 from support.command_line import apply, token, writ
 from support.events_node import EventsNode
 from support.events_worker import report, take, take_exactly
+from support.site_proxy import carry
 from support.standby_node import SiteNode, pair
 from support.team_member import MEMBER, MemberNode
 from support.users import user, writ_as
 
 import node
+from standby.standby_roles import balanced, topic_id
 
 CASE_DEFAULTS = suite("gate")
 JOBS = "shop.jobs"
@@ -161,6 +169,29 @@ def test_an_older_record_does_not_replace_a_selected_one() -> None:
         assert read(n, QUARANTINE) == []
 
 
+def give_up(n: node.Node, line: str, offset: int | None) -> None:
+    origin = () if offset is None else ("-H", f"writ-retry-origin={JOBS}/0/{offset}")
+    n.produce(DEAD, [line], "-K", "|", "-H", "writ-retry-reason=bad release", *origin)
+
+
+def test_a_consumer_group_gets_no_value_that_was_replaced() -> None:
+    lines = [f"{key}|" + json.dumps({"n": i, "currency": "USD"}) for i, key in enumerate("abcdad")]
+    for fields in {"event": "change"}, {"retention": {"cleanup": "compact"}}:
+        with node.Node(*FLAGS) as n:
+            apply(n, *OWNERS, jobs(retry=["100ms"], key={"format": "string"}, **fields))
+            n.produce(JOBS, lines, "-K", "|")
+            for line, offset in zip(lines, (0, 1, None, None)):
+                give_up(n, line, offset)
+            n.kcat("-L", "-t", RETRY)
+            group, kept = ("--group", "mail"), {"kept": 1} if "event" in fields else {}
+            counts = {"accepted": 2, "refused": 1, "superseded": 1, **kept}
+            assert redrive(n, *group, *CORRECT, "--dry-run") == {**counts, "corrected": 2}
+            assert redrive(n, *group, code=1) == counts
+            node.wait(lambda: numbers(n, RETRY) == [1, 2])
+            assert numbers(n, DEAD) == ([0, 3] if kept else [3])
+            assert redrive(n, *group, "--overwrite") == {"accepted": 1 + len(kept)}
+
+
 def claim(n: node.Node, serial: int, epoch: int, offsets: str) -> int:
     """What a run does before it sends a batch."""
     step = {"partition": 0, "serial": serial, "history": 0, "start": 0, "resolves": "", "records": 0, "corrected": False,
@@ -177,6 +208,26 @@ def test_the_claim_of_a_run_that_has_died() -> None:
         assert n.http("POST", f"/v1/topics/{JOBS}/discards?accept=loses-records", discard)[0] == 409
         assert redrive(n, *CORRECT)["corrected"] == 3
         assert numbers(n, JOBS) == [0, 1, 2]
+
+
+def test_a_selection_leaves_what_a_killed_redrive_has_not_sent() -> None:
+    with node.Node() as n:
+        leave_valid_records(n, 3)
+        assert claim(n, 0, 0, "") == 204
+        assert redrive(n, "--where", "value.n == 1") == {"accepted": 1, "unselected": 2}
+        assert numbers(n, JOBS) == [1] and numbers(n, QUARANTINE) == [0, 2]
+
+
+def test_a_selection_finishes_what_a_killed_redrive_has_stored() -> None:
+    """The redrive stops between storing its batch and deleting it, because it may not delete."""
+    with MemberNode(*FLAGS) as n:
+        leave_valid_records(n, 3)
+        n.admit("shop")
+        apply(n, {"kind": "Grant", "name": "no", "effect": "deny", "principals": [MEMBER], "operations": ["delete"], "topics": [QUARANTINE]})
+        stopped = writ_as(n, user(MEMBER), "redrive", JOBS)
+        assert stopped.returncode == 1 and len(read(n, JOBS)) == len(read(n, QUARANTINE)) == 3, stopped
+        assert redrive(n, "--where", "value.n == 1") == {}
+        assert len(read(n, JOBS)) == 3 and read(n, QUARANTINE) == []
 
 
 def test_a_correction_over_http_resolves_its_original() -> None:
@@ -302,6 +353,65 @@ def test_a_standby_and_a_backup_know_what_is_resolved() -> None:
             assert numbers(n, QUARANTINE) == [0, 2, 4, 5], (n is new, read(n, QUARANTINE))
             assert redrive(n, *CORRECT)["corrected"] == 4
             assert numbers(n, JOBS) == [0, 1, 2, 4, 5]
+
+
+@contextlib.contextmanager
+def interposed(n: node.Node, action: Callable[[], object]) -> Iterator[str]:
+    """A URL of the node, at which the action precedes a backup's second request for the catalogue, which follows its cut."""
+    requests = itertools.count(1)
+
+    def look(data: bytes) -> None:
+        if data.startswith(b"GET /v1/restore/catalogue") and next(requests) == 2:
+            action()
+
+    class Relay(socketserver.BaseRequestHandler):
+        def handle(self) -> None:
+            with socket.create_connection(("127.0.0.1", int(n.status["nodes"][0]["admin"].rpartition(":")[2]))) as server:
+                threading.Thread(target=carry, args=(self.request, server, look), daemon=True).start()
+                carry(server, self.request, lambda _: None)
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay) as relay:
+        relay.daemon_threads = True
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{relay.server_address[1]}"
+        finally:
+            relay.shutdown()
+
+
+def test_a_backup_during_a_redrive_loses_no_record() -> None:
+    def back_up(name: str, selected: int) -> "subprocess.CompletedProcess[str]":
+        with interposed(n, lambda: redrive(n, "--where", f"value.n == {selected}", *CORRECT)) as url:
+            return subprocess.run([node.BINARY, "backup", os.path.join(n.base, name), "--server", url], text=True, capture_output=True,
+                                  env=dict(os.environ, WRIT_TOKEN=n.status["token"]), timeout=120, check=False)
+
+    with node.Node(*FLAGS) as n, node.Node(*FLAGS) as new:
+        apply(n, *OWNERS, jobs())
+        fill(n, range(4))
+        redrive(n, "--where", "value.n == 1", *CORRECT)
+        done = back_up("first", 3)
+        assert done.returncode == 0 and numbers(n, JOBS) == [1, 3], done
+        writ(new, "restore", os.path.join(n.base, "first"))
+        writ(new, "restore", "--open")
+        assert (numbers(new, JOBS), numbers(new, QUARANTINE)) == ([1], [0, 2, 3])
+
+        done = back_up("second", 0)  # which the redrive deletes before it is saved
+        assert done.returncode == 1 and "run it again" in done.stderr, done
+
+
+@suite("soak")
+def test_a_failover_lists_records_again_whose_copies_may_be_missing() -> None:
+    with balanced(SiteNode, SiteNode, "--governance", "on", *FLAGS) as (a, b):
+        apply(a, *OWNERS, jobs())
+        fill(a, range(3))
+        b.await_records(a, QUARANTINE)
+        a.balancer.stalled_topic = topic_id(a, JOBS)
+        assert redrive(a, "--where", "value.n == 1", *CORRECT)["corrected"] == 1
+        node.wait(lambda: [record["offset"] for record in b.inspect(QUARANTINE)] == [0, 2])
+        a.kill()
+        b.fail_over()
+        assert 1 not in numbers(b, JOBS) and numbers(b, QUARANTINE) == [0, 1, 2]
+        assert redrive(b, *CORRECT)["corrected"] == 3
 
 
 if __name__ == "__main__":

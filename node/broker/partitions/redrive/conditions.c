@@ -18,6 +18,19 @@ int16_t redrive_check_claim(const struct view_topic *source, int32_t partition, 
     return known > serial ? WIRE_E_PRODUCER_FENCED : 0;
 }
 
+bool redrive_identify_claimed(const struct redrive_claim *claim, struct slice records,
+                              struct wire_batch *out)
+{
+    struct wire_batch named = {.producer_id = claim->producer_id, .producer_epoch = claim->epoch};
+    if (redrive_claim_is_whole(claim) &&
+        (wire_batch_parse(records, &named, NULL) != 0 || named.base_sequence < 0))
+        return false;
+    out->producer_id = named.producer_id;
+    out->producer_epoch = named.producer_epoch;
+    out->base_sequence = named.base_sequence;
+    return true;
+}
+
 /* ---- newer values ---- */
 
 struct key_search {

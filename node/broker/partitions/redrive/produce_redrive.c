@@ -11,7 +11,7 @@ static const struct view_topic *source_of(const struct broker *b, const struct p
 }
 
 int16_t redrive_find_claimed(const struct broker *b, const struct partition *p,
-                             const struct append_redrive *r, int64_t *offset)
+                             const struct append_redrive *r, struct slice records, int64_t *offset)
 {
     const struct view_topic *source = source_of(b, p);
     *offset = -1;
@@ -23,8 +23,13 @@ int16_t redrive_find_claimed(const struct broker *b, const struct partition *p,
 
     /* This node has the state that fences the former holder, and so has every later leader. */
     const struct redrive_claim *claim = &source->resolved[r->source_partition].claim;
-    const struct txn_batch batch = {
-        .producer_id = claim->producer_id, .epoch = claim->epoch, .records_n = 1};
+    struct wire_batch claimed = {0};
+    if (!redrive_identify_claimed(claim, records, &claimed))
+        return WIRE_E_INVALID_REQUEST;
+    const struct txn_batch batch = {.producer_id = claimed.producer_id,
+                                    .epoch = claimed.producer_epoch,
+                                    .base_sequence = claimed.base_sequence,
+                                    .records_n = 1};
     struct txn_stored stored;
     if (!txn_find_by_sequence(p->producers, batch, &stored))
         return 0;

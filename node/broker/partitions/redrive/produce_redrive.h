@@ -13,6 +13,6 @@ void redrive_list_rejected(struct produce_part *part);
 /* For the sender of a claim that it has taken over: sets *offset to where the claimed batch is
  * stored for good, or to -1 if it never will be. Returns Kafka's error. */
 int16_t redrive_find_claimed(const struct broker *b, const struct partition *p,
-                             const struct append_redrive *r, int64_t *offset);
+                             const struct append_redrive *r, struct slice records, int64_t *offset);
 
 #endif
