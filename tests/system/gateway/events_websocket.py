@@ -7,6 +7,7 @@ import websockets
 from access.revocation import writ
 from suites import suite
 from support.events_node import EventsCluster, EventsNode
+from support.events_socket import receive, rejection
 
 from gateway.events_gateway import GRANTS, RECORDS, raw, until_closed
 from node import main, wait
@@ -19,13 +20,6 @@ def open_socket(n, query="", at=None, **options):
                               max_size=None, **options)
 
 
-async def receive(ws, *kinds):
-    """The next message of one of these kinds."""
-    while (message := json.loads(await asyncio.wait_for(ws.recv(), 100)))["event"] not in kinds:
-        assert message["event"] in ("progress", "record", "sent"), message
-    return message
-
-
 async def send(ws, **message):
     await ws.send(json.dumps(message))
     return await receive(ws, "sent", "error")
@@ -34,14 +28,6 @@ async def send(ws, **message):
 async def close_code(ws):
     await asyncio.wait_for(ws.wait_closed(), 100)
     return ws.close_code
-
-
-async def rejection(opening):
-    try:
-        await (await opening).close()
-    except websockets.InvalidHandshake as e:
-        return getattr(e, "response", e).status_code
-    return 101
 
 
 async def sending_and_receiving(n):

@@ -11,11 +11,11 @@ from collections.abc import Iterator
 from typing import Any
 
 import websockets
-from gateway.events_websocket import receive
 from kafka import KafkaConsumer, TopicPartition
 from suites import suite
 from support.events_node import EventsCluster, EventsNode, bearer
 from support.events_reader import Stream, all_pages, page, path_of, writ
+from support.events_socket import receive
 from support.events_worker import report, served, take, take_exactly
 from support.raw_client import Client, Transactions
 from support.share_worker import ACCEPT, REJECT, Worker

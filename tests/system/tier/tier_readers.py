@@ -7,10 +7,10 @@ import time
 from collections.abc import Iterator
 
 import websockets
-from gateway.events_websocket import receive
 from monitoring.alarms import declare, send, topic
 from suites import suite
 from support.events_reader import Stream, all_pages, page, path_of
+from support.events_socket import receive
 from support.events_worker import numbers_of, report, take
 from support.raw_client import Client, Transactions
 from support.tier_node import MOVES, STAYS, TierNode, chosen_store, lines
