@@ -168,9 +168,11 @@ static int correct_record(struct correction *c)
         return err_set(&c->failure, ERR_INVALID, "the record is a tombstone, and has no fields");
     for (size_t i = 0; i < c->n && rc == 0; i++)
         rc = evaluate_assignment(c, i);
-    if (rc != 0 || is_whole)
-        return rc != 0 ? rc : rewrite_whole(&c->rewrite, c->edit, &c->failure);
+    if (rc != 0)
+        return rc;
     expression_decoder_decode(&c->decoder, false, STORED_NEEDS_PAYLOAD);
+    if (is_whole)
+        return rewrite_whole(&c->rewrite, c->decoder.record.part[0].payload, c->edit, &c->failure);
     return rewrite_fields(&c->rewrite, c->decoder.whole.value, c->decoder.record.part[0].payload,
                           &c->decoder.topic.values->doc, c->edit, c->n, &c->failure);
 }

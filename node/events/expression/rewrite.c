@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "schema/from_json.h"
+#include "schema/record_types.h"
 
 enum { REWRITE_VERSIONS_MAX = 256 };
 
@@ -114,15 +115,18 @@ static int edit_as(struct rewrite *w, const struct rewrite_input *in,
     return rc;
 }
 
+static bool is_result_valid(struct rewrite *w)
+{
+    struct frame frame = w->payload.frame;
+    return schema_validate_indexed(w->payload.schema, SLICE_NULL,
+                                   w->payload.is_framed ? frame_index(&frame) : NULL,
+                                   &frame.payload, w->scratch, NULL) == SCHEMA_VALID;
+}
+
 static bool is_valid_as(struct rewrite *w, const struct rewrite_input *in,
                         const struct rewrite_target *t)
 {
-    if (edit_as(w, in, t, NULL) != 0)
-        return false;
-    struct frame frame = w->payload.frame;
-    return schema_validate_indexed(t->schema, SLICE_NULL,
-                                   w->payload.is_framed ? frame_index(&frame) : NULL,
-                                   &frame.payload, w->scratch, NULL) == SCHEMA_VALID;
+    return edit_as(w, in, t, NULL) == 0 && is_result_valid(w);
 }
 
 static struct schema *any_json(struct rewrite *w)
@@ -179,18 +183,45 @@ static void write_plain(struct rewrite *w, const struct value_edit *edit)
     arena_free(&a);
 }
 
-int rewrite_whole(struct rewrite *w, const struct value_edit *edit, struct err *err)
+/* SLICE_NULL unless the value is one of the record types that the contract lists. */
+static struct slice listed_type_of(const struct rewrite *w, struct rule_payload p)
+{
+    if (!p.schema || !p.is_framed || w->contract->value.subjects != SUBJECTS_RECORD ||
+        schema_format_of(p.schema) != schema_format_of(w->current.schema))
+        return SLICE_NULL;
+    struct slice type = schema_value_type(p.schema, *frame_index(&p.frame));
+    return type.p && schema_lists_type(w->current.schema, type) ? type : SLICE_NULL;
+}
+
+static int convert_as(struct rewrite *w, const struct rewrite_target *t, struct slice type,
+                      struct slice json, struct err *err)
 {
     struct schema_problem problem;
-    const struct conversion c = {.json = edit->json, .out = &w->value, .problem = &problem};
-    struct bytes *index = begin_value(w, &w->current);
-    if (slice_eq_str(edit->json, "null"))
-        return err_set(err, ERR_INVALID, "the whole value cannot be set to null");
-    if (!w->current.schema)
-        write_plain(w, edit);
-    else if (schema_from_json(w->current.schema, SLICE_NULL, index, &c) != SCHEMA_VALID)
+    const struct conversion c = {.json = json, .out = &w->value, .problem = &problem};
+    if (schema_from_json(t->schema, type, begin_value(w, t), &c) != SCHEMA_VALID)
         return err_set(err, ERR_INVALID, "the new value does not fit the schema: a part of it %s",
                        problem.message);
-    end_value(w, &w->current);
+    end_value(w, t);
     return 0;
+}
+
+/* One of several record types is tried as the same type first, because its JSON may also fit
+ * another. */
+int rewrite_whole(struct rewrite *w, struct rule_payload original, const struct value_edit *edit,
+                  struct err *err)
+{
+    if (slice_eq_str(edit->json, "null"))
+        return err_set(err, ERR_INVALID, "the whole value cannot be set to null");
+    if (!w->current.schema) {
+        (void)begin_value(w, &w->current);
+        write_plain(w, edit);
+        end_value(w, &w->current);
+        return 0;
+    }
+    const struct rewrite_target own = target_of_writer(original);
+    struct slice type = listed_type_of(w, original);
+    if (type.p && own.framing == w->current.framing &&
+        convert_as(w, &own, type, edit->json, NULL) == 0 && is_result_valid(w))
+        return 0;
+    return convert_as(w, &w->current, type, edit->json, err);
 }

@@ -39,7 +39,8 @@ void rewrite_free(struct rewrite *w);
 int rewrite_fields(struct rewrite *w, struct slice stored, struct rule_payload original,
                    const struct json_doc *last_parsed, const struct value_edit *edit, size_t n,
                    struct err *err);
-/* Writes the edit's result as the whole value. */
-int rewrite_whole(struct rewrite *w, const struct value_edit *edit, struct err *err);
+/* Writes the edit's result as the whole value. `original` need not have a schema. */
+int rewrite_whole(struct rewrite *w, struct rule_payload original, const struct value_edit *edit,
+                  struct err *err);
 
 #endif

@@ -1,5 +1,6 @@
 """Expressions over stored records: in writ read, in HTTP reads and tickets, and in corrections of every format."""
 import asyncio
+import base64
 import contextlib
 import hashlib
 import json
@@ -15,8 +16,8 @@ from suites import suite
 from support.command_line import apply, token, writ
 from support.events_node import EventsNode
 from support.events_reader import Stream, page, path_of, values
+from support.events_socket import receive, rejection
 
-from gateway.events_websocket import receive, rejection
 from node import BINARY, main, wait
 
 CASE_DEFAULTS = suite("gate")
@@ -151,6 +152,25 @@ def test_a_correction_after_a_new_required_field(n: EventsNode) -> None:
         assert 'before: {"total":7}' in preview and 'after:  {"total":7,"currency":"EUR"}' in preview, preview
         writ(n, *words)
         assert values(n, name) == [{"total": 7, "currency": "EUR"}] and values(n, f"{name}.quarantine") == [], form
+    producer.close()
+
+
+def test_a_correction_keeps_the_record_type(n: EventsNode) -> None:
+    """Both types can hold the corrected values."""
+    placed, paid = ({"type": "record", "name": name, "fields": [{"name": "id", "type": "string"}]} for name in ("Placed", "Paid"))
+    messages = 'syntax = "proto3"; message Placed { string id = 1; } message Paid { string id = 1; }'
+    producer = KafkaProducer(bootstrap_servers=n.kafka, acks="all", api_version=(2, 1))
+    for form, listed, own, head in ("protobuf", messages, messages, b"\2\2\n\1"), ("avro", [placed, paid], json.dumps(paid), b"\2"):
+        name, contract = f"shop.types-{form}", {"format": form, "framing": "confluent", "subjects": "record", "schema": listed}
+        apply(n, topic(name, contract, mode="quarantine", headers={"required": ["by"]}))
+        schema_id = n.http("POST", f"/subjects/{name}-Paid/versions", {"schema": own, "schemaType": form.upper()})[1]["id"]
+        head = b"\0" + schema_id.to_bytes(4, "big") + head
+        for key in b"field", b"whole":
+            producer.send(name, head + b"x", key=key).get(60)
+        apply(n, topic(name, contract, mode="quarantine"))
+        writ(n, "redrive", name, "--where", 'key == "field"', "--set", '/id="y"')
+        writ(n, "redrive", name, "--set", '={"id": "y"}')
+        assert [base64.b64decode(r["value_base64"]) for r in page(n, name, raw="true")["items"]] == [head + b"y"] * 2, form
     producer.close()
 
 
