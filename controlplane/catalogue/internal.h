@@ -29,8 +29,10 @@ struct leaf_topic {
     struct leaf_body *body; /* a reference: shared by leaves that differ in placement only */
     uint64_t
         *partition_rev; /* of each partition's row; in the block of v.partition, which is owned */
-    struct partition_tier *tier; /* owned: v.tier */
-    struct leaf_link *link;      /* owned: v.link */
+    struct partition_tier *tier;       /* owned: v.tier */
+    struct leaf_link *link;            /* owned: v.link */
+    struct earlier_contracts *earlier; /* a reference, or NULL (earlier_contracts.h) */
+    bool is_earlier;                   /* it is one of those of another leaf, and in no view */
     uint64_t rev;
     uint8_t content[DIGEST_BYTES]; /* of the whole document */
 };
@@ -57,13 +59,15 @@ struct leaf_body {
     struct partition_history *history; /* owned, its changes too */
     struct slice *abandoned;           /* owned, its slices too (site_histories.h) */
     int32_t history_n, abandoned_n;
-    bool was_tiered;                /* tier_rows.h */
-    struct slice schema_starts;     /* owned (schema_history.h) */
-    struct slice stated;            /* owned (policy/stated.h) */
-    struct slice skips;             /* owned (skips.h) */
-    struct slice retry_team;        /* owned (team_quotas.h) */
-    struct slice internal_team;     /* owned */
-    struct view_cut *cut;           /* owned */
+    bool was_tiered;                     /* tier_rows.h */
+    struct slice schema_starts;          /* owned (schema_history.h) */
+    struct slice stated;                 /* owned (policy/stated.h) */
+    struct slice skips;                  /* owned (skips.h) */
+    struct slice retry_team;             /* owned (team_quotas.h) */
+    struct slice internal_team;          /* owned */
+    struct view_cut *cut;                /* owned */
+    struct partition_resolved *resolved; /* owned */
+    int32_t resolved_n;
     struct view_deferral *deferral; /* owned */
     struct view_config *config;     /* owned, its slices too */
     size_t config_n;

@@ -110,6 +110,9 @@ struct group_config {
     struct slice (*topic_id)(const void *arg, struct slice topic);
     /* How long the topic keeps its records; -1: for ever. NULL: 0 for every topic. */
     int64_t (*retention_ms)(const void *arg, struct slice topic);
+    /* May the group's retry or dead-letter topics have records? Then it does not expire. NULL: no.
+     */
+    bool (*may_have_records)(const void *arg, struct slice group_id);
     /* May partition counts be stored (added_partitions.h)? NULL: never. */
     bool (*counts_partitions)(const void *arg);
     /* The sum of group_held_bytes over the node's shards. NULL: this is the only one. */
@@ -245,6 +248,10 @@ struct group_commit {
     /* By a link: likewise accepted. An item that changes nothing, or that the group has committed
      * itself, gets OPERATION_NOT_ATTEMPTED; UNSTABLE_OFFSET_COMMIT if that is not known yet. */
     bool is_copy;
+    /* By a reader over HTTP (cursor_commits.h). stamped_since_ms: when such commits began to have
+     * stamps in this cluster. */
+    bool is_of_cursor;
+    int64_t stamped_since_ms;
     /* Within a transaction: they wait for group_transaction_end. */
     bool transactional;
     int64_t producer_id, number;
@@ -294,7 +301,9 @@ enum group_entry_kind {
     GROUP_ENTRY_OFFSETS = RECORD_TRANSACTION_OFFSETS,
     GROUP_ENTRY_QUEUE = RECORD_QUEUE,
     GROUP_ENTRY_TOPIC = RECORD_TOPIC,
-    GROUP_ENTRY_PARTITIONS = RECORD_PARTITIONS
+    GROUP_ENTRY_PARTITIONS = RECORD_PARTITIONS,
+    GROUP_ENTRY_RENAME = RECORD_RENAME,
+    GROUP_ENTRY_DELETED = RECORD_DELETED
 };
 /* While the shard loads: forgets the pending offsets of transactions so far. */
 void group_entry_forget_transactions(struct group_shard *s);
@@ -320,6 +329,9 @@ uint64_t group_shard_written(const struct group_shard *s);
 /* One reply: 0, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, or a retriable one. */
 void group_delete(struct group_shard *s, const struct group_call *call, struct slice group_id,
                   int64_t now_ms, struct group_out *out);
+/* Stores the group, also if it has never had a member. Returns false if there was nothing to do, or
+ * no room. */
+bool group_create_empty(struct group_shard *s, struct slice group_id, int64_t now_ms);
 /* The holder of the group, or that of unknown state. The pointer is borrowed. */
 struct holder *group_holder(const struct group_shard *s, struct slice group_id);
 /* The memory of the holder's groups. */

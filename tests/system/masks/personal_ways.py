@@ -56,6 +56,7 @@ OTHER_REQUESTS = names("""
     UnregisterBroker DescribeTransactions ListTransactions ConsumerGroupHeartbeat ConsumerGroupDescribe GetTelemetrySubscriptions
     PushTelemetry ListConfigResources DescribeTopicPartitions ShareGroupHeartbeat ShareGroupDescribe ShareAcknowledge
     DescribeShareGroupOffsets AlterShareGroupOffsets DeleteShareGroupOffsets Append QueueAcknowledge Site QueueRedrive QueueRestore
+    GroupRename
 """)
 # Each of these must succeed for the reader.
 QUERIES = names("""
@@ -79,7 +80,8 @@ OTHER_ROUTES = names("""
     listIdsByGuid getLatestWithMetadata getSubjectConfig getSubjectMode listAssociations listSubjectAssociations
     acceptFinding revokeFinding dismissOverdue requestAccess changeOwnPassword
     beginSession endSession createSignInLink beginIssuerSignIn startRedrive startSample startReset cancelOperation putTopic deleteTopic
-    electLeader explainRecord beginRedrive compactTopic cutTopic planCut planDeletion undeleteTopic deleteGroup putTeam deleteTeam
+    electLeader explainRecord beginRedrive getRedriveState takeRedriveStep discardRecords
+    compactTopic cutTopic planCut planDeletion undeleteTopic deleteGroup putTeam deleteTeam
     putProducer deleteProducer addKey revokeKey putPolicy deletePolicy putGrant deleteGrant putQuota deleteQuota putWebhook
     deleteWebhook rotateWebhookSecret testWebhook putWebhookHeaders pauseWebhook resumeWebhook putAccess putUser deleteUser planChange
     applyChange validatePayload acceptProposal refuseProposal acceptChange refuseChange drainNode undrainNode promoteNode demoteNode
