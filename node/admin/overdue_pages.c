@@ -10,7 +10,6 @@
 #include "events/versions.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
-#include "policy/trace/correlation.h"
 #include "replies/query.h"
 
 #include <stdatomic.h>
@@ -18,7 +17,6 @@
 enum {
     RECORDS_MAX = 20000, /* that all relations together read for one page, */
     RECORDS_LEAST = 50,  /* but each may read so many */
-    TEXT_MAX_BYTES = 1024,
 };
 
 /* The gateway can respond to several queries at the same time, so each has its own memory. */
@@ -39,7 +37,7 @@ struct pages {
 
 static struct slice copy_text(struct arena *a, struct slice text)
 {
-    return arena_copy(a, slice_of(text.p, text.n < TEXT_MAX_BYTES ? text.n : TEXT_MAX_BYTES));
+    return arena_copy(a, slice_of(text.p, min_u64(text.n, OVERDUE_TEXT_MAX_BYTES)));
 }
 
 static struct slice copy_header(struct arena *a, const struct overdue_copy *c, const char *name)
@@ -107,10 +105,10 @@ static void add_records(struct relation_page *p, const struct overdue_page *page
             /* A reply counts if it comes up to `within` earlier, and so does its rejection. */
             .from_ms = max_i64(r->readable_ms, page->status.since_ms) - reply->within_ms,
             .id = copy_text(&p->arena, r->id),
-            .id_key = (int64_t)correlation_key(r->id, true),
+            .id_key = (int64_t)r->id_key,
             .trace_id = copy_text(&p->arena, r->trace_id),
             .is_id_masked = is_id_masked,
-            .is_trace_id_masked = slice_eq(r->trace_id, r->id) ? is_id_masked : has_masked_ids,
+            .is_trace_id_masked = r->is_trace_id ? is_id_masked : has_masked_ids,
             .doubts = page->lacks_copies ? DOUBT_COPIES : 0};
         if (page->unidentified_ms >= record->from_ms)
             record->doubts |= DOUBT_NO_ID;

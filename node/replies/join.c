@@ -20,7 +20,8 @@ struct join_tally {
 void join_init(struct join *j, const struct scratch_io *io, const struct gateway *g)
 {
     struct entry_table table = {.io = io, .gateway = g};
-    *j = (struct join){.open = table, .replies = table, .copies = table};
+    *j = (struct join){
+        .transactions = {.io = io, .gateway = g}, .open = table, .replies = table, .copies = table};
     j->replies.keeps_only_newest = true;
 }
 
@@ -193,11 +194,14 @@ static int open_new_requests(struct join *j, struct err *err)
     return entry_table_add(&j->open, &j->new_requests, err);
 }
 
-int join_match(struct join *j, int64_t requests_from_ms, struct err *err)
+static int match(struct join *j, int64_t expired_ms, struct err *err)
 {
     const struct id_visitor doubt = {.visit = doubt_open_request, .arg = j},
                             close_open = {.visit = close_open_request, .arg = j},
                             close_new = {.visit = close_new_requests, .arg = j};
+    for (size_t i = 0; j->is_gone && i < j->new_requests.n; i++)
+        if (j->is_gone(j->is_gone_arg, &j->new_requests.item[i]))
+            j->new_requests.item[i].time_ms = 0;
     id_entries_sort(&j->new_requests);
     id_entries_sort(&j->new_replies);
     id_entries_sort(&j->new_copies);
@@ -208,15 +212,51 @@ int join_match(struct join *j, int64_t requests_from_ms, struct err *err)
         rc = entry_table_visit(&j->open, NULL, &doubt, err);
     rc = rc ? rc : entry_table_visit(&j->replies, &j->new_requests, &close_new, err);
     rc = rc ? rc : open_new_requests(j, err);
-    j->replies.expired_ms = requests_from_ms - j->within_ms;
+    j->replies.expired_ms = expired_ms;
     rc = rc ? rc : entry_table_add(&j->replies, &j->new_replies, err);
     rc = rc ? rc : entry_table_add(&j->copies, &j->new_copies, err);
     j->has_new_loss = false;
+    drop_empty_tallies(j);
+    return rc;
+}
+
+static void take_new_entries(struct join *j, int64_t expired_ms)
+{
+    j->rc = j->rc ? j->rc : match(j, expired_ms, &j->err);
     id_entries_free(&j->new_requests);
     id_entries_free(&j->new_replies);
     id_entries_free(&j->new_copies);
-    drop_empty_tallies(j);
-    return rc;
+}
+
+int join_match(struct join *j, int64_t requests_from_ms, struct err *err)
+{
+    take_new_entries(j, requests_from_ms - j->within_ms);
+    if (j->rc)
+        *err = j->err;
+    return j->rc;
+}
+
+void join_settle(struct join *j, struct id_list *transaction)
+{
+    if (transaction && j->rc)
+        transaction->newest.n = transaction->counted_n;
+    else if (transaction)
+        j->rc = id_list_settle(transaction, &j->err);
+    /* Older requests may still follow, so no further reply expires. */
+    if (join_count_new(j) >= JOIN_NEW_ENTRIES_MAX)
+        take_new_entries(j, j->replies.expired_ms);
+}
+
+void join_commit(struct join *j, struct id_list *transaction, struct id_entries *to,
+                 int64_t time_ms)
+{
+    while (!j->rc && !id_list_is_empty(transaction)) {
+        size_t first = to->n;
+        j->rc = id_list_take(transaction, to, &j->err);
+        for (size_t i = first; time_ms != 0 && i < to->n; i++)
+            to->item[i].time_ms = time_ms;
+        join_settle(j, NULL);
+    }
 }
 
 /* ---- Removing ---- */

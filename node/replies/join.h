@@ -4,9 +4,9 @@
 #ifndef REPLIES_JOIN_H
 #define REPLIES_JOIN_H
 
-#include "replies/table.h"
+#include "replies/spool.h"
 
-enum { REPLY_TIME_BUCKETS = 12 };
+enum { JOIN_NEW_ENTRIES_MAX = 256 << 10, REPLY_TIME_BUCKETS = 12 };
 extern const int64_t reply_time_bound_ms[REPLY_TIME_BUCKETS - 1];
 
 /* A histogram of the times from a request to its first reply. */
@@ -17,8 +17,13 @@ struct reply_times {
 
 struct join_tally;
 
+typedef bool join_test(void *arg, const struct id_entry *e);
+
 struct join {
     int64_t within_ms;
+    join_test *is_gone; /* such new requests are ignored; may be NULL */
+    void *is_gone_arg;
+    struct id_spool transactions; /* the entries of those that are open */
     struct id_entries new_requests, new_replies, new_copies;
     struct entry_table open, replies, copies;
     struct join_tally *tally; /* the open requests of each time, in ascending order */
@@ -28,6 +33,8 @@ struct join {
     int64_t unseen_ms, unread_ms;
     bool has_new_loss;
     struct reply_times times;
+    int rc; /* the first failure, after which entries are dropped; join_match returns it */
+    struct err err;
 };
 
 /* The rule: a reply answers each request with its ID, unless it certainly came more than `within`
@@ -44,11 +51,20 @@ void join_free(struct join *j);
 /* Replies of this time or earlier are missing. `was_seen`: the writer of the bookmark had read
  * them, so they do not answer the requests that it has held. */
 void join_note_loss(struct join *j, int64_t time_ms, bool was_seen);
+static inline size_t join_count_new(const struct join *j)
+{
+    return j->new_requests.n + j->new_replies.n + j->new_copies.n;
+}
+/* Call it after the entries of each record, which keeps their memory bounded however many a
+ * response or a transaction has. `transaction` is NULL, or the list that has received them. */
+void join_settle(struct join *j, struct id_list *transaction);
+/* Moves a transaction's entries to one of the join's new entries, with this time unless it is 0. */
+void join_commit(struct join *j, struct id_list *transaction, struct id_entries *to,
+                 int64_t time_ms);
 /* No request that is added later became readable before `requests_from_ms`. */
 int join_match(struct join *j, int64_t requests_from_ms, struct err *err);
 
 /* Removes the open requests, or the copies, for which the function returns true. */
-typedef bool join_test(void *arg, const struct id_entry *e);
 int join_remove_requests(struct join *j, join_test *test, void *arg, struct err *err);
 int join_remove_copies(struct join *j, join_test *test, void *arg, struct err *err);
 

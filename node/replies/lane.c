@@ -17,7 +17,7 @@ enum { FETCH_BYTES = 1 << 20, HELD_FETCH_BYTES = 16 << 10 };
 struct lane_transaction {
     int64_t producer_id;
     int64_t first_offset;
-    struct id_entries entries;
+    struct id_list *entries;
     int64_t without_id;
 };
 
@@ -92,13 +92,16 @@ static size_t find_transaction(const struct lane *l, int64_t producer_id)
     return i;
 }
 
-static struct lane_transaction *enter_transaction(struct lane *l, const struct wire_batch *b)
+static struct lane_transaction *enter_transaction(struct lane *l, struct join *j,
+                                                  const struct wire_batch *b)
 {
     size_t i = find_transaction(l, b->producer_id);
     if (i == l->transactions_n) {
         MEM_ROOM(l->transaction, l->transactions_n, l->transactions_cap, 2);
-        l->transaction[l->transactions_n++] = (struct lane_transaction){
-            .producer_id = b->producer_id, .first_offset = max_i64(b->base_offset, l->position)};
+        l->transaction[l->transactions_n++] =
+            (struct lane_transaction){.producer_id = b->producer_id,
+                                      .entries = id_list_new(&j->transactions),
+                                      .first_offset = max_i64(b->base_offset, l->position)};
     }
     return &l->transaction[i];
 }
@@ -107,14 +110,14 @@ static void end_transaction(const struct reading *r, size_t i, bool commits)
 {
     struct lane *l = r->lane;
     struct lane_transaction *t = &l->transaction[i];
-    for (size_t k = 0; commits && k < t->entries.n; k++) {
-        struct id_entry e = t->entries.item[k];
-        if (l->role == LANE_REPLIES) /* it comes with its commit */
-            e.time_ms = time_marks_period(&l->marks, r->batch->base_offset).until_ms;
-        id_entries_add(new_entries(r), e);
+    if (commits) { /* a reply comes with its commit */
+        int64_t time_ms = l->role == LANE_REPLIES
+                              ? time_marks_period(&l->marks, r->batch->base_offset).until_ms
+                              : 0;
+        join_commit(r->context->join, t->entries, new_entries(r), time_ms);
     }
     *r->context->without_id += commits ? t->without_id : 0;
-    id_entries_free(&t->entries);
+    id_list_free(t->entries);
     *t = l->transaction[--l->transactions_n];
 }
 
@@ -245,12 +248,14 @@ static void read_records(struct reading *r, int64_t end)
     struct lane *l = r->lane;
     struct wire_record_iter it;
     struct wire_record record;
+    struct id_list *transaction = NULL;
     int rc;
     r->entries = new_entries(r);
     r->without_id = r->context->without_id;
     if ((r->batch->attributes & WIRE_BATCH_TRANSACTIONAL) && end > l->resume) {
-        struct lane_transaction *t = enter_transaction(l, r->batch);
-        r->entries = &t->entries;
+        struct lane_transaction *t = enter_transaction(l, r->context->join, r->batch);
+        transaction = t->entries;
+        r->entries = &transaction->newest;
         r->without_id = &t->without_id;
     }
     id_reader_open(r->context->reader, r->batch, &it);
@@ -266,6 +271,7 @@ static void read_records(struct reading *r, int64_t end)
             read_held(r, &record, offset);
         else
             read_request(r, &record, offset);
+        join_settle(r->context->join, transaction);
     }
     if (rc < 0)
         note_loss(r, end);
@@ -412,7 +418,7 @@ bool lane_is_behind(const struct lane *l)
 void lane_free(struct lane *l)
 {
     for (size_t i = 0; i < l->transactions_n; i++)
-        id_entries_free(&l->transaction[i].entries);
+        id_list_free(l->transaction[i].entries);
     mem_free(l->transaction);
     id_entries_free(&l->held);
     time_marks_free(&l->marks);

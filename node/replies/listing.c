@@ -1,10 +1,12 @@
 #include "replies/listing.h"
 
 #include "base/check.h"
+#include "base/codec.h"
 #include "base/compare.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "policy/trace/correlation.h"
 
 #include <stdlib.h>
 
@@ -25,7 +27,7 @@ struct wanted {
     const struct view_topic *topic;
     struct slice place;
     enum wanted_state state;
-    struct slice id, trace_id; /* of a request */
+    struct overdue_record request;
     struct overdue_copy copy;
 };
 
@@ -159,10 +161,20 @@ void listing_free(struct listing *l)
 
 /* ---- Reading, in the background ---- */
 
-/* The request's own ID if the trace index has it, and otherwise the first one that it has. */
-static struct slice find_trace_id(struct listing *l, const struct wanted *w,
-                                  const struct wire_batch *b, const struct wire_record *record)
+static struct slice shortened(struct slice text)
 {
+    return text.n > OVERDUE_TEXT_MAX_BYTES ? slice_of(text.p, OVERDUE_TEXT_MAX_BYTES) : text;
+}
+
+/* The trace's ID is the request's own if the trace index has it, and otherwise the first one that
+ * it has. */
+static void keep_request(struct listing *l, struct wanted *w, struct slice own,
+                         const struct wire_batch *b, const struct wire_record *record)
+{
+    struct overdue_record *r = &w->request;
+    *r = (struct overdue_record){.readable_ms = w->entry.time_ms - w->entry.slack_ms,
+                                 .id = arena_copy(&l->arena, shortened(own)),
+                                 .id_key = correlation_key(own, true)};
     const struct record_id *id;
     if (!l->trace_reader.ids) {
         l->trace_reader.ids = record_ids_new();
@@ -170,12 +182,43 @@ static struct slice find_trace_id(struct listing *l, const struct wanted *w,
     }
     size_t n = id_reader_read(&l->trace_reader, w->entry.partition, b, record, &id);
     for (size_t i = 0; i < n; i++)
-        if (slice_eq(id[i].text, w->id))
-            return w->id;
-    for (size_t i = 0; i < n; i++)
+        r->is_trace_id |= slice_eq(id[i].text, own);
+    if (r->is_trace_id)
+        r->trace_id = r->id;
+    for (size_t i = 0; i < n && !r->trace_id.p; i++)
         if (!id[i].is_content) /* another field might be hidden from the caller */
-            return arena_copy(&l->arena, id[i].text);
-    return SLICE_NULL;
+            r->trace_id = arena_copy(&l->arena, shortened(id[i].text));
+}
+
+static void add_sized(struct bytes *out, struct slice s)
+{
+    bytes_add_varint(out, zigzag_encode(s.p ? (int64_t)s.n : -1));
+    bytes_add_slice(out, s);
+}
+
+/* The other headers of a copy are those of its origin, and may contain a long ID. */
+static void keep_copy(struct listing *l, struct wanted *w, const struct wire_batch *b,
+                      const struct wire_record *record)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    struct bytes kept = {0};
+    w->copy = (struct overdue_copy){.topic = w->topic,
+                                    .partition = w->entry.partition,
+                                    .offset = w->entry.offset,
+                                    .time_ms = wire_record_visible_time(b, record)};
+    for (wire_header_iter_init(&it, record); wire_header_next(&it, &h);) {
+        if (!slice_starts(h.key, SLICE_LIT("writ-")))
+            continue;
+        add_sized(&kept, shortened(h.key));
+        add_sized(&kept, shortened(h.value));
+        w->copy.record.headers_count++;
+    }
+    if (l->arena.used_bytes + kept.n > HEADERS_MAX_BYTES)
+        w->state = WANTED_UNREADABLE;
+    else
+        w->copy.record.headers = arena_copy(&l->arena, bytes_slice(&kept));
+    bytes_free(&kept);
 }
 
 static void read_record(struct listing *l, struct wanted *w, const struct wire_batch *b,
@@ -186,20 +229,10 @@ static void read_record(struct listing *l, struct wanted *w, const struct wire_b
     while (i < n && hash_bytes(id[i].text, l->seed) != w->entry.hash)
         i++;
     w->state = i < n ? WANTED_FOUND : WANTED_GONE;
-    if (i < n && w->source == 0) {
-        w->id = arena_copy(&l->arena, id[i].text);
-        w->trace_id = find_trace_id(l, w, b, record);
-    } else if (i < n && l->arena.used_bytes + record->headers.n > HEADERS_MAX_BYTES) {
-        w->state = WANTED_UNREADABLE;
-    } else if (i < n) {
-        w->copy =
-            (struct overdue_copy){.topic = w->topic,
-                                  .partition = w->entry.partition,
-                                  .offset = w->entry.offset,
-                                  .time_ms = wire_record_visible_time(b, record),
-                                  .record = {.headers_count = record->headers_count,
-                                             .headers = arena_copy(&l->arena, record->headers)}};
-    }
+    if (i < n && w->source == 0)
+        keep_request(l, w, id[i].text, b, record);
+    else if (i < n)
+        keep_copy(l, w, b, record);
 }
 
 /* The wanted records of one partition that are still open, in the order of their offsets. */
@@ -298,10 +331,7 @@ static void respond(struct listing *l)
     }
     for (const struct wanted *w = l->wanted; w < l->wanted + l->requests_n; w++) {
         if (w->state == WANTED_FOUND) {
-            record[l->page.n] =
-                (struct overdue_record){.readable_ms = w->entry.time_ms - w->entry.slack_ms,
-                                        .id = w->id,
-                                        .trace_id = w->trace_id};
+            record[l->page.n] = w->request;
             add_copies(l, &record[l->page.n++], w, copy, hash, copies_n);
         } else if (w->state == WANTED_GONE) {
             id_entries_add(&gone, w->entry);

@@ -13,7 +13,7 @@ enum {
     /* A match can read all files, so the more entries these have, the rarer it is. */
     MATCH_ENTRIES_PER_MS = 2000,
     MATCH_MAX_MS = 4000,
-    NEW_ENTRIES_MAX = 128 << 10,
+    NEW_ENTRIES_MAX = JOIN_NEW_ENTRIES_MAX / 2,
     SWEEP_ENTRIES_PER_MS = 100, /* likewise for removing what retention has deleted */
 };
 
@@ -104,7 +104,7 @@ static bool is_deleted(const struct source *s, const struct id_entry *e)
            erasures_count(view_erased(s->topic, e->partition), e->offset, e->offset + 1) > 0;
 }
 
-static bool is_request_gone(void *arg, const struct id_entry *e)
+bool progress_is_gone(void *arg, const struct id_entry *e)
 {
     const struct progress *p = arg;
     bool is_dropped;
@@ -138,7 +138,7 @@ static int sweep(struct progress *p, int64_t now_ms, struct err *err)
     p->erasures = erasures;
     p->deleted = deleted;
     p->swept_ms = now_ms;
-    int rc = join_remove_requests(&p->join, is_request_gone, p, err);
+    int rc = join_remove_requests(&p->join, progress_is_gone, p, err);
     p->is_unsaved |= entry_table_count(&p->join.open) != open_n;
     return rc ? rc : join_remove_copies(&p->join, is_copy_gone, p, err);
 }
@@ -149,8 +149,7 @@ bool progress_needs_match(const struct progress *p, int64_t now_ms)
 {
     const struct join *j = &p->join;
     uint64_t stored_n = entry_table_count(&j->open) + entry_table_count(&j->replies);
-    return j->new_requests.n + j->new_replies.n + j->new_copies.n >= NEW_ENTRIES_MAX ||
-           p->needs_sweep ||
+    return join_count_new(j) >= NEW_ENTRIES_MAX || j->rc != 0 || p->needs_sweep ||
            now_ms - p->matched_ms >=
                (int64_t)min_u64(stored_n / MATCH_ENTRIES_PER_MS, MATCH_MAX_MS);
 }
@@ -186,9 +185,6 @@ int progress_match(struct progress *p, int64_t now_ms, struct err *err)
                 requests_from_ms = min_i64(requests_from_ms, lane_remaining_from_ms(&s->lane[i]));
         }
     }
-    for (size_t i = 0; i < p->join.new_requests.n; i++)
-        if (is_request_gone(p, &p->join.new_requests.item[i]))
-            p->join.new_requests.item[i].time_ms = 0;
     int rc = join_match(&p->join, requests_from_ms, err);
     rc = rc ? rc : sweep(p, now_ms, err);
     drop_marks(p);

@@ -67,6 +67,8 @@ void progress_take(struct progress *p, const struct poll *poll, int64_t asked_ms
 bool progress_needs_match(const struct progress *p, int64_t now_ms);
 /* Brings the open requests and checked_ms up to date with what has been read. */
 int progress_match(struct progress *p, int64_t now_ms, struct err *err);
+/* A join_test of a progress: has this request been dropped, deleted or erased? */
+bool progress_is_gone(void *arg, const struct id_entry *e);
 /* The next match removes this request, now or when it is read. */
 void progress_drop(struct progress *p, int32_t partition, int64_t offset);
 

@@ -301,6 +301,8 @@ struct progress *progress_new(const struct progress_start *start)
     struct progress *p = MEM_NEW(struct progress);
     *p = (struct progress){.seed = start->seed, .started_ms = start->now_ms};
     join_init(&p->join, start->io, start->gateway);
+    p->join.is_gone = progress_is_gone;
+    p->join.is_gone_arg = p;
     adopt_view(p, start->view, start->relation);
     choose_beginning(p, start->is_reset);
     for (size_t i = 0; i < p->sources_n; i++)

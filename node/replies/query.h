@@ -5,7 +5,7 @@
 #include "catalogue/replies/relations.h"
 #include "wire/batch.h"
 
-enum { OVERDUE_PAGE_MAX = 1000, OVERDUE_WAIT_MS = 3000 };
+enum { OVERDUE_PAGE_MAX = 1000, OVERDUE_WAIT_MS = 3000, OVERDUE_TEXT_MAX_BYTES = 1024 };
 
 enum relation_state {
     RELATION_CHECKING,
@@ -42,7 +42,7 @@ struct overdue_copy {
     int32_t partition;
     int64_t offset;
     int64_t time_ms;           /* the record's timestamp */
-    struct wire_record record; /* only its headers */
+    struct wire_record record; /* only the headers that Writ adds, cut like an ID */
 };
 
 struct overdue_place {
@@ -56,6 +56,9 @@ struct overdue_record {
     int64_t readable_ms; /* it was not readable before this time */
     struct slice id;     /* as record_ids.h spells it; a record is listed for each unanswered one */
     struct slice trace_id; /* an ID by which a trace finds the record; empty: it has none */
+    /* Those two are cut at OVERDUE_TEXT_MAX_BYTES. The next two concern the whole ID. */
+    uint64_t id_key; /* its correlation_key */
+    bool is_trace_id;
     /* The newest few of each topic, newest first. They may stem from other records with this ID. */
     const struct overdue_copy *copy;
     size_t copies_n;

@@ -31,6 +31,16 @@ void id_entries_add(struct id_entries *e, struct id_entry entry)
     e->item[e->n++] = entry;
 }
 
+struct id_entry *id_entries_extend(struct id_entries *e, size_t n)
+{
+    if (e->cap - e->n < n) {
+        e->cap = max_u64(e->n + n, 2 * e->cap);
+        e->item = mem_realloc(e->item, e->cap * sizeof *e->item);
+    }
+    e->n += n;
+    return e->item + e->n - n;
+}
+
 void id_entries_sort(struct id_entries *e)
 {
     size_t n = 0;

@@ -27,6 +27,7 @@ struct id_entries {
 };
 
 void id_entries_add(struct id_entries *e, struct id_entry entry);
+struct id_entry *id_entries_extend(struct id_entries *e, size_t n); /* returns the n new ones */
 void id_entries_sort(struct id_entries *e); /* by hash; it drops removed entries */
 void id_entries_free(struct id_entries *e); /* leaves it empty */
 

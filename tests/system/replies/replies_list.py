@@ -1,6 +1,7 @@
 """The causes in the list of overdue records, and what a caller may see of them."""
 import contextlib
 import json
+import pathlib
 import sys
 from collections.abc import Iterator
 from typing import Any
@@ -261,6 +262,23 @@ def test_zero_is_an_id_in_protobuf(n: MemberNode) -> None:
         s.ask("0", "1")
         wait(lambda: s.write(s.reply, b"\x12\x01x") == 0)
         assert [i["id"] for i in s.listed()["items"]] == ["1"]
+
+
+@suite("soak")
+def test_long_ids_are_cut_when_they_are_read() -> None:
+    count, size = 64, 900_000
+    with shared() as (n,), Service(n, "long") as s:
+        ids = [f"{i:02}" + "x" * size for i in range(count)]
+        for each in ids:
+            s.ask(each)
+        s.fail("dead", 2, ids[2], "why" * 1000)
+        s.listed(query="limit=1")
+        pathlib.Path(f"/proc/{n.pid()}/clear_refs").write_text("5", encoding="ascii")  # resets the peak
+        before = n.rss("VmHWM")
+        items = s.listed(query="limit=1000")["items"]
+        assert n.rss("VmHWM") - before < count * size // 2
+        assert [i["id"] for i in items] == [each[:1024] for each in ids]
+        assert (items[2]["cause"], items[2]["reason"]) == ("dead-letter", ("why" * 1000)[:1024]), items[2]
 
 
 def test_a_team_learns_that_it_has_lost_the_permission(n: MemberNode) -> None:

@@ -295,6 +295,64 @@ static void test_a_full_disk_is_reported(void **state)
     }
 }
 
+/* ---- Memory ---- */
+
+enum { TRANSACTIONS = 300, TRANSACTION_IDS = 3000 };
+
+/* Interleaved transactions, each too small to need a file of its own. Every third aborts. */
+static void test_transactions_wait_in_files(void **state)
+{
+    struct id_list *list[TRANSACTIONS];
+    struct join j;
+    (void)state;
+    begin(&j);
+    for (size_t t = 0; t < TRANSACTIONS; t++)
+        list[t] = id_list_new(&j.transactions);
+    for (uint64_t id = 0; id < TRANSACTIONS * TRANSACTION_IDS; id++) {
+        id_entries_add(&list[id % TRANSACTIONS]->newest, entry(id, 1, (int64_t)id));
+        join_settle(&j, list[id % TRANSACTIONS]);
+        if (id % 10 < 2) {
+            id_entries_add(&j.new_requests, entry(id, START_MS, (int64_t)id));
+            join_settle(&j, NULL);
+        }
+    }
+    size_t in_memory_n = 0;
+    for (size_t t = 0; t < TRANSACTIONS; t++)
+        in_memory_n += list[t]->newest.n;
+    assert_in_range(in_memory_n, 1, SPOOL_MEMORY_ENTRIES);
+    assert_in_range(files.open_n, 1, 8);
+    for (size_t t = 0; t < TRANSACTIONS; t++) {
+        if (t % 3 != 0)
+            join_commit(&j, list[t], &j.new_replies, START_MS);
+        assert_true(join_count_new(&j) < JOIN_NEW_ENTRIES_MAX);
+        id_list_free(list[t]);
+    }
+    match(&j, START_MS);
+    assert_int_equal(join_count(&j, INT64_MAX).overdue, TRANSACTIONS * TRANSACTION_IDS / 5 / 3);
+    assert_int_equal(entry_table_count(&j.replies), TRANSACTIONS * TRANSACTION_IDS / 3 * 2);
+    end(&j);
+}
+
+static void test_a_transaction_on_a_full_disk_is_reported(void **state)
+{
+    struct join j;
+    struct err err;
+    (void)state;
+    begin(&j);
+    files.fails_at = 2;
+    struct id_list *list = id_list_new(&j.transactions);
+    for (uint64_t id = 0; id < 10 * SPOOL_MEMORY_ENTRIES; id++) {
+        id_entries_add(&list->newest, entry(id, START_MS, 0));
+        join_settle(&j, list);
+    }
+    assert_in_range(list->newest.n, 0, SPOOL_MEMORY_ENTRIES + 1);
+    join_commit(&j, list, &j.new_replies, 0);
+    id_list_free(list);
+    assert_int_equal(join_match(&j, START_MS, &err), ERR_IO);
+    assert_string_equal(err.msg, "full");
+    end(&j);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +361,8 @@ int main(void)
         cmocka_unit_test(test_a_lost_reply_makes_requests_unknown),
         cmocka_unit_test(test_old_replies_expire_and_lookups_read_little),
         cmocka_unit_test(test_the_newest_copies_of_each_topic_are_found),
+        cmocka_unit_test(test_transactions_wait_in_files),
+        cmocka_unit_test(test_a_transaction_on_a_full_disk_is_reported),
         cmocka_unit_test(test_a_full_disk_is_reported)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
