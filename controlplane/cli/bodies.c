@@ -37,11 +37,18 @@ int output_body(const struct cli *c, struct body_value body)
     return rc;
 }
 
-void output_body_table(struct body_value array, const struct column *columns, size_t n)
+void cells_add_body(struct cells *c, struct body_value array)
 {
     cJSON *rows = tree_of_body(array);
-    output_table(rows, columns, n);
+    cells_add(c, rows);
     cJSON_Delete(rows);
+}
+
+void output_body_table(struct body_value array, const struct column *columns, size_t n)
+{
+    struct cells c = {.column = columns, .columns_n = n};
+    cells_add_body(&c, array);
+    cells_print(&c);
 }
 
 struct slice output_merged(struct slice object, struct body_value more, struct arena *a)

@@ -5,7 +5,7 @@
 
 #include "base/map.h"
 #include "bodies/bodies.h"
-#include "cli/internal.h"
+#include "cli/cells.h"
 
 /* The result is valid until answer_free. */
 #define ANSWER_READ(answer, type) BODY_READ(type, bytes_slice(&(answer)->body), &(answer)->arena)
@@ -17,6 +17,7 @@ int answer_send(const struct cli *c, const char *method, const char *path, struc
 
 int output_body(const struct cli *c, struct body_value body); /* as JSON or YAML */
 void output_body_table(struct body_value array, const struct column *columns, size_t n);
+void cells_add_body(struct cells *c, struct body_value array);
 /* An object as a node has written it, with the members of `more` replaced or added. */
 struct slice output_merged(struct slice object, struct body_value more, struct arena *a);
 /* As in a table: control characters are escaped, and an empty text is "-". */

@@ -1,8 +1,6 @@
 #include "cli/internal.h"
 
 #include "base/codec.h"
-#include "cli/table.h"
-#include "cli/terminal.h"
 
 static void put_number(const cJSON *v, struct bytes *out)
 {
@@ -51,7 +49,9 @@ const cJSON *output_member(const cJSON *item, const char *path)
     char name[64];
     while (*path != '\0') {
         size_t n = strcspn(path, ".");
-        (void)snprintf(name, sizeof name, "%.*s", (int)n, path);
+        size_t kept = n < sizeof name ? n : sizeof name - 1;
+        memcpy(name, path, kept);
+        name[kept] = '\0';
         item = cJSON_GetObjectItemCaseSensitive(item, name);
         path += n + (path[n] == '.');
     }
@@ -100,51 +100,6 @@ void output_add_partitions(cJSON *item, const char *from, const char *name)
     bytes_free(&text);
 }
 
-static size_t width_of(const struct bytes *cell)
-{
-    return utf8_valid(bytes_slice(cell)) ? utf8_length(bytes_slice(cell)) : cell->n;
-}
-
-static void put_row(const cJSON *item, const struct column *columns, size_t n, const size_t *width)
-{
-    struct bytes cell = {0};
-    for (size_t k = 0; k < n; k++) {
-        bytes_clear(&cell);
-        output_cell(item, columns[k].path, &cell);
-        int pad = k + 1 < n ? (int)(width[k] - width_of(&cell)) + 2 : 0;
-        (void)printf("%.*s%*s", SLICE_FMT(bytes_slice(&cell)), pad, "");
-    }
-    (void)putchar('\n');
-    bytes_free(&cell);
-}
-
-void output_table(const cJSON *items, const struct column *columns, size_t n)
-{
-    size_t width[16];
-    struct bytes cell = {0};
-    const cJSON *item;
-    if (terminal_columns() > 0) {
-        table_print(stdout, items, columns, n, terminal_columns());
-        return;
-    }
-    for (size_t k = 0; k < n; k++) {
-        width[k] = strlen(columns[k].title);
-        cJSON_ArrayForEach(item, items)
-        {
-            bytes_clear(&cell);
-            output_cell(item, columns[k].path, &cell);
-            if (width_of(&cell) > width[k])
-                width[k] = width_of(&cell);
-        }
-    }
-    bytes_free(&cell);
-    for (size_t k = 0; k < n; k++)
-        (void)printf("%s%*s", columns[k].title,
-                     k + 1 < n ? (int)(width[k] - strlen(columns[k].title)) + 2 : 0, "");
-    (void)putchar('\n');
-    cJSON_ArrayForEach(item, items) put_row(item, columns, n, width);
-}
-
 int output_value(const struct cli *c, struct slice json)
 {
     struct json_doc doc = {0};
@@ -152,7 +107,8 @@ int output_value(const struct cli *c, struct slice json)
     struct json_limits deep = {.max_depth = 2048, .allow_duplicates = true};
     struct bytes out = {0};
     if (c->format == CLI_JSON) {
-        (void)printf("%.*s\n", SLICE_FMT(json));
+        (void)fwrite(json.p, 1, json.n, stdout);
+        (void)putchar('\n');
         return CLI_DONE;
     }
     if (json_parse(&doc, json, &limits, NULL) == 0) {

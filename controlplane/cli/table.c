@@ -71,20 +71,13 @@ static void measure(const struct table *t, struct layout *k)
     k->least = k->width <= UNWRAPPED ? k->width : third > UNWRAPPED ? third : UNWRAPPED;
 }
 
-static void fill(struct table *t, struct layout *k, const cJSON *items, const struct column *column)
+static void fill(struct table *t, size_t i, struct slice *const *cell, const struct column *column)
 {
-    struct bytes text = {0};
-    const cJSON *item;
-    size_t row = 0;
+    struct layout *k = &t->column[i];
     k->title = title_of(t, column->title);
     k->cell = arena_zalloc(&t->arena, t->rows, sizeof *k->cell);
-    cJSON_ArrayForEach(item, items)
-    {
-        bytes_clear(&text);
-        table_cell(item, column->path, &text);
-        k->cell[row++] = arena_copy(&t->arena, bytes_slice(&text));
-    }
-    bytes_free(&text);
+    for (size_t row = 0; row < t->rows; row++)
+        k->cell[row] = cell[row][i];
     measure(t, k);
 }
 
@@ -200,15 +193,15 @@ static void print_below(FILE *out, const struct table *t, size_t row)
     bytes_free(&text);
 }
 
-void table_print(FILE *out, const cJSON *items, const struct column *columns, size_t n,
-                 size_t width)
+void table_print(FILE *out, struct slice *const *cell, size_t rows, const struct column *columns,
+                 size_t n, size_t width)
 {
-    struct table t = {.n = n, .rows = (size_t)cJSON_GetArraySize(items), .width = width};
+    struct table t = {.n = n, .rows = rows, .width = width};
     arena_init(&t.arena, 0);
     t.column = arena_zalloc(&t.arena, n, sizeof *t.column);
     struct slice *cells = arena_zalloc(&t.arena, n, sizeof *cells);
     for (size_t i = 0; i < n; i++) {
-        fill(&t, &t.column[i], items, &columns[i]);
+        fill(&t, i, cell, &columns[i]);
         cells[i] = t.column[i].title;
     }
     fit(&t, columns);

@@ -36,19 +36,55 @@ static int dismiss(const struct cli *c, const char *record)
     return rc;
 }
 
+/* The items are kept only in the form in which they will be printed. */
+struct collected {
+    struct body_overdue_list list; /* without items */
+    int64_t items_n;
+    struct cells cells;
+    struct bytes json; /* the array of items, without its closing bracket */
+    struct arena arena;
+};
+
+static void add_items(const struct cli *c, struct collected *all,
+                      struct body_overdue_item_array items, struct arena *a)
+{
+    struct body_overdue_row_array rows = {0};
+    BODY_EACH (item, items) {
+        if (c->format == CLI_TABLE) {
+            *BODY_ADD(&rows, a) = (struct body_overdue_row){
+                .due = item->due,
+                .service = item->service,
+                .record = arena_printf(a, "%.*s/%lld@%lld", SLICE_FMT(item->topic),
+                                       (long long)item->partition, (long long)item->offset),
+                .id = item->id,
+                .cause = item->cause,
+                .reason = item->reason};
+        } else {
+            bytes_add_u8(&all->json, all->items_n == 0 ? '[' : ',');
+            body_append(&all->json, BODY_VALUE(overdue_item, item));
+        }
+        all->items_n++;
+    }
+    cells_add_body(&all->cells, BODY_VALUE(overdue_row_array, &rows));
+}
+
 /* The counts and relations are those of the last page, unless an earlier one was incomplete. */
-static void add_page(struct body_overdue_list *all, const struct body_overdue_list *page,
-                     struct arena *a)
+static void add_summary(struct body_overdue_list *all, struct body_overdue_list *with_items,
+                        struct arena *a)
 {
     struct body_overdue_list before = *all;
+    struct bytes json = {0};
+    with_items->parsed = (struct body_source){0};
+    with_items->items = (struct body_overdue_item_array){0};
+    body_append(&json, BODY_VALUE(overdue_list, with_items));
+    const struct body_overdue_list *page =
+        BODY_READ(overdue_list, arena_copy(a, bytes_slice(&json)), a);
+    bytes_free(&json);
     if (!before.is_present || before.complete)
         *all = *page;
     all->parsed = (struct body_source){0};
     all->next = *page->next != '\0' ? page->next : NULL;
-    all->items = before.items;
     all->hidden = before.hidden;
-    BODY_EACH (item, page->items)
-        *BODY_ADD(&all->items, a) = *item;
     BODY_EACH (text, page->hidden) {
         bool is_new = true;
         BODY_EACH (other, all->hidden)
@@ -58,61 +94,44 @@ static void add_page(struct body_overdue_list *all, const struct body_overdue_li
     }
 }
 
-static int fetch_page(const struct cli *c, int64_t limit, struct body_overdue_list *all,
-                      struct arena *a)
+static int fetch_page(const struct cli *c, int64_t limit, struct collected *all)
 {
     struct bytes path = {0};
     struct answer answer = {0};
     bytes_printf(&path, "/v1/overdue?limit=%lld", (long long)min_i64(limit, PAGE_ITEMS));
     query_add(&path, "service", service_of(c));
-    query_add(&path, "after", all->next);
+    query_add(&path, "after", all->list.next);
     int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &answer);
     if (rc == 0 && answer.status == 404) /* this suggests the nearest name */
         rc = answer_known(c, "producers", service_of(c));
     if (rc == 0)
         rc = answer_check(&answer);
-    if (rc == 0)
-        add_page(all, BODY_READ(overdue_list, arena_copy(a, bytes_slice(&answer.body)), a), a);
+    if (rc == 0) {
+        struct body_overdue_list *page = ANSWER_READ(&answer, overdue_list);
+        add_items(c, all, page->items, &answer.arena);
+        add_summary(&all->list, page, &all->arena);
+    }
     answer_free(&answer);
     bytes_free(&path);
     return rc;
 }
 
-static void print_table(const struct body_overdue_list *list, struct arena *a)
+static void print_total(const struct cli *c, const struct collected *all, int64_t limit)
 {
-    static const struct column columns[] = {{"DUE", "due"},       {"SERVICE", "service"},
-                                            {"RECORD", "record"}, {"ID", "id"},
-                                            {"CAUSE", "cause"},   {"REASON", "reason"}};
-    struct body_overdue_row_array rows = {0};
-    BODY_EACH (item, list->items)
-        *BODY_ADD(&rows, a) = (struct body_overdue_row){
-            .due = item->due,
-            .service = item->service,
-            .record = arena_printf(a, "%.*s/%lld@%lld", SLICE_FMT(item->topic),
-                                   (long long)item->partition, (long long)item->offset),
-            .id = item->id,
-            .cause = item->cause,
-            .reason = item->reason};
-    if (rows.n > 0)
-        output_body_table(BODY_VALUE(overdue_row_array, &rows), columns,
-                          sizeof columns / sizeof *columns);
-}
-
-static void print_total(const struct cli *c, const struct body_overdue_list *list, int64_t limit)
-{
+    const struct body_overdue_list *list = &all->list;
     long long n = list->overdue;
     if (list->relations.n == 0 && list->hidden.n == 0)
         (void)printf("%s declares %sreplies. To check that a service answers its records, add the "
                      "field replies to its Producer.\n",
                      service_of(c) ? service_of(c) : "No Producer", service_of(c) ? "no " : "");
-    else if (list->items.n == 0 && n == 0)
+    else if (all->items_n == 0 && n == 0)
         (void)puts(list->complete && list->relations.n > 0 ? "No record is overdue."
                                                            : "No record is known to be overdue.");
-    else if (list->items.n == 0)
+    else if (all->items_n == 0)
         (void)printf("%lld %s overdue.\n", n, n == 1 ? "record is" : "records are");
-    else if ((int64_t)list->items.n < n)
-        (void)printf("%zu of %lld overdue records are shown.%s\n", list->items.n, n,
-                     (int64_t)list->items.n >= limit ? " Raise --limit to see more." : "");
+    else if (all->items_n < n)
+        (void)printf("%lld of %lld overdue records are shown.%s\n", (long long)all->items_n, n,
+                     all->items_n >= limit ? " Raise --limit to see more." : "");
 }
 
 static void print_notes(const struct body_overdue_relation *r, struct arena *a)
@@ -141,21 +160,24 @@ static void print_notes(const struct body_overdue_relation *r, struct arena *a)
                       (long long)r->without_id);
 }
 
-static int print_list(const struct cli *c, const struct body_overdue_list *list, int64_t limit,
-                      struct arena *a)
+static int print_list(const struct cli *c, struct collected *all, int64_t limit)
 {
+    struct body_overdue_list *list = &all->list;
     struct bytes text = {0};
     int rc = 0;
     if (c->format == CLI_TABLE) {
-        print_table(list, a);
-        print_total(c, list, limit);
+        if (all->items_n > 0)
+            cells_print(&all->cells);
+        print_total(c, all, limit);
     } else { /* without output_body, so that large offsets stay exact */
+        bytes_add_str(&all->json, all->items_n > 0 ? "]" : "[]");
+        list->items.json = bytes_slice(&all->json);
         body_append(&text, BODY_VALUE(overdue_list, list));
         rc = output_value(c, bytes_slice(&text));
     }
     (void)fflush(stdout);
     BODY_EACH (r, list->relations)
-        print_notes(r, a);
+        print_notes(r, &all->arena);
     BODY_EACH (hidden, list->hidden)
         (void)fprintf(stderr, "Not shown: %s.\n", *hidden);
     bytes_free(&text);
@@ -175,14 +197,19 @@ int cli_overdue(struct cli *c)
         return cli_usage(c, "--reason needs --dismiss");
     if (limit < 0)
         return cli_usage(c, "--limit must be a number, not %s", given);
-    struct body_overdue_list list = {0};
-    struct arena arena = {0};
+    static const struct column columns[] = {{"DUE", "due"},       {"SERVICE", "service"},
+                                            {"RECORD", "record"}, {"ID", "id"},
+                                            {"CAUSE", "cause"},   {"REASON", "reason"}};
+    struct collected all = {
+        .cells = {.column = columns, .columns_n = sizeof columns / sizeof *columns}};
     int rc;
     do
-        rc = fetch_page(c, limit - (int64_t)list.items.n, &list, &arena);
-    while (rc == 0 && list.next && (int64_t)list.items.n < limit);
+        rc = fetch_page(c, limit - all.items_n, &all);
+    while (rc == 0 && all.list.next && all.items_n < limit);
     if (rc == 0)
-        rc = print_list(c, &list, limit, &arena);
-    arena_free(&arena);
+        rc = print_list(c, &all, limit);
+    cells_free(&all.cells);
+    bytes_free(&all.json);
+    arena_free(&all.arena);
     return rc;
 }
