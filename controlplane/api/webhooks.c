@@ -2,6 +2,7 @@
 #include "api/handlers.h"
 
 #include "api/visible.h"
+#include "base/base64.h"
 #include "base/codec.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/webhooks/webhooks.h"
@@ -94,7 +95,7 @@ static void put_key(struct json_writer *w, const char *name, const char *prefix,
 {
     struct bytes text = {0};
     bytes_add_str(&text, prefix);
-    base64_add(&text, key);
+    base64_add_secret(&text, key);
     json_member_text(w, name, bytes_slice(&text));
     explicit_bzero(text.p, text.n);
     bytes_free(&text);
@@ -139,7 +140,8 @@ static bool take_secret(struct slice text, struct request *r)
     const struct slice prefix = SLICE_LIT(SECRET_PREFIX);
     struct bytes secret = {0};
     bool ok = slice_starts(text, prefix) &&
-              base64_get(slice_of(text.p + prefix.n, text.n - prefix.n), &secret) && secret.n > 0;
+              base64_get_secret(slice_of(text.p + prefix.n, text.n - prefix.n), &secret) &&
+              secret.n > 0;
     if (ok)
         r->webhook.secret = arena_copy(&r->arena, bytes_slice(&secret));
     bytes_free(&secret);

@@ -1,6 +1,7 @@
 #include "apiclient/client.h"
 
 #include "apiclient/limits.h"
+#include "base/base64.h"
 #include "base/codec.h"
 #include "base/uri_parts.h"
 #include "base/version.h"
@@ -98,7 +99,7 @@ static void add_authorization(const struct client_target *t, struct bytes *out)
         return;
     bytes_add_str(out, pair ? "Authorization: Basic " : "Authorization: Bearer ");
     if (pair)
-        base64_add(out, slice_str(t->token));
+        base64_add_secret(out, slice_str(t->token));
     else
         bytes_add_str(out, t->token);
     bytes_add_str(out, "\r\n");

@@ -12,7 +12,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-enum { COLUMNS_MIN = 20, COLUMNS_DEFAULT = 80, COLUMNS_MAX = 10000 };
+enum { COLUMNS_MIN = 20, COLUMNS_DEFAULT = 80, COLUMNS_MAX = 10000, BUFFER_BYTES = 64 << 10 };
 
 size_t terminal_columns(void)
 {
@@ -74,20 +74,41 @@ struct guarded {
     int fd;
     uint8_t begun[4]; /* a character whose end is still to come */
     size_t begun_n;
+    char *buffer; /* of BUFFER_BYTES; given none, the C library would choose a small one */
 };
 
-/* In JSON, where only the last two kinds can stand, \u means the same as the character. */
-static void put_visible(struct bytes *out, const uint8_t *p, size_t n)
+/* `n` is the length of the character at p, or 0 if that is not UTF-8. */
+static bool is_visible(const uint8_t *p, size_t n)
 {
-    bool is_control = n == 1 && p[0] < 0x20 && p[0] != '\n' && p[0] != '\t';
-    if (n == 0 || is_control) /* 0: no UTF-8 */
+    if (n == 1)
+        return p[0] < 0x20 ? p[0] == '\n' || p[0] == '\t' : p[0] != 0x7F;
+    return n > 1 && (p[0] != 0xC2 || p[1] >= 0xA0); /* U+0080 to U+009F */
+}
+
+/* In JSON, where only DEL and U+0080 to U+009F can stand, \u means the same as the character. */
+static void put_escape(struct bytes *out, const uint8_t *p, size_t n)
+{
+    if (n == 0 || p[0] < 0x20)
         bytes_printf(out, "\\x%02x", p[0]);
-    else if (n == 1 && p[0] == 0x7F)
-        bytes_add_str(out, "\\u007f");
-    else if (n == 2 && p[0] == 0xC2 && p[1] < 0xA0) /* U+0080 to U+009F */
-        bytes_printf(out, "\\u00%02x", p[1]);
     else
-        bytes_add(out, p, n);
+        bytes_printf(out, "\\u00%02x", p[n - 1]);
+}
+
+/* The length of the printable ASCII at the start. The compiler vectorizes the inner loop. */
+static size_t count_printable(const uint8_t *p, size_t n)
+{
+    enum { BLOCK_BYTES = 32, PRINTABLE_N = 0x7F - ' ' };
+    size_t i = 0;
+    for (; n - i >= BLOCK_BYTES && p[i] < 0x80; i += BLOCK_BYTES) {
+        uint8_t has_other = 0;
+        for (size_t k = 0; k < BLOCK_BYTES; k++)
+            has_other |= (uint8_t)(p[i + k] - ' ') >= PRINTABLE_N;
+        if (has_other)
+            break;
+    }
+    while (i < n && (uint8_t)(p[i] - ' ') < PRINTABLE_N)
+        i++;
+    return i;
 }
 
 static size_t expected(uint8_t first)
@@ -98,25 +119,37 @@ static size_t expected(uint8_t first)
 static ssize_t on_write(void *arg, const char *text, size_t n)
 {
     struct guarded *g = arg;
-    struct bytes in = {0}, out = {0};
-    bytes_add(&in, g->begun, g->begun_n);
-    bytes_add(&in, text, n);
-    g->begun_n = 0;
-    for (size_t i = 0; i < in.n;) {
+    struct bytes joined = {0}, out = {0};
+    struct slice in = slice_of(text, n);
+    size_t i = 0, copied = 0;
+    if (g->begun_n > 0) {
+        bytes_add(&joined, g->begun, g->begun_n);
+        bytes_add_slice(&joined, in);
+        in = bytes_slice(&joined);
+        g->begun_n = 0;
+    }
+    while ((i += count_printable(in.p + i, in.n - i)) < in.n) {
         size_t left = in.n - i, k = utf8_sequence(in.p + i, in.p + in.n);
         if (k == 0 && left < expected(in.p[i])) {
             memcpy(g->begun, in.p + i, left);
             g->begun_n = left;
             break;
         }
-        put_visible(&out, in.p + i, k);
-        i += k > 0 ? k : 1;
+        size_t next = i + (k > 0 ? k : 1);
+        if (!is_visible(in.p + i, k)) {
+            bytes_add(&out, in.p + copied, i - copied);
+            put_escape(&out, in.p + i, k);
+            copied = next;
+        }
+        i = next;
     }
-    bool ok = file_write_all(g->fd, bytes_slice(&out));
+    if (copied > 0) /* otherwise the text is written as it is */
+        bytes_add(&out, in.p + copied, i - copied);
+    bool ok = file_write_all(g->fd, copied > 0 ? bytes_slice(&out) : slice_of(in.p, i));
     if (!ok && g->fd == STDOUT_FILENO &&
         (errno == ENOSPC || errno == EDQUOT || errno == EFBIG || errno == EIO))
         output_lost = true;
-    bytes_free(&in);
+    bytes_free(&joined);
     bytes_free(&out);
     return ok ? (ssize_t)n : 0;
 }
@@ -128,7 +161,8 @@ static FILE *guard(FILE *stream, struct guarded *g)
     if (f == NULL)
         return stream;
     (void)fflush(stream);
-    (void)setvbuf(f, NULL, isatty(g->fd) || g->fd == STDERR_FILENO ? _IOLBF : _IOFBF, 65536);
+    (void)setvbuf(f, g->buffer, isatty(g->fd) || g->fd == STDERR_FILENO ? _IOLBF : _IOFBF,
+                  BUFFER_BYTES);
     return f;
 }
 
@@ -139,7 +173,9 @@ bool terminal_output_is_lost(void)
 
 void terminal_guard(void)
 {
-    static struct guarded out = {.fd = STDOUT_FILENO}, err = {.fd = STDERR_FILENO};
+    static char buffer[BUFFER_BYTES];
+    static struct guarded out = {.fd = STDOUT_FILENO, .buffer = buffer},
+                          err = {.fd = STDERR_FILENO};
     static bool done;
     if (done)
         return;

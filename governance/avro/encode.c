@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
+#include <endian.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -36,8 +37,7 @@ static void charge_bytes(struct encoder *e, size_t n)
 
 void encode_long(struct bytes *out, int64_t v)
 {
-    uint8_t text[10];
-    bytes_add(out, text, varint_put(text, zigzag_encode(v)));
+    bytes_add_varint(out, zigzag_encode(v));
 }
 
 void encode_sized(struct bytes *out, struct slice s)
@@ -87,8 +87,8 @@ static bool encode_real(struct encoder *e, const struct avro_type *t, uint32_t n
     } else {
         memcpy(&bits, &v, sizeof v);
     }
-    for (int i = 0; i < (t->kind == AVRO_FLOAT ? 4 : 8); i++)
-        bytes_add_u8(e->out, (uint8_t)(bits >> 8 * i));
+    bits = htole64(bits);
+    bytes_add(e->out, &bits, t->kind == AVRO_FLOAT ? 4 : 8);
     return true;
 }
 
@@ -222,6 +222,20 @@ static bool encode_wide(struct encoder *e, const struct avro_type *t, uint32_t n
     return ok;
 }
 
+/* Members usually have the order of the fields, so the one at *next is tried first. Only a schema
+ * can have two members of one name. */
+static uint32_t find_member(const struct encoder *e, uint32_t object, struct slice name,
+                            uint32_t *next)
+{
+    const struct json_node *node = e->doc->node;
+    bool is_next = !e->is_default && *next < node[object].next && !node[*next].escaped &&
+                   slice_eq(json_raw(e->doc, *next), name);
+    uint32_t value = is_next ? *next + 1 : json_get_slice(e->doc, object, name);
+    if (value != JSON_NONE)
+        *next = node[value].next;
+    return value;
+}
+
 static bool encode_record(struct encoder *e, const struct avro_type *t, uint32_t node)
 {
     uint32_t found = 0;
@@ -231,9 +245,9 @@ static bool encode_record(struct encoder *e, const struct avro_type *t, uint32_t
         e->doc->node[node].count > AVRO_NARROW_FIELDS_MAX)
         return encode_wide(e, t, node);
     e->steps -= (int64_t)t->n * e->doc->node[node].count / 16; /* cost of member lookups */
-    for (uint32_t i = 0; i < t->n; i++) {
+    for (uint32_t i = 0, next = node + 1; i < t->n; i++) {
         charge_bytes(e, t->field[i].name.n);
-        uint32_t value = json_get_slice(e->doc, node, t->field[i].name);
+        uint32_t value = find_member(e, node, t->field[i].name, &next);
         found += value != JSON_NONE;
         if (!(value != JSON_NONE ? encode_value(e, t->part[i], value)
                                  : encode_default(e, t, i, node)))
@@ -480,10 +494,10 @@ static enum schema_verdict encode_whole(const struct avro_schema *s, const struc
                                         bool converts)
 {
     struct json_limits limits = {.max_depth = AVRO_JSON_DEPTH_MAX};
-    struct json_doc doc = {0};
+    struct json_doc own = {0}, *doc = c->doc ? c->doc : &own;
     struct arena arena;
     struct encoder e = {.schema = s,
-                        .doc = &doc,
+                        .doc = doc,
                         .arena = &arena,
                         .out = c->out,
                         .converts = converts,
@@ -494,17 +508,17 @@ static enum schema_verdict encode_whole(const struct avro_schema *s, const struc
                         .problem = c->problem};
     enum schema_verdict verdict = SCHEMA_VALID;
     arena_init(&arena, 0);
-    if (json_parse(&doc, c->json, &limits, NULL) != 0) {
+    if (json_parse(doc, c->json, &limits, NULL) != 0) {
         if (c->problem) {
             *c->problem = (struct schema_problem){.rule = "malformed"};
             snprintf(c->problem->message, sizeof c->problem->message, "is not JSON: %s at byte %u",
-                     doc.error, doc.error_offset);
+                     doc->error, doc->error_offset);
         }
         verdict = SCHEMA_MALFORMED;
     } else if (!encode_root(&e)) {
         verdict = SCHEMA_INVALID;
     }
-    json_free(&doc);
+    json_free(&own);
     arena_free(&arena);
     return verdict;
 }

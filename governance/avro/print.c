@@ -3,9 +3,9 @@
 #include "avro/internal.h"
 #include "avro/reader.h"
 
+#include "base/number_text.h"
+
 #include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 enum form { FORM_STANDARD, FORM_NUMBERS, FORM_READABLE, FORM_PLAIN };
 
@@ -49,13 +49,8 @@ static void print_real(struct printer *p, int size)
     } else if (size == 8) {
         json_put_double(&p->w, v);
     } else {
-        char text[40];
-        for (int digits = 6; digits <= 9; digits++) {
-            snprintf(text, sizeof text, "%.*g", digits, v);
-            if ((double)(float)strtod(text, NULL) == v)
-                break;
-        }
-        json_put_raw(&p->w, slice_str(text));
+        char text[NUMBER_TEXT_SIZE];
+        json_put_raw(&p->w, slice_of(text, number_write_float((float)v, text)));
     }
 }
 

@@ -47,7 +47,8 @@ bool readable_is_scaled_decimal(const struct avro_type *t)
 
 bool readable_is_decimal_bytes(const struct avro_type *t)
 {
-    return t->logical == LOGICAL_DECIMAL || slice_eq_str(slice_str(logical_name(t)), "big-decimal");
+    return t->logical == LOGICAL_DECIMAL ||
+           (t->meaning && strcmp(logical_name(t), "big-decimal") == 0);
 }
 
 /* False: the year is outside 0 to 9999, or the value is not a valid time of day. */

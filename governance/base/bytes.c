@@ -9,10 +9,9 @@
 
 enum { BYTES_FIRST_SIZE = 64 };
 
-void bytes_reserve(struct bytes *b, size_t more)
+/* Not inlined, so that the test for room is. */
+static __attribute__((noinline)) void bytes_grow(struct bytes *b, size_t more)
 {
-    if (b->cap - b->n >= more)
-        return;
     ASSERT(more <= SIZE_MAX / 2 - b->n);
 #ifdef WRIT_POISON
     if (b->n < POISON_SMALL_BYTES) { /* no spare capacity, so the next addition moves it again */
@@ -26,6 +25,12 @@ void bytes_reserve(struct bytes *b, size_t more)
         cap *= 2;
     b->p = mem_realloc(b->p, cap);
     b->cap = cap;
+}
+
+void bytes_reserve(struct bytes *b, size_t more)
+{
+    if (b->cap - b->n < more)
+        bytes_grow(b, more);
 }
 
 void bytes_add(struct bytes *b, const void *p, size_t n)

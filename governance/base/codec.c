@@ -33,7 +33,10 @@ size_t varint_put(uint8_t *p, uint64_t v)
 void bytes_add_varint(struct bytes *out, uint64_t v)
 {
     uint8_t text[10];
-    bytes_add(out, text, varint_put(text, v));
+    if (out->cap - out->n >= sizeof text)
+        out->n += varint_put(out->p + out->n, v);
+    else
+        bytes_add(out, text, varint_put(text, v));
 }
 
 size_t varint_size(uint64_t v)

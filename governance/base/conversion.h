@@ -11,13 +11,16 @@ enum dialect {
     DIALECT_CONFLUENT, /* a client of the REST Proxy wrote it: "2" is ambiguous */
 };
 
+struct json_doc;
+
 /* Everything is borrowed. */
 struct conversion {
     struct slice json;
     enum dialect dialect;
     struct bytes *out;              /* the payload is appended */
     struct schema_problem *problem; /* may be NULL */
-    bool is_generated; /* the generator wrote it in the format's own JSON: "2" is one byte */
+    struct json_doc *doc; /* may be NULL; working memory that the next conversion reuses */
+    bool is_generated;    /* the generator wrote it in the format's own JSON: "2" is one byte */
     /* The dialect's own reading has failed, so accept another one if it is the only possible one.
      */
     bool lenient;

@@ -6,6 +6,7 @@
 #include "base/field_path.h"
 #include "base/json_text.h"
 #include "base/mem.h"
+#include "base/number_text.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -170,7 +171,9 @@ bool json_double(const struct json_doc *doc, uint32_t i, double *out)
     if (i == JSON_NONE || doc->node[i].type != JSON_NUMBER)
         return false;
     struct slice raw = json_raw(doc, i);
-    char small[128];
+    if (number_read_double((const char *)raw.p, raw.n, out))
+        return true;
+    char small[128]; /* a number that underflows is rounded */
     char *text = raw.n < sizeof small ? small : mem_alloc(raw.n + 1);
     memcpy(text, raw.p, raw.n);
     text[raw.n] = '\0';

@@ -1,22 +1,36 @@
 #include "base/json_write.h"
 
+#include "base/base64.h"
 #include "base/check.h"
-#include "base/codec.h"
+#include "base/json_scan.h"
+#include "base/minmax.h"
+#include "base/number_text.h"
 
-#include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 void json_writer_init(struct json_writer *w, struct bytes *out)
 {
     *w = (struct json_writer){.out = out};
 }
 
-static void before_value(struct json_writer *w)
+/* Returns the end of the output, with room for so many bytes. */
+static inline uint8_t *room(struct bytes *out, size_t n)
+{
+    if (out->cap - out->n < n)
+        bytes_reserve(out, n);
+    return out->p + out->n;
+}
+
+static inline void add_byte(struct bytes *out, uint8_t c)
+{
+    *room(out, 1) = c;
+    out->n++;
+}
+
+static inline void before_value(struct json_writer *w)
 {
     if (w->need_comma && !w->after_name)
-        bytes_add_u8(w->out, ',');
+        add_byte(w->out, ',');
     w->after_name = false;
     w->need_comma = true;
 }
@@ -24,7 +38,7 @@ static void before_value(struct json_writer *w)
 static void begin(struct json_writer *w, char bracket)
 {
     before_value(w);
-    bytes_add_u8(w->out, (uint8_t)bracket);
+    add_byte(w->out, (uint8_t)bracket);
     w->depth++;
     w->need_comma = false;
 }
@@ -32,7 +46,7 @@ static void begin(struct json_writer *w, char bracket)
 static void end(struct json_writer *w, char bracket)
 {
     ASSERT(w->depth > 0 && !w->after_name);
-    bytes_add_u8(w->out, (uint8_t)bracket);
+    add_byte(w->out, (uint8_t)bracket);
     w->depth--;
     w->need_comma = true;
 }
@@ -70,16 +84,14 @@ static void add_escaped(struct bytes *out, uint8_t c)
     bytes_printf(out, "\\u%04x", c);
 }
 
-static void add_string(struct bytes *out, struct slice s)
+static __attribute__((noinline)) void add_any_string(struct bytes *out, struct slice s)
 {
     const uint8_t *p = s.p;
     const uint8_t *stop = slice_end(s);
-    bytes_reserve(out, s.n + 2);
     bytes_add_u8(out, '"');
     while (p < stop) {
         const uint8_t *plain = p;
-        while (p < stop && *p >= 0x20 && *p < 0x80 && *p != '"' && *p != '\\')
-            p++;
+        p = json_scan_plain(s.p, p, stop);
         bytes_add(out, plain, (size_t)(p - plain));
         if (p == stop)
             break;
@@ -97,12 +109,62 @@ static void add_string(struct bytes *out, struct slice s)
     bytes_add_u8(out, '"');
 }
 
+/* Is each byte printable ASCII, and neither a quote nor a backslash? A subtraction borrows only
+ * from a byte that is not. */
+static inline bool is_plain_word(uint64_t word)
+{
+    const uint64_t ones = 0x0101010101010101U;
+    return ((word | (word - ones * ' ') | ((word ^ ones * '"') - ones) |
+             ((word ^ ones * '\\') - ones)) &
+            ones * 0x80) == 0;
+}
+
+/* Copies a text in words, of which the last may overlap. False: it may need escapes. */
+static inline bool copy_plain(uint8_t *to, struct slice s)
+{
+    uint64_t word = 0x2020202020202020U;
+    uint32_t first, last;
+    if (s.n >= sizeof word) {
+        for (size_t i = 0; i < s.n - sizeof word; i += sizeof word) {
+            memcpy(&word, s.p + i, sizeof word);
+            memcpy(to + i, &word, sizeof word);
+            if (!is_plain_word(word))
+                return false;
+        }
+        memcpy(&word, s.p + s.n - sizeof word, sizeof word);
+        memcpy(to + s.n - sizeof word, &word, sizeof word);
+    } else if (s.n >= sizeof first) {
+        memcpy(&first, s.p, sizeof first);
+        memcpy(&last, s.p + s.n - sizeof last, sizeof last);
+        memcpy(to, &first, sizeof first);
+        memcpy(to + s.n - sizeof last, &last, sizeof last);
+        word = (uint64_t)first << 32 | last;
+    } else {
+        for (size_t i = 0; i < s.n; i++) {
+            to[i] = s.p[i];
+            word = word << 8 | s.p[i];
+        }
+    }
+    return is_plain_word(word);
+}
+
+static void add_string(struct bytes *out, struct slice s)
+{
+    uint8_t *to = room(out, s.n + 2);
+    if (!copy_plain(to + 1, s)) {
+        add_any_string(out, s);
+        return;
+    }
+    to[0] = to[s.n + 1] = '"';
+    out->n += s.n + 2;
+}
+
 void json_name_slice(struct json_writer *w, struct slice name)
 {
     ASSERT(w->depth > 0 && !w->after_name);
     before_value(w);
     add_string(w->out, name);
-    bytes_add_u8(w->out, ':');
+    add_byte(w->out, ':');
     w->after_name = true;
 }
 
@@ -125,10 +187,18 @@ void json_put_cstr(struct json_writer *w, const char *s)
         json_put_string(w, slice_str(s));
 }
 
+void json_put_base64(struct json_writer *w, struct slice in)
+{
+    before_value(w);
+    add_byte(w->out, '"');
+    base64_add(w->out, in);
+    add_byte(w->out, '"');
+}
+
 void json_put_int(struct json_writer *w, int64_t v)
 {
     before_value(w);
-    bytes_printf(w->out, "%" PRId64, v);
+    w->out->n += number_write_signed(v, (char *)room(w->out, NUMBER_TEXT_SIZE));
 }
 
 void json_put_double(struct json_writer *w, double v)
@@ -137,14 +207,8 @@ void json_put_double(struct json_writer *w, double v)
         json_put_null(w);
         return;
     }
-    char text[40];
-    for (int precision = 15; precision <= 17; precision++) {
-        snprintf(text, sizeof text, "%.*g", precision, v);
-        if (strtod(text, NULL) == v)
-            break;
-    }
     before_value(w);
-    bytes_add_str(w->out, text);
+    w->out->n += number_write_double(v, (char *)room(w->out, NUMBER_TEXT_SIZE));
 }
 
 void json_put_bool(struct json_writer *w, bool v)
@@ -211,19 +275,56 @@ void json_put_raw(struct json_writer *w, struct slice json)
     bytes_add_slice(w->out, json);
 }
 
+enum { BLOCK_BYTES = 16 };
+
+/* Copies whole blocks until one has a backslash or something to remove. Returns their size. */
+static size_t copy_compact(struct slice json, uint8_t *to, bool *in_string)
+{
+    size_t i = 0;
+#if defined(__SSE2__)
+    unsigned inside = *in_string ? 0xffff : 0;
+    for (; json.n - i >= BLOCK_BYTES; i += BLOCK_BYTES) {
+        __m128i v = _mm_loadu_si128((const __m128i *)(const void *)(json.p + i));
+        __m128i space = _mm_cmpeq_epi8(v, _mm_min_epu8(v, _mm_set1_epi8(' ')));
+        __m128i slash = _mm_cmpeq_epi8(v, _mm_set1_epi8('\\'));
+        unsigned quoted = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
+        quoted ^= quoted << 1; /* each bit becomes the parity of the quotes up to it */
+        quoted ^= quoted << 2;
+        quoted ^= quoted << 4;
+        quoted ^= quoted << 8;
+        quoted ^= inside;
+        if (((unsigned)_mm_movemask_epi8(space) & ~quoted) | (unsigned)_mm_movemask_epi8(slash))
+            break;
+        _mm_storeu_si128((__m128i *)(void *)(to + i), v);
+        inside = quoted & 0x8000 ? 0xffff : 0;
+    }
+    *in_string = inside != 0;
+#else
+    (void)json, (void)to, (void)in_string;
+#endif
+    return i;
+}
+
 void json_squeeze(struct slice json, struct bytes *out)
 {
     bool in_string = false;
-    bytes_reserve(out, json.n);
-    for (size_t i = 0; i < json.n; i++) {
-        uint8_t c = json.p[i];
-        if (c == '"')
-            in_string = !in_string;
-        if (in_string && c == '\\' && i + 1 < json.n)
-            out->p[out->n++] = json.p[i++];
-        if (in_string || (c != ' ' && c != '\n' && c != '\r' && c != '\t'))
-            out->p[out->n++] = json.p[i];
+    if (json.n == 0)
+        return;
+    uint8_t *to = room(out, json.n);
+    for (size_t i = 0; i < json.n;) {
+        size_t copied = copy_compact(slice_from(json, i), to, &in_string);
+        to += copied;
+        i += copied;
+        for (size_t end = min_u64(i + BLOCK_BYTES, json.n); i < end; i++) {
+            uint8_t c = json.p[i];
+            in_string ^= c == '"';
+            if (in_string && c == '\\' && i + 1 < json.n)
+                *to++ = json.p[i++];
+            if (in_string || (c != ' ' && c != '\n' && c != '\r' && c != '\t'))
+                *to++ = json.p[i];
+        }
     }
+    out->n = (size_t)(to - out->p);
 }
 
 void json_member_string(struct json_writer *w, const char *name, struct slice s)

@@ -49,8 +49,16 @@ const char *time_text(int64_t ms, char out[TIME_TEXT_SIZE])
         return out;
     }
     int t = (int)left;
-    snprintf(out, TIME_TEXT_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", (int)year, month, day,
-             t / MS_HOUR, t / MS_MINUTE % 60, t / MS_SECOND % 60, t % 1000);
+    const int pair[] = {(int)year / 100,    (int)year % 100,    month,        day, t / MS_HOUR,
+                        t / MS_MINUTE % 60, t / MS_SECOND % 60, t % 1000 / 10};
+    static const uint8_t place[] = {0, 2, 5, 8, 11, 14, 17, 20};
+    static const char pattern[] = "0000-00-00T00:00:00.000Z";
+    memcpy(out, pattern, sizeof pattern);
+    for (size_t i = 0; i < sizeof place; i++) {
+        out[place[i]] = (char)('0' + pair[i] / 10);
+        out[place[i] + 1] = (char)('0' + pair[i] % 10);
+    }
+    out[sizeof pattern - 3] = (char)('0' + t % 10);
     return out;
 }
 

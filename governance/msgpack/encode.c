@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 struct encoder {
-    struct json_doc doc;
+    struct json_doc *doc;
     struct arena arena; /* unescaped strings */
     struct bytes *out;
     bool printed;
@@ -67,11 +67,11 @@ static void put_negative(struct bytes *out, int64_t v)
  * has none, which shows where no integer could be meant: in -0 and beyond 64 bits. */
 static bool put_number(struct encoder *e, uint32_t i)
 {
-    const struct json_node *node = &e->doc.node[i];
-    struct slice given = json_raw(&e->doc, i);
+    const struct json_node *node = &e->doc->node[i];
+    struct slice given = json_raw(e->doc, i);
     char text[64];
     int64_t v;
-    if (json_int64(&e->doc, i, &v) && !(e->printed && v == 0 && node->negative)) {
+    if (json_int64(e->doc, i, &v) && !(e->printed && v == 0 && node->negative)) {
         if (v < 0)
             put_negative(e->out, v);
         else
@@ -85,7 +85,7 @@ static bool put_number(struct encoder *e, uint32_t i)
         put_unsigned(e->out, bits);
         return true;
     }
-    if (!json_double(&e->doc, i, &real) || !isfinite(real))
+    if (!json_double(e->doc, i, &real) || !isfinite(real))
         return false;
     if (node->integer && !(e->printed && slice_eq(given, slice_of(text, real_text(real, text)))))
         return false;
@@ -97,7 +97,7 @@ static bool put_number(struct encoder *e, uint32_t i)
 
 static void put_text(struct encoder *e, uint32_t i)
 {
-    struct slice s = json_string(&e->doc, i, &e->arena);
+    struct slice s = json_string(e->doc, i, &e->arena);
     put_length(e->out, (uint32_t)s.n, 0xa0, 31, 0xd9, 0xda);
     bytes_add_slice(e->out, s);
 }
@@ -105,7 +105,7 @@ static void put_text(struct encoder *e, uint32_t i)
 /* The tape already holds the values in MessagePack's order. */
 static bool put_node(struct encoder *e, uint32_t i)
 {
-    const struct json_node *node = &e->doc.node[i];
+    const struct json_node *node = &e->doc->node[i];
     switch ((enum json_type)node->type) {
     case JSON_NULL:
         bytes_add_u8(e->out, 0xc0);
@@ -143,25 +143,27 @@ static void describe(struct schema_problem *problem, const char *rule, struct sl
 enum schema_verdict msgpack_from_json(const void *schema, const struct conversion *c)
 {
     static const struct json_limits limits = {.max_depth = MSGPACK_DEPTH_MAX};
-    struct encoder e = {.out = c->out, .printed = c->dialect == DIALECT_PRINTED};
+    struct json_doc own = {0};
+    struct encoder e = {
+        .doc = c->doc ? c->doc : &own, .out = c->out, .printed = c->dialect == DIALECT_PRINTED};
     struct err err;
     enum schema_verdict verdict = SCHEMA_VALID;
     (void)schema;
     arena_init(&e.arena, 0);
-    if (json_parse(&e.doc, c->json, &limits, &err) != 0) {
+    if (json_parse(e.doc, c->json, &limits, &err) != 0) {
         describe(c->problem, "malformed", SLICE_NULL, err.msg);
         verdict = SCHEMA_MALFORMED;
     }
-    for (uint32_t i = 0; i < e.doc.n && verdict == SCHEMA_VALID; i++) {
+    for (uint32_t i = 0; i < e.doc->n && verdict == SCHEMA_VALID; i++) {
         if (put_node(&e, i))
             continue;
         struct bytes path = {0};
-        json_pointer(&e.doc, i, &path);
+        json_pointer(e.doc, i, &path);
         describe(c->problem, "type", bytes_slice(&path), "is a number that 64 bits cannot hold");
         bytes_free(&path);
         verdict = SCHEMA_INVALID;
     }
-    json_free(&e.doc);
+    json_free(&own);
     arena_free(&e.arena);
     return verdict;
 }

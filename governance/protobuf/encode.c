@@ -5,9 +5,11 @@
 #include "protobuf/known.h"
 #include "protobuf/wire.h"
 
+#include "base/base64.h"
 #include "base/decimal.h"
 #include "base/json.h"
 
+#include <endian.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -86,6 +88,12 @@ static bool number_in(struct encoder *e, uint32_t node, struct decimal *out)
 static bool whole_of(struct encoder *e, uint32_t node, bool *negative, uint64_t *out)
 {
     struct decimal d;
+    int64_t plain;
+    if (json_int64(e->doc, node, &plain) && plain > 0) {
+        *negative = false;
+        *out = (uint64_t)plain;
+        return true;
+    }
     if (!number_in(e, node, &d))
         return false;
     *negative = d.negative;
@@ -175,7 +183,7 @@ static bool bytes_of(struct encoder *e, uint32_t node, struct slice *out)
         n--;
     for (size_t i = 0; i < n; i++)
         plain[i] = text.p[i] == '+' ? '-' : text.p[i] == '/' ? '_' : text.p[i];
-    if (!base64url_get(slice_of(plain, n), made, text.n + 1, &made_n))
+    if (!base64url_get_public(slice_of(plain, n), made, text.n + 1, &made_n))
         return fail(e, node, "bytes", "must be base64");
     *out = slice_of(made, made_n);
     return true;
@@ -219,8 +227,8 @@ static void put_bits(struct encoder *e, const struct proto_field *f, uint64_t bi
         bytes_add_varint(e->out, bits);
         return;
     }
-    for (int i = 0; i < (f->wire == WIRE_64 ? 8 : 4); i++)
-        bytes_add_u8(e->out, (uint8_t)(bits >> 8 * i));
+    bits = htole64(bits);
+    bytes_add(e->out, &bits, f->wire == WIRE_64 ? 8 : 4);
 }
 
 /* ---- fields ---- */
@@ -358,15 +366,23 @@ static int by_number(const void *a, const void *b)
     return (x->field->number > y->field->number) - (x->field->number < y->field->number);
 }
 
+static uint32_t find_field(const struct proto_message *m, struct slice name, uint32_t likely)
+{
+    if (likely < m->n && !m->has_shared_name &&
+        (slice_eq(m->field[likely].json, name) || slice_eq(m->field[likely].name, name)))
+        return likely;
+    return proto_find_name(m->by_name, m->by_name_n, name);
+}
+
 /* Collects the members that have a value, sorted by field number. */
 static bool find_members(struct encoder *e, const struct proto_message *m, uint32_t node,
                          bool in_any, struct field_value *list, uint32_t *n)
 {
-    uint32_t *oneof = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *oneof);
-    uint32_t oneofs_n = 0;
+    uint32_t next = 0; /* members usually have the order of the fields */
+    bool is_sorted = true;
     for (uint32_t i = json_first(e->doc, node); i != JSON_NONE; i = json_sibling(e->doc, node, i)) {
         struct slice name = json_string(e->doc, i, e->arena);
-        uint32_t at = proto_find_name(m->by_name, m->by_name_n, name);
+        uint32_t at = find_field(m, name, next);
         i = json_sibling(e->doc, node, i);
         if (in_any && slice_eq_str(name, "@type"))
             continue;
@@ -376,14 +392,29 @@ static bool find_members(struct encoder *e, const struct proto_message *m, uint3
         if (json_type(e->doc, i) == JSON_NULL && !takes_null(f))
             continue;
         list[(*n)++] = (struct field_value){f, i};
-        if (f->oneof > 0)
-            oneof[oneofs_n++] = f->oneof;
+        is_sorted &= at >= next;
+        next = at + 1;
     }
-    qsort(list, *n, sizeof *list, by_number);
+    if (!is_sorted)
+        qsort(list, *n, sizeof *list, by_number);
     for (uint32_t i = 1; i < *n; i++)
         if (list[i].field == list[i - 1].field)
             return fail(e, list[i].node, "duplicate", "appears twice, under both of its names");
-    qsort(oneof, oneofs_n, sizeof *oneof, compare_as_u32);
+    return true;
+}
+
+static bool check_oneofs(struct encoder *e, const struct proto_message *m, uint32_t node,
+                         const struct field_value *list, uint32_t n)
+{
+    uint32_t *oneof = NULL, oneofs_n = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        if (list[i].field->oneof == 0)
+            continue;
+        oneof = oneof ? oneof : arena_zalloc(e->arena, n, sizeof *oneof);
+        oneof[oneofs_n++] = list[i].field->oneof;
+    }
+    if (oneofs_n > 1)
+        qsort(oneof, oneofs_n, sizeof *oneof, compare_as_u32);
     for (uint32_t i = 1; i < oneofs_n; i++)
         if (oneof[i] == oneof[i - 1])
             return fail(e, node, "oneof", "has two members of the oneof %.*s",
@@ -398,7 +429,7 @@ static bool encode_fields(struct encoder *e, const struct proto_message *m, uint
         return fail(e, node, "message", "must be an object: a %.*s", SLICE_FMT(m->name));
     uint32_t n = 0;
     struct field_value *list = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *list);
-    if (!find_members(e, m, node, in_any, list, &n))
+    if (!find_members(e, m, node, in_any, list, &n) || !check_oneofs(e, m, node, list, n))
         return false;
     for (uint32_t i = 0; i < n; i++)
         if (!encode_field(e, list[i].field, list[i].node))
@@ -578,28 +609,28 @@ static bool encode_message(struct encoder *e, const struct proto_message *m, uin
                                               : encode_fields(e, m, node, false);
 }
 
-static enum schema_verdict encode_root(const struct proto_message *m, struct slice json,
-                                       bool converts, struct bytes *out,
-                                       struct schema_problem *problem)
+static enum schema_verdict encode_root(const struct proto_message *m, const struct conversion *c,
+                                       bool converts)
 {
     static const struct json_limits limits = {.max_depth = PROTO_JSON_DEPTH_MAX};
-    struct json_doc doc = {0};
+    struct schema_problem *problem = c->problem;
+    struct json_doc own = {0}, *doc = c->doc ? c->doc : &own;
     struct arena arena;
     struct encoder e = {
-        .doc = &doc, .arena = &arena, .out = out, .problem = problem, .converts = converts};
+        .doc = doc, .arena = &arena, .out = c->out, .problem = problem, .converts = converts};
     enum schema_verdict verdict = SCHEMA_VALID;
     arena_init(&arena, 0);
-    if (json_parse(&doc, json, &limits, NULL) != 0) {
+    if (json_parse(doc, c->json, &limits, NULL) != 0) {
         if (problem) {
             *problem = (struct schema_problem){.rule = "malformed"};
             snprintf(problem->message, sizeof problem->message, "is not JSON: %s at byte %u",
-                     doc.error, doc.error_offset);
+                     doc->error, doc->error_offset);
         }
         verdict = SCHEMA_MALFORMED;
     } else if (!encode_message(&e, m, 0)) {
         verdict = SCHEMA_INVALID;
     }
-    json_free(&doc);
+    json_free(&own);
     arena_free(&arena);
     return verdict;
 }
@@ -607,10 +638,11 @@ static enum schema_verdict encode_root(const struct proto_message *m, struct sli
 enum schema_verdict proto_encode(const struct proto_message *m, struct slice json,
                                  struct bytes *out, struct schema_problem *problem)
 {
-    return encode_root(m, json, false, out, problem);
+    return encode_root(m, &(struct conversion){.json = json, .out = out, .problem = problem},
+                       false);
 }
 
 enum schema_verdict proto_from_json(const void *message, const struct conversion *c)
 {
-    return encode_root(message, c->json, true, c->out, c->problem);
+    return encode_root(message, c, true);
 }

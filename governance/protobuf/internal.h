@@ -103,6 +103,7 @@ struct proto_message {
     uint32_t required_n;
     struct proto_name *by_name; /* the fields' declared names and JSON names */
     uint32_t by_name_n;
+    bool has_shared_name; /* the JSON name of a field is also a name of another */
     struct slice *oneof;
     uint32_t oneofs_n;
     struct proto_range *open, *reserved; /* extension numbers; numbers of removed fields */

@@ -5,13 +5,14 @@
 #include "protobuf/known.h"
 #include "protobuf/wire.h"
 
+#include "base/base64.h"
 #include "base/decimal.h"
 #include "base/json.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/number_text.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 struct item {
@@ -124,7 +125,11 @@ static struct span gather(struct printer *p, const struct proto_message *m, stru
     if (members > 1)
         settle_oneofs(p, all);
     all.to = p->n;
-    qsort(p->item + all.from, all.to - all.from, sizeof *p->item, by_field);
+    uint32_t sorted_to = all.from + 1; /* writers normally keep the order of the numbers */
+    while (sorted_to < all.to && by_field(&p->item[sorted_to - 1], &p->item[sorted_to]) < 0)
+        sorted_to++;
+    if (sorted_to < all.to)
+        qsort(p->item + all.from, all.to - all.from, sizeof *p->item, by_field);
     return all;
 }
 
@@ -141,7 +146,7 @@ static struct span same_field(const struct printer *p, struct span all, uint32_t
 
 static void print_real(struct printer *p, double v, bool is_float)
 {
-    char text[40];
+    char text[NUMBER_TEXT_SIZE];
     if (!isfinite(v)) {
         json_put_cstr(&p->w, isnan(v) ? "NaN" : v > 0 ? "Infinity" : "-Infinity");
         return;
@@ -150,12 +155,7 @@ static void print_real(struct printer *p, double v, bool is_float)
         json_put_double(&p->w, v);
         return;
     }
-    for (int digits = 6; digits <= 9; digits++) {
-        snprintf(text, sizeof text, "%.*g", digits, v);
-        if ((float)strtod(text, NULL) == (float)v)
-            break;
-    }
-    json_put_raw(&p->w, slice_str(text));
+    json_put_raw(&p->w, slice_of(text, number_write_float((float)v, text)));
 }
 
 static void print_symbol(struct printer *p, const struct proto_enum *e, int32_t number)
@@ -172,7 +172,7 @@ static void print_symbol(struct printer *p, const struct proto_enum *e, int32_t 
 /* Many readers parse JSON numbers as doubles, so 64-bit integers are printed as strings. */
 static void print_number(struct printer *p, const struct proto_field *f, uint64_t v)
 {
-    char text[24];
+    char text[NUMBER_TEXT_SIZE];
     double real = 0;
     float small = 0;
     uint32_t low = (uint32_t)v;
@@ -204,22 +204,15 @@ static void print_number(struct printer *p, const struct proto_field *f, uint64_
         return;
     case PROTO_UINT64:
     case PROTO_FIXED64:
-        snprintf(text, sizeof text, "%llu", (unsigned long long)v);
-        break;
+        json_put_string(&p->w, slice_of(text, number_write_unsigned(v, text)));
+        return;
+    case PROTO_SINT64:
+        json_put_string(&p->w, slice_of(text, number_write_signed(zigzag_decode(v), text)));
+        return;
     default:
-        snprintf(text, sizeof text, "%lld",
-                 f->type == PROTO_SINT64 ? (long long)zigzag_decode(v) : (long long)v);
-        break;
+        json_put_string(&p->w, slice_of(text, number_write_signed((int64_t)v, text)));
+        return;
     }
-    json_put_cstr(&p->w, text);
-}
-
-static void print_bytes(struct printer *p, struct slice s)
-{
-    struct bytes text = {0};
-    base64_add(&text, s);
-    json_put_string(&p->w, bytes_slice(&text));
-    bytes_free(&text);
 }
 
 static void print_scalar(struct printer *p, const struct proto_field *f, const struct wire_item *is)
@@ -227,7 +220,7 @@ static void print_scalar(struct printer *p, const struct proto_field *f, const s
     if (f->type == PROTO_STRING)
         json_put_string(&p->w, is->bytes);
     else if (f->type == PROTO_BYTES)
-        print_bytes(p, is->bytes);
+        json_put_base64(&p->w, is->bytes);
     else
         print_number(p, f, is->value);
 }

@@ -408,6 +408,9 @@ static void finish_message(struct builder *b, struct proto_message *m)
             m->by_name[m->by_name_n++] = (struct proto_name){f->json, i};
     }
     qsort(m->by_name, m->by_name_n, sizeof *m->by_name, by_name);
+    for (uint32_t i = 1; i < m->by_name_n; i++)
+        m->has_shared_name |= m->by_name[i - 1].index != m->by_name[i].index &&
+                              slice_eq(m->by_name[i - 1].name, m->by_name[i].name);
     index_numbers(b, m);
 }
 

@@ -1,5 +1,6 @@
 #include "sasl/client.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "sasl/exchange.h"
 #include "sasl/salted.h"
@@ -73,9 +74,9 @@ static void add_proof(struct sasl_client *c, struct bytes *out)
     for (size_t i = 0; i < n; i++)
         mac[i] ^= c->credential->client_key[i];
     bytes_add_str(out, ",p=");
-    base64_add(out, slice_of(mac, n));
+    base64_add_secret(out, slice_of(mac, n));
     scram_hmac(keys->hash, slice_of(keys->server_key, n), bytes_slice(&c->auth), mac);
-    base64_add(&c->signature, slice_of(mac, n));
+    base64_add_secret(&c->signature, slice_of(mac, n));
 }
 
 static enum sasl_next take_challenge(struct sasl_client *c, struct slice message, struct bytes *out)
@@ -92,7 +93,8 @@ static enum sasl_next take_challenge(struct sasl_client *c, struct slice message
     if (iterations < SCRAM_ITERATIONS_MIN)
         return fail(c, "the user's SCRAM credential must have 4096 to 16384 iterations");
     struct bytes salt = {0};
-    bool has_salt = base64_get(encoded_salt, &salt) && salt.n > 0 && salt.n <= SCRAM_SALT_MAX;
+    bool has_salt =
+        base64_get_secret(encoded_salt, &salt) && salt.n > 0 && salt.n <= SCRAM_SALT_MAX;
     if (has_salt)
         derive_keys(c->credential, bytes_slice(&salt), (int32_t)iterations);
     bytes_free(&salt);

@@ -1,6 +1,7 @@
 /* SCRAM's messages (RFC 5802 section 7), without channel binding. */
 #include "sasl/exchange.h"
 
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/codec.h"
 
@@ -114,7 +115,7 @@ enum sasl_next sasl_found(struct sasl *s, const struct scram_keys *keys, bool kn
     s->nonce_n = nonce.n;
     bytes_add_slice(&s->auth, nonce);
     bytes_add_str(&s->auth, ",s=");
-    base64_add(&s->auth, slice_of(keys->salt, keys->salt_n));
+    base64_add_secret(&s->auth, slice_of(keys->salt, keys->salt_n));
     bytes_printf(&s->auth, ",i=%d", (int)keys->iterations);
     bytes_add(out, s->auth.p + s->challenge_at, s->auth.n - s->challenge_at);
     s->step = STEP_FINAL;
@@ -125,7 +126,7 @@ enum sasl_next sasl_found(struct sasl *s, const struct scram_keys *keys, bool kn
 static bool binding_ok(const struct sasl *s, struct slice encoded)
 {
     struct bytes header = {0};
-    bool ok = base64_get(encoded, &header) &&
+    bool ok = base64_get_secret(encoded, &header) &&
               slice_eq(bytes_slice(&header), slice_of(s->auth.p, s->header_n));
     bytes_free(&header);
     return ok;
@@ -149,7 +150,7 @@ static const char *final_wrong(const struct sasl *s, struct slice message, struc
         return "this is not a valid SCRAM client-final message";
     while (rest.n)
         last = scram_take_part(&rest);
-    if (!scram_attribute(last, 'p', &value) || !base64_get(value, proof))
+    if (!scram_attribute(last, 'p', &value) || !base64_get_secret(value, proof))
         return "the client's final message has no proof";
     if (!binding_ok(s, binding))
         return "channel binding is not supported";
@@ -179,7 +180,7 @@ enum sasl_next scram_final(struct sasl *s, struct slice message, struct bytes *o
     size_t n = scram_key_bytes(s->keys.hash);
     scram_hmac(s->keys.hash, slice_of(s->keys.server_key, n), said, signature);
     bytes_add_str(out, "v=");
-    base64_add(out, slice_of(signature, n));
+    base64_add_secret(out, slice_of(signature, n));
     s->step = STEP_OVER;
     return SASL_DONE;
 }

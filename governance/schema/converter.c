@@ -189,6 +189,7 @@ enum schema_verdict converter_json(struct converter *c, struct slice json, enum 
                                    .dialect = dialect,
                                    .out = &c->out,
                                    .problem = problem,
+                                   .doc = &c->doc,
                                    .is_generated = c->is_generated};
     enum schema_verdict verdict = convert_by(c, &c->current, &job);
     if (verdict == SCHEMA_MALFORMED || (verdict == SCHEMA_VALID && !needs_other_id(c)))
@@ -228,9 +229,11 @@ enum schema_verdict converter_text(struct converter *c, struct slice text,
                                            .allow_duplicates = true};
     struct schema_problem unused;
     bool is_json = json_parse(&c->doc, text, &any, NULL) == 0;
+    enum json_type type =
+        is_json ? json_type(&c->doc, 0) : JSON_NULL; /* converting reuses c->doc */
     enum schema_verdict first =
         is_json ? converter_json(c, text, DIALECT_NATIVE, problem) : SCHEMA_MALFORMED;
-    if (first == SCHEMA_VALID && !is_valid_only_as_string(c, text, json_type(&c->doc, 0)))
+    if (first == SCHEMA_VALID && !is_valid_only_as_string(c, text, type))
         return first;
     if (!utf8_valid(text)) { /* quoting would replace bytes */
         *problem = (struct schema_problem){.rule = "malformed", .message = "is not UTF-8"};

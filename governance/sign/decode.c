@@ -1,5 +1,6 @@
 #include "sign/sign.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "sign/decoder.h"
 #include "sign/scan.h"
@@ -40,7 +41,7 @@ static bool fixed_bytes(struct scan *s, size_t chars, uint8_t *out, size_t n)
 {
     struct slice text;
     size_t got;
-    return scan_string(s, &text) && text.n == chars && base64url_get(text, out, n, &got) &&
+    return scan_string(s, &text) && text.n == chars && base64url_get_public(text, out, n, &got) &&
            got == n;
 }
 
@@ -190,10 +191,10 @@ static enum sign_status read_jws(struct slice header_value, bool group, struct s
     size_t rest = header_value.n - e->protected_b64.n;
     if (rest != 2 + SIG_CHARS || dot[1] != '.')
         return malformed(detail, "not a detached JWS with an Ed25519 signature");
-    if (!base64url_get(slice_of(dot + 2, SIG_CHARS), e->sig, sizeof e->sig, &n) ||
+    if (!base64url_get_public(slice_of(dot + 2, SIG_CHARS), e->sig, sizeof e->sig, &n) ||
         n != sizeof e->sig)
         return malformed(detail, "the signature is not base64url");
-    if (!base64url_get(e->protected_b64, e->decoded, sizeof e->decoded, &n))
+    if (!base64url_get_public(e->protected_b64, e->decoded, sizeof e->decoded, &n))
         return malformed(detail, "the protected header is not base64url of at most 512 bytes");
     struct scan s = {e->decoded, e->decoded + n};
     return read_protected(&s, group, e, detail);
@@ -207,7 +208,7 @@ static enum sign_status read_proof(struct slice text, struct sign_envelope *e, c
     uint8_t proof[FIXED + sizeof e->path.sibling];
     struct sign_path *path = &e->path;
     size_t n = 0, at = FIXED;
-    if (!base64url_get(text, proof, sizeof proof, &n) || n < FIXED)
+    if (!base64url_get_public(text, proof, sizeof proof, &n) || n < FIXED)
         return malformed(detail, "the proof is not base64url of 46 to 366 bytes");
     path->index = be16_get(proof);
     if (path->index >= path->leaves)

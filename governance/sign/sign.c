@@ -3,6 +3,7 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "sign/sign.h"
 
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -175,14 +176,14 @@ static int put_jws(struct bytes *out, struct slice json, struct slice payload,
     if (json.n > SIGN_PROTECTED_MAX_BYTES)
         return err_set(err, ERR_LIMIT, "key id and header names are too long: %zu bytes of %d",
                        json.n, SIGN_PROTECTED_MAX_BYTES);
-    base64url_add(&protected, json);
+    base64url_add_public(&protected, json);
     size_t n = message_size(bytes_slice(&protected), payload);
     bytes_reserve(&message, n);
     message_put(message.p, bytes_slice(&protected), payload);
     ASSERT(crypto_sign_ed25519_detached(sig, NULL, message.p, n, secret_key) == 0);
     bytes_add(out, protected.p, protected.n);
     bytes_add_str(out, "..");
-    base64url_add(out, slice_of(sig, sizeof sig));
+    base64url_add_public(out, slice_of(sig, sizeof sig));
     bytes_free(&protected);
     bytes_free(&message);
     return 0;
@@ -199,9 +200,9 @@ int sign_make(const struct sign_record *r, struct slice kid, const uint8_t secre
         return rc;
     sign_context(r, sh, sh_n, ctx);
     bytes_add_str(&own, "\"jti\":\"");
-    base64url_add(&own, slice_of(jti, SIGN_JTI_BYTES));
+    base64url_add_public(&own, slice_of(jti, SIGN_JTI_BYTES));
     bytes_add_str(&own, "\",\"ctx\":\"");
-    base64url_add(&own, slice_of(ctx, sizeof ctx));
+    base64url_add_public(&own, slice_of(ctx, sizeof ctx));
     bytes_add_u8(&own, '"');
     put_protected(&json, false, kid, now_ms, bytes_slice(&own), sh, sh_n);
     rc = put_jws(out, bytes_slice(&json), r->value, secret_key, err);
@@ -260,7 +261,7 @@ int sign_make_group(const struct sign_record *r, size_t n, struct slice kid,
     for (size_t i = 0; rc == 0 && i < n; i++) {
         bytes_add(&out[i], jws.p, jws.n);
         bytes_add_u8(&out[i], '~');
-        base64url_add(&out[i], slice_of(m[i].proof, m[i].proof_n));
+        base64url_add_public(&out[i], slice_of(m[i].proof, m[i].proof_n));
     }
     mem_free(m);
     bytes_free(&own);

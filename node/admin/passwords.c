@@ -1,5 +1,6 @@
 #include "admin/passwords.h"
 
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -78,7 +79,7 @@ static bool read_pair(const struct view *v, struct slice field, struct bytes *pa
     struct slice scheme = SLICE_LIT("basic ");
     if (field.n < scheme.n || field.n > PAIR_MAX ||
         !slice_eq_nocase(slice_of(field.p, scheme.n), scheme) ||
-        !base64_get(slice_of(field.p + scheme.n, field.n - scheme.n), pair))
+        !base64_get_secret(slice_of(field.p + scheme.n, field.n - scheme.n), pair))
         return false;
     const uint8_t *colon = slice_find(bytes_slice(pair), ':');
     if (!colon)

@@ -2,6 +2,7 @@
  * client and for one read from the log. */
 #include "admit/scratch.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "policy/attachments.h"
 #include "policy/delivery/once_headers.h"
@@ -96,7 +97,7 @@ void admit_idempotency_id(const struct wire_record *record, struct admit_id *out
     _Static_assert(sizeof out->bytes == WIRE_IDEMPOTENCY_BYTES, "the header holds one ID");
     struct slice value = header_value(record, SLICE_LIT(IDEMPOTENCY_HEADER));
     size_t n = 0;
-    out->present = value.n > 0 && base64url_get(value, out->bytes, sizeof out->bytes, &n) &&
+    out->present = value.n > 0 && base64url_get_public(value, out->bytes, sizeof out->bytes, &n) &&
                    n == sizeof out->bytes;
     if (out->present)
         add_attachments(record, out);

@@ -1,5 +1,6 @@
 #include "events/cursor.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
@@ -143,7 +144,7 @@ void cursor_write(const struct cursor *c, struct bytes *scratch, struct bytes *o
         put_topic(&w, &c->topic[i]);
     put_bits(&w, 0, (8 - w.pending_bits) % 8);
     bytes_add_be32(scratch, hash_of(bytes_slice(scratch)));
-    base64url_add(out, bytes_slice(scratch));
+    base64url_add_public(out, bytes_slice(scratch));
 }
 
 /* ---- reading ---- */
@@ -215,7 +216,7 @@ int cursor_read(struct slice text, struct cursor *out, struct err *err)
     *out = (struct cursor){0};
     if (text.n > 0 && text.p[0] == CURSOR_LISTING_MARK)
         text = slice_of(text.p + 1, text.n - 1);
-    if (base64url_get(text, raw, sizeof raw, &n) && n > CRC_BYTES &&
+    if (base64url_get_public(text, raw, sizeof raw, &n) && n > CRC_BYTES &&
         get_cursor(slice_of(raw, n), out))
         return 0;
     cursor_free(out);

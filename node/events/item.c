@@ -18,7 +18,8 @@ struct item {
     const char *kid; /* NULL: the signature has not been checked */
     enum signer_state signer;
     struct json_doc *doc; /* of a value that is JSON; NULL: not parsed */
-    struct slice json;    /* of the whole record; empty: not written */
+    bool has_had_reader;
+    struct slice json; /* of the whole record; empty: not kept */
 };
 
 void item_decoder_free(struct item_decoder *d)
@@ -155,10 +156,14 @@ static struct slice write_item(struct item_ref r, struct item_part key, struct i
 struct slice item_json(struct item_ref r)
 {
     struct item *item = item_of(r);
-    if (item->json.n == 0)
-        item->json =
-            arena_copy(&r.chunk->arena, write_item(r, *decode(r, true), *decode(r, false), true));
-    return item->json;
+    if (item->json.n > 0)
+        return item->json;
+    struct slice json = write_item(r, *decode(r, true), *decode(r, false), true);
+    /* Most records have one reader, for whom a copy would only double the chunk's memory. */
+    if (item->has_had_reader)
+        json = item->json = arena_copy(&r.chunk->arena, json);
+    item->has_had_reader = true;
+    return json;
 }
 
 const char *item_warning(struct item_ref r, bool is_key)

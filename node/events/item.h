@@ -32,11 +32,11 @@ enum shown item_key(struct item_ref r, struct slice *out);
 struct shown_key item_shown_key(struct item_ref r);
 enum shown item_value_text(struct item_ref r, struct slice *out);
 const struct json_doc *item_value(struct item_ref r); /* NULL: the value is not JSON */
-struct slice item_json(struct item_ref r);
 /* The values_warning of the key or the value. NULL also if it has not been decoded. */
 const char *item_warning(struct item_ref r, bool is_key);
 
 /* These results last until the next call with this decoder. */
+struct slice item_json(struct item_ref r);
 struct slice item_json_raw(struct item_ref r); /* with the key and the value as base64 */
 struct item_form {
     bool is_raw, without_key, without_headers;

@@ -1,12 +1,11 @@
 #include "events/value.h"
 
-#include "base/codec.h"
+#include "base/base64.h"
+#include "base/check.h"
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "policy/judge.h"
 #include "schema/plain.h"
-
-#include <stdio.h>
 
 const struct json_limits values_limits = {.max_depth = 1024, .allow_duplicates = true};
 
@@ -60,6 +59,7 @@ void values_free(struct values *v)
 {
     values_forget_versions(v);
     schema_scratch_free(v->scratch);
+    schema_unref(v->any_json);
     json_free(&v->doc);
     bytes_free(&v->text);
     mem_free(v->header);
@@ -67,7 +67,17 @@ void values_free(struct values *v)
 
 static bool is_json(struct values *v, struct slice s)
 {
-    return json_parse(&v->doc, s, &values_limits, NULL) == 0;
+    enum { LONG_BYTES = 256 };
+    /* The validator builds no tree, and so is faster. It rejects some JSON, such as duplicate
+     * names. */
+    if (s.n >= LONG_BYTES && !v->any_json) {
+        int rc =
+            schema_compile(SCHEMA_JSON, SLICE_LIT("{}"), NULL, 0, NULL, &v->any_json, NULL, NULL);
+        ASSERT(rc == 0);
+    }
+    return (s.n >= LONG_BYTES &&
+            schema_validate(v->any_json, s, v->scratch, NULL) == SCHEMA_VALID) ||
+           json_parse(&v->doc, s, &values_limits, NULL) == 0;
 }
 
 enum shown values_kind(struct slice s)
@@ -262,8 +272,8 @@ void values_put_warnings(struct json_writer *w, const char *of_key, const char *
 
 void values_put(struct json_writer *w, const char *name, enum shown kind, struct slice s)
 {
+    static const char suffix[] = "_base64";
     char other[32];
-    struct bytes text = {0};
     if (kind != SHOWN_BINARY) {
         json_name(w, name);
         if (kind == SHOWN_NULL)
@@ -274,11 +284,12 @@ void values_put(struct json_writer *w, const char *name, enum shown kind, struct
             json_put_string(w, s);
         return;
     }
-    (void)snprintf(other, sizeof other, "%s_base64", name);
+    size_t n = strlen(name);
+    ASSERT(n + sizeof suffix <= sizeof other);
+    memcpy(other, name, n + 1);
+    memcpy(other + n, suffix, sizeof suffix);
     json_name(w, other);
-    base64_add(&text, s);
-    json_put_string(w, bytes_slice(&text));
-    bytes_free(&text);
+    json_put_base64(w, s);
 }
 
 void values_put_headers(struct json_writer *w, const struct sign_record *r)

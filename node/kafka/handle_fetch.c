@@ -137,8 +137,9 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
         uint64_t left = room > used ? room - used : 0;
         if (part->is_masked && left + to_mask > REDACT_STORED_BYTES)
             left = to_mask < REDACT_STORED_BYTES ? REDACT_STORED_BYTES - to_mask : 0;
+        bool wants_only_state = req->reports_state && part->max_bytes == 0;
         if (part->partition && !part->error && fetch_is_served(b, part))
-            fetch_look(b, part, left, found == 0 && wants_batch);
+            fetch_look(b, part, left, found == 0 && wants_batch && !wants_only_state);
         if (part->error || part->diverges || part->sent_on) {
             part->range.size_bytes = 0; /* discard the result of an earlier pass */
             *wrong = true;

@@ -1,6 +1,7 @@
 #include "oidc/code_flow.h"
 
 #include "base/arena.h"
+#include "base/base64.h"
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/json_value.h"
@@ -62,7 +63,7 @@ static int add_secret(const struct code_client *c, struct bytes *fields, struct 
         bytes_add_u8(&pair, ':');
         percent_encode(&pair, slice_str(bytes_cstr(&secret)), "");
         bytes_add_str(fields, "Authorization: Basic ");
-        base64_add(fields, bytes_slice(&pair));
+        base64_add_secret(fields, bytes_slice(&pair));
         bytes_add_str(fields, "\r\n");
     }
     bytes_free(&secret);

@@ -1,6 +1,6 @@
 #include "webhook/message.h"
 
-#include "base/codec.h"
+#include "base/base64.h"
 #include "policy/foreign_signature.h"
 
 #include <inttypes.h>
@@ -16,11 +16,13 @@ enum {
 /* Frees `source`. */
 static void set_id(struct webhook_message *m, struct bytes *source)
 {
+    static const char prefix[] = "msg_";
     uint8_t digest[ID_DIGEST_BYTES];
     crypto_generichash(digest, sizeof digest, source->p, source->n, NULL, 0);
-    bytes_clear(source);
-    hex_add(source, slice_of(digest, sizeof digest));
-    (void)snprintf(m->id, sizeof m->id, "msg_%s", bytes_cstr(source));
+    _Static_assert(sizeof m->id >= sizeof prefix + 2 * sizeof digest, "the ID fits");
+    memcpy(m->id, prefix, sizeof prefix);
+    hex_put((uint8_t *)m->id + sizeof prefix - 1, slice_of(digest, sizeof digest));
+    m->id[sizeof prefix - 1 + 2 * sizeof digest] = '\0';
     bytes_free(source);
 }
 
@@ -52,14 +54,6 @@ static bool forward_header(const struct wire_record *r, const char *name, struct
     return true;
 }
 
-static void put_base64(struct json_writer *w, struct slice s)
-{
-    struct bytes text = {0};
-    base64_add(&text, s);
-    json_put_string(w, bytes_slice(&text));
-    bytes_free(&text);
-}
-
 /* ---- Bodies ---- */
 
 static bool counts_as_signed(struct item_ref r)
@@ -84,7 +78,7 @@ static void write_value(struct item_ref r, struct webhook_message *m)
     } else if (kind == SHOWN_TEXT) {
         json_put_string(&w, text);
     } else if (kind == SHOWN_BINARY) {
-        put_base64(&w, text);
+        json_put_base64(&w, text);
         bytes_add_str(&m->fields, "writ-value-encoding: base64\r\n");
     } else if (counts_as_signed(r) &&
                (slice_eq(text, wire->value) ||
@@ -277,6 +271,8 @@ void webhook_message_of(const struct webhook *w, const struct view_topic *t, str
         write_event(w, t, r, out);
     else
         bytes_add_slice(&out->body, w->format == WEBHOOK_RAW ? item_json_raw(r) : item_json(r));
+    if (w->batch_size > 1) /* a batch has no fields for single records */
+        return;
     bytes_printf(&out->fields, "writ-partition: %d\r\nwrit-offset: %" PRId64 "\r\n",
                  r.chunk->partition, r.record->offset);
     if (item_warning(r, false) != NULL)

@@ -10,6 +10,7 @@
 #include <sodium.h>
 
 enum { FIELDS_BYTES = 256 }; /* enough for one set of keys */
+enum { LONG_TEXT_BYTES = 64 << 10 };
 
 void webhook_scratch_free(struct webhook_scratch *scratch)
 {
@@ -43,6 +44,26 @@ static void hmac_of_text(struct webhook_scratch *scratch, const struct webhook_k
               EVP_MAC_update(scratch->hmac, scratch->text.p, scratch->text.n) == 1 &&
               EVP_MAC_final(scratch->hmac, out, &n, SHA256_DIGEST_LENGTH) == 1;
     ASSERT(ok);
+}
+
+/* Ed25519 hashes the text twice. OpenSSL does that faster than libsodium, but is slower at the
+ * rest. Signatures are deterministic, so both give the same one. */
+static void sign_text(const struct bytes *text, const uint8_t key[crypto_sign_SECRETKEYBYTES],
+                      uint8_t out[crypto_sign_BYTES])
+{
+    if (text->n < LONG_TEXT_BYTES) {
+        crypto_sign_detached(out, NULL, text->p, text->n, key);
+        return;
+    }
+    size_t n = crypto_sign_BYTES;
+    EVP_PKEY *own =
+        EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, key, crypto_sign_SEEDBYTES);
+    EVP_MD_CTX *context = EVP_MD_CTX_new();
+    if (!own || !context || EVP_DigestSignInit(context, NULL, NULL, NULL, own) != 1 ||
+        EVP_DigestSign(context, out, &n, text->p, text->n) != 1) /* a provider may lack it */
+        crypto_sign_detached(out, NULL, text->p, text->n, key);
+    EVP_MD_CTX_free(context);
+    EVP_PKEY_free(own);
 }
 
 void webhook_signer_init(struct webhook_signer *s, const struct view_webhook *w)
@@ -87,7 +108,7 @@ void webhook_sign(const struct webhook_signer *s, const struct webhook_message *
             continue;
         uint8_t mac[SHA256_DIGEST_LENGTH], signature[crypto_sign_BYTES];
         hmac_of_text(scratch, &s->set[i].keys, mac);
-        crypto_sign_detached(signature, NULL, text->p, text->n, s->set[i].private_key);
+        sign_text(text, s->set[i].private_key, signature);
         bytes_add_str(fields, " v1,");
         base64_add(fields, slice_of(mac, sizeof mac));
         bytes_add_str(fields, " v1a,");

@@ -164,7 +164,8 @@ ROOM_CALLS = {
     # and read by the C library in the "C" locale that no room changes.
     # Base64, SipHash, iconv and the parsing of addresses are functions of their arguments.
     "base": r"""malloc calloc realloc free madvise abort write __errno_location inet_pton inet_aton
-        sodium_base64_encoded_len sodium_bin2base64 sodium_base642bin crypto_shorthash_siphash24 iconv iconv_open iconv_close""",
+        sodium_base64_encoded_len sodium_bin2base64 sodium_base642bin crypto_shorthash_siphash24 iconv iconv_open iconv_close
+        EVP_(En|De)codeBlock _ZSt(8to|10from)_chars\w+""",
     # Byte functions of libraries: no I/O, no state but what the caller holds.
     "json": r"pcre2_\w+_8 __u?(mod|div)ti3 __umodti3",
     # RE2's cache changes no result (cel/regex.h). The rest converts doubles and divides 128 bits.
@@ -195,7 +196,7 @@ ROOM_CALLS = {
     "admit": r"crypto_generichash SHA256\w* EVP_\w+",
     "events": r"crypto_\w+ SHA256 EVP_(MD_CTX_|Digest|sha256)\w*",
     "formation": r"crypto_\w+ sodium_memzero",
-    "webhook": r"crypto_\w+ EVP_MAC_\w+",
+    "webhook": r"crypto_\w+ EVP_(MAC_|PKEY_|MD_CTX_|DigestSign)\w*",
     "tier": r"SHA256 EVP_\w+",
     "broker": r"SHA256\w* EVP_\w+",
 }

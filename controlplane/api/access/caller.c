@@ -3,6 +3,7 @@
 #include "api/access/seal.h"
 #include "api/access/sessions.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "catalogue/access/node_keys.h"
 #include "catalogue/development.h"
@@ -117,7 +118,7 @@ static bool enter(struct api_ctx *x, struct caller *c)
     struct slice basic = credentials(field, SLICE_LIT("basic "));
     struct bytes pair = {0};
     bool known = bearer.p && enter_by_token(x, bearer, c);
-    if (basic.p && basic.n <= API_BASIC_MAX && base64_get(basic, &pair)) {
+    if (basic.p && basic.n <= API_BASIC_MAX && base64_get_secret(basic, &pair)) {
         const uint8_t *colon = pair.n ? memchr(pair.p, ':', pair.n) : NULL;
         size_t at = colon ? (size_t)(colon - pair.p) + 1 : 0;
         known = colon && enter_by_token(x, slice_of(pair.p + at, pair.n - at), c);

@@ -1,6 +1,7 @@
 /* SCRAM credentials, as Kafka's tools take or print them. */
 #include "cli/access/user_file.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "base/json_value.h"
 
@@ -29,7 +30,7 @@ static size_t decode_bytes(struct slice text, bool is_hex, uint8_t *out, size_t 
     size_t n = 0;
     if (is_hex)
         return hex_get(text, out, cap, &n) ? n : 0;
-    if (base64_get(text, &decoded) && decoded.n > 0 && decoded.n <= cap)
+    if (base64_get_secret(text, &decoded) && decoded.n > 0 && decoded.n <= cap)
         memcpy(out, decoded.p, n = decoded.n);
     bytes_free(&decoded);
     return n;

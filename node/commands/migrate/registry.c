@@ -1,6 +1,8 @@
 /* writ registry import: copies subjects, IDs, settings and modes from another registry through
  * its API. Existing versions are left unchanged, so the import can be repeated. */
 #include "base/problem.h"
+
+#include "base/base64.h"
 #include "commands/backup/backup.h"
 #include "commands/migrate/internal.h"
 
@@ -604,7 +606,7 @@ static int add_credentials(struct import *m)
     while (text.n > 0 && (text.p[text.n - 1] == '\n' || text.p[text.n - 1] == '\r'))
         text.n--;
     bytes_add_str(&m->fields, "Authorization: Basic ");
-    base64_add(&m->fields, bytes_slice(&text));
+    base64_add_secret(&m->fields, bytes_slice(&text));
     bytes_add_str(&m->fields, "\r\n");
     bytes_free(&text);
     return 0;

@@ -47,25 +47,30 @@ static bool is_obeyed(struct slice s)
 /* In JSON these characters occur only within strings, so escaping them keeps the meaning. */
 static void add_escaped(struct bytes *out, struct slice json)
 {
-    for (size_t i = 0; i < json.n; i++) {
-        if (!is_obeyed_at(json, i)) {
-            bytes_add_u8(out, json.p[i]);
+    size_t copied = 0;
+    for (size_t i = slice_find(json, 0x7F) || slice_find(json, '\xc2') ? 0 : json.n; i < json.n;
+         i++) {
+        if (!is_obeyed_at(json, i))
             continue;
-        }
+        bytes_add(out, json.p + copied, i - copied);
         i += json.p[i] == 0xC2; /* the second byte equals the code point */
         bytes_printf(out, "\\u%04x", json.p[i]);
+        copied = i + 1;
     }
+    bytes_add_slice(out, slice_from(json, copied));
 }
 
 /* Indents continuation lines. Only a record's first line starts in column one, so a value cannot
  * imitate a record. */
 static void add_lines(struct bytes *out, struct slice s)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        bytes_add_u8(out, s.p[i]);
-        if (s.p[i] == '\n')
-            bytes_add_str(out, "  ");
+    for (const uint8_t *end; (end = slice_find(s, '\n')) != NULL;) {
+        size_t n = (size_t)(end - s.p) + 1;
+        bytes_add(out, s.p, n);
+        bytes_add_str(out, "  ");
+        s = slice_from(s, n);
     }
+    bytes_add_slice(out, s);
 }
 
 static void add_shown(struct bytes *out, enum shown kind, struct slice s)

@@ -1,6 +1,7 @@
 #include "commands/survey/login.h"
 
 #include "apiclient/answer.h"
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/uri_parts.h"
@@ -40,8 +41,8 @@ static int request_token(struct survey_settings *s, struct bytes *response, stru
     https_patience(issuer.server, s->timeout_ms, s->timeout_ms);
     bytes_add_str(&fields, "Content-Type: application/x-www-form-urlencoded\r\n"
                            "Accept: application/json\r\nAuthorization: Basic ");
-    base64_add(&fields,
-               slice_str(arena_printf(&s->arena, "%s:%s", s->token.client_id, s->token.secret)));
+    base64_add_secret(
+        &fields, slice_str(arena_printf(&s->arena, "%s:%s", s->token.client_id, s->token.secret)));
     bytes_add_str(&fields, "\r\n");
     bytes_add_str(&form, "?grant_type=client_credentials");
     query_add(&form, "scope", *s->token.scope != '\0' ? s->token.scope : NULL);

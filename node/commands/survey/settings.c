@@ -1,5 +1,6 @@
 #include "commands/survey/settings.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "base/shell_word.h"
 #include "base/uri_parts.h"
@@ -307,7 +308,7 @@ static int read_registry(const struct config *c, struct survey_settings *s, cons
                                  SLICE_FMT(s->credential.password));
     if (*user_info != '\0') {
         bytes_add_str(&fields, "Authorization: Basic ");
-        base64_add(&fields, slice_str(user_info));
+        base64_add_secret(&fields, slice_str(user_info));
         bytes_add_str(&fields, "\r\n");
     } else if (*token != '\0') {
         bytes_printf(&fields, "Authorization: Bearer %.*s\r\n", (int)strcspn(token, "\r\n"), token);

@@ -1,9 +1,8 @@
 #include "events/queue/receipt.h"
 
+#include "base/check.h"
 #include "base/codec.h"
-
-#include <inttypes.h>
-#include <stdio.h>
+#include "base/number_text.h"
 
 struct receipt_holder holder_of(const uint8_t random[HOLDER_RANDOM_BYTES])
 {
@@ -18,8 +17,16 @@ struct receipt_holder holder_of(const uint8_t random[HOLDER_RANDOM_BYTES])
 
 void receipt_write(const struct receipt *r, char text[RECEIPT_SIZE])
 {
-    (void)snprintf(text, RECEIPT_SIZE, "%.*s.%" PRId32 ".%" PRId64, HOLDER_LENGTH, r->holder.id,
-                   r->partition, r->offset);
+    char wide[HOLDER_LENGTH + 2 * (1 + NUMBER_TEXT_SIZE)];
+    size_t n = HOLDER_LENGTH;
+    memcpy(wide, r->holder.id, n);
+    wide[n++] = '.';
+    n += number_write_signed(r->partition, wide + n);
+    wide[n++] = '.';
+    n += number_write_signed(r->offset, wide + n);
+    ASSERT(n < RECEIPT_SIZE);
+    memcpy(text, wide, n);
+    text[n] = '\0';
 }
 
 bool receipt_read(struct slice text, struct receipt *r)

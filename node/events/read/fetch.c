@@ -211,6 +211,15 @@ static void on_response(void *arg, const struct call_result *result)
 
 /* ---- requests ---- */
 
+/* If the records are cached, only the state of the log is needed, and 0 gets no batch. But only a
+ * batch ends a long poll, or shows that a leader has records of an epoch that the view lacks. */
+static int32_t wanted_bytes(const struct read_fetch *fetch, const struct feed_demand *d)
+{
+    if (!feed_chunk_after(d->feed, d->at))
+        return partition_bytes(d);
+    return fetch->waits || d->reader_epoch > d->leader_epoch ? 1 : 0;
+}
+
 static void fetch_send(struct read_fetch *fetch)
 {
     ASSERT(fetch->call == NULL && fetch->n > 0);
@@ -236,8 +245,7 @@ static void fetch_send(struct read_fetch *fetch)
         p[i].current_leader_epoch = d->leader_epoch = leader_epoch_of(d);
         p[i].last_fetched_epoch = d->at.epoch;
         p[i].as_uncleared = topic_of(d)->is_masked;
-        /* If the records are cached, only the state of the log is needed. */
-        p[i].partition_max_bytes = feed_chunk_after(d->feed, d->at) ? 1 : partition_bytes(d);
+        p[i].partition_max_bytes = wanted_bytes(fetch, d);
         t->partitions_n++;
         if (fetch->waits && d->is_downloading)
             request.max_wait_ms = DOWNLOAD_WAIT_MS;

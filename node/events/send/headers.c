@@ -2,6 +2,7 @@
  * Idempotency-Key. */
 #include "events/send/parse.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "policy/delivery/once_headers.h"
 #include "policy/trace/correlation.h"
@@ -155,7 +156,7 @@ static struct slice idempotency_value(struct send_parser *p, size_t index, struc
     memcpy(id, p->request->idempotency, sizeof id);
     be32_put(id, be32_get(id) + (uint32_t)index);
     bytes_clear(scratch);
-    base64url_add(scratch, slice_of(id, sizeof id));
+    base64url_add_public(scratch, slice_of(id, sizeof id));
     return arena_copy(p->arena, bytes_slice(scratch));
 }
 

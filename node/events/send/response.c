@@ -55,35 +55,8 @@ static void put_verdict(struct json_writer *w, const struct send_request *q,
     bytes_free(&detail);
 }
 
-/* These write backwards from `end`, and return the new beginning. */
-static char *prepend_text(char *end, struct slice text)
-{
-    return memcpy(end - text.n, text.p, text.n);
-}
-
-static char *prepend_number(char *end, uint64_t v)
-{
-    do
-        *--end = (char)('0' + v % 10);
-    while ((v /= 10) > 0);
-    return end;
-}
-
-/* The usual outcome, without printf. */
-static void put_position(struct json_writer *w, const struct send_record *r)
-{
-    char text[80], *end = text + sizeof text, *at = prepend_text(end, SLICE_LIT("}"));
-    at = prepend_text(prepend_number(at, (uint64_t)r->offset), SLICE_LIT(",\"offset\":"));
-    at = prepend_text(prepend_number(at, (uint64_t)r->partition), SLICE_LIT("{\"partition\":"));
-    json_put_raw(w, slice_of(at, (size_t)(end - at)));
-}
-
 static void put_outcome(struct json_writer *w, const struct send_record *r)
 {
-    if (r->state == SEND_STORED && !r->problem) {
-        put_position(w, r);
-        return;
-    }
     json_begin_object(w);
     if (r->state == SEND_STORED || r->state == SEND_DUPLICATE) {
         json_member_known(w, "partition", r->partition);

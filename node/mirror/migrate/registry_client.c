@@ -1,5 +1,6 @@
 #include "mirror/migrate/registry_client.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
@@ -151,7 +152,7 @@ void registry_client_open(struct registry_client *c, struct gateway *g,
     bytes_add_str(&fields, "Accept: application/json\r\n");
     if (slice_find(secret, ':')) {
         bytes_add_str(&fields, "Authorization: Basic ");
-        base64_add(&fields, secret);
+        base64_add_secret(&fields, secret);
         bytes_add_str(&fields, "\r\n");
     } else if (secret.n > 0) {
         bytes_printf(&fields, "Authorization: Bearer %.*s\r\n", SLICE_FMT(secret));

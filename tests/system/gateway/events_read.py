@@ -65,6 +65,24 @@ def check_sent_again(n: EventsNode) -> None:
     assert signed.json["records"][0]["duplicate"], signed  # the signature holds, and is known
 
 
+def test_pages_do_not_fetch_cached_records_again(n: EventsNode) -> None:
+    count, size = 40, 5000
+    apply(n, "{kind: Topic, name: paged, team: shop, partitions: 1, value: {format: json, schema: {type: string}}}")
+    lines = "\n".join([json.dumps("x" * size)] * count)
+    reply = n.events("POST", "/v1/topics/paged/records", lines.encode(), headers={"Content-Type": "application/x-ndjson"})
+    assert reply.status == 200, reply
+    before = n.metric("writ_kafka_sent_bytes_total")
+    got = page(n, "paged", limit=1)
+    for offset in range(1, 11):
+        got = page(n, "paged", limit=1, cursor=got["next"])
+        assert [item["offset"] for item in got["items"]] == [offset]
+
+    def fetched() -> float:
+        return float(n.metric("writ_kafka_sent_bytes_total") - before)
+    wait(lambda: fetched() > count * size)
+    assert fetched() < 4 * count * size  # the batch was sent for each page
+
+
 def test_formats(n: EventsNode) -> None:
     producer = KafkaProducer(bootstrap_servers=n.kafka, acks="all", api_version=(2, 1))
 

@@ -1,5 +1,7 @@
+writ_test(NAME base_output SOURCES test_base_output.c USES base)
 writ_test(NAME base_crc32c SOURCES test_base_crc32c.c USES base)
 writ_test(NAME base_json SOURCES test_base_json.c USES base)
+writ_test(NAME base_json_index SOURCES test_json_index.c USES base)
 writ_test(NAME base_memory SOURCES test_base_memory.c USES base LIBS libsodium)
 writ_test(NAME base_codec SOURCES test_base_codec.c USES base)
 writ_test(NAME base_parsers SOURCES test_base_parsers.c USES base)

@@ -5,6 +5,7 @@
 #include "webhook/signature.h"
 
 #include <setjmp.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -181,6 +182,32 @@ static void test_a_signature_is_current_when_it_is_sent(void **state)
     bytes_free(&signature.fields);
 }
 
+/* Another library signs long bodies. */
+static void test_a_body_of_any_length_has_the_same_signature(void **state)
+{
+    struct webhook_scratch scratch = {0};
+    struct webhook_signature signature = {0};
+    struct webhook_message m = {.id = "msg_1"};
+    struct webhook_signer signer;
+    (void)state;
+    webhook_signer_init(&signer, &(struct view_webhook){.keys = {.secret_n = 24, .seed = {1, 2}}});
+    for (size_t n = 1; n <= 1 << 20; n *= 32) {
+        struct bytes wanted = {0};
+        uint8_t raw[crypto_sign_BYTES];
+        while (m.body.n < n)
+            bytes_add_u8(&m.body, (uint8_t)m.body.n);
+        webhook_sign(&signer, &m, 1000, &scratch, &signature);
+        crypto_sign_detached(raw, NULL, scratch.text.p, scratch.text.n, signer.set[0].private_key);
+        bytes_add_str(&wanted, " v1a,");
+        base64_add(&wanted, slice_of(raw, sizeof raw));
+        assert_non_null(strstr(bytes_cstr(&signature.fields), bytes_cstr(&wanted)));
+        bytes_free(&wanted);
+    }
+    webhook_message_free(&m);
+    bytes_free(&signature.fields);
+    webhook_scratch_free(&scratch);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -189,6 +216,7 @@ int main(void)
         cmocka_unit_test(test_headers_of_a_record),
         cmocka_unit_test(test_cloudevent_keeps_its_attributes),
         cmocka_unit_test(test_a_stored_cloudevent_is_unchanged),
+        cmocka_unit_test(test_a_body_of_any_length_has_the_same_signature),
         cmocka_unit_test(test_a_signature_is_current_when_it_is_sent),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
