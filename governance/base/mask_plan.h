@@ -62,6 +62,9 @@ struct mask_place {
     const struct mask_edge **sorted; /* those that `other` does not describe, by their names */
     uint32_t sorted_n;
     uint64_t initials; /* mask_initial_bit of their names, which spares most members the search */
+    /* Most of `sorted` again, by mask_name_slot and the slot after it. Others are NULL. */
+    const struct mask_edge **by_hash;
+    uint32_t hash_mask;
     struct mask_edge other, item;
     struct mask_edge variant; /* is always hidden */
     bool hides_alternative;
@@ -95,8 +98,26 @@ static inline int mask_name_compare(struct slice a, struct slice b)
     return order != 0 ? order : slice_cmp(a, b);
 }
 
-static inline const struct mask_edge *mask_edge_named(const struct mask_place *place,
-                                                      struct slice name)
+static inline uint32_t mask_name_slot(const struct mask_place *place, struct slice name)
+{
+    return json_name_hash(name) & place->hash_mask;
+}
+
+/* slice_eq without a call, for the short names that most members have. */
+static inline bool mask_name_is(struct slice a, struct slice b)
+{
+    if (a.n != b.n || a.n > 16)
+        return slice_eq(a, b);
+    if (a.n >= 8)
+        return memcmp(a.p, b.p, 8) == 0 && memcmp(a.p + a.n - 8, b.p + a.n - 8, 8) == 0;
+    if (a.n >= 4)
+        return memcmp(a.p, b.p, 4) == 0 && memcmp(a.p + a.n - 4, b.p + a.n - 4, 4) == 0;
+    return a.n == 0 ||
+           (a.p[0] == b.p[0] && a.p[a.n / 2] == b.p[a.n / 2] && a.p[a.n - 1] == b.p[a.n - 1]);
+}
+
+static inline const struct mask_edge *mask_edge_searched(const struct mask_place *place,
+                                                         struct slice name)
 {
     const struct mask_edge *unlisted = &place->other;
     if (!(place->initials & mask_initial_bit(name)))
@@ -115,6 +136,18 @@ static inline const struct mask_edge *mask_edge_named(const struct mask_place *p
             low = middle + 1;
     }
     return unlisted;
+}
+
+static inline const struct mask_edge *mask_edge_named(const struct mask_place *place,
+                                                      struct slice name)
+{
+    if (place->sorted_n == 0)
+        return &place->other;
+    const struct mask_edge *const *slot = place->by_hash + mask_name_slot(place, name);
+    for (int i = 0; i < 2 && slot[i]; i++)
+        if (mask_name_is(name, slot[i]->name))
+            return slot[i];
+    return mask_edge_searched(place, name);
 }
 
 /* Copies a payload with edits, which come in the order of their positions. The bytes between two

@@ -113,6 +113,10 @@ static const uint8_t *mask_container(struct mask_splice *s, const struct mask_pl
         enum mask_id_action action = MASK_ID_HIDE;
         if (!e->into || !is_container)
             p = end_of_child(text, value);
+        if (!is_hidden && !e->into && !s->is_closed) {
+            has_kept = true;
+            continue;
+        }
         if (is_hidden && e->kind.p) {
             action = convert_text(s, e, value, before_space(p), &made);
             is_hidden = action == MASK_ID_HIDE;

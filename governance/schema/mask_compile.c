@@ -317,6 +317,24 @@ static bool is_like_other(const struct mask_place *place, const struct mask_edge
            place->other.replacement == MASK_ABSENT;
 }
 
+/* An edge that finds no free slot is left to the search, which also decides between equal names. */
+static void hash_names(struct planner *p, struct mask_place *place)
+{
+    if (place->sorted_n == 0)
+        return;
+    while (place->hash_mask / 3 < place->sorted_n)
+        place->hash_mask = 2 * place->hash_mask + 1;
+    place->by_hash =
+        arena_zalloc(p->arena, (size_t)place->hash_mask + 2, sizeof(struct mask_edge *));
+    for (uint32_t i = 0; i < place->sorted_n; i++) {
+        struct slice name = place->sorted[i]->name;
+        const struct mask_edge **slot = place->by_hash + mask_name_slot(place, name);
+        slot += *slot != NULL;
+        if (!*slot && mask_edge_searched(place, name) == place->sorted[i])
+            *slot = place->sorted[i];
+    }
+}
+
 static void finish_place(struct planner *p, struct mask_place *place)
 {
     struct mask_edge **sorted = arena_zalloc(p->arena, place->n + 1, sizeof(struct mask_edge *));
@@ -338,6 +356,7 @@ static void finish_place(struct planner *p, struct mask_place *place)
     for (uint32_t i = 0; i < place->sorted_n; i++)
         place->initials |= mask_initial_bit(sorted[i]->name);
     place->sorted = (const struct mask_edge **)sorted;
+    hash_names(p, place);
 }
 
 /* ---- plans ---- */
