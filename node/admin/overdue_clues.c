@@ -100,6 +100,8 @@ static void on_ledger(void *arg, struct ledger *l)
     struct clue_search *s = arg;
     struct ledger_notes *notes = ledger_notes(l);
     int64_t until_ms = notes ? lacks_until_ms(s->view, ledger_gaps(l)) : INT64_MAX;
+    if (notes)
+        ledger_replies_begin_reading(ledger_notes_replies(notes));
     for (size_t i = 0; i < s->records.n; i++) {
         const struct view_relation *r = relation_of(s, i);
         if (!r || until_ms >= s->records.item[i].from_ms)
@@ -111,6 +113,8 @@ static void on_ledger(void *arg, struct ledger *l)
             add_rejection(s, ledger_notes_replies(notes), i, r->reply->with.item[k].topic,
                           reply_id_in(r->reply, &r->reply->with.item[k]));
     }
+    if (notes)
+        ledger_replies_end_reading(ledger_notes_replies(notes));
     finish(s, NULL);
 }
 

@@ -264,6 +264,17 @@ static void read_reply(sqlite3_stmt *s, struct rejected_reply *out)
         v->code++;
 }
 
+/* A savepoint may be inside the transaction of a write. Without it, each query is only slower. */
+void ledger_replies_begin_reading(struct ledger_replies *x)
+{
+    (void)sqlite3_exec(x->db, "SAVEPOINT reading", NULL, NULL, NULL);
+}
+
+void ledger_replies_end_reading(struct ledger_replies *x)
+{
+    (void)sqlite3_exec(x->db, "RELEASE reading", NULL, NULL, NULL);
+}
+
 bool ledger_replies_find(struct ledger_replies *x, const struct view_topic *t, struct slice place,
                          uint64_t key, int64_t from_ms, struct rejected_reply *out)
 {

@@ -39,5 +39,8 @@ struct rejected_reply {
  * false if the search has failed. */
 bool ledger_replies_find(struct ledger_replies *x, const struct view_topic *t, struct slice place,
                          uint64_t key, int64_t from_ms, struct rejected_reply *out);
+/* Between these, all queries of the ledger share one lock of its file. */
+void ledger_replies_begin_reading(struct ledger_replies *x);
+void ledger_replies_end_reading(struct ledger_replies *x);
 
 #endif
