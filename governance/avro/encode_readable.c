@@ -390,9 +390,11 @@ bool readable_encode(struct encoder *e, const struct avro_type *t, uint32_t node
     *why = NULL;
     if (type != JSON_STRING && type != JSON_NUMBER)
         return false;
-    struct slice logical = slice_str(logical_name(t));
+    if (t->kind == AVRO_STRING || t->kind == AVRO_DOUBLE) /* frequent, and with only one form */
+        return false;
     /* "P0M0DT0.000S" would pass for the 12 bytes of Avro's own JSON. */
-    if (t->kind == AVRO_FIXED && type == JSON_STRING && slice_eq_str(logical, "duration"))
+    if (t->kind == AVRO_FIXED && type == JSON_STRING &&
+        slice_eq_str(slice_str(logical_name(t)), "duration"))
         return take_fixed(e, t, node, why);
     /* writ read prints decimals as numbers within Avro's own JSON. */
     if (readable_is_decimal_bytes(t) && type == JSON_NUMBER && e->dialect == DIALECT_PRINTED) {

@@ -66,7 +66,9 @@ static void print_bytes(struct printer *p, struct slice s)
 
 static bool print_readable(struct printer *p, const struct avro_type *t)
 {
-    if (p->form == FORM_STANDARD || (p->form == FORM_NUMBERS && !readable_is_decimal_bytes(t)))
+    bool is_plain = !t->meaning && (t->kind == AVRO_STRING || t->kind == AVRO_DOUBLE);
+    if (is_plain || p->form == FORM_STANDARD ||
+        (p->form == FORM_NUMBERS && !readable_is_decimal_bytes(t)))
         return false;
     bool found = readable_put(p->schema, t, &p->r, &p->text);
     if (found)

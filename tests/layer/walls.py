@@ -217,7 +217,7 @@ CYCLES: dict[str, int] = {}
 TEST_FILE_IMPORTS = 163
 
 # What controlplane/bodies replaces. The numbers only fall: whoever removes some lowers them.
-UNTYPED_BODIES = {"uses of cJSON": 1099, "hand-written schemas": 189}
+UNTYPED_BODIES = {"uses of cJSON": 1096, "hand-written schemas": 189}
 
 # Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
 # Plans and the reports about permissions describe clearance, but return no part of a record.

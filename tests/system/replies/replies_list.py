@@ -18,7 +18,7 @@ from support.users import user, writ_as
 from node import main, wait
 
 CASE_DEFAULTS = suite("gate")
-INVALID_RECORD, DENIED = 87, 29
+INVALID_RECORD, DENIED, GZIP = 87, 29, 1
 VALUE = {"format": "json", "schema": {"type": "object", "properties": {
     "id": {"type": "string"}, "who": {"type": "string"}, "total": {"type": "integer"}}}}
 
@@ -50,8 +50,8 @@ class Service(Client):
         apply(self.node, None, {"kind": "Producer", "name": self.name, "team": "billing", "principals": ["svc"], "groups": ["billing*"],
                                 "replies": [{"to": self.to, "with": [self.reply], "id": "/id", "within": within}], **fields})
 
-    def write(self, name: str, *values: Any) -> int:
-        records = batch([(b"k", v if isinstance(v, bytes) else json.dumps(v).encode()) for v in values])
+    def write(self, name: str, *values: Any, codec: int = 0) -> int:
+        records = batch([(b"k", v if isinstance(v, bytes) else json.dumps(v).encode()) for v in values], codec=codec)
         request = {"acks": -1, "timeout_ms": 60000, "topic_data": [{"name": name, "partition_data": [{"records": records}]}]}
         return int(self.call("Produce", request, 9)["responses"][0]["partition_responses"][0]["error_code"])
 
@@ -269,9 +269,11 @@ def test_long_ids_are_cut_when_they_are_read() -> None:
     count, size = 64, 900_000
     with shared() as (n,), Service(n, "long") as s:
         ids = [f"{i:02}" + "x" * size for i in range(count)]
-        for each in ids:
-            s.ask(each)
-        s.fail("dead", 2, ids[2], "why" * 1000)
+        s.ask("first")
+        assert s.write(s.reply, {"id": "first"}) == 0
+        for each in ids:  # compressed, because the client's checksum is slow
+            assert s.write(s.to, {"id": each}, codec=GZIP) == 0
+        s.fail("dead", 3, ids[2], "why" * 1000)
         s.listed(query="limit=1")
         pathlib.Path(f"/proc/{n.pid()}/clear_refs").write_text("5", encoding="ascii")  # resets the peak
         before = n.rss("VmHWM")

@@ -82,11 +82,11 @@ class Client:
 
 
 def batch(records: list[tuple[bytes | None, bytes | None]], time_ms: int | None = None,
-          producer: tuple[int, int, int] = (-1, -1, -1)) -> bytes:
+          producer: tuple[int, int, int] = (-1, -1, -1), codec: int = 0) -> bytes:
     # Not at the top: the tests that run in the environment of another client have no kafka-python.
     # Only an import of the whole package waits for another thread that is importing it.
     import kafka
-    builder = kafka.record.default_records.DefaultRecordBatchBuilder(2, 0, producer[0] >= 0, *producer, 1 << 24)
+    builder = kafka.record.default_records.DefaultRecordBatchBuilder(2, codec, producer[0] >= 0, *producer, 1 << 24)
     for i, (key, value) in enumerate(records):
         builder.append(i, time_ms or int(time.time() * 1000), key, value, [])
     return bytes(builder.build())
