@@ -5,49 +5,9 @@
 #include "base/mem.h"
 #include "generate/messages.h"
 #include "generate/python_async.h"
+#include "generate/runtime_files.h"
 
-/* Generated at build time from python/ and the signing helper. */
-static const uint8_t runtime_text[] = {
-#include "runtime.inc"
-};
-static const uint8_t avro_text[] = {
-#include "avro.inc"
-};
-static const uint8_t registry_text[] = {
-#include "registry.inc"
-};
-static const uint8_t exit_status_text[] = {
-#include "exit_status.inc"
-};
-static const uint8_t fields_text[] = {
-#include "fields.inc"
-};
-static const uint8_t messages_text[] = {
-#include "messages.inc"
-};
-static const uint8_t outbox_text[] = {
-#include "outbox.inc"
-};
-static const uint8_t progress_text[] = {
-#include "progress.inc"
-};
-static const uint8_t routing_text[] = {
-#include "routing.inc"
-};
-static const uint8_t sending_text[] = {
-#include "sending.inc"
-};
-static const uint8_t validation_text[] = {
-#include "validation.inc"
-};
-static const uint8_t values_text[] = {
-#include "values.inc"
-};
-static const uint8_t sign_text[] = {
-#include "sign.inc"
-};
-
-enum { FIXED_FILES_MAX = 24 }; /* beside the topics' modules */
+enum { OTHER_FILES = 3 }; /* __init__.py, py.typed and pyproject.toml */
 
 struct package {
     struct generated *out;
@@ -332,8 +292,8 @@ static const char project[] = "# Made by `writ generate python`; changes would b
                               "version = \"0.1.0\"\n"
                               "description = \"Topics as typed Python\"\n"
                               "requires-python = \">=3.10\"\n"
-                              "dependencies = [\"confluent-kafka>=2\", \"cryptography\", "
-                              "\"jsonschema[format-nongpl]>=4.18\"]\n\n"
+                              "dependencies = [\"confluent-kafka>=2\", " RUNTIME_DEPENDENCIES ", "
+                              "\"jsonschema[format-nongpl]>=4.18\", \"jsonschema-rs>=0.68\"]\n\n"
                               "[tool.setuptools]\n"
                               "packages = [\"%.*s\"]\n\n"
                               "[tool.setuptools.package-data]\n"
@@ -352,15 +312,24 @@ static const char package_text[] =
 
 bool generated_is_runtime_file(const char *name)
 {
-    static const char *const names[] = {
-        "_avro.py",     "_behaviour.py",  "_behaviour.txt", "_exit_status.py",
-        "_fields.py",   "_loops.py",      "_messages.py",   "_outbox.py",
-        "_progress.py", "_registry.py",   "_routing.py",    "_sending.py",
-        "_sign.py",     "_validation.py", "_values.py",     "_writ.py"};
+    static const char *const names[] = {"_behaviour.py", "_behaviour.txt", "_loops.py"};
+    for (size_t i = 0; i < runtime_files_n; i++)
+        if ((runtime_files[i].packages & RUNTIME_DEFAULT) &&
+            strcmp(name, runtime_files[i].name) == 0)
+            return true;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(name, names[i]) == 0)
             return true;
     return false;
+}
+
+static bool is_needed(const struct package *p, const struct runtime_file *file)
+{
+    if (slice_starts(slice_str(file->name), SLICE_LIT("_avro")))
+        return p->avro;
+    if (strcmp(file->name, "_registry.py") == 0)
+        return p->framed;
+    return file->packages & RUNTIME_DEFAULT;
 }
 
 static void put_rest(struct package *p)
@@ -369,23 +338,13 @@ static void put_rest(struct package *p)
     struct bytes text = {0};
     add_file(p, "__init__.py", slice_str(package_text));
     add_file(p, "py.typed", SLICE_LIT(""));
-    add_file(p, "_writ.py", slice_of(runtime_text, sizeof runtime_text));
-    add_file(p, "_exit_status.py", slice_of(exit_status_text, sizeof exit_status_text));
-    add_file(p, "_fields.py", slice_of(fields_text, sizeof fields_text));
-    add_file(p, "_messages.py", slice_of(messages_text, sizeof messages_text));
-    add_file(p, "_outbox.py", slice_of(outbox_text, sizeof outbox_text));
-    add_file(p, "_progress.py", slice_of(progress_text, sizeof progress_text));
-    add_file(p, "_routing.py", slice_of(routing_text, sizeof routing_text));
-    add_file(p, "_sending.py", slice_of(sending_text, sizeof sending_text));
-    add_file(p, "_validation.py", slice_of(validation_text, sizeof validation_text));
-    add_file(p, "_values.py", slice_of(values_text, sizeof values_text));
-    if (p->avro)
-        add_file(p, "_avro.py", slice_of(avro_text, sizeof avro_text));
-    if (p->framed)
-        add_file(p, "_registry.py", slice_of(registry_text, sizeof registry_text));
-    bytes_add_str(&text, "# ruff: noqa\n"); /* it also supports older Python versions */
-    bytes_add(&text, sign_text, sizeof sign_text);
-    add_file(p, "_sign.py", arena_copy(&g->arena, bytes_slice(&text)));
+    for (size_t i = 0; i < runtime_files_n; i++) {
+        if (!is_needed(p, &runtime_files[i]))
+            continue;
+        bytes_clear(&text);
+        runtime_file_write(&runtime_files[i], &text);
+        add_file(p, runtime_files[i].name, arena_copy(&g->arena, bytes_slice(&text)));
+    }
     bytes_free(&text);
     g->file[g->files_n++] = (struct generated_file){
         "pyproject.toml", slice_str(arena_printf(&g->arena, project, SLICE_FMT(p->name),
@@ -399,7 +358,7 @@ void generate_python(const struct json_doc *documents, struct slice package, str
     size_t n = documents->node[0].count;
     *out = (struct generated){0};
     arena_init(&out->arena, 0);
-    out->file = arena_alloc(&out->arena, (n + FIXED_FILES_MAX) * sizeof *out->file);
+    out->file = arena_alloc(&out->arena, (n + runtime_files_n + OTHER_FILES) * sizeof *out->file);
     p.name = name_choose(&scope, NAME_MODULE, package, &out->arena);
     for (uint32_t i = json_first(documents, 0); i != JSON_NONE; i = json_sibling(documents, 0, i))
         if (slice_eq_str(json_get_string(documents, i, "kind", &out->arena), "Topic"))

@@ -2,20 +2,9 @@
 
 #include "base/json_value.h"
 #include "generate/async_topic.h"
+#include "generate/runtime_files.h"
 
-struct runtime_file {
-    const char *name;
-    const uint8_t *text;
-    size_t size_bytes;
-};
-
-/* Generated at build time from python/aio and the signing helper. Defines runtime_files. */
-#include "async_runtime.inc"
-
-enum {
-    RUNTIME_FILES = sizeof runtime_files / sizeof *runtime_files,
-    OTHER_FILES = 3, /* py.typed, pyproject.toml and proto/__init__.py */
-};
+enum { OTHER_FILES = 3 }; /* py.typed, pyproject.toml and proto/__init__.py */
 
 static const struct {
     const char *file, *dependency;
@@ -43,18 +32,16 @@ static const char *path_in(struct generated *g, struct slice package, const char
 
 static void add_runtime(struct generated *g, struct slice package, const struct async_topics *all)
 {
-    for (size_t i = 0; i < RUNTIME_FILES; i++) {
+    for (size_t i = 0; i < runtime_files_n; i++) {
         const struct runtime_file *f = &runtime_files[i];
         struct bytes text = {0};
-        bool is_needed = true;
+        bool is_needed = f->packages & RUNTIME_ASYNC;
         for (size_t k = 0; k < ASYNC_FORMATS; k++)
             if (format_needs[k].file && strcmp(f->name, format_needs[k].file) == 0)
                 is_needed = all->uses[k];
         if (strcmp(f->name, "_proto_pool.py") == 0)
             is_needed = all->uses[ASYNC_PROTOBUF];
-        if (strcmp(f->name, "_sign.py") == 0) /* it also supports older versions of Python */
-            bytes_add_str(&text, "# ruff: noqa\n");
-        bytes_add(&text, f->text, f->size_bytes);
+        runtime_file_write(f, &text);
         if (is_needed)
             add_marked_file(g, path_in(g, package, f->name), bytes_slice(&text));
         bytes_free(&text);
@@ -76,7 +63,7 @@ static void add_project(struct generated *g, struct slice package, const struct 
                  "requires-python = \">=3.11\"\n"
                  "dependencies = [\n"
                  "    \"aiokafka[lz4,snappy,zstd]>=0.14,<0.16\",\n"
-                 "    \"cryptography\",\n"
+                 "    " RUNTIME_DEPENDENCIES ",\n"
                  "    \"jsonschema>=4.18\",\n"
                  "    \"pydantic>=2.12,<3\",\n",
                  SLICE_FMT(package));
@@ -129,7 +116,7 @@ void generate_python_async(const struct json_doc *documents, struct slice packag
     struct map shared = {0};
     struct async_topics all = {.arena = &g->arena, .shared = &shared};
     struct names packages = {0}, modules = {0};
-    size_t most = (size_t)documents->node[0].count + RUNTIME_FILES + OTHER_FILES;
+    size_t most = (size_t)documents->node[0].count + runtime_files_n + OTHER_FILES;
     *out = (struct generated_async){0};
     arena_init(&g->arena, 0);
     g->file = arena_zalloc(&g->arena, most, sizeof *g->file);

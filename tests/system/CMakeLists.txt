@@ -107,7 +107,8 @@ add_test(NAME generated_python COMMAND ${compat}/generated.sh $<TARGET_FILE:writ
 add_test(NAME generated_python_values COMMAND ${compat}/generated.sh $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR} generated_values.py)
 add_test(NAME generated_python_delivery COMMAND ${compat}/generated.sh $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR} generated_delivery.py)
 set_tests_properties(generated_python generated_python_delivery PROPERTIES TIMEOUT 1800 LABELS soak)
-set_tests_properties(generated_python_values PROPERTIES TIMEOUT 900 LABELS soak)
+add_test(NAME generated_python_paths COMMAND ${compat}/generated.sh $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR} generated_paths.py)
+set_tests_properties(generated_python_values generated_python_paths PROPERTIES TIMEOUT 900 LABELS soak)
 
 # Every release is built from the repository's history, for the upgrade tests. The gate needs only
 # the last one.

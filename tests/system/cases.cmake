@@ -8,7 +8,8 @@ opentelemetry-exporter-otlp-proto-http==1.45.1 opentelemetry-instrumentation-con
 set(opentelemetry_directory otlp)
 set(serializers_packages "'confluent-kafka[avro,json,protobuf,schemaregistry]==2.16.2' cryptography==51.0.1")
 set(serializers_directory serializers)
-set(generated_packages "confluent-kafka==2.16.2 jsonschema==4.26.0 cryptography==51.0.1 pydantic==2.14.4 aiokafka==0.15.0")
+set(generated_packages "confluent-kafka==2.16.2 jsonschema==4.26.0 jsonschema-rs==0.68.0 msgspec==0.23.0 \
+cryptography==51.0.1 pydantic==2.14.4 aiokafka==0.15.0")
 set(generated_directory generated-python)
 
 function(add_case file selector)

@@ -7,7 +7,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import datetime
-import json
+import functools
 import re
 import struct
 import uuid
@@ -16,7 +16,7 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import Any
 
-from ._values import Invalid, _Branch, _instance, _kept, _members, _name
+from ._values import Invalid, _Branch, _instance, _kept, _name
 
 _PRIMITIVES = ("null", "boolean", "int", "long", "float", "double", "bytes", "string")
 _PROMOTIONS = {"int": ("long", "float", "double"), "long": ("float", "double"), "float": ("double",),
@@ -24,6 +24,8 @@ _PROMOTIONS = {"int": ("long", "float", "double"), "long": ("float", "double"), 
 _CARRIERS = {"decimal": ("bytes", "fixed"), "uuid": ("string", "fixed"), "date": ("int",), "time-millis": ("int",),
              "time-micros": ("long",), "timestamp-millis": ("long",), "timestamp-micros": ("long",),
              "local-timestamp-millis": ("long",), "local-timestamp-micros": ("long",)}
+_PYTHON_TYPES = {"null": type(None), "boolean": bool, "int": int, "long": int, "float": float, "double": float, "bytes": bytes,
+                 "fixed": bytes, "string": str, "enum": str, "array": list, "map": dict}
 _UTC_EPOCH = datetime.datetime.fromisoformat("1970-01-01T00:00:00+00:00")
 _EPOCH = _UTC_EPOCH.replace(tzinfo=None)
 _DAY = datetime.timedelta(days=1)
@@ -40,7 +42,7 @@ class _Type:
     generated: Any = None  # the class of a record, or of a UUID
     attributes: dict[str, str] = dataclasses.field(default_factory=dict)  # in that class, by the fields' names
 
-    @property
+    @functools.cached_property
     def unit(self) -> datetime.timedelta:
         return datetime.timedelta(microseconds=1000 if self.logical.endswith("millis") else 1)
 
@@ -133,6 +135,22 @@ def _is_natural(t: _Type, value: Any, union: _Type) -> bool:
 
 def _natural_branch(union: _Type, value: Any) -> int | None:
     return next((i for i, t in enumerate(union.parts) if _is_natural(t, value, union)), None)
+
+
+def _python_type(t: _Type) -> Any:
+    """Returns the type that a branch's usual values have, or None for a record without a class."""
+    if t.generated:
+        return uuid.UUID if t.generated is _Uuid else t.generated
+    if t.logical and t.logical != "uuid":
+        return datetime.datetime if "timestamp" in t.logical else {"decimal": Decimal, "date": datetime.date}.get(t.logical, datetime.time)
+    return _PYTHON_TYPES.get(t.kind)
+
+
+def _sole_type(union: _Type, i: int) -> Any:
+    """Returns the _python_type of a branch if no other branch takes such values, and otherwise None."""
+    kind = _python_type(union.parts[i])
+    rivals = (datetime.date, datetime.datetime) if kind is datetime.datetime else (kind,)
+    return None if any(_python_type(t) in rivals for t in union.parts if t is not union.parts[i]) else kind
 
 
 def _write_long(n: int, out: bytearray) -> None:
@@ -313,12 +331,33 @@ def _raised(t: _Type, value: Any) -> Any:
     return value
 
 
+def _logical_value(written: _Type, t: _Type, value: Any) -> Any:
+    if t.generated and _UUID.fullmatch(value):
+        return uuid.UUID(value) if value == value.lower() else _Uuid(value)
+    return _raised(written if written.logical else t, value) if t.logical else value
+
+
+def _in_union(union: _Type, i: int, value: Any) -> Any:
+    """Returns a value that is written with this branch again."""
+    plain = union.parts[i].kind in ("record", "array", "map") or _natural_branch(union, value) == i
+    return value if plain else _kept(value, _Branch(union.parts[i].name))
+
+
+def _own_fields(t: _Type) -> dict[str, tuple[dict[str, Any], _Type]]:
+    """Returns the reader's fields and their types, by the names that a writer can give them."""
+    fields = list(zip(t.schema["fields"], t.parts, strict=True))
+    return {alias: (f, part) for f, part in fields for alias in f.get("aliases", ())} | {f["name"]: (f, part) for f, part in fields}
+
+
 def _short(name: str) -> str:
     return name.rpartition(".")[2]
 
 
-def _matching_branch(written: _Type, union: _Type) -> int:
+def _own_branch(written: _Type, union: _Type) -> int:
     """The branch of the reader that takes the writer's type: the same, one that it is promoted to, or its like."""
+    if written in union.parts:
+        return union.parts.index(written)
+
     def rank(t: _Type) -> int:
         if t.kind != written.kind:
             return 2 if t.kind in _PROMOTIONS.get(written.kind, ()) else 4
@@ -360,16 +399,13 @@ class _Reader:
         return items[i]
 
     def _record(self, written: _Type, t: _Type) -> Any:
-        fields = list(zip(t.schema["fields"], t.parts, strict=True))
-        wanted = {alias: (f, part) for f, part in fields for alias in f.get("aliases", ())}
-        wanted.update({f["name"]: (f, part) for f, part in fields})
-        found = _Fields()
+        wanted, found = _own_fields(t), _Fields()
         for field, part in zip(written.schema["fields"], written.parts, strict=True):
             own, own_part = wanted.get(field["name"], (None, part))
             value = self.read(part, own_part)
             if own:
                 found[own["name"]] = value
-        for field, part in fields:
+        for field, part in zip(t.schema["fields"], t.parts, strict=True):
             if field["name"] not in found:
                 if "default" not in field:
                     raise ValueError(f"the field {field['name']} was not written and has no default")
@@ -418,20 +454,15 @@ class _Reader:
         if written.kind == "union":
             branches, written = written.parts, self._one_of(written.parts)
         if t.kind == "union":
-            i = t.parts.index(written) if written in t.parts else _matching_branch(written, t)
-            value = self.read(written, t.parts[i], branches)
-            plain = t.parts[i].kind in ("record", "array", "map") or _natural_branch(t, value) == i
-            return value if plain else _kept(value, _Branch(t.parts[i].name))
+            i = _own_branch(written, t)
+            return _in_union(t, i, self.read(written, t.parts[i], branches))
         if (t.kind != written.kind or t.name != written.name) and not self._matches(written, t, branches):
             raise ValueError(f"a {written.name} cannot be read as {t.name}")
         if t.kind == "record":
             return self._record(written, t)
         if t.kind in ("array", "map"):
             return self._items(written, t)
-        value = self._scalar(written, t)
-        if t.generated and _UUID.fullmatch(value):
-            return uuid.UUID(value) if value == value.lower() else _Uuid(value)
-        return _raised(written if written.logical else t, value) if t.logical else value
+        return _logical_value(written, t, self._scalar(written, t))
 
 
 def _read_default(t: _Type, field: dict[str, Any]) -> Any:
@@ -446,51 +477,3 @@ def _use_uuids(t: _Type) -> None:
     for part in t.parts:
         if part.kind != "record":
             _use_uuids(part)
-
-
-class Codec:
-    """One schema. classes: those that were generated for its records. uuids: whether they have UUID in place of str.
-    resolvable: whether the contract lets writers give the types their own names."""
-
-    def __init__(self, schema: str, classes: Sequence[Any], *, uuids: bool = False, resolvable: bool = False) -> None:
-        named: dict[str, _Type] = {}
-        self._type = _parse(json.loads(schema), "", named)
-        self._written = {schema: self._type}
-        self._named, self._resolvable = named, resolvable
-        for t in (self._type, *named.values()) if uuids else ():
-            _use_uuids(t)
-        for generated in classes:
-            if generated.AVRO in named:
-                named[generated.AVRO].generated = generated
-                named[generated.AVRO].attributes = {member.name: member.attribute for member in _members(generated)}
-
-    def default(self, record: str, name: str) -> Any:
-        t = self._named[record]
-        return next(_read_default(part, f) for f, part in zip(t.schema["fields"], t.parts, strict=True) if f["name"] == name)
-
-    def encode(self, value: Any) -> bytes:
-        _write(self._type, value, out := bytearray())
-        return bytes(out)
-
-    def decode(self, data: bytes, written: str | None = None) -> Any:
-        """written: the schema that the value names, if it is another one."""
-        if written is not None and written not in self._written:
-            self._written[written] = _parse(json.loads(written), "", {})
-        reader = _Reader(data, resolvable=self._resolvable)
-        return reader.read(self._type if written is None else self._written[written], self._type)
-
-    def decode_unknown(self, data: bytes, written: str) -> tuple[str, dict[str, Any], Any] | None:
-        """For a value that decode has rejected. If it is a record with an unknown name, returns that name, its fields,
-        and the value as this schema's only record, or None in its place if the fields do not allow that."""
-        reader, t = _Reader(data, resolvable=self._resolvable), self._written[written]
-        branches = t.parts if t.kind == "union" else []
-        t = reader._one_of(branches) if branches else t
-        records = [own for own in (self._type.parts if self._type.kind == "union" else [self._type]) if own.kind == "record"]
-        if t.kind != "record" or not records or any(own.name == t.name or reader._matches(t, own, branches) for own in records):
-            return None
-        rest = data[reader._at:]
-        fields = reader.read(t, t)
-        try:
-            return t.name, fields, _Reader(rest, resolvable=True)._record(t, records[0]) if len(records) == 1 else None
-        except ValueError:
-            return t.name, fields, None

@@ -53,5 +53,6 @@ def hide_from_pydantic(kind: Any, name: str) -> None:
 class Fields:
     """Tells pydantic, and so FastAPI and FastStream, the names that the fields have in the schema."""
 
+    _is_generated = True
     __pydantic_config__ = _PydanticConfig()
     __pydantic_serializer__ = _PydanticSerializer()

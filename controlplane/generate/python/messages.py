@@ -8,27 +8,24 @@ import copy
 import dataclasses
 import functools
 import itertools
-import types
 import typing
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Literal
 
+from ._reading import Reader, choices_of, reader_of
 from ._values import (
     Invalid,
+    _fields_of,
     _is_class,
     _members,
+    _names,
     _plain,
     _typed,
-    _typed_strictly,
     _Unfit,
 )
 
 Header = tuple[str, bytes | None]
 _Rank = tuple[int, ...]
-
-
-def _alternatives(kind: Any) -> tuple[Any, ...]:
-    return typing.get_args(kind) if typing.get_origin(kind) in (typing.Union, types.UnionType) else (kind,)
 
 
 @dataclasses.dataclass(frozen=True, eq=False)
@@ -48,16 +45,23 @@ class Message:
 
     @functools.cached_property
     def _names(self) -> frozenset[str]:
-        return frozenset(member.name for member in _members(self.kind)) if _is_class(self.kind) else frozenset()
+        return _names(self.kind)
+
+    @functools.cached_property
+    def _reader(self) -> Reader:
+        return reader_of(self.base or self.kind)
 
     @functools.cached_property
     def _constants(self) -> dict[str, Any]:
         found = {}
         for member in _members(self.kind) if _is_class(self.kind) else ():
-            kinds = [kind for kind in _alternatives(member.kind) if kind is not type(None)]
+            kinds = [kind for kind in choices_of(member.kind) if kind is not type(None)]
             if len(kinds) == 1 and typing.get_origin(kinds[0]) is Literal and len(typing.get_args(kinds[0])) == 1:
                 found[member.name] = typing.get_args(kinds[0])[0]
         return found
+
+    def __getstate__(self) -> dict[str, Any]:
+        return _fields_of(self)
 
     def rank(self, data: Mapping[str, Any], headers: Mapping[str, bytes | None]) -> _Rank | None:
         """None if a constant has another value. Constants that are present count for it, and absent ones against it."""
@@ -76,14 +80,18 @@ class Message:
     def distance(self, data: Any) -> int:
         return len(data.keys() - self._names) if isinstance(data, dict) else 0
 
+    def class_for(self, rank: _Rank) -> Any:
+        """A record has only the base's class if all the headers that would identify the message are absent."""
+        return self.kind if self.base is None or rank[0] or not self.headers else self.base
+
     def own(self, value: Any, rank: _Rank) -> Any:
-        """Returns a value of the base as this message, unless all the headers that would identify it are absent."""
+        """Returns a value of the base as this message."""
         if self.base is None:
             return value
         if not _is_class(self.base):
             return self.kind(value) if type(value) is self.kind.__base__ else value
         if isinstance(value, self.base):
-            object.__setattr__(value, "__class__", self.kind if rank[0] or not self.headers else self.base)
+            object.__setattr__(value, "__class__", self.class_for(rank))
         return value
 
 
@@ -109,7 +117,7 @@ class Messages:
     def __init__(self, *messages: Message) -> None:
         self._all: list[Message] = []
         for message in messages:
-            kinds = _alternatives(message.kind)
+            kinds = choices_of(message.kind)
             self._all += [dataclasses.replace(message, kind=kind) for kind in kinds] if all(map(_is_class, kinds)) else [message]
             if _is_class(message.base):
                 _compare_as_base(message.kind, message.base)
@@ -159,7 +167,12 @@ class Messages:
     def _ranked(self, messages: Sequence[Message], data: Any, headers: Sequence[Header]) -> list[tuple[_Rank, Message]]:
         members, given = data if isinstance(data, dict) else {}, dict(headers)
         ranked = [(rank, message) for message in messages if (rank := message.rank(members, given)) is not None]
-        return sorted(ranked, key=lambda pair: pair[0], reverse=True)
+        return ranked if len(ranked) < 2 else sorted(ranked, key=lambda pair: pair[0], reverse=True)
+
+    def best(self, data: Any, headers: Sequence[Header]) -> tuple[_Rank, Message] | None:
+        """Returns the message that the constants prefer to all others. A record that fits its type is that message."""
+        ranked = self._ranked(self._candidates(data), data, headers)
+        return ranked[0] if len(ranked) == 1 or (ranked and ranked[0][0] != ranked[1][0]) else None
 
     def is_unknown(self, data: Any, headers: Sequence[Header]) -> bool:
         """Whether the constants exclude all messages, or a header has a value that no message gives it."""
@@ -180,7 +193,7 @@ class Messages:
         if not member or not isinstance(given, str) or given in own.selector[1:]:
             return False
         others = [message for message in self._all if message is not own]
-        if not others or any(typing.get_origin(kind) is Literal for kind in _alternatives(member.kind)):
+        if not others or any(typing.get_origin(kind) is Literal for kind in choices_of(member.kind)):
             return False
         if any(given.casefold() == name.casefold() for message in self._all for name in message.selector[1:]):
             return False
@@ -198,6 +211,12 @@ class Messages:
     def read(self, data: Any, headers: Sequence[Header], check: Callable[[Any, str], None]) -> Any:
         """Returns JSON's data as its message, or raises _Unfit. Constants decide first, then the types of the members,
         then the messages' schemas, which `check` applies by raising ValueError, and last the unknown members."""
+        if best := self.best(data, headers):  # the usual case of what follows
+            rank, message = best
+            try:
+                return message.own(message._reader(data), rank)
+            except _Unfit:
+                pass
         for rank, pairs in itertools.groupby(self._ranked(self._candidates(data), data, headers), key=lambda pair: pair[0]):
             equals = [message for _, message in pairs]
             if len(equals) > 1:
@@ -205,7 +224,7 @@ class Messages:
             fitting = {}
             for message in equals:
                 with contextlib.suppress(_Unfit):
-                    fitting[message] = _typed_strictly(message.base or message.kind, data, False)
+                    fitting[message] = message._reader(data)
             for message in (fitting or equals) if len(fitting) != 1 else ():
                 with contextlib.suppress(ValueError):
                     check(data, message.schema)

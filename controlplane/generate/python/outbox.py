@@ -87,10 +87,8 @@ def _is_timeout(error: object) -> bool:
 
 
 def _running_task() -> Any:
-    try:
-        return asyncio.current_task()
-    except RuntimeError:  # no event loop is running
-        return None
+    loop = asyncio._get_running_loop()  # get_running_loop would raise an exception for each record of a thread
+    return None if loop is None else asyncio.current_task(loop)
 
 
 def _current() -> Any:
@@ -132,11 +130,12 @@ class Outbox:
                 self._settings[name] = self._settings.pop("topic." + name)
         self._partitioner = self._settings.get("partitioner", "consistent_random")
         self._reset()
-        self._senders[self._partitioner] = Sender(self._settings, self._changed, _weakly(self))
+        self._senders[self._partitioner] = Sender(self._settings, self._lock, self._changed, _weakly(self))
         _process.outboxes.add(self)
 
     def _reset(self) -> None:
-        self._changed = threading.Condition()
+        self._lock = threading.RLock()  # where each record takes it, it is used without the slower Condition
+        self._changed = threading.Condition(self._lock)
         self._senders: dict[str, Sender] = {}
         self._home = threading.current_thread()
         self._creator = weakref.ref(_running_task() or self._home)
@@ -156,11 +155,11 @@ class Outbox:
     def add(self, record: Outgoing, unsent: Unsent, partitioner: str | None) -> None:
         """Takes the record, or raises an exception. partitioner: the contract's."""
         name = _PARTITIONERS[partitioner] if partitioner else self._partitioner
-        with self._changed:
+        with self._lock:
             if not self._count:
                 run_at_child_exit(_process.end)
             if name not in self._senders:  # a client has one partitioner for all topics
-                self._senders[name] = Sender({**self._settings, "partitioner": name}, self._changed, _weakly(self))
+                self._senders[name] = Sender({**self._settings, "partitioner": name}, self._lock, self._changed, _weakly(self))
             sender, caller = self._senders[name], self._caller()
             sender.admit(record)
             self._count = record.number = unsent.number = self._count + 1
@@ -183,7 +182,8 @@ class Outbox:
             _log_unsent([unsent])
         else:
             self._failed.append((caller, unsent))
-        self._release()
+        if not self._pending:
+            self._release()
 
     def flush(self, timeout: float, everything: bool = False) -> None:
         """Raises NotSent or StillSending for the records that concern the caller."""
@@ -239,9 +239,10 @@ class Outbox:
 
     def _caller(self) -> _Caller:
         owner = _current()
-        if owner not in self._callers:
-            self._callers[owner] = _Caller(owner)
-        return self._callers[owner]
+        caller = self._callers.get(owner)
+        if caller is None:
+            caller = self._callers[owner] = _Caller(owner)
+        return caller
 
     def _concerns(self, everything: bool) -> Callable[[_Caller], bool]:
         """Begins a flush. This and the following methods need the lock."""

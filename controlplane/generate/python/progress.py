@@ -1,11 +1,9 @@
 """Decides when the Consumer's last record was handled, and only then lets the client commit it."""
 from __future__ import annotations
 
-import contextlib
 import logging
 import re
 import sys
-from collections.abc import Iterator
 from typing import Any
 
 import confluent_kafka
@@ -26,15 +24,6 @@ def _name(message: Any) -> str:
 def _no_progress(message: Any) -> RuntimeError:
     return RuntimeError(f"{_name(message)} was delivered {_LEFT_MAX} times in a row and is still not confirmed; {_REMEDY}, "
                         "or read with poll()")
-
-
-@contextlib.contextmanager
-def _ignoring(*codes: int) -> Iterator[None]:
-    try:
-        yield
-    except confluent_kafka.KafkaException as error:
-        if error.args[0].code() not in codes:
-            raise
 
 
 class Progress:
@@ -68,16 +57,24 @@ class Progress:
 
     def handled(self) -> None:
         if self.message is not None:
-            with _ignoring(*_NOT_ASSIGNED):
-                self._client.store_offsets(message=self.message)
+            try:
+                self._client.store_offsets(self.message)
+            except confluent_kafka.KafkaException as error:
+                if error.args[0].code() not in _NOT_ASSIGNED:
+                    raise
         self.message, self._left = None, 0
 
     def commit(self) -> None:
         self.handled()
-        with _ignoring(_NO_OFFSET):
-            for partition in self._client.commit(asynchronous=False):
-                if partition.error and partition.error.code() != _NO_OFFSET:
-                    raise confluent_kafka.KafkaException(partition.error)
+        try:
+            partitions = self._client.commit(asynchronous=False)
+        except confluent_kafka.KafkaException as error:
+            if error.args[0].code() != _NO_OFFSET:
+                raise
+            return
+        for partition in partitions:
+            if partition.error and partition.error.code() != _NO_OFFSET:
+                raise confluent_kafka.KafkaException(partition.error)
 
     def end_block(self, has_failed: bool) -> None:
         """The Consumer's with block ends. close follows."""

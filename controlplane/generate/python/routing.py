@@ -6,7 +6,6 @@ import functools
 import importlib.machinery
 import importlib.util
 import math
-import struct
 import time
 import zlib
 from collections.abc import Callable
@@ -17,24 +16,14 @@ import confluent_kafka
 # list_topics would import this in the lookup thread. A child forked during that import would wait forever for the module.
 from confluent_kafka import admin  # noqa: F401
 
+from ._murmur import murmur2
+
 _LOOKUP_S = 5.0
 _LOOKUP_WITHOUT_THREAD_S = 1.0
 _PATIENCE_S = 0.25  # for a lookup, if an earlier result can be used instead
 _RETRY_S = 0.1
 _NO_RESPONSE = (-185, -187, -195)  # librdkafka's TIMED_OUT, ALL_BROKERS_DOWN and TRANSPORT
 _MASK = 0xFFFFFFFF
-
-
-def _murmur2(key: bytes) -> int:
-    factor, whole = 0x5BD1E995, len(key) // 4
-    state = 0x9747B28C ^ len(key)
-    for word in struct.unpack_from(f"<{whole}I", key):
-        mixed = word * factor & _MASK
-        state = (state * factor ^ (mixed ^ mixed >> 24) * factor) & _MASK
-    if len(key) % 4:
-        state = (state ^ int.from_bytes(key[4 * whole:], "little")) * factor & _MASK
-    state = (state ^ state >> 13) * factor & _MASK
-    return (state ^ state >> 15) & 0x7FFFFFFF
 
 
 def _fnv1a(key: bytes) -> int:
@@ -44,15 +33,16 @@ def _fnv1a(key: bytes) -> int:
     return min(state, _MASK + 1 - state)  # the absolute value of the signed number
 
 
-_HASHES: dict[str, Callable[[bytes], int]] = {"consistent": zlib.crc32, "murmur2": _murmur2, "fnv1a": _fnv1a}
+_HASHES: dict[str, Callable[[bytes], int]] = {"consistent": zlib.crc32, "murmur2": murmur2, "fnv1a": _fnv1a}
 
 
-def key_hash(partitioner: str, key: bytes | None) -> int | None:
-    """As librdkafka's partitioner of this name computes it. None means that any partition will do."""
+def key_hasher(partitioner: str) -> Callable[[bytes | None], int | None]:
+    """Returns the hash of librdkafka's partitioner of this name. None means that any partition will do."""
     name = partitioner.removesuffix("_random")
-    if name == "random" or (name != partitioner and (key is None or (name == "consistent" and not key))):
-        return None
-    return _HASHES[name](key or b"")
+    compute, is_random = _HASHES.get(name), name != partitioner
+    if compute is None:  # "random"; the client rejects other names
+        return lambda _: None
+    return lambda key: compute(key or b"") if key or not is_random or (key is not None and name != "consistent") else None
 
 
 @functools.cache

@@ -1,5 +1,5 @@
 """What the topics' modules stand on: values are checked and signed as their contracts ask, before they are
-sent. Made by `writ generate python`; needs confluent-kafka, jsonschema and cryptography.
+sent. Made by `writ generate python`; pyproject.toml lists what it needs.
 
     with Producer("127.0.0.1:9092", key_file="shop.key") as producer:
         producer.send(orders.TOPIC, orders.Order(id="o-1"), key="o-1")
@@ -16,30 +16,31 @@ import dataclasses
 import datetime
 import functools
 import importlib
-import json
 import threading
 import typing
-from collections.abc import Iterator, Mapping, Sequence
-from decimal import Decimal
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Generic, TypeVar
 
 import confluent_kafka
 
+from ._acceptance import acceptor
 from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
 from ._fields import hide_from_pydantic
+from ._json_format import Typing, parse_with_decimals, serialize
 from ._messages import Messages
 from ._outbox import FLUSH_S, Outbox, Unsent
 from ._outbox import NotSent as NotSent  # noqa: PLC0414 (exported)
 from ._progress import Progress
 from ._sending import Outgoing
 from ._sign import SIGNATURE_HEADER, Signer
-from ._validation import _validate, _validator_of
 from ._values import Invalid as Invalid  # noqa: PLC0414 (exported)
-from ._values import _classes, _plain, _read, _text, _Unfit
+from ._values import _classes, _fields_of
 from ._values import _kept as _kept  # noqa: PLC0414 (values that release 0.4.0 has pickled name it)
 
 T = TypeVar("T")
 _EPOCH = datetime.datetime.fromisoformat("1970-01-01T00:00:00+00:00")
+_PARTS = (bytes, str, type(None))  # of a record
+_MILLISECOND = datetime.timedelta(milliseconds=1)
 Headers = Mapping[str, str | bytes] | Sequence[tuple[str, str | bytes | None]]
 RegistrySettings = str | Mapping[str, str]
 Time = datetime.time  # for the topics' modules, whose classes may have a field named time
@@ -84,43 +85,56 @@ class Topic(Generic[T]):
     messages: Messages | None = None  # where the type alone does not identify a message
     resolvable: bool = dataclasses.field(default=False, repr=False, compare=False)  # value.accept
 
+    def __getstate__(self) -> dict[str, Any]:
+        return _fields_of(self)
+
     def encode(self, value: T) -> bytes:
         """The record's value. Raises Invalid where the cluster would refuse it."""
         if self.format == "avro":
             return typing.cast(bytes, self._avro.encode(value))
         if self.format != "json":
             return typing.cast(bytes, value)
-        text = _text(_plain(value))
-        self.check(json.loads(text, parse_float=Decimal))
-        return bytes(text, "utf-8")
+        data = serialize(value)
+        if not self._accepts(data):
+            self._typing.check(parse_with_decimals(data))
+        return data
 
     def decode(self, data: bytes, written: str | None = None, headers: Sequence[tuple[str, bytes | None]] | None = None) -> T:
         """What encode was given. Raises Invalid for a value that is not of the type. written: the schema that an
         Avro value names, if it is another one. headers: the record's, which can identify its message."""
+        value: Any = self._typing.read_text(data) if self.format == "json" and not self.messages else None
         if self.format not in ("avro", "json"):
-            return typing.cast(T, data)
-        try:
-            plain = self._avro.decode(data, written) if self.format == "avro" else json.loads(data, parse_float=Decimal)
-        except ValueError as error:
-            raise Invalid("payload.malformed", "", str(error)) from None
-        if self.format == "avro":
-            return typing.cast(T, self.messages.identify(plain, headers or ()) if self.messages else plain)
-        if self.messages:
-            with contextlib.suppress(_Unfit):
-                return typing.cast(T, self.messages.read(plain, headers or (), functools.partial(_validate, self._validator)))
-        return typing.cast(T, _read(self.type, plain, self.check))
+            value = data
+        elif value is None:
+            try:
+                value = self._avro.decode(data, written) if self.format == "avro" else parse_with_decimals(data)
+            except ValueError as error:
+                raise Invalid("payload.malformed", "", str(error)) from None
+            if self.format == "json":
+                value = self._typing.read(value, self.messages, headers or ())
+            elif self.messages:
+                value = self.messages.identify(value, headers or ())
+        typed: T = value
+        return typed
 
     @functools.cached_property
     def _avro(self) -> Any:
-        return importlib.import_module("._avro", __package__).Codec(self.schema, _classes(self.type, []), resolvable=self.resolvable)
+        return importlib.import_module("._avro_codec", __package__).Codec(self.schema, _classes(self.type, []), resolvable=self.resolvable)
 
     @functools.cached_property
-    def _validator(self) -> Any:
-        return _validator_of(self.schema, self.formats_count)
+    def _typing(self) -> Typing:
+        return Typing(self.type, self.schema, formats_count=self.formats_count)
+
+    @functools.cached_property
+    def _accepts(self) -> Callable[[bytes], bool]:
+        return acceptor(self.schema, self.formats_count)
 
     def check(self, data: Any) -> None:
         """Raises Invalid where JSON breaks the schema; data as json.loads gives it."""
-        _validate(self._validator, data)
+        with contextlib.suppress(ValueError):  # it has no text
+            if self._accepts(serialize(data)):
+                return
+        self._typing.check(data)
 
 
 # ---- Records ----
@@ -167,20 +181,20 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         """Takes a record, and sends it in the background. value None: a tombstone. key: a value of the keys'
         schema, or without one a text or bytes. Raises Invalid, and sends nothing, where the cluster would refuse it;
         what the cluster refuses all the same is told by flush."""
-        pairs = headers.items() if isinstance(headers, Mapping) else headers
-        sent = [(name, _bytes(v)) for name, v in pairs]
+        sent: list[tuple[str, bytes | None]] = []
+        if headers:
+            sent = [(name, _bytes(v)) for name, v in (headers.items() if isinstance(headers, Mapping) else headers)]
         if topic.messages:
             topic.messages.add_headers(value, sent)
         key_data = self._key(topic, key, sent)
         data = None if value is None else self._encode(topic, "value", value, sent)
-        if not all(isinstance(part, (bytes, str, type(None))) for part in (data, *(v for _, v in sent))):
+        if not isinstance(data, _PARTS) or (sent and not all(isinstance(v, _PARTS) for _, v in sent)):
             raise TypeError(f"the value and the headers of {topic.name} must be bytes or text")
-        self._check(topic, key_data, data, sent)
+        record = Outgoing(topic.name, key_data, data if type(data) is bytes else _bytes(data), sent)
+        self._check(topic, record)
         if self._signer:
-            signature = self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers)
-            sent.append((SIGNATURE_HEADER, signature))
-        self._outbox.add(Outgoing(topic.name, key_data, _bytes(data), sent), Unsent(topic, value, key, headers),
-                         topic.partitioner)
+            record.add_header(SIGNATURE_HEADER, self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers))
+        self._outbox.add(record, Unsent(topic, value, key, headers), topic.partitioner)
 
     def _encode(self, topic: Topic[Any], part: str, value: object, headers: list[tuple[str, bytes | None]]) -> bytes:
         data = topic.encode(value)
@@ -200,19 +214,17 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
             raise TypeError(f"a key of {topic.name} is a text or bytes, not {type(key).__name__}")
         if topic.key_text and isinstance(key, bytes) and key.decode(errors="ignore").encode() != key:
             raise Invalid("key.invalid", "", "the key is not UTF-8 text")
-        return _bytes(key)
+        return key.encode() if isinstance(key, str) else key
 
-    def _check(self, topic: Topic[Any], key: bytes | None, data: bytes | None,
-               headers: list[tuple[str, bytes | None]]) -> None:
-        size = len(key or b"") + len(data or b"") + sum(len(n.encode()) + len(v or b"") for n, v in headers)
-        if size > topic.most_bytes:
-            raise Invalid("record.too-large", "", f"is {size} bytes; at most {topic.most_bytes}")
-        if data is None and not topic.deletes:
+    def _check(self, topic: Topic[Any], record: Outgoing) -> None:
+        if record.length > topic.most_bytes:
+            raise Invalid("record.too-large", "", f"is {record.length} bytes; at most {topic.most_bytes}")
+        if record.value is None and not topic.deletes:
             raise Invalid("tombstone.forbidden", "", "null values need cleanup: compact or value.tombstones: allow")
-        if key is None and topic.key_required:
+        if record.key is None and topic.key_required:
             raise Invalid("key.required", "", "the contract requires a key")
         for name in topic.headers:
-            if not any(n == name and v is not None for n, v in headers):
+            if not any(n == name and v is not None for n, v in record.headers):
                 raise Invalid("header.missing", name, "the contract requires this header, with a value")
         if topic.signed and not self._signer:
             raise Invalid("signature.missing", "", f"the contract requires a signature in the header {SIGNATURE_HEADER}")
@@ -238,6 +250,19 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
             self._outbox.leave_block(value, is_last)
 
 
+class _Cached(Generic[T]):
+    """As functools.cached_property, without the lock that it has before Python 3.12."""
+
+    def __init__(self, compute: Callable[[Any], T]) -> None:
+        self._compute, self._name, self.__doc__ = compute, compute.__name__, compute.__doc__
+
+    def __get__(self, instance: Any, _kind: object = None) -> T:
+        if instance is None:
+            return self  # type: ignore[return-value]
+        value = instance.__dict__[self._name] = self._compute(instance)
+        return value
+
+
 @dataclasses.dataclass(frozen=True)
 class Record(Generic[T]):
     """One record as it was read. value is read when it is asked for, and raises Invalid where it is not of the
@@ -252,14 +277,16 @@ class Record(Generic[T]):
     headers: tuple[tuple[str, bytes | None], ...]
     registry: Any = dataclasses.field(default=None, repr=False, compare=False)
 
-    @functools.cached_property
+    @_Cached
     def value(self) -> T:
         """The value; a tombstone has none and raises Invalid (data is None)."""
         if self.data is None:
             raise Invalid("payload.invalid", "", "the value is null")
+        if self.topic.framing == "none":
+            return self.topic.decode(self.data, None, self.headers)
         return self._decode(self.topic, "value", self.data)
 
-    @functools.cached_property
+    @_Cached
     def typed_key(self) -> Any:
         """The key as a value of the keys' schema; without one, key."""
         if self.key is None or self.topic.key is None:
@@ -303,16 +330,16 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
         message = self._progress.next(iterator, timeout)
         if message is None:
             return None
-        time = _EPOCH + datetime.timedelta(milliseconds=message.timestamp()[1])
-        headers: Any = message.headers() or ()
-        return Record(self._topic, message.partition() or 0, message.offset() or 0,
-                      time, _bytes(message.key()), _bytes(message.value()), tuple((n, _bytes(v)) for n, v in headers),
-                      self._registry)
+        record: Record[T] = object.__new__(Record)  # a frozen class's __init__ takes longer than the client's poll
+        record.__dict__.update({"topic": self._topic, "partition": message.partition() or 0, "offset": message.offset() or 0,
+                                "time": _EPOCH + _MILLISECOND * message.timestamp()[1], "key": message.key(), "data": message.value(),
+                                "headers": tuple(message.headers() or ()), "registry": self._registry})
+        return record
 
     def __iter__(self) -> Iterator[Record[T]]:
         iterator = object()
         while not self._closed:
-            if record := self._next(iterator, 1):
+            if (record := self._next(iterator, 1)) is not None:
                 yield record
 
     def commit(self) -> None:

@@ -19,7 +19,7 @@ from typing import Any
 
 import confluent_kafka
 
-from ._routing import Layout, key_hash
+from ._routing import Layout, key_hasher
 from ._sign import Refusal, refusal
 
 _STEP_S = 0.02  # how long one partition's round can delay the start of another's
@@ -38,28 +38,31 @@ _ONE_FAILS_ALL = (_TOO_LARGE, 18, 32, 87, _OTHER_RECORD)  # errors that a single
 _random = random.SystemRandom()  # leaves the application's seeded sequence alone
 
 
-@dataclasses.dataclass(eq=False)
 class Outgoing:
     """A record as it goes to the client."""
 
-    topic: str
-    key: bytes | None
-    value: bytes | None
-    headers: list[tuple[str, bytes | None]]
-    number: int = 0
-    timestamp_ms: int = dataclasses.field(default_factory=lambda: time.time_ns() // 1_000_000)
-    taken: float = dataclasses.field(default_factory=time.monotonic)
-    hash: int | None = None  # of the key, if that decides the partition
-    partition: int = _ANY
-    is_reported: bool = False
-    error: Any = None  # of the last attempt
-    length: int = dataclasses.field(init=False)
-    size: int = dataclasses.field(init=False)  # in a batch, at most
+    __slots__ = ("error", "hash", "headers", "is_reported", "key", "length", "number", "partition", "size", "taken", "timestamp_ms",
+                 "topic", "value")
 
-    def __post_init__(self) -> None:
-        self.length = (len(self.key or b"") + len(self.value or b"") +
-                       sum(len(name.encode()) + len(value or b"") for name, value in self.headers))
-        self.size = self.length + _RECORD_OVERHEAD + _HEADER_OVERHEAD * len(self.headers)
+    def __init__(self, topic: str, key: bytes | None, value: bytes | None, headers: list[tuple[str, bytes | None]],
+                 number: int = 0, error: Any = None) -> None:
+        self.topic, self.key, self.value = topic, key, value
+        self.headers: list[tuple[str, bytes | None]] = []
+        self.number = number
+        self.error = error  # of the last attempt
+        self.timestamp_ms, self.taken = time.time_ns() // 1_000_000, time.monotonic()
+        self.hash: int | None = None  # of the key, if that decides the partition
+        self.partition, self.is_reported = _ANY, False
+        self.length = len(key or b"") + len(value or b"")
+        self.size = self.length + _RECORD_OVERHEAD  # in a batch, at most
+        for name, content in headers:
+            self.add_header(name, content)
+
+    def add_header(self, name: str, content: bytes | None) -> None:
+        length = len(name.encode()) + len(content or b"")
+        self.headers.append((name, content))
+        self.length += length
+        self.size += length + _HEADER_OVERHEAD
 
 
 @dataclasses.dataclass
@@ -84,6 +87,8 @@ def _code(record: Outgoing) -> int:
 def sort_out(attempt: list[Outgoing]) -> tuple[list[tuple[Outgoing, Refusal]], list[list[Outgoing]]]:
     """Takes one partition's records of a round. Returns those that have failed for good, and the batches to send next."""
     failed = [record for record in attempt if record.error is not None]
+    if not failed:
+        return [], []
     last_stored = max((record.number for record in attempt if record.error is None), default=-1)
     rejected = [record for record in failed if _code(record) in _ONE_FAILS_ALL]
     if any(_code(record) == _OTHER_RECORD for record in rejected):  # the client has identified the invalid ones
@@ -99,16 +104,16 @@ def sort_out(attempt: list[Outgoing]) -> tuple[list[tuple[Outgoing, Refusal]], l
 
 
 class Sender:
-    """One client, and the thread that uses it while there are records. `changed` guards all state, and is held when
-    done is called with a record and its refusal, or None if it is stored."""
+    """One client, and the thread that uses it while there are records. `lock`, which is that of `changed`, guards all
+    state, and is held when done is called with a record and its refusal, or None if it is stored."""
 
-    def __init__(self, settings: Mapping[str, Any], changed: threading.Condition,
+    def __init__(self, settings: Mapping[str, Any], lock: Any, changed: threading.Condition,
                  done: Callable[[Outgoing, Refusal | None], None]) -> None:
         own = dict(settings)
         self._linger_s = float(own.pop("linger.ms", own.pop("queue.buffering.max.ms", 5))) / 1000
         timeout_ms = float(own.get("delivery.timeout.ms", own.get("message.timeout.ms", 300_000))) or math.inf
         self._timeout_s = timeout_ms / 1000
-        self._partitioner = str(own.get("partitioner", "consistent_random"))
+        self._hash = key_hasher(str(own.get("partitioner", "consistent_random")))
         self._is_sticky = float(own.get("sticky.partitioning.linger.ms", 10)) > 0
         refresh_s = float(own.get("topic.metadata.refresh.interval.ms", 0)) / 1000
         self._count_age_max_s = refresh_s if 0 < refresh_s < _COUNT_AGE_MAX_S else _COUNT_AGE_MAX_S
@@ -120,7 +125,7 @@ class Sender:
         # With this linger.ms, the client sends only when it is flushed, which is when it has a whole round.
         self._client = confluent_kafka.Producer({**own, "linger.ms": int(min(timeout_ms / 2, _LINGER_MAX_MS)),
                                                  "delivery.report.only.error": False})
-        self._changed, self._done = changed, done
+        self._lock, self._changed, self._done = lock, changed, done
         self._topics: dict[str, dict[int, _Lane]] = {}  # those that have records; each has the lane _ANY
         self._layouts: dict[str, Layout] = {}
         self._keyless: set[str] = set()  # topics in whose lane _ANY a record has no hash
@@ -132,7 +137,8 @@ class Sender:
 
     def admit(self, record: Outgoing) -> None:
         """Waits for room in the queue, or raises what prevents sending. The caller holds the lock."""
-        self.raise_pending()
+        if self._raised:
+            self.raise_pending()
         if record.length > self._record_bytes:
             raise confluent_kafka.KafkaException(confluent_kafka.KafkaError(_TOO_LARGE))
         if self._reporting:  # the thread needs the interpreter's lock for each report, which a busy caller rarely releases
@@ -151,7 +157,7 @@ class Sender:
             self._topics[record.topic] = {_ANY: _Lane()}
             self._layouts.setdefault(record.topic, Layout(record.topic))
             self._changed.notify_all()
-        record.hash = key_hash(self._partitioner, record.key)
+        record.hash = self._hash(record.key)
         if record.hash is None:
             self._keyless.add(record.topic)
         self._topics[record.topic][_ANY].waiting.append(record)
@@ -330,11 +336,10 @@ class Sender:
         return chosen
 
     def _produce(self, lane: _Lane, record: Outgoing) -> None:
-        headers: Any = record.headers
+        headers: Any = record.headers or None
         try:
-            self._client.produce(record.topic, value=record.value, key=record.key, headers=headers,
-                                 partition=record.partition, timestamp=record.timestamp_ms,
-                                 on_delivery=functools.partial(self._delivered, lane, record))
+            self._client.produce(record.topic, record.value, record.key, record.partition, functools.partial(self._delivered, lane, record),
+                                 timestamp=record.timestamp_ms, headers=headers)
         except Exception as error:  # noqa: BLE001 (it becomes the record's refusal)
             record.error = error
         else:
@@ -342,7 +347,7 @@ class Sender:
 
     def _delivered(self, lane: _Lane, record: Outgoing, error: Any, message: Any) -> None:
         partition = message.partition()
-        with self._changed:
+        with self._lock:
             record.error, record.partition = error, _ANY if partition is None else partition
             lane.unanswered -= 1
             self._reporting = True

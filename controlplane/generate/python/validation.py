@@ -8,12 +8,13 @@ import json
 import re
 import sys
 import unicodedata
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from decimal import Decimal
 from fractions import Fraction
 from typing import Any
 
 import jsonschema  # type: ignore[import-untyped,unused-ignore]
+import referencing
 
 from ._values import _DIGITS_MAX, Invalid, _is_integer
 
@@ -171,7 +172,14 @@ def _validator_of(text: str, formats_count: bool = False) -> Any:
     checker = kind.TYPE_CHECKER.redefine("integer", lambda _, data: _is_integer(data))
     extend: Any = jsonschema.validators.extend
     kind = extend(kind, {"multipleOf": _multiple_of}, type_checker=checker)
-    return kind(schema, format_checker=kind.FORMAT_CHECKER if formats_count else None)
+    # With its default registry, jsonschema would fetch the address in a reference.
+    return kind(schema, format_checker=kind.FORMAT_CHECKER if formats_count else None, registry=referencing.Registry())
+
+
+def _format_checks(dialect: str) -> dict[str, Callable[[str], bool]]:
+    """Returns the validator's test for each format of a dialect, which is the value of $schema."""
+    checker = jsonschema.validators.validator_for({"$schema": dialect}, default=jsonschema.Draft202012Validator).FORMAT_CHECKER
+    return {name: functools.partial(checker.conforms, format=name) for name in checker.checkers}
 
 
 def _validate(validator: Any, data: Any, part: str = "#") -> None:

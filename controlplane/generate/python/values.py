@@ -1,6 +1,6 @@
 """Converts between JSON's data and the generated classes, so that a value that is read and written again is the same.
 
-Both kinds of package have this file. A generated class is a dataclass, or a model that has the methods _describe,
+These functions define the results, and _reading.py and _writing.py reach them faster. A generated class is a dataclass, or a model that has the methods _describe,
 _assemble and _contents."""
 from __future__ import annotations
 
@@ -101,6 +101,11 @@ def _instance(kind: Any, given: dict[str, Any], extra: dict[str, Any] | None = N
     return kind(**given, extra_=extra) if extra and "extra_" in kind.__dataclass_fields__ else kind(**given)
 
 
+def _fields_of(value: Any) -> dict[str, Any]:
+    """The state of a dataclass for pickle, which cannot store the functions that its properties have cached."""
+    return {f.name: getattr(value, f.name) for f in dataclasses.fields(value)}
+
+
 def _name(field: dataclasses.Field[Any]) -> str:
     return str(field.metadata.get("name", field.name))
 
@@ -174,18 +179,26 @@ def _typed_class(kind: type, data: Any, lenient: bool) -> Any:
     return _instance(kind, given, extra)
 
 
-def _typed_choice(choices: Sequence[Any], data: Any, lenient: bool) -> Any:
-    """The first type that fits, and rather one that knows all members or is the data's own."""
-    if choices[0] is type(data) or (type(data) is int and choices[:2] == (float, int)):
-        return data
+@functools.cache
+def _names(kind: Any) -> frozenset[str]:
+    return frozenset(member.name for member in _members(kind)) if _is_class(kind) else frozenset()
 
+
+def _by_distance(choices: Sequence[Any], data: Any) -> list[Any]:
+    """A type that knows all members or is the data's own comes first."""
     def distance(kind: Any) -> int:
         if isinstance(data, dict) and _is_class(kind):
-            return len(data.keys() - {member.name for member in _members(kind)})
+            return len(data.keys() - _names(kind))
         return int((kind is float and isinstance(data, int)) or (kind is int and isinstance(data, (Decimal, float))) or
                    (kind is datetime.datetime and datetime.date in choices))
+    return sorted(choices, key=distance)
+
+
+def _typed_choice(choices: Sequence[Any], data: Any, lenient: bool) -> Any:
+    if choices[0] is type(data) or (type(data) is int and choices[:2] == (float, int)):
+        return data
     for leniently in (False, True) if lenient else (False,):
-        for kind in sorted(choices, key=distance):
+        for kind in _by_distance(choices, data):
             with contextlib.suppress(_Unfit):
                 return _typed_strictly(kind, data, leniently)
     raise _Unfit
@@ -239,8 +252,6 @@ def _typed_scalar(kind: Any, data: Any) -> Any:
 def _typed_strictly(kind: Any, data: Any, lenient: bool) -> Any:
     if kind is type(data):
         return data
-    if type(kind) is types.UnionType:  # the usual case, for which the functions of typing are slow
-        return _typed_choice(kind.__args__, data, lenient)
     origin, arguments = typing.get_origin(kind), typing.get_args(kind)
     if origin is Annotated:
         return _typed_strictly(arguments[0], data, lenient)
@@ -272,13 +283,3 @@ def _typed(kind: Any, data: Any, lenient: bool) -> Any:
         if lenient:
             return data
         raise
-
-
-def _read(kind: Any, data: Any, validate: Callable[[Any], None]) -> Any:
-    """Returns the data as this type. If it does not fit, `validate` decides by raising Invalid or not."""
-    try:
-        return _typed_strictly(kind, data, False)
-    except _Unfit:
-        pass
-    validate(data)
-    return _typed(kind, data, True)

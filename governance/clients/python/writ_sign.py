@@ -43,6 +43,8 @@ FindKey = Callable[[str, int], Optional[bytes]]
 Record = Tuple[str, Optional[bytes], Optional[bytes], Headers]  # topic, key, value, headers
 GROUP_MAX = 1024
 _SHAPE = re.compile(rb"([A-Za-z0-9_-]+)\.\.([A-Za-z0-9_-]{86})(?:~([A-Za-z0-9_-]{62,488}))?", re.ASCII)
+_URL_SAFE = bytes.maketrans(b"+/", b"-_")
+_dumps = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False).encode
 _MEMBERS = {"alg", "b64", "crit", "kid", "iat", "jti", "ctx"}
 
 
@@ -56,7 +58,7 @@ class Refused(Exception):
 
 
 def _b64(data: bytes) -> bytes:
-    return base64.urlsafe_b64encode(data).rstrip(b"=")
+    return binascii.b2a_base64(data).translate(_URL_SAFE, b"=\n")
 
 
 def _unb64(text: bytes) -> bytes:
@@ -114,13 +116,10 @@ class Signer:
              cover: Sequence[str] = (), *, iat: Optional[int] = None, jti: Optional[bytes] = None) -> bytes:
         """The header's value as bytes. key and value: bytes or None, as given to the client;
         headers: (name, bytes or None) in record order; cover: names that the signature binds."""
-        protected: Dict[str, Any] = {
-            "alg": "EdDSA", "b64": False, "crit": ["b64"], "kid": self.kid,
-            "iat": int(time.time() * 1000) if iat is None else iat,
-            "jti": _b64(jti or os.urandom(12)).decode(),
-            "ctx": _b64(context(topic, key, value, headers, cover)).decode(),
-        }
-        return self._jws(protected, cover, value or b"")
+        members = b'"crit":["b64"],"kid":%s,"iat":%d,"jti":"%s","ctx":"%s"' % (
+            _dumps(self.kid).encode(), time.time() * 1000 if iat is None else iat, _b64(jti or os.urandom(12)),
+            _b64(context(topic, key, value, headers, cover)))
+        return self._jws(members, cover, value or b"")
 
     def sign_many(self, records: Iterable[Record], cover: Sequence[str] = (), *, iat: Optional[int] = None,
                   jti: Optional[Sequence[bytes]] = None) -> List[bytes]:
@@ -139,16 +138,16 @@ class Signer:
             heads = [one + context(topic, key, value, headers or (), cover)
                      for one, (topic, key, value, headers) in zip(jti[at:at + GROUP_MAX], group)]
             root, paths = _tree([hashlib.sha256(b"\0" + h + (r[2] or b"")).digest() for h, r in zip(heads, group)])
-            jws = self._jws({"alg": "EdDSA", "b64": False, "crit": ["b64", "leaves"], "kid": self.kid,
-                             "iat": int(time.time() * 1000) if iat is None else iat, "leaves": len(group)},
-                            cover, root) + b"~"
+            members = b'"crit":["b64","leaves"],"kid":%s,"iat":%d,"leaves":%d' % (
+                _dumps(self.kid).encode(), time.time() * 1000 if iat is None else iat, len(group))
+            jws = self._jws(members, cover, root) + b"~"
             made += [jws + _b64(i.to_bytes(2, "big") + heads[i] + paths[i]) for i in range(len(group))]
         return made
 
-    def _jws(self, protected: Dict[str, Any], cover: Sequence[str], payload: bytes) -> bytes:
-        if cover:
-            protected["sh"] = list(cover)
-        text = json.dumps(protected, separators=(",", ":"), ensure_ascii=False).encode()
+    def _jws(self, members: bytes, cover: Sequence[str], payload: bytes) -> bytes:
+        """members: some of the protected header, as JSON text."""
+        covered = b',"sh":' + _dumps(list(cover)).encode() if cover else b""
+        text = b'{"alg":"EdDSA","b64":false,%s%s}' % (members, covered)
         if len(text) > 512:
             raise ValueError("key id and covered header names are too long")
         head = _b64(text)

@@ -105,7 +105,7 @@ def test_keys_go_where_librdkafka_puts_them(n):
         for key in keys:
             client.produce("spread", b'{"totalCents":1}', key, on_delivery=lambda _, sent, found=found: found.update({sent.key(): sent.partition()}))
         assert client.flush(100) == 0
-        hashes = {key: routing.key_hash(name, key) for key in keys}
+        hashes = {key: routing.key_hasher(name)(key) for key in keys}
         assert [key for key in keys if hashes[key] is None] == {"consistent_random": [None, b""]}.get(name, [None] * name.endswith("random"))
         assert all(value % 7 == found[key] for key, value in hashes.items() if value is not None), name
 
@@ -184,7 +184,7 @@ def test_other_partitions_proceed_while_one_is_offline():
         install(n)
         m, settings = n.module("spread"), {"bootstrap.servers": n.kafka, "log_level": 0, "batch.num.messages": 10}
         keys = {i: f"key{i % 23}" for i in range(300)}
-        away = {i for i, key in keys.items() if n.module("_routing").key_hash("murmur2", key.encode()) % 7 == 6}
+        away = {i for i, key in keys.items() if n.module("_routing").key_hasher("murmur2")(key.encode()) % 7 == 6}
         bad = {*sorted(away)[3::11], *range(7, 300, 41)}
 
         def send(producer, numbers):

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from typing import Any
 
 from . import _payloads
-from ._avro import Codec as AvroCodec
+from ._avro_codec import Codec as AvroCodec
 from ._errors import Rejected, unknown_message
+from ._hints import is_own
 from ._models import AvroRecord
-from ._own import is_own
 from ._own_avro import to_avro
 from ._own_branches import has_named_choice
 from ._topic import Codec, Framing

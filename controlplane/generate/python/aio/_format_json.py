@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import functools
 import json
 from collections.abc import Iterator, Sequence
@@ -12,25 +13,28 @@ from pydantic_core import to_jsonable_python
 
 from . import _payloads
 from ._errors import Rejected, Undecodable, unknown_message
+from ._hints import is_own
+from ._json_format import Typing, parse_with_floats, serializer
 from ._messages import Message, Messages
-from ._models import Model, ObjectWithDefaults, parse_json
-from ._own import is_own
-from ._own_sending import to_data
+from ._models import Model, ObjectWithDefaults
+from ._own_places import Place
+from ._own_sending import to_json
 from ._shapes import Schema
-from ._topic import Codec, Framing, Header
-from ._validation import _validate, _validator_of
-from ._values import Invalid, _classes, _members, _plain, _read, _text, _Unfit
-
-
-class _HasDecimal(Exception):
-    """The module json cannot write a Decimal as a number."""
+from ._topic import Codec, Framing, Header, Shortcut
+from ._validation import _validate
+from ._values import Invalid, _classes, _members, _plain, _text
 
 
 def _convert(value: object) -> Any:
     """For what an application puts into a field without a type, such as a UUID."""
     if isinstance(value, Decimal):
-        raise _HasDecimal if value.is_finite() else ValueError(f"JSON has no {value}")
+        raise ValueError(f"JSON has no {value}")  # noqa: TRY004 (the finite ones are written elsewhere)
     return to_jsonable_python(value)
+
+
+def _exact(value: Any) -> Any:
+    """Returns a value as the validator takes it."""
+    return json.loads(_text(_plain(value)), parse_float=Decimal)
 
 
 _dumps = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_convert).encode
@@ -48,10 +52,15 @@ class Json(Codec):
     then count as messages, even if the contract does not list any."""
 
     schema_type = "JSON"
+    _parse = staticmethod(parse_with_floats)
+    _serialize = staticmethod(serializer(_dumps))
+    _as_json = staticmethod(_exact)
+    _shortcut: Shortcut | None = None
 
     def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "", has_envelope: bool = False) -> None:
         super().__init__(annotation, framing=framing, schema=schema)
-        self._annotation, self._has_envelope = annotation, has_envelope
+        self._has_envelope = has_envelope
+        self._typing = Typing(annotation, schema or "false", as_json=self._as_json)
         for kind in _classes(annotation, []):
             if schema and issubclass(kind, ObjectWithDefaults):
                 self._omit_invalid_defaults(kind)
@@ -65,9 +74,14 @@ class Json(Codec):
     def event_classes(self) -> list[type]:
         return [kind for kind in self.alternatives if isinstance(kind, type) and issubclass(kind, Model)]
 
+    def with_shortcut(self, shortcut: Shortcut) -> Codec:
+        codec = copy.copy(self)
+        codec._shortcut = shortcut
+        return codec
+
     def encode(self, value: Any) -> bytes:
         try:
-            return self._serialize(to_data(value, self._shapes) if is_own(type(value)) else value)
+            return self._serialize_own(value) if is_own(type(value)) else self._serialize(value)
         except Invalid as error:
             raise Rejected(error.code, error.why, error.path, "value.format") from None
         except (ValueError, TypeError, OverflowError) as error:
@@ -77,15 +91,14 @@ class Json(Codec):
         return self.decode_record(data, ())
 
     def decode_record(self, data: bytes, headers: Sequence[Header]) -> Any:
+        if self._shortcut and (found := self._shortcut(data, headers)) is not None:
+            return found
         try:
             plain = self._parse(data)
         except Exception as error:  # each format's parser has its own
             raise Undecodable(str(error) or repr(error)) from error
         try:
-            if self.messages:
-                with contextlib.suppress(_Unfit):
-                    return self.messages.read(plain, headers, self._check)
-            return _read(self._annotation, plain, self._check)
+            return self._typing.read(plain, self.messages, headers)
         except Exception as error:  # jsonschema has its own, such as for a reference that leads nowhere
             raise unknown_message(str(error) or repr(error), self._unknown_payload(plain, headers)) from error
 
@@ -97,46 +110,27 @@ class Json(Codec):
         if not messages:
             return None
         with contextlib.suppress(Exception):  # as in decode_record
-            return self.as_payload(_read(self._annotation, data, self._check))
+            return self.as_payload(self._typing.read(data))
         with contextlib.suppress(RecursionError):
             return _payloads.of_json(data, kinds) if messages.is_unknown(data, headers) else None
         return None
 
-    def _serialize(self, value: Any) -> bytes:
-        plain = _plain(value)
-        try:
-            return _dumps(plain).encode()
-        except _HasDecimal:
-            return bytes(_text(plain, _dumps), "utf-8")
-
-    def _parse(self, data: bytes) -> Any:
-        return parse_json(data.decode())
+    def _serialize_own(self, value: Any) -> bytes:
+        return to_json(value, self._place)
 
     @functools.cached_property
-    def _validator(self) -> Any:
-        return _validator_of(self.schema or "false")
-
-    @functools.cached_property
-    def _shapes(self) -> Schema:
-        return Schema.parse(self.schema)
-
-    def _check(self, data: Any, part: str = "#") -> None:
-        _validate(self._validator, _exact(data), part)
+    def _place(self) -> Place:
+        return Place.root(Schema.parse(self.schema))
 
     def _omit_invalid_defaults(self, kind: Any) -> None:
         """JSON Schema allows a default that its own schema rejects."""
         attributes = {member.name: member.attribute for member in _members(kind)}
-        for listed in _property_lists(self._validator.schema):
+        for listed in _property_lists(self._typing.validator.schema):
             schemas = {attributes.get(name): schema for name, schema in listed.items() if schema is not False}
             for attribute in () if None in schemas else kind._written_defaults & schemas.keys():
                 try:
-                    _validate(self._validator.evolve(schema=schemas[attribute]), _exact(kind._default(attribute)))
+                    _validate(self._typing.validator.evolve(schema=schemas[attribute]), _exact(kind._default(attribute)))
                 except Invalid:
                     kind._written_defaults -= {attribute}
                 except Exception:  # noqa: BLE001, S112 (as in decode; the cluster decides)
                     continue
-
-
-def _exact(value: Any) -> Any:
-    """Returns a value as the validator takes it."""
-    return json.loads(_text(_plain(value)), parse_float=Decimal)

@@ -9,23 +9,13 @@ from typing import Any
 import msgpack  # type: ignore[import-untyped,unused-ignore]
 from pydantic_core import to_jsonable_python
 
-from ._format_json import Json
+from ._format_json import Json, _exact
+from ._own_sending import to_data
 from ._values import _as_string, _plain
+from ._writing import Writers
 
 _BINARY = (bytes, msgpack.Timestamp, msgpack.ExtType)
-
-
-class Msgpack(Json):
-    schema_type = "MSGPACK"
-
-    def _serialize(self, value: Any) -> bytes:
-        return bytes(msgpack.packb(_plain(value, _BINARY), default=_convert))
-
-    def _parse(self, data: bytes) -> Any:
-        return msgpack.unpackb(data, strict_map_key=False)
-
-    def _check(self, data: Any, part: str = "#") -> None:
-        super()._check(_json_equivalent(data), part)
+_writers = Writers(lambda value: _plain(value, _BINARY))
 
 
 def _convert(value: object) -> Any:
@@ -58,3 +48,26 @@ def _json_equivalent(value: Any) -> Any:
 def _member_name(key: Any) -> str:
     plain = _json_equivalent(key)
     return plain if isinstance(plain, str) else json.dumps(plain)
+
+
+class Msgpack(Json):
+    schema_type = "MSGPACK"
+
+    @staticmethod
+    def _parse(data: bytes) -> Any:
+        return msgpack.unpackb(data, strict_map_key=False)
+
+    @staticmethod
+    def _serialize(value: Any) -> bytes:
+        try:
+            plain = _writers.plain(value)
+        except (AttributeError, KeyError):  # the instance lacks a member
+            plain = _plain(value, _BINARY)
+        return bytes(msgpack.packb(plain, default=_convert))
+
+    @staticmethod
+    def _as_json(value: Any) -> Any:
+        return _exact(_json_equivalent(value))
+
+    def _serialize_own(self, value: Any) -> bytes:
+        return bytes(msgpack.packb(to_data(value, self._place), default=_convert))

@@ -7,6 +7,10 @@ import typing
 from collections.abc import Iterator
 from typing import Annotated, Any
 
+from pydantic import BaseModel
+
+from ._models import Model
+
 
 @functools.cache
 def field_names(kind: Any) -> dict[str, tuple[str, list[str]]]:
@@ -30,3 +34,19 @@ def _alternatives(hint: Any) -> Iterator[Any]:
         yield from _alternatives(hint.__value__)
     else:
         yield hint
+
+
+def is_own(kind: Any) -> bool:
+    bases = kind.__mro__ if isinstance(kind, type) else ()  # issubclass is slow for pydantic's classes
+    return BaseModel in bases and kind is not BaseModel and Model not in bases
+
+
+def _models_in(hint: Any, found: list[Any]) -> list[Any]:
+    for kind in _alternatives(hint):
+        if is_own(kind) and kind not in found:
+            found.append(kind)
+            for field in kind.model_fields.values():
+                _models_in(field.annotation, found)
+        for argument in typing.get_args(kind):
+            _models_in(argument, found)
+    return found

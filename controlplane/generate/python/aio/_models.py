@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import datetime
-import json
 import typing
 from collections.abc import Iterator
 from decimal import Decimal
@@ -17,7 +16,8 @@ from pydantic import (
     WithJsonSchema,
 )
 
-from ._values import _kept, _Member, _members, _typed, _Unfit
+from ._json_format import parse_with_floats
+from ._values import _Member, _members, _typed, _Unfit
 
 Time: TypeAlias = datetime.time  # a model can have a field named `time`
 
@@ -76,16 +76,28 @@ class Model(BaseModel):  # type: ignore[misc,unused-ignore]
                             "__pydantic_extra__": extra, "__pydantic_private__": None})
         return model
 
+    @staticmethod
+    def _blank_class() -> type:
+        return _Blank
+
     def _contents(self) -> dict[str, Any]:
         """Returns the members to write, by their names in the schema."""
         kind: Any = type(self)
         return {member.name: getattr(self, member.attribute) for member in _members(kind)}
 
 
+class _Blank(Model):
+    """An instance is filled and then given its real class, because pydantic's __setattr__ is slow."""
+
+    if not TYPE_CHECKING:
+        __init__, __setattr__, __delattr__ = object.__init__, object.__setattr__, object.__delattr__
+
+
 class Object(Model):
     """A JSON object. Members that the schema does not list are kept, and absent ones stay absent."""
 
     model_config = ConfigDict(extra="allow")
+    _omits_unset: ClassVar[bool] = True
 
     def _contents(self) -> dict[str, Any]:
         kind: Any = type(self)
@@ -127,17 +139,9 @@ def is_none(value: object) -> bool:
     return value is None
 
 
-def _float(text: str) -> Any:
-    value = float(text)
-    return value if repr(value) == text else _kept(value, Decimal(text))
-
-
-parse_json = json.JSONDecoder(parse_float=_float).decode
-
-
 def json_default(annotation: Any, text: str) -> Any:
     """Returns a new copy of a default. JSON Schema allows defaults that are not valid; those become None."""
     try:
-        return _typed(annotation, parse_json(text), False)
+        return _typed(annotation, parse_with_floats(text.encode()), False)
     except _Unfit:
         return None

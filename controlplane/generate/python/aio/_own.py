@@ -11,17 +11,18 @@ import operator
 import types
 import typing
 from collections.abc import Callable, Mapping, Sequence
-from decimal import Decimal
-from typing import Any, ClassVar, Protocol, Self
+from typing import Any, ClassVar, Protocol
 
 from pydantic import BaseModel, RootModel, TypeAdapter
 
 from ._errors import Undecodable
-from ._hints import _alternatives, field_names
+from ._hints import _alternatives, _models_in, field_names, is_own
 from ._models import Model
 from ._own_branches import Correction
+from ._own_direct import Direct, _with_numbers
 from ._topic import Codec, Topic
 from ._values import _plain
+from ._writing import Writers
 
 _Unreadable = typing.TypeVar("_Unreadable")  # stands for an annotation that cannot be evaluated
 _log = logging.getLogger(__package__)
@@ -33,27 +34,18 @@ class OwnModel(Protocol):
     __pydantic_root_model__: ClassVar[bool]
 
 
-def is_own(kind: Any) -> bool:
-    return isinstance(kind, type) and issubclass(kind, BaseModel) and kind is not BaseModel and not issubclass(kind, Model)
-
-
-def _models_in(hint: Any, found: list[Any]) -> list[Any]:
-    for kind in _alternatives(hint):
-        if is_own(kind) and kind not in found:
-            found.append(kind)
-            for field in kind.model_fields.values():
-                _models_in(field.annotation, found)
-        for argument in typing.get_args(kind):
-            _models_in(argument, found)
-    return found
-
-
 @functools.cache
 def _unread_names(kind: Any) -> dict[str, str | None]:
     """Returns the names that a model writes but does not read, each with its attribute, or None for a computed field."""
     return {name: attribute if attribute in kind.model_fields else None
             for name, (attribute, names) in field_names(kind).items() if name not in names[1:] and
             (attribute not in kind.model_fields or name != attribute)}
+
+
+def _needs_renaming(kind: Any) -> bool:
+    """A model that ignores unknown members also ignores its computed fields."""
+    is_ignoring = kind.model_config.get("extra") in (None, "ignore")
+    return any(attribute or not is_ignoring for attribute in _unread_names(kind).values())
 
 
 def _readable(hint: Any, data: Any) -> Any:
@@ -79,26 +71,9 @@ def _readable(hint: Any, data: Any) -> Any:
     return data
 
 
-class _Number(float):
-    """A number of JSON with digits that a float lacks. pydantic makes a Decimal from the text of a float."""
-
-    _written: Decimal
-
-    def __new__(cls, exact: Decimal) -> Self:
-        number = super().__new__(cls, exact)
-        number._written = exact
-        return number
-
-    def __str__(self) -> str:
-        return str(self._written)
-
-
-def _with_numbers(data: Any) -> Any:
-    if isinstance(data, dict):
-        return {name: _with_numbers(part) for name, part in data.items()}
-    if isinstance(data, list):
-        return [_with_numbers(part) for part in data]
-    return _Number(data) if isinstance(data, Decimal) else data
+_writers = Writers(lambda value: _plain(value, (bytes,)))
+_avro_writers = Writers(lambda value: _plain(value, (bytes, datetime.date)))
+_avro_writers |= dict.fromkeys((datetime.date, datetime.datetime), lambda value: value)
 
 
 class _Converter:
@@ -116,12 +91,22 @@ class _Converter:
         self._adapter_of = functools.cache(TypeAdapter)
         self._avro_type = codec.type_with_unions
         self._generated = tuple(kind for kind in kinds if isinstance(kind, type) and issubclass(kind, Model))
-        self._renames = any(map(_unread_names, _models_in(hint, [])))
+        self.renames = any(map(_needs_renaming, _models_in(hint, [])))
         self._is_avro = codec.schema_type == "AVRO"
         self._takes_any_model = BaseModel in kinds
+        self._target_of: Callable[[Any], Any] = functools.cache(self._find_target)
+
+    def _find_target(self, generated: type) -> tuple[Any, Any] | None:
+        names = (*(kind.__name__ for kind in generated.__mro__), "")
+        return next((self._targets[name] for name in names if name in self._targets), None)
+
+    def validator_of(self, generated: type) -> Any:
+        """Returns pydantic's validator for the events of a generated class, or None if they are not converted."""
+        target = self._target_of(generated)
+        return target[1].validator if target and not issubclass(generated, self._generated) else None
 
     def __call__(self, event: Any) -> Any:
-        if event is None or isinstance(event, self._generated):
+        if event is None or is_own(type(event)) or isinstance(event, self._generated):
             return event
         try:
             return self._convert(event)
@@ -131,12 +116,11 @@ class _Converter:
             raise
 
     def _convert(self, event: Any) -> Any:
-        names = (*(kind.__name__ for kind in type(event).__mro__), "")
-        target = next((self._targets[name] for name in names if name in self._targets), None)
+        target = self._target_of(type(event))
         if not target:
             raise Undecodable(f"the handler's annotation has no model for {type(event).__name__}")
         hint, adapter = target
-        data = _plain(event, (bytes, datetime.date) if self._is_avro else (bytes,))
+        data = (_avro_writers if self._is_avro else _writers).plain(event)
         got = self._validate(hint, data, adapter)
         if self._avro_type and not hasattr(event, "_is_unknown"):
             correction = Correction(functools.partial(self._validate, is_json=False))
@@ -147,7 +131,7 @@ class _Converter:
 
     def _validate(self, hint: Any, data: Any, adapter: Any = None, *, is_json: bool = True) -> Any:
         adapter = adapter or self._adapter_of(hint)
-        data = _readable(hint, data) if self._renames else data
+        data = _readable(hint, data) if self.renames else data
         try:
             try:
                 text = json.dumps(data, allow_nan=False) if is_json else ""
@@ -224,5 +208,8 @@ def topics_for(handler: Callable[..., object], topics: Sequence[Topic[Any]], *, 
         if topic.value.schema_type not in ("JSON", "MSGPACK", "AVRO"):
             _log.warning("the handler %r gets no pydantic model for %s, whose format has none", handler, topic.name)
             return topic
-        return dataclasses.replace(topic, convert=_Converter(hint, topic.value))
+        converter, codec = _Converter(hint, topic.value), topic.value
+        if codec.schema_type == "JSON" and not converter.renames:
+            codec = codec.with_shortcut(Direct(hint, codec, converter.validator_of).decode)
+        return dataclasses.replace(topic, value=codec, convert=converter)
     return tuple(map(adapt, topics))

@@ -8,15 +8,15 @@ from collections.abc import Callable
 from typing import Any
 
 import aiokafka.codec  # type: ignore[import-untyped,unused-ignore]
-from aiokafka.partitioner import murmur2  # type: ignore[import-untyped,unused-ignore]
 
 from ._errors import NotSent
+from ._murmur import murmur2
 from ._partition import Offset, PartitionWriter, Pending
 from ._topic import Header
 from ._transport import Transport
 from ._wire import OUTCOME_RECORDS_MAX
 
-_HASHES: dict[str, Callable[[bytes], int]] = {"murmur2": lambda key: murmur2(key) & 0x7FFFFFFF, "crc32": zlib.crc32}
+_HASHES: dict[str, Callable[[bytes], int]] = {"murmur2": murmur2, "crc32": zlib.crc32}
 _CODECS = ("none", "gzip", "snappy", "lz4", "zstd")  # by their numbers in a batch
 
 

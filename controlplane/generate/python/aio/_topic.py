@@ -20,6 +20,7 @@ RETRY_TOPICS_MAX = 9
 
 T = TypeVar("T")
 Header: TypeAlias = tuple[str, bytes | None]
+Shortcut: TypeAlias = Callable[[bytes, Sequence[Header]], Any]  # takes a value and its record's headers
 Framing: TypeAlias = Literal["none", "confluent", "header"]
 
 
@@ -32,7 +33,7 @@ class Codec(abc.ABC):
     messages: Messages | None = None  # the topic's, for its values
 
     def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "") -> None:
-        self.framing, self.schema = framing, schema
+        self.annotation, self.framing, self.schema = annotation, framing, schema
         is_union = typing.get_origin(annotation) in (typing.Union, types.UnionType)
         self.alternatives: tuple[Any, ...] = typing.get_args(annotation) if is_union else (annotation,)
 
@@ -61,6 +62,10 @@ class Codec(abc.ABC):
 
     def decode_record(self, data: bytes, headers: Sequence[Header]) -> Any:
         return self.identify(self.decode(data), headers)
+
+    def with_shortcut(self, shortcut: Shortcut) -> Codec:
+        """For JSON: returns a copy that decodes a value as `shortcut` does, unless that returns None."""
+        return self
 
     def event_classes(self) -> list[type]:
         """Returns the generated classes that a whole value can have."""
