@@ -72,7 +72,9 @@ static void decide_kind(struct plan *p)
 
 struct decision {
     struct plan p;
-    bool decided; /* only the entries are left */
+    bool is_examined; /* only the functions of SETTLE and the result are left */
+    size_t settled;   /* how many of these functions have ended */
+    bool decided;     /* only the entries are left */
     struct bytes last;
     size_t part;
 };
@@ -91,27 +93,67 @@ struct decision *decision_begin(struct catalogue *c, const struct request *r, si
     return d;
 }
 
+static kind_decider *const settlers[] = {
+#define SETTLE(function) function,
+#include "decide/deciders.def"
+};
+
+/* Each of these returns whether it has work left for a further step. */
+static bool examine_more(struct plan *p, size_t work)
+{
+    if (p->r->kind == REQUEST_SITE_COPY)
+        return decide_site_copy(p, work);
+    if (p->r->kind != REQUEST_APPLY)
+        decide_kind(p);
+    else if (decide_documents(p, work))
+        return true;
+    else
+        proposal_accepted(p);
+    return false;
+}
+
+static bool settle_more(struct decision *d)
+{
+    struct work_budget *budget = d->p.work;
+    while (!work_step_is_over(budget)) {
+        if (d->settled == sizeof settlers / sizeof *settlers)
+            return false;
+        budget->has_paused = false;
+        settlers[d->settled](&d->p);
+        d->settled += !budget->has_paused;
+    }
+    return true;
+}
+
+/* The loops that found the budget exceeded have stopped early, so nothing of the plan is used. */
+static void reject_work(struct plan *p)
+{
+    document_errors_free(&p->out->violations);
+    outcome_set(p->out, ERR_LIMIT, "plan.too-large",
+                "planning this change takes too much work, so nothing was changed: apply or prune "
+                "fewer documents at once, or list fewer principals, names and prefixes in each");
+}
+
+/* Only an apply has a budget. The other requests are small, or must never be rejected. */
 bool decision_more(struct decision *d, size_t work)
 {
     struct plan *p = &d->p;
     if (d->decided)
         return false;
-    if ((p->r->kind == REQUEST_APPLY && decide_documents(p, work)) ||
-        (p->r->kind == REQUEST_SITE_COPY && decide_site_copy(p, work))) {
-        arena_reset(&p->c->scratch);
-        return p->paused = true;
-    }
     if (p->r->kind == REQUEST_APPLY)
-        proposal_accepted(p);
-    else if (p->r->kind != REQUEST_SITE_COPY)
-        decide_kind(p);
-#define SETTLE(function) function(p);
-#include "decide/deciders.def"
-    plan_finish(p, &d->last);
-    d->decided = true;
+        work_begin_step(p->work, work);
+    d->is_examined = d->is_examined || !examine_more(p, work);
+    const bool has_more = !d->is_examined || settle_more(d);
+    if (p->work->is_exceeded)
+        reject_work(p);
+    else if (has_more)
+        p->paused = true;
+    else
+        plan_finish(p, &d->last);
+    d->decided = p->work->is_exceeded || !has_more;
     arena_reset(&p->c->scratch);
     p->out->request_id = p->r->id;
-    return false;
+    return !d->decided;
 }
 
 bool decision_staged(const struct decision *d)
@@ -139,6 +181,8 @@ void decision_end(struct decision *d)
         return;
     bytes_free(&d->last);
     site_import_end(&d->p);
+    effects_end(&d->p);
+    approval_end(&d->p);
     plan_close(&d->p);
     mem_free(d);
 }

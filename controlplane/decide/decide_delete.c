@@ -79,6 +79,7 @@ static void report_owned_topic(struct plan *p, int index, const struct view_topi
 static void check_team_free(struct plan *p, int index, struct slice team)
 {
     bool hidden = false;
+    (void)work_spend(p->work, (p->v->topics_all_n + p->v->documents_n) * 4 * WORK_COMPARISON);
     for (size_t i = 0; i < p->v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         if (view_is_derived(t) || !slice_eq(view_topic_team(p->v, t), team) ||

@@ -7,7 +7,6 @@
 #include "decide/access/plan_team_policies.h"
 #include "decide/decisions.h"
 #include "decide/links/plan_link.h"
-#include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
@@ -197,12 +196,20 @@ static size_t cost_of_document(const struct plan *p, const struct document *d, b
     return cost_of_topic(view_topic_live(p->v, d->name)) + bytes / WORK_UNIT_BYTES;
 }
 
+/* An item resolves the Policies for its name several times, and is compared with each Webhook. */
+static void spend_on_policies(struct plan *p)
+{
+    const size_t compared = 6 * p->policies_n + view_documents_of(p->v, DOCUMENT_WEBHOOK, NULL);
+    (void)work_spend(p->work, compared * WORK_COMPARISON);
+}
+
 static size_t next_document(struct plan *p)
 {
     if (p->at == p->apply->documents_n)
         return 0;
     size_t i = p->at++, changes = p->created + p->updated, wrong = p->out->violations.n;
     plan_one(p, i);
+    spend_on_policies(p);
     if (p->created + p->updated > changes)
         plan_tell_deprecations(p, p->apply->documents[i].document);
     const char *denied = p->apply->documents[i].denied;
@@ -212,14 +219,25 @@ static size_t next_document(struct plan *p)
                             p->created + p->updated > changes || p->out->violations.n > wrong);
 }
 
-/* Checks existing topics against new or changed policies. */
+/* Checks the existing topics under the prefix of each new or changed policy. p->at counts the pairs
+ * of a policy and a topic. */
 static size_t next_policy_topic(struct plan *p)
 {
-    if (p->at == p->moved_n * p->v->topics_n)
+    const size_t topics_n = p->v->topics_n;
+    if (p->at == p->moved_n * topics_n)
         return 0;
-    const struct view_topic *t = view_topic_at(p->v, p->at % p->v->topics_n);
-    plan_policy_topic(p, p->moved[p->at / p->v->topics_n], t);
-    p->at++;
+    const size_t moved = p->at / topics_n;
+    const struct policy *policy = p->moved[moved];
+    const size_t i =
+        p->at % topics_n > 0 ? p->at % topics_n : view_topic_find(p->v, policy->prefix);
+    const struct view_topic *t = i < topics_n ? view_topic_at(p->v, i) : NULL;
+    if (!t || !slice_starts(t->name, policy->prefix)) {
+        p->at = (moved + 1) * topics_n;
+        return 1;
+    }
+    plan_policy_topic(p, policy, t);
+    spend_on_policies(p);
+    p->at = moved * topics_n + i + 1;
     return cost_of_topic(t);
 }
 
@@ -273,13 +291,13 @@ bool decide_documents(struct plan *p, size_t work)
     for (size_t spent = 0; spent < work;) {
         size_t cost = steps[p->step](p);
         spent += cost ? cost : 1;
+        if (cost && work_step_is_over(p->work))
+            return true;
         if (cost)
             continue;
         p->at = p->step == 1 && p->apply->prune ? view_topic_find(p->v, p->apply->prune_scope) : 0;
-        if (++p->step == STEPS_N) {
-            clearance_tell_readers(p);
+        if (++p->step == STEPS_N)
             return false;
-        }
     }
     return true;
 }

@@ -1,6 +1,8 @@
 /* Producers and their keys. A key id is given once: a key can be added and revoked, and neither
  * altered nor taken away, whatever a document says or leaves out. */
 #include "base/check.h"
+#include "base/compare.h"
+#include "base/mem.h"
 #include "catalogue/proofs/retired_keys.h"
 #include "decide/access/access.h"
 #include "decide/access/approval.h"
@@ -13,6 +15,7 @@
 #include "sign/sign.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 static struct slice kid_of(struct plan *p, struct slice producer, struct slice id)
 {
@@ -277,13 +280,26 @@ static void lost_grants(struct plan *p, const struct producer *old, const struct
 {
     if (now && keeps_grants(old, now))
         return;
-    for (size_t i = 0; i < p->v->topics_n; i++) {
-        struct slice topic = view_topic_at(p->v, i)->name;
-        if (view_producer_granted(old, topic) && !(now && view_producer_granted(now, topic)) &&
-            plan_shows_topic(p, topic))
-            plan_impact(p, IMPACT_GRANT_LOST, DOCUMENT_PRODUCER, old->name, -1,
-                        "may no longer write %.*s", SLICE_FMT(topic));
+    struct slice *topic = NULL;
+    size_t n = 0, cap = 0;
+    for (size_t i = 0; i < old->topics.n; i++) {
+        size_t at = 0;
+        for (const struct view_topic *t;
+             (t = owners_next_topic(p, p->v, old->topics.item[i], &at));) {
+            (void)work_spend(p->work, WORK_LOOKUP + (now ? now->topics.n : 0) * WORK_COMPARISON);
+            if (now && view_producer_granted(now, t->name))
+                continue;
+            MEM_ROOM(topic, n, cap, 16);
+            topic[n++] = t->name;
+        }
     }
+    if (n > 0)
+        qsort(topic, n, sizeof *topic, compare_as_slices);
+    for (size_t i = 0; i < n; i++)
+        if ((i == 0 || !slice_eq(topic[i], topic[i - 1])) && plan_shows_topic(p, topic[i]))
+            plan_impact(p, IMPACT_GRANT_LOST, DOCUMENT_PRODUCER, old->name, -1,
+                        "may no longer write %.*s", SLICE_FMT(topic[i]));
+    mem_free(topic);
 }
 
 void plan_check_team(struct plan *p, int index, struct slice team)

@@ -11,6 +11,7 @@
 #include "decide/plan_audit.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_steps.h"
+#include "policy/limits.h"
 #include "policy/trace/index.h"
 #include "schema/difference.h"
 
@@ -18,9 +19,14 @@
 
 enum { DETAIL_SIZE = 320 };
 
-static struct slice resource_key(struct plan *p, enum document_kind kind, struct slice name)
+enum { RESOURCE_KEY_SIZE = 1 + POLICY_PRINCIPAL_MAX };
+
+/* Most loops of a plan look a document up, so this counts their work too. */
+static struct slice resource_key(struct plan *p, enum document_kind kind, struct slice name,
+                                 uint8_t room[RESOURCE_KEY_SIZE])
 {
-    uint8_t *k = arena_alloc(&p->arena, name.n + 1);
+    uint8_t *k = name.n < RESOURCE_KEY_SIZE ? room : arena_alloc(&p->arena, name.n + 1);
+    (void)work_spend(p->work, WORK_LOOKUP);
     k[0] = (uint8_t)kind;
     memcpy(k + 1, name.p, name.n);
     return slice_of(k, name.n + 1);
@@ -28,17 +34,20 @@ static struct slice resource_key(struct plan *p, enum document_kind kind, struct
 
 struct request_document *plan_document(struct plan *p, enum document_kind kind, struct slice name)
 {
-    return map_get(&p->documents, resource_key(p, kind, name));
+    uint8_t room[RESOURCE_KEY_SIZE];
+    return map_get(&p->documents, resource_key(p, kind, name, room));
 }
 
 bool plan_goes(struct plan *p, enum document_kind kind, struct slice name)
 {
-    return map_get(&p->gone, resource_key(p, kind, name)) != NULL;
+    uint8_t room[RESOURCE_KEY_SIZE];
+    return map_get(&p->gone, resource_key(p, kind, name, room)) != NULL;
 }
 
 void plan_mark_gone(struct plan *p, enum document_kind kind, struct slice name)
 {
-    map_put(&p->gone, resource_key(p, kind, name), p);
+    uint8_t room[RESOURCE_KEY_SIZE];
+    map_put(&p->gone, resource_key(p, kind, name, room), p);
 }
 
 bool plan_has(struct plan *p, enum document_kind kind, struct slice name)
@@ -64,6 +73,7 @@ static void add_violation(struct plan *p, int index, const char *code, const cha
                           const char *detail)
 {
     char full[160];
+    (void)work_spend(p->work, WORK_CHECK);
     if (index >= 0)
         snprintf(full, sizeof full, "/documents/%d%.120s", index, pointer);
     else
@@ -153,6 +163,7 @@ bool plan_guard(struct plan *p, int index, enum plan_code guard, const char *poi
 
 bool plan_is_member(const struct plan *p, struct slice team, struct slice principal)
 {
+    (void)work_spend(p->work, WORK_LOOKUP);
     /* A team's token does not act for the other teams of its principal. */
     struct slice only = slice_eq(principal, p->r->principal) ? plan_token_team(p) : SLICE_NULL;
     return (!only.n || slice_eq(only, team)) && view_team_has_member(p->v, team, principal);
@@ -446,6 +457,7 @@ void plan_impact(struct plan *p, enum plan_code code, enum document_kind kind, s
                  int64_t records, const char *fmt, ...)
 {
     char detail[DETAIL_SIZE];
+    (void)work_spend(p->work, WORK_LOOKUP);
     if ((kind == DOCUMENT_TOPIC && !plan_shows_topic(p, name)) ||
         !plan_lists(p, code, SLICE_NULL, &p->impacts, CATALOGUE_IMPACTS_MAX))
         return;

@@ -7,6 +7,7 @@
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
 #include "decide/plan_marks.h"
+#include "decide/work_budget.h"
 #include "policy/plan_code.h"
 #include "policy/policy.h"
 
@@ -43,6 +44,7 @@ struct plan {
     struct arena arena;
     struct facts facts; /* the writes and checks of the entry */
     struct plan_marks marks;
+    struct work_budget *work;
 
     /* The lists of changes and impacts. Each is JSON values, separated by commas.
      * Owner: plan.c */
@@ -121,10 +123,19 @@ struct plan {
     struct document_change *changed;
     size_t changed_n, changed_cap;
 
-    /* Their difference in access, from approval_settle to effects_settle.
+    /* Their difference in access, which decision_end frees.
      * Owner: access/approval.c */
     struct access_difference *difference; /* or NULL */
-    const bool *difference_waits;         /* for each of its items */
+    bool *difference_waits;               /* for each of its items */
+    size_t difference_decided;            /* how many of them */
+
+    /* The report of the effects on access while it is computed, or NULL. decision_end frees it.
+     * Owner: access/effects.c */
+    struct effects *effects;
+
+    /* The request's entries of `internal`; NULL until they are needed.
+     * Owner: access/internal_rivals.c */
+    struct stated_entries *stated_entries;
 
     /* The contracts of the request, by name; NULL until they are needed.
      * Owner: access/owners.c */
@@ -393,8 +404,11 @@ void plan_finish(struct plan *p, struct bytes *entry);
 #include "decide/deciders.def"
 #include "policy/contract.h"
 
-/* Looks at `work` more documents, topics or policies; false: all has been looked at. */
+/* Examines documents, topics and policies until the step is over. Returns false if none is left. */
 bool decide_documents(struct plan *p, size_t work);
+/* These free what the functions of SETTLE keep between steps. They can be called at any time. */
+void approval_end(struct plan *p);
+void effects_end(struct plan *p);
 /* The Grants and Teams as they will be. The caller releases them with access_unref. */
 struct access_rules *plan_access_rules(struct plan *p);
 

@@ -66,6 +66,7 @@ bool plan_by_administrator(struct plan *p)
 
 bool plan_shows_topic(struct plan *p, struct slice name)
 {
+    (void)work_spend(p->work, p->v->access ? WORK_CHECK / 2 : WORK_COMPARISON);
     if (slice_eq(name, p->r->name) || viewer_sees_topic(plan_viewer(p), name))
         return true;
     uint8_t key[1 + TOPIC_NAME_MAX_BYTES] = {

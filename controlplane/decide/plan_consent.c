@@ -127,6 +127,7 @@ static void report_opened_topic(const struct opening *o, struct slice pattern,
     struct slice team = view_topic_team(p->v, t);
     if (!o->denies && view_is_of_application(t)) /* only a deny has an effect on it */
         return;
+    (void)work_spend(p->work, (o->was ? o->was->n : 0) * WORK_COMPARISON);
     if (!team.n || slice_eq(team, o->team) || covered(o->was, t->name))
         return;
     const char *hidden = owners_hidden_name(p, pattern, t);
@@ -147,7 +148,7 @@ static void report_opened_topics(const struct opening *o, const struct name_list
     for (size_t i = 0; i < topics->n; i++) {
         struct slice pattern = topics->item[i], begin = pattern_stem(pattern);
         size_t at = 0;
-        for (const struct view_topic *t; (t = owners_next_topic(p->v, pattern, &at));)
+        for (const struct view_topic *t; (t = owners_next_topic(p, p->v, pattern, &at));)
             report_opened_topic(o, pattern, t);
         if (pattern_is_prefix(pattern) && !covered(o->was, pattern) &&
             !owners_has_future_topics(p, pattern, o->team))
@@ -202,6 +203,7 @@ void consent_tell_new_team(struct plan *p, struct slice team)
         const struct name_list lists[] = {view_grant_is_requested(p->v, g) ? (struct name_list){0}
                                                                            : g->groups,
                                           g->transactional_ids};
+        (void)work_spend(p->work, (2 + lists[0].n + lists[1].n) * WORK_COMPARISON);
         bool reaches = false;
         for (size_t l = 0; l < sizeof lists / sizeof *lists; l++)
             for (size_t k = 0; k < lists[l].n; k++) {

@@ -18,6 +18,10 @@ void consent_report_grant(struct plan *p, const struct grant *g);
 void consent_tell_new_team(struct plan *p, struct slice team);
 /* plan_subjects.c: a new topic's team gets the subjects that are named after it. */
 void consent_ask_subjects(struct plan *p, struct slice topic);
+/* Iterates over the subjects of all contexts whose names have the prefix. *at begins as 0. Returns
+ * NULL at the end, and if the plan's budget is exceeded. */
+const struct view_subject *subjects_next_under(const struct plan *p, struct slice prefix,
+                                               size_t *at);
 /* Does a subject that no team owns, and that the requester may not delete, have this prefix? */
 bool consent_reaches_subjects(struct plan *p, struct slice prefix);
 /* For a new topic that cannot wait for approval: if it has subjects already, no team owns them. */

@@ -1,6 +1,7 @@
 #include "decide/plan_steps.h"
 
 #include "catalogue/readers/topic_uses.h"
+#include "decide/access/owners.h"
 #include "decide/plan_caller.h"
 #include "policy/deprecation.h"
 
@@ -37,6 +38,7 @@ static void tell_successor(struct plan *p, const struct contract *k)
 static void tell_remaining_users(struct plan *p, struct slice topic)
 {
     size_t listed = 0, hidden = 0;
+    (void)work_spend(p->work, p->v->documents_n * WORK_LOOKUP);
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct document *d = view_document_at(p->v, i)->document;
         struct topic_use use;
@@ -101,15 +103,10 @@ static void tell_new_use(struct new_uses *u, const struct topic_use *use, struct
 
 static void tell_new_uses_by_prefix(struct new_uses *u, const struct topic_use *use)
 {
-    const struct view *v = u->p->v;
-    struct slice prefix = slice_of(use->pattern.p, use->pattern.n - 1);
-    for (size_t i = view_topic_find(v, prefix); i < v->topics_n; i++) {
-        const struct view_topic *t = view_topic_at(v, i);
-        if (!slice_starts(t->name, prefix))
-            break;
+    size_t at = 0;
+    for (const struct view_topic *t; (t = owners_next_topic(u->p, u->p->v, use->pattern, &at));)
         if (contract_is_deprecated(t->contract))
             tell_new_use(u, use, t->name);
-    }
 }
 
 void plan_tell_deprecations(struct plan *p, const struct document *d)

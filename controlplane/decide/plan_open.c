@@ -21,6 +21,7 @@ void plan_open(struct plan *p, struct catalogue *c, const struct request *r, str
     *p = (struct plan){
         .c = c, .r = r, .apply = request_as_apply(r), .out = out, .v = view_ref(cat_view(c))};
     arena_init(&p->arena, 0);
+    p->work = arena_zalloc(&p->arena, 1, sizeof *p->work);
     p->report = c->report;
     p->report_known = c->report_known;
     p->report_arena = c->report_arena;

@@ -303,7 +303,7 @@ void plan_rules_policy(struct plan *p, const struct policy *policy, const struct
         const struct contract_rule *had = stays ? rules_find(was, own.rule->name) : NULL;
         if (had && had->mode == own.rule->mode)
             continue;
-        for (size_t j = 0; j < p->policies_n; j++) {
+        for (size_t j = 0; j < p->policies_n && work_spend(p->work, WORK_LOOKUP); j++) {
             const struct policy *other = p->policy[j];
             bool nests = slice_starts(other->prefix, policy->prefix) !=
                          slice_starts(policy->prefix, other->prefix);

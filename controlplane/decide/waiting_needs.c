@@ -145,6 +145,7 @@ void waiting_need(struct plan *p, const struct need *n)
     const struct view_change *v = view_change_by_id(p->v, p->r->consent.change);
     const char *shown = n->shown ? n->shown : n->what;
     struct bytes text = {0};
+    (void)work_spend(p->work, (uint64_t)4 * WORK_CHECK); /* it computes digests */
     bytes_add_str(&text, n->what);
     if (n->topic)
         bytes_add_be64(&text, (uint64_t)waiting_topic_created_ms(p, n->topic));

@@ -9,10 +9,9 @@
 
 #define BIT(operation) (UINT32_C(1) << (operation))
 
-/* An item before it is sorted into its subject. */
+/* An item before its part has an array. Until then, part->n counts the items that it will have. */
 struct raw {
-    struct slice principal;
-    unsigned part;
+    struct part *part;
     struct item item;
 };
 
@@ -76,19 +75,42 @@ uint32_t access_with_implied(uint32_t operations)
     return operations;
 }
 
+static struct subject *subject_of(struct access_rules *set, struct slice principal)
+{
+    struct subject *s = map_get(&set->subjects, principal);
+    if (s)
+        return s;
+    s = arena_zalloc(&set->arena, 1, sizeof *s);
+    map_put(&set->subjects, principal, s);
+    return s;
+}
+
+static void keep(struct arena *a, struct item *it)
+{
+    struct slice *host = it->hosts_n ? arena_zalloc(a, it->hosts_n, sizeof *host) : NULL;
+    it->text = arena_copy(a, it->text);
+    it->rule = arena_copy(a, it->rule);
+    for (size_t i = 0; i < it->hosts_n; i++)
+        host[i] = arena_copy(a, it->host[i]);
+    it->host = host;
+}
+
 static void put(struct access_builder *b, const struct name_list *principals,
                 enum access_resource resource, struct slice pattern, struct item item)
 {
     bool prefix = pattern.n > 0 && pattern.p[pattern.n - 1] == '*';
-    if (!item.operations)
+    if (!item.operations || principals->n == 0)
         return;
     item.prefix = prefix;
     item.text = slice_of(pattern.p, pattern.n - prefix);
     if (!item.deny)
         item.operations = access_with_implied(item.operations);
+    keep(&b->rules->arena, &item);
     for (size_t i = 0; i < principals->n; i++) {
+        struct part *part = &subject_of(b->rules, principals->item[i])->part[part_of(resource)];
+        part->n++;
         MEM_ROOM(b->raw, b->n, b->cap, 64);
-        b->raw[b->n++] = (struct raw){principals->item[i], part_of(resource), item};
+        b->raw[b->n++] = (struct raw){part, item};
     }
 }
 
@@ -245,16 +267,6 @@ static void add_producer(struct access_builder *b, const struct producer *p)
     put(b, &p->principals, ACCESS_CLUSTER, SLICE_LIT("*"), item);
 }
 
-static struct subject *subject_of(struct access_rules *set, struct slice principal)
-{
-    struct subject *s = map_get(&set->subjects, principal);
-    if (s)
-        return s;
-    s = arena_zalloc(&set->arena, 1, sizeof *s);
-    map_put(&set->subjects, principal, s);
-    return s;
-}
-
 static void add_team(struct access_builder *b, const struct team *t)
 {
     struct access_rules *set = b->rules;
@@ -295,15 +307,11 @@ void access_add(struct access_builder *b, const struct document *d)
     }
 }
 
-static int compare_raw(const void *a, const void *b)
+static int compare_items(const void *a, const void *b)
 {
-    const struct raw *x = *(const struct raw *const *)a, *y = *(const struct raw *const *)b;
-    int cmp = slice_cmp(x->principal, y->principal);
-    if (cmp == 0)
-        cmp = (x->part > y->part) - (x->part < y->part);
-    if (cmp == 0)
-        cmp = slice_cmp(x->item.text, y->item.text);
-    return cmp ? cmp : slice_cmp(x->item.rule, y->item.rule);
+    const struct item *x = a, *y = b;
+    int cmp = slice_cmp(x->text, y->text);
+    return cmp ? cmp : slice_cmp(x->rule, y->rule);
 }
 
 /* Sets the `up` links, so that every pattern that matches a name is on the chain that starts at
@@ -324,45 +332,30 @@ static void link_items(struct part *p)
     }
 }
 
-static void keep(struct arena *a, struct item *it)
-{
-    struct slice *host = it->hosts_n ? arena_zalloc(a, it->hosts_n, sizeof *host) : NULL;
-    it->text = arena_copy(a, it->text);
-    it->rule = arena_copy(a, it->rule);
-    for (size_t i = 0; i < it->hosts_n; i++)
-        host[i] = arena_copy(a, it->host[i]);
-    it->host = host;
-}
-
 struct access_rules *access_end(struct access_builder *b)
 {
     struct access_rules *rules = b->rules;
-    const struct raw **raw = mem_alloc((b->n + 1) * sizeof(struct raw *));
-    for (size_t i = 0; i < b->n; i++)
-        raw[i] = &b->raw[i];
-    if (b->n)
-        qsort(raw, b->n, sizeof(struct raw *), compare_raw);
-    for (size_t from = 0, to; from < b->n; from = to) {
-        const struct raw *first = raw[from];
-        for (to = from + 1; to < b->n && raw[to]->part == first->part &&
-                            slice_eq(raw[to]->principal, first->principal);
-             to++)
-            ;
-        struct part *p = &subject_of(rules, first->principal)->part[first->part];
-        p->item = arena_zalloc(&rules->arena, to - from, sizeof *p->item);
-        for (size_t i = from; i < to; i++) {
-            struct item *it = &p->item[p->n++];
-            *it = raw[i]->item;
-            keep(&rules->arena, it);
-            p->denies |= it->deny;
-            p->has_hosts |= it->hosts_n > 0;
-            p->operations |= it->deny ? 0 : it->operations;
+    size_t parts_n = 0; /* each is listed once, over the items that have been moved */
+    for (size_t i = 0; i < b->n; i++) {
+        struct part *p = b->raw[i].part;
+        const struct item *it = &b->raw[i].item;
+        if (!p->item) {
+            p->item = arena_zalloc(&rules->arena, p->n, sizeof *p->item);
+            p->n = 0;
+            b->raw[parts_n++].part = p;
         }
+        p->item[p->n++] = *it;
+        p->denies |= it->deny;
+        p->has_hosts |= it->hosts_n > 0;
+        p->operations |= it->deny ? 0 : it->operations;
+    }
+    for (size_t i = 0; i < parts_n; i++) {
+        struct part *p = b->raw[i].part;
+        qsort(p->item, p->n, sizeof *p->item, compare_items);
         link_items(p);
     }
     rules->items_n = b->n;
     rules->everybody = map_get(&rules->subjects, SLICE_LIT("*"));
-    mem_free(raw);
     mem_free(b->raw);
     mem_free(b);
     return rules;

@@ -387,26 +387,42 @@ static void decide_replaced_grants(struct plan *p, const struct access_differenc
         ASSERT(!has_adjacent_items(d->item[k].change));
 }
 
+void approval_find_difference(struct plan *p)
+{
+    const struct access_transition t = {p->v, p->changed, p->changed_n, p->documents.seed, p->work};
+    if (t.changes_n == 0 || p->out->code != ERR_OK)
+        return;
+    p->difference = arena_zalloc(&p->arena, 1, sizeof *p->difference);
+    access_difference(&t, p->difference);
+    p->difference_waits = arena_zalloc(&p->arena, p->difference->n + 1, sizeof(bool));
+}
+
 /* Decides every item of the difference. An administrator's request needs no approval, but its
  * difference is still reported, and the authors of its Webhooks are recorded. */
 void approval_settle(struct plan *p)
 {
-    const struct access_transition t = {p->v, p->changed, p->changed_n, p->documents.seed};
-    struct access_difference d = {0};
-    if (t.changes_n == 0 || p->out->code != ERR_OK)
+    struct access_difference *d = p->difference;
+    if (!d)
         return;
-    access_difference(&t, &d);
-    bool *waits = arena_zalloc(&p->arena, d.n + 1, sizeof *waits);
-    if (p->r->owner_checked) {
-        ignore_prefixes_of_others(p, &d);
-        decide_replaced_grants(p, &d, waits);
-        for (size_t i = 0; i < d.n; i++)
-            waits[i] |= decide_item(p, &d.item[i]);
+    if (p->r->owner_checked && p->difference_decided == 0) {
+        ignore_prefixes_of_others(p, d);
+        decide_replaced_grants(p, d, p->difference_waits);
     }
-    for (size_t i = 0; i < t.changes_n; i++)
-        if (t.change[i].kind == DOCUMENT_WEBHOOK)
-            note_webhook_author(p, &t.change[i]);
-    p->difference = arena_alloc(&p->arena, sizeof d);
-    *p->difference = d;
-    p->difference_waits = waits;
+    while (p->r->owner_checked && p->difference_decided < d->n) {
+        const size_t i = p->difference_decided++;
+        p->difference_waits[i] |= decide_item(p, &d->item[i]);
+        (void)work_spend(p->work, WORK_CHECK);
+        if (work_pauses(p->work))
+            return;
+    }
+    for (size_t i = 0; i < p->changed_n; i++)
+        if (p->changed[i].kind == DOCUMENT_WEBHOOK)
+            note_webhook_author(p, &p->changed[i]);
+}
+
+void approval_end(struct plan *p)
+{
+    if (p->difference)
+        access_difference_free(p->difference);
+    p->difference = NULL;
 }

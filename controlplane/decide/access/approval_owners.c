@@ -86,7 +86,7 @@ static void require_for_name(struct owner_check *a, struct slice name)
 {
     ASSERT(!pattern_is_prefix(name));
     struct plan *p = a->p;
-    const struct view_topic *t = owners_next_topic(p->v, name, &(size_t){0});
+    const struct view_topic *t = owners_next_topic(p, p->v, name, &(size_t){0});
     struct slice team = t ? view_topic_team(p->v, t) : team_of_future_topic(p, name);
     bool is_own = owners_has_team(p, team);
     if (!is_own && !t && team.n) /* the need keeps the text that earlier releases have stored */
@@ -136,7 +136,7 @@ static bool require_for_prefix(struct owner_check *a, const struct access_item *
     struct plan *p = a->p;
     bool is_complete = true;
     size_t at = 0;
-    for (const struct view_topic *t; (t = owners_next_topic(p->v, s->name, &at));) {
+    for (const struct view_topic *t; (t = owners_next_topic(p, p->v, s->name, &at));) {
         if (owners_has_team(p, view_topic_team(p->v, t)))
             continue;
         if (access_item_reaches(p->v, s, t->name))
@@ -254,7 +254,7 @@ static void require_former_teams(struct owner_check *a, struct slice pattern)
     struct plan *p = a->p;
     const struct grant *was = &a->change->was->grant, *now = &a->change->now->grant;
     size_t at = 0;
-    for (const struct view_topic *t; (t = owners_next_topic(p->v, pattern, &at));) {
+    for (const struct view_topic *t; (t = owners_next_topic(p, p->v, pattern, &at));) {
         struct slice team = view_topic_team(p->v, t);
         if (owners_has_team(p, team))
             continue;

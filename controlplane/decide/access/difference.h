@@ -7,6 +7,7 @@
 #include "access/rules.h"
 #include "base/arena.h"
 #include "catalogue/view.h"
+#include "decide/work_budget.h"
 
 struct document_change {
     enum document_kind kind;
@@ -19,7 +20,8 @@ struct access_transition {
     const struct view *before;
     const struct document_change *change; /* at most one for each document */
     size_t changes_n;
-    uint64_t seed; /* of hash tables; it does not affect the result */
+    uint64_t seed;            /* of hash tables; it does not affect the result */
+    struct work_budget *work; /* if it is exceeded, the difference is incomplete */
 };
 
 enum item_direction {

@@ -19,6 +19,9 @@ void difference_add(struct difference_state *x, const struct access_item *s)
         ASSERT(s->rule && s->operations != 0);
     if (s->holder_kind == HOLDER_KEYS)
         ASSERT(s->rule && s->rule->kind == DOCUMENT_PRODUCER);
+    /* This also pays for compiling the permission, which is not divided into steps either. */
+    if (!work_spend(x->transition->work, (uint64_t)2 * WORK_CHECK - WORK_LOOKUP))
+        return;
     MEM_ROOM(x->out->item, x->out->n, x->out->cap, 16);
     x->out->item[x->out->n++] = *s;
 }
@@ -249,6 +252,8 @@ static void add_holders(struct difference_state *x, struct access_item s,
     const uint32_t operations = s.operations;
     for (enum item_holder kind = 0; kind <= HOLDER_KEYS; kind++)
         for (size_t i = 0; i < own->holders[kind].n; i++) {
+            if (!work_spend(x->transition->work, WORK_LOOKUP + (covered ? i * WORK_COMPARISON : 0)))
+                return;
             s.holder_kind = kind;
             s.holder = own->holders[kind].item[i];
             s.operations = operations;
@@ -283,6 +288,8 @@ static void add_uncovered(struct difference_state *x, const struct document_chan
 void difference_of_rule(struct difference_state *x, const struct document_change *c)
 {
     ASSERT(c->kind == DOCUMENT_GRANT || c->kind == DOCUMENT_PRODUCER);
+    if (x->transition->work->is_exceeded)
+        return;
     add_uncovered(x, c, c->now, c->was);
     add_uncovered(x, c, c->was, c->now);
 }

@@ -65,6 +65,8 @@ static uint32_t released_within(struct difference_state *x, const struct access_
     ASSERT(x->before->access);
     ASSERT(s->rule->kind == DOCUMENT_GRANT && s->rule->grant.deny);
     const struct name_list hosts = s->rule->grant.hosts;
+    if (!work_spend(x->transition->work, (uint64_t)2 * WORK_CHECK))
+        return 0;
     struct access_question after = {.principal = s->holder,
                                     .name = name,
                                     .host = hosts.n ? hosts.item[0] : SLICE_NULL,
@@ -160,6 +162,8 @@ static uint32_t released_under_prefix(struct difference_state *x, const struct a
 {
     const struct view *v = x->before;
     uint32_t released = 0;
+    (void)work_spend(x->transition->work,
+                     (v->documents_n + x->transition->changes_n) * WORK_LOOKUP);
     if (s->resource == ACCESS_TOPIC)
         released = released_on_topics(x, s);
     for (size_t i = 0; !released && i < v->documents_n; i++)
@@ -172,6 +176,8 @@ static uint32_t released_under_prefix(struct difference_state *x, const struct a
 /* One name on which the holder gains something makes the end of the deny an item. */
 static void add_released(struct difference_state *x, struct access_item s)
 {
+    if (!work_spend(x->transition->work, x->before->tokens_n * WORK_COMPARISON))
+        return;
     uint32_t released = released_operations(x, &s, pattern_stem(s.name));
     if (!released && pattern_is_prefix(s.name))
         released = released_under_prefix(x, &s);
@@ -186,7 +192,8 @@ static void add_ended_denies(struct difference_state *x, const struct document_c
                              const struct team_grant *grants, struct slice who)
 {
     ASSERT(c->kind == DOCUMENT_TEAM && c->was);
-    for (const struct team_grant *g = grants; g && x->before->access; g = g->next) {
+    for (const struct team_grant *g = grants;
+         g && x->before->access && !x->transition->work->is_exceeded; g = g->next) {
         const struct rule_terms t = rule_terms_of(g->grant);
         for (size_t r = 0; t.denies && r < RULE_RESOURCES; r++)
             for (size_t i = 0; i < t.scope[r].names.n; i++)
@@ -268,7 +275,7 @@ static void add_kept_rule(struct difference_state *x, const struct map *moved,
                             .operations = t.scope[0].operations};
     if (!d || t.denies || (d->kind == DOCUMENT_GRANT && d->grant.topics.n == 0))
         return;
-    for (size_t i = 0; i < t.scope[0].names.n; i++) {
+    for (size_t i = 0; i < t.scope[0].names.n && !x->transition->work->is_exceeded; i++) {
         s.name = t.scope[0].names.item[i];
         s.change = map_get(moved, s.name);
         for (enum item_holder kind = 0; s.change && kind <= HOLDER_KEYS; kind++)

@@ -52,7 +52,7 @@ static void add_internal_topics(struct plan *p, struct preview_changes *all,
     for (size_t i = 0; i < producer->internal.n; i++) {
         size_t at = 0;
         for (const struct view_topic *t;
-             (t = owners_next_topic(p->v, producer->internal.item[i], &at));)
+             (t = owners_next_topic(p, p->v, producer->internal.item[i], &at));)
             if (!plan_goes(p, DOCUMENT_TOPIC, t->name) &&
                 marks_have(&p->marks, MARK_INTERNAL, t->name) &&
                 marks_add(&p->marks, MARK_INTERNAL_PREVIEWED, t->name))
@@ -85,47 +85,67 @@ static const struct view *view_after(const struct effects *x)
     return after;
 }
 
-/* Each of the four passes has its own limit of samples, so that none can use up those of the next.
- */
-static void report_effects(struct plan *p, const struct access_difference *written)
+/* The checks need a view of the second state, which exists only for valid documents. */
+void effects_begin(struct plan *p)
 {
+    if (p->written_n == 0 || p->out->code != ERR_OK || p->has_unreadable)
+        return;
     ASSERT(p->v->access);
-    struct effects x = {.p = p,
-                        .before = p->v,
-                        .operations.seed = p->documents.seed,
-                        .probed.seed = p->documents.seed,
-                        .patterns.seed = p->documents.seed,
-                        .samples_left = SAMPLES_MAX};
-    collect_changes(&x);
-    x.after = view_after(&x);
-    for (size_t i = 0; written && i < written->n; i++)
-        effects_add_written(&x, written->item[i], p->difference_waits[i]);
-    x.samples_left = SAMPLES_MAX;
-    effects_add_implied(&x);
-    x.samples_left = SAMPLES_MAX;
-    effects_add_clearance(&x);
-    x.samples_left = SAMPLES_MAX;
-    effects_add_tokens(&x);
-    effects_report_teams(&x);
-    approval_report(p, &x.shown, x.waits);
-    mem_free(x.shown.item);
-    mem_free(x.waits);
-    map_free(&x.operations);
-    map_free(&x.probed);
-    map_free(&x.patterns);
-    view_preview_free(x.after);
+    struct effects *x = arena_alloc(&p->arena, sizeof *x);
+    *x = (struct effects){.p = p,
+                          .before = p->v,
+                          .operations.seed = p->documents.seed,
+                          .probed.seed = p->documents.seed,
+                          .patterns.seed = p->documents.seed,
+                          .samples_left = SAMPLES_MAX};
+    collect_changes(x);
+    x->after = view_after(x);
+    p->effects = x;
+    /* The view has compiled the changed permissions, which the difference has limited. */
+    (void)work_spend(p->work, (p->difference ? p->difference->n : 0) * WORK_LOOKUP);
 }
 
-/* The checks need a view of the second state, which exists only for valid documents. Without it,
- * the difference is reported as it is written. */
+void effects_settle_written(struct plan *p)
+{
+    struct effects *x = p->effects;
+    while (x && p->difference && x->written_n < p->difference->n && !work_pauses(p->work)) {
+        const size_t i = x->written_n++;
+        effects_add_written(x, p->difference->item[i], p->difference_waits[i]);
+        (void)work_spend(p->work, WORK_CHECK);
+    }
+}
+
+/* Each of the four passes has its own limit of samples, so that none can use up those of the next.
+ * Without a view of the second state, the difference is reported as it is written. */
 void effects_settle(struct plan *p)
 {
     ASSERT(!p->difference == !p->difference_waits);
-    struct access_difference *written = p->difference;
-    if (p->written_n > 0 && p->out->code == ERR_OK && !p->has_unreadable)
-        report_effects(p, written);
-    else if (written && p->v->access) /* a Kafka ACL */
-        approval_report(p, written, p->difference_waits);
-    if (written)
-        access_difference_free(written);
+    struct effects *x = p->effects;
+    if (!x) {
+        if (p->difference && p->v->access) /* a Kafka ACL */
+            approval_report(p, p->difference, p->difference_waits);
+        return;
+    }
+    x->samples_left = SAMPLES_MAX;
+    effects_add_implied(x);
+    x->samples_left = SAMPLES_MAX;
+    effects_add_clearance(x);
+    x->samples_left = SAMPLES_MAX;
+    effects_add_tokens(x);
+    effects_report_teams(x);
+    approval_report(p, &x->shown, x->waits);
+}
+
+void effects_end(struct plan *p)
+{
+    struct effects *x = p->effects;
+    if (!x)
+        return;
+    mem_free(x->shown.item);
+    mem_free(x->waits);
+    map_free(&x->operations);
+    map_free(&x->probed);
+    map_free(&x->patterns);
+    view_preview_free(x->after);
+    p->effects = NULL;
 }

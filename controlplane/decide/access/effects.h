@@ -21,6 +21,7 @@ struct effects {
     struct map probed;     /* holders and names */
     struct map patterns;   /* a name or prefix -> the topics that it matches */
     size_t samples_left;
+    size_t written_n; /* the items of the difference that have been added */
 };
 
 /* ---- effects_probe.c ---- */

@@ -27,6 +27,12 @@ struct implied {
     const struct document_change *all_limits; /* a Policy that turns the limit on or off; or NULL */
 };
 
+/* A probe without samples finds nothing, so the search ends with them. */
+static bool can_probe(const struct effects *x)
+{
+    return x->samples_left > 0 && !x->p->work->is_exceeded;
+}
+
 static struct slice team_principal(const struct effects *x, struct slice team)
 {
     return slice_str(arena_printf(&x->p->arena, "team:%.*s", SLICE_FMT(team)));
@@ -47,6 +53,8 @@ static void note_moved(struct effects *x, struct map *by_pattern, const struct d
 {
     const bool is_prefix = pattern_is_prefix(name);
     const struct slice stem = pattern_stem(name);
+    if (!can_probe(x) || !work_spend(x->p->work, stem.n * 2 * WORK_LOOKUP))
+        return;
     for (size_t n = 0; n <= stem.n; n++) {
         const char *prefix = arena_printf(&x->p->arena, "%.*s*", (int)n, (const char *)stem.p);
         add_moved(x, by_pattern, slice_str(prefix), (struct moved_name){c, name, NULL});
@@ -109,7 +117,7 @@ static void probe_each(struct effects *x, struct access_item s, struct name_list
                        struct name_list names)
 {
     for (size_t i = 0; i < names.n; i++)
-        for (size_t k = 0; k < holders.n && x->samples_left > 0; k++) {
+        for (size_t k = 0; k < holders.n && can_probe(x); k++) {
             s.holder = holders.item[k];
             s.name = names.item[i];
             effects_probe(x, s, true);
@@ -138,7 +146,8 @@ static void follow_producer(struct implied *m, const struct document_change *c,
     for (size_t i = 0; i < producer->internal.n; i++) {
         const struct slice entry = producer->internal.item[i];
         size_t at = 0;
-        for (const struct view_topic *t; (t = owners_next_topic(x->before, entry, &at));)
+        for (const struct view_topic *t;
+             can_probe(x) && (t = owners_next_topic(x->p, x->before, entry, &at));)
             follow_moved_topic(m, c, t->name);
         note_moved(x, &m->topics, c, entry);
         if (pattern_is_prefix(entry))
@@ -202,8 +211,7 @@ static void probe_moved_names(const struct implied *m, struct access_item s)
     struct effects *x = m->x;
     const struct map *moved = s.resource == ACCESS_TOPIC ? &m->topics : &m->teams;
     const struct slice pattern = s.name, stem = pattern_stem(pattern);
-    for (const struct moved_name *n = map_get(moved, pattern); n && x->samples_left > 0;
-         n = n->next) {
+    for (const struct moved_name *n = map_get(moved, pattern); n && can_probe(x); n = n->next) {
         s.change = n->change;
         s.name = n->name;
         probe_moved(x, s);
@@ -228,7 +236,7 @@ static void visit_permissions(const struct implied *m, const struct document_cha
     const struct rule_terms t = rule_terms_of(rule);
     struct access_item s = {.change = c, .rule = rule};
     for (s.holder_kind = 0; s.holder_kind < HOLDER_KEYS; s.holder_kind++)
-        for (size_t k = 0; k < t.holders[s.holder_kind].n; k++)
+        for (size_t k = 0; k < t.holders[s.holder_kind].n && !m->x->p->work->is_exceeded; k++)
             for (size_t r = 0; r < RULE_RESOURCES; r++)
                 for (size_t i = 0; i < t.scope[r].names.n; i++) {
                     s.holder = t.holders[s.holder_kind].item[k];
@@ -249,6 +257,33 @@ static void follow_allow(const struct implied *m, struct access_item s)
         effects_probe(m->x, s, false);
 }
 
+static bool has_moved_name(const struct implied *m, enum access_resource resource,
+                           struct slice pattern)
+{
+    const struct map *stems = resource == ACCESS_TOPIC ? &m->topic_stems : &m->team_stems;
+    const struct slice stem = pattern_stem(pattern);
+    for (size_t n = stem.n; n > 0 && stems->n > 0; n--)
+        if (map_get(stems, slice_of(stem.p, n)))
+            return true;
+    return map_get(resource == ACCESS_TOPIC ? &m->topics : &m->teams, pattern) != NULL;
+}
+
+/* Would follow_allow probe any permission of the rule? This takes the sum of the lengths of its
+ * lists, and not their product. */
+static bool is_rule_affected(const struct implied *m, const struct document *rule)
+{
+    const struct rule_terms t = rule_terms_of(rule);
+    for (size_t kind = 0; kind < HOLDER_KEYS; kind++)
+        for (size_t i = 0; i < t.holders[kind].n; i++)
+            if (change_of_holder(m, t.holders[kind].item[i]))
+                return true;
+    for (size_t r = 0; r < RULE_RESOURCES; r++)
+        for (size_t i = 0; i < t.scope[r].names.n; i++)
+            if (has_moved_name(m, t.scope[r].resource, t.scope[r].names.item[i]))
+                return true;
+    return false;
+}
+
 /* A Grant that goes with its topic takes its groups along. */
 static void follow_departure(const struct implied *m, struct access_item s)
 {
@@ -263,7 +298,7 @@ static void follow_adopted_deny(const struct implied *m, struct access_item s)
     s.direction = DIRECTION_LOSES;
     s.cause = CAUSE_DENY;
     s.reason = ", because of a deny that applies to administrators too from now on";
-    if (s.operations)
+    if (s.operations && work_spend(m->x->p->work, WORK_CHECK))
         effects_add(m->x, &s, false);
 }
 
@@ -289,6 +324,8 @@ void effects_add_implied(struct effects *x)
                         .limits.seed = seed};
     for (size_t i = 0; i < x->changes_n; i++) {
         const struct document_change *c = &x->change[i];
+        if (c->kind != DOCUMENT_GRANT && !can_probe(x))
+            continue;
         if (c->kind == DOCUMENT_TOPIC) {
             follow_moved_topic(&m, c, c->name);
         } else if (c->kind == DOCUMENT_PRODUCER) {
@@ -300,15 +337,18 @@ void effects_add_implied(struct effects *x)
             follow_grant(&m, c);
         }
     }
-    for (size_t i = 0; i < x->changes_n; i++)
+    for (size_t i = 0; i < x->changes_n && can_probe(x); i++)
         if (x->change[i].kind == DOCUMENT_TEAM && !(x->change[i].was && x->change[i].now))
             follow_team(&m, &x->change[i]);
     size_t n = m.topics.n + m.limits.n > 0 || m.all_limits ? x->after->documents_n : 0;
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n && can_probe(x); i++) {
         const struct document *d = view_document_at(x->after, i)->document;
-        if ((d->kind == DOCUMENT_GRANT && !d->grant.deny) || d->kind == DOCUMENT_PRODUCER)
+        const bool allows =
+            (d->kind == DOCUMENT_GRANT && !d->grant.deny) || d->kind == DOCUMENT_PRODUCER;
+        if (allows && is_rule_affected(&m, d))
             visit_permissions(&m, NULL, d, follow_allow);
     }
+    (void)plan_examines(x->p, IMPACT_ACCESS_LOST, x->samples_left > 0);
     map_free(&m.topics);
     map_free(&m.teams);
     map_free(&m.topic_stems);

@@ -135,13 +135,13 @@ static const struct matching_topics *topics_matching(struct effects *x, struct s
     if (m)
         return m;
     size_t n = 0, at = 0;
-    while (owners_next_topic(x->after, pattern, &at))
+    while (owners_next_topic(x->p, x->after, pattern, &at))
         n++;
     m = arena_zalloc(a, 1, sizeof *m);
     m->all.item = arena_zalloc(a, n + 1, sizeof *m->all.item);
     m->masked.item = arena_zalloc(a, n + 1, sizeof *m->masked.item);
     at = 0;
-    for (const struct view_topic *t; (t = owners_next_topic(x->after, pattern, &at));) {
+    for (const struct view_topic *t; (t = owners_next_topic(x->p, x->after, pattern, &at));) {
         if (pattern_is_prefix(pattern) && !plan_shows_topic(x->p, t->name))
             continue;
         m->all.item[m->all.n++] = t->name;
@@ -329,6 +329,8 @@ static uint32_t operations_on(enum access_resource resource)
 void effects_probe(struct effects *x, struct access_item s, bool is_stated)
 {
     struct plan *p = x->p;
+    if (!work_spend(p->work, WORK_CHECK))
+        return;
     const char *key = arena_printf(&p->arena, "%d %d %.*s\n%.*s\n%.*s", s.holder_kind, s.resource,
                                    SLICE_FMT(s.holder), SLICE_FMT(s.name),
                                    SLICE_FMT(hosts_of(&s).n ? s.rule->name : SLICE_LIT("")));
@@ -523,7 +525,7 @@ static void add_clearance_on(struct effects *x, struct access_item s, bool waits
         return;
     size_t from = 0;
     const size_t n = view_documents_of(x->after, DOCUMENT_GRANT, &from);
-    for (size_t i = from; i < from + n; i++) {
+    for (size_t i = from; i < from + n && work_spend(x->p->work, 2 * WORK_COMPARISON); i++) {
         const struct grant *g = &view_document_at(x->after, i)->document->grant;
         if (access_grants_clearance(g, s.name))
             add_clearance_of_each(x, s, g->principals, waits);
@@ -647,6 +649,8 @@ void effects_add_tokens(struct effects *x)
     for (size_t i = 0, n = x->after->tokens_n > 0 ? x->shown.n : 0; i < n && is_complete; i++) {
         const struct access_item s = x->shown.item[i];
         const struct name_list topics = topics_opened_to_tokens(x, &s);
+        if (topics.n > 0 && !work_spend(x->p->work, x->after->tokens_n * 2 * WORK_COMPARISON))
+            return;
         for (size_t k = 0; topics.n > 0 && k < x->after->tokens_n && is_complete; k++) {
             const struct view_token *t = &x->after->token[k];
             if (view_token_is_good(t, x->p->r->now_ms) &&

@@ -9,8 +9,11 @@
 
 #include <stdlib.h>
 
-const struct view_topic *owners_next_topic(const struct view *v, struct slice pattern, size_t *at)
+const struct view_topic *owners_next_topic(const struct plan *p, const struct view *v,
+                                           struct slice pattern, size_t *at)
 {
+    if (!work_spend(p->work, *at > 0 ? WORK_LOOKUP / 2 : 2 * WORK_LOOKUP))
+        return NULL;
     size_t i = *at > 0 ? *at : view_topic_find(v, pattern_stem(pattern));
     const struct view_topic *t = i < v->topics_n ? view_topic_at(v, i) : NULL;
     *at = i + 1;
@@ -55,7 +58,7 @@ bool owners_has_names(const struct plan *p, struct name_list groups_or_ids)
 static bool matches_other_topic(const struct plan *p, struct slice pattern)
 {
     size_t at = 0;
-    for (const struct view_topic *t; (t = owners_next_topic(p->v, pattern, &at));)
+    for (const struct view_topic *t; (t = owners_next_topic(p, p->v, pattern, &at));)
         if (!owners_has_team(p, view_topic_team(p->v, t)))
             return true;
     return false;
@@ -63,7 +66,7 @@ static bool matches_other_topic(const struct plan *p, struct slice pattern)
 
 bool owners_has_topics(struct plan *p, struct slice pattern)
 {
-    return (owners_next_topic(p->v, pattern, &(size_t){0}) || prefix_is_own(p, pattern)) &&
+    return (owners_next_topic(p, p->v, pattern, &(size_t){0}) || prefix_is_own(p, pattern)) &&
            !matches_other_topic(p, pattern);
 }
 
@@ -110,7 +113,7 @@ bool owners_brings_topic(struct plan *p, struct slice pattern, struct slice team
 {
     for (size_t i = find_brought(p, pattern_stem(pattern));
          i < p->contracts_n && policy_grant_covers(pattern, p->contracts[i]->name); i++)
-        if (is_own_contract(p, p->contracts[i], team))
+        if (!work_spend(p->work, WORK_COMPARISON) || is_own_contract(p, p->contracts[i], team))
             return true;
     return false;
 }
@@ -131,9 +134,9 @@ static bool reaches_longer_team(const struct plan *p, struct slice prefix)
 bool owners_has_future_topics(struct plan *p, struct slice pattern, struct slice team)
 {
     size_t at = 0;
-    const struct view_topic *t = owners_next_topic(p->v, pattern, &at);
+    const struct view_topic *t = owners_next_topic(p, p->v, pattern, &at);
     while (t && !is_own_contract(p, t->contract, team))
-        t = owners_next_topic(p->v, pattern, &at);
+        t = owners_next_topic(p, p->v, pattern, &at);
     return (t || owners_brings_topic(p, pattern, team)) &&
            !reaches_longer_team(p, pattern_stem(pattern)) &&
            !prefix_reaches_other_owner(p, pattern_stem(pattern));
@@ -160,7 +163,7 @@ bool grant_is_narrow(const struct grant *g)
 bool owners_grant_is_beyond_teams(struct plan *p, const struct grant *g)
 {
     for (size_t i = 0; i < g->topics.n; i++)
-        if (owners_next_topic(p->v, g->topics.item[i], &(size_t){0})
+        if (owners_next_topic(p, p->v, g->topics.item[i], &(size_t){0})
                 ? g->deny && owners_reaches_other_prefix(p, g->topics.item[i])
                 : g->deny || !prefix_is_own(p, g->topics.item[i]))
             return true;
@@ -246,7 +249,7 @@ static bool writes_own_topic(const struct plan *p, const struct producer *produc
     for (size_t i = 0; i < producer->topics.n; i++) {
         size_t at = 0;
         for (const struct view_topic *t;
-             (t = owners_next_topic(p->v, producer->topics.item[i], &at));)
+             (t = owners_next_topic(p, p->v, producer->topics.item[i], &at));)
             if (owners_has_team(p, view_topic_team(p->v, t)))
                 return true;
     }

@@ -5,8 +5,10 @@
 
 #include "decide/plan.h"
 
-/* Iterates over the topics that the pattern matches; NULL at the end. *at begins as 0. */
-const struct view_topic *owners_next_topic(const struct view *v, struct slice pattern, size_t *at);
+/* Iterates over the topics that the pattern matches. *at begins as 0. Returns NULL at the end, and
+ * if the plan's budget is exceeded. */
+const struct view_topic *owners_next_topic(const struct plan *p, const struct view *v,
+                                           struct slice pattern, size_t *at);
 /* Iterates over the teams that own what a pattern of groups or transactional IDs matches. Index
  * 0 is the owner of the stem, and later teams have longer names. Returns NULL at the end, or at
  * index 0 if no team owns the stem. */

@@ -3,6 +3,7 @@
 #include "access/rules.h"
 #include "catalogue/access/internal_topics.h"
 #include "catalogue/access/team_names.h"
+#include "decide/access/internal_rivals.h"
 #include "decide/access/owners.h"
 #include "decide/placing.h"
 #include "decide/plan_caller.h"
@@ -31,6 +32,7 @@ static bool is_by_member(const struct plan *p)
 static const struct policy *rival_policy(struct plan *p, const struct entry *e)
 {
     struct slice stem = pattern_stem(e->pattern);
+    (void)work_spend(p->work, 2 * p->policies_n * WORK_COMPARISON);
     const struct policy *around = policy_owning(p->policy, p->policies_n, stem);
     for (size_t i = 0; i < p->policies_n; i++) {
         const struct policy *policy = p->policy[i];
@@ -63,48 +65,17 @@ static bool check_owner(struct plan *p, const struct entry *e)
     return false;
 }
 
-/* Within a team the longest entry decides, as for the applications shop.a and shop.a-v2. */
-static bool conflicts_with(const struct entry *e, const struct producer *other)
-{
-    if (other->internal.n == 0 || slice_eq(other->name, e->producer->name))
-        return false;
-    if (slice_eq(other->team, e->producer->team))
-        return name_list_has(other->internal, e->pattern);
-    for (size_t i = 0; i < other->internal.n; i++)
-        if (access_pattern_fits(other->internal.item[i], pattern_stem(e->pattern)) ||
-            access_pattern_fits(e->pattern, pattern_stem(other->internal.item[i])))
-            return true;
-    return false;
-}
-
-static const struct document *rival_producer(struct plan *p, const struct entry *e)
-{
-    size_t from = 0, n = view_documents_of(p->v, DOCUMENT_PRODUCER, &from);
-    for (size_t i = from; i < from + n; i++) {
-        const struct document *d = view_document_at(p->v, i)->document;
-        if (conflicts_with(e, &d->producer) && !plan_goes(p, d->kind, d->name) &&
-            !plan_document(p, d->kind, d->name))
-            return d;
-    }
-    for (size_t i = 0; i < p->apply->documents_n; i++) {
-        const struct document *d = p->apply->documents[i].document;
-        if (d->kind == DOCUMENT_PRODUCER && conflicts_with(e, &d->producer))
-            return d;
-    }
-    return NULL;
-}
-
 static bool check_unlisted(struct plan *p, const struct entry *e)
 {
-    const struct document *rival = rival_producer(p, e);
+    const struct producer *rival = internal_find_rival(p, e->producer, e->pattern);
     if (!rival)
         return true;
-    bool is_visible = !is_by_member(p) || owners_has_team(p, rival->producer.team);
+    bool is_visible = !is_by_member(p) || owners_has_team(p, rival->team);
     plan_violation(p, e->index, VIOLATION_VALUE_INVALID, e->pointer,
                    "%s of the team %.*s also lists these topics: remove them from one of the two",
                    is_visible ? arena_printf(&p->arena, "the Producer %.*s", SLICE_FMT(rival->name))
                               : "a Producer",
-                   SLICE_FMT(rival->producer.team));
+                   SLICE_FMT(rival->team));
     return false;
 }
 
@@ -150,7 +121,7 @@ static void take_over_topic(struct plan *p, const struct entry *e, const struct 
 static void take_over_topics(struct plan *p, const struct entry *e)
 {
     size_t at = 0;
-    for (const struct view_topic *t; (t = owners_next_topic(p->v, e->pattern, &at));) {
+    for (const struct view_topic *t; (t = owners_next_topic(p, p->v, e->pattern, &at));) {
         /* Two entries of the team can match one topic. */
         if (t->contract || t->kind != TOPIC_PLAIN ||
             slice_eq(t->internal_team, e->producer->team) ||
@@ -161,11 +132,10 @@ static void take_over_topics(struct plan *p, const struct entry *e)
     }
 }
 
-/* Would the team gain a subject? Those of an existing topic go with that topic. */
-static bool reaches_subjects(struct plan *p, struct slice pattern)
+static bool reaches_subjects_under(struct plan *p, struct slice pattern, struct slice prefix)
 {
-    for (size_t i = 0; i < view_subjects_n(p->v); i++) {
-        const struct view_subject *s = view_subject_at(p->v, i);
+    size_t at = 0;
+    for (const struct view_subject *s; (s = subjects_next_under(p, prefix, &at));) {
         struct slice topic = access_topic_of_subject(s->name);
         if (s->living_n > 0 && access_pattern_fits(pattern, topic) &&
             !view_topic_live(p->v, topic) &&
@@ -174,6 +144,14 @@ static bool reaches_subjects(struct plan *p, struct slice pattern)
             return true;
     }
     return false;
+}
+
+/* Would the team gain a subject? Those of an existing topic go with that topic. A subject's name
+ * begins with that of its topic, or with a qualifier between colons. */
+static bool reaches_subjects(struct plan *p, struct slice pattern)
+{
+    return reaches_subjects_under(p, pattern, pattern_stem(pattern)) ||
+           reaches_subjects_under(p, pattern, SLICE_LIT(":"));
 }
 
 static void check_entry(struct plan *p, const struct entry *e)
@@ -193,7 +171,7 @@ static void report_abandoned(struct plan *p, const struct producer *was, struct 
                              const struct producer *now)
 {
     size_t at = 0;
-    for (const struct view_topic *t; (t = owners_next_topic(p->v, pattern, &at));)
+    for (const struct view_topic *t; (t = owners_next_topic(p, p->v, pattern, &at));)
         if (view_internal_topic(p->v, t->name).producer == was &&
             !(now && access_patterns_fit(&now->internal, t->name)) && plan_shows_topic(p, t->name))
             plan_impact(p, IMPACT_INTERNAL_ENDS, DOCUMENT_PRODUCER, was->name, -1,
@@ -231,6 +209,7 @@ void internal_check_producer(struct plan *p, int index, const struct producer *w
             report_abandoned(p, was, was->internal.item[i], now);
     if (!now)
         return;
+    (void)work_spend(p->work, (was ? was->internal.n : 0) * now->internal.n * WORK_COMPARISON);
     bool keeps_team = was && slice_eq(was->team, now->team);
     for (size_t i = 0; i < now->internal.n; i++)
         if (!keeps_team || !name_list_has(was->internal, now->internal.item[i]))

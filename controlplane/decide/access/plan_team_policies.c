@@ -18,6 +18,7 @@ enum {
 static void check_limits(struct plan *p, int index, struct slice team)
 {
     size_t n = 0;
+    (void)work_spend(p->work, p->policies_n * 2 * WORK_LOOKUP);
     for (size_t i = 0; i < p->policies_n; i++) {
         const struct policy *policy = p->policy[i];
         bool is_new = !view_document_by_name(p->v, DOCUMENT_POLICY, policy->name);
@@ -45,6 +46,7 @@ static bool begins_to_adopt(struct plan *p, const struct policy *policy, struct 
 /* Is there a topic or subject without a team that the Policy would give to its team? */
 static bool takes_unowned(struct plan *p, const struct policy *policy)
 {
+    (void)work_spend(p->work, (p->v->topics_all_n + view_subjects_n(p->v)) * WORK_LOOKUP);
     for (size_t i = 0; i < p->v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         if (slice_starts(view_topic_name(t), policy->prefix) && !view_topic_team(p->v, t).n &&
@@ -85,7 +87,7 @@ static bool covers_denied_topic(struct plan *p, const struct policy *policy)
         q.name = view_topic_at(p->v, i)->name;
         if (!slice_starts(q.name, policy->prefix))
             break;
-        if (access_denies(&q))
+        if (!work_spend(p->work, WORK_CHECK) || access_denies(&q))
             return true;
     }
     return false;

@@ -102,6 +102,7 @@ bool prefix_allows_topic(struct plan *p, struct slice name, struct slice team)
 bool prefix_reaches_other_owner(struct plan *p, struct slice prefix)
 {
     const struct policy *around = reserving(p, prefix);
+    (void)work_spend(p->work, p->r->owner_checked ? 2 * p->policies_n * WORK_COMPARISON : 0);
     for (size_t i = 0; p->r->owner_checked && i < p->policies_n; i++) {
         const struct policy *policy = p->policy[i];
         if (policy->owner.n && (policy == around || slice_starts(policy->prefix, prefix)) &&

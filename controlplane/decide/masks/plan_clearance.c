@@ -40,6 +40,7 @@ static bool grant_names_team(struct plan *p, const struct grant *g, struct slice
 static void tell_cleared_webhooks(struct plan *p, const struct grant *g)
 {
     size_t from, n = view_documents_of(p->v, DOCUMENT_WEBHOOK, &from);
+    (void)work_spend(p->work, n * (WORK_LOOKUP + g->topics.n * WORK_COMPARISON));
     for (size_t i = from; i < from + n && g->hosts.n == 0; i++) {
         const struct document *d = view_document_at(p->v, i)->document;
         const struct webhook *w = &d->webhook;
@@ -85,6 +86,7 @@ void clearance_report_team(struct plan *p, const struct team *was, const struct 
     if (!was)
         return; /* only administrators create teams */
     struct slice principal = slice_str(arena_printf(&p->arena, "team:%.*s", SLICE_FMT(was->name)));
+    (void)work_spend(p->work, n * 2 * WORK_COMPARISON);
     bool joins = now && has_other_member(now, was), leaves = has_other_member(was, now);
     for (size_t i = from; i < from + n; i++) {
         const struct grant *g = &view_document_at(p->v, i)->document->grant;

@@ -99,8 +99,11 @@ static bool masks_more(const struct plan *p, const struct contract *k)
             !slice_eq(k->value.schema_text, old->contract->value.schema_text));
 }
 
+/* Names the readers that lose sight of something that becomes masked. */
 void clearance_tell_readers(struct plan *p)
 {
+    if (p->out->code != ERR_OK)
+        return;
     const bool has_readers = p->v->access && !p->has_unreadable;
     struct accessors all = {0};
     size_t examined = 0;

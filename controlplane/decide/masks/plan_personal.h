@@ -70,7 +70,4 @@ void clearance_tell_lost(struct plan *p, const struct access_rules *rules, const
 
 /* ---- plan_masked_readers.c ---- */
 
-/* After all documents: names the readers that lose sight of something that becomes masked. */
-void clearance_tell_readers(struct plan *p);
-
 #endif

@@ -46,8 +46,9 @@ static bool may_declare(struct plan *p, const struct reader_access *after, struc
 {
     struct slice owner = readers_owner(p, topic);
     const char *team = arena_printf(&p->arena, "team:%.*s", SLICE_FMT(service->team));
-    if (reader_may_read(after, slice_str(team), topic, owner))
+    if (!work_spend(p->work, WORK_CHECK) || reader_may_read(after, slice_str(team), topic, owner))
         return true;
+    (void)work_spend(p->work, service->principals.n * WORK_CHECK);
     struct name_list who = reader_principals(after, service, topic, owner, &p->arena);
     for (size_t i = 0; i < who.n; i++)
         if (!is_borrowed(p, logins, service->team, who.item[i]))

@@ -372,7 +372,7 @@ static void check_service(struct reply_check *c)
             c->topic = reply_topic_at(c->reply, c->at).topic;
             if (c->old)
                 check_stored(c);
-            else
+            else if (work_spend(c->p->work, (uint64_t)10 * WORK_CHECK))
                 check_declared(c);
             arena_reset(&c->arena);
         }

@@ -25,13 +25,27 @@ static bool may_delete(struct plan *p, const char *subject)
                       slice_str(subject));
 }
 
+const struct view_subject *subjects_next_under(const struct plan *p, struct slice prefix,
+                                               size_t *at)
+{
+    const struct slice last = SLICE_LIT("\xff"); /* sorts after every name in a context */
+    while (*at < view_subjects_n(p->v) && work_spend(p->work, (uint64_t)2 * WORK_LOOKUP)) {
+        const struct view_subject *s = view_subject_at(p->v, (*at)++);
+        if (slice_starts(s->name, prefix))
+            return s;
+        const size_t next =
+            view_subject_find(p->v, s->context, slice_cmp(s->name, prefix) < 0 ? prefix : last);
+        *at = next > *at ? next : *at;
+    }
+    return NULL;
+}
+
 bool consent_reaches_subjects(struct plan *p, struct slice prefix)
 {
-    for (size_t i = 0; i < view_subjects_n(p->v); i++) {
-        const struct view_subject *s = view_subject_at(p->v, i);
+    size_t at = 0;
+    for (const struct view_subject *s; (s = subjects_next_under(p, prefix, &at));) {
         bool is_key;
-        if (s->living_n && slice_starts(s->name, prefix) &&
-            !view_subject_topic(p->v, s->context, s->name, &is_key) &&
+        if (s->living_n && !view_subject_topic(p->v, s->context, s->name, &is_key) &&
             !view_subject_file_topic(p->v, s->context, s->name) && !may_delete(p, full_name(p, s)))
             return true;
     }
@@ -93,6 +107,7 @@ static void each_subject(struct plan *p, struct slice topic, subject_fn *visit, 
     const struct slice last = SLICE_LIT("\xff"); /* sorts after every name in a context */
     for (size_t i = 0; i < view_subjects_n(p->v);) {
         struct slice context = view_subject_at(p->v, i)->context;
+        (void)work_spend(p->work, (uint64_t)3 * WORK_CHECK);
         each_in_context(p, topic, context, visit, arg);
         size_t next = view_subject_find(p->v, context, last);
         i = next > i ? next : i + 1;

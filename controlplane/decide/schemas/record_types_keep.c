@@ -108,6 +108,7 @@ static void keep_subject(struct keeper *k, const struct type_list *l, struct sli
  * in the shared subject. */
 static void keep_from_other_topics(struct keeper *k, const struct type_list *l)
 {
+    (void)work_spend(k->p->work, l->view->topics_n * 4 * WORK_COMPARISON);
     for (size_t i = 0; i < l->view->topics_n; i++) {
         const struct view_topic *t = view_topic_at(l->view, i);
         const struct view_subject *writers =
@@ -116,6 +117,7 @@ static void keep_from_other_topics(struct keeper *k, const struct type_list *l)
         struct slice name;
         if (writers == NULL || slice_eq(t->name, k->topic) || !type_list_open(&other, l->view, t))
             continue;
+        (void)work_spend(k->p->work, WORK_CHECK);
         for (size_t n = 0; (name = schema_listed_type(l->schema, n)).p != NULL; n++)
             if (schema_lists_type(other.schema, name))
                 keep_subject(k, l, writers->name, name, false);

@@ -8,7 +8,7 @@ writ_test(NAME catalogue_values SOURCES test_values.c codecs.c USES api catalogu
 if(TARGET writ_schema)
   foreach(name config consent disclosure documents grants graves keys kafka quarantine restore schemas staged subjects
           production subject_edges threads users growth once permits queues rules webhooks key_model kinds
-          stored tokens)
+          stored tokens work_budget)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} help.c USES decide catalogue access sign base
               LIBS libsodium)
