@@ -80,7 +80,7 @@ static const char *part_of(struct bundle *b, struct part wanted)
             b->part[i].openapi == wanted.openapi)
             return b->part[i].name;
     struct bytes pointer = {0};
-    json_pointer(b->t->doc, wanted.node, &pointer);
+    json_index_pointer(&b->t->index, wanted.node, &pointer);
     bytes_add_str(&pointer, wanted.base ? "-base" : "");
     choose_name(b, bytes_slice(&pointer), wanted.name);
     MEM_ROOM(b->part, b->n, b->cap, 16);
@@ -182,8 +182,8 @@ static void put_reference(struct copy *c, uint32_t object, uint32_t value, bool 
         taking_note_unresolved(b->t, object);
     } else if (inside && !base && (to == b->root || !c->of.openapi)) {
         struct bytes root = {0}, pointer = {0};
-        json_pointer(doc, b->root, &root);
-        json_pointer(doc, to, &pointer);
+        json_index_pointer(&b->t->index, b->root, &root);
+        json_index_pointer(&b->t->index, to, &pointer);
         bytes_add_u8(c->out, '#');
         if (pointer.n > root.n)
             asyncapi_add_fragment(c->out, slice_of(pointer.p + root.n, pointer.n - root.n));

@@ -44,7 +44,7 @@ static void put_reference(struct embed *e, uint32_t name)
         return;
     }
     struct bytes pointer = {0}, simple = {0};
-    json_pointer(&e->doc, to, &pointer);
+    json_index_pointer(e->targets.index, to, &pointer);
     bytes_add_u8(&simple, '#');
     asyncapi_add_fragment(&simple, bytes_slice(&pointer));
     e->exact &= slice_eq(reference, bytes_slice(&simple));

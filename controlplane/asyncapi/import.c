@@ -57,7 +57,7 @@ uint32_t taking_target(struct taking *t, uint32_t node)
     if (!to.n || to.p[0] != '#' ||
         (slice_find(pointer, '%') && !uri_decode(pointer, &t->out->arena, &pointer)))
         return JSON_NONE;
-    return json_at(t->doc, 0, pointer);
+    return json_index_at(&t->index, 0, pointer);
 }
 
 void taking_note_unresolved(struct taking *t, uint32_t node)

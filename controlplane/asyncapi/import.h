@@ -4,6 +4,7 @@
 
 #include "asyncapi/internal.h"
 #include "asyncapi/read.h"
+#include "base/json_index.h"
 #include "base/map.h"
 #include "schema/messages.h"
 
@@ -17,6 +18,7 @@ struct taking_channel {
 
 struct taking {
     const struct json_doc *doc;
+    struct json_index index; /* of doc */
     struct asyncapi_reading *out;
     struct slice version; /* the AsyncAPI version */
     struct asyncapi_options options;

@@ -94,7 +94,10 @@ void asyncapi_put_avro_record(struct json_writer *w, struct slice schema, struct
     static const struct json_limits limits = {.max_depth = ASYNCAPI_DEPTH_MAX};
     struct json_doc doc = {0};
     struct asyncapi_reading reading = {0};
-    struct taking t = {.doc = &doc, .out = &reading, .files = JSON_NONE};
+    struct taking t = {.doc = &doc,
+                       .index = {.doc = &doc, .arena = &reading.arena},
+                       .out = &reading,
+                       .files = JSON_NONE};
     struct slice record = SLICE_NULL;
     arena_init(&reading.arena, 0);
     if (name.n && json_parse(&doc, schema, &limits, NULL) == 0)

@@ -175,7 +175,7 @@ static void put_component(struct topic_types *t, uint32_t node, const char *name
         json_get(&t->doc, node, "$id") != JSON_NONE || json_get(&t->doc, node, "$ref") != JSON_NONE)
         return;
     t->state[node].is_named = true;
-    json_pointer(&t->doc, node, &pointer);
+    json_index_pointer(t->targets.index, node, &pointer);
     bytes_printf(&reference, "#%s", t->place);
     asyncapi_add_fragment(&reference, bytes_slice(&pointer));
     /* The parser does not always resolve a pointer that has percent escapes. */

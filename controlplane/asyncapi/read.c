@@ -340,8 +340,11 @@ void asyncapi_read_with(const struct json_doc *doc, const struct asyncapi_option
 {
     *out = (struct asyncapi_reading){0};
     arena_init(&out->arena, 0);
-    struct taking t = {
-        .doc = doc, .out = out, .options = *options, .files = json_get(doc, 0, ASYNCAPI_FILES)};
+    struct taking t = {.doc = doc,
+                       .index = {.doc = doc, .arena = &out->arena},
+                       .out = out,
+                       .options = *options,
+                       .files = json_get(doc, 0, ASYNCAPI_FILES)};
     t.version = taking_text(&t, 0, "asyncapi");
     t.files = json_type(doc, t.files) == JSON_ARRAY ? t.files : JSON_NONE;
     bool known =

@@ -4,6 +4,7 @@
  * resolved by RFC 3986 and the schema's own $id. */
 #include "base/field_path.h"
 #include "base/json.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "base/percent.h"
 #include "base/uri.h"
@@ -38,8 +39,7 @@ struct bundle {
     size_t parts_n, parts_cap;
     struct reference *ref;
     size_t refs_n, refs_cap;
-    struct slice *id; /* URIs of all resources in the parts */
-    size_t ids_n, ids_cap;
+    struct map ids;      /* URIs of all resources in the parts */
     const char *id_word; /* "$id", or "id" of draft 4 */
     bool published;      /* the second attempt of bundle_json */
     bool has_moved_id;   /* embedding changes what the relative $id of a file means */
@@ -104,8 +104,7 @@ static void look_through(struct bundle *b, size_t part, uint32_t at, struct slic
             uri = b->published ? embedded : uri;
         }
         uri_split(uri, &base, &rest);
-        MEM_ROOM(b->id, b->ids_n, b->ids_cap, 8);
-        b->id[b->ids_n++] = base;
+        map_put(&b->ids, base, b);
         if (at == 0)
             b->part[part].uri = base;
         b->part[part].names_itself |= at == 0;
@@ -179,10 +178,7 @@ static int part_of(struct bundle *b, const char *from, struct slice path, struct
 
 static bool has_id(const struct bundle *b, struct slice uri)
 {
-    for (size_t i = 0; i < b->ids_n; i++)
-        if (slice_eq(b->id[i], uri))
-            return true;
-    return false;
+    return map_get(&b->ids, uri) != NULL;
 }
 
 /* Resolves a reference as a file path. */
@@ -334,7 +330,8 @@ static int gather_in_dialect(struct bundle *b)
     if (!matters)
         return rc;
     b->id_word = "id";
-    b->refs_n = b->ids_n = 0;
+    b->refs_n = 0;
+    map_free(&b->ids);
     for (size_t i = 0; i < b->parts_n; i++) {
         b->part[i].uri = SLICE_NULL;
         b->part[i].names_itself = false;
@@ -465,7 +462,7 @@ static void bundle_free(struct bundle *b)
     }
     mem_free(b->part);
     mem_free(b->ref);
-    mem_free(b->id);
+    map_free(&b->ids);
     arena_free(&b->arena);
 }
 

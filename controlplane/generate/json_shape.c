@@ -5,6 +5,8 @@
 #include "base/map.h"
 #include "base/uri.h"
 
+#include <stdlib.h>
+
 /* The hash ends after a chain of this many references, so it also ends for a recursive schema. */
 enum { SHAPE_REFERENCES_MAX = 16 };
 
@@ -23,23 +25,63 @@ static struct slice resource_uri(struct json_shapes *s, uint32_t resource)
     return uri;
 }
 
-/* Returns the embedded file that contains `node`, or with JSON_NONE the one that has `uri`. */
-static uint32_t find_resource(struct json_shapes *s, uint32_t node, struct slice uri)
+static bool is_embedded_file(struct json_shapes *s, uint32_t node)
+{
+    struct slice id = json_string_or_null(s->doc, json_find(s->doc, node, "$id"), s->arena);
+    return id.n > 0 && id.p[0] != '#';
+}
+
+/* Returns the embedded file that contains the node, or else the root. */
+static uint32_t resource_around(struct json_shapes *s, uint32_t node)
+{
+    for (const char *const *word = definition_lists; *word; word++) {
+        uint32_t list = json_find(s->doc, 0, *word);
+        uint32_t file = json_type(s->doc, list) == JSON_OBJECT
+                            ? json_index_child_around(&s->index, list, node)
+                            : JSON_NONE;
+        if (is_embedded_file(s, file))
+            return file;
+    }
+    return 0;
+}
+
+struct embedded_file {
+    struct slice uri;
+    uint32_t node;
+};
+
+static int compare_files(const void *a, const void *b)
+{
+    return slice_cmp(((const struct embedded_file *)a)->uri,
+                     ((const struct embedded_file *)b)->uri);
+}
+
+/* Of several files with one URI, only the first is listed. */
+static void list_files(struct json_shapes *s)
 {
     const struct json_doc *doc = s->doc;
+    struct map listed = {0};
+    s->file = arena_zalloc(s->arena, doc->n / 2 + 1, sizeof *s->file);
     for (const char *const *word = definition_lists; *word; word++) {
         uint32_t list = json_find(doc, 0, *word);
         for (uint32_t i = json_type(doc, list) == JSON_OBJECT ? json_first(doc, list) : JSON_NONE;
-             i != JSON_NONE; i = json_sibling(doc, list, i + 1)) {
-            if (node != JSON_NONE && (node <= i || node >= doc->node[i + 1].next))
-                continue;
-            struct slice id = json_string_or_null(doc, json_find(doc, i + 1, "$id"), s->arena);
-            if (id.n && id.p[0] != '#' &&
-                (node != JSON_NONE || slice_eq(resource_uri(s, i + 1), uri)))
-                return i + 1;
-        }
+             i != JSON_NONE; i = json_sibling(doc, list, i + 1))
+            if (is_embedded_file(s, i + 1) && !map_put(&listed, resource_uri(s, i + 1), s))
+                s->file[s->files_n++] = (struct embedded_file){resource_uri(s, i + 1), i + 1};
     }
-    return JSON_NONE;
+    qsort(s->file, s->files_n, sizeof *s->file, compare_files);
+    map_free(&listed);
+}
+
+static uint32_t resource_with_uri(struct json_shapes *s, struct slice uri)
+{
+    if (slice_eq(uri, resource_uri(s, 0)))
+        return 0;
+    if (!s->file)
+        list_files(s);
+    const struct embedded_file *found = bsearch(&(struct embedded_file){.uri = uri}, s->file,
+                                                s->files_n, sizeof *s->file, compare_files);
+    return found ? found->node : JSON_NONE;
 }
 
 /* A file is named by its title, or else as "common/money.schema.json" is by "money". */
@@ -66,18 +108,19 @@ uint32_t json_shape_target(struct json_shapes *s, uint32_t node, struct slice *n
     struct slice place, fragment, pointer;
     if (!to.n)
         return JSON_NONE;
-    uint32_t resource = find_resource(s, node, SLICE_NULL);
-    resource = resource != JSON_NONE ? resource : 0;
+    s->index.doc = s->doc;
+    s->index.arena = s->arena;
+    uint32_t resource = resource_around(s, node);
     uri_split(to, &place, &fragment);
     if (place.n) {
         struct slice base = resource_uri(s, resource);
         place = base.n ? uri_resolve(base, place, s->arena) : place;
-        resource = slice_eq(place, resource_uri(s, 0)) ? 0 : find_resource(s, JSON_NONE, place);
+        resource = resource_with_uri(s, place);
     }
     (void)slice_take(&fragment, "#");
     if (resource == JSON_NONE || !uri_decode(fragment, s->arena, &pointer))
         return JSON_NONE;
-    uint32_t target = json_at(s->doc, resource, pointer);
+    uint32_t target = json_index_at(&s->index, resource, pointer);
     if (target != JSON_NONE && target > 0 && s->doc->node[target - 1].is_name)
         *name = definition_name(s, target);
     return target;

@@ -2,7 +2,7 @@
 #ifndef GENERATE_JSON_SHAPE_H
 #define GENERATE_JSON_SHAPE_H
 
-#include "base/json.h"
+#include "base/json_index.h"
 
 /* Zero-initialize all but the first two members. Everything is borrowed or in the arena. */
 struct json_shapes {
@@ -10,6 +10,9 @@ struct json_shapes {
     struct arena *arena;
     uint64_t **known;  /* by node, and then by the number of references that led to it */
     struct slice *uri; /* by node: the resolved $id of an embedded file, once it was needed */
+    struct json_index index;
+    struct embedded_file *file; /* sorted by URI; NULL until they are needed */
+    size_t files_n;
 };
 
 /* Returns the target of the node's "$ref", also in a file that is embedded with its $id, or

@@ -1,5 +1,7 @@
 #include "generate/messages.h"
 
+#include "base/check.h"
+#include "base/json_index.h"
 #include "base/json_value.h"
 #include "base/mem.h"
 #include "generate/sharing.h"
@@ -178,34 +180,35 @@ static void bind_json(struct messages *ms, struct message *x, const struct json_
 }
 
 /* Notes a class that is within a definition, with the members that lead to it. */
-static void add_nested(struct messages *ms, const struct json_doc *schema,
-                       const struct module_class *c)
+static void add_nested(struct messages *ms, struct json_index *index, const struct module_class *c)
 {
     struct arena *a = ms->m->arena;
-    struct bytes pointer = {0}, path = {0};
+    struct bytes token = {0}, path = {0};
     struct nested_class found = {.former = c->name, .next = ms->nested};
     bool is_member = false, is_definition = false;
-    json_pointer(schema, c->node, &pointer);
-    struct slice rest = bytes_slice(&pointer);
-    for (size_t depth = 0; slice_take(&rest, "/"); depth++) {
-        const uint8_t *end = slice_find(rest, '/');
-        struct slice step = slice_of(rest.p, end ? (size_t)(end - rest.p) : rest.n);
-        rest = slice_from(rest, step.n);
+    for (uint32_t at = 0, parent; at != c->node;) {
+        parent = at;
+        at = json_index_child_around(index, parent, c->node);
+        ASSERT(at != JSON_NONE);
+        bytes_clear(&token);
+        if (json_type(index->doc, parent) == JSON_OBJECT)
+            json_pointer_escape(json_string(index->doc, at - 1, a), &token);
+        const struct slice step = bytes_slice(&token);
         if (is_definition) {
-            found.definition = json_at(schema, 0, slice_of(pointer.p, pointer.n - rest.n));
+            found.definition = at;
             found.definition_name = arena_copy(a, step);
         } else if (is_member) {
             bytes_printf(&path, " %.*s", SLICE_FMT(step));
         }
         is_member = !is_member && !is_definition && slice_eq_str(step, "properties");
         is_definition =
-            depth == 0 && (slice_eq_str(step, "definitions") || slice_eq_str(step, "$defs"));
+            parent == 0 && (slice_eq_str(step, "definitions") || slice_eq_str(step, "$defs"));
     }
     if (found.definition != c->node) {
         found.path = path.n ? arena_copy(a, bytes_slice(&path)) : SLICE_LIT(" variant");
         ms->nested = memcpy(arena_alloc(a, sizeof found), &found, sizeof found);
     }
-    bytes_free(&pointer);
+    bytes_free(&token);
     bytes_free(&path);
 }
 
@@ -235,13 +238,14 @@ const char *messages_type_of(struct messages *ms, const struct json_doc *schema,
     const char **known = (const char **)mem_zalloc(schema->n, sizeof *known);
     const char *type =
         is_avro ? type_of_avro(m, schema, hint) : types_of_json(m, schema, hint, known);
+    struct json_index index = {.doc = schema, .arena = m->arena};
     bool is_untyped = strcmp(type, "Any") == 0;
     ms->is_json = !is_avro;
     for (size_t i = 0; i < ms->n && !is_avro; i++)
         bind_json(ms, &ms->item[i], schema, known);
     for (const struct module_class *c = m->made; c && ms->n > 0; c = c->next) {
         if (!is_avro)
-            add_nested(ms, schema, c);
+            add_nested(ms, &index, c);
         for (size_t i = 0; i < ms->n && is_avro; i++)
             if (slice_eq(ms->item[i].place, c->full_name))
                 ms->item[i].type = arena_strdup(m->arena, c->name);
@@ -263,14 +267,6 @@ void messages_bind(struct messages *ms, struct slice full_name, struct slice cla
 }
 
 /* ---- Names ---- */
-
-static bool has_name(const struct names *scope, struct slice name)
-{
-    for (size_t i = 0; i < scope->n; i++)
-        if (slice_eq(scope->item[i], name))
-            return true;
-    return false;
-}
 
 /* "com.example.OrderPlaced" and "order.placed" both give OrderPlaced. */
 static struct slice wanted_name(const struct messages *ms, const struct message *x)
@@ -316,13 +312,13 @@ static void name_message(struct messages *ms, struct message *x, struct names *s
 {
     struct module *m = ms->m;
     struct slice wanted = wanted_name(ms, x), type = slice_str(x->type);
-    bool is_class = has_name(&m->classes, type), shares = is_shared(ms, x);
+    bool is_class = names_have(&m->classes, type), shares = is_shared(ms, x);
     x->own = wanted;
     if (shares && x->is_foreign)
         x->headers = JSON_NONE; /* a value does not say which message it is */
     if (slice_eq(wanted, type))
         return;
-    if (has_name(scope, wanted)) {
+    if (names_have(scope, wanted)) {
         x->own = slice_str(arena_printf(m->arena, "%.*sMessage", SLICE_FMT(wanted)));
         bytes_printf(&ms->notes, "%.*s is the name of another class, so the message's class is ",
                      SLICE_FMT(wanted));
@@ -355,7 +351,7 @@ static void name_nested(struct messages *ms, const struct nested_class *c, struc
         if (x->type && slice_eq_str(c->former, x->type))
             return;
         if (x->type && x->node == c->definition &&
-            (!is_shared(ms, x) || !has_name(&ms->m->classes, slice_str(x->type))))
+            (!is_shared(ms, x) || !names_have(&ms->m->classes, slice_str(x->type))))
             prefix = x->own;
     }
     struct slice wanted = name_of_class(
@@ -393,10 +389,8 @@ const char *messages_declare(struct messages *ms, struct slice module_name)
     bool is_needed = ms->is_json && (ms->n > 1 || ms->subtypes.n > 0);
     identify_classes(ms);
     sharing_apply(ms->m, module_name);
-    for (size_t i = 0; i < ms->m->classes.n; i++) {
-        MEM_ROOM(scope.item, scope.n, scope.cap, 16);
-        scope.item[scope.n++] = ms->m->classes.item[i];
-    }
+    for (size_t i = 0; i < ms->m->classes.n; i++)
+        names_add(&scope, ms->m->classes.item[i]);
     for (size_t i = 0; i < ms->n; i++) {
         struct message *x = &ms->item[i];
         if (!x->type)

@@ -115,12 +115,16 @@ static bool is_reserved(struct slice name)
     return false;
 }
 
-static bool is_taken(const struct names *scope, struct slice name)
+void names_add(struct names *scope, struct slice name)
 {
-    for (size_t i = 0; i < scope->n; i++)
-        if (slice_eq(scope->item[i], name))
-            return true;
-    return is_reserved(name);
+    MEM_ROOM(scope->item, scope->n, scope->cap, 16);
+    scope->item[scope->n++] = name;
+    map_put(&scope->taken, name, scope);
+}
+
+bool names_have(const struct names *scope, struct slice name)
+{
+    return map_get(&scope->taken, name) != NULL;
 }
 
 struct slice name_choose(struct names *scope, enum name_kind kind, struct slice text,
@@ -128,17 +132,20 @@ struct slice name_choose(struct names *scope, enum name_kind kind, struct slice 
 {
     struct bytes spelt = {0};
     spell(kind, text, &spelt);
-    size_t stem_n = spelt.n;
+    const size_t stem_n = spelt.n;
+    const uintptr_t last = (uintptr_t)map_get(&scope->numbers, bytes_slice(&spelt));
+    uintptr_t number = last > 0 ? last : 1;
     if (is_reserved(bytes_slice(&spelt)) && kind != NAME_CLASS)
         bytes_add_u8(&spelt, '_');
-    for (unsigned i = 2; is_taken(scope, bytes_slice(&spelt)); i++) {
+    while (names_have(scope, bytes_slice(&spelt)) || is_reserved(bytes_slice(&spelt))) {
         spelt.n = stem_n;
-        bytes_printf(&spelt, kind == NAME_CLASS ? "%u" : "_%u", i);
+        bytes_printf(&spelt, kind == NAME_CLASS ? "%u" : "_%u", (unsigned)++number);
     }
+    if (number > 1)
+        map_put(&scope->numbers, slice_of(spelt.p, stem_n), (void *)number);
     struct slice name = slice_str(arena_strdup(a, bytes_slice(&spelt)));
     bytes_free(&spelt);
-    MEM_ROOM(scope->item, scope->n, scope->cap, 16);
-    scope->item[scope->n++] = name;
+    names_add(scope, name);
     return name;
 }
 
@@ -153,6 +160,8 @@ struct slice name_of_class(struct slice text, struct arena *a)
 void names_free(struct names *scope)
 {
     mem_free(scope->item);
+    map_free(&scope->taken);
+    map_free(&scope->numbers);
     *scope = (struct names){0};
 }
 

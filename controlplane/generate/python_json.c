@@ -8,6 +8,12 @@
 
 enum { DEPTH_MAX = 60, SOURCES_MAX = 64 };
 
+/* The constants that the whole schema's alternatives have in one member. */
+struct constants {
+    struct slice first; /* as JSON */
+    bool differ;
+};
+
 struct typing {
     struct module *m;
     const struct json_doc *doc;
@@ -16,6 +22,10 @@ struct typing {
     struct json_shapes shapes;
     const struct module_class *open; /* the class whose fields are being typed */
     bool is_named;                   /* the hint is a definition's name, and not a member's */
+    struct json_index index;
+    struct map **required; /* by the node of a "required": the set of its names */
+    bool *is_alternative;  /* by node; NULL until the alternatives have been read */
+    struct map constants;  /* a member of the alternatives -> struct constants */
 };
 
 static uint32_t get(const struct typing *t, uint32_t node, const char *name)
@@ -115,7 +125,7 @@ static void gather(struct typing *t, uint32_t node, bool sure, struct sources *s
     gather(t, json_shape_target(&t->shapes, node, &ignored), sure, s);
     for (size_t k = 0; k < 3; k++) {
         uint32_t list = get(t, node, lists[k]);
-        for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
+        for (uint32_t i = json_first(t->doc, list); i != JSON_NONE && s->n < SOURCES_MAX;
              i = json_sibling(t->doc, list, i))
             gather(t, i, sure && k == 0, s);
     }
@@ -123,34 +133,42 @@ static void gather(struct typing *t, uint32_t node, bool sure, struct sources *s
         gather(t, get(t, node, branches[k]), false, s);
 }
 
+static const struct map *names_listed(struct typing *t, uint32_t list)
+{
+    if (t->required[list])
+        return t->required[list];
+    struct map *names = arena_zalloc(t->m->arena, 1, sizeof *names);
+    for (uint32_t i = json_first(t->doc, list); i != JSON_NONE; i = json_sibling(t->doc, list, i))
+        if (json_type(t->doc, i) == JSON_STRING)
+            map_put(names, json_string(t->doc, i, t->m->arena), t);
+    return t->required[list] = names;
+}
+
 static bool is_required(struct typing *t, const struct sources *s, struct slice name)
 {
     for (size_t k = 0; k < s->n; k++) {
         uint32_t list = s->item[k].sure ? get(t, s->item[k].node, "required") : JSON_NONE;
-        for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
-             i = json_sibling(t->doc, list, i))
-            if (json_type(t->doc, i) == JSON_STRING && json_string_is(t->doc, i, name))
-                return true;
+        if (list != JSON_NONE && map_get(names_listed(t, list), name))
+            return true;
     }
     return false;
 }
 
 /* Does an earlier source have the property, too? */
-static bool is_known(const struct typing *t, const struct sources *s, size_t before,
-                     struct slice name)
+static bool is_known(struct typing *t, const struct sources *s, size_t before, struct slice name)
 {
     for (size_t k = 0; k < before; k++) {
         uint32_t all = properties_of(t, s->item[k].node);
-        uint32_t found = json_get_slice(t->doc, all, name);
+        uint32_t found = json_index_member(&t->index, all, name);
         if (found != JSON_NONE && json_type(t->doc, found) != JSON_FALSE)
             return true;
     }
     return false;
 }
 
-static uint32_t property_of(const struct typing *t, uint32_t source, struct slice name)
+static uint32_t property_of(struct typing *t, uint32_t source, struct slice name)
 {
-    uint32_t found = json_get_slice(t->doc, properties_of(t, source), name);
+    uint32_t found = json_index_member(&t->index, properties_of(t, source), name);
     return json_type(t->doc, found) == JSON_FALSE ? JSON_NONE : found;
 }
 
@@ -218,26 +236,52 @@ static uint32_t only_value_of(struct typing *t, const struct sources *s, struct 
     return one;
 }
 
-/* Is the object one of the whole schema's alternatives, of which another has another constant in
- * this member? */
-static bool identifies(struct typing *t, uint32_t object, struct slice name, uint32_t value)
+static void note_constants(struct typing *t, const struct sources *s, uint32_t source)
+{
+    uint32_t all = properties_of(t, source);
+    for (uint32_t i = json_first(t->doc, all); i != JSON_NONE;
+         i = json_sibling(t->doc, all, i + 1)) {
+        struct slice name = json_string(t->doc, i, t->m->arena);
+        uint32_t value = only_value_of(t, s, name);
+        if (value == JSON_NONE)
+            continue;
+        struct constants *c = map_get(&t->constants, name);
+        if (!c) {
+            c = arena_alloc(t->m->arena, sizeof *c);
+            *c = (struct constants){.first = json_verbatim(t->doc, value)};
+            map_put(&t->constants, name, c);
+        }
+        c->differ |= !slice_eq(c->first, json_verbatim(t->doc, value));
+    }
+}
+
+static void read_alternatives(struct typing *t)
 {
     struct slice ignored = SLICE_NULL;
     uint32_t root = json_shape_target(&t->shapes, 0, &ignored);
     root = root != JSON_NONE ? root : 0;
     uint32_t list = get(t, root, get(t, root, "anyOf") != JSON_NONE ? "anyOf" : "oneOf");
-    bool is_alternative = false, has_rival = false;
-    for (uint32_t i = json_first_item(t->doc, list);
-         i != JSON_NONE && !(is_alternative && has_rival); i = json_sibling(t->doc, list, i)) {
+    t->is_alternative = arena_zalloc(t->m->arena, t->doc->n, sizeof *t->is_alternative);
+    for (uint32_t i = json_first_item(t->doc, list); i != JSON_NONE;
+         i = json_sibling(t->doc, list, i)) {
         struct sources s = {.n = 0};
         gather(t, i, true, &s);
-        for (size_t k = 0; k < s.n; k++)
-            is_alternative |= s.item[k].node == object;
-        uint32_t other = has_rival ? JSON_NONE : only_value_of(t, &s, name);
-        has_rival |= other != JSON_NONE &&
-                     !slice_eq(json_verbatim(t->doc, other), json_verbatim(t->doc, value));
+        for (size_t k = 0; k < s.n; k++) {
+            t->is_alternative[s.item[k].node] = true;
+            note_constants(t, &s, s.item[k].node);
+        }
     }
-    return is_alternative && has_rival;
+}
+
+/* Is the object one of the whole schema's alternatives, of which another has another constant in
+ * this member? */
+static bool identifies(struct typing *t, uint32_t object, struct slice name, uint32_t value)
+{
+    if (!t->is_alternative)
+        read_alternatives(t);
+    const struct constants *c = map_get(&t->constants, name);
+    return t->is_alternative[object] && c &&
+           (c->differ || !slice_eq(c->first, json_verbatim(t->doc, value)));
 }
 
 /* Returns the constant that new instances get, or JSON_NONE. An optional enum is a choice even with
@@ -479,8 +523,16 @@ const char *types_of_json(struct module *m, const struct json_doc *schema, struc
                        .doc = schema,
                        .known = known,
                        .shapes = {.doc = schema, .arena = m->arena},
-                       .is_named = true};
-    return type_of(&t, 0, hint);
+                       .is_named = true,
+                       .index = {.doc = schema, .arena = m->arena},
+                       .required = (struct map **)mem_zalloc(schema->n, sizeof(struct map *))};
+    const char *type = type_of(&t, 0, hint);
+    for (uint32_t i = 0; i < schema->n; i++)
+        if (t.required[i])
+            map_free(t.required[i]);
+    mem_free((void *)t.required);
+    map_free(&t.constants);
+    return type;
 }
 
 const char *type_of_json(struct module *m, const struct json_doc *schema, struct slice hint)

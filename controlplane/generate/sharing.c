@@ -1,6 +1,8 @@
 #include "generate/sharing.h"
 
 #include "base/check.h"
+#include "base/mem.h"
+#include "generate/type_graph.h"
 
 #include <stdlib.h>
 
@@ -8,16 +10,9 @@ struct first_class {
     struct slice module, name;
 };
 
-struct class_node {
-    const struct module_class *c;
-    uint64_t own;        /* of its name and shape */
-    size_t reached_from; /* the number of the latest search that has found it */
-};
-
 struct class_graph {
-    struct class_node *node; /* in the order of the module's text */
-    size_t *pending;         /* indexes of nodes */
-    struct map by_name;
+    const struct module_class **class; /* in the order of the module's text */
+    struct type_vertex *vertex;        /* likewise */
     size_t n;
 };
 
@@ -31,42 +26,40 @@ static uint64_t name_hash(const struct module_class *c)
 
 static int compare_places(const void *a, const void *b)
 {
-    size_t first = ((const struct class_node *)a)->c->start;
-    size_t second = ((const struct class_node *)b)->c->start;
+    size_t first = (*(const struct module_class *const *)a)->start;
+    size_t second = (*(const struct module_class *const *)b)->start;
     return (first > second) - (first < second);
 }
 
+/* Gives each class a hash of its name and shape, and of all the classes that it leads to. */
 static void graph_build(struct class_graph *g, const struct module *m)
 {
-    g->node = arena_zalloc(m->arena, m->classes.n, sizeof *g->node);
-    g->pending = arena_zalloc(m->arena, m->classes.n, sizeof *g->pending);
+    struct map by_name = {0};
+    uint32_t *use = NULL;
+    size_t uses_n = 0, uses_cap = 0;
+    g->class = (const struct module_class **)arena_zalloc(m->arena, m->classes.n, sizeof(void *));
+    g->vertex = arena_zalloc(m->arena, m->classes.n, sizeof *g->vertex);
     for (const struct module_class *c = m->made; c; c = c->next)
-        g->node[g->n++] = (struct class_node){
-            .c = c, .own = hash_bytes(slice_of(&c->shape, sizeof c->shape), name_hash(c))};
-    qsort(g->node, g->n, sizeof *g->node, compare_places);
+        g->class[g->n++] = c;
+    qsort((void *)g->class, g->n, sizeof(void *), compare_places);
     for (size_t i = 0; i < g->n; i++)
-        map_put(&g->by_name, g->node[i].c->name, &g->node[i]);
-}
-
-/* Returns a hash of the class and of all that it leads to. */
-static uint64_t class_signature(struct class_graph *g, size_t index)
-{
-    uint64_t sum = 0;
-    size_t pending_n = 0;
-    g->pending[pending_n++] = index;
-    g->node[index].reached_from = index + 1;
-    while (pending_n > 0) {
-        const struct class_node *node = &g->node[g->pending[--pending_n]];
-        sum += node->own;
-        for (struct slice rest = node->c->types, word; type_next_word(&rest, &word);) {
-            struct class_node *used = map_get(&g->by_name, word);
-            if (used && used->reached_from != index + 1) {
-                used->reached_from = index + 1;
-                g->pending[pending_n++] = (size_t)(used - g->node);
-            }
+        map_put(&by_name, g->class[i] -> name, &g -> vertex[i]);
+    for (size_t i = 0; i < g->n; i++) {
+        const struct module_class *c = g->class[i];
+        g->vertex[i].own_hash = hash_bytes(slice_of(&c->shape, sizeof c->shape), name_hash(c));
+        g->vertex[i].uses_from = uses_n;
+        for (struct slice rest = c->types, word; type_next_word(&rest, &word);) {
+            const struct type_vertex *used = map_get(&by_name, word);
+            if (!used)
+                continue;
+            MEM_ROOM(use, uses_n, uses_cap, 16);
+            use[uses_n++] = (uint32_t)(used - g->vertex);
         }
+        g->vertex[i].uses_to = uses_n;
     }
-    return hash_bytes(slice_of(&sum, sizeof sum), g->node[index].own);
+    type_graph_hash(g->vertex, g->n, use);
+    mem_free(use);
+    map_free(&by_name);
 }
 
 static void put_assignment(struct module *m, struct slice module_name, struct slice name,
@@ -93,9 +86,8 @@ void sharing_apply(struct module *m, struct slice module_name)
         return;
     graph_build(&g, m);
     for (size_t i = 0; i < g.n; i++) {
-        const struct module_class *c = g.node[i].c;
-        uint64_t signature = class_signature(&g, i);
-        struct slice key = slice_of(&signature, sizeof signature);
+        const struct module_class *c = g.class[i];
+        struct slice key = slice_of(&g.vertex[i].hash, sizeof g.vertex[i].hash);
         struct first_class *first = map_get(m->shared, key);
         ASSERT(c->start == end);
         end = c->end;
@@ -111,5 +103,4 @@ void sharing_apply(struct module *m, struct slice module_name)
     ASSERT(end == m->text.n);
     bytes_free(&m->text);
     m->text = text;
-    map_free(&g.by_name);
 }

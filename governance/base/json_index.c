@@ -1,5 +1,6 @@
 #include "base/json_index.h"
 
+#include "base/check.h"
 #include "base/field_path.h"
 
 #include <stdlib.h>
@@ -99,23 +100,50 @@ uint32_t json_index_at(struct json_index *x, uint32_t root, struct slice pointer
     return at;
 }
 
-uint32_t json_index_child_around(struct json_index *x, uint32_t parent, uint32_t node)
+/* Finds the last value of `parent` that does not begin after the node, or else its first child. In
+ * an array, sets *position to that child's. */
+static uint32_t find_child(struct json_index *x, uint32_t parent, uint32_t node, uint32_t *position)
 {
     const struct json_doc *doc = x->doc;
-    if (!is_container(doc, parent) || node <= parent || node >= doc->node[parent].next)
-        return JSON_NONE;
     const struct json_children *c = children_of(x, parent);
     uint32_t child = parent + 1, from = 0, to = c ? doc->node[parent].count : 0;
-    while (from < to) { /* finds the last value that does not begin after the node */
+    *position = 0;
+    while (from < to) {
         const uint32_t middle = from + (to - from) / 2;
         if (c->value[middle] <= node) {
             child = c->value[middle];
+            *position = middle;
             from = middle + 1;
         } else {
             to = middle;
         }
     }
-    while (doc->node[child].next <= node)
+    for (; doc->node[child].next <= node; ++*position)
         child = doc->node[child].next;
+    return child;
+}
+
+uint32_t json_index_child_around(struct json_index *x, uint32_t parent, uint32_t node)
+{
+    const struct json_doc *doc = x->doc;
+    uint32_t position;
+    if (!is_container(doc, parent) || node <= parent || node >= doc->node[parent].next)
+        return JSON_NONE;
+    const uint32_t child = find_child(x, parent, node, &position);
     return doc->node[child].is_name ? JSON_NONE : child;
+}
+
+void json_index_pointer(struct json_index *x, uint32_t node, struct bytes *out)
+{
+    const struct json_doc *doc = x->doc;
+    ASSERT(node < doc->n && !doc->node[node].is_name);
+    for (uint32_t at = 0, position; at != node;) {
+        const bool is_object = json_type(doc, at) == JSON_OBJECT;
+        at = find_child(x, at, node, &position);
+        bytes_add_u8(out, '/');
+        if (is_object)
+            json_pointer_escape(json_string(doc, at - 1, x->arena), out);
+        else
+            bytes_printf(out, "%u", position);
+    }
 }

@@ -13,9 +13,10 @@ struct json_index {
     struct json_children **children; /* by node */
 };
 
-/* These have the results of json_get_slice and json_at. */
+/* These have the results of json_get_slice, json_at and json_pointer. The last takes no name. */
 uint32_t json_index_member(struct json_index *x, uint32_t object, struct slice name);
 uint32_t json_index_at(struct json_index *x, uint32_t root, struct slice pointer);
+void json_index_pointer(struct json_index *x, uint32_t node, struct bytes *out);
 /* Returns the value in the object or array `parent` that is `node` or contains it. JSON_NONE: there
  * is none, as for the name of a member. */
 uint32_t json_index_child_around(struct json_index *x, uint32_t parent, uint32_t node);

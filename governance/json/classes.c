@@ -1,13 +1,11 @@
 /* Finds equivalent rules, regardless of their order, titles and locations. Each rule gets a
- * class: a hash of its keywords and of the classes of the rules that it uses. This is repeated
- * until a round distinguishes no more rules. Equal classes then mean equal rules, within one
- * program or across two. */
+ * signature: a hash of its keywords and of the classes of the rules that it uses. Classes are
+ * split until their rules have the same signature. Equal classes then mean equal rules, within
+ * one program or across two. */
 #include "json/compare.h"
 
-#include "base/compare.h"
 #include "base/mem.h"
-
-#include <stdlib.h>
+#include "json/partition.h"
 
 /* Equal classes are never verified, so differences in two small arguments must not cancel out. */
 static uint64_t mix(uint64_t h, uint64_t v)
@@ -15,9 +13,32 @@ static uint64_t mix(uint64_t h, uint64_t v)
     return json_hash_mix(json_hash_mix(h, 0x9e3779b97f4a7c15u), v);
 }
 
-static uint64_t class_at(const uint64_t *classes, uint32_t rule)
+/* The rules of both programs are the vertices of one graph, those of the first side first. */
+struct rule_graph {
+    const struct side *side;
+    uint64_t *leaves; /* by vertex: leaf_class */
+    struct partition_edge *edge;
+    size_t edges_n, edges_cap;
+};
+
+/* How a signature reads the classes of the rules that it uses. */
+struct class_reader {
+    const uint64_t *classes;
+    uint32_t first;             /* the vertex of the program's first rule */
+    struct rule_graph *records; /* if it is not NULL, each read becomes an edge of `user` there */
+    uint32_t user;
+};
+
+static uint64_t class_at(const struct class_reader *c, uint32_t rule)
 {
-    return rule == RULE_NONE ? 7 : classes[rule];
+    struct rule_graph *g = c->records;
+    if (rule == RULE_NONE)
+        return 7;
+    if (g) {
+        MEM_ROOM(g->edge, g->edges_n, g->edges_cap, 64);
+        g->edge[g->edges_n++] = (struct partition_edge){c->first + rule, c->user};
+    }
+    return c->classes[c->first + rule];
 }
 
 static uint64_t text_class(struct slice s)
@@ -91,17 +112,17 @@ static uint64_t string_class(const struct rule_string *s)
     return mix(h, s->format ? text_class(slice_str(s->format_name)) : 0);
 }
 
-static uint64_t array_class(const uint64_t *c, const struct rule_array *a)
+static uint64_t array_class(const struct class_reader *c, const struct rule_array *a)
 {
     if (!a)
         return 0;
     uint64_t h = mix(a->unique, class_at(c, a->items));
     for (uint32_t i = 0; i < a->prefix_n; i++)
-        h = mix(h, c[a->prefix[i]]);
+        h = mix(h, class_at(c, a->prefix[i]));
     h = mix(mix(h, a->min), a->max);
     h = mix(h, class_at(c, a->unevaluated));
     if (a->contains != RULE_NONE)
-        h = mix(mix(mix(h, c[a->contains]), a->min_contains), a->max_contains);
+        h = mix(mix(mix(h, class_at(c, a->contains)), a->min_contains), a->max_contains);
     return mix(h, a->contains != RULE_NONE && a->contains_evaluates);
 }
 
@@ -117,7 +138,7 @@ static uint64_t dependents_class(const struct rule_object *o)
     return sum;
 }
 
-static uint64_t object_class(const uint64_t *c, const struct rule_object *o)
+static uint64_t object_class(const struct class_reader *c, const struct rule_object *o)
 {
     if (!o)
         return 0;
@@ -127,26 +148,32 @@ static uint64_t object_class(const uint64_t *c, const struct rule_object *o)
         sum += mix(mix(text_class(p->name), p->required), class_at(c, p->rule));
     }
     for (uint32_t i = 0; i < o->patterns_n; i++)
-        sum += mix(mix(text_class(o->patterns[i].pattern->source), 5), c[o->patterns[i].rule]);
+        sum += mix(mix(text_class(o->patterns[i].pattern->source), 5),
+                   class_at(c, o->patterns[i].rule));
     uint64_t h = mix(mix(sum, class_at(c, o->additional)), class_at(c, o->names));
     return mix(mix(mix(h, class_at(c, o->unevaluated)), o->min), o->max);
 }
 
-uint64_t op_class(const uint64_t *c, const struct rule_op *op)
+static uint64_t op_signature(const struct class_reader *c, const struct rule_op *op)
 {
     uint64_t h = 0;
     if (op->kind == OP_ANY || op->kind == OP_ONE) {
         for (uint32_t i = 0; i < op->branches_n; i++)
-            h += mix(11, c[op->branches[i]]);
+            h += mix(11, class_at(c, op->branches[i]));
         return mix(h, op->kind);
     }
-    h = mix(op->kind, c[op->rule]);
+    h = mix(op->kind, class_at(c, op->rule));
     if (op->kind == OP_IF)
         h = mix(mix(h, class_at(c, op->then_rule)), class_at(c, op->else_rule));
     return op->kind == OP_DEPENDENT ? mix(h, text_class(op->name)) : h;
 }
 
-/* The class of the keywords that use no other rules, which is the same in each round. */
+uint64_t op_class(const uint64_t *classes, const struct rule_op *op)
+{
+    return op_signature(&(struct class_reader){.classes = classes}, op);
+}
+
+/* The class of the keywords that use no other rules, which is computed once. */
 static uint64_t leaf_class(const struct json_program *p, const struct rule *r, struct bytes *text)
 {
     uint64_t h = mix(types_of(r->types), r->draft4_integer && (r->types & TYPE_INTEGER));
@@ -155,86 +182,48 @@ static uint64_t leaf_class(const struct json_program *p, const struct rule *r, s
     return mix(mix(h, number_class(r->number)), string_class(r->string));
 }
 
-static uint64_t rule_class(const uint64_t *c, const struct rule *r, uint64_t leaf)
+static uint64_t rule_class(const struct class_reader *c, const struct rule *r, uint64_t leaf)
 {
     uint64_t ops = 0;
     if (r->never)
         return 13;
     for (uint32_t i = 0; i < r->ops_n; i++)
-        ops += mix(17, op_class(c, &r->ops[i]));
+        ops += mix(17, op_signature(c, &r->ops[i]));
     return mix(mix(mix(leaf, array_class(c, r->array)), object_class(c, r->object)), ops);
 }
 
-static uint32_t count_classes(const uint64_t *classes, uint32_t n, uint64_t *sorted)
+static uint64_t vertex_signature(const struct rule_graph *g, struct class_reader c)
 {
-    uint32_t different = 0;
-    memcpy(sorted, classes, n * sizeof *sorted);
-    qsort(sorted, n, sizeof *sorted, compare_as_u64);
-    for (uint32_t i = 0; i < n; i++)
-        different += i == 0 || sorted[i] != sorted[i - 1];
-    return different;
+    const uint32_t first_n = g->side[0].program->rules_n;
+    const struct json_program *p = g->side[c.user >= first_n].program;
+    c.first = c.user >= first_n ? first_n : 0;
+    return rule_class(&c, &p->rules[c.user - c.first], g->leaves[c.user]);
 }
 
-static int64_t round_price(const struct json_program *p)
+static uint64_t current_signature(const void *graph, const uint64_t *classes, uint32_t vertex)
 {
-    int64_t price = 0;
-    for (uint32_t i = 0; i < p->rules_n; i++) {
-        const struct rule *r = &p->rules[i];
-        price += 1 + r->ops_n + (r->object ? r->object->properties_n : 0) +
-                 (r->values ? r->values->n : 0);
-        for (uint32_t k = 0; k < r->ops_n; k++)
-            price += r->ops[k].branches_n;
-    }
-    return price;
+    return vertex_signature(graph, (struct class_reader){.classes = classes, .user = vertex});
 }
 
-/* The caller frees the result. */
-static uint64_t *leaf_classes(const struct side side[2], uint32_t n)
-{
-    uint64_t *leaves = mem_zalloc(n, sizeof *leaves), *next = leaves;
-    struct bytes text = {0};
-    for (int k = 0; k < 2; k++)
-        for (uint32_t i = 0; i < side[k].program->rules_n; i++)
-            *next++ = leaf_class(side[k].program, &side[k].program->rules[i], &text);
-    bytes_free(&text);
-    return leaves;
-}
-
-static void next_round(const struct side side[2], const uint64_t *leaves, const uint64_t *now,
-                       uint64_t *next)
-{
-    uint32_t at = 0;
-    for (int k = 0; k < 2; k++) {
-        const struct json_program *p = side[k].program;
-        const uint64_t *classes = now + at;
-        for (uint32_t i = 0; i < p->rules_n; i++, at++)
-            next[at] = rule_class(classes, &p->rules[i], leaves[at]);
-    }
-}
-
-/* A round can only split classes, so the number of rounds between two checks for progress
- * doubles each time. */
 bool rule_classes(struct side side[2])
 {
-    uint32_t n = side[0].program->rules_n + side[1].program->rules_n, before = 0, different = 1;
-    uint64_t *now = mem_zalloc(n, sizeof *now), *next = mem_zalloc(n, sizeof *next);
-    uint64_t *sorted = mem_zalloc(n, sizeof *sorted), *leaves = leaf_classes(side, n);
-    int64_t price = round_price(side[0].program) + round_price(side[1].program);
-    int64_t steps = JSON_COMPARE_CLASS_STEPS;
-    for (uint32_t rounds = 1; different > before && steps >= 0; rounds *= 2) {
-        before = different;
-        for (uint32_t i = 0; i < rounds && steps >= 0; i++, steps -= price) {
-            next_round(side, leaves, now, next);
-            uint64_t *swap = now;
-            now = next;
-            next = swap;
+    const uint32_t n = side[0].program->rules_n + side[1].program->rules_n;
+    uint64_t *classes = mem_zalloc(n, sizeof *classes);
+    struct rule_graph g = {.side = side, .leaves = mem_zalloc(n, sizeof *g.leaves)};
+    struct bytes text = {0};
+    uint32_t vertex = 0;
+    for (int k = 0; k < 2; k++)
+        for (uint32_t i = 0; i < side[k].program->rules_n; i++, vertex++) {
+            g.leaves[vertex] = leaf_class(side[k].program, &side[k].program->rules[i], &text);
+            (void)vertex_signature(
+                &g, (struct class_reader){.classes = classes, .records = &g, .user = vertex});
         }
-        different = count_classes(now, n, sorted);
-    }
-    mem_free(next);
-    mem_free(sorted);
-    mem_free(leaves);
-    side[0].classes = now;
-    side[1].classes = now + side[0].program->rules_n;
-    return steps >= 0;
+    const struct partition_graph graph = {n, g.edge, g.edges_n, current_signature, &g};
+    const bool is_complete = partition_refine(&graph, JSON_COMPARE_CLASS_STEPS, classes);
+    bytes_free(&text);
+    mem_free(g.edge);
+    mem_free(g.leaves);
+    side[0].classes = classes;
+    side[1].classes = classes + side[0].program->rules_n;
+    return is_complete;
 }

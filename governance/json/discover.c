@@ -436,58 +436,20 @@ bool discover(struct compiler *c, uint32_t document, uint32_t node, uint32_t res
     return ok;
 }
 
-/* Begins the key of a child in c->text. Alone, it says that the children have been entered. */
-static void child_key(struct compiler *c, uint32_t document, uint32_t node)
-{
-    const uint32_t place[2] = {document, node};
-    bytes_clear(&c->text);
-    bytes_add(&c->text, place, sizeof place);
-}
-
-/* Each under its token (RFC 6901), of which there is only one spelling. */
-static void enter_children(struct compiler *c, uint32_t document, uint32_t node)
-{
-    const struct json_doc *doc = &c->documents[document].doc;
-    bool object = json_type(doc, node) == JSON_OBJECT;
-    uint32_t index = 0;
-    for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i)) {
-        struct slice name = object ? json_string(doc, i++, &c->arena) : SLICE_NULL;
-        child_key(c, document, node);
-        bytes_add_u8(&c->text, '/');
-        if (!object)
-            bytes_printf(&c->text, "%u", index++);
-        json_pointer_escape(name, &c->text);
-        map_put(&c->children, bytes_slice(&c->text), (void *)(uintptr_t)i);
-    }
-}
-
-/* The token has its slash. Many references lead into one wide object, such as $defs. */
-static uint32_t child_of(struct compiler *c, uint32_t document, uint32_t node, struct slice token)
-{
-    enum json_type type = json_type(&c->documents[document].doc, node);
-    if (type != JSON_OBJECT && type != JSON_ARRAY)
-        return JSON_NONE;
-    child_key(c, document, node);
-    if (map_put(&c->children, bytes_slice(&c->text), c) == NULL)
-        enter_children(c, document, node);
-    child_key(c, document, node);
-    bytes_add_slice(&c->text, token);
-    uintptr_t child = (uintptr_t)map_get(&c->children, bytes_slice(&c->text));
-    return child != 0 ? (uint32_t)child : JSON_NONE;
-}
-
 /* The node at a JSON Pointer, or JSON_NONE. *resource: that of the nearest schema above it. */
 static uint32_t follow_pointer(struct compiler *c, const struct resource *r, struct slice pointer,
                                uint32_t *resource)
 {
-    const struct document *d = &c->documents[r->document];
+    struct document *d = &c->documents[r->document];
     uint32_t at = r->node;
+    d->index.doc = &d->doc; /* the documents can move */
+    d->index.arena = &c->arena;
     for (size_t from = 0, to; from < pointer.n && at != JSON_NONE; from = to) {
         for (to = from + 1; to < pointer.n && pointer.p[to] != '/';)
             to++;
         if (d->resource_of[at] != RULE_NONE)
             *resource = d->resource_of[at];
-        at = child_of(c, r->document, at, slice_of(pointer.p + from, to - from));
+        at = json_index_at(&d->index, at, slice_of(pointer.p + from, to - from));
     }
     return at;
 }

@@ -4,6 +4,8 @@
 #include "base/mem.h"
 #include "base/uri.h"
 
+#include <stdlib.h>
+
 /* A reference target, identified by `uri` and, unless it is empty, `anchor`. */
 struct json_target {
     struct slice uri, anchor;
@@ -41,12 +43,23 @@ static struct slice enter(struct json_targets *t, uint32_t object, bool is_draft
     return base;
 }
 
+static int compare_targets(const void *a, const void *b)
+{
+    const struct json_target *x = a, *y = b;
+    int order = slice_cmp(x->uri, y->uri);
+    if (order == 0)
+        order = slice_cmp(x->anchor, y->anchor);
+    return order != 0 ? order : (x->node > y->node) - (x->node < y->node);
+}
+
 /* A node has its parent's base URI, unless it has an "$id". Parents precede their children. */
 void json_targets_find(struct json_targets *t, const struct json_doc *doc, bool is_draft_4,
                        struct arena *a)
 {
     *t = (struct json_targets){
         .doc = doc, .arena = a, .base = arena_zalloc(a, doc->n, sizeof *t->base)};
+    t->index = arena_alloc(a, sizeof *t->index);
+    *t->index = (struct json_index){.doc = doc, .arena = a};
     add_target(t, SLICE_NULL, SLICE_NULL, 0);
     for (uint32_t i = 0; i < doc->n; i++) {
         enum json_type type = json_type(doc, i);
@@ -57,14 +70,24 @@ void json_targets_find(struct json_targets *t, const struct json_doc *doc, bool 
         for (uint32_t k = json_first(doc, i); k != JSON_NONE; k = json_sibling(doc, i, k))
             t->base[k] = t->base[i];
     }
+    qsort(t->target, t->n, sizeof *t->target, compare_targets);
 }
 
+/* Of several targets with one name, returns the first in the text. */
 static uint32_t find(const struct json_targets *t, struct slice uri, struct slice anchor)
 {
-    for (size_t i = 0; i < t->n; i++)
-        if (slice_eq(t->target[i].uri, uri) && slice_eq(t->target[i].anchor, anchor))
-            return t->target[i].node;
-    return JSON_NONE;
+    const struct json_target wanted = {uri, anchor, 0};
+    size_t from = 0, to = t->n;
+    while (from < to) {
+        const size_t middle = from + (to - from) / 2;
+        if (compare_targets(&t->target[middle], &wanted) < 0)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    const struct json_target *found = &t->target[from];
+    return from < t->n && slice_eq(found->uri, uri) && slice_eq(found->anchor, anchor) ? found->node
+                                                                                       : JSON_NONE;
 }
 
 uint32_t json_targets_follow(const struct json_targets *t, uint32_t reference)
@@ -77,7 +100,8 @@ uint32_t json_targets_follow(const struct json_targets *t, uint32_t reference)
     if (decoded.n > 0 && decoded.p[0] != '/')
         return find(t, base, decoded);
     uint32_t resource = find(t, base, SLICE_NULL);
-    return resource == JSON_NONE || decoded.n == 0 ? resource : json_at(t->doc, resource, decoded);
+    return resource == JSON_NONE || decoded.n == 0 ? resource
+                                                   : json_index_at(t->index, resource, decoded);
 }
 
 void json_targets_free(struct json_targets *t)

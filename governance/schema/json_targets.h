@@ -2,13 +2,14 @@
 #ifndef SCHEMA_JSON_TARGETS_H
 #define SCHEMA_JSON_TARGETS_H
 
-#include "base/json.h"
+#include "base/json_index.h"
 
 struct json_targets {
     const struct json_doc *doc; /* borrowed, like the arena */
     struct arena *arena;
     struct slice *base; /* the base URI of each node, by index */
-    struct json_target *target;
+    struct json_index *index;
+    struct json_target *target; /* sorted */
     size_t n, cap;
 };
 

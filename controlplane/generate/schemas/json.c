@@ -3,8 +3,10 @@
  * same name and content, and so have all types that they reach. */
 #include "generate/schemas/internal.h"
 
+#include "base/check.h"
 #include "base/json_value.h"
 #include "base/mem.h"
+#include "generate/type_graph.h"
 #include "schema/json_names.h"
 #include "schema/json_targets.h"
 #include "schema/messages.h"
@@ -21,9 +23,7 @@ struct type {
     const char *name;
     const char *label; /* the name, made unique within its schema */
     struct slice dialect;
-    size_t uses_from, uses_to; /* its part of source.use */
-    uint64_t own_hash, hash;   /* of its text; of all that it reaches */
-    const struct type *reached_by;
+    uint64_t hash; /* of its text, and of all that it reaches */
     struct written *written;
     bool is_first; /* no earlier type is the same */
 };
@@ -41,6 +41,7 @@ struct source {
     uint32_t *use;       /* indexes of types */
     size_t uses_n, uses_cap;
     struct map labels;
+    struct map attempts; /* a name -> the number of its last alternative */
 };
 
 static bool is_one_of(struct slice word, const char *const *list)
@@ -83,9 +84,8 @@ static const char *topic_name(const struct source *s)
 
 static struct slice member_text(const struct source *s, uint32_t node, const char *name)
 {
-    return json_type(&s->doc, node) == JSON_OBJECT
-               ? json_get_string(&s->doc, node, name, &s->export->arena)
-               : SLICE_NULL;
+    return json_string(&s->doc, json_index_member(s->targets.index, node, slice_str(name)),
+                       &s->export->arena);
 }
 
 static const char *choose_name(const struct source *s, uint32_t node)
@@ -110,8 +110,8 @@ static struct slice dialect_at(const struct source *s, uint32_t node)
         dialect = own.n ? own : dialect;
         if (at == node)
             return dialect;
-        for (at++; s->doc.node[at].next <= node;)
-            at = s->doc.node[at].next;
+        at = json_index_child_around(s->targets.index, at, node);
+        ASSERT(at != JSON_NONE);
     }
 }
 
@@ -249,25 +249,6 @@ static void put_type(struct source *s, const struct type *t, struct bytes *out)
 
 /* ---- Identifying the types ---- */
 
-/* `pending` has room for all types. */
-static void hash_reached(struct source *s, struct type *t, uint32_t *pending)
-{
-    uint64_t sum = 0;
-    size_t n = 0;
-    pending[n++] = (uint32_t)(t - s->type);
-    t->reached_by = t;
-    while (n > 0) {
-        const struct type *reached = &s->type[pending[--n]];
-        sum += reached->own_hash;
-        for (size_t i = reached->uses_from; i < reached->uses_to; i++) {
-            if (s->type[s->use[i]].reached_by != t)
-                pending[n++] = s->use[i];
-            s->type[s->use[i]].reached_by = t;
-        }
-    }
-    t->hash = hash_bytes(slice_of(&sum, sizeof sum), t->own_hash);
-}
-
 static bool has_part(struct slice text, const char *part)
 {
     return text.n > 0 && memmem(text.p, text.n, part, strlen(part)) != NULL;
@@ -291,7 +272,7 @@ static void read_source(struct source *s)
 {
     struct arena *a = &s->export->arena;
     struct bytes text = {0};
-    s->is_draft_4 = has_part(member_text(s, 0, "$schema"), "/draft-04");
+    s->is_draft_4 = has_part(json_string(&s->doc, json_get(&s->doc, 0, "$schema"), a), "/draft-04");
     s->number_of = arena_zalloc(a, s->doc.n, sizeof *s->number_of);
     json_targets_find(&s->targets, &s->doc, s->is_draft_4, a);
     add_type(s, find_root(s));
@@ -301,17 +282,19 @@ static void read_source(struct source *s)
         s->n = s->number_of[0] = 0;
         add_type(s, 0);
     }
-    for (struct type *t = s->type; t < s->type + s->n; t++) {
-        t->uses_from = s->uses_n;
-        put_type(s, t, &text);
-        t->uses_to = s->uses_n;
-        t->own_hash = export_hash_json(bytes_slice(&text));
+    struct type_vertex *vertex = arena_zalloc(a, s->n, sizeof *vertex);
+    for (size_t i = 0; i < s->n; i++) {
+        struct type_vertex *v = &vertex[i];
+        v->uses_from = s->uses_n;
+        put_type(s, &s->type[i], &text);
+        v->uses_to = s->uses_n;
+        v->own_hash = export_hash_json(bytes_slice(&text));
         if (depends_on_dialect(bytes_slice(&text)))
-            t->own_hash = hash_bytes(t->dialect, t->own_hash);
+            v->own_hash = hash_bytes(s->type[i].dialect, v->own_hash);
     }
-    uint32_t *pending = arena_zalloc(a, s->n, sizeof *pending);
+    type_graph_hash(vertex, s->n, s->use);
     for (size_t i = 0; i < s->n; i++)
-        hash_reached(s, &s->type[i], pending);
+        s->type[i].hash = vertex[i].hash;
     bytes_free(&text);
 }
 
@@ -337,10 +320,13 @@ static void name_type(struct source *s, struct type *t, struct map *by_hash)
         return;
     const char *title = t->name, *prefix = topic_name(s);
     struct bytes other = {0};
-    for (size_t i = 1; !reserve_title(s, title, is_root); i++) {
-        json_name_alternative(prefix, t->name, i, &other);
+    uintptr_t attempt = (uintptr_t)map_get(&s->attempts, slice_str(t->name));
+    while (!reserve_title(s, title, is_root)) {
+        json_name_alternative(prefix, t->name, ++attempt, &other);
         title = bytes_cstr(&other);
     }
+    if (attempt > 0)
+        map_put(&s->attempts, slice_str(t->name), (void *)attempt);
     title = title == t->name ? title : arena_strdup(a, bytes_slice(&other));
     bytes_free(&other);
     if (title != t->name)
@@ -393,6 +379,7 @@ void export_json(struct schema_export *e, struct exported_schema *schema, size_t
         json_targets_free(&s->targets);
         json_free(&s->doc);
         map_free(&s->labels);
+        map_free(&s->attempts);
         mem_free(s->type);
         mem_free(s->use);
     }

@@ -23,6 +23,12 @@ static void check_node(struct json_index *x, uint32_t node)
     json_pointer(x->doc, node, &pointer);
     assert_int_equal(json_index_at(x, 0, bytes_slice(&pointer)),
                      json_at(x->doc, 0, bytes_slice(&pointer)));
+    if (!x->doc->node[node].is_name) {
+        struct bytes indexed = {0};
+        json_index_pointer(x, node, &indexed);
+        assert_string_equal(bytes_cstr(&indexed), bytes_cstr(&pointer));
+        bytes_free(&indexed);
+    }
     bytes_free(&pointer);
     uint32_t at = 0;
     while (at != node && at != JSON_NONE) {

@@ -1,6 +1,8 @@
 writ_test(NAME json_messages SOURCES test_json_messages.c USES json)
 writ_test(NAME json_compare SOURCES test_json_compare.c USES json)
+writ_test(NAME json_partition SOURCES test_json_partition.c USES json)
 writ_test(NAME json_quick SOURCES test_json_quick.c USES json)
+writ_test(NAME json_plain SOURCES test_json_plain.c USES json msgpack)
 writ_test(NAME json_hostile SOURCES test_json_hostile.c USES json WRAP mem_alloc mem_zalloc mem_realloc)
 writ_test(NAME json_patterns SOURCES test_json_patterns.c USES json cel)
 writ_test(NAME json_published SOURCES test_json_published.c USES json)
