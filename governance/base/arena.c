@@ -93,6 +93,30 @@ static struct arena_chunk *add_chunk(struct arena *a, size_t size_bytes)
     return c;
 }
 
+static inline void *take_from(struct arena *a, struct arena_chunk *c, size_t size,
+                              size_t size_bytes)
+{
+    void *p = c->data + c->used;
+    (void)size_bytes; /* only a sanitizer needs it */
+    unpoison_region(p, size_bytes);
+    c->used += size + ARENA_RED_ZONE;
+    a->used_bytes += size;
+    return p;
+}
+
+/* Not inlined, so that the usual case saves no registers. */
+static __attribute__((noinline)) void *take_from_later(struct arena *a, size_t size,
+                                                       size_t size_bytes)
+{
+    struct arena_chunk *c = a->current;
+    while (c && c->cap - c->used < size + ARENA_RED_ZONE) {
+        c = c->next;
+        if (c)
+            a->current = c;
+    }
+    return take_from(a, c ? c : add_chunk(a, size + ARENA_RED_ZONE), size, size_bytes);
+}
+
 void *arena_try_alloc(struct arena *a, size_t size_bytes)
 {
     if (size_bytes > SIZE_MAX / 2)
@@ -103,18 +127,9 @@ void *arena_try_alloc(struct arena *a, size_t size_bytes)
     if (a->limit_bytes != 0 && (size > a->limit_bytes || a->used_bytes > a->limit_bytes - size))
         return NULL;
     struct arena_chunk *c = a->current;
-    while (c && c->cap - c->used < size + ARENA_RED_ZONE) {
-        c = c->next;
-        if (c)
-            a->current = c;
-    }
-    if (c == NULL)
-        c = add_chunk(a, size + ARENA_RED_ZONE);
-    void *p = c->data + c->used;
-    unpoison_region(p, size_bytes);
-    c->used += size + ARENA_RED_ZONE;
-    a->used_bytes += size;
-    return p;
+    if (c == NULL || c->cap - c->used < size + ARENA_RED_ZONE)
+        return take_from_later(a, size, size_bytes);
+    return take_from(a, c, size, size_bytes);
 }
 
 void *arena_alloc(struct arena *a, size_t size_bytes)

@@ -15,7 +15,7 @@ set_property(GLOBAL APPEND PROPERTY WRIT_ROOMS writ_cel_regex)
 
 set(language check.c check_call.c check_field.c check_name.c compile.c emit.c eval.c fold.c inspect.c lex.c operators.c
              parse.c paths.c types.c value.c)
-set(library automaton_build.c automaton_search.c
+set(library automaton_build.c automaton_search.c dfa.c
             arithmetic.c builder.c compare.c convert.c decimal.c double.cc format.c hash.c library.c lists.c pattern.c
             sequences.c strings.c time_functions.c times.c)
 writ_room(NAME cel PURE SOURCES ${language} ${library} lazy.c USES base)

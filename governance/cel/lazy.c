@@ -3,15 +3,19 @@
 #include "base/ascii.h"
 #include "base/codec.h"
 #include "base/json_text.h"
+#include "cel/cel.h"
 #include "cel/decimal.h"
 #include "cel/double.h"
-#include "cel/function.h"
 #include "cel/times.h"
 
 #include <math.h>
 
 enum {
     FIRST_ELEMENTS = 4, /* of a list, which are decoded without counting the rest */
+    /* Counting takes a pass over the list, so a record's first lists get room for this many. The
+     * additional memory is not charged, and is below a mebibyte. */
+    EARLY_ELEMENTS = 128,
+    EARLY_MEMORY_BYTES = 16 << 10,
     CACHED_PER_STEP = 4,
     FLOAT_WIDEN_STEPS = 8,
 };
@@ -67,6 +71,10 @@ static bool grow_elements(struct cel_run *run, const struct cel_value *self)
         capacity > c->capacity ? cel_alloc(run, capacity * sizeof *items) : NULL;
     if (!items)
         return false;
+    if (c->capacity == 0 && run->memory_bytes > CEL_MEMORY_BYTES_MAX - EARLY_MEMORY_BYTES) {
+        capacity = EARLY_ELEMENTS;
+        items = arena_alloc(run->scratch, capacity * sizeof *items);
+    }
     if (c->decoded)
         memcpy(items, c->items, c->decoded * sizeof *items);
     c->items = items;

@@ -2,8 +2,8 @@
  * RE2's program depends on the library's version, and nodes must agree. That price assumes the
  * worst text. If it is high, an automaton searches instead and only its actual work is charged. */
 #include "base/minmax.h"
-#include "cel/automaton.h"
 #include "cel/cel.h"
+#include "cel/dfa.h"
 #include "cel/library.h"
 #include "cel/regex.h"
 
@@ -22,6 +22,7 @@ enum {
     PATTERN_VISITS_PER_FLOATING_ITEM = 8,
     PATTERN_FLOATING_ANCHORED_MAX = 64, /* half of the budget that a byte brings */
     PATTERN_VISITS_COUNTED_MIN = 96,    /* per byte; a cheaper pattern has no automaton */
+    PATTERN_DFA_VISITS = 8000,          /* to build one */
     PATTERN_CLASS_MEMORY_BYTES = 1 << 20,
 };
 
@@ -33,6 +34,7 @@ struct pattern_size {
 struct prepared_pattern {
     struct cel_regex *regex;     /* NULL: deferred */
     struct automaton *automaton; /* NULL: RE2 searches */
+    const struct dfa *dfa; /* may be NULL; decides short texts faster than RE2, at the same price */
     struct slice text;
     size_t visits_per_byte, weight;
 };
@@ -343,15 +345,26 @@ static void release_re2_class(void *regex)
 const struct automaton_library automaton_re2 = {false, compile_re2_class, re2_class_matches,
                                                 release_re2_class};
 
-static const char *finish_pattern(void *prepared, struct arena *a)
+static const char *compile_pattern(struct prepared_pattern *p, struct arena *a)
 {
-    struct prepared_pattern *p = prepared;
     const char *why = NULL;
     size_t memory_bytes = p->weight * PATTERN_MEMORY_BYTES_PER_WEIGHT;
     p->regex = cel_regex_compile((const char *)p->text.p, p->text.n, (int)memory_bytes, &why);
     if (p->regex != NULL && p->visits_per_byte >= PATTERN_VISITS_COUNTED_MIN)
         p->automaton = automaton_new(p->text, &automaton_re2, NULL);
     return p->regex ? NULL : arena_printf(a, "invalid pattern: %s", why);
+}
+
+/* A deferred pattern is compiled for few searches, which would not repay a DFA. */
+static const char *finish_pattern(void *prepared, struct arena *a)
+{
+    struct prepared_pattern *p = prepared;
+    int64_t visits = PATTERN_DFA_VISITS;
+    const char *problem = compile_pattern(p, a);
+    if (problem == NULL && p->automaton == NULL &&
+        p->weight < PATTERN_WEIGHT_BASE + PATTERN_WEIGHT_PER_UNICODE_CLASS)
+        p->dfa = dfa_new(p->text, &automaton_re2, &visits, a);
+    return problem;
 }
 
 static void release_pattern(void *prepared)
@@ -377,7 +390,7 @@ static struct cel_value string_matches(const struct cel_call *c)
     const struct prepared_pattern *p = c->prepared;
     struct slice s = c->args[0].s;
     size_t price = s.n * p->visits_per_byte / PATTERN_VISITS_PER_STEP;
-    if (p->regex == NULL && finish_pattern((void *)(uintptr_t)p, c->run->scratch) != NULL)
+    if (p->regex == NULL && compile_pattern((void *)(uintptr_t)p, c->run->scratch) != NULL)
         return cel_error("invalid pattern");
     if (p->automaton != NULL) {
         int64_t allowed = min_i64((int64_t)price, c->run->steps) * AUTOMATON_VISITS_PER_STEP;
@@ -390,6 +403,9 @@ static struct cel_value string_matches(const struct cel_call *c)
     }
     if (!cel_charge(c->run, price))
         return cel_over_budget();
+    enum dfa_result known = dfa_search(p->dfa, s);
+    if (known != DFA_UNKNOWN)
+        return cel_bool(known == DFA_YES);
     return cel_bool(cel_regex_search(p->regex, (const char *)s.p, s.n));
 }
 

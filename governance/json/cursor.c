@@ -106,32 +106,33 @@ static bool next_child(struct cel_run *run, const struct cel_lazy_class *cls,
 
 /* ---- messages: the index has the offsets of the fields that the scan has passed ---- */
 
-/* False: the object has more members. */
-static __attribute__((noinline)) bool search_first_members(struct cel_run *run,
-                                                           const struct cel_source *from,
-                                                           struct slice wanted, uint32_t *offset)
+/* Returns the offset, 0 if the field is absent, or JSON_SCAN_ENDED if there are more members. */
+static __attribute__((noinline)) uint32_t
+search_first_members(struct cel_run *run, const struct cel_source *from, struct slice wanted)
 {
     const struct json_syntax *syntax = from->context;
     struct slice name;
-    for (uint32_t i = 0, left = 0; i < WIDE_MEMBERS; i++) {
-        if (!syntax->next(run, from->data, offset, &left, &name))
-            *offset = 0;
-        if (*offset == 0 || text_eq(name, wanted))
-            return true;
+    for (uint32_t i = 0, offset = 0, left = 0; i < WIDE_MEMBERS; i++) {
+        if (!syntax->next(run, from->data, &offset, &left, &name))
+            return 0;
+        if (text_eq(name, wanted))
+            return offset;
     }
-    return false;
+    return JSON_SCAN_ENDED;
 }
 
 /* 0: absent. */
-static inline uint32_t offset_of_field(struct cel_run *run, const struct json_shape *shape,
-                                       struct cel_lazy_message *m, const struct cel_field *f)
+static inline __attribute__((always_inline)) uint32_t
+offset_of_field(struct cel_run *run, const struct json_shape *shape, struct cel_lazy_message *m,
+                const struct cel_field *f)
 {
     const struct json_syntax *syntax = m->from.context;
     const struct cel_type *type = shape->message.type;
-    uint32_t *offset = m->index, near = 0;
+    uint32_t *offset = m->index;
     if (!offset) {
-        if (type->n_fields > WIDE_FIELDS && m->count++ < WIDE_MEMBERS &&
-            search_first_members(run, &m->from, f->name, &near))
+        bool is_wide = type->n_fields > WIDE_FIELDS && m->count++ < WIDE_MEMBERS;
+        uint32_t near = is_wide ? search_first_members(run, &m->from, f->name) : JSON_SCAN_ENDED;
+        if (near != JSON_SCAN_ENDED)
             return near;
         m->index = offset = cel_lazy_index(run, (type->n_fields + 1) * sizeof *offset);
         if (!offset)

@@ -21,18 +21,37 @@ static inline const uint8_t *string_at(struct cel_run *run, struct slice data, c
     return quote + 1;
 }
 
+/* For where valid JSON must continue, so that the end of the data need not be checked. */
+static inline const uint8_t *after_inner_space(const uint8_t *p)
+{
+    while (__builtin_expect(*p <= ' ', 0))
+        p++;
+    return p;
+}
+
+/* end_of_child, without a call for the scalars that most members are. */
+static inline const uint8_t *after_child(struct slice data, const uint8_t *p)
+{
+    bool escaped = false;
+    if (*p == '"')
+        return after_inner_space(closing_quote(data, p + 1, &escaped) + 1);
+    if (*p == '{' || *p == '[')
+        return end_of_child(data, p);
+    while (*p != ',' && *p != '}' && *p != ']')
+        p++;
+    return p;
+}
+
 static inline bool text_next(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
                              struct slice *name)
 {
-    const uint8_t *from = data.p + *at, *end = data.p + data.n;
-    const uint8_t *p = *at ? end_of_child(data, from) : from;
+    const uint8_t *from = data.p + *at;
+    const uint8_t *p = *at ? after_child(data, from) : from;
     if (*at == 0 || *p == ',')
-        p = json_skip_space(p + 1, end);
-    bool found = *p != ']' && *p != '}';
-    if (found && name) {
-        const uint8_t *colon = json_skip_space(string_at(run, data, p, name), end);
-        p = json_skip_space(colon + 1, end);
-    }
+        p = after_inner_space(p + 1);
+    bool found = name ? *p == '"' : *p != ']' && *p != '}';
+    if (found && name)
+        p = after_inner_space(after_inner_space(string_at(run, data, p, name)) + 1);
     *at = (uint32_t)(p - data.p);
     *left = 0;
     return cel_charge(run, 1 + (size_t)(p - from) / CEL_BYTES_PER_STEP) && found;
@@ -45,8 +64,16 @@ static inline const uint8_t *append_digits(const uint8_t *p, const uint8_t *end,
     return p;
 }
 
-static void number_at(struct cel_run *run, const struct json_shape *shape, const uint8_t *from,
-                      const uint8_t *end, struct cel_value *out)
+static __attribute__((noinline)) void long_number(struct cel_run *run,
+                                                  const struct json_shape *shape, struct slice text,
+                                                  struct cel_value *out)
+{
+    *out = json_shape_number(run, shape, text);
+}
+
+static __attribute__((noinline)) void number_at(struct cel_run *run, const struct json_shape *shape,
+                                                const uint8_t *from, const uint8_t *end,
+                                                struct cel_value *out)
 {
     uint64_t digits = 0, unused = 0;
     const uint8_t *first = from + (*from == '-'), *point = append_digits(first, end, &digits);
@@ -62,17 +89,26 @@ static void number_at(struct cel_run *run, const struct json_shape *shape, const
     else if (is_short && shape->number != CEL_INT && !shape->standard)
         cel_set_decimal(out, digits, (int32_t)(point + 1 - p), first != from);
     else
-        *out = json_shape_number(run, shape, slice_of(from, (size_t)(p - from)));
+        long_number(run, shape, slice_of(from, (size_t)(p - from)), out);
 }
 
-static __attribute__((flatten)) void text_value(struct cel_run *run, const struct json_shape *shape,
-                                                struct slice data, struct cel_value *out)
+static __attribute__((noinline)) void text_string(struct cel_run *run,
+                                                  const struct json_shape *shape, struct slice data,
+                                                  const uint8_t *p, struct cel_value *out)
 {
-    const uint8_t *end = data.p + data.n, *p = json_skip_space(data.p, end);
     struct slice text;
+    (void)cel_charge_bytes(run, (size_t)(string_at(run, data, p, &text) - p));
+    json_shape_string(run, shape, text, out);
+}
+
+/* Each kind of value has a function of its own, so that it saves only the registers that it uses.
+ */
+static void text_value(struct cel_run *run, const struct json_shape *shape, struct slice data,
+                       struct cel_value *out)
+{
+    const uint8_t *end = data.p + data.n, *p = after_inner_space(data.p);
     if (*p == '"') {
-        (void)cel_charge_bytes(run, (size_t)(string_at(run, data, p, &text) - p));
-        json_shape_string(run, shape, text, out);
+        text_string(run, shape, data, p, out);
     } else if (*p <= '9') {
         number_at(run, shape, p, end, out);
     } else if (*p == '{' || *p == '[') {

@@ -28,17 +28,25 @@ static inline const uint8_t *pass_nested(const uint8_t *p, const uint8_t *end, u
     for (const uint8_t *chunk = p; end - chunk >= 16; chunk += 16) {
         __m128i v = _mm_loadu_si128((const __m128i *)(const void *)chunk);
         __m128i folded = _mm_or_si128(v, _mm_set1_epi8(0x20)); /* [ and ] become { and } */
-        if (_mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('\\'))))
-            break;
+        __m128i escape = _mm_cmpeq_epi8(v, _mm_set1_epi8('\\'));
+        __m128i open = _mm_cmpeq_epi8(folded, _mm_set1_epi8('{'));
+        __m128i close = _mm_cmpeq_epi8(folded, _mm_set1_epi8('}'));
         unsigned quoted = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
-        unsigned opens = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(folded, _mm_set1_epi8('{')));
-        unsigned closes = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(folded, _mm_set1_epi8('}')));
+        unsigned found =
+            (unsigned)_mm_movemask_epi8(_mm_or_si128(_mm_or_si128(open, close), escape));
+        if (found == 0) {
+            in_string ^= 0 - ((unsigned)__builtin_popcount(quoted) & 1);
+            continue;
+        }
+        if (_mm_movemask_epi8(escape))
+            break;
+        unsigned opens = (unsigned)_mm_movemask_epi8(open);
         quoted ^= quoted << 1; /* each bit becomes the parity of the quotes up to it */
         quoted ^= quoted << 2;
         quoted ^= quoted << 4;
         quoted ^= quoted << 8 ^ in_string;
         in_string = 0 - (quoted >> 15 & 1);
-        for (unsigned brackets = (opens | closes) & ~quoted; brackets; brackets &= brackets - 1) {
+        for (unsigned brackets = found & ~quoted; brackets; brackets &= brackets - 1) {
             int i = __builtin_ctz(brackets);
             p = chunk + i + 1;
             *depth += (opens >> i & 1) * 2 - 1;

@@ -70,6 +70,10 @@ static inline const uint8_t *after_item(struct item item)
 static inline const uint8_t *after_value(const uint8_t *p, size_t *items)
 {
     for (uint64_t to_skip = 1; to_skip > 0; to_skip--, ++*items) {
+        if ((*p & 0xe0) == 0xa0) { /* most items are short strings */
+            p += 1 + (*p & 0x1f);
+            continue;
+        }
         struct item item = item_at(p);
         to_skip += item.kind == ITEM_MAP ? 2 * item.n : item.kind == ITEM_ARRAY ? item.n : 0;
         p = after_item(item);

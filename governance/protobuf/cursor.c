@@ -75,6 +75,11 @@ static inline __attribute__((always_inline)) bool take_item(struct cel_run *run,
         w->p = p + item->bytes.n;
         return true;
     }
+    if (tag >= 8 && (tag & 0x87) == WIRE_64 && w->end - p >= 8) {
+        *item = (struct wire_item){tag >> 3, WIRE_64, __builtin_bswap64(be64_get(p)), SLICE_NULL};
+        w->p = p + 8;
+        return true;
+    }
     struct wire_item other;
     if (!(p = take_any_item(run, *w, &other)))
         return false;
