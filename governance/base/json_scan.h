@@ -26,11 +26,12 @@ static inline const uint8_t *json_skip_space(const uint8_t *p, const uint8_t *en
 static inline unsigned json_scan_chunk(const uint8_t *p)
 {
     __m128i v = _mm_loadu_si128((const __m128i *)(const void *)p);
-    __m128i quote = _mm_cmpeq_epi8(v, _mm_set1_epi8('"'));
     __m128i slash = _mm_cmpeq_epi8(v, _mm_set1_epi8('\\'));
-    /* The comparison is signed, so it catches both control characters and bytes from 0x80 up. */
-    __m128i low = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
-    return (unsigned)_mm_movemask_epi8(_mm_or_si128(_mm_or_si128(quote, slash), low));
+    /* Flipping one bit exchanges the quote with the space, so that it follows the control
+     * characters. The comparison is signed, so it also catches the bytes from 0x80 up. */
+    __m128i flipped = _mm_xor_si128(v, _mm_set1_epi8('"' ^ ' '));
+    __m128i usual = _mm_cmpgt_epi8(flipped, _mm_set1_epi8(' '));
+    return (unsigned)_mm_movemask_epi8(_mm_andnot_si128(slash, usual)) ^ 0xffffU;
 }
 #endif
 

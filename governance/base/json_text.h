@@ -50,7 +50,8 @@ static inline uint32_t json_name_hash(struct slice name)
     } else if (n > 0) {
         b = (uint64_t)p[0] << 16 | (uint64_t)p[n / 2] << 8 | p[n - 1];
     }
-    return (uint32_t)json_hash_mix(h, b);
+    /* A product's low bits depend only on the first bytes of a word, and tables use those bits. */
+    return (uint32_t)json_hash_mix(0, (uint32_t)json_hash_mix(h, b));
 }
 
 #endif

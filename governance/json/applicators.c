@@ -58,37 +58,27 @@ static struct slice program_string(struct compiler *c, const struct place *at, u
     return at->doc->node[node].length == 0 ? SLICE_LIT("") : arena_copy(&c->program->arena, s);
 }
 
-/* What readers that judge at once compare a name by. */
-static void set_head(struct property *p)
-{
-    static const uint8_t ones[8] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-    size_t n = p->name.n < 8 ? p->name.n : 8;
-    bool as_it_is = true; /* in JSON: not escaped */
-    for (size_t i = 0; i < p->name.n; i++)
-        as_it_is &= p->name.p[i] >= 0x20 && p->name.p[i] != '"' && p->name.p[i] != '\\';
-    if (n > 0)
-        memcpy(&p->head, p->name.p, n);
-    memcpy(&p->mask, ones, n);
-    p->room = !as_it_is ? UINT32_MAX : p->name.n < 8 ? 8 : (uint32_t)p->name.n + 1;
-}
+/* Finds the names that both "properties" and "required" have. */
+struct property_table {
+    uint32_t *slot; /* index + 1 */
+    uint32_t mask;
+};
 
-/* Finds or adds the property in the table of o, which has room. */
-static struct property *property_slot(struct compiler *c, struct rule_object *o, uint32_t *table,
-                                      struct slice name)
+/* Finds or adds the property in o, which has room. */
+static struct property *property_slot(struct compiler *c, struct rule_object *o,
+                                      struct property_table table, struct slice name)
 {
     uint32_t hash = json_name_hash(name);
-    uint32_t slot = hash & o->mask;
-    for (; table[slot] != 0; slot = (slot + 1) & o->mask) {
-        struct property *p = &o->properties[table[slot] - 1];
+    uint32_t slot = hash & table.mask;
+    for (; table.slot[slot] != 0; slot = (slot + 1) & table.mask) {
+        struct property *p = &o->properties[table.slot[slot] - 1];
         if (p->hash == hash && slice_eq(p->name, name))
             return p;
         c->steps += 1 + (p->hash == hash ? name.n / 16 : 0); /* names can be chosen to collide */
     }
-    table[slot] = o->properties_n + 1;
-    struct property *p = &o->properties[o->properties_n];
-    *p = (struct property){
-        .name = name, .hash = hash, .rule = RULE_NONE, .bit = (uint16_t)o->properties_n++};
-    set_head(p);
+    struct property *p = &o->properties[o->properties_n++];
+    table.slot[slot] = o->properties_n;
+    *p = (struct property){.name = name, .hash = hash, .rule = RULE_NONE};
     return p;
 }
 
@@ -100,13 +90,13 @@ static bool fill_properties(struct compiler *c, const struct place *at, uint32_t
         n += at->doc->node[properties].count;
     if (required != JSON_NONE)
         n += at->doc->node[required].count;
+    if (n == 0)
+        return true;
     uint32_t slots = 8;
     while (slots < n * 2)
         slots *= 2;
-    uint32_t *table = arena_zalloc(&c->program->arena, slots, sizeof *table);
-    o->table = table;
-    o->mask = slots - 1;
-    o->properties = arena_zalloc(&c->program->arena, n + 1, sizeof *o->properties);
+    struct property_table table = {arena_zalloc(&c->arena, slots, sizeof(uint32_t)), slots - 1};
+    o->properties = arena_zalloc(&c->program->arena, n, sizeof *o->properties);
     if (properties != JSON_NONE) {
         for (uint32_t i = json_first(at->doc, properties); i != JSON_NONE;
              i = json_sibling(at->doc, properties, i + 1)) {
@@ -123,10 +113,10 @@ static bool fill_properties(struct compiler *c, const struct place *at, uint32_t
         if (!compile_charge(c, 0))
             return false;
         o->required_n += !p->required;
-        o->required |= UINT64_C(1) << p->bit % 64;
         p->required = 1;
     }
-    o->properties[o->properties_n].room = UINT32_MAX;
+    o->index =
+        name_index_new(o->properties, o->properties_n, sizeof *o->properties, &c->program->arena);
     return true;
 }
 

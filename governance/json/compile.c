@@ -104,6 +104,7 @@ static bool finish_table(struct compiler *c, struct rule_values *v)
     }
     v->table = table;
     v->slots = slots;
+    v->texts = name_index_new(v->list, v->n, sizeof *v->list, &p->arena);
     return true;
 }
 
@@ -310,7 +311,6 @@ static void free_compiler(struct compiler *c)
     map_free(&c->by_anchor);
     map_free(&c->dynamic_names);
     map_free(&c->dynamic_at);
-    map_free(&c->children);
     map_free(&c->patterns);
     mem_free(c->documents);
     mem_free(c->resources);
@@ -347,7 +347,7 @@ static int compile_attempt(struct compiler c, struct slice text,
     }
     if (ok && !p->options.keeps_references) {
         program_optimise(p);
-        program_find_plain(p);
+        program_build_plain(p);
     }
     free_compiler(&c);
     if (!ok) {
@@ -459,7 +459,8 @@ size_t json_program_warnings_omitted(const struct json_program *p, bool *is_exac
 
 size_t json_program_size(const struct json_program *p)
 {
-    size_t size = sizeof *p + p->arena.used_bytes + p->rules_n * sizeof(struct rule) +
+    size_t size = sizeof *p + p->arena.used_bytes +
+                  (p->rules_n + p->added_rules_n) * sizeof(struct rule) +
                   p->constants.cap * sizeof(struct json_node);
     for (uint32_t i = 0; i < p->patterns_n; i++) {
         size_t code = 0;

@@ -2,14 +2,16 @@
 #ifndef JSON_COMPILE_H
 #define JSON_COMPILE_H
 
+#include "base/json_index.h"
 #include "base/map.h"
 #include "json/internal.h"
 
 struct document {
     struct slice name; /* how references call it; empty for the schema itself */
     struct json_doc doc;
-    uint32_t *rule_of;     /* per node: its rule, or RULE_NONE */
-    uint32_t *resource_of; /* per node that is a known subschema: its resource, or RULE_NONE */
+    struct json_index index; /* for the pointers of references (discover.c) */
+    uint32_t *rule_of;       /* per node: its rule, or RULE_NONE */
+    uint32_t *resource_of;   /* per node that is a known subschema: its resource, or RULE_NONE */
 };
 
 /* A schema with a URI of its own: a document's root or a subschema with $id. */
@@ -54,7 +56,6 @@ struct compiler {
     struct map by_anchor;     /* resource, name -> struct anchor */
     struct map dynamic_names; /* name -> number + 1 */
     struct map dynamic_at;    /* document, node -> its dynamic struct anchor */
-    struct map children;      /* document, node, pointer token -> that child (discover.c) */
     struct anchor **dynamic;  /* all dynamic anchors */
     uint32_t dynamic_n, dynamic_cap;
     struct work *work;

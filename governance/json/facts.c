@@ -107,16 +107,7 @@ void facts_deny(struct compare *v, struct facts *f, struct part p)
 
 const struct property *find_property(const struct rule *r, struct slice name)
 {
-    const struct rule_object *o = r->object;
-    if (!o || o->properties_n == 0)
-        return NULL;
-    uint32_t hash = json_name_hash(name);
-    for (uint32_t slot = hash & o->mask; o->table[slot] != 0; slot = (slot + 1) & o->mask) {
-        const struct property *p = &o->properties[o->table[slot] - 1];
-        if (p->hash == hash && slice_eq(p->name, name))
-            return p;
-    }
-    return NULL;
+    return r->object ? object_property(r->object, name) : NULL;
 }
 
 bool facts_require(const struct compare *v, const struct facts *f, struct slice name)

@@ -8,7 +8,7 @@
 #include "base/json.h"
 #include "base/json_text.h"
 #include "base/uri.h"
-#include "cel/automaton.h"
+#include "cel/dfa.h"
 #include "json/gaps.h"
 #include "json/limits.h"
 #include "json/pattern_table.h"
@@ -58,7 +58,9 @@ struct pattern {
     struct slice source;
     pcre2_code *code;
     const struct pattern_table *table; /* NULL if it has none */
-    bool is_anchored;                  /* a match can start only at the beginning of a text */
+    const struct dfa *dfa;             /* likewise; only the fast path (plain.h) has use for one */
+    bool has_tried_dfa;
+    bool is_anchored; /* a match can start only at the beginning of a text */
 };
 
 /* A place that $dynamicRef and $recursiveRef look for among the resources being evaluated. */
@@ -78,6 +80,7 @@ struct json_program {
     struct arena arena; /* owns everything but the patterns' code and constants */
     struct rule *rules;
     uint32_t rules_n;
+    uint32_t added_rules_n; /* follow the others, and serve only plain_of */
     uint32_t root;
     bool dynamic; /* has $dynamicRef or $recursiveRef, so evaluation knows its resources */
     struct dynamic_anchor *anchors;
@@ -89,8 +92,8 @@ struct json_program {
     struct json_warning *warnings;
     uint32_t warnings_n, warnings_omitted;
     struct json_gap gaps[JSON_GAP_KINDS];
-    bool plain;    /* plain.h */
-    bool is_newer; /* json_program_is_newer */
+    const struct plain_rule **plain_of; /* of each rule, or NULL; may itself be NULL (plain.h) */
+    bool is_newer;                      /* json_program_is_newer */
     struct json_compile_options options;
     struct source *sources;
     uint32_t sources_n;
@@ -146,8 +149,8 @@ bool pattern_found_soon(struct json_scratch_run *s, const struct pattern *patter
 bool quick_is_valid_json(const struct json_program *program, struct slice payload,
                          struct json_scratch_run *scratch);
 
-/* plain.c: makes the program ready for readers that judge at once, if it is plain. */
-void program_find_plain(struct json_program *p);
+/* plain_build.c: prepares the fast path. It moves p->rules. */
+void program_build_plain(struct json_program *p);
 
 /* optimise.c: removes rules that only point at another one. */
 void program_optimise(struct json_program *p);
@@ -156,33 +159,6 @@ void program_optimise(struct json_program *p);
 bool number_in_bounds(const struct rule_number *r, struct slice text, bool integer,
                       enum kind *broken);
 bool number_is_multiple(const struct decimal *value, const struct rule_number *r);
-
-/* Does every text of this size have an allowed length? A character takes one to four bytes. */
-static inline bool string_size_fits(const struct rule_string *r, size_t size_bytes)
-{
-    return r->max_length >= size_bytes && r->min_length <= (size_bytes + 3) / 4;
-}
-
-/* slice_eq for texts that are mostly short: a call of memcmp takes longer than these. */
-static inline bool text_eq(struct slice a, struct slice b)
-{
-    uint64_t x[2], y[2];
-    uint32_t v[2], w[2];
-    if (a.n != b.n || a.n > 16 || a.n < 4)
-        return slice_eq(a, b);
-    if (a.n < 8) { /* the two halves overlap */
-        memcpy(&v[0], a.p, 4);
-        memcpy(&v[1], a.p + a.n - 4, 4);
-        memcpy(&w[0], b.p, 4);
-        memcpy(&w[1], b.p + b.n - 4, 4);
-        return v[0] == w[0] && v[1] == w[1];
-    }
-    memcpy(&x[0], a.p, 8);
-    memcpy(&x[1], a.p + a.n - 8, 8);
-    memcpy(&y[0], b.p, 8);
-    memcpy(&y[1], b.p + b.n - 8, 8);
-    return x[0] == y[0] && x[1] == y[1];
-}
 
 /* The unescaped text of string node i, in text when it has escapes. */
 static inline struct slice node_string(const struct json_doc *doc, uint32_t i, struct bytes *text)

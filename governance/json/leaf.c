@@ -31,15 +31,7 @@ bool values_have_text(const struct rule_values *values, struct slice text)
                 return true;
         return false;
     }
-    uint64_t hash = hash_string(text);
-    uint32_t mask = values->slots - 1;
-    for (uint32_t slot = (uint32_t)hash & mask; values->table[slot] != 0;
-         slot = (slot + 1) & mask) {
-        const struct constant *k = &values->list[values->table[slot] - 1];
-        if (k->hash == hash && k->text.p && text_eq(k->text, text))
-            return true;
-    }
-    return false;
+    return name_index_find(&values->texts, text, json_name_hash(text)) != NULL;
 }
 
 static bool is_constant(struct run *v, const struct constant *k, uint64_t hash, uint32_t i)

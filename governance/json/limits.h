@@ -8,10 +8,13 @@ enum {
     JSON_SCHEMA_RULES_MAX = 200 * 1000,     /* subschemas of one program */
     JSON_REFERENCES_MAX = 256,              /* registered references given to one compilation */
     JSON_COMPILE_STEPS = 64 * 1000 * 1000,  /* of a new schema, beyond what is linear in its text */
-    JSON_WARNINGS_MAX = 20,                 /* that one program keeps */
-    JSON_WARNINGS_COUNTED_MAX = 1000,       /* further ones that it counts */
-    JSON_PATTERN_SIZE_MAX = 4096,           /* bytes of one regular expression */
-    JSON_PATTERNS_MAX = 4096,               /* regular expressions of one program */
+    JSON_PLAIN_STEPS_BASE = 100 * 1000,     /* work and memory for the fast path: this much ... */
+    JSON_PLAIN_STEPS_PER_BYTE = 64,         /* ... and this much for each byte of the texts, ... */
+    JSON_PLAIN_STEPS_MAX = 16 * 1000 * 1000,     /* ... up to this */
+    JSON_WARNINGS_MAX = 20,                      /* that one program keeps */
+    JSON_WARNINGS_COUNTED_MAX = 1000,            /* further ones that it counts */
+    JSON_PATTERN_SIZE_MAX = 4096,                /* bytes of one regular expression */
+    JSON_PATTERNS_MAX = 4096,                    /* regular expressions of one program */
     JSON_PATTERNS_BRIEF_BYTES = 4 * 1024 * 1024, /* compiled, where a schema must not take long */
     JSON_PATTERN_STEPS_FIRST = 1000,             /* PCRE2's steps of a first try, ... */
     JSON_PATTERN_STEPS_PER_BYTE = 16,    /* ... and these for each byte of the subject, ... */

@@ -99,7 +99,7 @@ static const struct applied *rules_of_member(struct object_fill *o, struct slice
     const struct applied *found = NULL;
     for (const struct applied *a = o->rules; a; a = a->next) {
         const struct rule_object *r = rule_at(o->f, a->rule)->object;
-        const struct property *p = r ? mask_property_named(r, name) : NULL;
+        const struct property *p = r ? object_property(r, name) : NULL;
         bool is_described = p && p->rule != RULE_NONE;
         found = with_rule(o->f, found, p ? p->rule : RULE_NONE);
         for (uint32_t i = 0; r && i < r->patterns_n; i++, t->steps--) {

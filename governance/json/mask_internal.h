@@ -79,6 +79,5 @@ bool fill_value(struct value_trial *t, const struct applied *rules,
                 const struct mask_target *target);
 
 /* mask_outline.c */
-const struct property *mask_property_named(const struct rule_object *o, struct slice name);
 
 #endif

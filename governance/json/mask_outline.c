@@ -197,16 +197,6 @@ static struct outline *type_of_terms(struct schema_walk *w, struct terms terms)
     return t;
 }
 
-const struct property *mask_property_named(const struct rule_object *o, struct slice name)
-{
-    if (o->properties_n == 0)
-        return NULL;
-    for (uint32_t slot = json_name_hash(name); o->table[slot & o->mask]; slot++)
-        if (slice_eq(o->properties[o->table[slot & o->mask] - 1].name, name))
-            return &o->properties[o->table[slot & o->mask] - 1];
-    return NULL;
-}
-
 static bool is_dependent(const struct rule_object *o, struct slice name)
 {
     for (uint32_t i = 0; i < o->dependents_n; i++)
@@ -223,7 +213,7 @@ static bool add_member_terms(struct schema_walk *w, uint32_t term, struct slice 
     const struct rule_object *o = terms_rule(&w->f, term)->object;
     if (!o)
         return false;
-    const struct property *p = mask_property_named(o, name);
+    const struct property *p = object_property(o, name);
     bool is_described = p && p->rule != RULE_NONE;
     w->f.steps -= 1 + (int64_t)o->patterns_n * JSON_SHAPE_FIELD_STEPS + o->dependents_n;
     if (p)
@@ -291,7 +281,7 @@ static bool may_be_tagged_as_unevaluated(struct schema_walk *w, uint32_t rule, s
 static bool always_requires(struct schema_walk *w, uint32_t rule, struct slice name, int depth)
 {
     const struct rule *r = &w->f.program->rules[rule];
-    const struct property *p = r->object ? mask_property_named(r->object, name) : NULL;
+    const struct property *p = r->object ? object_property(r->object, name) : NULL;
     bool is_needed = (p && p->required) || r->never || !(r->types & TYPE_OBJECT);
     for (uint32_t i = 0; i < r->ops_n && !is_needed && depth < JSON_SHAPE_DEPTH_MAX; i++) {
         const struct rule_op *op = &r->ops[i];

@@ -4,16 +4,7 @@
 static inline const struct property *find_property(const struct run *v, const struct rule_object *o,
                                                    uint32_t name)
 {
-    const struct json_node *node = &v->nodes[name];
-    for (uint32_t slot = node->count & o->mask; o->table[slot] != 0; slot = (slot + 1) & o->mask) {
-        const struct property *p = &o->properties[o->table[slot] - 1];
-        if (p->hash != node->count)
-            continue;
-        if (node->escaped ? json_string_is(v->doc, name, p->name)
-                          : text_eq(p->name, json_raw(v->doc, name)))
-            return p;
-    }
-    return NULL;
+    return name_index_find(&o->index, node_string(v->doc, name, &v->s->text), v->nodes[name].count);
 }
 
 static enum outcome check_dependents(struct run *v, struct frame *f, const struct rule_object *o)

@@ -88,6 +88,9 @@ bool pattern_found_soon(struct json_scratch_run *s, const struct pattern *patter
 {
     if (pattern_table_accepts(pattern->table, subject))
         return true;
+    enum dfa_result known = dfa_search(pattern->dfa, subject);
+    if (known != DFA_UNKNOWN)
+        return known == DFA_YES;
     /* Most valid texts match near their beginning, and then the rest need not be searched. */
     size_t last_start = is_long_search(pattern, subject) ? JSON_PATTERN_STARTS_FIRST : PCRE2_UNSET;
     pcre2_set_offset_limit(s->context, last_start);

@@ -117,6 +117,40 @@ static bool table_take_quantifier(struct slice *rest, struct pattern_term *term)
     return true;
 }
 
+/* False: no character matches the term. With only one range, both are the same. */
+static bool table_set_ranges(struct pattern_table *t, uint32_t term, size_t position)
+{
+    int c = 0;
+    for (int range = 0; range < PATTERN_FIXED_RANGES; range++) {
+        while (c < TABLE_ASCII_N && (t->terms_of[c] >> term & 1) == 0)
+            c++;
+        int first = c;
+        while ((t->terms_of[c] >> term & 1) != 0)
+            c++;
+        if (c == first)
+            return range > 0;
+        for (int i = range; i < PATTERN_FIXED_RANGES; i++) {
+            t->first[i][position] = (uint8_t)first;
+            t->further[i][position] = (uint8_t)(c - 1 - first);
+        }
+    }
+    return true;
+}
+
+static uint32_t table_fill_fixed(struct pattern_table *t)
+{
+    uint32_t n = 0;
+    memset(t->further, UINT8_MAX, sizeof t->further); /* any byte may follow the text */
+    for (uint32_t i = 0; i < t->terms_n; i++) {
+        if (t->term[i].min != t->term[i].max || t->term[i].min > PATTERN_FIXED_BYTES_MAX - n)
+            return UINT32_MAX;
+        for (uint32_t k = 0; k < t->term[i].min; k++)
+            if (!table_set_ranges(t, i, n++))
+                return UINT32_MAX;
+    }
+    return n;
+}
+
 const struct pattern_table *pattern_table_new(struct slice source, struct arena *arena)
 {
     struct pattern_table t = {0};
@@ -131,5 +165,6 @@ const struct pattern_table *pattern_table_new(struct slice source, struct arena 
             t.terms_of[c] |= (uint16_t)((unsigned)set.has[c] << t.terms_n);
     }
     t.must_end = source.n > 0;
+    t.fixed_bytes = table_fill_fixed(&t);
     return memcpy(arena_alloc(arena, sizeof t), &t, sizeof t);
 }

@@ -2,8 +2,9 @@
  * program, which any number of threads may run at the same time, each with its own scratch.
  *
  * Compiling resolves every $ref; what is not in the text or among the given references is refused,
- * nothing is ever fetched. Running does not recurse, allocates only until the scratch has grown to
- * the payloads at hand, and is bounded in steps, in memory and in regular expression work. */
+ * nothing is ever fetched. Running recurses to a small fixed depth at most, allocates only until
+ * the scratch has grown to the payloads at hand, and is bounded in steps, in memory and in regular
+ * expression work. */
 #ifndef JSON_PROGRAM_H
 #define JSON_PROGRAM_H
 

@@ -1,17 +1,19 @@
-/* Validates a JSON text while reading it, as described in plain.h.
- *
- * Functions take a position in the text and return the position after what they have read, or
- * NULL for no verdict. */
-#include "json/plain.h"
+/* Validates a JSON text while reading it, as described in plain.h. */
+#include "json/quick.h"
 
 #include "base/codec.h"
 #include "base/json_scan.h"
-#include "json/internal.h"
+#include "json/run.h"
 
-struct quick {
-    struct plain p;
-    const uint8_t *begin, *end;
-};
+#define QUICK_INLINE static inline __attribute__((always_inline))
+
+/* Many writers put one space after each comma and colon. */
+QUICK_INLINE const uint8_t *after_space(const uint8_t *p, const uint8_t *end)
+{
+    if (__builtin_expect(p != end && *p > ' ', 1))
+        return p;
+    return end - p > 1 && *p == ' ' && p[1] > ' ' ? p + 1 : json_skip_spaces(p, end);
+}
 
 /* ---- strings ---- */
 
@@ -20,7 +22,6 @@ static __attribute__((noinline)) const uint8_t *end_of_string(const struct quick
                                                               const uint8_t *p, bool *escaped)
 {
     const char *rule;
-    *escaped = false;
     while ((p = json_scan_plain(q->begin, p, q->end)) != q->end && *p != '"') {
         if (*p == '\\') {
             *escaped = true;
@@ -37,200 +38,243 @@ static __attribute__((noinline)) const uint8_t *end_of_string(const struct quick
     return p != q->end ? p : NULL;
 }
 
-/* plain_text_fits, without a call for a length or for a pattern that has a table. */
-static inline bool string_fits(const struct quick *q, const struct rule *r, struct slice text)
+static struct slice unescaped(const struct quick *q, struct slice raw)
 {
-    const struct rule_string *s = r->string;
-    if (s != NULL && r->values == NULL && r->constant == NULL && string_size_fits(s, text.n) &&
-        (s->pattern == NULL || pattern_table_accepts(s->pattern->table, text)))
-        return s->format == NULL || s->format(text);
-    return plain_text_fits(&q->p, r, text);
+    struct bytes *text = &q->p.scratch->text;
+    bytes_clear(text);
+    bytes_reserve(text, raw.n + 1);
+    return slice_of(text->p, json_unescape(raw, text->p));
 }
 
-static inline const uint8_t *take_string(const struct quick *q, const struct rule *r,
-                                         const uint8_t *p)
+/* For a string that has an escape or is not ASCII, from `special` on. */
+static __attribute__((noinline)) const uint8_t *take_special_string(const struct quick *q,
+                                                                    const struct plain_rule *r,
+                                                                    const uint8_t *p,
+                                                                    const uint8_t *special)
 {
-    const uint8_t *end = json_scan_plain(q->begin, p, q->end);
-    bool is_free = (r->free & TYPE_STRING) != 0, escaped;
-    if (end == q->end || *end != '"') {
-        end = end_of_string(q, end, &escaped);
-        if (end == NULL || (escaped && !is_free))
-            return NULL;
-    }
-    return is_free || ((r->types & TYPE_STRING) != 0 &&
-                       string_fits(q, r, slice_of(p, (size_t)(end - p))))
-               ? end + 1
+    bool escaped = false;
+    const uint8_t *quote = end_of_string(q, special, &escaped);
+    if (quote == NULL || (r->free & TYPE_STRING) != 0)
+        return quote != NULL ? quote + 1 : NULL;
+    struct slice text = slice_of(p, (size_t)(quote - p));
+    return plain_text_fits(&q->p, r, escaped ? unescaped(q, text) : text) ? quote + 1 : NULL;
+}
+
+QUICK_INLINE const uint8_t *take_string(const struct quick *q, const struct plain_rule *r,
+                                        const uint8_t *p, const uint8_t *end)
+{
+    const uint8_t *quote = json_scan_plain(q->begin, p, end);
+    if (__builtin_expect(quote == end || *quote != '"', 0))
+        return take_special_string(q, r, p, quote);
+    return (r->free & TYPE_STRING) != 0 ||
+                   plain_string_fits(&q->p, r, slice_of(p, (size_t)(quote - p)), end)
+               ? quote + 1
                : NULL;
 }
 
 /* ---- numbers ---- */
 
-enum { DIGITS_MAX = 17 }; /* twice such a number is below PLAIN_TWICE_MAX */
-
-static inline const uint8_t *take_digits(const uint8_t *p, const uint8_t *end, uint64_t *out)
+QUICK_INLINE const uint8_t *take_digits(const uint8_t *p, const uint8_t *end, uint64_t *number)
 {
-    uint64_t v = 0;
     uint8_t digit;
     for (; p != end && (digit = (uint8_t)(*p - '0')) < 10; p++)
-        v = v * 10 + digit;
-    *out = v;
+        *number = *number * 10 + digit;
     return p;
 }
 
-static const uint8_t *take_number(const struct quick *q, const struct rule *r, const uint8_t *from)
+/* p is at the letter e. */
+static const uint8_t *take_exponent(const uint8_t *p, const uint8_t *end)
 {
-    const uint8_t *end = q->end, *first = from + (*from == '-');
-    uint64_t whole, part = 0;
-    const uint8_t *p = take_digits(first, end, &whole);
-    bool integer = p == end || *p != '.';
+    uint64_t unused = 0;
+    p += end - p > 1 && (p[1] == '+' || p[1] == '-') ? 2 : 1;
+    const uint8_t *after = take_digits(p, end, &unused);
+    return after != p ? after : NULL;
+}
+
+/* The form of plain_range for a number without its sign. The fraction is from p to end. */
+QUICK_INLINE int64_t twice_scaled(uint64_t whole, const uint8_t *p, const uint8_t *end,
+                                  uint32_t places)
+{
+    for (; places > 0; places--)
+        whole = whole * 10 + (p != end ? (uint8_t)(*p++ - '0') : 0);
+    while (p != end && *p == '0')
+        p++;
+    return (int64_t)(2 * whole + (p != end));
+}
+
+QUICK_INLINE const uint8_t *take_number(const struct plain_rule *r, const uint8_t *from,
+                                        const uint8_t *end)
+{
+    const uint8_t *first = from + (*from == '-');
+    uint64_t whole = 0;
+    const uint8_t *p = take_digits(first, end, &whole), *fraction = p;
     size_t digits = (size_t)(p - first);
+    uint8_t type = TYPE_INTEGER;
     if (digits == 0 || (*first == '0' && digits > 1))
         return NULL;
-    if (!integer) {
-        const uint8_t *point = p;
-        p = take_digits(p + 1, end, &part);
-        if (p == point + 1)
+    if (p != end && *p == '.') {
+        type = TYPE_NUMBER;
+        for (fraction = ++p; p != end && json_is_digit(*p);)
+            p++;
+        if (p == fraction)
             return NULL;
-        digits += (size_t)(p - point - 1);
     }
-    if ((p != end && (*p | 0x20) == 'e') ||
-        (r->types & (integer ? TYPE_NUMBER | TYPE_INTEGER : TYPE_NUMBER)) == 0)
+    if (__builtin_expect(p != end && (*p | 0x20) == 'e', 0)) {
+        type = TYPE_NUMBER;
+        digits = PLAIN_DIGITS_MAX + 1; /* only the exact comparison reads exponents */
+        if ((p = take_exponent(p, end)) == NULL)
+            return NULL;
+    }
+    if ((r->free & type) != 0)
+        return p;
+    if ((r->types & type) == 0)
         return NULL;
-    if ((r->leaf & TYPE_NUMBER) == 0)
-        return p;
-    int64_t twice = (int64_t)(2 * whole + (part != 0));
-    if (digits <= DIGITS_MAX && plain_in_range(r, first != from ? -twice : twice))
-        return p;
-    return plain_number_fits(r, slice_of(from, (size_t)(p - from)), integer) ? p : NULL;
+    if (digits + r->range.places <= PLAIN_DIGITS_MAX) {
+        int64_t twice = twice_scaled(whole, fraction, p, r->range.places);
+        if (plain_in_range(&r->range, first != from ? -twice : twice))
+            return p;
+    }
+    return plain_number_fits(r, slice_of(from, (size_t)(p - from)), type == TYPE_INTEGER) ? p
+                                                                                          : NULL;
 }
 
 /* ---- values ---- */
 
-static inline const uint8_t *take_word(const struct quick *q, const struct rule *r,
-                                       const uint8_t *p, const char *word, size_t n, uint8_t type)
+QUICK_INLINE const uint8_t *take_word(const struct plain_rule *r, const uint8_t *p,
+                                      const uint8_t *end)
 {
-    return (size_t)(q->end - p) >= n && memcmp(p, word, n) == 0 && (r->free & type) != 0 ? p + n
-                                                                                         : NULL;
-}
-
-/* Returns the position of the first member or element, or the position after an empty container. */
-static const uint8_t *open_container(struct quick *q, const struct rule *r, const uint8_t *p)
-{
-    bool object = *p == '{';
-    if (!plain_open(&q->p, r, object))
+    if (end - p < 4 || (r->free & (*p == 'n' ? TYPE_NULL : TYPE_BOOLEAN)) == 0)
         return NULL;
-    p = json_skip_space(p + 1, q->end);
-    if (p == q->end || *p != (object ? '}' : ']'))
-        return p;
-    return q->p.top->min == 0 && plain_close(&q->p) ? p + 1 : NULL;
+    if (memcmp(p, "null", 4) == 0 || memcmp(p, "true", 4) == 0)
+        return p + 4;
+    return end - p > 4 && memcmp(p, "false", 5) == 0 ? p + 5 : NULL;
 }
 
-static inline const uint8_t *take_value(struct quick *q, const struct rule *r, const uint8_t *p)
+static const uint8_t *take_object(struct quick *q, const struct plain_rule *r, const uint8_t *p);
+static const uint8_t *take_array(struct quick *q, const struct plain_rule *r, const uint8_t *p);
+
+/* Skips any white space before the value. */
+QUICK_INLINE const uint8_t *take_value(struct quick *q, const struct plain_rule *r,
+                                       const uint8_t *p, const uint8_t *end)
 {
-    if (p == q->end || r->never)
+    const uint8_t *after;
+    if ((p = after_space(p, end)) == end)
         return NULL;
     if (*p == '"')
-        return take_string(q, r, p + 1);
-    if (*p <= '9')
-        return take_number(q, r, p);
-    switch (*p) {
-    case '{':
-    case '[':
-        return open_container(q, r, p);
-    case 't':
-        return take_word(q, r, p, "true", 4, TYPE_BOOLEAN);
-    case 'f':
-        return take_word(q, r, p, "false", 5, TYPE_BOOLEAN);
-    case 'n':
-        return take_word(q, r, p, "null", 4, TYPE_NULL);
-    default:
+        after = take_string(q, r, p + 1, end);
+    else if (*p <= '9')
+        after = take_number(r, p, end);
+    else if (*p == '{')
+        return take_object(q, r, p);
+    else if (*p == '[')
+        return take_array(q, r, p);
+    else
+        after = take_word(r, p, end);
+    return __builtin_expect(after != NULL, 1) ? after : quick_defer(q, r, p);
+}
+
+static const uint8_t *take_array(struct quick *q, const struct plain_rule *r, const uint8_t *p)
+{
+    const uint8_t *end = q->end;
+    uint32_t n = 0;
+    if (r->items == NULL || q->p.depth == PLAIN_DEPTH_MAX)
+        return quick_defer(q, r, p);
+    q->p.depth++;
+    p = after_space(p + 1, end);
+    for (bool has_more = p == end || *p != ']'; has_more; n++) {
+        p = take_value(q, r->items, p, end);
+        if (p == NULL || (p = after_space(p, end)) == end)
+            return NULL;
+        has_more = *p == ',';
+        p += has_more;
+    }
+    q->p.depth--;
+    return *p == ']' && n >= r->min_items && n <= r->max_items ? p + 1 : NULL;
+}
+
+/* A name that is not the expected one, and its colon. */
+QUICK_INLINE const uint8_t *take_name(const struct quick *q, const uint8_t *p, const uint8_t *end,
+                                      struct slice *name)
+{
+    bool escaped = false;
+    if (p == end || *p++ != '"')
         return NULL;
-    }
-}
-
-/* After a value: consumes the brackets of the containers that end here, and the next comma. */
-static inline const uint8_t *after_value(struct quick *q, const uint8_t *p)
-{
-    while (q->p.top != &q->p.level[0]) {
-        struct plain_level *l = q->p.top;
-        l->n++;
-        p = json_skip_space(p, q->end);
-        if (p == q->end)
-            return NULL;
-        if (*p == ',')
-            return json_skip_space(p + 1, q->end);
-        if (*p != (l->items ? ']' : '}') || l->n < l->min || l->n > l->max || !plain_close(&q->p))
-            return NULL;
-        p++;
-    }
-    return p;
-}
-
-/* A member's name and its colon; *r gets the rule of its value. */
-static inline const uint8_t *take_name(struct quick *q, const uint8_t *p, const struct rule **r)
-{
-    bool escaped;
-    if (p == q->end || *p != '"')
+    const uint8_t *quote = json_scan_plain(q->begin, p, end);
+    if ((quote == end || *quote != '"') && (quote = end_of_string(q, quote, &escaped)) == NULL)
         return NULL;
-    const struct property *is = plain_expected(&q->p, ++p, q->end);
-    if (is != NULL && p[is->name.n] == '"') {
-        *r = plain_property(&q->p, is);
-        p += is->name.n + 1;
-    } else {
-        const uint8_t *end = end_of_string(q, p, &escaped);
-        if (end == NULL || escaped)
-            return NULL;
-        *r = plain_member(&q->p, slice_of(p, (size_t)(end - p)));
-        p = end + 1;
-    }
-    p = json_skip_space(p, q->end);
-    return *r != NULL && p != q->end && *p == ':' ? json_skip_space(p + 1, q->end) : NULL;
+    *name = slice_of(p, (size_t)(quote - p));
+    if (escaped)
+        *name = unescaped(q, *name);
+    p = after_space(quote + 1, end);
+    return p != end && *p == ':' ? p + 1 : NULL;
 }
 
-/* What usually follows a value: a comma, the expected name and a colon, without white space between
- * them. Returns NULL for anything else. */
-static inline const struct property *expected_after_comma(const struct quick *q, const uint8_t *p)
+/* Continues an object after its first `n` properties. p is at the opening brace if n is 0, and
+ * otherwise after the last value. */
+static __attribute__((noinline)) const uint8_t *
+take_other_members(struct quick *q, const struct plain_object *o, uint32_t n, const uint8_t *p)
 {
-    if (q->end - p < 3 || memcmp(p, ",\"", 2) != 0)
+    const uint8_t *end = q->end;
+    struct plain_members m;
+    if (!plain_open(&q->p, o, &m))
         return NULL;
-    const struct property *is = plain_expected(&q->p, p + 2, q->end - 1);
-    return is != NULL && memcmp(p + 2 + is->name.n, "\":", 2) == 0 ? is : NULL;
+    for (; m.n < n; m.n++)
+        (void)plain_property(&m, m.next);
+    const uint8_t *inside = after_space(p + (n == 0), end);
+    if (inside == end || (n > 0 && *inside != ',') || *inside == '}')
+        return inside != end && *inside == '}' && plain_close(&q->p, o, &m) ? inside + 1 : NULL;
+    for (p = n > 0 ? inside : p;;) {
+        const struct plain_rule *r;
+        struct slice name;
+        p = after_space(p + 1, end);
+        if (plain_starts_with(p, end, m.next->name.p - 1, m.next->json_bytes)) {
+            p += m.next->json_bytes;
+            r = plain_property(&m, m.next);
+        } else {
+            p = take_name(q, p, end, &name);
+            r = p != NULL ? plain_member(&q->p, o, &m, name) : NULL;
+        }
+        if (r == NULL || (p = take_value(q, r, p, end)) == NULL || (p = after_space(p, end)) == end)
+            return NULL;
+        m.n++;
+        if (*p != ',')
+            return *p == '}' && plain_close(&q->p, o, &m) ? p + 1 : NULL;
+    }
 }
 
-/* Takes a value and the expected members that follow it. Stops if it has opened a container. */
-static inline const uint8_t *take_values(struct quick *q, const struct rule *r, const uint8_t *p)
+/* As long as the members come in the schema's order without white space, one comparison reads each
+ * name with its punctuation, and none can be a duplicate. */
+static const uint8_t *take_object(struct quick *q, const struct plain_rule *r, const uint8_t *p)
 {
-    struct plain_level *l = q->p.top;
-    while ((p = take_value(q, r, p)) != NULL && q->p.top == l) {
-        const struct property *is = expected_after_comma(q, p);
-        if (is == NULL)
-            return after_value(q, p);
-        l->n++;
-        p = json_skip_space(p + is->name.n + strlen(",\"\":"), q->end);
-        if ((r = plain_property(&q->p, is)) == NULL)
+    const uint8_t *end = q->end;
+    const struct plain_object *o = q->p.depth < PLAIN_DEPTH_MAX ? r->object : NULL;
+    if (o != NULL && (o->choice != NULL || o->excerpt != NULL))
+        o = quick_resolve(q, o, p);
+    if (o == NULL)
+        return quick_defer(q, r, p);
+    const struct plain_property *is = o->properties;
+    q->p.depth++;
+    for (; plain_starts_with(p, end, is->name.p - 2, (size_t)is->json_bytes + 1); is++)
+        if ((p = take_value(q, is->is, p + is->json_bytes + 1, end)) == NULL)
             return NULL;
-    }
-    return p;
+    q->p.depth--;
+    uint32_t n = (uint32_t)(is - o->properties);
+    if (p != end && *p == '}')
+        return n >= o->required_end && n >= o->min && n <= o->max ? p + 1 : NULL;
+    return take_other_members(q, o, n, p);
 }
 
 bool quick_is_valid_json(const struct json_program *program, struct slice payload,
                          struct json_scratch_run *scratch)
 {
     struct quick q;
-    const struct rule *r = plain_begin(&q.p, program, scratch);
-    if (r == NULL || payload.n == 0 || payload.n > INT32_MAX)
+    const struct plain_rule *r = plain_begin(&q.p, program, scratch, payload.n);
+    if (r == NULL)
         return false;
     q.begin = payload.p;
     q.end = slice_end(payload);
-    const uint8_t *p = json_skip_space(q.begin, q.end);
-    for (;;) {
-        p = take_values(&q, r, p);
-        if (p == NULL)
-            return false;
-        if (q.p.top == &q.p.level[0])
-            return json_skip_space(p, q.end) == q.end;
-        r = q.p.top->items;
-        if (r == NULL && (p = take_name(&q, p, &r)) == NULL)
-            return false;
-    }
+    const uint8_t *p = take_value(&q, r, q.begin, q.end);
+    scratch->spent = q.p.spent;
+    scratch->matched = q.p.matched;
+    return p != NULL && (p == q.end || json_skip_spaces(p, q.end) == q.end);
 }

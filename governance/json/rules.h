@@ -1,11 +1,9 @@
-/* The rules of a compiled schema. Readers of other formats may validate against them while
- * reading if the rules are plain (plain.h). What they cannot decide is left to
- * json_program_run_tape. */
+/* The rules of a compiled schema, one for each subschema. */
 #ifndef JSON_RULES_H
 #define JSON_RULES_H
 
 #include "base/decimal.h"
-#include "base/slice.h"
+#include "json/name_index.h"
 
 struct json_program;
 struct pattern;
@@ -25,9 +23,9 @@ enum type_bit {
 
 /* A set of constants. Values are nodes of program->constants. */
 struct constant {
+    struct slice text; /* unescaped, when it is a string */
     uint64_t hash;
     uint32_t node;
-    struct slice text; /* unescaped, when it is a string */
 };
 
 struct rule_values {
@@ -35,7 +33,8 @@ struct rule_values {
     uint32_t slots; /* 0: linear search; else a power of two */
     uint8_t types;  /* type bits that occur; numbers as TYPE_NUMBER */
     struct constant *list;
-    const uint32_t *table; /* slot -> index + 1 */
+    const uint32_t *table;   /* slot -> index + 1 */
+    struct name_index texts; /* of the strings, if there are slots */
 };
 
 struct bound {
@@ -65,14 +64,9 @@ struct rule_string {
 
 struct property {
     struct slice name;
-    uint64_t head;         /* first 8 bytes of the name, zero-padded */
-    uint64_t mask;         /* which bytes of head belong to the name */
-    const struct rule *is; /* in plain schemas: the rule of the member's value */
     uint32_t hash;
     uint32_t rule;     /* RULE_NONE: listed only in "required" */
-    uint32_t room;     /* input bytes needed to compare the name (plain.h) */
     uint16_t required; /* 1 or 0 */
-    uint16_t bit;      /* its bit in bitmaps of properties */
 };
 
 struct pattern_property {
@@ -87,12 +81,10 @@ struct dependent_required {
 };
 
 struct rule_object {
-    struct property *properties; /* from "properties" and "required", plus a sentinel */
-    uint32_t properties_n;       /* excluding the sentinel */
-    uint32_t mask;               /* slots - 1 */
-    const uint32_t *table;       /* slot -> index + 1 */
+    struct property *properties; /* from "properties" and "required" */
+    uint32_t properties_n;
     uint32_t required_n;
-    uint64_t required; /* bitmap, if there are at most 64 properties */
+    struct name_index index; /* of the properties */
     struct pattern_property *patterns;
     uint32_t patterns_n;
     uint32_t additional; /* RULE_NONE: anything */
@@ -136,12 +128,9 @@ struct rule {
     bool never;     /* the schema false */
     bool unevaluated;
     bool draft4_integer; /* 1.0 is not an integer */
-    uint8_t free;        /* in plain schemas: allowed types without constraints */
-    bool in_range;       /* only low and high constrain numbers (plain.h) */
     uint32_t resource;
     uint32_t document, node; /* its location in the program's sources */
     uint8_t dialect;         /* enum json_dialect */
-    int64_t low, high;
     uint32_t ops_n;
     const struct rule_op *ops;
     const struct rule_values *values;   /* enum */
@@ -151,5 +140,31 @@ struct rule {
     const struct rule_array *array;
     const struct rule_object *object;
 };
+
+/* Does every text of this size have an allowed length? A character takes one to four bytes. */
+static inline bool string_size_fits(const struct rule_string *r, size_t size_bytes)
+{
+    return r->max_length >= size_bytes && r->min_length <= (size_bytes + 3) / 4;
+}
+
+/* Returns NULL if the object has no such property. */
+static inline const struct property *object_property(const struct rule_object *o, struct slice name)
+{
+    return o->properties_n > 0 ? name_index_find(&o->index, name, json_name_hash(name)) : NULL;
+}
+
+/* Can a member that the rule does not name decide whether an object satisfies it? */
+static inline bool object_reads_all_members(const struct rule_object *o)
+{
+    return o->patterns_n > 0 || o->additional != RULE_NONE || o->names != RULE_NONE ||
+           o->unevaluated != RULE_NONE || o->min > 0 || o->max != UINT32_MAX;
+}
+
+/* Does the same rule apply to each item, regardless of the others? */
+static inline bool array_is_uniform(const struct rule_array *a)
+{
+    return a->prefix_n == 0 && a->contains == RULE_NONE && a->unevaluated == RULE_NONE &&
+           !a->unique;
+}
 
 #endif

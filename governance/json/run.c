@@ -1,9 +1,6 @@
 #include "json/run.h"
 
 #include "base/check.h"
-#include "base/mem.h"
-
-#include <stdio.h>
 
 /* Children that no keyword of this value, here or in subschemas in place, has evaluated. */
 static enum outcome phase_unevaluated(struct run *v, struct frame *f)
@@ -88,7 +85,7 @@ static void pop(struct run *v)
     s->words_n = f->marks;
 }
 
-static bool run_all(struct run *v, bool explain)
+static bool run_all(struct run *v, uint32_t rule, bool explain)
 {
     struct json_scratch_run *s = v->s;
     s->frames_n = 0;
@@ -96,10 +93,10 @@ static bool run_all(struct run *v, bool explain)
     s->faults_n = 0;
     s->unions_n = 0;
     s->alternatives_n = 0;
-    enum outcome o = run_enter(v, v->program->root, 0, explain);
+    enum outcome o = run_enter(v, rule, 0, explain);
     if (o != OPENED)
         return o == PASS;
-    run_push(v, v->program->root, 0, explain, false);
+    run_push(v, rule, 0, explain, false);
     while (s->frames_n > 0 && !v->limit) {
         struct frame *f = &s->frames[s->frames_n - 1];
         o = run_phase(v, f);
@@ -129,22 +126,6 @@ static void set_budget(struct run *v)
     v->limit = false;
 }
 
-static size_t malformed(const struct json_doc *doc, struct schema_problem *problems, size_t max)
-{
-    char text[160];
-    if (max == 0)
-        return 0;
-    struct schema_problem *p = &problems[0];
-    const char *what = malformed_as(doc->text, text);
-    p->path[0] = '\0';
-    snprintf(p->rule, sizeof p->rule, "malformed");
-    if (what != NULL)
-        snprintf(p->message, sizeof p->message, "%s", what);
-    else
-        snprintf(p->message, sizeof p->message, "%s at byte %u", doc->error, doc->error_offset);
-    return 1;
-}
-
 static size_t explain(struct run *v, struct schema_problem *problems, size_t max)
 {
     static const struct fault over = {.kind = KIND_LIMIT};
@@ -154,7 +135,7 @@ static size_t explain(struct run *v, struct schema_problem *problems, size_t max
         return 0;
     if (!limit) {
         set_budget(v);
-        run_all(v, true);
+        run_all(v, v->program->root, true);
         fault_sort(v);
     }
     /* Explaining looks at more than judging and may pass the limit where judging did not. */
@@ -168,16 +149,28 @@ static size_t explain(struct run *v, struct schema_problem *problems, size_t max
     return n;
 }
 
-/* One giant payload must not hold its memory in every thread's scratch for ever. */
-static void let_go(struct json_scratch_run *s)
+static struct run run_of_tape(const struct json_program *program, struct json_scratch_run *s)
 {
-    json_free(&s->doc);
-    mem_free(s->hashes);
-    mem_free(s->table);
-    s->hashes = NULL;
-    s->hashes_cap = 0;
-    s->table = NULL;
-    s->table_cap = 0;
+    return (struct run){
+        .program = program, .rules = program->rules, .s = s, .doc = &s->doc, .nodes = s->doc.node};
+}
+
+static bool run_counted(struct run *v, uint32_t rule)
+{
+    set_budget(v);
+    int64_t budget = v->steps, match_budget = v->visits + v->metered_steps;
+    bool valid = run_all(v, rule, false);
+    v->s->spent = budget - v->steps;
+    v->s->matched = match_budget - v->visits - v->metered_steps;
+    return valid;
+}
+
+bool run_tape_accepts(const struct json_program *program, uint32_t rule, struct json_scratch_run *s)
+{
+    struct run v = run_of_tape(program, s);
+    bool valid = run_counted(&v, rule) && !v.limit;
+    scratch_trim(s);
+    return valid;
 }
 
 enum schema_verdict json_program_run_tape(const struct json_program *program,
@@ -185,40 +178,11 @@ enum schema_verdict json_program_run_tape(const struct json_program *program,
                                           struct schema_problem *problems, size_t max,
                                           size_t *found)
 {
-    struct run v = {
-        .program = program, .rules = program->rules, .s = s, .doc = &s->doc, .nodes = s->doc.node};
-    size_t n = 0;
-    set_budget(&v);
-    int64_t budget = v.steps, match_budget = v.visits + v.metered_steps;
-    bool valid = run_all(&v, false);
-    s->spent = budget - v.steps;
-    s->matched = match_budget - v.visits - v.metered_steps;
-    if (!valid)
-        n = explain(&v, problems, max);
-    if (s->doc.cap > JSON_SCRATCH_NODES_KEEP)
-        let_go(s);
+    struct run v = run_of_tape(program, s);
+    bool valid = run_counted(&v, program->root);
+    size_t n = valid ? 0 : explain(&v, problems, max);
+    scratch_trim(s);
     if (found)
         *found = n;
     return valid ? SCHEMA_VALID : SCHEMA_INVALID;
-}
-
-enum schema_verdict json_program_run(const struct json_program *program, struct slice payload,
-                                     struct json_scratch_run *s, struct schema_problem *problems,
-                                     size_t max, size_t *found)
-{
-    static const struct json_limits limits = {.max_depth = JSON_PAYLOAD_DEPTH_MAX};
-    if (quick_is_valid_json(program, payload, s)) {
-        s->spent = s->matched = 0;
-        if (found)
-            *found = 0;
-        return SCHEMA_VALID;
-    }
-    if (json_parse(&s->doc, payload, &limits, NULL) == 0)
-        return json_program_run_tape(program, s, problems, max, found);
-    size_t n = malformed(&s->doc, problems, max);
-    if (s->doc.cap > JSON_SCRATCH_NODES_KEEP)
-        let_go(s);
-    if (found)
-        *found = n;
-    return SCHEMA_MALFORMED;
 }

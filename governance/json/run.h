@@ -93,6 +93,7 @@ struct json_scratch_run {
     int64_t spent;   /* steps that the last verdict took */
     int64_t matched; /* further work of its patterns, in the units of run.visits */
     struct bytes text;
+    struct bytes excerpt; /* quick_parts.c */
     pcre2_match_data *match;
     pcre2_match_context *context;
     struct kept_automaton automata[JSON_AUTOMATA_KEPT];
@@ -135,6 +136,12 @@ enum outcome run_child(struct run *v, struct frame *f, uint32_t rule, uint32_t n
 
 /* scratch.c */
 void scratch_new_match(struct json_scratch_run *s);
+/* One giant payload must not hold its memory in every thread's scratch for ever. */
+void scratch_trim(struct json_scratch_run *s);
+
+/* run.c: the verdict of one rule on the scratch's tape. Sets s->spent and s->matched. */
+bool run_tape_accepts(const struct json_program *program, uint32_t rule,
+                      struct json_scratch_run *s);
 
 /* leaf.c */
 bool leaf_check(struct run *v, const struct rule *r, uint32_t node, bool explain);

@@ -29,6 +29,21 @@ struct json_doc *json_scratch_tape(struct json_scratch_run *s)
     return &s->doc;
 }
 
+void scratch_trim(struct json_scratch_run *s)
+{
+    if (s->excerpt.cap > JSON_SCRATCH_NODES_KEEP * sizeof(struct json_node))
+        bytes_free(&s->excerpt);
+    if (s->doc.cap <= JSON_SCRATCH_NODES_KEEP)
+        return;
+    json_free(&s->doc);
+    mem_free(s->hashes);
+    mem_free(s->table);
+    s->hashes = NULL;
+    s->hashes_cap = 0;
+    s->table = NULL;
+    s->table_cap = 0;
+}
+
 void json_scratch_free(struct json_scratch_run *s)
 {
     if (s == NULL)
@@ -47,5 +62,6 @@ void json_scratch_free(struct json_scratch_run *s)
     mem_free(s->hashes);
     mem_free(s->table);
     bytes_free(&s->text);
+    bytes_free(&s->excerpt);
     mem_free(s);
 }

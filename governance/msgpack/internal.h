@@ -35,9 +35,9 @@ enum { READER_TIME_SIZE = 48 };
 bool reader_timestamp(struct slice data, int64_t *seconds, uint32_t *nanos);
 void reader_timestamp_text(int64_t seconds, uint32_t nanos, char out[READER_TIME_SIZE]);
 
-/* quick.c, for plain schemas (json/plain.h). True means that the value is valid; false is
+/* quick.c, the fast path (json/plain.h). True means that the value is valid; false is
  * inconclusive. */
-bool quick_is_valid(const struct json_program *program, struct slice value,
+bool quick_is_valid(const struct json_program *program, struct slice value, struct reader *reader,
                     struct json_scratch_run *scratch);
 
 /* real.cc: writes the shortest decimal, in JSON syntax, that parses back to the same number,

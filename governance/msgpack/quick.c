@@ -1,11 +1,7 @@
-/* Validates a MessagePack value while reading it, as described in json/plain.h.
- *
- * Functions take a position in the value and return the position after what they have read, or
- * NULL for no verdict. */
-#include "msgpack/internal.h"
+/* Validates a MessagePack value while reading it, as described in json/plain.h. */
+#include "msgpack/quick.h"
 
 #include "base/codec.h"
-#include "json/plain.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -16,33 +12,35 @@
 #define EXACT_MAX        9007199254740992.0
 #define EXACT_SINGLE_MAX 16777216.0
 
+#define INTEGER_MAX (INT64_C(1) << 60) /* so that twice as much cannot overflow */
+
 /* ---- numbers ---- */
 
-static inline bool take_integer(const struct rule *r, int64_t v)
+static inline bool take_integer(const struct plain_rule *r, int64_t v)
 {
     char text[24];
-    if ((r->types & (TYPE_NUMBER | TYPE_INTEGER)) == 0)
+    if ((r->types & TYPE_INTEGER) == 0)
         return false;
-    if ((r->leaf & TYPE_NUMBER) == 0 || plain_in_range(r, 2 * v))
+    if ((r->free & TYPE_INTEGER) != 0 || (r->range.places == 0 && plain_in_range(&r->range, 2 * v)))
         return true;
     int n = snprintf(text, sizeof text, "%" PRId64, v);
     return plain_number_fits(r, slice_of(text, (size_t)n), true);
 }
 
-static bool real_fits(const struct rule *r, double v, bool single)
+static bool real_fits(const struct plain_rule *r, double v, bool single)
 {
     char text[32];
-    if (fabs(v) < (single ? EXACT_SINGLE_MAX : EXACT_MAX)) {
+    if (r->range.places == 0 && fabs(v) < (single ? EXACT_SINGLE_MAX : EXACT_MAX)) {
         int64_t whole = (int64_t)v;
         double rest = v - (double)whole;
-        if (plain_in_range(r, 2 * whole + (rest > 0) - (rest < 0)))
+        if (plain_in_range(&r->range, 2 * whole + (rest > 0) - (rest < 0)))
             return true;
     }
     size_t n = single ? real_text_single((float)v, text) : real_text(v, text);
     return plain_number_fits(r, slice_of(text, n), false);
 }
 
-static const uint8_t *take_real(const struct rule *r, const uint8_t *p, const uint8_t *end,
+static const uint8_t *take_real(const struct plain_rule *r, const uint8_t *p, const uint8_t *end,
                                 bool single)
 {
     size_t size = single ? 4 : 8;
@@ -58,12 +56,12 @@ static const uint8_t *take_real(const struct rule *r, const uint8_t *p, const ui
         uint64_t bits = be64_get(p);
         memcpy(&v, &bits, sizeof v);
     }
-    return isfinite(v) && ((r->leaf & TYPE_NUMBER) == 0 || real_fits(r, v, single)) ? p + size
+    return isfinite(v) && ((r->free & TYPE_NUMBER) != 0 || real_fits(r, v, single)) ? p + size
                                                                                     : NULL;
 }
 
 /* 0xcc to 0xd3: unsigned, then signed integers of 1, 2, 4 and 8 bytes. */
-static const uint8_t *take_long(const struct rule *r, const uint8_t *p, const uint8_t *end,
+static const uint8_t *take_long(const struct plain_rule *r, const uint8_t *p, const uint8_t *end,
                                 uint8_t c)
 {
     size_t size = (size_t)1 << (c & 3);
@@ -76,8 +74,7 @@ static const uint8_t *take_long(const struct rule *r, const uint8_t *p, const ui
     int64_t v = (int64_t)bits;
     if (c >= 0xd0)
         v = size == 1 ? (int8_t)bits : size == 2 ? (int16_t)bits : size == 4 ? (int32_t)bits : v;
-    return v < PLAIN_TWICE_MAX / 2 && v > -PLAIN_TWICE_MAX / 2 && (c >= 0xd0 || v >= 0) &&
-                   take_integer(r, v)
+    return v < INTEGER_MAX && v > -INTEGER_MAX && (c >= 0xd0 || v >= 0) && take_integer(r, v)
                ? p + size
                : NULL;
 }
@@ -92,104 +89,123 @@ static inline bool is_text(const uint8_t *p, size_t n, const uint8_t *end)
     return is_ascii_before(p, n, end) || utf8_valid(slice_of(p, n));
 }
 
-static const uint8_t *take_text(const struct plain *q, const struct rule *r, const uint8_t *p,
-                                const uint8_t *end, size_t n)
+static inline const uint8_t *take_text(const struct quick_reader *q, const struct plain_rule *r,
+                                       const uint8_t *p, size_t n)
 {
-    if ((size_t)(end - p) < n || (r->types & TYPE_STRING) == 0)
-        return NULL;
-    if (r->values && !r->constant && !r->string) /* enum values are known to be UTF-8 */
-        return plain_is_one_of(r->values, slice_of(p, n)) ? p + n : NULL;
-    return is_text(p, n, end) &&
-                   ((r->free & TYPE_STRING) != 0 || plain_text_fits(q, r, slice_of(p, n)))
+    return (size_t)(q->end - p) >= n && is_text(p, n, q->end) &&
+                   ((r->free & TYPE_STRING) != 0 ||
+                    plain_string_fits(&q->p, r, slice_of(p, n), q->end))
                ? p + n
                : NULL;
 }
 
-static inline const uint8_t *open_container(struct plain *q, const struct rule *r, const uint8_t *p,
-                                            uint32_t n, bool object)
+/* p is after the type byte c, which is at least 0xc0. */
+static const uint8_t *take_marked(const struct quick_reader *q, const struct plain_rule *r,
+                                  const uint8_t *p, uint8_t c)
 {
-    if (!plain_open(q, r, object) || n < q->top->min || n > q->top->max)
+    if (c == 0xc0 || c == 0xc2 || c == 0xc3)
+        return (r->free & (c == 0xc0 ? TYPE_NULL : TYPE_BOOLEAN)) != 0 ? p : NULL;
+    if (c == 0xca || c == 0xcb)
+        return take_real(r, p, q->end, c == 0xca);
+    if (c >= 0xcc && c <= 0xd3)
+        return take_long(r, p, q->end, c);
+    if (c == 0xd9 && p < q->end)
+        return take_text(q, r, p + 1, *p);
+    return c == 0xda && q->end - p >= 2 ? take_text(q, r, p + 2, be16_get(p)) : NULL;
+}
+
+static const uint8_t *take_array(struct quick_reader *q, const struct plain_rule *r,
+                                 const uint8_t *head);
+static const uint8_t *take_map(struct quick_reader *q, const struct plain_rule *r,
+                               const uint8_t *head);
+
+static inline __attribute__((always_inline)) const uint8_t *
+take_value(struct quick_reader *q, const struct plain_rule *r, const uint8_t *p)
+{
+    const uint8_t *after;
+    if (p == q->end)
         return NULL;
-    q->top->n = n;
+    uint8_t c = *p;
+    if ((c & 0xe0) == 0xa0)
+        after = take_text(q, r, p + 1, c & SHORT_MAX);
+    else if (c < 0x80 || c >= 0xe0)
+        after = take_integer(r, (int8_t)c) ? p + 1 : NULL;
+    else if (c < 0x90 || c == 0xde)
+        return take_map(q, r, p);
+    else if (c < 0xa0 || c == 0xdc)
+        return take_array(q, r, p);
+    else
+        after = take_marked(q, r, p + 1, c);
+    return after != NULL ? after : quick_reader_defer(q, r, p);
+}
+
+/* The size of a map or array with a head of one or three bytes. */
+static inline const uint8_t *take_count(const uint8_t *head, const uint8_t *end, uint32_t *n)
+{
+    if (*head >= 0xa0 && end - head < 3)
+        return NULL;
+    *n = *head < 0xa0 ? *head & 0x0FU : be16_get(head + 1);
+    return head + (*head < 0xa0 ? 1 : 3);
+}
+
+static const uint8_t *take_array(struct quick_reader *q, const struct plain_rule *r,
+                                 const uint8_t *head)
+{
+    uint32_t n = 0;
+    if (r->items == NULL || q->p.depth == PLAIN_DEPTH_MAX)
+        return quick_reader_defer(q, r, head);
+    const uint8_t *p = take_count(head, q->end, &n);
+    if (n < r->min_items || n > r->max_items)
+        return NULL;
+    q->p.depth++;
+    for (; n > 0 && p != NULL; n--)
+        p = take_value(q, r->items, p);
+    q->p.depth--;
     return p;
 }
 
-static const uint8_t *take_marked(struct plain *q, const struct rule *r, const uint8_t *p,
-                                  const uint8_t *end, uint8_t c)
+/* Reads a member's name, and sets *r to the rule of its value. */
+static inline const uint8_t *take_name(struct quick_reader *q, const struct plain_object *o,
+                                       struct plain_members *m, const uint8_t *p,
+                                       const struct plain_rule **r)
 {
-    uint8_t bit = c == 0xc0 ? TYPE_NULL : TYPE_BOOLEAN;
-    if (c == 0xc0 || c == 0xc2 || c == 0xc3)
-        return (r->free & bit) != 0 ? p : NULL;
-    if (c == 0xca || c == 0xcb)
-        return take_real(r, p, end, c == 0xca);
-    if (c >= 0xcc && c <= 0xd3)
-        return take_long(r, p, end, c);
-    if (c == 0xd9 && p < end)
-        return take_text(q, r, p + 1, end, *p);
-    if ((c != 0xda && c != 0xdc && c != 0xde) || end - p < 2)
+    if (q->end - p < 2 || ((*p & 0xe0) != 0xa0 && *p != 0xd9))
         return NULL;
-    uint16_t n = be16_get(p);
-    return c == 0xda ? take_text(q, r, p + 2, end, n) : open_container(q, r, p + 2, n, c == 0xde);
-}
-
-static const uint8_t *take_value(struct plain *q, const struct rule *r, const uint8_t *p,
-                                 const uint8_t *end)
-{
-    if (p == end || r->never)
+    size_t n = *p == 0xd9 ? p[1] : *p & SHORT_MAX;
+    p += *p == 0xd9 ? 2 : 1;
+    if (m->next->name.n == n && plain_starts_with(p, q->end, m->next->name.p, n))
+        *r = plain_property(m, m->next);
+    else if ((size_t)(q->end - p) >= n && is_text(p, n, q->end))
+        *r = plain_member(&q->p, o, m, slice_of(p, n));
+    else
         return NULL;
-    uint8_t c = *p++;
-    if (c < 0x80 || c >= 0xe0)
-        return take_integer(r, (int8_t)c) ? p : NULL;
-    if (c >= 0xc0)
-        return take_marked(q, r, p, end, c);
-    return c >= 0xa0 ? take_text(q, r, p, end, c & 0x1f)
-                     : open_container(q, r, p, c & 0x0f, c < 0x90);
+    return *r != NULL ? p + n : NULL;
 }
 
-/* Looks up a member whose name is not the expected one. */
-static const struct rule *find_member(struct plain *q, const uint8_t *p, const uint8_t *end,
-                                      size_t n)
+static const uint8_t *take_map(struct quick_reader *q, const struct plain_rule *r,
+                               const uint8_t *head)
 {
-    return n <= SHORT_MAX && (size_t)(end - p) >= n && is_text(p, n, end)
-               ? plain_member(q, slice_of(p, n))
-               : NULL;
+    const struct plain_object *o = q->p.depth < PLAIN_DEPTH_MAX ? r->object : NULL;
+    struct plain_members m;
+    while (o != NULL && o->choice != NULL)
+        o = quick_reader_choose(q, o->choice, head);
+    if (o == NULL || o->excerpt != NULL || !plain_open(&q->p, o, &m))
+        return quick_reader_defer(q, r, head);
+    const uint8_t *p = take_count(head, q->end, &m.n);
+    for (uint32_t left = m.n; left > 0 && p != NULL; left--)
+        if ((p = take_name(q, o, &m, p, &r)) != NULL)
+            p = take_value(q, r, p);
+    return p != NULL && plain_close(&q->p, o, &m) ? p : NULL;
 }
 
-bool quick_is_valid(const struct json_program *program, struct slice value,
+bool quick_is_valid(const struct json_program *program, struct slice value, struct reader *reader,
                     struct json_scratch_run *scratch)
 {
-    struct plain q;
-    const uint8_t *p = value.p, *end = slice_end(value);
-    const struct rule *r = plain_begin(&q, program, scratch);
-    if (r == NULL)
+    struct quick_reader q;
+    const struct plain_rule *r = plain_begin(&q.p, program, scratch, value.n);
+    if (r == NULL || value.n > MSGPACK_VALUE_MAX_BYTES)
         return false;
-    q.top->n = 1;
-    while (p != end) {
-        /* Most values are short strings with no constraint other than their type. */
-        size_t n = (size_t)*p - 0xa0;
-        if (n <= SHORT_MAX && (r->free & TYPE_STRING) != 0 && (size_t)(end - p) > n &&
-            is_ascii_before(p + 1, n, end))
-            p += n + 1;
-        else if ((p = take_value(&q, r, p, end)) == NULL)
-            return false;
-        struct plain_level *l = q.top;
-        for (; l->n == 0; l--)
-            if (!plain_close(&q))
-                return false;
-        if (l == &q.level[0])
-            return p == end;
-        l->n--;
-        r = l->items;
-        if (r != NULL)
-            continue;
-        if (p == end)
-            return false;
-        n = (size_t)*p++ - 0xa0;
-        const struct property *is = plain_expected(&q, p, end);
-        r = is != NULL && is->name.n == n ? plain_property(&q, is) : find_member(&q, p, end, n);
-        if (r == NULL)
-            return false;
-        p += n;
-    }
-    return false;
+    q.end = slice_end(value);
+    q.reader = reader;
+    return take_value(&q, r, value.p) == q.end;
 }

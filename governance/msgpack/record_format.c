@@ -95,7 +95,7 @@ static enum schema_verdict judge(const void *compiled, struct slice payload, voi
     struct scratch *s = scratch;
     if (found)
         *found = 0;
-    if (quick_is_valid(compiled, payload, s->run))
+    if (quick_is_valid(compiled, payload, &s->reader, s->run))
         return SCHEMA_VALID;
     if (reader_read(&s->reader, payload, json_scratch_tape(s->run)))
         return json_program_run_tape(compiled, s->run, problems, max, found);

@@ -1,6 +1,7 @@
-/* The automaton agrees with both libraries, and everyday patterns stay within the budgets. */
+/* The automata agree with both libraries, and everyday patterns stay within the budgets. */
 #include "base/bytes.h"
 #include "cel/cel.h"
+#include "cel/dfa.h"
 #include "json/internal.h"
 
 #include <setjmp.h>
@@ -81,6 +82,49 @@ static void automaton_agrees_with_libraries(void **state)
     assert_true(re2 > 10000 && ecma > 10000);
 }
 
+/* Returns the number of texts that the DFA has decided. */
+static unsigned compare_dfa(const struct automaton_library *library, uint32_t *seed)
+{
+    static const char *const characters[] = {"a", "a", "a", "a", "a", "a", "b", "b",  "b",
+                                             "A", "1", " ", ".", "k", "}", "-", "\n", "é"};
+    struct bytes pattern = {0}, text = {0};
+    struct arena arena = {0};
+    int64_t visits = DFA_VISITS_MAX;
+    unsigned decided = 0;
+    add_random_pattern(seed, &pattern);
+    void *whole = library->compile(bytes_slice(&pattern));
+    const struct dfa *d = whole ? dfa_new(bytes_slice(&pattern), library, &visits, &arena) : NULL;
+    for (int i = 0; d != NULL && i < 30; i++) {
+        bytes_clear(&text);
+        for (uint32_t n = pattern_random(seed, 9); n > 0; n--)
+            bytes_add_str(&text, PATTERN_PICK(seed, characters));
+        struct slice subject = slice_str(bytes_cstr(&text));
+        enum dfa_result result = dfa_search(d, subject);
+        if (result == DFA_UNKNOWN ? strstr(bytes_cstr(&text), "é") == NULL
+                                  : (result == DFA_YES) != library->matches(whole, subject))
+            fail_msg("%s on \"%s\"", bytes_cstr(&pattern), bytes_cstr(&text));
+        decided += result != DFA_UNKNOWN;
+    }
+    if (whole != NULL)
+        library->release(whole);
+    arena_free(&arena);
+    bytes_free(&pattern);
+    bytes_free(&text);
+    return decided;
+}
+
+static void dfa_agrees_with_libraries(void **state)
+{
+    uint32_t seed = 1;
+    unsigned re2 = 0, ecma = 0;
+    (void)state;
+    for (int i = 0; i < 2000; i++) {
+        re2 += compare_dfa(&automaton_re2, &seed);
+        ecma += compare_dfa(&regex_library, &seed);
+    }
+    assert_true(re2 > 10000 && ecma > 10000);
+}
+
 static void plain_patterns_have_tables(void **state)
 {
     static const char *const plain[][3] = {
@@ -134,10 +178,14 @@ static void tables_agree_with_pcre2_on_classes(void **state)
         if (code == NULL)
             continue;
         const struct pattern_table *t = pattern_table_new(bytes_slice(&pattern), &arena);
-        for (uint8_t c = 0; t != NULL && c < 0x80; c++)
-            if (pattern_table_accepts(t, slice_of(&c, 1)) !=
-                regex_library.matches(code, slice_of(&c, 1)))
+        for (uint8_t c = 0; t != NULL && c < 0x80; c++) {
+            const uint8_t padded[PATTERN_FIXED_BYTES_MAX] = {c};
+            bool matches = regex_library.matches(code, slice_of(&c, 1));
+            if (pattern_table_accepts(t, slice_of(&c, 1)) != matches ||
+                (!matches &&
+                 pattern_table_accepts_fixed(t, slice_of(padded, 1), padded + sizeof padded)))
                 fail_msg("%s on the character %d", bytes_cstr(&pattern), c);
+        }
         compared += t != NULL;
         regex_library.release(code);
     }
@@ -272,6 +320,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(automaton_agrees_with_libraries),
+        cmocka_unit_test(dfa_agrees_with_libraries),
         cmocka_unit_test(plain_patterns_have_tables),
         cmocka_unit_test(tables_agree_with_pcre2_on_classes),
         cmocka_unit_test(the_uuid_format_agrees_with_its_pattern),
