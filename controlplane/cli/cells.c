@@ -15,18 +15,17 @@ void cells_add(struct cells *c, const cJSON *items)
     const cJSON *item;
     cJSON_ArrayForEach(item, items)
     {
-        struct slice *cell = arena_zalloc(&c->arena, c->columns_n, sizeof *cell);
+        size_t first = c->n;
         bytes_clear(&text);
         for (size_t k = 0; k < c->columns_n; k++) {
             size_t before = text.n;
             (is_terminal ? table_cell : output_cell)(item, c->column[k].path, &text);
-            cell[k].n = text.n - before;
+            MEM_ROOM(c->cell, c->n, c->cap, 64);
+            c->cell[c->n++].n = text.n - before;
         }
         const uint8_t *at = arena_copy(&c->arena, bytes_slice(&text)).p;
-        for (size_t k = 0; k < c->columns_n; at += cell[k++].n)
-            cell[k].p = at;
-        MEM_ROOM(c->row, c->rows_n, c->rows_cap, 16);
-        c->row[c->rows_n++] = cell;
+        for (size_t i = first; i < c->n; at += c->cell[i++].n)
+            c->cell[i].p = at;
     }
     bytes_free(&text);
 }
@@ -58,19 +57,20 @@ static void print_for_pipe(struct cells *c)
     for (size_t k = 0; k < c->columns_n; k++) {
         title[k] = slice_str(c->column[k].title);
         width[k] = title[k].n;
-        for (size_t i = 0; i < c->rows_n; i++)
-            width[k] = max_u64(width[k], width_of(c->row[i][k]));
+        for (size_t i = k; i < c->n; i += c->columns_n)
+            width[k] = max_u64(width[k], width_of(c->cell[i]));
     }
     print_row(title, width, c->columns_n, &line);
-    for (size_t i = 0; i < c->rows_n; i++)
-        print_row(c->row[i], width, c->columns_n, &line);
+    for (size_t i = 0; i < c->n; i += c->columns_n)
+        print_row(&c->cell[i], width, c->columns_n, &line);
     bytes_free(&line);
 }
 
 void cells_print(struct cells *c)
 {
     if (terminal_columns() > 0)
-        table_print(stdout, c->row, c->rows_n, c->column, c->columns_n, terminal_columns());
+        table_print(stdout, c->cell, c->n / c->columns_n, c->column, c->columns_n,
+                    terminal_columns());
     else
         print_for_pipe(c);
     cells_free(c);
@@ -78,7 +78,7 @@ void cells_print(struct cells *c)
 
 void cells_free(struct cells *c)
 {
-    mem_free(c->row);
+    mem_free(c->cell);
     arena_free(&c->arena);
     *c = (struct cells){.column = c->column, .columns_n = c->columns_n};
 }

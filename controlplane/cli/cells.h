@@ -9,8 +9,8 @@
 struct cells {
     const struct column *column; /* borrowed */
     size_t columns_n;
-    struct slice **row; /* each has a cell for each column */
-    size_t rows_n, rows_cap;
+    struct slice *cell; /* row after row */
+    size_t n, cap;
     struct arena arena;
 };
 

@@ -71,13 +71,13 @@ static void measure(const struct table *t, struct layout *k)
     k->least = k->width <= UNWRAPPED ? k->width : third > UNWRAPPED ? third : UNWRAPPED;
 }
 
-static void fill(struct table *t, size_t i, struct slice *const *cell, const struct column *column)
+static void fill(struct table *t, size_t i, const struct slice *cell, const struct column *column)
 {
     struct layout *k = &t->column[i];
     k->title = title_of(t, column->title);
     k->cell = arena_zalloc(&t->arena, t->rows, sizeof *k->cell);
     for (size_t row = 0; row < t->rows; row++)
-        k->cell[row] = cell[row][i];
+        k->cell[row] = cell[row * t->n + i];
     measure(t, k);
 }
 
@@ -193,7 +193,7 @@ static void print_below(FILE *out, const struct table *t, size_t row)
     bytes_free(&text);
 }
 
-void table_print(FILE *out, struct slice *const *cell, size_t rows, const struct column *columns,
+void table_print(FILE *out, const struct slice *cell, size_t rows, const struct column *columns,
                  size_t n, size_t width)
 {
     struct table t = {.n = n, .rows = rows, .width = width};

@@ -9,8 +9,8 @@
 /* Like output_cell, but sizes and durations have units. */
 void table_cell(const cJSON *item, const char *path, struct bytes *out);
 /* Prints a table that is at most `width` cells wide. Long values are wrapped, and columns that do
- * not fit continue below each row. `cell` has the results of table_cell, by row and column. */
-void table_print(FILE *out, struct slice *const *cell, size_t rows, const struct column *columns,
+ * not fit continue below each row. `cell` has the results of table_cell, row after row. */
+void table_print(FILE *out, const struct slice *cell, size_t rows, const struct column *columns,
                  size_t n, size_t width);
 /* Prints "Label:  text" on standard output, wrapped. Empty text prints nothing. */
 void table_fact(const char *label, const char *text);
