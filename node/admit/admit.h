@@ -158,6 +158,7 @@ struct admit_job {
     size_t signatures_n;
     struct admit_id *id_of; /* as many, when the contract has `once`; owned */
     size_t signed_n;        /* records whose signature was found good */
+    bool has_valid_headers; /* one of the valid records has headers */
     /* One for each record: it is to be stored, but its key belongs in another partition. Owned;
      * NULL: none does. */
     bool *misplaced;

@@ -51,6 +51,7 @@ void admit_job_again(struct admit_job *job)
     job->spared_n = 0;
     memset(job->spared_code, 0, sizeof job->spared_code);
     job->spared_twice = job->valid_n = 0;
+    job->has_valid_headers = false;
     job->refusals_n = job->signatures_n = job->signed_n = 0;
     job->error = 0;
     job->max_timestamp_ms = -1;

@@ -236,6 +236,7 @@ static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
     }
     job->signed_n += signature->present;
     job->valid_n++;
+    job->has_valid_headers |= record->headers_count > 0;
     if (ctx->rules)
         admit_note_shadowed(job, record, scratch->judge);
     return true;

@@ -16,6 +16,10 @@ static struct listed_replica replica_of(const struct broker *b, const struct par
                                .has_tiered = partition_start(p) < plog_start_offset(p->log)};
     if (r.log.start < partition_start(p)) /* the catalogue deletes records before the log does */
         r.log.start = partition_start(p);
+    if (partition_has_version(p, p->headerless.version)) {
+        r.headerless_from = p->headerless.from;
+        r.headerless_to = p->headerless.to;
+    }
     int64_t told = p->lead ? start_for_clients(p) : -1;
     if (told >= 0)
         r.start = (struct erasure_start){b->view->site.status.term, p->leader_epoch, told};

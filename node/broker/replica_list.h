@@ -13,6 +13,7 @@ struct listed_replica {
     int64_t high_watermark;
     int64_t stable, end;        /* the log's offsets; `log` has no batch from `stable` on */
     struct erasure_start start; /* as clients and a standby are told it; only on the leader */
+    int64_t headerless_from, headerless_to; /* no record at these offsets has headers */
     bool leads;
     bool has_tiered; /* only the tier has the records below log.start */
 };

@@ -665,6 +665,11 @@ const struct strays *record_ids_strays(const struct record_ids *x)
     return &x->strays;
 }
 
+bool record_ids_needs_headers(const struct record_ids *x)
+{
+    return x->kind == TOPIC_PLAIN && !x->contract;
+}
+
 bool record_ids_lacks_any(const struct record_ids *x)
 {
     return record_ids_lacks(x, INDEX_KEY) || record_ids_lacks(x, INDEX_VALUE) || x->strays.n > 0;

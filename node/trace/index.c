@@ -258,7 +258,14 @@ uint32_t index_backlog_bytes(struct index *x, const struct index_replica *r, siz
     return g->to - batch_reader_skip(g, file_open(x, r, i)->done);
 }
 
-/* Returns the uncompressed size of the records. */
+static bool is_known_without_ids(const struct index *x, const struct index_replica *r,
+                                 const struct wire_batch *b)
+{
+    return record_ids_needs_headers(x->ids) && b->base_offset >= r->headerless_from &&
+           b->base_offset + wire_batch_offsets(b) <= r->headerless_to;
+}
+
+/* Returns the uncompressed size of the records, or the batch's size if it has not read them. */
 static size_t add_batch(struct index *x, const struct index_replica *r, const struct wire_batch *b,
                         uint32_t position)
 {
@@ -266,7 +273,7 @@ static size_t add_batch(struct index *x, const struct index_replica *r, const st
     struct wire_record_iter it;
     struct wire_record record;
     const struct record_id *id;
-    if (!batch_reader_records(&x->reader, b, &it))
+    if (is_known_without_ids(x, r, b) || !batch_reader_records(&x->reader, b, &it))
         return b->bytes.n;
     size_t size = (size_t)(it.end - it.p);
     bool undecodable, any_undecodable = false;

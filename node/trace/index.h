@@ -16,8 +16,9 @@ struct index;
 struct index_replica {
     const struct plog_segments *log;
     const struct view *view;
-    const struct view_topic *topic; /* NULL: only well-known headers count */
-    uint64_t digest;                /* record_ids_digest */
+    const struct view_topic *topic;         /* NULL: only well-known headers count */
+    uint64_t digest;                        /* record_ids_digest */
+    int64_t headerless_from, headerless_to; /* no record at these offsets has headers */
 };
 
 /* `seed` keys the hash of IDs and must stay the same for the data directory. */

@@ -415,9 +415,11 @@ void approval_settle(struct plan *p)
         if (work_pauses(p->work))
             return;
     }
-    for (size_t i = 0; i < p->changed_n; i++)
-        if (p->changed[i].kind == DOCUMENT_WEBHOOK)
-            note_webhook_author(p, &p->changed[i]);
+    for (size_t i = 0; i < p->changed_n; i++) {
+        const struct document_change *c = &p->changed[i];
+        if (c->kind == DOCUMENT_WEBHOOK)
+            note_webhook_author(p, c);
+    }
 }
 
 void approval_end(struct plan *p)

@@ -99,6 +99,12 @@ struct partition_gap {
     struct partition_version version;
 };
 
+/* Consecutive batches in which validation has found no record with headers. */
+struct partition_headerless {
+    int64_t from, to;
+    struct partition_version version;
+};
+
 /* In a quarantine: the last call that brought records (quarantine.c). */
 struct partition_sender {
     int32_t partition, leader_epoch; /* of the partition that rejected them */
@@ -315,6 +321,12 @@ struct partition {
     int64_t replay_blind_until_ms; /* replay memory incomplete: reject until then */
     int64_t signed_until_ms;       /* its last signature is remembered until then */
     int64_t unsigned_from; /* no batch of the log from this offset on has a signature to remember */
+
+    /* The latest batches that the index of IDs need not decompress.
+     * Owner: produce.c
+     * New leader: their version is outdated.
+     * Cut: likewise. */
+    struct partition_headerless headerless;
 
     /* Transactions.
      * Owner: transactions/

@@ -70,6 +70,21 @@ static bool part_is_unsigned(const struct produce_part *part)
            job->valid_n > 0 && job->valid_n == job->signatures_n;
 }
 
+/* A batch that was rebuilt after its validation can have gained headers. */
+static bool part_is_headerless(const struct produce_part *part, const struct wire_batch *stored)
+{
+    const struct admit_job *job = part->job;
+    return job && !job->redrives && !job->is_copy && stored->bytes.p == part->batch.bytes.p &&
+           job->valid_n == (uint32_t)stored->records_count && !job->has_valid_headers;
+}
+
+static void note_headerless(struct partition *p, int64_t from, int64_t to)
+{
+    if (p->headerless.to == from && partition_has_version(p, p->headerless.version))
+        from = p->headerless.from;
+    p->headerless = (struct partition_headerless){from, to, partition_version(p)};
+}
+
 void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
                    const struct wire_batch *batch)
 {
@@ -88,6 +103,8 @@ void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
     part->needed_offset = part->base_offset + in.records_n;
     sequence_appended(b, p, batch, part->base_offset);
     sequence_charge(p, batch, part->append);
+    if (part_is_headerless(part, batch))
+        note_headerless(p, part->base_offset, part->needed_offset);
     if (part_is_unsigned(part))
         rebuild_appended_unsigned(b, p, batch->bytes.n, part->base_offset);
     else

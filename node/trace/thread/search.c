@@ -99,6 +99,8 @@ struct index_replica search_state_replica(const struct search_state *s, size_t i
     return (struct index_replica){.log = &r->log,
                                   .view = s->list.view,
                                   .topic = r->topic,
+                                  .headerless_from = r->headerless_from,
+                                  .headerless_to = r->headerless_to,
                                   .digest =
                                       r->log.n ? record_ids_digest(s->list.view, r->topic) : 0};
 }

@@ -331,6 +331,8 @@ static void test_unsigned_range(void **state)
     struct wire_record_header header[1];
     struct client_record r[2] = {{.value = SLICE_LIT("1")}, {.value = SLICE_LIT("2")}};
     const struct client_record invalid = {.value = SLICE_LIT("x")};
+    struct wire_record_header id = {SLICE_LIT("correlation-id"), SLICE_LIT("a")};
+    const struct client_record plain = {.value = SLICE_LIT("3"), .header = &id, .headers_n = 1};
     shop_apply(&s, ",{\"kind\":\"Topic\",\"name\":\"shop.mixed\",\"team\":\"orders\",\"mode\":"
                    "\"shadow\",\"value\":{\"format\":\"json\",\"schema\":{\"type\":\"number\"}}}");
     client_sign(s.w, "shop.mixed", "shop/main", s.secret_key, &r[1], header);
@@ -347,6 +349,12 @@ static void test_unsigned_range(void **state)
         const struct topic_row *t = topic_by_name(world_broker(s.w), SLICE_LIT("shop.mixed"));
         assert_int_equal(t->partition[0]->unsigned_from, steps[i].unsigned_from);
     }
+    /* The range without headers ends where a signed or an invalid record is. */
+    const struct topic_row *mixed = topic_by_name(world_broker(s.w), SLICE_LIT("shop.mixed"));
+    assert_int_equal(mixed->partition[0]->headerless.from, 6);
+    assert_int_equal(mixed->partition[0]->headerless.to, 8);
+    assert_int_equal(client_produce(s.w, s.conn, "shop.mixed", 0, &none, &plain, 1).error, 0);
+    assert_int_equal(mixed->partition[0]->headerless.to, 8);
     world_free(s.w);
 }
 

@@ -145,7 +145,11 @@ static void add_records(struct finder_play *p, int person)
 
 static struct index_replica indexed_replica(struct finder_play *p)
 {
-    return (struct index_replica){&p->log, p->view, p->topic, record_ids_digest(p->view, p->topic)};
+    return (struct index_replica){.log = &p->log,
+                                  .view = p->view,
+                                  .topic = p->topic,
+                                  .digest = record_ids_digest(p->view, p->topic),
+                                  .headerless_to = p->m->end};
 }
 
 static void list_segments(struct finder_play *p)

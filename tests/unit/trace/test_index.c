@@ -331,6 +331,34 @@ static void test_agrees_with_a_full_scan(void **state)
     assert_true(seen.repairs > 10 && seen.compactions > 10);
 }
 
+/* The batches have headers, so the entries show which of them were read. */
+static size_t entries_with_range(int64_t from, int64_t less_than_end)
+{
+    struct play p = {.m = model_new(1), .rng = 1};
+    size_t entries = 0;
+    p.index = index_new(sim_disk_disk(p.m->fx.sd), 7);
+    for (int i = 0; i < 3; i++)
+        append(&p);
+    list(&p);
+    p.replica.headerless_from = from;
+    p.replica.headerless_to = p.m->end - less_than_end;
+    for (size_t i = 0; i < p.log.n; i++) {
+        entries += index_extend(p.index, &p.replica, i, UINT32_MAX).entries;
+        assert_int_equal(index_backlog_bytes(p.index, &p.replica, i), 0);
+    }
+    index_free(p.index);
+    arena_free(&p.arena);
+    model_free(p.m);
+    return entries;
+}
+
+static void test_only_batches_within_the_headerless_range_are_skipped(void **state)
+{
+    (void)state;
+    assert_int_equal(entries_with_range(0, 0), 0);
+    assert_in_range(entries_with_range(1, 0), 1, entries_with_range(1, 1) - 1);
+}
+
 /* Also at the largest positions, large runs take less than 8 bytes for an entry. */
 static void test_runs_of_any_size(void **state)
 {
@@ -373,8 +401,10 @@ static void test_runs_of_any_size(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_agrees_with_a_full_scan),
-                                       cmocka_unit_test(test_runs_of_any_size)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_agrees_with_a_full_scan),
+        cmocka_unit_test(test_only_batches_within_the_headerless_range_are_skipped),
+        cmocka_unit_test(test_runs_of_any_size)};
     if (argc > 1)
         seeds_n = (int)strtol(argv[1], NULL, 10);
     return cmocka_run_group_tests(tests, NULL, NULL);
