@@ -94,19 +94,18 @@ static void put_escape(struct bytes *out, const uint8_t *p, size_t n)
         bytes_printf(out, "\\u00%02x", p[n - 1]);
 }
 
-/* The length of the printable ASCII at the start. The compiler vectorizes the inner loop. */
+/* The length of the printable ASCII at the start. In a word, only another byte gets its high bit
+ * set, or causes a carry. */
 static size_t count_printable(const uint8_t *p, size_t n)
 {
-    enum { BLOCK_BYTES = 32, PRINTABLE_N = 0x7F - ' ' };
+    const uint64_t ones = 0x0101010101010101U;
     size_t i = 0;
-    for (; n - i >= BLOCK_BYTES && p[i] < 0x80; i += BLOCK_BYTES) {
-        uint8_t has_other = 0;
-        for (size_t k = 0; k < BLOCK_BYTES; k++)
-            has_other |= (uint8_t)(p[i + k] - ' ') >= PRINTABLE_N;
-        if (has_other)
+    for (uint64_t word; n - i >= sizeof word; i += sizeof word) {
+        memcpy(&word, p + i, sizeof word);
+        if ((word | (word - ones * ' ') | (word + ones)) & ones * 0x80)
             break;
     }
-    while (i < n && (uint8_t)(p[i] - ' ') < PRINTABLE_N)
+    while (i < n && p[i] >= ' ' && p[i] < 0x7F)
         i++;
     return i;
 }

@@ -70,6 +70,8 @@ static void test_usage(void **state)
     /* What is typed, and comes back in a message, does not reach the terminal as it is. */
     help_expect("a\x1b]0;x\x07", 2, "", "unknown command a\\x1b]0;x\\x07;");
     help_expect("get a\xc2\x9b\x7f\r\xff\xc3\xa4", 2, "", "a\\u009b\\u007f\\x0d\\xff\xc3\xa4");
+    help_expect("get abcdefgh\x7fijklmnop\x1fqrstuvwx\xffyzyzyzyz~~~~~~~~", 2, "",
+                "abcdefgh\\u007fijklmnop\\x1fqrstuvwx\\xffyzyzyzyz~~~~~~~~");
 }
 
 /* bash takes the script, and completes from it. */
