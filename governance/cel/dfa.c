@@ -92,7 +92,7 @@ static bool is_same_class(struct dfa_builder *b, uint8_t c, uint8_t other)
 static bool find_classes(struct dfa_builder *b)
 {
     b->columns_n = COLUMN_FIRST_CLASS;
-    for (uint8_t c = 0; c < DFA_ASCII_N; c++) {
+    for (uint8_t c = 0; c < (uint8_t)DFA_ASCII_N; c++) {
         uint32_t column = COLUMN_FIRST_CLASS;
         while (column < b->columns_n && !is_same_class(b, c, b->example[column]))
             column++;

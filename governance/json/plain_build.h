@@ -42,7 +42,7 @@ struct conjunction {
         uint32_t end; /* the terms after it and before this index come from its applicators */
     } term[PLAIN_TERMS_MAX];
     uint32_t n;
-    const struct rule_op **open; /* the unresolved applicators */
+    struct rule_op *open; /* the unresolved applicators */
     uint32_t open_n, open_cap;
 };
 

@@ -32,7 +32,7 @@ static void visit_open(struct plain_builder *b, const struct known *object, plai
                        void *context)
 {
     for (uint32_t i = 0; i < b->is.open_n; i++) {
-        const struct rule_op *op = b->is.open[i];
+        const struct rule_op *op = &b->is.open[i];
         if (op->branches_n == 0 && !plain_visit_op(b, op, visit, context))
             return;
         for (uint32_t n = 0; n < op->branches_n; n++)
@@ -61,7 +61,7 @@ static void count_unresolved(struct plain_builder *b, const struct known *k, int
 {
     *branches = *conditions = 0;
     for (uint32_t i = 0; i < b->is.open_n; i++) {
-        const struct rule_op *op = b->is.open[i];
+        const struct rule_op *op = &b->is.open[i];
         for (uint32_t n = 0; n < op->branches_n; n++)
             *branches += plain_truth(b, op->branches[n], k) != TRUTH_NO;
         if (op->kind == OP_IF || op->kind == OP_NOT)
@@ -141,7 +141,7 @@ static bool choose_path(struct plain_builder *b, const struct known *object,
     int64_t unions = 0;
     count_unresolved(b, object, &s.branches, &s.conditions);
     for (uint32_t i = 0; i < b->is.open_n; i++)
-        unions += b->is.open[i]->branches_n > 0;
+        unions += b->is.open[i].branches_n > 0;
     s.perfect_score = (s.branches - unions) * SCORE_OF_BRANCH + s.conditions;
     for (s.length = 1; s.length <= PLAIN_PATH_MAX && s.best_score < s.perfect_score; s.length++) {
         s.visits = s.tried_n = 0;

@@ -199,7 +199,7 @@ static bool expand_op(struct plain_builder *b, const struct rule_op *op, const s
             return t == TRUTH_YES;
     }
     MEM_ROOM(b->is.open, b->is.open_n, b->is.open_cap, 16);
-    b->is.open[b->is.open_n++] = op;
+    b->is.open[b->is.open_n++] = *op;
     return true;
 }
 

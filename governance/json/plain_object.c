@@ -204,7 +204,7 @@ static bool visit_excerpt(struct plain_builder *b, const struct rule *r, void *c
 static bool draft_excerpt(struct plain_builder *b, struct excerpt_draft *d)
 {
     for (uint32_t i = 0; i < b->is.open_n; i++) {
-        const struct rule_op *op = b->is.open[i];
+        const struct rule_op *op = &b->is.open[i];
         if ((op->kind == OP_DEPENDENT && !excerpt_add(b, d, op->name, false)) ||
             !plain_visit_op(b, op, visit_excerpt, d))
             return false;
@@ -233,7 +233,7 @@ static const struct plain_excerpt *finish_excerpt(struct plain_builder *b,
     struct rule_op *ops = plain_alloc(b, b->is.open_n + b->is.n, sizeof *ops);
     uint32_t n = 0;
     for (; n < b->is.open_n; n++)
-        ops[n] = *b->is.open[n];
+        ops[n] = b->is.open[n];
     for (uint32_t i = 0; i < b->is.n; i++)
         if (term_object(b, i)->dependents_n > 0)
             ops[n++] = op_of_dependents(b, term_object(b, i));
