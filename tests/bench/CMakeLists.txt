@@ -10,26 +10,6 @@ add_custom_target(bench_schema_run DEPENDS bench_schema USES_TERMINAL
                           ${CMAKE_BINARY_DIR}/octokit)
 add_dependencies(bench bench_schema_run)
 
-# An Avro value, beside libavro where that is installed (libavro-dev); run by hand:
-# build/release/tests/bench/bench_avro
-add_executable(bench_avro EXCLUDE_FROM_ALL bench_avro.c)
-writ_link(bench_avro USES schema)
-pkg_check_modules(LIBAVRO QUIET IMPORTED_TARGET avro-c)
-if(LIBAVRO_FOUND)
-  target_link_libraries(bench_avro PRIVATE PkgConfig::LIBAVRO)
-  target_compile_definitions(bench_avro PRIVATE HAVE_LIBAVRO)
-endif()
-
-# A MessagePack value, beside libmsgpack where that is installed (libmsgpack-dev); run by hand:
-# build/release/tests/bench/bench_msgpack
-add_executable(bench_msgpack EXCLUDE_FROM_ALL bench_msgpack.c)
-writ_link(bench_msgpack USES schema)
-pkg_check_modules(LIBMSGPACK QUIET IMPORTED_TARGET msgpack)
-if(LIBMSGPACK_FOUND)
-  target_link_libraries(bench_msgpack PRIVATE PkgConfig::LIBMSGPACK)
-  target_compile_definitions(bench_msgpack PRIVATE HAVE_LIBMSGPACK)
-endif()
-
 # The broker alone; run by hand: build/release/tests/bench/bench_broker 1
 add_executable(bench_broker EXCLUDE_FROM_ALL bench_broker.c)
 writ_link(bench_broker USES world)
@@ -67,11 +47,6 @@ add_executable(bench_latency EXCLUDE_FROM_ALL bench_latency.c bench_redis.c)
 writ_link(bench_latency LIBS rdkafka)
 target_link_libraries(bench_latency PUBLIC Threads::Threads)
 
-# A Protobuf value, beside libprotobuf's dynamic messages; run by hand:
-# build/release/tests/bench/bench_protobuf
-add_executable(bench_protobuf EXCLUDE_FROM_ALL bench_protobuf.c bench_protobuf.cc)
-writ_link(bench_protobuf USES schema)
-
 # Questions about rights; run by hand: build/release/tests/bench/bench_access 10000
 add_executable(bench_access EXCLUDE_FROM_ALL bench_access.c)
 writ_link(bench_access USES world access)
@@ -89,10 +64,6 @@ writ_link(bench_http LIBS libssl libcrypto)
 # A receiver of webhooks; tests/bench/run_webhooks starts it.
 add_executable(bench_webhook EXCLUDE_FROM_ALL bench_webhook.c)
 writ_link(bench_webhook USES webhook base LIBS libsodium)
-
-# Rules in each format; tests/bench/run_rules runs it beside cel-go.
-add_executable(bench_rules EXCLUDE_FROM_ALL bench_rules.c)
-writ_link(bench_rules USES policy schema base)
 
 # Masks in each format; tests/bench/run_mask.
 add_executable(bench_mask EXCLUDE_FROM_ALL bench_mask.c)
