@@ -181,6 +181,7 @@ void decision_end(struct decision *d)
         return;
     bytes_free(&d->last);
     site_import_end(&d->p);
+    readers_end(&d->p);
     effects_end(&d->p);
     approval_end(&d->p);
     plan_close(&d->p);

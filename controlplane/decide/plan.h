@@ -241,6 +241,14 @@ struct plan {
     struct declared_reads *declared_reads;
     struct reader_access *reader_access;
 
+    /* The declarations that are still to be compared with their topics; NULL: none.
+     * Owner: readers/reader_declarations.c */
+    struct declared_reads *uncompared_reads;
+
+    /* The progress of the checks for declared readers, or NULL. decision_end frees it.
+     * Owner: readers/reader_settle.c */
+    struct settling *settling;
+
     /* Where the relations of requests and replies begin.
      * Owner: replies/relation_state.c */
     struct reported_end **reported_ends; /* NULL until they are needed */
@@ -409,6 +417,7 @@ bool decide_documents(struct plan *p, size_t work);
 /* These free what the functions of SETTLE keep between steps. They can be called at any time. */
 void approval_end(struct plan *p);
 void effects_end(struct plan *p);
+void readers_end(struct plan *p);
 /* The Grants and Teams as they will be. The caller releases them with access_unref. */
 struct access_rules *plan_access_rules(struct plan *p);
 

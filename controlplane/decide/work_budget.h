@@ -13,9 +13,10 @@
 
 /* Prices. One unit takes about 10 ns. */
 enum {
-    WORK_COMPARISON = 1, /* of two names */
-    WORK_LOOKUP = 10,    /* in a map or a sorted list */
-    WORK_CHECK = 60,     /* of a permission; also the formatting and storing of one item */
+    WORK_COMPARISON = 1,  /* of two names */
+    WORK_LOOKUP = 10,     /* in a map or a sorted list */
+    WORK_CHECK = 60,      /* of a permission; also the formatting and storing of one item */
+    WORK_SCHEMA_BYTE = 4, /* to compile and search it */
     WORK_DOCUMENT = 50 * 1000,
 
     WORK_STEP_DOCUMENTS_MAX = 16,     /* a step pauses after their work at the latest */

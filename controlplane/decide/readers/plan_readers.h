@@ -41,6 +41,8 @@ const struct reader_access *readers_access(struct plan *p);
 struct protected_readers readers_protected(struct plan *p, struct slice topic);
 /* The topic's team after the request; it may be empty. */
 struct slice readers_owner(struct plan *p, struct slice topic);
+/* Spends the work of comparing the declarations of one topic with its schema. */
+void readers_spend_on_topic(struct plan *p, struct declared_reads of_topic);
 /* "billing of the team payments (payments@example.com)" */
 const char *readers_label(struct plan *p, const struct producer *service);
 /* Raises the guard for each reader that has a field with a reason. */

@@ -150,11 +150,25 @@ void readers_check_declarations(struct plan *p, const struct reader_access *afte
     for (size_t i = 0; i < p->apply->documents_n; i++)
         if (p->apply->documents[i].document->kind == DOCUMENT_PRODUCER)
             check_service(&c, (int)i, &p->apply->documents[i].document->producer);
-    struct declared_reads all = declared_reads_sort(c.item, c.n), of_topic;
-    for (size_t i = 0; i < all.n; i += of_topic.n) {
-        of_topic = declared_reads_find(all, all.item[i].read->topic);
-        tell_unmatched_reads(p, of_topic);
+    if (c.n > 0) {
+        struct declared_read *item = arena_zalloc(&p->arena, c.n, sizeof *item);
+        memcpy(item, c.item, c.n * sizeof *item);
+        p->uncompared_reads = arena_alloc(&p->arena, sizeof *p->uncompared_reads);
+        *p->uncompared_reads = declared_reads_sort(item, c.n);
     }
     mem_free(c.item);
     map_free(&c.logins);
+}
+
+void readers_compare_declarations(struct plan *p)
+{
+    struct declared_reads *left = p->uncompared_reads;
+    while (left && left->n > 0 && !work_pauses(p->work)) {
+        const struct declared_reads of_topic =
+            declared_reads_find(*left, left->item[0].read->topic);
+        readers_spend_on_topic(p, of_topic);
+        tell_unmatched_reads(p, of_topic);
+        left->item += of_topic.n;
+        left->n -= of_topic.n;
+    }
 }

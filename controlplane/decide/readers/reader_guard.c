@@ -35,6 +35,20 @@ struct slice readers_owner(struct plan *p, struct slice topic)
     return now ? now->document->topic.team : t ? view_topic_team(p->v, t) : SLICE_NULL;
 }
 
+void readers_spend_on_topic(struct plan *p, struct declared_reads of_topic)
+{
+    const struct slice name = of_topic.item[0].read->topic;
+    const struct request_document *now = plan_document(p, DOCUMENT_TOPIC, name);
+    const struct view_topic *t = view_topic_live(p->v, name);
+    size_t schema_bytes = t && t->contract ? leaf_of(t)->body->schema_text.n : 0;
+    if (now)
+        schema_bytes = now->document->topic.value.schema_text.n;
+    uint64_t units = (uint64_t)schema_bytes * WORK_SCHEMA_BYTE;
+    for (size_t i = 0; i < of_topic.n; i++)
+        units += WORK_CHECK + of_topic.item[i].read->fields.n * WORK_LOOKUP;
+    (void)work_spend(p->work, units);
+}
+
 /* The declaration after the request, or NULL. Only its team or an administrator can change it. */
 static const struct producer_read *read_after(struct plan *p, const struct declared_read *d)
 {

@@ -24,6 +24,7 @@ struct settling {
     struct access_rules *was, *now;
     struct reader_access *before, *after;
     bool moves_grants;
+    struct declared_reads left; /* of the topics that are still to be checked */
 };
 
 static void need_rules(struct settling *s)
@@ -64,6 +65,7 @@ static void settle_topic(struct settling *s, struct declared_reads of_topic)
         readers_check_governance(p, t);
     if ((rd || may_narrow) && is_valid && contract_masks(k)) {
         need_rules(s);
+        readers_spend_on_topic(p, of_topic);
         readers_check_masks(p, t, rd, s->before, s->after);
     }
     if (may_narrow && p->v->access) {
@@ -73,6 +75,8 @@ static void settle_topic(struct settling *s, struct declared_reads of_topic)
     bool may_widen = s->moves_grants || !slice_eq(readers_owner(p, name), view_topic_team(p->v, t));
     if (may_widen && has_inactive(p, of_topic)) {
         need_rules(s);
+        if (!contract_masks(k)) /* or the schema has been counted */
+            readers_spend_on_topic(p, of_topic);
         readers_check_returning(p, t, s->after);
     }
 }
@@ -99,13 +103,30 @@ void readers_settle(struct plan *p)
         readers_check_replies(p, s.after ? s.after : readers_access(p));
     if (declares)
         readers_check_declarations(p, s.after ? s.after : readers_access(p));
-    struct declared_reads all = {0}, of_topic;
     if (has_topics || s.moves_grants || p->policies_moved)
-        all = readers_declared(p);
-    for (size_t i = 0; i < all.n; i += of_topic.n) {
-        of_topic = declared_reads_find(all, all.item[i].read->topic);
-        settle_topic(&s, of_topic);
+        s.left = readers_declared(p);
+    p->settling = arena_alloc(&p->arena, sizeof s);
+    *p->settling = s;
+}
+
+void readers_settle_topics(struct plan *p)
+{
+    struct settling *s = p->settling;
+    while (s && s->left.n > 0 && !work_pauses(p->work)) {
+        const struct declared_reads of_topic =
+            declared_reads_find(s->left, s->left.item[0].read->topic);
+        (void)work_spend(p->work, of_topic.n * 2 * WORK_CHECK);
+        settle_topic(s, of_topic);
+        s->left.item += of_topic.n;
+        s->left.n -= of_topic.n;
     }
-    access_unref(s.was);
-    access_unref(s.now);
+}
+
+void readers_end(struct plan *p)
+{
+    if (!p->settling)
+        return;
+    access_unref(p->settling->was);
+    access_unref(p->settling->now);
+    p->settling = NULL;
 }
