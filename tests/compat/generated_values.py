@@ -1,5 +1,6 @@
 """Property tests of the generated Python packages: a valid value that is read and written again is the same value.
 Also its login at the registry. generated.sh runs it; WRIT_SEED chooses other schemas and values."""
+import contextlib
 import copy
 import dataclasses
 import datetime
@@ -283,8 +284,11 @@ def test_registry_login():
             at, trust = "localhost:" + n.me["admin"].rpartition(":")[2], {"ssl.ca.location": f"{files}/ca.crt"}
 
             def send(settings):  # needs the registry, and no broker
-                kafka = {"log_level": 0, "sasl.username": "web", "sasl.password": password}
-                package.Producer(kafka, registry=trust | settings).send(module.TOPIC, 7)
+                kafka = {"log_level": 0, "sasl.username": "web", "sasl.password": password, "message.timeout.ms": 10}
+                producer = package.Producer(kafka, registry=trust | settings)
+                producer.send(module.TOPIC, 7)
+                with contextlib.suppress(package.NotSent):  # an unreported record would make the process fail
+                    producer.flush()
             send({"url": f"https://web:{password}@127.0.0.1:1,https://{at}"})
             send({"url": f"https://web:{urllib.parse.quote(password, safe='')}@{at}"})
             send({"url": f"https://{at}", "basic.auth.user.info": f"web:{password}"})

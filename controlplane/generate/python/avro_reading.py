@@ -91,7 +91,8 @@ class Readers:
         source = _source()
         self._add(source, written, t, branches, "value")
         source.add("return value, at")
-        return source.build()
+        read: Reader = source.build()
+        return read
 
     def _exactly(self, written: _Type, t: _Type, branches: Sequence[_Type], data: bytes, at: int) -> tuple[Any, int]:
         reader = _Reader(data, resolvable=self._resolvable)
@@ -99,7 +100,8 @@ class Readers:
         return reader.read(written, t, branches), reader._at
 
     def _is_alike(self, written: _Type, t: _Type, branches: Sequence[_Type]) -> bool:
-        return t.kind == written.kind and (t.name == written.name or _Reader(b"", resolvable=self._resolvable)._matches(written, t, branches))
+        reader = _Reader(b"", resolvable=self._resolvable)
+        return bool(t.kind == written.kind and (t.name == written.name or reader._matches(written, t, branches)))
 
     def _add(self, source: Source, written: _Type, t: _Type, branches: Sequence[_Type], name: str) -> None:
         """Adds statements that read a value into the variable `name`."""
@@ -146,7 +148,8 @@ class Readers:
         ordered = {member.attribute: values[member.attribute] for member in _members(t.generated)}
         add_instance(source, t.generated, ordered, f"{source.bind(set(values).copy)}()", "None")
         source.add("return made, at")
-        return source.build()
+        read: Reader = source.build()
+        return read
 
     def _items_reader(self, written: _Type, t: _Type) -> Reader:
         source = _source()
@@ -159,7 +162,8 @@ class Readers:
                     _add_sized(source, "key", True)
                 self._add(source, written.parts[0], t.parts[0], (), "item")
                 source.add("items[key] = item" if t.kind == "map" else "items.append(item)")
-        return source.build()
+        read: Reader = source.build()
+        return read
 
 
 def _source() -> Source:

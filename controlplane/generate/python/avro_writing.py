@@ -87,7 +87,8 @@ class Writers:
     def writer(self, t: _Type) -> Writer:
         source = _source()
         self._add(source, t, "value")
-        return source.build()
+        write: Writer = source.build()
+        return write
 
     def _add(self, source: Source, t: _Type, name: str) -> None:
         """Adds statements that write the variable `name`, and may change it."""
@@ -118,7 +119,8 @@ class Writers:
         for field, part in zip(t.schema["fields"], t.parts, strict=True):
             source.add(f"part = {held[field['name']]}")
             self._add(source, part, "part")
-        return source.build()
+        write: Writer = source.build()
+        return write
 
     def _items_writer(self, t: _Type) -> Writer:
         source = _source()
@@ -130,4 +132,5 @@ class Writers:
                 self._add(source, _STRING, "key")
             self._add(source, t.parts[0], "item")
         source.add("out.append(0)")
-        return source.build()
+        write: Writer = source.build()
+        return write

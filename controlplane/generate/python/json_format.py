@@ -40,7 +40,7 @@ def parser(parse_float: Callable[[str], Any], *, detects_encoding: bool = False)
 def serializer(dumps: Callable[[Any], str] = _dumps) -> Callable[[Any], bytes]:
     """Returns a function that writes a value as JSON, or raises Invalid. `dumps` writes the unusual scalars."""
     def exactly(value: Any) -> bytes:
-        return _text(_plain(value), dumps).encode()
+        return bytes(_text(_plain(value), dumps), "utf-8")
     writers = Writers(lambda value: msgspec.Raw(exactly(value)))
 
     def serialize(value: Any) -> bytes:

@@ -45,7 +45,7 @@ class Message:
 
     @functools.cached_property
     def _names(self) -> frozenset[str]:
-        return _names(self.kind)
+        return frozenset(_names(self.kind))
 
     @functools.cached_property
     def _reader(self) -> Reader:
@@ -61,7 +61,7 @@ class Message:
         return found
 
     def __getstate__(self) -> dict[str, Any]:
-        return _fields_of(self)
+        return dict(_fields_of(self))
 
     def rank(self, data: Mapping[str, Any], headers: Mapping[str, bytes | None]) -> _Rank | None:
         """None if a constant has another value. Constants that are present count for it, and absent ones against it."""

@@ -240,7 +240,8 @@ def _class_reader(kind: Any) -> Reader:
     extra = f"{source.bind(others)}(data)" if is_model(kind) else f"{source.bind(_with_decimals)}({source.bind(others)}(data))"
     add_instance(source, kind, {member.attribute: name for member, name in names.items()}, "given", f"{{}} if len(data) == taken else {extra}")
     source.add("return made")
-    return source.build()
+    read: Reader = source.build()
+    return read
 
 
 def reader_of(kind: Any) -> Reader:
@@ -249,4 +250,5 @@ def reader_of(kind: Any) -> Reader:
         return _class_reader(kind)
     source = Source("data")
     source.add(f"return {_expression(source, kind, 'data')}")
-    return source.build()
+    read: Reader = source.build()
+    return read

@@ -86,7 +86,7 @@ class Topic(Generic[T]):
     resolvable: bool = dataclasses.field(default=False, repr=False, compare=False)  # value.accept
 
     def __getstate__(self) -> dict[str, Any]:
-        return _fields_of(self)
+        return dict(_fields_of(self))
 
     def encode(self, value: T) -> bytes:
         """The record's value. Raises Invalid where the cluster would refuse it."""
@@ -94,7 +94,7 @@ class Topic(Generic[T]):
             return typing.cast(bytes, self._avro.encode(value))
         if self.format != "json":
             return typing.cast(bytes, value)
-        data = serialize(value)
+        data: bytes = serialize(value)
         if not self._accepts(data):
             self._typing.check(parse_with_decimals(data))
         return data
@@ -127,7 +127,8 @@ class Topic(Generic[T]):
 
     @functools.cached_property
     def _accepts(self) -> Callable[[bytes], bool]:
-        return acceptor(self.schema, self.formats_count)
+        accepts: Callable[[bytes], bool] = acceptor(self.schema, self.formats_count)
+        return accepts
 
     def check(self, data: Any) -> None:
         """Raises Invalid where JSON breaks the schema; data as json.loads gives it."""

@@ -71,7 +71,8 @@ class Writers(dict[type, Writer]):
             with source.block(f"if extra := value.{'__pydantic_extra__' if is_model(kind) else 'extra_'}:"):
                 source.add("found |= writers[dict]({name: part for name, part in extra.items() if name not in found})")
         source.add("return found")
-        return source.build()
+        write: Writer = source.build()
+        return write
 
 
 def _omits_unset(kind: Any) -> bool:

@@ -104,7 +104,8 @@ class Place:
         for field in fields or ():
             source.add(f"if not ({conditions.of_field(kind, field)}): return False")
         source.add(f"return {fields is not None}")
-        return source.build()
+        is_right: Callable[[Any], bool] = source.build()
+        return is_right
 
 
 # ---- Which values pydantic writes right ----

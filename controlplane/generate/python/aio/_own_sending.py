@@ -121,4 +121,5 @@ def to_json(value: BaseModel, place: Place) -> bytes:
             return bytes(value.__pydantic_serializer__.to_json(value, by_alias=True, warnings="error"))
     except Exception:  # noqa: BLE001, S110 (as in to_data)
         pass
-    return write_finite(to_data(value, place))
+    text: bytes = write_finite(to_data(value, place))
+    return text
