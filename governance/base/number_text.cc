@@ -13,6 +13,30 @@ template <typename... Arguments> size_t write(char *out, Arguments... arguments)
     return static_cast<size_t>(std::to_chars(out, out + NUMBER_TEXT_SIZE, arguments...).ptr - out);
 }
 
+// Writes a number that has one to four decimal places, as most amounts do, several times faster
+// than the library. Returns 0 for any other. The division is rounded as the reading of the text
+// would be, and no other text of at most 15 digits is read as the same double, so this one is the
+// shortest.
+size_t write_amount(double v, char *out)
+{
+    constexpr uint64_t scale = 10000;
+    const double magnitude = std::fabs(v);
+    if (!(magnitude >= 1e-3 && magnitude < 1e11)) // a smaller one may be shorter with an exponent
+        return 0;
+    const auto scaled = static_cast<uint64_t>(static_cast<int64_t>(magnitude * scale * 2) + 1) / 2;
+    uint64_t fraction = scaled % scale;
+    if (fraction == 0 || static_cast<double>(scaled) / scale != magnitude)
+        return 0;
+    char *p = out;
+    if (v < 0)
+        *p++ = '-';
+    p = std::to_chars(p, out + NUMBER_TEXT_SIZE / 2, scaled / scale).ptr;
+    *p++ = '.';
+    for (; fraction > 0; fraction = fraction * 10 % scale)
+        *p++ = static_cast<char>('0' + fraction * 10 / scale);
+    return static_cast<size_t>(p - out);
+}
+
 template <typename Real> size_t write_real(Real v, double exponent_from, char *out)
 {
     using limits = std::numeric_limits<Real>;
@@ -43,12 +67,24 @@ size_t number_write_unsigned(uint64_t v, char out[NUMBER_TEXT_SIZE])
 
 size_t number_write_double(double v, char out[NUMBER_TEXT_SIZE])
 {
-    return write_real(v, 1e15, out);
+    const size_t n = write_amount(v, out);
+    return n > 0 ? n : write_real(v, 1e15, out);
 }
 
 size_t number_write_float(float v, char out[NUMBER_TEXT_SIZE])
 {
     return write_real(v, 1e6, out);
+}
+
+size_t number_write_shortest(double v, char out[NUMBER_TEXT_SIZE])
+{
+    const size_t n = write_amount(v, out);
+    return n > 0 ? n : write(out, v);
+}
+
+size_t number_write_shortest_float(float v, char out[NUMBER_TEXT_SIZE])
+{
+    return write(out, v);
 }
 
 bool number_read_double(const char *text, size_t n, double *out)

@@ -19,6 +19,9 @@ size_t number_write_unsigned(uint64_t v, char out[NUMBER_TEXT_SIZE]);
  * number. The number must be finite. */
 size_t number_write_double(double v, char out[NUMBER_TEXT_SIZE]);
 size_t number_write_float(float v, char out[NUMBER_TEXT_SIZE]);
+/* The fewest characters that are read back as the same finite number, such as 1e+05. */
+size_t number_write_shortest(double v, char out[NUMBER_TEXT_SIZE]);
+size_t number_write_shortest_float(float v, char out[NUMBER_TEXT_SIZE]);
 
 /* False: the text is not wholly a number, or the number overflows or underflows. */
 bool number_read_double(const char *text, size_t n, double *out);

@@ -41,7 +41,9 @@ bool utf8_valid(struct slice s)
         uint64_t word;
         while (end - p >= 8 && (memcpy(&word, p, 8), (word & 0x8080808080808080u) == 0))
             p += 8;
-        if (p == end)
+        /* The last word may overlap what has been examined. */
+        if (p == end || (end - p < 8 && s.n >= 8 &&
+                         (memcpy(&word, end - 8, 8), (word & 0x8080808080808080u) == 0)))
             break;
         size_t n = sequence_length(p, end);
         if (n == 0)

@@ -1,6 +1,7 @@
 #include "cel/decimal.h"
 
 #include "base/decimal.h"
+#include "base/number_text.h"
 #include "cel/double.h"
 #include "cel/library.h"
 
@@ -107,7 +108,7 @@ bool cel_double_parse(struct slice text, double *out)
     if (!decimal_parse(text, &d))
         return false;
     slice_take(&text, "+");
-    if (cel_double_from_chars((const char *)text.p, text.n, out))
+    if (number_read_double((const char *)text.p, text.n, out))
         return true;
     *out = d.negative ? -0.0 : 0.0;
     d.negative = false;

@@ -8,12 +8,6 @@ size_t cel_double_to_chars(double v, char text[CEL_DOUBLE_TEXT_SIZE])
     return static_cast<size_t>(result.ptr - text);
 }
 
-bool cel_double_from_chars(const char *text, size_t n, double *out)
-{
-    auto result = std::from_chars(text, text + n, *out);
-    return result.ec == std::errc() && result.ptr == text + n;
-}
-
 double cel_float_widen(float v)
 {
     char text[CEL_DOUBLE_TEXT_SIZE];

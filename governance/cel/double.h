@@ -1,9 +1,7 @@
-/* Doubles as text, from the C++ library. C has no function for the shortest digits, and none that
- * parses text without a terminator. */
+/* Doubles as text, from the C++ library. C has no function for the shortest digits. */
 #ifndef CEL_DOUBLE_H
 #define CEL_DOUBLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #ifdef __cplusplus
@@ -14,8 +12,6 @@ enum { CEL_DOUBLE_TEXT_SIZE = 32 };
 
 /* Like %g, with the fewest digits that identify v. Returns the length. */
 size_t cel_double_to_chars(double v, char text[CEL_DOUBLE_TEXT_SIZE]);
-/* False: the text is not a number, or is too large or too close to zero. */
-bool cel_double_from_chars(const char *text, size_t n, double *out);
 /* The double that is nearest to the shortest decimal of a finite float. */
 double cel_float_widen(float v);
 

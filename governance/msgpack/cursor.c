@@ -2,6 +2,7 @@
 #include "msgpack/cursor.h"
 
 #include "base/codec.h"
+#include "base/number_text.h"
 #include "cel/decimal.h"
 #include "cel/times.h"
 #include "msgpack/internal.h"
@@ -27,7 +28,8 @@ static struct slice real_item_text(struct cel_run *run, struct item item, char t
     *finite = isfinite(d);
     if (!*finite)
         return slice_str(isnan(d) ? "NaN" : d > 0 ? "Infinity" : "-Infinity");
-    return slice_of(text, single ? real_text_single((float)d, text) : real_text(d, text));
+    return slice_of(text, single ? number_write_shortest_float((float)d, text)
+                                 : number_write_shortest(d, text));
 }
 
 /* The text of a scalar that is not a string, or the JSON of an extension. The buffer is large

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/decimal.h"
+#include "base/number_text.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -87,7 +88,8 @@ static bool put_number(struct encoder *e, uint32_t i)
     }
     if (!json_double(e->doc, i, &real) || !isfinite(real))
         return false;
-    if (node->integer && !(e->printed && slice_eq(given, slice_of(text, real_text(real, text)))))
+    if (node->integer &&
+        !(e->printed && slice_eq(given, slice_of(text, number_write_shortest(real, text)))))
         return false;
     memcpy(&bits, &real, sizeof bits);
     bytes_add_u8(e->out, 0xcb);

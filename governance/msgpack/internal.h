@@ -40,9 +40,4 @@ void reader_timestamp_text(int64_t seconds, uint32_t nanos, char out[READER_TIME
 bool quick_is_valid(const struct json_program *program, struct slice value, struct reader *reader,
                     struct json_scratch_run *scratch);
 
-/* real.cc: writes the shortest decimal, in JSON syntax, that parses back to the same number,
- * which must be finite. Writes at most 32 bytes and no NUL, and returns the length. */
-size_t real_text(double v, char *out);
-size_t real_text_single(float v, char *out);
-
 #endif

@@ -2,6 +2,7 @@
 #include "msgpack/quick.h"
 
 #include "base/codec.h"
+#include "base/number_text.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -36,7 +37,8 @@ static bool real_fits(const struct plain_rule *r, double v, bool single)
         if (plain_in_range(&r->range, 2 * whole + (rest > 0) - (rest < 0)))
             return true;
     }
-    size_t n = single ? real_text_single((float)v, text) : real_text(v, text);
+    size_t n =
+        single ? number_write_shortest_float((float)v, text) : number_write_shortest(v, text);
     return plain_number_fits(r, slice_of(text, n), false);
 }
 

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/json_text.h"
 #include "base/mem.h"
+#include "base/number_text.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -58,16 +59,10 @@ static inline void take_text(struct state *s, struct json_node *node, size_t fro
 
 static void put_integer(struct state *s, struct json_node *node, uint64_t v, bool negative)
 {
-    uint8_t digits[21], *first = digits + sizeof digits;
     size_t from = s->text->n;
-    do
-        *--first = (uint8_t)('0' + v % 10);
-    while ((v /= 10) != 0);
     if (negative)
-        *--first = '-';
-    size_t n = (size_t)(digits + sizeof digits - first);
-    memcpy(s->text->p + from, first, n);
-    s->text->n += n;
+        s->text->p[s->text->n++] = '-';
+    s->text->n += number_write_unsigned(v, (char *)s->text->p + s->text->n);
     node->type = JSON_NUMBER;
     node->integer = true;
     node->negative = negative;
@@ -96,7 +91,8 @@ static void put_real(struct state *s, struct json_node *node, double v, bool sin
         put_string(s, node, isnan(v) ? "NaN" : v > 0 ? "Infinity" : "-Infinity");
         return;
     }
-    s->text->n += single ? real_text_single((float)v, out) : real_text(v, out);
+    s->text->n +=
+        single ? number_write_shortest_float((float)v, out) : number_write_shortest(v, out);
     node->type = JSON_NUMBER;
     node->negative = out[0] == '-';
     take_text(s, node, from);

@@ -170,7 +170,6 @@ ROOM_CALLS = {
     "json": r"pcre2_\w+_8 __u?(mod|div)ti3 __umodti3",
     # RE2's cache changes no result (cel/regex.h). The rest converts doubles and divides 128 bits.
     "cel": r"cel_regex_\w+ _ZSt(8to|10from)_chars\w+ __u?(mod|div)ti3 __u?divmodti4",
-    "msgpack": r"_ZSt8to_charsPcS_[df]",  # shortest decimals
     # libprotobuf reads texts behind one function of its arguments (protobuf/text.h).
     "protobuf": r"proto_text_read",
     "generate": r"proto_text_read proto_standard_file",

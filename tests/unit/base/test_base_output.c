@@ -89,6 +89,43 @@ static void test_reals_are_written_as_by_printf(void **state)
     }
 }
 
+/* Up to four decimal places have a writer of their own, and five do not. */
+static void test_amounts_are_written_with_their_own_digits(void **state)
+{
+    uint64_t seed = 7;
+    char wanted[40], got[NUMBER_TEXT_SIZE];
+    (void)state;
+    for (int i = 0; i < ROUNDS; i++) {
+        int places = 1 + i % 5;
+        uint64_t limit = (uint64_t)pow(10, (double)(random_next(&seed) % 15));
+        uint64_t digits = random_next(&seed) % limit * 10 + 1 + random_next(&seed) % 9;
+        double v = (i % 2 ? -1 : 1) * (double)digits / pow(10, places);
+        check_double(v);
+        check_double(nextafter(v, 0));
+        assert_true(snprintf(wanted, sizeof wanted, "%.*f", places, v) > 0);
+        if (fabs(v) >= 1e-3)
+            assert_same(slice_of(got, number_write_shortest(v, got)), slice_str(wanted));
+    }
+    assert_same(slice_of(got, number_write_shortest(0.0001, got)), SLICE_LIT("1e-04"));
+    assert_same(slice_of(got, number_write_shortest(100000, got)), SLICE_LIT("1e+05"));
+    assert_same(slice_of(got, number_write_shortest_float(0.1F, got)), SLICE_LIT("0.1"));
+}
+
+static void test_each_byte_of_a_text_must_be_utf8(void **state)
+{
+    uint8_t text[40];
+    (void)state;
+    for (size_t n = 2; n <= sizeof text; n++) {
+        for (size_t i = 0; i < n; i++) {
+            memset(text, 'a', sizeof text);
+            text[i] = 0xc3;
+            assert_false(utf8_valid(slice_of(text, n)));
+            text[(i + 1) % n] = 0xa4;
+            assert_int_equal(utf8_valid(slice_of(text, n)), i + 1 < n);
+        }
+    }
+}
+
 static void test_times_are_written_as_by_strftime(void **state)
 {
     uint64_t seed = 2;
@@ -208,6 +245,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_reals_are_written_as_by_printf),
+        cmocka_unit_test(test_amounts_are_written_with_their_own_digits),
+        cmocka_unit_test(test_each_byte_of_a_text_must_be_utf8),
         cmocka_unit_test(test_times_are_written_as_by_strftime),
         cmocka_unit_test(test_each_byte_of_a_string_is_examined),
         cmocka_unit_test(test_squeezing_removes_only_space_outside_strings),
