@@ -54,6 +54,12 @@ struct mask_edge {
     struct mask_id_fit fit;
 };
 
+/* A name that needs no escape in JSON, and the result of mask_edge_named for it. */
+struct mask_expected {
+    struct slice name;
+    const struct mask_edge *edge; /* NULL: no name is expected */
+};
+
 /* A value in which something is hidden. */
 struct mask_place {
     const struct outline *type;
@@ -65,6 +71,7 @@ struct mask_place {
     /* Most of `sorted` again, by mask_name_slot and the slot after it. Others are NULL. */
     const struct mask_edge **by_hash;
     uint32_t hash_mask;
+    const struct mask_expected *expected; /* parallel to `member`, and then one without an edge */
     struct mask_edge other, item;
     struct mask_edge variant; /* is always hidden */
     bool hides_alternative;
@@ -148,6 +155,24 @@ static inline const struct mask_edge *mask_edge_named(const struct mask_place *p
         if (mask_name_is(name, slot[i]->name))
             return slot[i];
     return mask_edge_searched(place, name);
+}
+
+/* Members usually come in the schema's order, so the name at *next is tried before any search. */
+static inline const struct mask_edge *mask_edge_if_next(const struct mask_expected **next,
+                                                        struct slice name)
+{
+    return (*next)->edge && mask_name_is(name, (*next)->name) ? (*next)++->edge : NULL;
+}
+
+/* Like mask_edge_named. It also moves *next behind that member. */
+static inline const struct mask_edge *mask_edge_out_of_order(const struct mask_place *place,
+                                                             const struct mask_expected **next,
+                                                             struct slice name)
+{
+    const struct mask_edge *e = mask_edge_named(place, name);
+    if (e != &place->other && e != &place->variant)
+        *next = place->expected + (e - place->member) + 1;
+    return e;
 }
 
 /* Copies a payload with edits, which come in the order of their positions. The bytes between two

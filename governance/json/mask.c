@@ -15,13 +15,18 @@ static const struct mask_edge *edge_of_escaped(const struct mask_place *place, s
 
 /* Moves *p from a member's name to its value. */
 static const struct mask_edge *edge_of_member(struct slice text, const struct mask_place *place,
-                                              const uint8_t **p)
+                                              const struct mask_expected **next, const uint8_t **p)
 {
-    bool is_escaped = false;
-    const uint8_t *first = *p + 1, *quote = closing_quote(text, first, &is_escaped);
-    struct slice raw = slice_of(first, (size_t)(quote - first));
-    *p = json_skip_space(json_skip_space(quote + 1, slice_end(text)) + 1, slice_end(text));
-    return is_escaped ? edge_of_escaped(place, raw) : mask_edge_named(place, raw);
+    struct slice raw = slice_of(*p + 1, (*next)->name.n);
+    bool may_be_next = raw.n < (size_t)(slice_end(text) - raw.p) && raw.p[raw.n] == '"';
+    const struct mask_edge *e = may_be_next ? mask_edge_if_next(next, raw) : NULL;
+    if (!e) {
+        bool is_escaped = false;
+        raw.n = (size_t)(closing_quote(text, raw.p, &is_escaped) - raw.p);
+        e = is_escaped ? edge_of_escaped(place, raw) : mask_edge_out_of_order(place, next, raw);
+    }
+    *p = json_skip_space(json_skip_space(slice_end(raw) + 1, slice_end(text)) + 1, slice_end(text));
+    return e;
 }
 
 /* ---- pseudonyms ---- */
@@ -101,13 +106,15 @@ static const uint8_t *mask_container(struct mask_splice *s, const struct mask_pl
 {
     struct slice text = slice_of(s->begin, (size_t)(s->end - s->begin));
     bool is_object = *p == '{', has_kept = false;
+    const struct mask_expected *next = place->expected;
     while (*p != '}' && *p != ']') {
         const uint8_t *before = p, *part = json_skip_space(p + 1, s->end), *value = part;
         if (*value == '}' || *value == ']') {
             drop_space(s, before + 1, part);
             return value + 1;
         }
-        const struct mask_edge *e = is_object ? edge_of_member(text, place, &value) : &place->item;
+        const struct mask_edge *e =
+            is_object ? edge_of_member(text, place, &next, &value) : &place->item;
         bool is_container = opens_container(value), is_hidden = mask_hides_shape(e, is_container);
         struct mask_pseudonym made;
         enum mask_id_action action = MASK_ID_HIDE;

@@ -26,12 +26,12 @@ static const struct mask_edge *edge_of_converted(const struct mask_place *place,
 }
 
 /* Some libraries read a binary key as the string with the same bytes. NULL: it has no name. */
-static const struct mask_edge *edge_of_key(const struct mask_place *place, const uint8_t *p,
-                                           struct item key)
+static const struct mask_edge *edge_of_other_key(const struct mask_place *place, const uint8_t *p,
+                                                 struct item key)
 {
-    if (key.kind == ITEM_STRING || key.kind == ITEM_BINARY) {
+    if (key.kind == ITEM_BINARY) {
         const struct mask_edge *e = mask_edge_named(place, slice_of(key.p, key.n));
-        if (key.kind == ITEM_STRING || e->is_hidden)
+        if (e->is_hidden)
             return e;
         const struct mask_edge *converted =
             edge_of_converted(place, slice_of(p, (size_t)(after_item(key) - p)));
@@ -41,6 +41,16 @@ static const struct mask_edge *edge_of_key(const struct mask_place *place, const
     }
     return place->sorted_n ? edge_of_converted(place, slice_of(p, (size_t)(after_item(key) - p)))
                            : &place->other;
+}
+
+static inline const struct mask_edge *edge_of_key(const struct mask_place *place,
+                                                  const struct mask_expected **next,
+                                                  const uint8_t *p, struct item key)
+{
+    if (key.kind != ITEM_STRING)
+        return edge_of_other_key(place, p, key);
+    const struct mask_edge *e = mask_edge_if_next(next, slice_of(key.p, key.n));
+    return e ? e : mask_edge_out_of_order(place, next, slice_of(key.p, key.n));
 }
 
 /* The count only shrinks, so it fits the same head. A closed mask uses the shortest one. */
@@ -133,12 +143,13 @@ static const uint8_t *mask_packed(struct mask_splice *s, const struct mask_place
     const uint8_t *p = head.p;
     size_t position = mask_position(s, first), skipped = 0;
     uint32_t kept = 0;
+    const struct mask_expected *next = place->expected;
     for (uint64_t i = 0; i < head.n && !s->has_failed; i++) {
         const uint8_t *entry = p, *value = p;
         const struct mask_edge *e = &place->item;
         if (head.kind == ITEM_MAP) {
             struct item key = item_at(p);
-            e = edge_of_key(place, p, key);
+            e = edge_of_key(place, &next, p, key);
             value = after_item(key);
         }
         if (!e) {

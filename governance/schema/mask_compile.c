@@ -1,5 +1,6 @@
 /* Makes the plan of one version: a place for each different state that its values can reach. Equal
  * states share a place, which ends the recursion of recursive schemas. */
+#include "base/json_scan.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "schema/mask_internal.h"
@@ -335,6 +336,17 @@ static void hash_names(struct planner *p, struct mask_place *place)
     }
 }
 
+static void expect_names(struct planner *p, struct mask_place *place)
+{
+    struct mask_expected *expected = arena_zalloc(p->arena, place->n + 1, sizeof *expected);
+    for (uint32_t i = 0; i < place->n; i++) {
+        struct slice name = place->member[i].name;
+        if (name.n > 0 && json_scan_plain(name.p, name.p, slice_end(name)) == slice_end(name))
+            expected[i] = (struct mask_expected){name, mask_edge_named(place, name)};
+    }
+    place->expected = expected;
+}
+
 static void finish_place(struct planner *p, struct mask_place *place)
 {
     struct mask_edge **sorted = arena_zalloc(p->arena, place->n + 1, sizeof(struct mask_edge *));
@@ -357,6 +369,7 @@ static void finish_place(struct planner *p, struct mask_place *place)
         place->initials |= mask_initial_bit(sorted[i]->name);
     place->sorted = (const struct mask_edge **)sorted;
     hash_names(p, place);
+    expect_names(p, place);
 }
 
 /* ---- plans ---- */

@@ -46,6 +46,28 @@ static void test_undeclared_members_are_hidden_at_any_depth(void **state)
     }
 }
 
+/* The name that the schema's order suggests is only a guess. */
+static void test_members_that_resemble_the_next_one_are_hidden(void **state)
+{
+    static const char *const cases[][2] = {
+        {"{'mail':'SECRET','plan':'k'}", "{'plan':'k'}"},
+        {"{'plans':'SECRET','pla':'SECRET','plam':'SECRET','plan':'k'}", "{'plan':'k'}"},
+        {"{'p':'SECRET','plan':'k','':'SECRET'}", "{'plan':'k'}"},
+        {"{'plan\\'':'SECRET','plan':'k','m\\u0061il':'SECRET'}", "{'plan':'k'}"},
+        {"{'plan':'k','mail':'SECRET','a\\'b':'SECRET','a\\\\':'k'}", "{'plan':'k','a\\\\':'k'}"},
+        {"{'x':1}", "{}"}};
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        struct mask_case c = {.format = i ? SCHEMA_MSGPACK : SCHEMA_JSON,
+                              {OBJECT(PLAN_AND_MAIL ",'a\\\\':" TEXT)},
+                              .fields = "/mail"};
+        open_declared(&c);
+        for (size_t k = 0; k < sizeof cases / sizeof *cases; k++)
+            expect_masked(&c, 0, cases[k][0], cases[k][1]);
+        case_close(&c);
+    }
+}
+
 #define PATTERNS(more) "{'type':'object','patternProperties':{'^x-':" TEXT "}" more "}"
 
 static void test_patterns_declare_only_if_they_match_all_members(void **state)
@@ -199,6 +221,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_undeclared_members_are_hidden_at_any_depth),
+        cmocka_unit_test(test_members_that_resemble_the_next_one_are_hidden),
         cmocka_unit_test(test_patterns_declare_only_if_they_match_all_members),
         cmocka_unit_test(test_undeclared_members_are_not_listed_as_fields),
         cmocka_unit_test(test_wildcards_open_only_a_part_without_declarations),
