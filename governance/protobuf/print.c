@@ -81,16 +81,19 @@ static struct slice read_group(struct wire *w)
 static void gather_bytes(struct printer *p, const struct proto_message *m, struct slice bytes)
 {
     struct wire w = wire_of(bytes);
-    struct wire_item item;
-    while (wire_next(&w, &item)) {
-        const struct proto_field *f = proto_field_at(m, item.number);
-        if (item.kind == WIRE_BEGIN)
-            item.bytes = read_group(&w);
-        bool fits = f && (item.kind == f->wire || (f->packs && item.kind == WIRE_SIZED));
-        if (fits && f->symbols && f->symbols->closed && item.kind == WIRE_VARINT)
-            fits = proto_symbol_at(f->symbols, (int32_t)item.value) != NULL;
-        if (fits)
-            *add_item(p) = (struct item){f, item, p->n};
+    for (;;) {
+        struct item *to = add_item(p); /* reading into a copy would stall the processor */
+        struct wire_item *is = &to->is;
+        to->order = --p->n;
+        if (!wire_next(&w, is))
+            return;
+        const struct proto_field *f = to->field = proto_field_at(m, is->number);
+        if (is->kind == WIRE_BEGIN)
+            is->bytes = read_group(&w);
+        bool fits = f && (is->kind == f->wire || (f->packs && is->kind == WIRE_SIZED));
+        if (fits && f->symbols && f->symbols->closed && is->kind == WIRE_VARINT)
+            fits = proto_symbol_at(f->symbols, (int32_t)is->value) != NULL;
+        p->n += fits;
     }
 }
 

@@ -4,6 +4,8 @@
 
 #include "base/codec.h"
 
+#include <endian.h>
+
 enum wire_kind { WIRE_VARINT, WIRE_64, WIRE_SIZED, WIRE_BEGIN, WIRE_END, WIRE_32 };
 
 struct wire {
@@ -38,9 +40,9 @@ static inline bool wire_fixed(struct wire *w, size_t size, uint64_t *out)
 {
     if (size > (size_t)(w->end - w->p))
         return false;
-    *out = 0;
-    for (size_t i = 0; i < size; i++)
-        *out |= (uint64_t)w->p[i] << 8 * i;
+    uint64_t bits = 0;
+    memcpy(&bits, w->p, size);
+    *out = le64toh(bits);
     w->p += size;
     return true;
 }

@@ -323,6 +323,11 @@ void webhook_message_join(const struct webhook *w, const struct webhook_message 
         bytes_add_slice(&out->fields, bytes_slice(&part[0]->fields));
         return;
     }
+    size_t body_bytes = 1;
+    for (size_t i = 0; i < n; i++)
+        body_bytes += 1 + part[i]->body.n;
+    bytes_reserve(&out->body, body_bytes);
+    bytes_reserve(&ids, n * sizeof out->id);
     for (size_t i = 0; i < n; i++) {
         bytes_add_str(&ids, part[i]->id);
         bytes_add_u8(&out->body, i == 0 ? '[' : ',');

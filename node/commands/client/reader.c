@@ -7,6 +7,7 @@
 enum {
     FETCH_VERSION = 12,           /* the first with tagged fields */
     PART_MIN_BYTES = 64 << 10,    /* per partition and response, when there are many */
+    PART_MAX_BYTES = 1 << 20,     /* as in Kafka's consumers; larger buffers cost page faults */
     FETCHED_MAX_BYTES = 32 << 20, /* of all partitions, which are merged and so are held together */
     BATCH_PLAIN_MAX_BYTES = 128 << 20,
     METADATA_AGE_MS = 5000, /* of a reader that adds partitions */
@@ -293,7 +294,7 @@ static int fetch_at(struct reader *r, int32_t node, struct wire_fetch_request_pa
     struct wire_fetch_request_topic t = wire_fetch_request_topic_default;
     struct wire_fetch_request req = wire_fetch_request_default;
     void *response;
-    int64_t most = min_i64(RECORDS_FETCH_BYTES / n, share_memory(r));
+    int64_t most = min_i64(min_i64(RECORDS_FETCH_BYTES / n, PART_MAX_BYTES), share_memory(r));
     for (int32_t i = 0; i < n; i++)
         list[i].partition_max_bytes = (int32_t)max_i64(most, PART_MIN_BYTES);
     t.topic = slice_str(r->topic);
