@@ -1,9 +1,25 @@
 /* The phases of an object: its size and dependents, then its members. */
 #include "json/run.h"
 
+/* False: the index certainly has no name with this hash. */
+static bool may_have_hash(const struct name_index *index, uint32_t hash)
+{
+    if (index->slot == NULL)
+        return index->size > 0;
+    for (uint32_t probe = 0; probe < NAME_PROBES_MAX; probe++) {
+        const struct name_slot *slot = &index->slot[(hash + probe) & index->size];
+        if (slot->number == 0 || slot->hash == hash)
+            return slot->number != 0;
+    }
+    return false;
+}
+
+/* Many rules may look up the same long name, and no step is charged for unescaping it. */
 static inline const struct property *find_property(const struct run *v, const struct rule_object *o,
                                                    uint32_t name)
 {
+    if (v->nodes[name].escaped && !may_have_hash(&o->index, v->nodes[name].count))
+        return NULL;
     return name_index_find(&o->index, node_string(v->doc, name, &v->s->text), v->nodes[name].count);
 }
 
