@@ -83,7 +83,11 @@ struct plain_case {
 };
 
 /* Selects the rules of an object by the value of a member, its *discriminator*. Each result may be
- * NULL, which defers the object. */
+ * NULL, which defers the object.
+ *
+ * With an empty path, the keys are instead the names of *markers*: members that only one branch of
+ * a union has. A case applies to an object with just that marker, `absent` to one without any, and
+ * `other` to one with several. */
 struct plain_choice {
     struct slice path[PLAIN_PATH_MAX];
     uint32_t path_n;
@@ -195,6 +199,18 @@ static inline const struct plain_object *plain_case_of(const struct plain_choice
 {
     const struct plain_case *found = name_index_find(&c->cases, key, json_name_hash(key));
     return found != NULL ? found->object : c->other;
+}
+
+/* Takes a member's name in the search for a marker, which is kept in *found. False: it is a second
+ * marker. */
+static inline bool plain_note_marker(const struct plain_choice *c, struct slice name,
+                                     const struct plain_case **found)
+{
+    const struct plain_case *marker = name_index_find(&c->cases, name, json_name_hash(name));
+    if (marker != NULL && *found != NULL)
+        return false;
+    *found = marker != NULL ? marker : *found;
+    return true;
 }
 
 static inline bool plain_has_literal(const struct plain_rule *r, struct slice key)

@@ -30,6 +30,8 @@ struct known {
     const struct constant *value; /* not NULL: it is this one */
     const struct map *excluded;   /* not NULL: it has a key, but none of these */
     const struct known *members;  /* of an object; a name may occur more than once */
+    const struct map *markers;    /* not NULL: the object has none of these members ... */
+    struct slice marker;          /* ... except perhaps this one */
     struct slice name;            /* of a member */
     const struct known *next;     /* member */
 };
@@ -120,6 +122,9 @@ bool discriminator_find(struct plain_builder *b, const struct known *object,
 const struct known *discriminator_assume(const struct discriminator *d, const struct known *object,
                                          struct known member,
                                          struct known space[PLAIN_PATH_MAX + 1]);
+/* Finds a marker (plain.h) for each branch of one of the unions in b->is.open. The keys of the map
+ * are their names, and the caller frees it. */
+bool markers_find(struct plain_builder *b, const struct known *object, struct map *out);
 struct known known_constant(const struct plain_builder *b, const struct constant *c);
 
 /* plain_object.c. NULL: objects are deferred. */

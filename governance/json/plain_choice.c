@@ -6,6 +6,8 @@ enum {
     CANDIDATES_MAX = 64,      /* paths that are compared */
     SEARCH_VISITS_MAX = 4096, /* of rules, for each length of the paths */
     SCORE_OF_BRANCH = 1024,   /* an excluded branch is worth more than resolved conditions */
+    NAME_BYTES_MAX = 256,     /* in a path; each visit of a rule hashes it for a fixed charge */
+    MARKED_BRANCHES_MAX = 256,
 };
 
 struct known known_constant(const struct plain_builder *b, const struct constant *c)
@@ -24,6 +26,8 @@ const struct known *discriminator_assume(const struct discriminator *d, const st
         space[i - 1] = (struct known){.types = TYPE_OBJECT, .members = &space[i]};
     }
     space[1].next = object->members;
+    space[0].markers = object->markers;
+    space[0].marker = object->marker;
     return &space[0];
 }
 
@@ -128,7 +132,7 @@ static bool visit_candidates(struct plain_builder *b, const struct rule *r, void
         const struct property *p = &r->object->properties[i];
         s->at.path[s->at.path_n++] = p->name;
         goes_on = ++s->visits < SEARCH_VISITS_MAX && plain_charge(b, 1) &&
-                  plain_visit_rule(b, p->rule, visit_candidates, s);
+                  (p->name.n > NAME_BYTES_MAX || plain_visit_rule(b, p->rule, visit_candidates, s));
         s->at.path_n--;
     }
     return goes_on;
@@ -187,4 +191,79 @@ bool discriminator_find(struct plain_builder *b, const struct known *object,
         return false;
     visit_open(b, object, visit_values, &s);
     return true;
+}
+
+/* ---- markers, for a union without a discriminator ---- */
+
+struct marker_search {
+    struct map owners; /* name -> the only branch that has it, or else this search */
+    uint32_t *branch;
+    struct slice found;
+};
+
+static bool visit_owners(struct plain_builder *b, const struct rule *r, void *context)
+{
+    struct marker_search *s = context;
+    for (uint32_t i = 0; r->object && i < r->object->properties_n; i++) {
+        struct slice name = r->object->properties[i].name;
+        if (!plain_charge(b, PLAIN_VISIT_STEPS + name.n))
+            return false;
+        const void *owner = map_get(&s->owners, name);
+        map_put(&s->owners, name, owner == NULL || owner == s->branch ? (void *)s->branch : s);
+    }
+    return true;
+}
+
+/* Returns false to end the search. */
+static bool visit_markers(struct plain_builder *b, const struct rule *r, void *context)
+{
+    struct marker_search *s = context;
+    for (uint32_t i = 0; r->object && i < r->object->properties_n; i++) {
+        const struct property *p = &r->object->properties[i];
+        if (!plain_charge(b, PLAIN_VISIT_STEPS + p->name.n))
+            return false;
+        if (p->required && p->name.n <= NAME_BYTES_MAX &&
+            map_get(&s->owners, p->name) == s->branch) {
+            s->found = p->name;
+            return false;
+        }
+    }
+    return true;
+}
+
+/* One branch may lack a marker, because it is all that remains for an object without one. */
+static bool mark_branches(struct plain_builder *b, const struct rule_op *op,
+                          const struct known *object, struct map *out)
+{
+    struct marker_search s = {0};
+    uint32_t *possible[MARKED_BRANCHES_MAX], n = 0;
+    for (uint32_t i = 0; i < op->branches_n; i++) {
+        if (plain_truth(b, op->branches[i], object) == TRUTH_NO)
+            continue;
+        if (n == MARKED_BRANCHES_MAX)
+            return false;
+        possible[n++] = &op->branches[i];
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        s.branch = possible[i];
+        (void)plain_visit_rule(b, *s.branch, visit_owners, &s);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        s.branch = possible[i];
+        s.found = SLICE_NULL;
+        (void)plain_visit_rule(b, *s.branch, visit_markers, &s);
+        if (s.found.p != NULL)
+            map_put(out, s.found, s.branch);
+    }
+    map_free(&s.owners);
+    return out->n > 0 && out->n + 1 >= n;
+}
+
+bool markers_find(struct plain_builder *b, const struct known *object, struct map *out)
+{
+    const struct rule_op *largest = &b->is.open[0];
+    for (uint32_t i = 1; i < b->is.open_n; i++)
+        if (b->is.open[i].branches_n > largest->branches_n)
+            largest = &b->is.open[i];
+    return object->markers == NULL && mark_branches(b, largest, object, out);
 }

@@ -39,9 +39,10 @@ static enum truth truth_of_constant(struct plain_builder *b, const struct rule_v
     if (c->text.p != NULL)
         return values_have_text(v, c->text) ? TRUTH_YES : TRUTH_NO;
     for (uint32_t i = 0; i < v->n; i++) {
-        if (!plain_charge(b, 1))
+        bool is_compared = v->list[i].hash == c->hash; /* 1.000 may have any number of zeros */
+        if (!plain_charge(b, 1 + (is_compared ? doc->node[v->list[i].node].length / 8 : 0)))
             return TRUTH_MAYBE;
-        if (v->list[i].hash == c->hash && json_equal(doc, v->list[i].node, doc, c->node))
+        if (is_compared && json_equal(doc, v->list[i].node, doc, c->node))
             return TRUTH_YES;
     }
     return TRUTH_NO;
@@ -68,10 +69,26 @@ static enum truth truth_of_values(struct plain_builder *b, const struct rule_val
     return TRUTH_NO;
 }
 
+static bool requires_absent_marker(struct plain_builder *b, const struct rule_object *o,
+                                   const struct known *k)
+{
+    for (uint32_t i = 0; k->markers != NULL && o->required_n > 0 && i < o->properties_n; i++) {
+        const struct property *p = &o->properties[i];
+        if (!plain_charge(b, p->required ? PLAIN_VISIT_STEPS + p->name.n / 8 : 1))
+            return false;
+        if (p->required && map_get(k->markers, p->name) != NULL &&
+            (k->marker.p == NULL || !slice_eq(p->name, k->marker)))
+            return true;
+    }
+    return false;
+}
+
 static enum truth truth_of_members(struct plain_builder *b, const struct rule_object *o,
                                    const struct known *k, uint32_t depth)
 {
     uint64_t proven = 0;
+    if (requires_absent_marker(b, o, k))
+        return TRUTH_NO;
     for (const struct known *m = k->members; m != NULL; m = m->next) {
         const struct property *p = object_property(o, m->name);
         if (p == NULL)

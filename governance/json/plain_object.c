@@ -301,19 +301,53 @@ static const struct plain_object *choice_by(struct plain_builder *b, const struc
     return o;
 }
 
+static const struct plain_object *choice_by_markers(struct plain_builder *b,
+                                                    const struct map *markers,
+                                                    const struct plain_set *set, struct known k,
+                                                    uint32_t choices)
+{
+    struct plain_object *o = plain_alloc(b, 1, sizeof *o);
+    struct plain_choice *c = plain_alloc(b, 1, sizeof *c);
+    struct plain_case *cases = plain_alloc(b, markers->n, sizeof *cases);
+    uint32_t n = 0;
+    c->other = merge_terms(b); /* before b->is changes */
+    k.markers = markers;
+    c->absent = object_when(b, set, &k, choices);
+    for (struct map_iter it = {0}; map_next(markers, &it); n++) {
+        k.marker = cases[n].key =
+            slice_of(memcpy(plain_alloc(b, it.key.n + 1, 1), it.key.p, it.key.n), it.key.n);
+        cases[n].object = object_when(b, set, &k, choices);
+    }
+    c->cases = name_index_new(cases, n, sizeof *cases, &b->program->arena);
+    o->choice = c;
+    return o;
+}
+
+static const struct plain_object *object_with_open(struct plain_builder *b,
+                                                   const struct plain_set *set,
+                                                   const struct known *k, uint32_t choices)
+{
+    struct discriminator d = {0};
+    struct map markers = {0};
+    const struct plain_object *o = NULL;
+    if (choices < PLAIN_CHOICES_MAX && discriminator_find(b, k, &d))
+        o = choice_by(b, &d, set, k, choices + 1);
+    else if (choices < PLAIN_CHOICES_MAX && markers_find(b, k, &markers))
+        o = choice_by_markers(b, &markers, set, *k, choices + 1);
+    else
+        o = merge_terms(b);
+    map_free(&d.values);
+    map_free(&markers);
+    return o;
+}
+
 static const struct plain_object *object_when(struct plain_builder *b, const struct plain_set *set,
                                               const struct known *k, uint32_t choices)
 {
     if (!plain_expand(b, set, k))
         return NULL;
-    if (b->is.open_n > 0) {
-        struct discriminator d = {0};
-        bool chooses = choices < PLAIN_CHOICES_MAX && discriminator_find(b, k, &d);
-        const struct plain_object *o =
-            chooses ? choice_by(b, &d, set, k, choices + 1) : merge_terms(b);
-        map_free(&d.values);
-        return o;
-    }
+    if (b->is.open_n > 0)
+        return object_with_open(b, set, k, choices);
     if (b->is.n == 0)
         return plain_anything.object;
     struct slice key = slice_of(b->is.term, b->is.n * sizeof *b->is.term);

@@ -137,9 +137,25 @@ static struct slice key_at(struct quick *q, const uint8_t *p)
     return slice_eq_str(key, "-0") ? SLICE_NULL : key;
 }
 
+static const struct plain_object *choose_by_marker(struct quick *q, const struct plain_choice *c,
+                                                   const uint8_t *p)
+{
+    const struct plain_case *found = NULL;
+    struct member_scan s = {.p = p};
+    for (enum member_step step; (step = next_name(q, &s)) != MEMBER_END;) {
+        if (step == MEMBER_UNKNOWN || !pass_value(q, &s))
+            return NULL;
+        if (!plain_note_marker(c, s.name, &found))
+            return c->other;
+    }
+    return found != NULL ? found->object : c->absent;
+}
+
 static const struct plain_object *choose_case(struct quick *q, const struct plain_choice *c,
                                               const uint8_t *p)
 {
+    if (c->path_n == 0)
+        return choose_by_marker(q, c, p);
     for (uint32_t i = 0; i < c->path_n; i++) {
         enum member_step step = find_member(q, &p, c->path[i]);
         if (step != MEMBER_FOUND)

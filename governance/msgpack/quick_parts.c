@@ -39,27 +39,61 @@ static const uint8_t *skip_items(const uint8_t *p, const uint8_t *end)
     return p;
 }
 
-/* The position of the member's value in the map at p, or NULL. A key of another type stands for a
- * name too, so it ends the search. Nested maps are searched again, so the bytes are charged. */
+/* Returns the position of the entry's value. A key of another type stands for a name too, so it
+ * ends a search. */
+static const uint8_t *take_entry_name(const struct quick_reader *q, const uint8_t *p,
+                                      struct slice *name)
+{
+    struct item key;
+    if ((p = take_item(p, q->end, &key)) == NULL || key.kind != ITEM_STRING)
+        return NULL;
+    *name = slice_of(key.p, key.n);
+    return p;
+}
+
+/* Nested maps are searched again, so the bytes are charged. */
+static const uint8_t *pass_entry(struct quick_reader *q, const uint8_t *entry, const uint8_t *value)
+{
+    const uint8_t *after = skip_items(value, q->end);
+    q->p.search_bytes -= (after != NULL ? after : q->end) - entry;
+    return q->p.search_bytes >= 0 ? after : NULL;
+}
+
+/* The position of the member's value in the map at p, or NULL. */
 static const uint8_t *find_entry(struct quick_reader *q, const uint8_t *p, struct slice name,
                                  bool *is_absent)
 {
-    struct item map, key;
+    struct item map;
+    struct slice key;
     if ((p = take_item(p, q->end, &map)) == NULL || map.kind != ITEM_MAP)
         return NULL;
     for (uint64_t left = map.n; left > 0; left--) {
-        const uint8_t *value = take_item(p, q->end, &key);
-        if (value == NULL || key.kind != ITEM_STRING)
-            return NULL;
-        if (text_eq(slice_of(key.p, key.n), name))
+        const uint8_t *value = take_entry_name(q, p, &key);
+        if (value == NULL || text_eq(key, name))
             return value;
-        const uint8_t *after = skip_items(value, q->end);
-        q->p.search_bytes -= (after != NULL ? after : q->end) - p;
-        if ((p = after) == NULL || q->p.search_bytes < 0)
+        if ((p = pass_entry(q, p, value)) == NULL)
             return NULL;
     }
     *is_absent = true;
     return NULL;
+}
+
+static const struct plain_object *choose_by_marker(struct quick_reader *q,
+                                                   const struct plain_choice *c, const uint8_t *p)
+{
+    const struct plain_case *found = NULL;
+    struct item map;
+    struct slice key;
+    if ((p = take_item(p, q->end, &map)) == NULL)
+        return NULL;
+    for (uint64_t left = map.n; left > 0; left--) {
+        const uint8_t *value = take_entry_name(q, p, &key);
+        if (value == NULL || (p = pass_entry(q, p, value)) == NULL)
+            return NULL;
+        if (!plain_note_marker(c, key, &found))
+            return c->other;
+    }
+    return found != NULL ? found->object : c->absent;
 }
 
 /* The item's key (json/plain.h), or SLICE_NULL. */
@@ -90,6 +124,8 @@ const struct plain_object *quick_reader_choose(struct quick_reader *q, const str
     char text[PLAIN_KEY_BYTES_MAX];
     struct item item;
     bool is_absent = false;
+    if (c->path_n == 0)
+        return choose_by_marker(q, c, p);
     for (uint32_t i = 0; i < c->path_n && p != NULL; i++)
         p = find_entry(q, p, c->path[i], &is_absent);
     if (p == NULL || take_item(p, q->end, &item) == NULL)

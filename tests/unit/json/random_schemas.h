@@ -141,14 +141,27 @@ static inline void make_tagged(struct maker *m, const char *name, bool is_nested
     put_end(m, "}");
 }
 
+/* A schema that requires a member, which other branches may lack. */
+static inline void make_marked(struct maker *m, int depth)
+{
+    bytes_printf(&m->out, "{\"required\":[\"%s\"],", MAKER_PICK(m, maker_names));
+    if (one_in(m, 2)) {
+        put(m, one_in(m, 4) ? "`not`:" : "`additionalProperties`:");
+        make_schema(m, depth - 1);
+    }
+    put_end(m, "}");
+}
+
 static inline void make_branches(struct maker *m, int depth)
 {
     const char *name = maker_names[one_in(m, 3)];
-    bool is_tagged = !one_in(m, 3), is_nested = one_in(m, 8);
+    bool is_tagged = !one_in(m, 3), is_nested = one_in(m, 8), is_marked = one_in(m, 2);
     put(m, "[");
     for (uint64_t n = 1 + random_below(&m->seed, 4); n > 0; n--) {
         if (is_tagged && !one_in(m, 10))
             make_tagged(m, name, is_nested, depth);
+        else if (is_marked && !one_in(m, 5))
+            make_marked(m, depth);
         else
             make_schema(m, depth - 1);
         put(m, ",");

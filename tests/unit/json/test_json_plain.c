@@ -199,6 +199,11 @@ static void usual_schemas_take_a_single_pass(void **state)
         {"{`patternProperties`:{`^[a-z]+(\\\\.\\\\w+)*$`:{`pattern`:`^(\\\\w+ ?)+$`},`^_`:true},"
          "`additionalProperties`:false}",
          "{`a.b_1`:`some words`,`_`:1}", "{`a.`:`some words`}"},
+        {"{`oneOf`:[{`required`:[`id`,`paid`]},{`required`:[`id`,`sent`]},{`required`:[``]}]}",
+         "{`id`:{`paid`:1},`sent`:2}", "{`paid`:1,`id`:1,`sent`:2}"},
+        {"{`anyOf`:[{`properties`:{`id`:true,`n`:{`minimum`:1}},`required`:[`n`]},"
+         "{`properties`:{`id`:true},`additionalProperties`:false}]}",
+         "{`id`:1}", "{`id`:1,`n`:0}"},
         {"{`items`:{`multipleOf`:0.05,`exclusiveMinimum`:-0.1}}", "[19.95,-0.05,3,1.1000]",
          "[1.01]"},
         {"{`items`:{`oneOf`:[{`const`:`a`,`title`:`A`},{`const`:`b`},{`type`:`null`}]}}",
@@ -316,7 +321,48 @@ static void deferred_parts_share_one_budget(void **state)
     assert_string_equal(problem.rule, "limit");
 }
 
+/* Its name would be hashed for each pair of a value and a branch. */
+static void a_long_name_is_no_discriminator(void **state)
+{
+    struct bench *b = *state;
+    (void)quoted(b, "{`oneOf`:[");
+    for (int i = 0; i < 2; i++)
+        bytes_printf(&b->maker.out, "{\"properties\":{\"%01000d\":{\"const\":%d}}},", 0, i);
+    put_end(&b->maker, "]}");
+    use_schema(b, bytes_slice(&b->maker.out));
+    const struct plain_object *o = b->program->plain_of[b->program->root]->object;
+    assert_true(o == NULL || o->choice == NULL);
+}
+
+static void long_numbers_are_charged_to_the_build(void **state)
+{
+    enum { USES = 2000, ZEROS = 50 * 1000 };
+    struct bench *b = *state;
+    (void)quoted(b, "{`enum`:[1],`allOf`:[");
+    for (int i = 0; i < USES; i++)
+        put(&b->maker, "{`$ref`:`#/$defs/one`},");
+    put_end(&b->maker, "],`$defs`:{`one`:{`const`:1.");
+    bytes_printf(&b->maker.out, "%0*d}}}", ZEROS, 0);
+    use_schema(b, bytes_slice(&b->maker.out));
+    assert_null(b->program->plain_of[b->program->root]->literals);
+}
+
 /* ---- names ---- */
+
+static void unknown_names_are_not_unescaped(void **state)
+{
+    enum { ESCAPES = 5000 };
+    struct bench *b = *state;
+    use_schema(b, quoted(b, "{`properties`:{`a`:false}}"));
+    (void)quoted(b, "{`");
+    for (int i = 0; i < ESCAPES; i++)
+        put(&b->maker, "\\n");
+    put(&b->maker, "`:1,`\\u0061`:1}");
+    struct json_doc *tape = json_scratch_tape(b->scratch);
+    assert_int_equal(json_parse(tape, bytes_slice(&b->maker.out), NULL, NULL), 0);
+    assert_int_equal(json_program_run_tape(b->program, b->scratch, NULL, 0, NULL), SCHEMA_INVALID);
+    assert_true(b->scratch->text.cap < ESCAPES);
+}
 
 static void numbered_names_spread_over_the_slots(void **state)
 {
@@ -394,7 +440,8 @@ int main(void)
         CASE(large_unions_take_a_single_pass),       CASE(independent_conditions_read_an_excerpt),
         CASE(deferred_parts_keep_the_depth_limit),   CASE(deferred_parts_share_one_budget),
         CASE(numbered_names_spread_over_the_slots),  CASE(colliding_names_are_sorted),
-        CASE(the_unused_byte_is_not_null),
+        CASE(the_unused_byte_is_not_null),           CASE(a_long_name_is_no_discriminator),
+        CASE(long_numbers_are_charged_to_the_build), CASE(unknown_names_are_not_unescaped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
