@@ -242,6 +242,14 @@ static ssize_t send_record(struct conn *c)
     return gone ? 0 : -1;
 }
 
+static bool has_queued_more_than(struct conn *c, size_t n)
+{
+    size_t queued = 0;
+    for (uint32_t i = 0; i < c->out_n && queued <= n; i++)
+        queued += conn_out(c, i)->n;
+    return queued > n;
+}
+
 /* Like send_record, for a client. Bytes stay in the queue until their ciphertext has been sent, so
  * the limits and timeouts of the queue cover that too. */
 static ssize_t send_filtered(struct conn *c)
@@ -251,12 +259,16 @@ static ssize_t send_filtered(struct conn *c)
     bool gone = false;
     if (c->filtered->encoded_bytes)
         return filtered_resume(c->filtered);
-    if (o->buf && o->n >= NET_FILTER_BYTES)
-        return filtered_send(c->filtered, scratch, slice_of(o->p, NET_FILTER_BYTES));
-    bytes_reserve(&scratch->input, NET_FILTER_BYTES);
-    size_t n = fill_buffer(c, scratch->input.p, NET_FILTER_BYTES, &gone);
-    if (n)
-        return filtered_send(c->filtered, scratch, slice_of(scratch->input.p, n));
+    struct slice plain = {o->p, NET_FILTER_BYTES};
+    if (!o->buf || o->n < NET_FILTER_BYTES) {
+        bytes_reserve(&scratch->input, NET_FILTER_BYTES);
+        plain.p = scratch->input.p;
+        plain.n = fill_buffer(c, scratch->input.p, NET_FILTER_BYTES, &gone);
+    }
+    /* What precedes a cold range must not wait for the disk. */
+    if (plain.n)
+        return filtered_send(c->filtered, scratch, plain,
+                             !c->warming && has_queued_more_than(c, plain.n));
     errno = EINTR;
     return gone ? 0 : -1;
 }

@@ -41,7 +41,8 @@ ssize_t filtered_resume(struct filtered *f)
     return (ssize_t)n;
 }
 
-ssize_t filtered_send(struct filtered *f, struct filtered_scratch *scratch, struct slice plain)
+ssize_t filtered_send(struct filtered *f, struct filtered_scratch *scratch, struct slice plain,
+                      bool has_more)
 {
     struct bytes *wire = &scratch->output;
     ASSERT(plain.n && plain.n <= NET_FILTER_BYTES && !f->encoded_bytes);
@@ -50,7 +51,8 @@ ssize_t filtered_send(struct filtered *f, struct filtered_scratch *scratch, stru
         errno = EPROTO;
         return -1;
     }
-    ssize_t sent = f->unsent.n ? 0 : send(f->fd, wire->p, wire->n, MSG_DONTWAIT | MSG_NOSIGNAL);
+    int flags = MSG_DONTWAIT | MSG_NOSIGNAL | (has_more ? MSG_MORE : 0);
+    ssize_t sent = f->unsent.n ? 0 : send(f->fd, wire->p, wire->n, flags);
     if (sent == (ssize_t)wire->n)
         return (ssize_t)plain.n;
     if (sent < 0 && errno != EAGAIN && errno != EINTR)

@@ -34,8 +34,10 @@ void filtered_scratch_free(struct filtered_scratch *scratch);
 ssize_t filtered_receive(struct filtered *f, struct filtered_scratch *scratch,
                          const struct iovec *part, int parts_n);
 /* As send, but all or nothing, and for at most NET_FILTER_BYTES. After EAGAIN, call
- * filtered_resume until that returns the size of `plain`. */
-ssize_t filtered_send(struct filtered *f, struct filtered_scratch *scratch, struct slice plain);
+ * filtered_resume until that returns the size of `plain`. With `has_more`, the last packet waits
+ * to be filled by the next call. */
+ssize_t filtered_send(struct filtered *f, struct filtered_scratch *scratch, struct slice plain,
+                      bool has_more);
 ssize_t filtered_resume(struct filtered *f);
 /* Tells the peer that nothing more follows, if the socket has room for that. */
 void filtered_end(struct filtered *f);
