@@ -3,7 +3,11 @@
 #include "base/check.h"
 #include "base/codec.h"
 
-enum { READ_AHEAD_BYTES = 128 << 10, RECORDS_MAX_BYTES = 64 << 20 };
+enum {
+    READ_AHEAD_BYTES = 128 << 10,
+    LARGE_BATCH_BYTES = READ_AHEAD_BYTES / 8,
+    RECORDS_MAX_BYTES = 64 << 20,
+};
 
 void batch_reader_open(struct batch_reader *r, const struct plog_id *id,
                        const struct plog_segment *g)
@@ -52,11 +56,35 @@ bool batch_reader_get(struct batch_reader *r, uint32_t position, bool sequential
     const uint8_t *p = view_of(r, position, WIRE_BATCH_HEADER_BYTES, 0);
     uint64_t n = p ? WIRE_BATCH_PREFIX_BYTES + (uint64_t)be32_get(p + 8) : 0;
     /* After a large batch, only the next header is read ahead, so that nothing is read twice. */
-    size_t ahead =
-        sequential && n < READ_AHEAD_BYTES / 8 ? READ_AHEAD_BYTES : WIRE_BATCH_HEADER_BYTES;
+    size_t ahead = sequential && n < LARGE_BATCH_BYTES ? READ_AHEAD_BYTES : WIRE_BATCH_HEADER_BYTES;
     p = p && n <= 2 * (uint64_t)RECORDS_MAX_BYTES ? view_of(r, position, n, ahead) : NULL;
     return p && wire_batch_parse(slice_of(p, n), out, NULL) == 0 && wire_batch_crc_ok(out) &&
            out->base_offset >= r->segment->base && out->base_offset < r->segment->end;
+}
+
+static bool read_header(struct batch_reader *r, uint32_t position, struct log_batch *out)
+{
+    const uint8_t *p = view_of(r, position, WIRE_BATCH_HEADER_BYTES, 0);
+    return p && log_batch_parse(p, out);
+}
+
+bool batch_reader_pass(struct batch_reader *r, uint32_t position, int64_t from, int64_t to,
+                       struct log_batch *out)
+{
+    ASSERT(r->disk && r->segment);
+    const struct plog_segment *g = r->segment;
+    if (!read_header(r, position, out) || out->size_bytes < LARGE_BATCH_BYTES ||
+        out->size_bytes > g->to - position)
+        return false;
+    if (out->base_offset < from || out->base_offset >= to - out->last_delta)
+        return false;
+    /* The CRC is not verified, so what follows the batch must confirm its size and offsets. */
+    int64_t next_offset = out->base_offset + out->last_delta + 1;
+    uint32_t next_position = position + out->size_bytes;
+    struct log_batch next;
+    if (next_position == g->to)
+        return next_offset == g->end;
+    return read_header(r, next_position, &next) && next.base_offset == next_offset;
 }
 
 bool batch_reader_records(struct batch_reader *r, const struct wire_batch *b,

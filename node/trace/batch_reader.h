@@ -2,6 +2,7 @@
 #ifndef TRACE_BATCH_READER_H
 #define TRACE_BATCH_READER_H
 
+#include "log/batch.h"
 #include "log/segment_list.h"
 #include "wire/batch.h"
 
@@ -25,6 +26,10 @@ uint32_t batch_reader_skip(const struct plog_segment *g, uint32_t position);
  * ahead. Returns false if the batch is unreadable or damaged. */
 bool batch_reader_get(struct batch_reader *r, uint32_t position, bool sequential,
                       struct wire_batch *out);
+/* Reads only the header of a large batch whose offsets are within [from, to). Returns false for any
+ * other batch, and if the header may be damaged. */
+bool batch_reader_pass(struct batch_reader *r, uint32_t position, int64_t from, int64_t to,
+                       struct log_batch *out);
 /* Starts an iteration over the batch's records. Returns false if it has none for consumers. */
 bool batch_reader_records(struct batch_reader *r, const struct wire_batch *b,
                           struct wire_record_iter *it);

@@ -293,6 +293,28 @@ static size_t add_batch(struct index *x, const struct index_replica *r, const st
     return size > b->bytes.n ? size : b->bytes.n;
 }
 
+struct indexed_batch {
+    uint32_t size_bytes, crc;
+    size_t work_bytes;
+};
+
+/* Returns false if the batch is unreadable or damaged. */
+static bool index_batch(struct index *x, const struct index_replica *r, uint32_t position,
+                        struct indexed_batch *out)
+{
+    struct log_batch header;
+    struct wire_batch b;
+    if (record_ids_needs_headers(x->ids) &&
+        batch_reader_pass(&x->reader, position, r->headerless_from, r->headerless_to, &header)) {
+        *out = (struct indexed_batch){header.size_bytes, header.crc, header.size_bytes};
+        return true;
+    }
+    if (!batch_reader_get(&x->reader, position, true, &b))
+        return false;
+    *out = (struct indexed_batch){(uint32_t)b.bytes.n, b.crc, add_batch(x, r, &b, position)};
+    return true;
+}
+
 /* Each run is kept at over twice the size of the next, so their number is logarithmic. */
 static bool should_merge(const struct run *last, size_t n, bool is_final)
 {
@@ -347,7 +369,6 @@ struct index_progress index_extend(struct index *x, const struct index_replica *
     const struct plog_segment *g = &r->log->segment[i];
     struct file *f = file_open(x, r, i);
     struct index_progress progress = {0};
-    struct wire_batch b;
     x->fresh.n = 0;
     f->done = batch_reader_skip(g, f->done);
     if (f->done < g->to) {
@@ -355,14 +376,15 @@ struct index_progress index_extend(struct index *x, const struct index_replica *
         record_ids_select(x->ids, r->view, r->topic);
     }
     for (size_t work = 0; f->done < g->to && work < max_bytes && x->fresh.n < STEP_ENTRIES_MAX;) {
-        progress.failed = !batch_reader_get(&x->reader, f->done, true, &b);
+        struct indexed_batch b;
+        progress.failed = !index_batch(x, r, f->done, &b);
         if (progress.failed)
             break;
-        work += add_batch(x, r, &b, f->done);
-        progress.read_bytes += b.bytes.n;
+        work += b.work_bytes;
+        progress.read_bytes += b.size_bytes;
         f->last_position = f->done;
         f->last_crc = b.crc;
-        f->done = batch_reader_skip(g, f->done + (uint32_t)b.bytes.n);
+        f->done = batch_reader_skip(g, f->done + b.size_bytes);
     }
     progress.entries = x->fresh.n;
     bool is_final = g->closed && f->done == g->to;

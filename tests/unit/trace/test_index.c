@@ -20,6 +20,7 @@ struct play {
     struct plog_segments log;
     struct index_replica replica;
     uint64_t rng;
+    struct slice large_value; /* if set, every record has it, uncompressed */
 };
 
 static int seeds_n = 40;
@@ -44,14 +45,14 @@ static void append(struct play *p)
     struct model *m = p->m;
     struct wire_batch_builder bb;
     struct bytes out = {0};
-    wire_batch_builder_init(&bb, (int)draw(p, WIRE_CODECS_N));
+    wire_batch_builder_init(&bb, p->large_value.n ? WIRE_CODEC_NONE : (int)draw(p, WIRE_CODECS_N));
+    struct slice value = p->large_value.n ? p->large_value : SLICE_LIT("value");
     for (uint32_t n = 1 + draw(p, 6); n > 0; n--) {
         uint8_t key = (uint8_t)draw(p, 20),
                 id[2] = {(uint8_t)('a' + draw(p, IDS)), (uint8_t)('a' + draw(p, IDS))};
         struct wire_record_header h[] = {{SLICE_LIT("Correlation-ID"), slice_of(id, 1)},
                                          {SLICE_LIT("ce_id"), slice_of(id + 1, 1)}};
-        wire_batch_builder_add(&bb, m->fx.now_ms, slice_of(&key, 1), SLICE_LIT("value"), h,
-                               draw(p, 3));
+        wire_batch_builder_add(&bb, m->fx.now_ms, slice_of(&key, 1), value, h, draw(p, 3));
     }
     int records_n = bb.records_count;
     assert_int_equal(wire_batch_builder_finish(&bb, &out, NULL), 0);
@@ -359,6 +360,50 @@ static void test_only_batches_within_the_headerless_range_are_skipped(void **sta
     assert_in_range(entries_with_range(1, 0), 1, entries_with_range(1, 1) - 1);
 }
 
+/* Indexes three large batches, of which one has a damaged byte at this position. */
+static bool indexes_large_batches(int damaged_batch, uint32_t damaged_at, int64_t less_than_end)
+{
+    static const uint8_t value[20000];
+    struct play p = {.m = model_new(1), .rng = 1, .large_value = {value, sizeof value}};
+    struct plog_range r;
+    int64_t offset[3];
+    p.m->settings.segment_bytes = 1 << 20;
+    p.m->fx.config.group_max_bytes = 256 << 10;
+    p.m->fx.config.journal_file_bytes = 1 << 20;
+    p.m->fx.config.journal_total_bytes = 4 << 20;
+    assert_true(model_reopen(p.m, 0));
+    fx_drain(&p.m->fx);
+    p.index = index_new(sim_disk_disk(p.m->fx.sd), 7);
+    for (int i = 0; i < 3; i++) {
+        offset[i] = p.m->end;
+        append(&p);
+    }
+    assert_int_equal(plog_read(p.m->fx.s, p.m->p, offset[damaged_batch], 1, INT64_MAX, &r, NULL),
+                     0);
+    assert_true(sim_disk_poke(p.m->fx.sd, r.path, r.position + damaged_at, 1));
+    list(&p);
+    assert_int_equal(p.log.n, 1);
+    p.replica.headerless_to = p.m->end - less_than_end;
+    bool failed = index_extend(p.index, &p.replica, 0, UINT32_MAX).failed;
+    uint32_t left_bytes = failed ? p.log.segment[0].to - (uint32_t)r.position : 0;
+    assert_int_equal(index_backlog_bytes(p.index, &p.replica, 0), left_bytes);
+    index_free(p.index);
+    arena_free(&p.arena);
+    model_free(p.m);
+    return !failed;
+}
+
+static void test_only_the_headers_of_large_headerless_batches_are_read(void **state)
+{
+    enum { IN_LENGTH = 11, IN_RECORDS = 1000 };
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        assert_true(indexes_large_batches(i, IN_RECORDS, 0));
+        assert_false(indexes_large_batches(i, IN_LENGTH, 0));
+    }
+    assert_false(indexes_large_batches(2, IN_RECORDS, 1));
+}
+
 /* Also at the largest positions, large runs take less than 8 bytes for an entry. */
 static void test_runs_of_any_size(void **state)
 {
@@ -404,6 +449,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_agrees_with_a_full_scan),
         cmocka_unit_test(test_only_batches_within_the_headerless_range_are_skipped),
+        cmocka_unit_test(test_only_the_headers_of_large_headerless_batches_are_read),
         cmocka_unit_test(test_runs_of_any_size)};
     if (argc > 1)
         seeds_n = (int)strtol(argv[1], NULL, 10);
