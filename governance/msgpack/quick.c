@@ -184,20 +184,53 @@ static inline const uint8_t *take_name(struct quick_reader *q, const struct plai
     return *r != NULL ? p + n : NULL;
 }
 
+/* Continues a map of `n` entries after its first `taken` properties. */
+static __attribute__((noinline)) const uint8_t *take_other_entries(struct quick_reader *q,
+                                                                   const struct plain_object *o,
+                                                                   uint32_t taken, uint32_t n,
+                                                                   const uint8_t *p)
+{
+    const struct plain_rule *r = NULL;
+    struct plain_members m;
+    if (!plain_open(&q->p, o, &m))
+        return NULL;
+    for (; m.n < taken; m.n++)
+        (void)plain_property(&m, m.next);
+    for (; m.n < n && p != NULL; m.n++)
+        if ((p = take_name(q, o, &m, p, &r)) != NULL)
+            p = take_value(q, r, p);
+    return p != NULL && plain_close(&q->p, o, &m) ? p : NULL;
+}
+
+static inline bool starts_with_short_name(const uint8_t *p, const uint8_t *end, struct slice name)
+{
+    return p != end && *p == 0xa0 + name.n && name.n <= SHORT_MAX &&
+           plain_starts_with(p + 1, end, name.p, name.n);
+}
+
+/* As long as the entries come in the schema's order, none can be a duplicate. */
 static const uint8_t *take_map(struct quick_reader *q, const struct plain_rule *r,
                                const uint8_t *head)
 {
     const struct plain_object *o = q->p.depth < PLAIN_DEPTH_MAX ? r->object : NULL;
-    struct plain_members m;
+    uint32_t n = 0;
     while (o != NULL && o->choice != NULL)
         o = quick_reader_choose(q, o->choice, head);
-    if (o == NULL || o->excerpt != NULL || !plain_open(&q->p, o, &m))
+    if (o == NULL || o->excerpt != NULL)
         return quick_reader_defer(q, r, head);
-    const uint8_t *p = take_count(head, q->end, &m.n);
-    for (uint32_t left = m.n; left > 0 && p != NULL; left--)
-        if ((p = take_name(q, o, &m, p, &r)) != NULL)
-            p = take_value(q, r, p);
-    return p != NULL && plain_close(&q->p, o, &m) ? p : NULL;
+    const uint8_t *end = q->end, *p = take_count(head, end, &n);
+    if (p == NULL || n < o->min || n > o->max)
+        return NULL;
+    const struct plain_property *is = o->properties;
+    uint32_t left = n;
+    q->p.depth++;
+    for (; left > 0 && starts_with_short_name(p, end, is->name); left--, is++)
+        if ((p = take_value(q, is->is, p + 1 + is->name.n)) == NULL)
+            return NULL;
+    q->p.depth--;
+    if (left > 0)
+        return take_other_entries(q, o, n - left, n, p);
+    return n >= o->required_end ? p : NULL;
 }
 
 bool quick_is_valid(const struct json_program *program, struct slice value, struct reader *reader,
