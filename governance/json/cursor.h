@@ -6,9 +6,14 @@
 #include "cel/lazy.h"
 #include "json/program.h"
 
+enum { JSON_LABEL_BYTES_MAX = 16 };
+
 struct json_shape_field {
     const struct json_shape *shape;
     struct slice fallback; /* the JSON of its default; empty: none */
+    /* The name with its quotes and the colon, unless that is too long or needs an escape. */
+    uint8_t label[JSON_LABEL_BYTES_MAX];
+    uint32_t label_bytes; /* 0: there is none */
 };
 
 /* What the schema says about the values in one place. A value that differs from its type is read as
@@ -72,19 +77,34 @@ static inline bool json_same_name(struct slice a, struct slice b)
     return memcmp(a.p, b.p, 4) == 0 && memcmp(a.p + a.n - 4, b.p + a.n - 4, 4) == 0;
 }
 
+enum json_scan_step { JSON_SCAN_END, JSON_SCAN_NAME, JSON_SCAN_EXPECTED };
+
+/* Like json_syntax_next for a member. It need not set *name if it recognizes the expected field,
+ * which may be NULL. */
+typedef enum json_scan_step json_scan_next(struct cel_run *run, struct slice data, uint32_t *at,
+                                           uint32_t *left, struct slice *name,
+                                           const struct json_shape_field *expected);
+
 /* Continues to note the offsets of members in the index, by field number, until *wanted is set.
  * Entry 0 has the last number, because members mostly come in the schema's order. */
 static inline __attribute__((always_inline)) void
 json_shape_scan(struct cel_run *run, const struct json_shape *shape, struct cel_lazy_message *m,
-                const uint32_t *wanted, json_syntax_next *next)
+                const uint32_t *wanted, json_scan_next *next)
 {
     const struct cel_type *type = shape->message.type;
     uint32_t *offset = m->index, number = offset[0], at = m->at, left = m->count;
     struct slice data = m->from.data, name = SLICE_NULL;
-    while (*wanted == 0 && next(run, data, &at, &left, &name)) {
-        number = number < type->n_fields && json_same_name(type->fields[number].name, name)
-                     ? number + 1
-                     : json_shape_lookup(run, shape, name);
+    while (*wanted == 0) {
+        bool expects = number < type->n_fields;
+        enum json_scan_step step =
+            next(run, data, &at, &left, &name, expects ? &shape->field[number] : NULL);
+        if (step == JSON_SCAN_END)
+            break;
+        if (step == JSON_SCAN_EXPECTED ||
+            (expects && json_same_name(type->fields[number].name, name)))
+            number++;
+        else
+            number = json_shape_lookup(run, shape, name);
         offset[number] = at;
     }
     offset[0] = number;

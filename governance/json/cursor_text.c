@@ -42,19 +42,48 @@ static inline const uint8_t *after_child(struct slice data, const uint8_t *p)
     return p;
 }
 
-static inline bool text_next(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
-                             struct slice *name)
+static inline bool starts_with_label(const uint8_t *p, const uint8_t *end,
+                                     const struct json_shape_field *f)
+{
+#if defined(__SSE2__)
+    if (f != NULL && end - p >= JSON_LABEL_BYTES_MAX) {
+        __m128i same = _mm_cmpeq_epi8(_mm_loadu_si128((const __m128i *)(const void *)p),
+                                      _mm_loadu_si128((const __m128i *)(const void *)f->label));
+        uint32_t same_n = (uint32_t)__builtin_ctz(~(unsigned)_mm_movemask_epi8(same));
+        return f->label_bytes - 1 < same_n; /* never without a label */
+    }
+#endif
+    (void)p, (void)end, (void)f;
+    return false;
+}
+
+/* The charge does not depend on whether the label is recognized. */
+static inline enum json_scan_step text_step(struct cel_run *run, struct slice data, uint32_t *at,
+                                            uint32_t *left, struct slice *name,
+                                            const struct json_shape_field *expected)
 {
     const uint8_t *from = data.p + *at;
     const uint8_t *p = *at ? after_child(data, from) : from;
-    if (*at == 0 || *p == ',')
+    enum json_scan_step step = JSON_SCAN_NAME;
+    if (*at == 0 || *p == ',') {
         p = after_inner_space(p + 1);
-    bool found = name ? *p == '"' : *p != ']' && *p != '}';
-    if (found && name)
+        step = starts_with_label(p, data.p + data.n, expected) ? JSON_SCAN_EXPECTED : step;
+    }
+    if (step == JSON_SCAN_EXPECTED)
+        p = after_inner_space(p + expected->label_bytes);
+    else if (name ? *p != '"' : *p == ']' || *p == '}')
+        step = JSON_SCAN_END;
+    else if (name)
         p = after_inner_space(after_inner_space(string_at(run, data, p, name)) + 1);
     *at = (uint32_t)(p - data.p);
     *left = 0;
-    return cel_charge(run, 1 + (size_t)(p - from) / CEL_BYTES_PER_STEP) && found;
+    return cel_charge(run, 1 + (size_t)(p - from) / CEL_BYTES_PER_STEP) ? step : JSON_SCAN_END;
+}
+
+static __attribute__((flatten)) bool text_next(struct cel_run *run, struct slice data, uint32_t *at,
+                                               uint32_t *left, struct slice *name)
+{
+    return text_step(run, data, at, left, name, NULL) != JSON_SCAN_END;
 }
 
 static inline const uint8_t *append_digits(const uint8_t *p, const uint8_t *end, uint64_t *number)
@@ -122,7 +151,7 @@ static void text_value(struct cel_run *run, const struct json_shape *shape, stru
 static __attribute__((flatten)) void text_scan(struct cel_run *run, const struct json_shape *shape,
                                                struct cel_lazy_message *m, const uint32_t *wanted)
 {
-    json_shape_scan(run, shape, m, wanted, text_next);
+    json_shape_scan(run, shape, m, wanted, text_step);
 }
 
 const struct json_syntax json_text_syntax = {

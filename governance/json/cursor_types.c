@@ -5,6 +5,7 @@
 
 #include "base/map.h"
 #include "json/terms.h"
+#include "json/text_skip.h"
 
 struct pending_message {
     struct cel_type type;
@@ -222,6 +223,18 @@ static void index_fields(struct shaper *b, struct json_shape *s, const struct ce
     s->table = table;
 }
 
+static void set_label(struct json_shape_field *f, struct slice name)
+{
+    size_t size_bytes = name.n + strlen("\"\":");
+    if (size_bytes > sizeof f->label || json_needs_escape(name))
+        return;
+    f->label[0] = f->label[1 + name.n] = '"';
+    f->label[2 + name.n] = ':';
+    if (name.n > 0)
+        memcpy(f->label + 1, name.p, name.n);
+    f->label_bytes = (uint32_t)size_bytes;
+}
+
 static void complete_message(struct shaper *b, struct pending_message *m)
 {
     struct field_list list = {.last = &list.first};
@@ -235,6 +248,7 @@ static void complete_message(struct shaper *b, struct pending_message *m)
     for (const struct field_facts *f = list.first; f; f = f->next, field++, own++) {
         uint8_t types = terms_summarize(&b->f, &f->terms).types;
         bool required = f->required || (f->required_by > 1 && f->required_by == list.alternatives);
+        set_label(own, f->name);
         own->fallback = default_of_field(b, f);
         own->shape = f->terms.n ? shape_of(b, f->terms, f->form, 0) : m->shape->other;
         *field = (struct cel_field){.name = f->name,

@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "json/internal.h"
 #include "json/plain.h"
+#include "json/text_skip.h"
 
 enum {
     PLAIN_SET_MAX = 16,
@@ -81,14 +82,6 @@ static inline bool plain_charge(struct plain_builder *b, size_t steps)
 static inline const struct rule *plain_term(const struct plain_builder *b, uint32_t i)
 {
     return &b->program->rules[b->is.term[i].rule];
-}
-
-static inline bool json_needs_escape(struct slice text)
-{
-    for (size_t i = 0; i < text.n; i++)
-        if (text.p[i] < ' ' || text.p[i] == '"' || text.p[i] == '\\')
-            return true;
-    return false;
 }
 
 /* plain_sets.c */

@@ -4,6 +4,14 @@
 
 #include "base/json_scan.h"
 
+static inline bool json_needs_escape(struct slice text)
+{
+    for (size_t i = 0; i < text.n; i++)
+        if (text.p[i] < ' ' || text.p[i] == '"' || text.p[i] == '\\')
+            return true;
+    return false;
+}
+
 /* From after the opening quote to the closing one. */
 static inline const uint8_t *closing_quote(struct slice data, const uint8_t *p, bool *escaped)
 {

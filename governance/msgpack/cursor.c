@@ -141,11 +141,19 @@ static inline bool packed_next(struct cel_run *run, struct slice data, uint32_t 
     return cel_charge(run, steps);
 }
 
+static inline enum json_scan_step packed_step(struct cel_run *run, struct slice data, uint32_t *at,
+                                              uint32_t *left, struct slice *name,
+                                              const struct json_shape_field *expected)
+{
+    (void)expected;
+    return packed_next(run, data, at, left, name) ? JSON_SCAN_NAME : JSON_SCAN_END;
+}
+
 static __attribute__((flatten)) void packed_scan(struct cel_run *run,
                                                  const struct json_shape *shape,
                                                  struct cel_lazy_message *m, const uint32_t *wanted)
 {
-    json_shape_scan(run, shape, m, wanted, packed_next);
+    json_shape_scan(run, shape, m, wanted, packed_step);
 }
 
 const struct json_syntax msgpack_syntax = {

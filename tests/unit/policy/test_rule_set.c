@@ -606,11 +606,65 @@ static void test_unique_records_fit_the_budget(void **state)
     }
 }
 
+static void ruling_text(struct ruling *r, struct slice json)
+{
+    r->rec.value = json;
+    r->rec.size_bytes = json.n;
+}
+
+/* A member is first compared with the text of the field that the schema has next. */
+static void test_members_that_resemble_the_next_field(void **state)
+{
+    static const char *const accepted[] = {
+        "{`a`:1,`b\\\\n`:2,`thirteen_long`:3,`fourteen_longs`:4,`rest`:`of the record`}",
+        "{ `a`: 1 , `b\\\\n` :2,\n`thirteen_long`: 3, `fourteen_longs`:4 }",
+        "{`ab`:9,`\\u0061`:1,`b\\n`:9,`b\\\\n`:2,`thirteen_longs`:9,`thirteen_long`:3,"
+        "`fourteen_longs`:4}",
+        "{`fourteen_longs`:4,`thirteen_long`:3,`b\\\\n`:2,`rest`:{`a`:9},`a`:1}",
+        "{`a`:1,`b\\n`:9,`thirteen_long`:3,`fourteen_longs`:4}",
+    };
+    struct ruling r;
+    (void)state;
+    ruling_compile(&r,
+                   "`format`:`json`,`schema`:{`type`:`object`,`properties`:{`a`:{`type`:`integer`},"
+                   "`b\\\\n`:{`type`:`integer`},`thirteen_long`:{`type`:`integer`},"
+                   "`fourteen_longs`:{`type`:`integer`}}}",
+                   "{`name`:`r`,`expression`:`value.a == 1 && value.thirteen_long == 3 && "
+                   "value.fourteen_longs == 4`}");
+    for (size_t i = 0; i < sizeof accepted / sizeof *accepted; i++) {
+        ruling_text(&r, slice_str(ticked("%s", accepted[i])));
+        assert_int_equal(ruling_judge(&r), VERDICT_ACCEPTED);
+    }
+    ruling_close(&r);
+}
+
+/* The room for a list's elements grows after 4 and after 128 of them. */
+static void test_lists_around_their_first_room(void **state)
+{
+    static const int sizes[] = {1, 4, 5, 127, 128, 129, 300};
+    struct ruling r;
+    (void)state;
+    ruling_compile(&r, "`format`:`json`,`schema`:true",
+                   "{`name`:`r`,`expression`:`value.all.all(e, value.all[int(e.i)].i == e.i) && "
+                   "value.all.filter(e, true).size() == value.n && value.all.size() == value.n`}");
+    for (size_t k = 0; k < sizeof sizes / sizeof *sizes; k++) {
+        bytes_clear(&r.value);
+        for (int i = 0; i < sizes[k]; i++)
+            bytes_printf(&r.value, "%s{\"i\":%d}", i > 0 ? "," : "{\"all\":[", i);
+        bytes_printf(&r.value, "],\"n\":%d}", sizes[k]);
+        ruling_text(&r, bytes_slice(&r.value));
+        assert_int_equal(ruling_judge(&r), VERDICT_ACCEPTED);
+    }
+    ruling_close(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_verdict_in_all_formats),
         cmocka_unit_test(test_skipped_rules),
+        cmocka_unit_test(test_members_that_resemble_the_next_field),
+        cmocka_unit_test(test_lists_around_their_first_room),
         cmocka_unit_test(test_rule_about_tombstones),
         cmocka_unit_test(test_shadow_rules_have_their_own_budget),
         cmocka_unit_test(test_older_schema),
