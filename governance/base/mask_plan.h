@@ -54,6 +54,12 @@ struct mask_edge {
     struct mask_id_fit fit;
 };
 
+/* A name that needs no escape in JSON, and the result of mask_edge_named for it. */
+struct mask_expected {
+    struct slice name;
+    const struct mask_edge *edge; /* NULL: no name is expected */
+};
+
 /* A value in which something is hidden. */
 struct mask_place {
     const struct outline *type;
@@ -62,6 +68,10 @@ struct mask_place {
     const struct mask_edge **sorted; /* those that `other` does not describe, by their names */
     uint32_t sorted_n;
     uint64_t initials; /* mask_initial_bit of their names, which spares most members the search */
+    /* Most of `sorted` again, by mask_name_slot and the slot after it. Others are NULL. */
+    const struct mask_edge **by_hash;
+    uint32_t hash_mask;
+    const struct mask_expected *expected; /* parallel to `member`, and then one without an edge */
     struct mask_edge other, item;
     struct mask_edge variant; /* is always hidden */
     bool hides_alternative;
@@ -95,8 +105,26 @@ static inline int mask_name_compare(struct slice a, struct slice b)
     return order != 0 ? order : slice_cmp(a, b);
 }
 
-static inline const struct mask_edge *mask_edge_named(const struct mask_place *place,
-                                                      struct slice name)
+static inline uint32_t mask_name_slot(const struct mask_place *place, struct slice name)
+{
+    return json_name_hash(name) & place->hash_mask;
+}
+
+/* slice_eq without a call, for the short names that most members have. */
+static inline bool mask_name_is(struct slice a, struct slice b)
+{
+    if (a.n != b.n || a.n > 16)
+        return slice_eq(a, b);
+    if (a.n >= 8)
+        return memcmp(a.p, b.p, 8) == 0 && memcmp(a.p + a.n - 8, b.p + a.n - 8, 8) == 0;
+    if (a.n >= 4)
+        return memcmp(a.p, b.p, 4) == 0 && memcmp(a.p + a.n - 4, b.p + a.n - 4, 4) == 0;
+    return a.n == 0 ||
+           (a.p[0] == b.p[0] && a.p[a.n / 2] == b.p[a.n / 2] && a.p[a.n - 1] == b.p[a.n - 1]);
+}
+
+static inline const struct mask_edge *mask_edge_searched(const struct mask_place *place,
+                                                         struct slice name)
 {
     const struct mask_edge *unlisted = &place->other;
     if (!(place->initials & mask_initial_bit(name)))
@@ -115,6 +143,36 @@ static inline const struct mask_edge *mask_edge_named(const struct mask_place *p
             low = middle + 1;
     }
     return unlisted;
+}
+
+static inline const struct mask_edge *mask_edge_named(const struct mask_place *place,
+                                                      struct slice name)
+{
+    if (place->sorted_n == 0)
+        return &place->other;
+    const struct mask_edge *const *slot = place->by_hash + mask_name_slot(place, name);
+    for (int i = 0; i < 2 && slot[i]; i++)
+        if (mask_name_is(name, slot[i]->name))
+            return slot[i];
+    return mask_edge_searched(place, name);
+}
+
+/* Members usually come in the schema's order, so the name at *next is tried before any search. */
+static inline const struct mask_edge *mask_edge_if_next(const struct mask_expected **next,
+                                                        struct slice name)
+{
+    return (*next)->edge && mask_name_is(name, (*next)->name) ? (*next)++->edge : NULL;
+}
+
+/* Like mask_edge_named. It also moves *next behind that member. */
+static inline const struct mask_edge *mask_edge_out_of_order(const struct mask_place *place,
+                                                             const struct mask_expected **next,
+                                                             struct slice name)
+{
+    const struct mask_edge *e = mask_edge_named(place, name);
+    if (e != &place->other && e != &place->variant)
+        *next = place->expected + (e - place->member) + 1;
+    return e;
 }
 
 /* Copies a payload with edits, which come in the order of their positions. The bytes between two

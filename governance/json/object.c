@@ -1,19 +1,26 @@
 /* The phases of an object: its size and dependents, then its members. */
 #include "json/run.h"
 
+/* False: the index certainly has no name with this hash. */
+static bool may_have_hash(const struct name_index *index, uint32_t hash)
+{
+    if (index->slot == NULL)
+        return index->size > 0;
+    for (uint32_t probe = 0; probe < NAME_PROBES_MAX; probe++) {
+        const struct name_slot *slot = &index->slot[(hash + probe) & index->size];
+        if (slot->number == 0 || slot->hash == hash)
+            return slot->number != 0;
+    }
+    return false;
+}
+
+/* Many rules may look up the same long name, and no step is charged for unescaping it. */
 static inline const struct property *find_property(const struct run *v, const struct rule_object *o,
                                                    uint32_t name)
 {
-    const struct json_node *node = &v->nodes[name];
-    for (uint32_t slot = node->count & o->mask; o->table[slot] != 0; slot = (slot + 1) & o->mask) {
-        const struct property *p = &o->properties[o->table[slot] - 1];
-        if (p->hash != node->count)
-            continue;
-        if (node->escaped ? json_string_is(v->doc, name, p->name)
-                          : text_eq(p->name, json_raw(v->doc, name)))
-            return p;
-    }
-    return NULL;
+    if (v->nodes[name].escaped && !may_have_hash(&o->index, v->nodes[name].count))
+        return NULL;
+    return name_index_find(&o->index, node_string(v->doc, name, &v->s->text), v->nodes[name].count);
 }
 
 static enum outcome check_dependents(struct run *v, struct frame *f, const struct rule_object *o)
