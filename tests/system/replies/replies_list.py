@@ -106,8 +106,12 @@ def test_groups_and_retries(n: MemberNode) -> None:
 def test_overdue_records_are_redriven(n: MemberNode) -> None:
     def redrive(*more: str) -> Any:
         done = writ_as(n, user("bob"), "redrive", s.to, "--group", "billing", "--overdue", s.name, "-o", "json", *more)
-        assert done.stdout and done.returncode == (1 if json.loads(done.stdout)["refused"] else 0), done
+        assert done.stdout and done.returncode == (1 if json.loads(done.stdout)["refused"] and not more else 0), done
         return json.loads(done.stdout)
+
+    def counts(*more: str) -> tuple[int, int]:
+        result = redrive(*more)
+        return result["accepted"], result["refused"]
 
     def enforce(value: Any) -> None:
         changed = topic(s.to, "shop", value=value, partitions=1, personal={"mode": "none"}, retry=["1h"], mode="enforce")
@@ -127,10 +131,10 @@ def test_overdue_records_are_redriven(n: MemberNode) -> None:
         early = writ_as(n, user("bob"), "redrive", s.to, "--group", "billing", "--overdue", s.name)
         assert early.stdout.startswith("0 records") and f"{5 + len(ids)} unanswered records are not due yet" in early.stderr, early
         s.declare(within="1s")
-        wait(lambda: redrive("--dry-run")["accepted"] == 2 + len(ids), seen=lambda: redrive("--dry-run"))
+        wait(lambda: counts("--dry-run") == (1 + len(ids), 1), seen=lambda: redrive("--dry-run"))
         strict = {**VALUE, "schema": {"type": "object", "properties": {"id": {"type": "string", "not": {"enum": ["o-7", "invalid"]}}}}}
         enforce(strict)
-        assert [(r["accepted"], r["refused"]) for r in (redrive(), redrive())] == [(1 + len(ids), 1), (0, 1)]
+        assert [counts(), counts(), counts("--dry-run")] == [(1 + len(ids), 1), (0, 1), (0, 1)]
         copies = [json.loads(line) for line in writ(n, "read", f"{s.to}.retry-1.billing", "-n", "9999", "-o", "json").splitlines()]
         assert sorted(c["value"]["id"] for c in copies) == sorted({"rejected", *ids})
         assert s.causes()[:2] == [("dead-letter", "gave up"), ("retrying", "overdue: reply-rejected")]

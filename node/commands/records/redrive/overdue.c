@@ -6,6 +6,8 @@
 #include "base/json_write.h"
 #include "cli/bodies.h"
 #include "commands/client/reader.h"
+#include "commands/client/records.h"
+#include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
 
 #include <inttypes.h>
@@ -26,6 +28,7 @@ struct overdue_redrive {
     struct slice topic, retry_topic;
     struct body_group_offset_array offsets; /* of the group */
     bool is_dry_run;
+    bool is_unvalidated; /* by a dry run */
     uint64_t sent, refused;
     uint64_t gone;      /* listed, but no longer in the topic */
     int64_t not_due;    /* unanswered records, as of the last page */
@@ -66,13 +69,47 @@ static int by_position(const void *left, const void *right)
     return (a->offset > b->offset) - (a->offset < b->offset);
 }
 
+/* Has the retry topic's leader validate the batch, and subtracts the rejected records from *n. That
+ * needs the topic and the permission to redrive, which the write itself does not. */
+static int validate(struct overdue_redrive *r, int32_t partition, struct bytes *batch, uint64_t *n,
+                    struct err *err)
+{
+    const struct wire_append_response *response = NULL;
+    struct wire_append_request req = wire_append_request_default;
+    int64_t since_ms = 0;
+    int rc;
+    r->is_unvalidated |= kafka_topic(&r->k, r->retry_topic) == NULL;
+    if (r->is_unvalidated)
+        return 0;
+    wire_batch_set_producer(batch->p, batch->n, QUARANTINE_PRODUCER_ID, 0, 0);
+    req.purpose = WIRE_PURPOSE_REDRIVE_DRY_RUN;
+    req.topic = r->retry_topic;
+    req.partition = partition;
+    req.records = bytes_slice(batch);
+    do
+        rc = records_append_request(&r->k, req, &response, err);
+    while (kafka_again(&r->k, rc, &since_ms));
+    r->is_unvalidated = rc == ERR_DENIED;
+    for (int32_t i = 0; rc == 0 && i < response->record_errors_n; i++) {
+        uint64_t rejected_n = (uint64_t)response->record_errors[i].batch_index; /* a count here */
+        if (r->refused == 0)
+            (void)err_set(&r->refusal, ERR_CONFLICT, "%.*s",
+                          SLICE_FMT(response->record_errors[i].batch_index_error_message));
+        r->refused += rejected_n;
+        *n -= rejected_n;
+    }
+    return r->is_unvalidated ? 0 : rc;
+}
+
 /* A write is not repeated, because its response may only have been lost. */
 static int produce(struct overdue_redrive *r, int32_t partition, struct wire_batch_builder *records,
                    struct bytes *batch, struct err *err)
 {
     uint64_t n = (uint64_t)records->records_count;
     int rc = wire_batch_builder_finish(records, batch, err);
-    if (rc == 0 && !r->is_dry_run)
+    if (rc == 0 && r->is_dry_run)
+        rc = validate(r, partition, batch, &n, err);
+    else if (rc == 0)
         rc = records_produce(&r->k, r->retry_topic, partition, bytes_slice(batch), err);
     r->sent += rc == 0 ? n : 0;
     return rc;
@@ -302,6 +339,12 @@ static void print_result(const struct overdue_redrive *r)
     if (r->refused > 0)
         (void)fprintf(stderr, "%" PRIu64 " rejected, and still overdue. The first: %s\n",
                       r->refused, r->refusal.msg);
+    if (r->is_unvalidated)
+        (void)fprintf(
+            stderr,
+            "note: the records were not validated, because %.*s does not exist yet or you "
+            "may not redrive to it\n",
+            SLICE_FMT(r->retry_topic));
     if (r->sent + r->refused == 0 && r->not_due > 0)
         (void)fprintf(stderr, "note: %" PRId64 " unanswered record%s not due yet\n", r->not_due,
                       r->not_due == 1 ? " is" : "s are");
