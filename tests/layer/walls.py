@@ -213,7 +213,7 @@ LONG_FILES: dict[str, int] = {}
 CYCLES: dict[str, int] = {}
 
 # How often a file of tests/system imports one that has cases. Only falls: shared code belongs in tests/system/support.
-TEST_FILE_IMPORTS = 162
+TEST_FILE_IMPORTS = 161
 
 # What controlplane/bodies replaces. The numbers only fall: whoever removes some lowers them.
 UNTYPED_BODIES = {"uses of cJSON": 1099, "hand-written schemas": 189}

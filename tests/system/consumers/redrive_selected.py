@@ -20,13 +20,13 @@ from suites import suite
 from support.command_line import apply, token, writ
 from support.events_node import EventsNode
 from support.events_worker import report, take, take_exactly
-from support.site_proxy import carry
+from support.raw_client import Client
+from support.site_proxy import Balancer, carry
 from support.standby_node import SiteNode, pair
 from support.team_member import MEMBER, MemberNode
 from support.users import user, writ_as
 
 import node
-from standby.standby_roles import balanced, topic_id
 
 CASE_DEFAULTS = suite("gate")
 JOBS = "shop.jobs"
@@ -37,6 +37,7 @@ OWNERS = ({"kind": "Team", "name": "shop"},
 CORRECT = ("--set", '/currency="EUR"')
 ACCEPT = ("--accept", "loses-records")
 CLAIMANT = 2 ** 62 + 7
+METADATA = 3
 
 
 def jobs(**fields: Any) -> dict[str, Any]:
@@ -401,11 +402,16 @@ def test_a_backup_during_a_redrive_loses_no_record() -> None:
 
 @suite("soak")
 def test_a_failover_lists_records_again_whose_copies_may_be_missing() -> None:
-    with balanced(SiteNode, SiteNode, "--governance", "on", *FLAGS) as (a, b):
+    def route(site: SiteNode) -> list[str]:
+        balancer.targets = site.admin_urls()
+        return ["http://" + balancer.address]
+
+    with Balancer() as balancer, pair(SiteNode, SiteNode, "--governance", "on", *FLAGS, route=route, both_ways=False) as (a, b):
         apply(a, *OWNERS, jobs())
         fill(a, range(3))
         b.await_records(a, QUARANTINE)
-        a.balancer.stalled_topic = topic_id(a, JOBS)
+        with Client(a) as client:  # the topic's ID follows its name
+            balancer.stalled_topic = client.send(METADATA, 10, bytes(6)).partition(bytes([len(JOBS) + 1]) + JOBS.encode())[2][:16]
         assert redrive(a, "--where", "value.n == 1", *CORRECT)["corrected"] == 1
         node.wait(lambda: [record["offset"] for record in b.inspect(QUARANTINE)] == [0, 2])
         a.kill()
