@@ -3,7 +3,7 @@ writ_room(NAME json PURE
                   compare_choice.c compare_pattern.c declared.c discriminator.c
                   compare_object.c compile.c compiler.c conflict.c discover.c facts.c few.c format.c format_net.c frame.c
                   hash.c keywords.c leaf.c linear.c lint.c malformed.c metaschema.c number.c object.c ops.c
-                  optimise.c place.c plain.c problem.c quick.c record_format.c regex.c run.c scratch.c union.c
+                  optimise.c named_schemas.c place.c plain.c problem.c quick.c record_format.c regex.c run.c scratch.c union.c
                   cursor.c cursor_text.c cursor_types.c terms.c mask.c mask_fill.c mask_outline.c mask_replace.c
                   gaps.c pattern_match.c pattern_table.c mask_scalar.c record_types.c regex_sample.c
                   demands.c generate.c solve.c solve_container.c solve_invalid.c solve_scalar.c solve_string.c

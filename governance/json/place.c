@@ -1,13 +1,21 @@
 #include "json/place.h"
 
+#include "base/json_index.h"
 #include "base/json_read.h"
 #include "base/json_value.h"
 #include "base/percent.h"
 #include "json/internal.h"
+#include "json/named_schemas.h"
 
 enum { PLACE_NESTING_MAX = 200, PLACE_REGEX_STEPS = 100000 };
 
+struct json_places {
+    struct json_index index;
+    struct named_schemas named;
+};
+
 struct place_search {
+    struct json_places *places;
     const struct json_doc *doc;
     struct arena arena;
     int work, depth;
@@ -106,8 +114,10 @@ static bool names_same_resource(struct slice id, struct slice reference)
 static uint32_t find_named_subschema(struct place_search *s, uint32_t within, struct slice name)
 {
     uint32_t found = JSON_NONE, n = 0;
-    for (uint32_t i = within; i < s->doc->node[within].next; i++) {
-        if (json_type(s->doc, i) != JSON_OBJECT)
+    const struct named_schemas similar = named_schemas_find(s->places->named, name);
+    for (size_t k = 0; k < similar.n; k++) {
+        const uint32_t i = similar.item[k].node;
+        if (i < within || i >= s->doc->node[within].next)
             continue;
         struct slice id = id_of_subschema(s, i);
         if (slice_eq(id, name) ||
@@ -131,8 +141,8 @@ static struct subschema follow_reference(struct place_search *s, struct subschem
     if (in.resource == JSON_NONE || fragment.n <= 1)
         in.node = in.resource;
     else if (fragment.p[1] == '/')
-        in.node =
-            json_at(s->doc, in.resource, percent_decode(slice_from(fragment, 1), false, &s->arena));
+        in.node = json_index_at(&s->places->index, in.resource,
+                                percent_decode(slice_from(fragment, 1), false, &s->arena));
     else
         in.node = find_named_subschema(s, in.resource, fragment);
     return in;
@@ -161,8 +171,11 @@ static uint32_t subschema_of_member(struct place_search *s, uint32_t node, struc
     const struct json_doc *d = s->doc;
     uint32_t properties = json_get(d, node, "properties");
     uint32_t patterns = json_get(d, node, "patternProperties");
-    if (json_type(d, properties) == JSON_OBJECT && json_get_slice(d, properties, name) != JSON_NONE)
-        return json_get_slice(d, properties, name);
+    const uint32_t listed = json_type(d, properties) == JSON_OBJECT
+                                ? json_index_member(&s->places->index, properties, name)
+                                : JSON_NONE;
+    if (listed != JSON_NONE)
+        return listed;
     for (uint32_t i = json_type(d, patterns) == JSON_OBJECT ? json_first(d, patterns) : JSON_NONE;
          i != JSON_NONE; i = json_sibling(d, patterns, i + 1))
         if (pattern_accepts_name(json_string(d, i, &s->arena), name))
@@ -246,9 +259,16 @@ static struct value_place search_place(struct place_search *s, struct subschema 
     return found;
 }
 
-struct value_place json_find_place(const struct json_doc *schema, struct place_path path)
+struct json_places *json_places_index(const struct json_doc *schema, struct arena *a)
 {
-    struct place_search s = {.doc = schema, .work = PLACE_WORK_MAX};
+    struct json_places *places = arena_alloc(a, sizeof *places);
+    *places = (struct json_places){{.doc = schema, .arena = a}, named_schemas_collect(schema, a)};
+    return places;
+}
+
+struct value_place json_find_place(struct json_places *places, struct place_path path)
+{
+    struct place_search s = {.places = places, .doc = places->index.doc, .work = PLACE_WORK_MAX};
     struct value_place found = search_place(&s, (struct subschema){0, 0}, path);
     arena_free(&s.arena);
     return found;

@@ -6,7 +6,11 @@
 #include "base/json.h"
 #include "base/value_place.h"
 
-/* `schema` is the parsed text of a schema that compiles. */
-struct value_place json_find_place(const struct json_doc *schema, struct place_path path);
+struct json_places;
+
+/* `schema` is the parsed text of a schema that compiles. It is borrowed, and the result lives in
+ * the arena, where searches add to it. */
+struct json_places *json_places_index(const struct json_doc *schema, struct arena *a);
+struct value_place json_find_place(struct json_places *places, struct place_path path);
 
 #endif

@@ -1,9 +1,11 @@
 #include "json/record_types.h"
 
+#include "base/json_index.h"
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "json/internal.h"
 #include "json/limits.h"
+#include "json/named_schemas.h"
 
 #include <stdatomic.h>
 
@@ -50,32 +52,42 @@ static bool id_is_meant(struct slice id, struct slice ref)
                                  slice_eq(slice_from(id, id.n - ref.n), ref));
 }
 
+struct title_search {
+    struct json_index index;
+    struct named_schemas named;
+};
+
 /* Finds a pointer into the text, or a definition of the root by its $id. */
-static uint32_t follow_title_reference(const struct json_doc *d, struct slice ref, struct arena *a)
+static uint32_t follow_title_reference(struct title_search *s, struct slice ref)
 {
     static const char *const places[] = {"$defs", "definitions"};
+    const struct json_doc *d = s->index.doc;
     if (slice_take(&ref, "#"))
-        return json_at(d, 0, ref);
+        return json_index_at(&s->index, 0, ref);
     (void)slice_take(&ref, "./");
+    const struct named_schemas similar = named_schemas_find(s->named, ref);
     for (size_t k = 0; k < sizeof places / sizeof *places; k++) {
-        uint32_t all = json_get(d, 0, places[k]);
-        uint32_t i = json_type(d, all) == JSON_OBJECT ? json_first(d, all) : JSON_NONE;
-        for (; i != JSON_NONE; i = json_sibling(d, all, i + 1))
-            if (id_is_meant(text_member_of(d, i + 1, "$id", a), ref))
-                return i + 1;
+        const uint32_t all = json_index_member(&s->index, 0, slice_str(places[k]));
+        for (size_t i = 0; json_type(d, all) == JSON_OBJECT && i < similar.n; i++) {
+            const uint32_t node = similar.item[i].node;
+            if (json_index_child_around(&s->index, all, node) == node &&
+                id_is_meant(text_member_of(d, node, "$id", s->index.arena), ref))
+                return node;
+        }
     }
     return JSON_NONE;
 }
 
-static struct titled_branch read_titled_branch(const struct json_doc *d, uint32_t node,
+static struct titled_branch read_titled_branch(struct title_search *s, uint32_t node,
                                                struct arena *a)
 {
+    const struct json_doc *d = s->index.doc;
     struct titled_branch b = {.branch = json_verbatim(d, node)};
     for (size_t hops = 0; node != JSON_NONE && hops <= TITLE_REFERENCES_MAX; hops++) {
         struct slice ref = text_member_of(d, node, "$ref", a);
         b.title = text_member_of(d, node, "title", a);
         b.definition = json_verbatim(d, node);
-        node = b.title.p == NULL && ref.p != NULL ? follow_title_reference(d, ref, a) : JSON_NONE;
+        node = b.title.p == NULL && ref.p != NULL ? follow_title_reference(s, ref) : JSON_NONE;
     }
     return b;
 }
@@ -110,13 +122,16 @@ static void read_titles(const struct json_doc *d, struct json_titles *t)
     const uint8_t *name = json_verbatim(d, list - 1).p;
     t->keyword = slice_of(name, (size_t)(slice_end(json_raw(d, list)) - name));
     t->item = arena_zalloc(&t->arena, d->node[list].count + 1, sizeof *t->item);
+    struct arena scratch = {0};
+    struct title_search s = {{.doc = d, .arena = &scratch}, named_schemas_collect(d, &scratch)};
     for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
-        t->item[t->n] = read_titled_branch(d, i, &t->arena);
+        t->item[t->n] = read_titled_branch(&s, i, &t->arena);
         if (t->item[t->n++].title.p == NULL) {
             t->n = 0;
-            return;
+            break;
         }
     }
+    arena_free(&scratch);
 }
 
 static const struct json_titles *titles_of(const struct json_program *p)

@@ -11,8 +11,8 @@ void schema_places_open(struct schema_places *p, const struct schema *s, struct 
     enum schema_format format = schema_format_of(s);
     *p = (struct schema_places){.schema = s};
     if ((format == SCHEMA_JSON || format == SCHEMA_MSGPACK) &&
-        json_parse(&p->doc, text, &limits, NULL) != 0)
-        p->doc.n = 0;
+        json_parse(&p->doc, text, &limits, NULL) == 0)
+        p->json = json_places_index(&p->doc, &p->arena);
 }
 
 struct value_place schema_places_find(const void *places, struct place_path path)
@@ -22,10 +22,11 @@ struct value_place schema_places_find(const void *places, struct place_path path
         return avro_find_place(schema_compiled(p->schema), path);
     if (schema_format_of(p->schema) == SCHEMA_PROTOBUF)
         return proto_find_place(schema_compiled(p->schema), path);
-    return p->doc.n > 0 ? json_find_place(&p->doc, path) : (struct value_place){0};
+    return p->json ? json_find_place(p->json, path) : (struct value_place){0};
 }
 
 void schema_places_close(struct schema_places *p)
 {
+    arena_free(&p->arena);
     json_free(&p->doc);
 }

@@ -30,8 +30,11 @@ static void check_places(struct slice text)
     static const struct slice step[] = {SLICE_LIT("a"), SLICE_LIT("0"), SLICE_LIT("b")};
     struct json_doc doc = {0};
     ASSERT(json_parse(&doc, text, &any_schema, NULL) == 0);
+    struct arena arena = {0};
+    struct json_places *places = json_places_index(&doc, &arena);
     for (size_t n = 1; n <= sizeof step / sizeof *step; n++)
-        ASSERT(json_find_place(&doc, (struct place_path){step, n}).kinds < PLACE_OBJECT << 1);
+        ASSERT(json_find_place(places, (struct place_path){step, n}).kinds < PLACE_OBJECT << 1);
+    arena_free(&arena);
     json_free(&doc);
 }
 

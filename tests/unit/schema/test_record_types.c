@@ -140,6 +140,27 @@ static void test_json_branches(void **state)
                     false, false);
 }
 
+/* The definitions are referred to by pointer and by $id in turn. */
+static void test_many_json_definitions(void **state)
+{
+    enum { N = 100 };
+    struct bytes source = {0}, titles = {0};
+    (void)state;
+    bytes_add_str(&source, "{'$id':'https://x.example/list','oneOf':[");
+    for (unsigned i = 0; i < N; i++) {
+        bytes_printf(&source, "%s{'$ref':'%sd%u'}", i > 0 ? "," : "", i % 2 ? "#/$defs/" : "new/",
+                     i);
+        bytes_printf(&titles, "%sT%u", i > 0 ? " " : "", i);
+    }
+    bytes_add_str(&source, "],'$defs':{'old':{'$id':'https://x.example/old/d0','title':'Old'}");
+    for (unsigned i = 0; i < N; i++)
+        bytes_printf(&source, ",'d%u':{'$id':'https://x.example/new/d%u','title':'T%u'}", i, i, i);
+    bytes_add_str(&source, "}}");
+    expect_types(SCHEMA_JSON, bytes_cstr(&source), bytes_cstr(&titles));
+    bytes_free(&source);
+    bytes_free(&titles);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -147,6 +168,7 @@ int main(void)
         cmocka_unit_test(test_avro_types_share_a_named_type),
         cmocka_unit_test(test_protobuf_messages_are_compared_alone),
         cmocka_unit_test(test_json_branches),
+        cmocka_unit_test(test_many_json_definitions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
