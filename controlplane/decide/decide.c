@@ -72,9 +72,10 @@ static void decide_kind(struct plan *p)
 
 struct decision {
     struct plan p;
-    bool is_examined; /* only the functions of SETTLE and the result are left */
-    size_t settled;   /* how many of these functions have ended */
-    bool decided;     /* only the entries are left */
+    bool is_unlimited; /* by the budget of work */
+    bool is_examined;  /* only the functions of SETTLE and the result are left */
+    size_t settled;    /* how many of these functions have ended */
+    bool decided;      /* only the entries are left */
     struct bytes last;
     size_t part;
 };
@@ -140,16 +141,18 @@ bool decision_more(struct decision *d, size_t work)
     struct plan *p = &d->p;
     if (d->decided)
         return false;
-    if (p->r->kind == REQUEST_APPLY)
+    if (p->r->kind == REQUEST_APPLY && !d->is_unlimited)
         work_begin_step(p->work, work);
     d->is_examined = d->is_examined || !examine_more(p, work);
     const bool has_more = !d->is_examined || settle_more(d);
-    if (p->work->is_exceeded)
+    if (p->work->is_exceeded) {
         reject_work(p);
-    else if (has_more)
+    } else if (has_more) {
         p->paused = true;
-    else
+    } else {
+        p->work->is_limited = false; /* nothing would reject the plan if a loop stopped early now */
         plan_finish(p, &d->last);
+    }
     d->decided = p->work->is_exceeded || !has_more;
     arena_reset(&p->c->scratch);
     p->out->request_id = p->r->id;
@@ -197,6 +200,7 @@ void decide_request(struct catalogue *c, const struct request *r, struct bytes *
                     struct result *out)
 {
     struct decision *d = decision_begin(c, r, 0, out);
+    d->is_unlimited = true;
     while (decision_more(d, SIZE_MAX))
         ;
     decision_entry(d, facts);

@@ -7,7 +7,9 @@
 
 /* Computes what a request would do, without changing the state. *facts stays empty if there is
  * nothing to write (a rejection, a plan, or no change), and *out is then the final response.
- * Otherwise propose *facts through Raft; the response is the result of applying them. */
+ * Otherwise propose *facts through Raft; the response is the result of applying them.
+ * There is no budget of work: `writ check` plans all documents at once, even if a cluster has
+ * received them in parts. */
 void decide_request(struct catalogue *c, const struct request *r, struct bytes *facts,
                     struct result *out);
 

@@ -1,6 +1,7 @@
 /* Decides a set of documents incrementally. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/links/link_scope.h"
 #include "catalogue/schemas/subject.h"
 #include "decide/access/approval.h"
@@ -14,6 +15,7 @@
 #include "decide/reserved_names.h"
 #include "decide/standby/standby.h"
 #include "decide/webhooks/decide_webhook.h"
+#include "policy/name_list.h"
 
 static void index_documents(struct plan *p)
 {
@@ -219,6 +221,42 @@ static size_t next_document(struct plan *p)
                             p->created + p->updated > changes || p->out->violations.n > wrong);
 }
 
+static struct name_list topics_of_rule(const struct document *d)
+{
+    if (d->kind == DOCUMENT_GRANT)
+        return d->grant.topics;
+    return d->kind == DOCUMENT_PRODUCER ? d->producer.topics : (struct name_list){0};
+}
+
+static size_t count_topics_under(struct plan *p, struct slice prefix)
+{
+    const char *after = arena_printf(&p->c->scratch, "%.*s\xff", SLICE_FMT(prefix));
+    return view_topic_find(p->v, slice_str(after)) - view_topic_find(p->v, prefix);
+}
+
+/* The plan visits each topic under a new prefix of a Grant or Producer. Counting them takes two
+ * searches, so an apply with too many is rejected in its first step. */
+static void expect_matched_topics(struct plan *p)
+{
+    uint64_t matched = 0;
+    for (size_t i = 0; i < p->apply->documents_n; i++) {
+        const struct document *d = p->apply->documents[i].document;
+        const struct name_list now = topics_of_rule(d);
+        const struct view_document *old =
+            now.n > 0 ? view_document_by_name(p->v, d->kind, d->name) : NULL;
+        const struct name_list was = old ? topics_of_rule(old->document) : (struct name_list){0};
+        for (size_t k = 0; k < now.n; k++) {
+            const struct slice name = now.item[k];
+            if (!pattern_is_prefix(name) || (k < was.n && slice_eq(was.item[k], name)))
+                continue;
+            if (!work_spend(p->work, (uint64_t)2 * WORK_LOOKUP + was.n * WORK_COMPARISON))
+                return;
+            matched += name_list_has(was, name) ? 0 : count_topics_under(p, pattern_stem(name));
+        }
+    }
+    work_expect(p->work, matched * WORK_MATCHED_TOPIC);
+}
+
 /* Checks the existing topics under the prefix of each new or changed policy. p->at counts the pairs
  * of a policy and a topic. */
 static size_t next_policy_topic(struct plan *p)
@@ -286,6 +324,10 @@ static bool begin_documents(struct plan *p)
 
 bool decide_documents(struct plan *p, size_t work)
 {
+    if (!p->paused)
+        expect_matched_topics(p);
+    if (p->work->is_exceeded)
+        return true;
     if (p->step == 0 && p->at == 0 && !begin_documents(p))
         return false;
     for (size_t spent = 0; spent < work;) {

@@ -13,15 +13,16 @@
 
 /* Prices. One unit takes about 10 ns. */
 enum {
-    WORK_COMPARISON = 1,  /* of two names */
-    WORK_LOOKUP = 10,     /* in a map or a sorted list */
-    WORK_CHECK = 60,      /* of a permission; also the formatting and storing of one item */
-    WORK_SCHEMA_BYTE = 4, /* to compile and search it */
+    WORK_COMPARISON = 1,     /* of two names */
+    WORK_LOOKUP = 10,        /* in a map or a sorted list */
+    WORK_CHECK = 60,         /* of a permission; also the formatting and storing of one item */
+    WORK_SCHEMA_BYTE = 4,    /* to compile and search it */
+    WORK_MATCHED_TOPIC = 50, /* to report what a prefix of a Grant or Producer does to it */
     WORK_DOCUMENT = 50 * 1000,
 
     WORK_STEP_DOCUMENTS_MAX = 16,     /* a step pauses after their work at the latest */
     WORK_STEP_MAX = 30 * 1000 * 1000, /* less than the shortest election timeout */
-    WORK_TOTAL_MAX = 1000 * 1000 * 1000,
+    WORK_TOTAL_MAX = 500 * 1000 * 1000,
 };
 
 /* If it is zero-initialized, it has no limit and requests no pause. */
@@ -49,6 +50,12 @@ static inline bool work_spend(struct work_budget *w, uint64_t units)
     w->is_exceeded |=
         w->is_limited && (w->spent > WORK_TOTAL_MAX || w->spent - w->step_began > WORK_STEP_MAX);
     return !w->is_exceeded;
+}
+
+/* Exceeds the budget now if work that later steps will spend does not fit. */
+static inline void work_expect(struct work_budget *w, uint64_t units)
+{
+    w->is_exceeded |= w->is_limited && w->spent + units > WORK_TOTAL_MAX;
 }
 
 static inline bool work_step_is_over(const struct work_budget *w)

@@ -1,6 +1,7 @@
 /* Large applies are planned in steps, and those beyond the budget of work are rejected. */
 #include "help.h"
 
+#include "catalogue/limits.h"
 #include "decide/decide.h"
 #include "policy/limits.h"
 
@@ -87,12 +88,67 @@ static void test_rejection(void **state)
     struct bytes text = {0};
     (void)state;
     open_cluster(&w);
-    write_grants(&text, 20, POLICY_LIST_MAX);
+    w.part_bytes = CATALOGUE_PART_BYTES; /* as in a node */
+    write_grants(&text, 7, POLICY_LIST_MAX);
     const uint64_t version = catalogue_version(w.a);
     struct result out = world_apply(&w, bytes_cstr(&text));
     assert_int_equal(out.code, ERR_LIMIT);
     assert_string_equal(out.reason, "plan.too-large");
     assert_int_equal(catalogue_version(w.a), version);
+    result_free(&out);
+    bytes_free(&text);
+    world_close(&w);
+}
+
+/* `writ check` must accept a folder that a cluster has received in parts. */
+static void test_check_has_no_budget(void **state)
+{
+    struct world w;
+    struct bytes text = {0}, facts = {0};
+    struct result out;
+    (void)state;
+    open_cluster(&w);
+    write_grants(&text, 7, POLICY_LIST_MAX);
+    struct request *r = world_documents(&w, bytes_cstr(&text));
+    decide_request(w.a, r, &facts, &out);
+    assert_int_equal(out.code, ERR_OK);
+    assert_true(facts.n > 0);
+    request_free(r);
+    result_free(&out);
+    bytes_free(&facts);
+    bytes_free(&text);
+    world_close(&w);
+}
+
+static void test_many_matched_topics_are_rejected_at_once(void **state)
+{
+    enum { TOPICS = 500, PREFIXES = 20, GRANTS = 1100 };
+    static const char stem[] = "abcdefghijklmnopqrstuvwxyz";
+    struct world w;
+    struct bytes text = {0};
+    struct result out;
+    (void)state;
+    open_cluster(&w);
+    for (unsigned i = 0; i < TOPICS; i++)
+        bytes_printf(&text,
+                     "%s{\"kind\":\"Topic\",\"name\":\"%s%u\",\"team\":\"t\",\"partitions\":1,"
+                     "\"value\":{\"format\":\"json\",\"schema\":{\"type\":\"object\"}}}",
+                     i > 0 ? "," : "[", stem, i);
+    bytes_add_u8(&text, ']');
+    world_must(&w, bytes_cstr(&text), true);
+    bytes_clear(&text);
+    for (unsigned i = 0; i < GRANTS; i++) {
+        bytes_printf(&text,
+                     "%s{\"kind\":\"Grant\",\"name\":\"g%u\",\"role\":\"producer\",\"principals\":["
+                     "\"bob\"],\"topics\":",
+                     i > 0 ? "," : "[", i);
+        for (int k = 1; k <= PREFIXES; k++)
+            bytes_printf(&text, "%s\"%.*s*\"", k > 1 ? "," : "[", k, stem);
+        bytes_add_str(&text, "]}");
+    }
+    bytes_add_u8(&text, ']');
+    assert_int_equal(plan_in_steps(&w, &text, SIZE_MAX, &out), 1);
+    assert_string_equal(out.reason, "plan.too-large");
     result_free(&out);
     bytes_free(&text);
     world_close(&w);
@@ -173,6 +229,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_few_documents_with_many_permissions),
         cmocka_unit_test(test_rejection),
+        cmocka_unit_test(test_check_has_no_budget),
+        cmocka_unit_test(test_many_matched_topics_are_rejected_at_once),
         cmocka_unit_test(test_many_internal_names),
         cmocka_unit_test(test_overlapping_entries),
     };
