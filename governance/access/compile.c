@@ -9,22 +9,33 @@
 
 #define BIT(operation) (UINT32_C(1) << (operation))
 
-/* An item before its part has an array. Until then, part->n counts the items that it will have. */
-struct raw {
-    struct part *part;
-    struct item item;
+/* The items of a part before it has an array: those of an earlier set, and a range of the
+ * builder's. Principals that the same rules list have the same set, and then share one array. A
+ * rule thus costs the sum of its principals and names, and not their product. */
+struct item_set {
+    size_t earlier; /* the index of a set; 0 is the empty one */
+    size_t from, to;
+    size_t items_n;              /* with the earlier ones */
+    size_t extension;            /* the last set whose earlier set is this one, or 0 */
+    const struct part *compiled; /* or NULL */
 };
 
 struct access_builder {
     struct access_rules *rules;
-    struct raw *raw;
-    size_t n, cap;
+    struct item *item;
+    size_t items_n, items_cap;
+    struct item_set *set;
+    size_t sets_n, sets_cap;
+    struct part **part; /* those with items; until access_end, part->n is the index of a set */
+    size_t parts_n, parts_cap;
 };
 
 struct access_builder *access_begin(access_team_of *team_of)
 {
     struct access_builder *b = MEM_NEW(struct access_builder);
     struct access_rules *r = b->rules = MEM_NEW(struct access_rules);
+    MEM_ROOM(b->set, b->sets_n, b->sets_cap, 64);
+    b->set[b->sets_n++] = (struct item_set){0};
     r->team_of = team_of;
     atomic_init(&r->refs, 1);
     arena_init(&r->arena, 0);
@@ -95,33 +106,56 @@ static void keep(struct arena *a, struct item *it)
     it->host = host;
 }
 
-static void put(struct access_builder *b, const struct name_list *principals,
-                enum access_resource resource, struct slice pattern, struct item item)
+static void add_item(struct access_builder *b, struct slice pattern, struct item item)
 {
-    bool prefix = pattern.n > 0 && pattern.p[pattern.n - 1] == '*';
-    if (!item.operations || principals->n == 0)
-        return;
-    item.prefix = prefix;
-    item.text = slice_of(pattern.p, pattern.n - prefix);
+    item.prefix = pattern.n > 0 && pattern.p[pattern.n - 1] == '*';
+    item.text = slice_of(pattern.p, pattern.n - item.prefix);
     if (!item.deny)
         item.operations = access_with_implied(item.operations);
     keep(&b->rules->arena, &item);
-    for (size_t i = 0; i < principals->n; i++) {
-        struct part *part = &subject_of(b->rules, principals->item[i])->part[part_of(resource)];
-        part->n++;
-        MEM_ROOM(b->raw, b->n, b->cap, 64);
-        b->raw[b->n++] = (struct raw){part, item};
+    MEM_ROOM(b->item, b->items_n, b->items_cap, 64);
+    b->item[b->items_n++] = item;
+}
+
+/* Gives the part the builder's items from this index on. */
+static void extend_part(struct access_builder *b, struct part *part, size_t from)
+{
+    const size_t earlier = part->n, known = b->set[earlier].extension;
+    if (earlier == 0) {
+        MEM_ROOM(b->part, b->parts_n, b->parts_cap, 64);
+        b->part[b->parts_n++] = part;
     }
+    if (known == 0 || b->set[known].from != from) {
+        MEM_ROOM(b->set, b->sets_n, b->sets_cap, 64);
+        b->set[b->sets_n] =
+            (struct item_set){.earlier = earlier,
+                              .from = from,
+                              .to = b->items_n,
+                              .items_n = b->set[earlier].items_n + b->items_n - from};
+        b->set[earlier].extension = b->sets_n++;
+    }
+    part->n = b->set[earlier].extension;
 }
 
 static void put_names(struct access_builder *b, const struct name_list *principals,
                       enum access_resource resource, const struct name_list *names, bool or_all,
                       struct item item)
 {
+    const size_t from = b->items_n;
+    if (!item.operations || principals->n == 0 || (names->n == 0 && !or_all))
+        return;
     for (size_t i = 0; i < names->n; i++)
-        put(b, principals, resource, names->item[i], item);
-    if (names->n == 0 && or_all)
-        put(b, principals, resource, SLICE_LIT("*"), item);
+        add_item(b, names->item[i], item);
+    if (names->n == 0)
+        add_item(b, SLICE_LIT("*"), item);
+    for (size_t i = 0; i < principals->n; i++)
+        extend_part(b, &subject_of(b->rules, principals->item[i])->part[part_of(resource)], from);
+}
+
+static void put_all(struct access_builder *b, const struct name_list *principals,
+                    enum access_resource resource, struct item item)
+{
+    put_names(b, principals, resource, &(struct name_list){0}, true, item);
 }
 
 /* Resource types whose permissions do not apply to individual names. */
@@ -155,7 +189,7 @@ static void add_role(struct access_builder *b, const struct grant *g, struct ite
         return;
     for (size_t i = 0; i < WHOLE_N; i++) {
         item.operations = access_role_operations(g->role, whole[i]);
-        put(b, &g->principals, whole[i], SLICE_LIT("*"), item);
+        put_all(b, &g->principals, whole[i], item);
     }
 }
 
@@ -214,7 +248,7 @@ static void add_grant(struct access_builder *b, const struct grant *g)
     bool changes = g->deny || g->operations & BIT(ACCESS_ALTER);
     for (size_t i = 0; g->cluster && i < WHOLE_N; i++)
         if (changes || (whole[i] != ACCESS_SECRET && whole[i] != ACCESS_AUDIT))
-            put(b, &g->principals, whole[i], SLICE_LIT("*"), item);
+            put_all(b, &g->principals, whole[i], item);
 }
 
 static void add_grant_to_groups(struct access_builder *b, const struct grant *g)
@@ -264,7 +298,7 @@ static void add_producer(struct access_builder *b, const struct producer *p)
     }
     add_other_logins(b, p, item);
     item.operations = access_role_operations(ACCESS_ROLE_PRODUCER, ACCESS_CLUSTER);
-    put(b, &p->principals, ACCESS_CLUSTER, SLICE_LIT("*"), item);
+    put_all(b, &p->principals, ACCESS_CLUSTER, item);
 }
 
 static void add_team(struct access_builder *b, const struct team *t)
@@ -332,31 +366,37 @@ static void link_items(struct part *p)
     }
 }
 
+static struct part compile_set(struct access_builder *b, const struct item_set *set)
+{
+    struct part p = {.item = arena_zalloc(&b->rules->arena, set->items_n, sizeof *p.item),
+                     .n = set->items_n};
+    for (; set->items_n > 0; set = &b->set[set->earlier])
+        memcpy(p.item + b->set[set->earlier].items_n, b->item + set->from,
+               (set->to - set->from) * sizeof *p.item);
+    for (const struct item *it = p.item; it < p.item + p.n; it++) {
+        p.denies |= it->deny;
+        p.has_hosts |= it->hosts_n > 0;
+        p.operations |= it->deny ? 0 : it->operations;
+    }
+    qsort(p.item, p.n, sizeof *p.item, compare_items);
+    link_items(&p);
+    return p;
+}
+
 struct access_rules *access_end(struct access_builder *b)
 {
     struct access_rules *rules = b->rules;
-    size_t parts_n = 0; /* each is listed once, over the items that have been moved */
-    for (size_t i = 0; i < b->n; i++) {
-        struct part *p = b->raw[i].part;
-        const struct item *it = &b->raw[i].item;
-        if (!p->item) {
-            p->item = arena_zalloc(&rules->arena, p->n, sizeof *p->item);
-            p->n = 0;
-            b->raw[parts_n++].part = p;
-        }
-        p->item[p->n++] = *it;
-        p->denies |= it->deny;
-        p->has_hosts |= it->hosts_n > 0;
-        p->operations |= it->deny ? 0 : it->operations;
+    for (size_t i = 0; i < b->parts_n; i++) {
+        struct part *p = b->part[i];
+        struct item_set *set = &b->set[p->n];
+        *p = set->compiled ? *set->compiled : compile_set(b, set);
+        set->compiled = p;
+        rules->items_n += p->n;
     }
-    for (size_t i = 0; i < parts_n; i++) {
-        struct part *p = b->raw[i].part;
-        qsort(p->item, p->n, sizeof *p->item, compare_items);
-        link_items(p);
-    }
-    rules->items_n = b->n;
     rules->everybody = map_get(&rules->subjects, SLICE_LIT("*"));
-    mem_free(b->raw);
+    mem_free(b->item);
+    mem_free(b->set);
+    mem_free((void *)b->part);
     mem_free(b);
     return rules;
 }

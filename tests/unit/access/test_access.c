@@ -520,6 +520,26 @@ static void test_clearance(void **state)
     end(&w);
 }
 
+/* Principals of the same Grants share their compiled permissions, until another Grant lists one. */
+static void test_shared_permissions(void **state)
+{
+    struct world w = {0};
+    (void)state;
+    add(&w, GRANT "\"all\",\"role\":\"producer\",\"principals\":[\"a\",\"b\",\"c\",\"d\"],"
+                  "\"topics\":[\"x\",\"y\"]}");
+    add(&w, GRANT
+        "\"more\",\"role\":\"producer\",\"principals\":[\"b\",\"e\",\"c\"],\"topics\":[\"z\"]}");
+    add(&w, GRANT "\"less\",\"effect\":\"deny\",\"role\":\"producer\",\"principals\":[\"c\",\"d\"],"
+                  "\"topics\":[\"x\"]}");
+    static const char *const expected[][2] = {
+        {"a", "xy"}, {"b", "xyz"}, {"c", "yz"}, {"d", "y"}, {"e", "z"}};
+    for (size_t i = 0; i < sizeof expected / sizeof *expected; i++)
+        for (char topic[] = "x"; topic[0] <= 'z'; topic[0]++)
+            assert_int_equal(may(&w, expected[i][0], ACCESS_WRITE, ACCESS_TOPIC, topic),
+                             strstr(expected[i][1], topic) != NULL);
+    end(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -531,6 +551,7 @@ int main(void)
         cmocka_unit_test(test_any),
         cmocka_unit_test(test_token),
         cmocka_unit_test(test_random),
+        cmocka_unit_test(test_shared_permissions),
         cmocka_unit_test(test_seen),
         cmocka_unit_test(test_seen_kept),
         cmocka_unit_test(test_seen_keeps_groups),
