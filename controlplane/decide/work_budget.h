@@ -58,6 +58,12 @@ static inline void work_expect(struct work_budget *w, uint64_t units)
     w->is_exceeded |= w->is_limited && w->spent + units > WORK_TOTAL_MAX;
 }
 
+/* Likewise for work that this step will spend. */
+static inline void work_expect_in_step(struct work_budget *w, uint64_t units)
+{
+    w->is_exceeded |= w->is_limited && w->spent - w->step_began + units > WORK_STEP_MAX;
+}
+
 static inline bool work_step_is_over(const struct work_budget *w)
 {
     return w->is_limited && (w->is_exceeded || w->spent - w->step_began >= w->step_length);

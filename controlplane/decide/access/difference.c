@@ -145,6 +145,7 @@ void access_difference(const struct access_transition *t, struct access_differen
     ASSERT(!out->item && out->n == 0);
     struct difference_state x = {.transition = t, .before = t->before, .out = out};
     arena_init(&out->arena, 0);
+    difference_expect_rules(t);
     for (size_t kind = 0; kind < DOCUMENT_KINDS; kind++)
         map_init(&x.changed[kind], t->seed);
     for (size_t i = 0; i < t->changes_n; i++)

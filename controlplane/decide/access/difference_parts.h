@@ -35,6 +35,8 @@ struct rule_terms rule_terms_of(const struct document *d);
 void difference_add(struct difference_state *x, const struct access_item *s);
 const struct access_rules *difference_changed_rules(struct difference_state *x);
 void difference_of_rule(struct difference_state *x, const struct document_change *c);
+/* Exceeds the budget at once if the new and deleted rules alone have too many permissions. */
+void difference_expect_rules(const struct access_transition *t);
 struct slice difference_team_principal(struct difference_state *x, struct slice team);
 
 /* ---- difference_teams.c ---- */

@@ -243,22 +243,43 @@ static void add_permission(struct difference_state *x, struct access_item s)
     difference_add(x, &s);
 }
 
-/* `covered` are the operations that `version` has on the same name. They are no difference for the
- * holders to which it applies. */
+static size_t count_holders(const struct rule_terms *t)
+{
+    size_t n = 0;
+    for (enum item_holder kind = 0; kind <= HOLDER_KEYS; kind++)
+        n += t->holders[kind].n;
+    return n;
+}
+
+/* For each holder of `own`, in the order of their kinds: does `version` apply to it too? The caller
+ * frees the result. */
+static bool *find_kept_holders(struct difference_state *x, struct access_item s,
+                               const struct rule_terms *own, const struct document *version,
+                               const struct rule_terms *t)
+{
+    bool *is_kept = mem_zalloc(count_holders(own) + 1, sizeof *is_kept), *next = is_kept;
+    for (s.holder_kind = 0; version && s.holder_kind <= HOLDER_KEYS; s.holder_kind++)
+        for (size_t i = 0; i < own->holders[s.holder_kind].n; i++) {
+            (void)work_spend(x->transition->work, t->holders[s.holder_kind].n * WORK_COMPARISON);
+            s.holder = own->holders[s.holder_kind].item[i];
+            *next++ = version_has_holder(version, t, &s);
+        }
+    return is_kept;
+}
+
+/* `covered` are the operations that the other version has on the same name. They are no difference
+ * for the holders to which it applies. */
 static void add_holders(struct difference_state *x, struct access_item s,
-                        const struct rule_terms *own, const struct document *version,
-                        const struct rule_terms *t, uint32_t covered)
+                        const struct rule_terms *own, const bool *is_kept, uint32_t covered)
 {
     const uint32_t operations = s.operations;
     for (enum item_holder kind = 0; kind <= HOLDER_KEYS; kind++)
         for (size_t i = 0; i < own->holders[kind].n; i++) {
-            if (!work_spend(x->transition->work, WORK_LOOKUP + (covered ? i * WORK_COMPARISON : 0)))
+            s.operations = *is_kept++ ? operations & ~covered : operations;
+            if (!work_spend(x->transition->work, s.operations ? WORK_LOOKUP : WORK_COMPARISON))
                 return;
             s.holder_kind = kind;
             s.holder = own->holders[kind].item[i];
-            s.operations = operations;
-            if (covered && version_has_holder(version, t, &s))
-                s.operations &= ~covered;
             add_permission(x, s);
         }
 }
@@ -270,8 +291,10 @@ static void add_uncovered(struct difference_state *x, const struct document_chan
     const struct rule_terms own = rule_terms_of(rule), t = rule_terms_of(version);
     struct access_item s = {
         .change = c, .rule = rule, .cause = own.denies ? CAUSE_DENY : CAUSE_ALLOW};
+    bool *is_kept = find_kept_holders(x, s, &own, version, &t);
     for (size_t r = 0; r < RULE_RESOURCES; r++)
         for (size_t i = 0; i < own.scope[r].names.n; i++) {
+            (void)work_spend(x->transition->work, t.scope[r].names.n * WORK_COMPARISON);
             s.resource = own.scope[r].resource;
             s.name = own.scope[r].names.item[i];
             s.operations = own.scope[r].operations;
@@ -280,8 +303,23 @@ static void add_uncovered(struct difference_state *x, const struct document_chan
                 ASSERT(t.scope[r].resource == s.resource);
                 covered = t.scope[r].operations;
             }
-            add_holders(x, s, &own, version, &t, covered);
+            add_holders(x, s, &own, is_kept, covered);
         }
+    mem_free(is_kept);
+}
+
+void difference_expect_rules(const struct access_transition *t)
+{
+    uint64_t permissions = 0;
+    for (const struct document_change *c = t->change; c < t->change + t->changes_n; c++) {
+        if ((c->kind != DOCUMENT_GRANT && c->kind != DOCUMENT_PRODUCER) || (c->was && c->now))
+            continue;
+        const struct rule_terms terms = rule_terms_of(c->now ? c->now : c->was);
+        for (size_t r = 0; r < RULE_RESOURCES; r++)
+            permissions +=
+                terms.scope[r].operations ? count_holders(&terms) * terms.scope[r].names.n : 0;
+    }
+    work_expect_in_step(t->work, permissions * 2 * WORK_CHECK);
 }
 
 /* What only the new version has begins, and what only the old one has ends. */

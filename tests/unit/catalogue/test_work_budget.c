@@ -100,6 +100,27 @@ static void test_rejection(void **state)
     world_close(&w);
 }
 
+/* The permissions that stay do not count as changed. */
+static void test_revocation_from_large_grants(void **state)
+{
+    struct world w;
+    struct bytes text = {0};
+    struct result out;
+    (void)state;
+    open_cluster(&w);
+    w.part_bytes = CATALOGUE_PART_BYTES;
+    write_grants(&text, 4, POLICY_LIST_MAX);
+    world_must(&w, bytes_cstr(&text), true);
+    bytes_clear(&text);
+    write_grants(&text, 4, POLICY_LIST_MAX - 1);
+    (void)plan_in_steps(&w, &text, SIZE_MAX, &out);
+    assert_int_equal(out.code, ERR_OK);
+    assert_true(out.changed);
+    result_free(&out);
+    bytes_free(&text);
+    world_close(&w);
+}
+
 /* `writ check` must accept a folder that a cluster has received in parts. */
 static void test_check_has_no_budget(void **state)
 {
@@ -229,6 +250,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_few_documents_with_many_permissions),
         cmocka_unit_test(test_rejection),
+        cmocka_unit_test(test_revocation_from_large_grants),
         cmocka_unit_test(test_check_has_no_budget),
         cmocka_unit_test(test_many_matched_topics_are_rejected_at_once),
         cmocka_unit_test(test_many_internal_names),
