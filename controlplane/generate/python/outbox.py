@@ -48,6 +48,13 @@ class Unsent:
         return f"record {self.number} for {self.topic.name} with {shown[:_SHOWN_MAX]}"
 
 
+def _unsent(record: Outgoing) -> Unsent:
+    """Only the records that an error names need one. It stays the same object, which later gets the refusal."""
+    unsent: Unsent = record.unsent or Unsent(*record.arguments, record.number)
+    record.unsent = unsent
+    return unsent
+
+
 def _names(records: Sequence[Unsent]) -> str:
     more = f"; and {len(records) - _NAMED_MAX} more" if len(records) > _NAMED_MAX else ""
     return "; ".join(map(str, records[:_NAMED_MAX])) + more
@@ -104,7 +111,7 @@ class _Caller:
     """A thread, or a task of asyncio."""
 
     def __init__(self, owner: Any) -> None:
-        self._owner = weakref.ref(owner)
+        self.owner = weakref.ref(owner)
         self.is_thread = isinstance(owner, threading.Thread)
         self.thread = weakref.ref(owner if self.is_thread else threading.current_thread())  # a task's is that of its event loop
         self.has_sent = False  # since its last flush
@@ -113,7 +120,7 @@ class _Caller:
 
     @property
     def ended(self) -> bool:
-        owner = self._owner()
+        owner = self.owner()
         return owner is None or (not owner.is_alive() if isinstance(owner, threading.Thread) else bool(owner.done()))
 
 
@@ -130,7 +137,7 @@ class Outbox:
                 self._settings[name] = self._settings.pop("topic." + name)
         self._partitioner = self._settings.get("partitioner", "consistent_random")
         self._reset()
-        self._senders[self._partitioner] = Sender(self._settings, self._lock, self._changed, _weakly(self))
+        self._senders[self._partitioner] = Sender(self._settings, self._changed, _weakly(self))
         _process.outboxes.add(self)
 
     def _reset(self) -> None:
@@ -140,7 +147,8 @@ class Outbox:
         self._home = threading.current_thread()
         self._creator = weakref.ref(_running_task() or self._home)
         self._callers: weakref.WeakKeyDictionary[Any, _Caller] = weakref.WeakKeyDictionary()
-        self._pending: collections.OrderedDict[int, tuple[_Caller, Unsent]] = collections.OrderedDict()
+        self._last_caller: _Caller | None = None
+        self._pending: collections.OrderedDict[int, Outgoing] = collections.OrderedDict()
         self._failed: list[tuple[_Caller, Unsent]] = []
         self._overdue: set[int] = set()
         self._count = 0
@@ -152,19 +160,20 @@ class Outbox:
         ctypes.pythonapi.Py_IncRef(ctypes.py_object(self._senders))
         self._reset()
 
-    def add(self, record: Outgoing, unsent: Unsent, partitioner: str | None) -> None:
-        """Takes the record, or raises an exception. partitioner: the contract's."""
+    def add(self, record: Outgoing, arguments: tuple[Any, Any, Any, Any], partitioner: str | None) -> None:
+        """Takes the record, or raises an exception. arguments: those of send. partitioner: the contract's."""
         name = _PARTITIONERS[partitioner] if partitioner else self._partitioner
         with self._lock:
             if not self._count:
                 run_at_child_exit(_process.end)
             if name not in self._senders:  # a client has one partitioner for all topics
-                self._senders[name] = Sender({**self._settings, "partitioner": name}, self._lock, self._changed, _weakly(self))
+                self._senders[name] = Sender({**self._settings, "partitioner": name}, self._changed, _weakly(self))
             sender, caller = self._senders[name], self._caller()
             sender.admit(record)
-            self._count = record.number = unsent.number = self._count + 1
+            self._count = record.number = self._count + 1
             caller.has_sent, self.added = True, record.taken
-            self._pending[record.number] = caller, unsent
+            record.caller, record.arguments, record.unsent = caller, arguments, None
+            self._pending[record.number] = record
             _process.unfinished.add(self)
             is_first = sender.add(record)
         if is_first:
@@ -172,18 +181,26 @@ class Outbox:
         if _process.exiting:
             _process.finish(self)
 
-    def done(self, record: Outgoing, why: Refusal | None) -> None:
-        caller, unsent = self._pending.pop(record.number)
-        self._overdue.discard(record.number)
-        unsent.refusal = why
+    def done(self, records: Sequence[Outgoing], why: Refusal | None) -> None:
+        for record in records:
+            del self._pending[record.number]
+        if self._overdue:
+            self._overdue.difference_update(record.number for record in records)
         if not why:
             self._stored = time.monotonic()
-        elif self._producer() is None:  # no flush can follow
-            _log_unsent([unsent])
         else:
-            self._failed.append((caller, unsent))
+            for record in records:
+                self._fail(record, why)
         if not self._pending:
             self._release()
+
+    def _fail(self, record: Outgoing, why: Refusal) -> None:
+        unsent = _unsent(record)
+        unsent.refusal = why
+        if self._producer() is None:  # no flush can follow
+            _log_unsent([unsent])
+        else:
+            self._failed.append((record.caller, unsent))
 
     def flush(self, timeout: float, everything: bool = False) -> None:
         """Raises NotSent or StillSending for the records that concern the caller."""
@@ -238,10 +255,12 @@ class Outbox:
             sender.give_up()
 
     def _caller(self) -> _Caller:
-        owner = _current()
-        caller = self._callers.get(owner)
-        if caller is None:
-            caller = self._callers[owner] = _Caller(owner)
+        owner, caller = _current(), self._last_caller
+        if caller is None or caller.owner() is not owner:
+            caller = self._callers.get(owner)
+            if caller is None:
+                caller = self._callers[owner] = _Caller(owner)
+            self._last_caller = caller
         return caller
 
     def _concerns(self, everything: bool) -> Callable[[_Caller], bool]:
@@ -265,7 +284,7 @@ class Outbox:
         return concerns
 
     def _numbers(self, concerns: Callable[[_Caller], bool], last: int) -> list[int]:
-        return [number for number, (caller, _) in self._pending.items() if number <= last and concerns(caller)]
+        return [number for number, record in self._pending.items() if number <= last and concerns(record.caller)]
 
     def _wait(self, is_over: Callable[[], bool], timeout: float) -> bool:
         end = time.monotonic() + timeout
@@ -311,7 +330,7 @@ class Outbox:
             if caller is not me:  # its own flush must not report success
                 caller.copies.append(record)
         self._failed = others
-        pending = [self._pending[number][1] for number in self._numbers(concerns, last)]
+        pending = [_unsent(self._pending[number]) for number in self._numbers(concerns, last)]
         me.has_sent = me.has_sent and bool(pending)
         self._release()
         return sorted(failed, key=lambda record: record.number), pending
@@ -321,10 +340,10 @@ class Outbox:
             _process.unfinished.discard(self)
 
 
-def _weakly(outbox: Outbox) -> Callable[[Outgoing, Refusal | None], None]:
+def _weakly(outbox: Outbox) -> Callable[[Sequence[Outgoing], Refusal | None], None]:
     """Without a cycle, the clients' connections are closed as soon as a finished Producer is dropped."""
     proxy = weakref.proxy(outbox)
-    return lambda record, why: proxy.done(record, why)
+    return lambda records, why: proxy.done(records, why)
 
 
 class _Process:

@@ -2,13 +2,14 @@
 from __future__ import annotations
 
 import _thread
+import collections
 import functools
 import importlib.machinery
 import importlib.util
 import math
 import time
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import confluent_kafka
@@ -16,7 +17,7 @@ import confluent_kafka
 # list_topics would import this in the lookup thread. A child forked during that import would wait forever for the module.
 from confluent_kafka import admin  # noqa: F401
 
-from ._murmur import murmur2
+from ._murmur import murmur2, murmur2_of_all
 
 _LOOKUP_S = 5.0
 _LOOKUP_WITHOUT_THREAD_S = 1.0
@@ -43,6 +44,20 @@ def key_hasher(partitioner: str) -> Callable[[bytes | None], int | None]:
     if compute is None:  # "random"; the client rejects other names
         return lambda _: None
     return lambda key: compute(key or b"") if key or not is_random or (key is not None and name != "consistent") else None
+
+
+def key_hashes(partitioner: str, keys: Sequence[bytes | None]) -> list[int | None]:
+    """Returns the result of key_hasher for each key."""
+    hash_of = key_hasher(partitioner)
+    if not partitioner.startswith("murmur2"):
+        return list(map(hash_of, keys))
+    by_length = collections.defaultdict(list)
+    for key in filter(None, keys):
+        by_length[len(key)].append(key)
+    found: dict[bytes | None, int | None] = {None: hash_of(None), b"": hash_of(b"")}
+    for alike in by_length.values():
+        found.update(zip(alike, murmur2_of_all(alike), strict=True))
+    return [found[key] for key in keys]
 
 
 @functools.cache

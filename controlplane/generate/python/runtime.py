@@ -28,7 +28,7 @@ from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
 from ._fields import hide_from_pydantic
 from ._json_format import Typing, parse_with_decimals, serialize
 from ._messages import Messages
-from ._outbox import FLUSH_S, Outbox, Unsent
+from ._outbox import FLUSH_S, Outbox
 from ._outbox import NotSent as NotSent  # noqa: PLC0414 (exported)
 from ._progress import Progress
 from ._sending import Outgoing
@@ -93,7 +93,7 @@ class Topic(Generic[T]):
         if self.format == "avro":
             return typing.cast(bytes, self._avro.encode(value))
         if self.format != "json":
-            return typing.cast(bytes, value)
+            return value  # type: ignore[return-value]
         data: bytes = serialize(value)
         if not self._accepts(data):
             self._typing.check(parse_with_decimals(data))
@@ -188,14 +188,14 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         if topic.messages:
             topic.messages.add_headers(value, sent)
         key_data = self._key(topic, key, sent)
-        data = None if value is None else self._encode(topic, "value", value, sent)
+        data = None if value is None else topic.encode(value) if topic.framing == "none" else self._encode(topic, "value", value, sent)
         if not isinstance(data, _PARTS) or (sent and not all(isinstance(v, _PARTS) for _, v in sent)):
             raise TypeError(f"the value and the headers of {topic.name} must be bytes or text")
         record = Outgoing(topic.name, key_data, data if type(data) is bytes else _bytes(data), sent)
         self._check(topic, record)
         if self._signer:
             record.add_header(SIGNATURE_HEADER, self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers))
-        self._outbox.add(record, Unsent(topic, value, key, headers), topic.partitioner)
+        self._outbox.add(record, (topic, value, key, headers), topic.partitioner)
 
     def _encode(self, topic: Topic[Any], part: str, value: object, headers: list[tuple[str, bytes | None]]) -> bytes:
         data = topic.encode(value)
@@ -210,12 +210,14 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
             return None
         if topic.key:
             with _of_key():
-                return self._encode(topic.key, "key", key, headers)
-        if not isinstance(key, (str, bytes)):
-            raise TypeError(f"a key of {topic.name} is a text or bytes, not {type(key).__name__}")
-        if topic.key_text and isinstance(key, bytes) and key.decode(errors="ignore").encode() != key:
+                key = self._encode(topic.key, "key", key, headers)
+        elif topic.key_text and isinstance(key, bytes) and key.decode(errors="ignore").encode() != key:
             raise Invalid("key.invalid", "", "the key is not UTF-8 text")
-        return key.encode() if isinstance(key, str) else key
+        if isinstance(key, bytes):
+            return key
+        if isinstance(key, str):
+            return key.encode()
+        raise TypeError(f"a key of {topic.name} is a text or bytes, not {type(key).__name__}")
 
     def _check(self, topic: Topic[Any], record: Outgoing) -> None:
         if record.length > topic.most_bytes:
@@ -254,8 +256,8 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
 class _Cached(Generic[T]):
     """As functools.cached_property, without the lock that it has before Python 3.12."""
 
-    def __init__(self, compute: Callable[[Any], T]) -> None:
-        self._compute, self._name, self.__doc__ = compute, compute.__name__, compute.__doc__
+    def __init__(self, compute: Callable[[Any], T], name: str = "") -> None:
+        self._compute, self._name, self.__doc__ = compute, name or compute.__name__, compute.__doc__
 
     def __get__(self, instance: Any, _kind: object = None) -> T:
         if instance is None:
@@ -304,6 +306,14 @@ class Record(Generic[T]):
         return topic.decode(data, self.registry.schema(name) if topic.format == "avro" else None, self.headers)
 
 
+def _time(record: Any) -> datetime.datetime:
+    milliseconds: int = record._timestamp_ms
+    return _EPOCH + _MILLISECOND * milliseconds
+
+
+Record.time = _Cached(_time, "time")  # type: ignore[misc,assignment,unused-ignore]  # in the class, it would be the field's default
+
+
 class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
     """Reads a topic as a member of a consumer group, from its beginning when the group is new. servers: as for
     Producer. Ends when it is closed. A record is committed once it is handled: at commit, or when its iterator is
@@ -320,6 +330,7 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
                                                  "enable.auto.offset.store": False})
         self._client.subscribe([topic.name])
         self._topic = topic
+        self._has_bytes = topic.format not in ("avro", "json") and topic.framing == "none"  # as its values
         self._progress = Progress(self._client, str(own.get("enable.auto.commit", True)).lower() in ("true", "t", "1"))
         self._closed = False
 
@@ -332,9 +343,12 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
         if message is None:
             return None
         record: Record[T] = object.__new__(Record)  # a frozen class's __init__ takes longer than the client's poll
-        record.__dict__.update({"topic": self._topic, "partition": message.partition() or 0, "offset": message.offset() or 0,
-                                "time": _EPOCH + _MILLISECOND * message.timestamp()[1], "key": message.key(), "data": message.value(),
-                                "headers": tuple(message.headers() or ()), "registry": self._registry})
+        fields, topic = record.__dict__, self._topic
+        fields["topic"], fields["partition"], fields["offset"] = topic, message.partition() or 0, message.offset() or 0
+        fields["_timestamp_ms"], fields["key"], fields["data"] = message.timestamp()[1], message.key(), message.value()
+        fields["headers"], fields["registry"] = tuple(message.headers() or ()), self._registry
+        if self._has_bytes and fields["data"] is not None:
+            fields["value"] = fields["data"]
         return record
 
     def __iter__(self) -> Iterator[Record[T]]:

@@ -7,19 +7,18 @@ from __future__ import annotations
 
 import collections
 import dataclasses
-import functools
 import itertools
 import math
 import random
 import threading
 import time
 import types
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import confluent_kafka
 
-from ._routing import Layout, key_hasher
+from ._routing import Layout, key_hasher, key_hashes
 from ._sign import Refusal, refusal
 
 _STEP_S = 0.02  # how long one partition's round can delay the start of another's
@@ -41,17 +40,19 @@ _random = random.SystemRandom()  # leaves the application's seeded sequence alon
 class Outgoing:
     """A record as it goes to the client."""
 
-    __slots__ = ("error", "hash", "headers", "is_reported", "key", "length", "number", "partition", "size", "taken", "timestamp_ms",
-                 "topic", "value")
+    __slots__ = ("arguments", "caller", "error", "headers", "is_reported", "key", "length", "number", "partition", "size", "taken",
+                 "timestamp_ms", "topic", "unsent", "value")
+    arguments: tuple[Any, Any, Any, Any]  # of send; this and the next two belong to the Outbox
+    caller: Any
+    unsent: Any
 
     def __init__(self, topic: str, key: bytes | None, value: bytes | None, headers: list[tuple[str, bytes | None]],
                  number: int = 0, error: Any = None) -> None:
         self.topic, self.key, self.value = topic, key, value
-        self.headers: list[tuple[str, bytes | None]] = []
+        self.headers: tuple[tuple[str, bytes | None], ...] = ()
         self.number = number
         self.error = error  # of the last attempt
         self.timestamp_ms, self.taken = time.time_ns() // 1_000_000, time.monotonic()
-        self.hash: int | None = None  # of the key, if that decides the partition
         self.partition, self.is_reported = _ANY, False
         self.length = len(key or b"") + len(value or b"")
         self.size = self.length + _RECORD_OVERHEAD  # in a batch, at most
@@ -60,7 +61,7 @@ class Outgoing:
 
     def add_header(self, name: str, content: bytes | None) -> None:
         length = len(name.encode()) + len(content or b"")
-        self.headers.append((name, content))
+        self.headers += ((name, content),)
         self.length += length
         self.size += length + _HEADER_OVERHEAD
 
@@ -73,6 +74,7 @@ class _Lane:
     again: dict[int, list[list[Outgoing]]] = dataclasses.field(default_factory=dict)  # stacks of batches, by partition
     round: list[Outgoing] = dataclasses.field(default_factory=list)
     unanswered: int = 0
+    reports: list[Outgoing] = dataclasses.field(default_factory=list)  # the client appends to it without the lock
     started: float = 0  # the round
 
     @property
@@ -104,16 +106,18 @@ def sort_out(attempt: list[Outgoing]) -> tuple[list[tuple[Outgoing, Refusal]], l
 
 
 class Sender:
-    """One client, and the thread that uses it while there are records. `lock`, which is that of `changed`, guards all
-    state, and is held when done is called with a record and its refusal, or None if it is stored."""
+    """One client, and the thread that uses it while there are records. The lock of `changed` guards all
+    state, and is held when done is called with records and their refusal, or None if they are stored."""
 
-    def __init__(self, settings: Mapping[str, Any], lock: Any, changed: threading.Condition,
-                 done: Callable[[Outgoing, Refusal | None], None]) -> None:
+    def __init__(self, settings: Mapping[str, Any], changed: threading.Condition,
+                 done: Callable[[Sequence[Outgoing], Refusal | None], None]) -> None:
         own = dict(settings)
         self._linger_s = float(own.pop("linger.ms", own.pop("queue.buffering.max.ms", 5))) / 1000
         timeout_ms = float(own.get("delivery.timeout.ms", own.get("message.timeout.ms", 300_000))) or math.inf
         self._timeout_s = timeout_ms / 1000
-        self._hash = key_hasher(str(own.get("partitioner", "consistent_random")))
+        self._partitioner = str(own.get("partitioner", "consistent_random"))
+        self._hash = key_hasher(self._partitioner)
+        self._hashes_keys = self._hash(b"key") is not None
         self._is_sticky = float(own.get("sticky.partitioning.linger.ms", 10)) > 0
         refresh_s = float(own.get("topic.metadata.refresh.interval.ms", 0)) / 1000
         self._count_age_max_s = refresh_s if 0 < refresh_s < _COUNT_AGE_MAX_S else _COUNT_AGE_MAX_S
@@ -125,7 +129,7 @@ class Sender:
         # With this linger.ms, the client sends only when it is flushed, which is when it has a whole round.
         self._client = confluent_kafka.Producer({**own, "linger.ms": int(min(timeout_ms / 2, _LINGER_MAX_MS)),
                                                  "delivery.report.only.error": False})
-        self._lock, self._changed, self._done = lock, changed, done
+        self._changed, self._done = changed, done
         self._topics: dict[str, dict[int, _Lane]] = {}  # those that have records; each has the lane _ANY
         self._layouts: dict[str, Layout] = {}
         self._keyless: set[str] = set()  # topics in whose lane _ANY a record has no hash
@@ -157,8 +161,7 @@ class Sender:
             self._topics[record.topic] = {_ANY: _Lane()}
             self._layouts.setdefault(record.topic, Layout(record.topic))
             self._changed.notify_all()
-        record.hash = self._hash(record.key)
-        if record.hash is None:
+        if not (record.key and self._hashes_keys) and self._hash(record.key) is None:
             self._keyless.add(record.topic)
         self._topics[record.topic][_ANY].waiting.append(record)
         self._last = record.number
@@ -212,7 +215,6 @@ class Sender:
                 lookups -= layout.is_looking
                 pause_s = min(pause_s, self._advance(topic, lanes, lookups < _LOOKUPS_MAX))
                 lookups += layout.is_looking
-            self._changed.notify_all()
             if not self._topics:
                 return
             if not any(lane.is_sending for lanes in self._topics.values() for lane in lanes.values()):
@@ -236,7 +238,9 @@ class Sender:
         """Returns the time after which the topic may be able to advance further."""
         layout, new = self._layouts[topic], lanes[_ANY]
         for lane in lanes.values():
-            if not lane.unanswered:
+            if lane.reports:
+                self._take_reports(lane)
+            if lane.round and not lane.unanswered:
                 self._settle(lane, layout)
             self._expire(lane)
         pause_s = _STEP_S
@@ -274,10 +278,9 @@ class Sender:
         waiting, now = lanes[_ANY].waiting, time.monotonic()
         choices: list[int] = []
         sticky = size = 0
-        while waiting:
-            record = waiting.popleft()
-            if record.hash is not None:
-                record.partition = record.hash % count
+        for record, hashed in zip(waiting, key_hashes(self._partitioner, [record.key for record in waiting]), strict=True):
+            if hashed is not None:
+                record.partition = hashed % count
             else:
                 if not choices:
                     led = list(layout.led or range(count))
@@ -289,14 +292,15 @@ class Sender:
             if record.partition not in lanes:
                 lanes[record.partition] = _Lane()
             lanes[record.partition].waiting.append(record)
+        waiting.clear()
 
     def _expire(self, lane: _Lane) -> None:
         """A record's time runs from send. The client counts from the start of the round, which can be much later."""
         expired = time.monotonic() - self._timeout_s
         while lane.waiting and lane.waiting[0].taken < expired:
-            self._finish(lane.waiting.popleft(), refusal(_TIMED_OUT))
+            self._finish([lane.waiting.popleft()], refusal(_TIMED_OUT))
         for record in itertools.takewhile(lambda record: record.taken < expired - _REPORT_DELAY_S, lane.round):
-            self._report(record, refusal(_TIMED_OUT))
+            self._report([record], refusal(_TIMED_OUT))
 
     def _start_round(self, lane: _Lane, takes_new: bool) -> None:
         if lane.again:
@@ -305,21 +309,19 @@ class Sender:
         elif takes_new:
             lane.round = self._next_round(lane)
         lane.started = time.monotonic()
-        for record in lane.round:
-            if record.taken < lane.started - self._timeout_s:
-                record.error = confluent_kafka.KafkaError(_TIMED_OUT)
-            else:
-                self._produce(lane, record)
+        if lane.round:
+            self._produce(lane)
 
     def _settle(self, lane: _Lane, layout: Layout) -> None:
         attempts = collections.defaultdict(list)
-        for record in lane.round:
-            attempts[record.partition].append(record)
+        if any(record.error is not None for record in lane.round):
+            for record in lane.round:
+                attempts[record.partition].append(record)
         lane.round = []
         for partition, attempt in attempts.items():
             final, batches = sort_out(attempt)
             for record, why in final:
-                self._finish(record, why)
+                self._finish([record], why)
                 if _code(record) == _TIMED_OUT:  # until a node says otherwise
                     layout.led.discard(partition)
             if batches:
@@ -328,38 +330,51 @@ class Sender:
     def _next_round(self, lane: _Lane) -> list[Outgoing]:
         chosen: list[Outgoing] = []
         size = 0
-        while lane.waiting and len(chosen) < self._round_records:
-            size += lane.waiting[0].size
-            if chosen and size > self._round_bytes:
+        for record in itertools.islice(lane.waiting, self._round_records):
+            size += record.size
+            if size > self._round_bytes and chosen:
                 break
-            chosen.append(lane.waiting.popleft())
+            chosen.append(record)
+        for _ in chosen:
+            lane.waiting.popleft()
         return chosen
 
-    def _produce(self, lane: _Lane, record: Outgoing) -> None:
-        headers: Any = record.headers or None
-        try:
-            self._client.produce(record.topic, record.value, record.key, record.partition, functools.partial(self._delivered, lane, record),
-                                 timestamp=record.timestamp_ms, headers=headers)
-        except Exception as error:  # noqa: BLE001 (it becomes the record's refusal)
+    def _produce(self, lane: _Lane) -> None:
+        def delivered(record: Outgoing, error: Any, message: Any) -> None:
             record.error = error
-        else:
-            lane.unanswered += 1
-
-    def _delivered(self, lane: _Lane, record: Outgoing, error: Any, message: Any) -> None:
-        partition = message.partition()
-        with self._lock:
-            record.error, record.partition = error, _ANY if partition is None else partition
-            lane.unanswered -= 1
+            if record.partition == _ANY and message.partition() is not None:
+                record.partition = message.partition()
+            lane.reports.append(record)
             self._reporting = True
-            if error is None:
-                self._finish(record, None)
 
-    def _finish(self, record: Outgoing, why: Refusal | None) -> None:
-        self._records -= 1
-        self._bytes -= record.size
-        self._report(record, why)
+        produce: Any = self._client.produce
+        expired = lane.started - self._timeout_s
+        for record in lane.round:
+            if record.taken < expired:
+                record.error = confluent_kafka.KafkaError(_TIMED_OUT)
+                continue
+            try:  # the client takes long to parse keywords; the fifth and the sixth parameter are two names of the callback
+                produce(record.topic, record.value, record.key, record.partition, types.MethodType(delivered, record), None,
+                        record.timestamp_ms, list(record.headers) if record.headers else None)
+            except Exception as error:  # noqa: BLE001 (it becomes the record's refusal)
+                record.error = error
+            else:
+                lane.unanswered += 1
 
-    def _report(self, record: Outgoing, why: Refusal | None) -> None:
-        if not record.is_reported:
-            record.is_reported = True
-            self._done(record, why)
+    def _take_reports(self, lane: _Lane) -> None:
+        reported = lane.reports.copy()
+        del lane.reports[:len(reported)]
+        lane.unanswered -= len(reported)
+        self._finish([record for record in reported if record.error is None], None)
+
+    def _finish(self, records: list[Outgoing], why: Refusal | None) -> None:
+        self._records -= len(records)
+        self._bytes -= sum(record.size for record in records)
+        self._report(records, why)
+
+    def _report(self, records: list[Outgoing], why: Refusal | None) -> None:
+        if new := [record for record in records if not record.is_reported]:
+            for record in new:
+                record.is_reported = True
+            self._done(new, why)
+            self._changed.notify_all()
