@@ -286,7 +286,71 @@ def test_own_models():
     assert counts.written > 200 and counts.read > 400, counts
 
 
+def test_validators_of_own_models_get_all_digits():
+    class Cents(pydantic.BaseModel):
+        total: Annotated[int, pydantic.BeforeValidator(lambda number: int(Decimal(str(number)) * 100))] = pydantic.Field(alias="amount")
+
+    class Moved(pydantic.BaseModel):
+        total: Decimal
+
+        @pydantic.model_validator(mode="before")
+        @classmethod
+        def move(cls, data):
+            return {"total": data["amount"]}
+
+    class Initialized(pydantic.BaseModel):
+        total: Decimal
+
+        def __init__(self, amount):
+            super().__init__(total=amount)
+
+    class Text(pydantic.BaseModel, coerce_numbers_to_str=True):
+        total: str = pydantic.Field(alias="amount")
+
+    class Deferred(Moved, defer_build=True):
+        pass
+
+    digits, schema = "12345678901234567.89", {"type": "object", "required": ["amount"], "properties": {"amount": {"type": "number"}}}
+    with package("paths_validators", [{"format": "json", "schema": schema}], "--asyncio") as m:
+        for model, total in (Cents, 1234567890123456789), (Text, digits), *((kind, Decimal(digits)) for kind in (Moved, Initialized, Deferred)):
+            def handler(event): ...
+            handler.__annotations__["event"] = model
+            (topic,) = m("_own").topics_for(handler, [m("t0").TOPIC])
+            assert topic.convert(topic.value.decode(f'{{"amount":{digits}}}'.encode())).total == total, model
+
+
+def test_a_decimal_does_not_change_the_branch_of_a_union():
+    class Payment(pydantic.BaseModel):
+        amount: Decimal
+        at: datetime.datetime | str
+
+    def handler(event: Payment): ...
+    schema = {"type": "object", "properties": {"amount": {"type": "number"}, "at": {"type": "string"}}}
+    with package("paths_branch", [{"format": "json", "schema": schema}], "--asyncio") as m:
+        (topic,) = m("_own").topics_for(handler, [m("t0").TOPIC])
+        for unknown in "", ',"note":1':
+            data = f'{{"amount":19.99,"at":"{MOMENT.isoformat()}"{unknown}}}'.encode()
+            assert topic.value._shortcut(data, ()) == Payment(amount=Decimal("19.99"), at=MOMENT), data
+
+
+# ---- Records ----
+
+def test_keys_that_are_hashed_together():
+    r = random.Random(SEED)
+    with package("paths_keys", [{"format": "json", "schema": {}}]) as m:
+        keys = [r.choice([None, r.randbytes(length), r.randbytes(length), b"\xff" * length]) for length in r.choices(range(50), k=2000)]
+        for name in "murmur2", "murmur2_random", "consistent_random", "fnv1a", "random":
+            for some in keys, keys[:300], []:
+                assert m("_routing").key_hashes(name, some) == list(map(m("_routing").key_hasher(name), some)), name
+
+
 # ---- Local validation ----
+
+def test_an_escaped_angle_bracket_is_no_word_boundary():
+    with package("paths_brackets", [{"format": "json", "schema": {}}]) as m:
+        topic = m("_writ").Topic("t", Any, schema=json.dumps({"pattern": r"\<a\>"}))
+        assert topic.encode("<a>") == b'"<a>"' and outcome(topic.encode, "a")[:2] == ("raises", "Invalid")
+
 
 def test_the_compiled_validator_accepts_nothing_invalid():
     with package("paths_suite", [{"format": "json", "schema": {}}]) as m:

@@ -18,11 +18,14 @@ _COMPILED_FORMATS = frozenset(("date", "date-time", "time", "duration", "email",
                                "uri-reference", "uuid", "json-pointer"))
 # In jsonschema-rs, letters beyond ASCII count for a word boundary. This finds \b and \B in the schema's text.
 _BOUNDARY = re.compile(r"\\\\[bB]")
+_WORD_EDGE = re.compile(r"\\\\[<>]")  # only jsonschema-rs reads \< and \> as the start and the end of a word
 _ESCAPE = b"\\u"
 
 
 def acceptor(schema: str, formats_count: bool) -> Callable[[bytes], bool]:
     """Returns a function that is true only for valid text. Nothing that the schema refers to is fetched."""
+    if _WORD_EDGE.search(schema):
+        return lambda _: False
     parsed = json.loads(schema, parse_float=Decimal)
     dialect = str(parsed.pop("$schema", "")) if isinstance(parsed, dict) else ""
     draft = next((number for name, number in _DRAFTS.items() if name in dialect), jsonschema_rs.Draft202012)

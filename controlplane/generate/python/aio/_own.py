@@ -88,6 +88,7 @@ class _Converter:
         if rest := [kind for kind in kinds if is_own(kind) and kind not in targets.values()]:
             targets[""] = hint if len(rest) == len(kinds) else functools.reduce(operator.or_, rest)
         self._targets = {name: (target, TypeAdapter(target)) for name, target in targets.items()}
+        self.core_schemas = [adapter.core_schema for _, adapter in self._targets.values()]
         self._adapter_of = functools.cache(TypeAdapter)
         self._avro_type = codec.type_with_unions
         self._generated = tuple(kind for kind in kinds if isinstance(kind, type) and issubclass(kind, Model))
@@ -210,6 +211,6 @@ def topics_for(handler: Callable[..., object], topics: Sequence[Topic[Any]], *, 
             return topic
         converter, codec = _Converter(hint, topic.value), topic.value
         if codec.schema_type == "JSON" and not converter.renames:
-            codec = codec.with_shortcut(Direct(hint, codec, converter.validator_of).decode)
+            codec = codec.with_shortcut(Direct(hint, codec, converter.validator_of, converter.core_schemas).decode)
         return dataclasses.replace(topic, value=codec, convert=converter)
     return tuple(map(adapt, topics))

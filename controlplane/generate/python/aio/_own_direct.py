@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 import functools
 import typing
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from decimal import Decimal
 from typing import Any, Self
 
@@ -18,6 +18,9 @@ from ._own_fit import Fit
 from ._reading import float_of
 from ._topic import Codec, Header
 from ._values import _is_class
+
+_RAW_INPUT = ("function-before", "function-wrap", "function-plain")  # kinds of validators in a core schema
+_NOT_VALIDATING = ("default", "metadata", "serialization")
 
 
 class _Number(float):
@@ -42,12 +45,17 @@ def _with_numbers(data: Any) -> Any:
     return _Number(data) if isinstance(data, Decimal) else data
 
 
-def _number_of(text: str) -> float:
-    value = float_of(text)
-    return value if type(value) is float else _Number(value._written)
+def _validate_with_digits(validator: Any, data: bytes) -> Any:
+    """pydantic chooses other branches of a union in Python's data than in JSON, so the text is used where it can be."""
+    unusual = []
 
-
-_parse_with_numbers = parser(_number_of)
+    def number_of(text: str) -> Any:
+        if type(value := float_of(text)) is float:
+            return value
+        unusual.append(text)
+        return _Number(value._written)
+    plain = parser(number_of)(data)
+    return validator.validate_python(plain, strict=False, by_name=True) if unusual else validator.validate_json(data, by_name=True)
 
 
 def _keeps_digits(hint: Any, seen: tuple[Any, ...] = ()) -> bool:
@@ -78,11 +86,31 @@ def _exact_names(hint: Any) -> set[str]:
     return found
 
 
-class Direct:
-    """`validator_of` returns pydantic's validator for the events of a generated class, or None."""
+def _names_with_raw_input(schema: Any, names: tuple[str, ...] = ("",)) -> Iterator[str]:
+    """Yields the names of the members whose numbers reach a function before pydantic has converted them, or become text.
+    `schema` is a part of a core schema, which applies to the members with these names."""
+    if isinstance(schema, (list, tuple)):
+        for part in schema:
+            yield from _names_with_raw_input(part, names)
+    elif isinstance(schema, dict):
+        if schema.get("type") in _RAW_INPUT or schema.get("custom_init") or schema.get("coerce_numbers_to_str"):
+            yield from names
+        if schema.get("type") == "model-fields":
+            for attribute, field in schema["fields"].items():
+                alias = field.get("validation_alias", attribute)
+                yield from _names_with_raw_input(field, (attribute, alias) if isinstance(alias, str) else ("",))
+        else:
+            yield from _names_with_raw_input([part for word, part in schema.items() if word not in _NOT_VALIDATING], names)
 
-    def __init__(self, hint: Any, codec: Codec, validator_of: Callable[[Any], Any]) -> None:
-        self._exact_names, self._messages = _exact_names(hint), codec.messages
+
+class Direct:
+    """`validator_of` returns pydantic's validator for the events of a generated class, or None. `schemas` are the core
+    schemas of these validators."""
+
+    def __init__(self, hint: Any, codec: Codec, validator_of: Callable[[Any], Any], schemas: Sequence[Any]) -> None:
+        is_built = all(isinstance(schema, dict) for schema in schemas)  # pydantic can defer that
+        self._exact_names = _exact_names(hint).union(_names_with_raw_input(list(schemas)) if is_built else [""])
+        self._messages = codec.messages
         self._validator_of: Callable[[Any], Any] = functools.cache(validator_of)
         self._fits_of: Callable[[Any], tuple[Fit, Fit | None]] = functools.cache(self._fits)
         self._of_topic = None if codec.messages else self._fits(codec.annotation)
@@ -110,5 +138,5 @@ class Direct:
             return validator and validator.validate_json(data, by_name=True)
         if rounding_fit and (generated := rounding_fit.class_of(data)):
             validator = self._validator_of(message or generated)
-            return validator and validator.validate_python(_parse_with_numbers(data), strict=False, by_name=True)
+            return validator and _validate_with_digits(validator, data)
         return None

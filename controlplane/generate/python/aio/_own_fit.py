@@ -33,8 +33,12 @@ class _Union:
         self.generated = type(type(self).read(data))
 
 
-def _no_float(_text: str) -> Any:
-    raise _Unfit
+class _Exact:
+    """Stands for a number whose digits count. msgspec calls float_hook only where it does not know the type."""
+
+    def __init__(self, data: Any) -> None:
+        if type(data) not in (int, float):
+            raise _Unfit
 
 
 def _usual_float(text: str) -> Any:
@@ -45,14 +49,14 @@ def _usual_float(text: str) -> Any:
 
 class Fit:
     """`exact_names` are those of the members in which a float would lose digits that the application's model keeps. The
-    test fails if a number with a fraction or an exponent is in one of them, or anywhere where the type names no members."""
+    test fails if a number with other digits than its float is in one of them, or anywhere where the type names no members."""
 
     def __init__(self, kind: Any, exact_names: Collection[str] = ()) -> None:
         self._exact_names = exact_names
         self._structs: dict[tuple[Any, ...], Any] = {}
         try:
             self._decode: Reader = msgspec.json.Decoder(self._type(kind, "" not in exact_names), dec_hook=lambda union, data: union(data),
-                                                        float_hook=_no_float if exact_names else _usual_float).decode
+                                                        float_hook=_usual_float).decode
         except (TypeError, ValueError, RecursionError):  # for example, msgspec has no names with quotes
             self._decode = lambda _: None
 
@@ -77,7 +81,7 @@ class Fit:
         if origin is dict:
             return dict[str, self._type(arguments[1], has_floats and not self._exact_names)]  # type: ignore[misc]
         if kind in (float, Decimal):
-            return float if has_floats else int
+            return float if has_floats else _Exact
         if origin is Literal and not all(type(value) in (str, int) for value in arguments):
             return _converting(kind)
         return kind
@@ -86,7 +90,8 @@ class Fit:
         choices = [bare(choice) for choice in choices_of(kind)]
         objects = [choice for choice in choices if takes_objects(choice)]
         name, classes = (discriminator(objects) if len(objects) > 1 else None) or ("", {})
-        if not _is_decidable(choices) or (len(objects) > 1 and not classes):
+        has_exact = not has_floats and (float in choices or Decimal in choices)  # msgspec allows _Exact in no other union
+        if has_exact or not _is_decidable(choices) or (len(objects) > 1 and not classes):
             return _converting(kind)
         tagged = [self._struct(each, has_floats, name, value) for value, each in classes.items()]
         others = [self._type(choice, has_floats) for choice in choices if choice not in classes.values()]
