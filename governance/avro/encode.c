@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/short_bytes.h"
 
 #include <endian.h>
 #include <math.h>
@@ -30,6 +31,9 @@ static bool fail(struct encoder *e, uint32_t node, const char *rule, const char 
     return false;
 }
 
+static inline __attribute__((always_inline)) bool
+encode_part(struct encoder *e, const struct avro_type *t, uint32_t node);
+
 static void charge_bytes(struct encoder *e, size_t n)
 {
     e->steps -= e->counts_bytes ? (int64_t)n / 16 : 0;
@@ -37,13 +41,13 @@ static void charge_bytes(struct encoder *e, size_t n)
 
 void encode_long(struct bytes *out, int64_t v)
 {
-    bytes_add_varint(out, zigzag_encode(v));
+    short_add_varint(out, zigzag_encode(v));
 }
 
 void encode_sized(struct bytes *out, struct slice s)
 {
     encode_long(out, (int64_t)s.n);
-    bytes_add_slice(out, s);
+    short_add(out, s);
 }
 
 static bool encode_number(struct encoder *e, const struct avro_type *t, uint32_t node)
@@ -88,7 +92,7 @@ static bool encode_real(struct encoder *e, const struct avro_type *t, uint32_t n
         memcpy(&bits, &v, sizeof v);
     }
     bits = htole64(bits);
-    bytes_add(e->out, &bits, t->kind == AVRO_FLOAT ? 4 : 8);
+    short_add(e->out, slice_of(&bits, t->kind == AVRO_FLOAT ? 4 : 8));
     return true;
 }
 
@@ -229,7 +233,7 @@ static uint32_t find_member(const struct encoder *e, uint32_t object, struct sli
 {
     const struct json_node *node = e->doc->node;
     bool is_next = !e->is_default && *next < node[object].next && !node[*next].escaped &&
-                   slice_eq(json_raw(e->doc, *next), name);
+                   short_eq(json_raw(e->doc, *next), name);
     uint32_t value = is_next ? *next + 1 : json_get_slice(e->doc, object, name);
     if (value != JSON_NONE)
         *next = node[value].next;
@@ -249,7 +253,7 @@ static bool encode_record(struct encoder *e, const struct avro_type *t, uint32_t
         charge_bytes(e, t->field[i].name.n);
         uint32_t value = find_member(e, node, t->field[i].name, &next);
         found += value != JSON_NONE;
-        if (!(value != JSON_NONE ? encode_value(e, t->part[i], value)
+        if (!(value != JSON_NONE ? encode_part(e, t->part[i], value)
                                  : encode_default(e, t, i, node)))
             return false;
     }
@@ -408,7 +412,7 @@ static bool encode_by_kind(struct encoder *e, const struct avro_type *t, uint32_
 {
     enum json_type type = json_type(e->doc, node);
     const char *why = NULL;
-    if (e->converts && readable_encode(e, t, node, &why))
+    if (e->converts && type < JSON_ARRAY && readable_encode(e, t, node, &why))
         return !why ||
                fail(e, node, t->meaning ? "logicalType" : avro_kind_names[t->kind], "%s", why);
     e->in_union = false;
@@ -437,18 +441,38 @@ static bool encode_by_kind(struct encoder *e, const struct avro_type *t, uint32_
     }
 }
 
-bool encode_value(struct encoder *e, const struct avro_type *t, uint32_t node)
+/* Is inlined in the loop over a record's fields. Plain strings, doubles and integers have only one
+ * reading and do not nest, so they bypass encode_by_kind. */
+static inline bool encode_part(struct encoder *e, const struct avro_type *t, uint32_t node)
 {
+    const struct json_node *given = &e->doc->node[node];
     if (t->kind >= AVRO_INT && t->kind <= AVRO_DOUBLE)
-        charge_bytes(e, e->doc->node[node].length);
+        charge_bytes(e, given->length);
     if (--e->steps < 0)
         return fail(e, node, "limit", "exceeds the work limit");
     if (e->depth == AVRO_JSON_DEPTH_MAX)
         return fail(e, node, "limit", "nests deeper than %d", AVRO_JSON_DEPTH_MAX);
+    if (t->kind == AVRO_STRING && t->logical == LOGICAL_NONE && given->type == JSON_STRING &&
+        !given->escaped) {
+        e->in_union = false;
+        e->steps -= given->length / 16;
+        encode_sized(e->out, json_raw(e->doc, node));
+        return true;
+    }
+    if (t->kind == AVRO_DOUBLE ||
+        (given->integer && (t->kind == AVRO_INT || t->kind == AVRO_LONG))) {
+        e->in_union = false;
+        return t->kind == AVRO_DOUBLE ? encode_real(e, t, node) : encode_number(e, t, node);
+    }
     e->depth++;
     bool ok = encode_by_kind(e, t, node);
     e->depth--;
     return ok;
+}
+
+bool encode_value(struct encoder *e, const struct avro_type *t, uint32_t node)
+{
+    return encode_part(e, t, node);
 }
 
 /* A printable string for a decimal can be text or bytes. The lenient reading of it stands only if

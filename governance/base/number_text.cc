@@ -1,7 +1,9 @@
 // Uses C++ because C has no equivalent of std::to_chars and std::from_chars.
 #include "base/number_text.h"
 
+#include <cfloat>
 #include <charconv>
+#include <iterator>
 #include <cmath>
 #include <limits>
 
@@ -53,6 +55,32 @@ template <typename Real> size_t write_real(Real v, double exponent_from, char *o
     }
 }
 
+// Reads a number such as -12.50 with at most 15 digits. The digits and the power of ten are both
+// exact as doubles, so the one division rounds correctly.
+bool read_amount(const char *text, size_t n, double *out)
+{
+    static const double powers[] = {1e0, 1e1, 1e2,  1e3,  1e4,  1e5,  1e6, 1e7,
+                                    1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14};
+    if (FLT_EVAL_METHOD != 0 || n == 0 || n > std::size(powers))
+        return false;
+    const size_t first = text[0] == '-' ? 1 : 0;
+    size_t decimals = 0;
+    int64_t digits = 0;
+    for (size_t i = first; i < n; i++) {
+        if (text[i] >= '0' && text[i] <= '9')
+            digits = digits * 10 + (text[i] - '0');
+        else if (text[i] == '.' && decimals == 0 && i > first && i + 1 < n)
+            decimals = n - i - 1;
+        else
+            return false;
+    }
+    if (n == first)
+        return false;
+    const double v = static_cast<double>(digits) / powers[decimals];
+    *out = first == 1 ? -v : v;
+    return true;
+}
+
 } // namespace
 
 size_t number_write_signed(int64_t v, char out[NUMBER_TEXT_SIZE])
@@ -89,6 +117,8 @@ size_t number_write_shortest_float(float v, char out[NUMBER_TEXT_SIZE])
 
 bool number_read_double(const char *text, size_t n, double *out)
 {
+    if (read_amount(text, n, out))
+        return true;
     const auto result = std::from_chars(text, text + n, *out);
     return result.ec == std::errc() && result.ptr == text + n;
 }

@@ -8,6 +8,7 @@
 #include "base/base64.h"
 #include "base/decimal.h"
 #include "base/json.h"
+#include "base/short_bytes.h"
 
 #include <endian.h>
 #include <math.h>
@@ -53,7 +54,7 @@ static bool fail(struct encoder *e, uint32_t node, const char *rule, const char 
 
 static void put_tag(struct encoder *e, uint32_t number, enum wire_kind kind)
 {
-    bytes_add_varint(e->out, (uint64_t)number << 3 | kind);
+    short_add_varint(e->out, (uint64_t)number << 3 | kind);
 }
 
 static void put_unless_zero(struct encoder *e, uint32_t number, int64_t v)
@@ -224,14 +225,24 @@ static bool bits_of(struct encoder *e, const struct proto_field *f, uint32_t nod
 static void put_bits(struct encoder *e, const struct proto_field *f, uint64_t bits)
 {
     if (f->wire == WIRE_VARINT) {
-        bytes_add_varint(e->out, bits);
+        short_add_varint(e->out, bits);
         return;
     }
     bits = htole64(bits);
-    bytes_add(e->out, &bits, f->wire == WIRE_64 ? 8 : 4);
+    short_add(e->out, slice_of(&bits, f->wire == WIRE_64 ? 8 : 4));
 }
 
 /* ---- fields ---- */
+
+static inline void put_text(struct encoder *e, const struct proto_field *f, struct slice text,
+                            bool zero)
+{
+    if (!zero && text.n == 0)
+        return;
+    put_tag(e, f->number, WIRE_SIZED);
+    short_add_varint(e->out, text.n);
+    short_add(e->out, text);
+}
 
 /* Writes one value with its tag. A zero or empty scalar is written only if `zero` is set. */
 static bool encode_one(struct encoder *e, const struct proto_field *f, uint32_t node, bool zero)
@@ -252,11 +263,7 @@ static bool encode_one(struct encoder *e, const struct proto_field *f, uint32_t 
     if (f->wire == WIRE_SIZED) {
         if (!encode_text(e, f, node, &text))
             return false;
-        if (zero || text.n > 0) {
-            put_tag(e, f->number, WIRE_SIZED);
-            bytes_add_varint(e->out, text.n);
-            bytes_add_slice(e->out, text);
-        }
+        put_text(e, f, text, zero);
         return true;
     }
     if (!bits_of(e, f, node, &bits))
@@ -353,8 +360,14 @@ static bool encode_map(struct encoder *e, const struct proto_field *f, uint32_t 
     return has_one_value_per_key(e, key, node);
 }
 
-static bool encode_field(struct encoder *e, const struct proto_field *f, uint32_t node)
+static inline __attribute__((always_inline)) bool
+encode_field(struct encoder *e, const struct proto_field *f, uint32_t node)
 {
+    if (f->type == PROTO_STRING && !f->repeated && json_type(e->doc, node) == JSON_STRING &&
+        !e->doc->node[node].escaped) { /* the most frequent case needs no call */
+        put_text(e, f, json_raw(e->doc, node), f->presence);
+        return true;
+    }
     if (f->repeated && f->message && f->message->entry)
         return encode_map(e, f, node);
     return f->repeated ? encode_list(e, f, node) : encode_one(e, f, node, f->presence);
@@ -369,7 +382,7 @@ static int by_number(const void *a, const void *b)
 static uint32_t find_field(const struct proto_message *m, struct slice name, uint32_t likely)
 {
     if (likely < m->n && !m->has_shared_name &&
-        (slice_eq(m->field[likely].json, name) || slice_eq(m->field[likely].name, name)))
+        (short_eq(m->field[likely].json, name) || short_eq(m->field[likely].name, name)))
         return likely;
     return proto_find_name(m->by_name, m->by_name_n, name);
 }
@@ -380,10 +393,12 @@ static bool find_members(struct encoder *e, const struct proto_message *m, uint3
 {
     uint32_t next = 0; /* members usually have the order of the fields */
     bool is_sorted = true;
-    for (uint32_t i = json_first(e->doc, node); i != JSON_NONE; i = json_sibling(e->doc, node, i)) {
-        struct slice name = json_string(e->doc, i, e->arena);
+    const struct json_node *tape = e->doc->node;
+    for (uint32_t i = node + 1; i < tape[node].next; i = tape[i].next) {
+        struct slice name =
+            tape[i].escaped ? json_string(e->doc, i, e->arena) : json_raw(e->doc, i);
         uint32_t at = find_field(m, name, next);
-        i = json_sibling(e->doc, node, i);
+        i++; /* a value follows its name */
         if (in_any && slice_eq_str(name, "@type"))
             continue;
         if (at == UINT32_MAX)
@@ -395,8 +410,9 @@ static bool find_members(struct encoder *e, const struct proto_message *m, uint3
         is_sorted &= at >= next;
         next = at + 1;
     }
-    if (!is_sorted)
-        qsort(list, *n, sizeof *list, by_number);
+    if (is_sorted)
+        return true;
+    qsort(list, *n, sizeof *list, by_number);
     for (uint32_t i = 1; i < *n; i++)
         if (list[i].field == list[i - 1].field)
             return fail(e, list[i].node, "duplicate", "appears twice, under both of its names");
@@ -427,8 +443,11 @@ static bool encode_fields(struct encoder *e, const struct proto_message *m, uint
 {
     if (json_type(e->doc, node) != JSON_OBJECT)
         return fail(e, node, "message", "must be an object: a %.*s", SLICE_FMT(m->name));
-    uint32_t n = 0;
-    struct field_value *list = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *list);
+    enum { FEW_MEMBERS = 12 };
+    uint32_t n = 0, count = e->doc->node[node].count;
+    struct field_value few[FEW_MEMBERS];
+    struct field_value *list =
+        count <= FEW_MEMBERS ? few : arena_zalloc(e->arena, count, sizeof *list);
     if (!find_members(e, m, node, in_any, list, &n) || !check_oneofs(e, m, node, list, n))
         return false;
     for (uint32_t i = 0; i < n; i++)
