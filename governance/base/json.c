@@ -2,6 +2,7 @@
 #include "base/json.h"
 
 #include "base/codec.h"
+#include "base/json_check.h"
 #include "base/json_names.h"
 #include "base/json_scan.h"
 #include "base/json_text.h"
@@ -87,7 +88,8 @@ const uint8_t *json_skip_spaces(const uint8_t *p, const uint8_t *end)
     return p;
 }
 
-static const uint8_t *read_number(struct parser *ps, const uint8_t *from, struct json_node *node)
+static inline __attribute__((always_inline)) const uint8_t *
+read_number(struct parser *ps, const uint8_t *from, struct json_node *node)
 {
     const uint8_t *p = from;
     const uint8_t *end = ps->end;
@@ -125,8 +127,8 @@ static const uint8_t *read_number(struct parser *ps, const uint8_t *from, struct
     return p;
 }
 
-static const uint8_t *read_word(struct parser *ps, const uint8_t *p, struct json_node *node,
-                                const char *word, size_t n, enum json_type type)
+static inline const uint8_t *read_word(struct parser *ps, const uint8_t *p, struct json_node *node,
+                                       const char *word, size_t n, enum json_type type)
 {
     if ((size_t)(ps->end - p) < n || memcmp(p, word, n) != 0)
         return fail(ps, p, "unexpected word");
@@ -199,8 +201,8 @@ static const uint8_t *read_special(struct parser *ps, const uint8_t *p, struct j
 }
 
 /* p is after the opening quote. */
-static inline const uint8_t *read_string(struct parser *ps, const uint8_t *p,
-                                         struct json_node *node)
+static inline __attribute__((always_inline)) const uint8_t *
+read_string(struct parser *ps, const uint8_t *p, struct json_node *node)
 {
     const uint8_t *from = p;
     node->type = JSON_STRING;
@@ -317,8 +319,8 @@ static const uint8_t *open_container(struct parser *ps, const uint8_t *p, struct
 }
 
 /* One value that is no container. */
-static inline const uint8_t *read_scalar(struct parser *ps, const uint8_t *p,
-                                         struct json_node *node)
+static inline __attribute__((always_inline)) const uint8_t *
+read_scalar(struct parser *ps, const uint8_t *p, struct json_node *node)
 {
     switch (*p) {
     case '"':
@@ -432,4 +434,59 @@ void json_free(struct json_doc *doc)
     }
     mem_free(doc->node);
     *doc = (struct json_doc){0};
+}
+
+/* ---- Checking without a tape ---- */
+
+/* Moves *p to the next token and returns its first byte, or 0 at the end of the text. */
+static inline uint8_t next_token(const uint8_t **p, const uint8_t *end, enum json_form *form)
+{
+    if (__builtin_expect(*p != end && **p > ' ', 1))
+        return **p;
+    *form = JSON_FORM_SPACED;
+    *p = json_skip_spaces(*p, end);
+    return *p != end ? **p : 0;
+}
+
+enum json_form json_check(struct slice text)
+{
+    if (text.n == 0 || text.n > INT32_MAX)
+        return JSON_FORM_UNKNOWN;
+    const uint8_t *p = text.p, *end = slice_end(text);
+    struct json_doc errors;
+    struct json_node unused;
+    struct parser ps = {.doc = &errors, .begin = p, .end = end};
+    enum json_form form = JSON_FORM_COMPACT;
+    uint64_t objects = 0; /* a bit for each open container, the innermost lowest */
+    unsigned depth = 0;
+    do {
+        if ((objects & 1) &&
+            (next_token(&p, end, &form) != '"' || (p = read_string(&ps, p + 1, &unused)) == NULL ||
+             next_token(&p, end, &form) != ':'))
+            return JSON_FORM_UNKNOWN;
+        p += objects & 1;
+        uint8_t c = next_token(&p, end, &form);
+        if (c == '{' || c == '[') {
+            if (depth++ == JSON_CHECK_DEPTH)
+                return JSON_FORM_UNKNOWN;
+            objects = objects << 1 | (c == '{');
+            p++;
+            if (next_token(&p, end, &form) != (c == '{' ? '}' : ']'))
+                continue;
+        } else if (c == 0 || (p = read_scalar(&ps, p, &unused)) == NULL) {
+            return JSON_FORM_UNKNOWN;
+        }
+        for (; depth > 0; depth--, objects >>= 1, p++) {
+            c = next_token(&p, end, &form);
+            if (c == ',') {
+                p++;
+                break;
+            }
+            if (c != (objects & 1 ? '}' : ']'))
+                return JSON_FORM_UNKNOWN;
+        }
+    } while (depth > 0);
+    if (p == end)
+        return form;
+    return json_skip_spaces(p, end) == end ? JSON_FORM_SPACED : JSON_FORM_UNKNOWN;
 }

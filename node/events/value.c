@@ -2,6 +2,7 @@
 
 #include "base/base64.h"
 #include "base/check.h"
+#include "base/json_check.h"
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "policy/judge.h"
@@ -59,25 +60,28 @@ void values_free(struct values *v)
 {
     values_forget_versions(v);
     schema_scratch_free(v->scratch);
-    schema_unref(v->any_json);
     json_free(&v->doc);
     bytes_free(&v->text);
     mem_free(v->header);
 }
 
-static bool is_json(struct values *v, struct slice s)
+static enum json_form form_of(struct values *v, struct slice s)
 {
-    enum { LONG_BYTES = 256 };
-    /* The validator builds no tree, and so is faster. It rejects some JSON, such as duplicate
-     * names. */
-    if (s.n >= LONG_BYTES && !v->any_json) {
-        int rc =
-            schema_compile(SCHEMA_JSON, SLICE_LIT("{}"), NULL, 0, NULL, &v->any_json, NULL, NULL);
-        ASSERT(rc == 0);
-    }
-    return (s.n >= LONG_BYTES &&
-            schema_validate(v->any_json, s, v->scratch, NULL) == SCHEMA_VALID) ||
-           json_parse(&v->doc, s, &values_limits, NULL) == 0;
+    enum json_form form = json_check(s);
+    if (form == JSON_FORM_UNKNOWN && json_parse(&v->doc, s, &values_limits, NULL) == 0)
+        return JSON_FORM_SPACED;
+    return form;
+}
+
+/* Appends the text without white space. False: it is not JSON, and nothing is appended. */
+static bool print_json(struct values *v, struct slice s, struct bytes *out)
+{
+    enum json_form form = form_of(v, s);
+    if (form == JSON_FORM_COMPACT)
+        bytes_add_slice(out, s);
+    else if (form == JSON_FORM_SPACED)
+        json_squeeze(s, out);
+    return form != JSON_FORM_UNKNOWN;
 }
 
 enum shown values_kind(struct slice s)
@@ -94,8 +98,7 @@ enum shown values_kind(struct slice s)
  * stays text, so that the type does not vary between a topic's values. */
 static enum shown show_plain(struct values *v, struct slice s, struct slice *out)
 {
-    if (s.n > 1 && (s.p[0] == '{' || s.p[0] == '[') && is_json(v, s)) {
-        json_squeeze(s, &v->text);
+    if (s.n > 1 && (s.p[0] == '{' || s.p[0] == '[') && print_json(v, s, &v->text)) {
         *out = bytes_slice(&v->text);
         return SHOWN_JSON;
     }
@@ -119,10 +122,7 @@ static bool print_by(struct values *v, const struct schema *schema, struct slice
         return schema_print_readable(schema, index, s, v->scratch, out);
     if (schema_format_of(schema) != SCHEMA_JSON)
         return schema_print_indexed(schema, index, s, v->scratch, out);
-    if (!is_json(v, *s))
-        return false;
-    json_squeeze(*s, out);
-    return true;
+    return print_json(v, *s, out);
 }
 
 static struct slice frame_header_of(const struct values_part *part, const struct sign_record *r)
@@ -139,7 +139,7 @@ static bool is_decodable(struct values *v, struct rule_payload p)
     if (p.schema == NULL || schema_format_of(p.schema) == SCHEMA_BYTES)
         return false;
     if (schema_format_of(p.schema) == SCHEMA_JSON)
-        return is_json(v, p.frame.payload);
+        return form_of(v, p.frame.payload) != JSON_FORM_UNKNOWN;
     return schema_validate_indexed(p.schema, SLICE_NULL, p.is_framed ? frame_index(&p.frame) : NULL,
                                    &p.frame.payload, v->scratch, &problem) == SCHEMA_VALID;
 }

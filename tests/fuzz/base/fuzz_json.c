@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_check.h"
 
 static void check_tape(const struct json_doc *doc)
 {
@@ -65,6 +66,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     } else {
         ASSERT(doc.error != NULL && doc.error_offset <= size && err.code == (enum err_code)rc);
     }
+    limits = (struct json_limits){.max_depth = JSON_CHECK_DEPTH, .allow_duplicates = true};
+    ASSERT((json_parse(&doc, slice_of(data, size), &limits, NULL) == 0) ==
+           (json_check(slice_of(data, size)) != JSON_FORM_UNKNOWN));
     bytes_free(&canonical);
     bytes_free(&twice);
     json_free(&doc);

@@ -1,6 +1,7 @@
 /* The fast forms of writing and reading, each against a plain one. */
 #include "base/base64.h"
 #include "base/json.h"
+#include "base/json_check.h"
 #include "base/number_text.h"
 #include "base/random.h"
 
@@ -195,6 +196,64 @@ static void test_squeezing_removes_only_space_outside_strings(void **state)
     bytes_free(&got);
 }
 
+/* The copy has the exact size, so that a sanitizer notices a read beyond it. */
+static enum json_form check_against_parser(struct json_doc *doc, struct slice text)
+{
+    const struct json_limits limits = {.max_depth = JSON_CHECK_DEPTH, .allow_duplicates = true};
+    struct bytes squeezed = {0};
+    uint8_t *copy = malloc(text.n + (text.n == 0));
+    memcpy(copy, text.p, text.n);
+    json_squeeze(text, &squeezed);
+    enum json_form wanted = json_parse(doc, text, &limits, NULL) != 0 ? JSON_FORM_UNKNOWN
+                            : squeezed.n < text.n                     ? JSON_FORM_SPACED
+                                                                      : JSON_FORM_COMPACT;
+    assert_int_equal(json_check(slice_of(copy, text.n)), wanted);
+    free(copy);
+    bytes_free(&squeezed);
+    return wanted;
+}
+
+static void test_checking_agrees_with_parsing(void **state)
+{
+    static const char *const samples[] = {
+        "{\"a\":[1,-0.5e+3,{},[],{\"b\":null}],\"a\":true,\"c d\":[[false],\"\"]}",
+        " [ { \"a\" : 10 ,\n\"b\" : [ ] } , { } ]\t",
+        "[\"\\\"\\u00e9\\ud83d\\ude00\",{\"\xc3\xa9\":\"a string of more than 16 bytes\"}]",
+        "\"a\"", "12"};
+    struct json_doc doc = {0};
+    uint8_t text[2 * (JSON_CHECK_DEPTH + 1)];
+    (void)state;
+    for (size_t i = 0; i < sizeof samples / sizeof *samples; i++) {
+        struct slice s = slice_str(samples[i]);
+        assert_int_not_equal(check_against_parser(&doc, s), JSON_FORM_UNKNOWN);
+        for (size_t at = 0; at <= s.n; at++) {
+            (void)check_against_parser(&doc, slice_of(s.p, at));
+            for (unsigned edit = 0; edit < 2 * 256; edit++) { /* inserts a byte, or replaces one */
+                struct slice rest = slice_from(s, at + (edit >= 256 && at < s.n));
+                memcpy(text, s.p, at);
+                text[at] = (uint8_t)edit;
+                memcpy(text + at + 1, rest.p, rest.n);
+                (void)check_against_parser(&doc, slice_of(text, at + 1 + rest.n));
+            }
+        }
+    }
+    for (uint32_t code = 0; code < 1 << 18; code++) { /* all sequences of six tokens */
+        static const char *const tokens[] = {"{", "}", "[", "]", ",", "\"a\":", "1", " "};
+        struct bytes b = {0};
+        for (unsigned shift = 0; shift < 18; shift += 3)
+            bytes_add_str(&b, tokens[code >> shift & 7]);
+        (void)check_against_parser(&doc, bytes_slice(&b));
+        bytes_free(&b);
+    }
+    for (size_t depth = JSON_CHECK_DEPTH; depth <= JSON_CHECK_DEPTH + 1; depth++) {
+        memset(text, '[', depth);
+        memset(text + depth, ']', depth);
+        assert_int_equal(check_against_parser(&doc, slice_of(text, 2 * depth)),
+                         depth == JSON_CHECK_DEPTH ? JSON_FORM_COMPACT : JSON_FORM_UNKNOWN);
+    }
+    json_free(&doc);
+}
+
 /* ---- Base64 ---- */
 
 static void check_decoding(struct slice text)
@@ -250,6 +309,7 @@ int main(void)
         cmocka_unit_test(test_times_are_written_as_by_strftime),
         cmocka_unit_test(test_each_byte_of_a_string_is_examined),
         cmocka_unit_test(test_squeezing_removes_only_space_outside_strings),
+        cmocka_unit_test(test_checking_agrees_with_parsing),
         cmocka_unit_test(test_both_libraries_agree_on_base64)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
