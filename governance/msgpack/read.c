@@ -4,6 +4,7 @@
 #include "msgpack/internal.h"
 
 #include "base/codec.h"
+#include "base/json_scan.h"
 #include "base/json_text.h"
 #include "base/mem.h"
 #include "base/number_text.h"
@@ -179,7 +180,7 @@ static inline const uint8_t *read_string(struct state *s, const uint8_t *p, stru
 {
     if ((uint64_t)(s->end - p) < n)
         return fail(s, p, truncated);
-    if (!utf8_valid(slice_of(p, n)))
+    if (json_scan_plain(s->text->p, p, p + n) != p + n && !utf8_valid(slice_of(p, n)))
         return fail(s, p, "a string is not UTF-8 (use bin for bytes)");
     node->type = JSON_STRING;
     node->start = (uint32_t)(p - s->text->p);
@@ -295,7 +296,8 @@ static const uint8_t *read_marked(struct state *s, const uint8_t *p, uint32_t i,
     }
 }
 
-static inline const uint8_t *read_value(struct state *s, const uint8_t *p)
+static inline __attribute__((always_inline)) const uint8_t *read_value(struct state *s,
+                                                                       const uint8_t *p)
 {
     if (p == s->end)
         return fail(s, p, truncated);

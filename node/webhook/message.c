@@ -217,6 +217,7 @@ static void write_event(const struct webhook *w, const struct view_topic *t, str
         bytes_add_slice(&m->body, value);
         return;
     }
+    bytes_reserve(&m->body, value.n);
     begin_event(&a, m);
     put_attribute(&a, SLICE_LIT("datacontenttype"),
                   choose_data(&r.record->wire, keeps_event, &kind, &value));
