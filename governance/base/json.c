@@ -14,6 +14,7 @@ enum { NODES_FIRST = 32 };
 struct frame {
     uint32_t node;
     uint32_t names; /* where its names start in scratch->names.list */
+    uint32_t count; /* its members or elements so far */
     bool object;
 };
 
@@ -30,6 +31,7 @@ struct parser {
     struct json_scratch *s;
     const uint8_t *begin;
     const uint8_t *end;
+    struct frame *top; /* the innermost open container; NULL: there is none */
     uint32_t depth;
     uint32_t max_depth;
     uint32_t max_nodes;
@@ -200,6 +202,19 @@ static const uint8_t *read_special(struct parser *ps, const uint8_t *p, struct j
     return p;
 }
 
+/* Returns the closing quote. Not inlined, so that the case of a plain string is. */
+static __attribute__((noinline)) const uint8_t *find_quote(struct parser *ps, const uint8_t *p,
+                                                           struct json_node *node)
+{
+    while (p == ps->end || *p != '"') {
+        p = read_special(ps, p, node);
+        if (p == NULL)
+            return NULL;
+        p = json_scan_plain(ps->begin, p, ps->end);
+    }
+    return p;
+}
+
 /* p is after the opening quote. */
 static inline __attribute__((always_inline)) const uint8_t *
 read_string(struct parser *ps, const uint8_t *p, struct json_node *node)
@@ -207,22 +222,21 @@ read_string(struct parser *ps, const uint8_t *p, struct json_node *node)
     const uint8_t *from = p;
     node->type = JSON_STRING;
     node->start = (uint32_t)(p - ps->begin);
-    while ((p = json_scan_plain(ps->begin, p, ps->end)) == ps->end || *p != '"') {
-        p = read_special(ps, p, node);
-        if (p == NULL)
-            return NULL;
-    }
+    p = json_scan_plain(ps->begin, p, ps->end);
+    if ((p == ps->end || *p != '"') && (p = find_quote(ps, p, node)) == NULL)
+        return NULL;
     node->length = (uint32_t)(p - from);
     return p + 1;
 }
 
-static inline void add_name(struct parser *ps, uint32_t node_index)
+/* `node` is the last one of the document, and `raw` its text. */
+static inline void add_name(struct parser *ps, struct json_node *node, struct slice raw)
 {
     struct json_doc *doc = ps->doc;
-    struct json_node *node = &doc->node[node_index];
+    uint32_t node_index = doc->n - 1;
     node->is_name = true;
-    node->count = node->escaped ? json_names_hash(&ps->s->names, doc, node_index)
-                                : json_name_hash(slice_of(ps->begin + node->start, node->length));
+    node->count =
+        node->escaped ? json_names_hash(&ps->s->names, doc, node_index) : json_name_hash(raw);
     json_names_add(&ps->s->names, (struct json_name_ref){node->count, node_index});
 }
 
@@ -232,15 +246,17 @@ static bool push(struct parser *ps, uint32_t node, bool object)
     if (ps->depth == ps->max_depth)
         return false;
     MEM_ROOM(s->frames, ps->depth, s->frames_cap, 16);
-    s->frames[ps->depth++] = (struct frame){node, s->names.n, object};
+    ps->top = &s->frames[ps->depth++];
+    *ps->top = (struct frame){.node = node, .names = s->names.n, .object = object};
     return true;
 }
 
 /* p is behind the closing bracket. */
 static const uint8_t *pop(struct parser *ps, const uint8_t *p)
 {
-    struct frame *f = &ps->s->frames[ps->depth - 1];
+    struct frame *f = ps->top;
     struct json_node *node = &ps->doc->node[f->node];
+    node->count = f->count;
     node->length = (uint32_t)(p - ps->begin) - node->start;
     node->next = ps->doc->n;
     if (f->object && !ps->allow_duplicates) {
@@ -249,7 +265,7 @@ static const uint8_t *pop(struct parser *ps, const uint8_t *p)
             return fail(ps, ps->begin + ps->doc->node[twice].start, "duplicate member name");
     }
     ps->s->names.n = f->names;
-    ps->depth--;
+    ps->top = --ps->depth > 0 ? f - 1 : NULL;
     return p;
 }
 
@@ -293,10 +309,11 @@ static inline const uint8_t *read_name(struct parser *ps, const uint8_t *p)
 {
     if (p == ps->end || *p != '"')
         return fail_here(ps, p);
+    const uint8_t *from = p + 1;
     struct json_node *node = new_node(ps, p);
-    if (node == NULL || (p = read_string(ps, p + 1, node)) == NULL)
+    if (node == NULL || (p = read_string(ps, from, node)) == NULL)
         return NULL;
-    add_name(ps, ps->doc->n - 1);
+    add_name(ps, node, slice_of(from, (size_t)(p - from) - 1));
     p = json_skip_space(p, ps->end);
     if (p == ps->end || *p != ':')
         return fail_here(ps, p);
@@ -322,9 +339,9 @@ static const uint8_t *open_container(struct parser *ps, const uint8_t *p, struct
 static inline __attribute__((always_inline)) const uint8_t *
 read_scalar(struct parser *ps, const uint8_t *p, struct json_node *node)
 {
-    switch (*p) {
-    case '"':
+    if (*p == '"')
         return read_string(ps, p + 1, node);
+    switch (*p) {
     case 't':
         return read_word(ps, p, node, "true", 4, JSON_TRUE);
     case 'f':
@@ -340,9 +357,9 @@ read_scalar(struct parser *ps, const uint8_t *p, struct json_node *node)
  * where the next member or element begins. */
 static inline const uint8_t *finish_value(struct parser *ps, const uint8_t *p)
 {
-    while (ps->depth > 0) {
-        struct frame *f = &ps->s->frames[ps->depth - 1];
-        ps->doc->node[f->node].count++;
+    while (ps->top != NULL) {
+        struct frame *f = ps->top;
+        f->count++;
         p = json_skip_space(p, ps->end);
         if (p == ps->end)
             return fail_here(ps, p);
@@ -362,7 +379,7 @@ static void parse_document(struct parser *ps)
     const uint8_t *p = json_skip_space(ps->begin, ps->end);
     do {
         bool opened = false;
-        if (ps->depth > 0 && ps->s->frames[ps->depth - 1].object && (p = read_name(ps, p)) == NULL)
+        if (ps->top != NULL && ps->top->object && (p = read_name(ps, p)) == NULL)
             return;
         if (p == ps->end) {
             fail_here(ps, p);
@@ -377,7 +394,7 @@ static void parse_document(struct parser *ps)
             p = finish_value(ps, p);
         if (p == NULL)
             return;
-    } while (ps->depth > 0);
+    } while (ps->top != NULL);
     p = json_skip_space(p, ps->end);
     if (p != ps->end)
         fail(ps, p, "bytes after the value");
