@@ -47,7 +47,6 @@ struct values {
     struct sign_header *header; /* of the last values_record */
     size_t headers_cap;
     struct schema_scratch *scratch;
-    struct schema *any_json; /* owned; NULL until it is needed */
     struct json_doc doc;
     struct bytes text; /* the last formatted result */
 };
