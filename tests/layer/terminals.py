@@ -24,7 +24,7 @@ ALLOWED = {
     CLI + "help.c": "line width",
     CLI + "links/link.c": "a secret is not typed",
     CLI + "links/link_applications.c": "line width",
-    CLI + "output.c": "the width and units of tables",
+    CLI + "cells.c": "the width and units of tables",
     CLI + "progress.c": "a progress bar",
     CLI + "status.c": "tables in place of JSON",
     CLI + "table.c": "line width",
