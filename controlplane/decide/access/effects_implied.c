@@ -302,10 +302,10 @@ static void follow_adopted_deny(const struct implied *m, struct access_item s)
         effects_add(m->x, &s, false);
 }
 
-/* Members of a team without topics may delete those of its groups that they may read. */
+/* Members of a team may delete those of its groups that they may read. */
 static void follow_readers(const struct implied *m, struct access_item s)
 {
-    if (s.resource == ACCESS_GROUP && s.holder_kind == HOLDER_PRINCIPAL && !s.rule->grant.deny)
+    if (s.resource == ACCESS_GROUP && s.holder_kind == HOLDER_PRINCIPAL)
         effects_probe(m->x, s, true);
 }
 
