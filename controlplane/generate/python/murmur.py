@@ -5,7 +5,7 @@ import functools
 import struct
 from collections.abc import Callable, Sequence
 
-_TOGETHER_MIN = 6  # fewer keys are hashed faster one by one
+TOGETHER_MIN = 6  # fewer keys are hashed faster one by one
 
 
 @functools.lru_cache(256)
@@ -28,7 +28,7 @@ def murmur2(key: bytes) -> int:
 def murmur2_of_all(keys: Sequence[bytes]) -> Sequence[int]:
     """Returns murmur2 of keys that have the same length. Each key has 64 bits of one large integer, so that one operation
     serves all keys. A product of two 32-bit numbers fits there, and the mask removes what a shift brings in from the next key."""
-    if len(keys) < _TOGETHER_MIN:
+    if len(keys) < TOGETHER_MIN:
         return list(map(murmur2, keys))
     length = len(keys[0])
     padding = bytes(-length % 4)

@@ -204,12 +204,13 @@ class Outbox:
 
     def flush(self, timeout: float, everything: bool = False) -> None:
         """Raises NotSent or StillSending for the records that concern the caller."""
-        with self._changed:
+        with self._lock:
             concerns, last = self._concerns(everything), self._count
             try:
                 self._wait(lambda: next(iter(self._pending), last + 1) > last, math.inf if timeout < 0 else timeout)
             finally:
-                self._overdue.update(self._numbers(concerns, last))
+                if self._pending:
+                    self._overdue.update(self._numbers(concerns, last))
             failed, pending = self._collect(concerns, last)
         if pending:
             _process.limit_dropped()
@@ -320,6 +321,10 @@ class Outbox:
     def _collect(self, concerns: Callable[[_Caller], bool], last: int) -> tuple[list[Unsent], list[Unsent]]:
         """Ends a flush. Returns the records that have failed, and those that are still on their way."""
         me = self._caller()
+        if not (me.copies or self._failed or self._pending):
+            me.has_sent = False
+            self._release()
+            return [], []
         failed, others = list(me.copies), []
         me.copies.clear()
         for caller, record in self._failed:

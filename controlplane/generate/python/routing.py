@@ -17,7 +17,7 @@ import confluent_kafka
 # list_topics would import this in the lookup thread. A child forked during that import would wait forever for the module.
 from confluent_kafka import admin  # noqa: F401
 
-from ._murmur import murmur2, murmur2_of_all
+from ._murmur import TOGETHER_MIN, murmur2, murmur2_of_all
 
 _LOOKUP_S = 5.0
 _LOOKUP_WITHOUT_THREAD_S = 1.0
@@ -37,6 +37,7 @@ def _fnv1a(key: bytes) -> int:
 _HASHES: dict[str, Callable[[bytes], int]] = {"consistent": zlib.crc32, "murmur2": murmur2, "fnv1a": _fnv1a}
 
 
+@functools.cache
 def key_hasher(partitioner: str) -> Callable[[bytes | None], int | None]:
     """Returns the hash of librdkafka's partitioner of this name. None means that any partition will do."""
     name = partitioner.removesuffix("_random")
@@ -49,7 +50,7 @@ def key_hasher(partitioner: str) -> Callable[[bytes | None], int | None]:
 def key_hashes(partitioner: str, keys: Sequence[bytes | None]) -> list[int | None]:
     """Returns the result of key_hasher for each key."""
     hash_of = key_hasher(partitioner)
-    if not partitioner.startswith("murmur2"):
+    if len(keys) < TOGETHER_MIN or not partitioner.startswith("murmur2"):
         return list(map(hash_of, keys))
     by_length = collections.defaultdict(list)
     for key in filter(None, keys):

@@ -187,7 +187,7 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
             sent = [(name, _bytes(v)) for name, v in (headers.items() if isinstance(headers, Mapping) else headers)]
         if topic.messages:
             topic.messages.add_headers(value, sent)
-        key_data = self._key(topic, key, sent)
+        key_data = key if type(key) is bytes and not (topic.key or topic.key_text) else self._key(topic, key, sent)
         data = None if value is None else topic.encode(value) if topic.framing == "none" else self._encode(topic, "value", value, sent)
         if not isinstance(data, _PARTS) or (sent and not all(isinstance(v, _PARTS) for _, v in sent)):
             raise TypeError(f"the value and the headers of {topic.name} must be bytes or text")

@@ -9,6 +9,7 @@ import collections
 import dataclasses
 import itertools
 import math
+import operator
 import random
 import threading
 import time
@@ -34,6 +35,7 @@ _ANY = -1  # as a partition: the client chooses
 _BATCH_OVERHEAD, _RECORD_OVERHEAD, _HEADER_OVERHEAD = 512, 36, 10  # upper bounds, in bytes
 _TOO_LARGE, _TIMED_OUT, _OTHER_RECORD = 10, -192, -138
 _ONE_FAILS_ALL = (_TOO_LARGE, 18, 32, 87, _OTHER_RECORD)  # errors that a single record can cause for its batch
+_size = operator.attrgetter("size")
 _random = random.SystemRandom()  # leaves the application's seeded sequence alone
 
 
@@ -54,10 +56,11 @@ class Outgoing:
         self.error = error  # of the last attempt
         self.timestamp_ms, self.taken = time.time_ns() // 1_000_000, time.monotonic()
         self.partition, self.is_reported = _ANY, False
-        self.length = len(key or b"") + len(value or b"")
-        self.size = self.length + _RECORD_OVERHEAD  # in a batch, at most
-        for name, content in headers:
-            self.add_header(name, content)
+        self.length = length = len(key or b"") + len(value or b"")
+        self.size = length + _RECORD_OVERHEAD  # in a batch, at most
+        if headers:
+            for name, content in headers:
+                self.add_header(name, content)
 
     def add_header(self, name: str, content: bytes | None) -> None:
         length = len(name.encode()) + len(content or b"")
@@ -66,7 +69,7 @@ class Outgoing:
         self.size += length + _HEADER_OVERHEAD
 
 
-@dataclasses.dataclass
+@dataclasses.dataclass(slots=True)
 class _Lane:
     """The records of one partition, or those of a topic that have no partition yet."""
 
@@ -74,6 +77,7 @@ class _Lane:
     again: dict[int, list[list[Outgoing]]] = dataclasses.field(default_factory=dict)  # stacks of batches, by partition
     round: list[Outgoing] = dataclasses.field(default_factory=list)
     unanswered: int = 0
+    unstored: int = 0  # records of the round
     reports: list[Outgoing] = dataclasses.field(default_factory=list)  # the client appends to it without the lock
     started: float = 0  # the round
 
@@ -159,7 +163,8 @@ class Sender:
         """Queues an admitted record. The caller holds the lock, and calls start without it if the result is true."""
         if record.topic not in self._topics:
             self._topics[record.topic] = {_ANY: _Lane()}
-            self._layouts.setdefault(record.topic, Layout(record.topic))
+            if record.topic not in self._layouts:
+                self._layouts[record.topic] = Layout(record.topic)
             self._changed.notify_all()
         if not (record.key and self._hashes_keys) and self._hash(record.key) is None:
             self._keyless.add(record.topic)
@@ -216,6 +221,7 @@ class Sender:
                 pause_s = min(pause_s, self._advance(topic, lanes, lookups < _LOOKUPS_MAX))
                 lookups += layout.is_looking
             if not self._topics:
+                self._reporting = False  # no report is left, so the next record need not wait
                 return
             if not any(lane.is_sending for lanes in self._topics.values() for lane in lanes.values()):
                 self._changed.wait(pause_s)
@@ -276,6 +282,14 @@ class Sender:
     def _route(self, lanes: dict[int, _Lane], layout: Layout, count: int) -> None:
         """Gives the new records their partitions. Those without a hash avoid partitions that do not respond."""
         waiting, now = lanes[_ANY].waiting, time.monotonic()
+        if count == 1:  # no key needs a hash
+            for record in waiting:
+                record.partition = 0
+            if 0 not in lanes:
+                lanes[0] = _Lane()
+            lanes[0].waiting.extend(waiting)
+            waiting.clear()
+            return
         choices: list[int] = []
         sticky = size = 0
         for record, hashed in zip(waiting, key_hashes(self._partitioner, [record.key for record in waiting]), strict=True):
@@ -299,25 +313,28 @@ class Sender:
         expired = time.monotonic() - self._timeout_s
         while lane.waiting and lane.waiting[0].taken < expired:
             self._finish([lane.waiting.popleft()], refusal(_TIMED_OUT))
-        for record in itertools.takewhile(lambda record: record.taken < expired - _REPORT_DELAY_S, lane.round):
+        for record in lane.round:
+            if record.taken >= expired - _REPORT_DELAY_S:
+                break
             self._report([record], refusal(_TIMED_OUT))
 
     def _start_round(self, lane: _Lane, takes_new: bool) -> None:
         if lane.again:
             lane.round = [record for batches in lane.again.values() for record in batches.pop()]
             lane.again = {partition: batches for partition, batches in lane.again.items() if batches}
-        elif takes_new:
+        elif takes_new and lane.waiting:
             lane.round = self._next_round(lane)
-        lane.started = time.monotonic()
         if lane.round:
+            lane.started, lane.unstored = time.monotonic(), len(lane.round)
             self._produce(lane)
 
     def _settle(self, lane: _Lane, layout: Layout) -> None:
+        records, lane.round = lane.round, []
+        if not lane.unstored:
+            return
         attempts = collections.defaultdict(list)
-        if any(record.error is not None for record in lane.round):
-            for record in lane.round:
-                attempts[record.partition].append(record)
-        lane.round = []
+        for record in records:
+            attempts[record.partition].append(record)
         for partition, attempt in attempts.items():
             final, batches = sort_out(attempt)
             for record, why in final:
@@ -329,14 +346,17 @@ class Sender:
 
     def _next_round(self, lane: _Lane) -> list[Outgoing]:
         chosen: list[Outgoing] = []
-        size = 0
+        room = self._round_bytes
         for record in itertools.islice(lane.waiting, self._round_records):
-            size += record.size
-            if size > self._round_bytes and chosen:
+            room -= record.size
+            if room < 0 and chosen:
                 break
             chosen.append(record)
-        for _ in chosen:
-            lane.waiting.popleft()
+        if len(chosen) == len(lane.waiting):
+            lane.waiting.clear()
+        else:
+            for _ in chosen:
+                lane.waiting.popleft()
         return chosen
 
     def _produce(self, lane: _Lane) -> None:
@@ -365,11 +385,13 @@ class Sender:
         reported = lane.reports.copy()
         del lane.reports[:len(reported)]
         lane.unanswered -= len(reported)
-        self._finish([record for record in reported if record.error is None], None)
+        stored = [record for record in reported if record.error is None]
+        lane.unstored -= len(stored)
+        self._finish(stored, None)
 
     def _finish(self, records: list[Outgoing], why: Refusal | None) -> None:
         self._records -= len(records)
-        self._bytes -= sum(record.size for record in records)
+        self._bytes -= sum(map(_size, records))
         self._report(records, why)
 
     def _report(self, records: list[Outgoing], why: Refusal | None) -> None:

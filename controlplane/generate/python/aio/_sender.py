@@ -56,7 +56,9 @@ class TopicWriter:
         if self.is_closed:
             raise NotSent("the producer has stopped")
         count = self._transport.partition_counts[self._name]
-        if partition is None:
+        if count == 1:  # no key needs a hash
+            partition = 0
+        elif partition is None:
             partition = self._keyless_partition(count) if key is None else self._hash(key)
         partition %= count
         writer = self.partitions.get(partition)
