@@ -29,7 +29,14 @@ static void configure_apart(struct cluster *c, struct broker_config *config,
                             struct store_config *store)
 {
     const struct tiered *tiered = backups->first->tiered;
+    struct broker_config first_config = *config;
+    struct store_config first_store = *store;
     (void)c;
+    /* The journal must take every batch that the first cluster has stored. */
+    workloads_configure(backups->first, &first_config, &first_store);
+    store->journal_file_bytes = first_store.journal_file_bytes;
+    store->journal_total_bytes = first_store.journal_total_bytes;
+    store->group_max_bytes = first_store.group_max_bytes;
     if (!tiered)
         return;
     config->tier = tiered->config;
