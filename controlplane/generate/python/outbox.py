@@ -50,7 +50,8 @@ class Unsent:
 
 def _unsent(record: Outgoing) -> Unsent:
     """Only the records that an error names need one. It stays the same object, which later gets the refusal."""
-    unsent: Unsent = record.unsent or Unsent(*record.arguments, record.number)
+    topic, value, key, headers = record.arguments
+    unsent: Unsent = record.unsent or Unsent(topic, value, key, headers, record.number)
     record.unsent = unsent
     return unsent
 
