@@ -122,7 +122,7 @@ static void extend_part(struct access_builder *b, struct part *part, size_t from
 {
     const size_t earlier = part->n, known = b->set[earlier].extension;
     if (earlier == 0) {
-        MEM_ROOM(b->part, b->parts_n, b->parts_cap, 64);
+        MEM_ROOM(b->part, b->parts_n, b->parts_cap, 64); /* NOLINT(bugprone-sizeof-expression) */
         b->part[b->parts_n++] = part;
     }
     if (known == 0 || b->set[known].from != from) {
