@@ -153,6 +153,7 @@ static void add_topic(struct survey_work *w, const struct coordinator *c,
         if (t->partition[i].leader < 0 || history_is_pending(history) || history.refilling)
             continue;
         struct survey_call *call = call_with_room(w, t->partition[i].leader);
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): pointers */
         MEM_ROOM(call->topic, call->entries_n, call->entries_cap, 16);
         call->topic[call->entries_n++] = found;
         bytes_add(&call->payload, t->id.bytes, sizeof t->id.bytes);

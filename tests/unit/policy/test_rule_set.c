@@ -618,8 +618,8 @@ static void test_members_that_resemble_the_next_field(void **state)
     static const char *const accepted[] = {
         "{`a`:1,`b\\\\n`:2,`thirteen_long`:3,`fourteen_longs`:4,`rest`:`of the record`}",
         "{ `a`: 1 , `b\\\\n` :2,\n`thirteen_long`: 3, `fourteen_longs`:4 }",
-        "{`ab`:9,`\\u0061`:1,`b\\n`:9,`b\\\\n`:2,`thirteen_longs`:9,`thirteen_long`:3,"
-        "`fourteen_longs`:4}",
+        ("{`ab`:9,`\\u0061`:1,`b\\n`:9,`b\\\\n`:2,`thirteen_longs`:9,`thirteen_long`:3,"
+         "`fourteen_longs`:4}"),
         "{`fourteen_longs`:4,`thirteen_long`:3,`b\\\\n`:2,`rest`:{`a`:9},`a`:1}",
         "{`a`:1,`b\\n`:9,`thirteen_long`:3,`fourteen_longs`:4}",
     };

@@ -108,8 +108,9 @@ static void run_avro(struct slice json)
     for (enum dialect d = DIALECT_NATIVE; d <= DIALECT_CONFLUENT; d++) {
         for (int lenient = 0; lenient < 2; lenient++) {
             bytes_clear(&value);
-            if (avro_from_json(s, &(struct conversion){json, d, &value, &problem, NULL, lenient}) ==
-                SCHEMA_VALID)
+            struct conversion c = {
+                .json = json, .dialect = d, .out = &value, .problem = &problem, .lenient = lenient};
+            if (avro_from_json(s, &c) == SCHEMA_VALID)
                 ASSERT(avro_judge(s, bytes_slice(&value), scratch, NULL) == SCHEMA_VALID);
         }
     }
