@@ -402,7 +402,8 @@ static bool begin(struct ladder *l)
     l->name = job->topic->parent;
     if (!begin_parent(l, &l->own, of))
         return false;
-    l->is_oversized = (int64_t)l->batch->bytes.n > job->topic->max_message_bytes;
+    /* A redrive sends a stored batch, which the added headers may have taken past the limit. */
+    l->is_oversized = !job->redrives && (int64_t)l->batch->bytes.n > job->topic->max_message_bytes;
     l->router = (struct letter_router){
         .view = job->view, .to = &l->name, .writer = job->writer, .is_redrive = job->redrives};
     l->last = &l->own;

@@ -200,6 +200,13 @@ def claim(n: node.Node, serial: int, epoch: int, offsets: str) -> int:
     return int(n.http("POST", f"/v1/topics/{JOBS}/redrive-steps", step)[0])
 
 
+def test_a_batch_that_has_grown_past_the_limit_is_redriven() -> None:
+    with node.Node() as n:
+        apply(n, *OWNERS, jobs(retry=["100ms"]))
+        fill(n, range(10_000), DEAD, "-X", "linger.ms=1000", "-H", "padding=" + "x" * 45, currency="EUR")
+        assert redrive(n, "--group", "mail") == {"accepted": 10_000}
+
+
 def test_the_claim_of_a_run_that_has_died() -> None:
     with node.Node() as n:
         apply(n, *OWNERS, jobs())
