@@ -1,5 +1,4 @@
 #include "catalogue/leaf.h"
-#include "catalogue/document_row.h"
 #include "catalogue/history/skips.h"
 
 #include "base/check.h"
@@ -7,10 +6,11 @@
 #include "base/mem.h"
 #include "base/poison.h"
 #include "catalogue/config.h"
+#include "catalogue/earlier_state.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/min_insync.h"
-#include "catalogue/proofs/retired_keys.h"
+#include "catalogue/redrive/resolved.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/tier/tier_rows.h"
 #include "policy/rules/rule_set.h"
@@ -170,6 +170,28 @@ static void move_tier(struct leaf_topic *leaf, const struct leaf_topic *old,
     tier_settle(leaf);
 }
 
+static struct earlier_contracts *earlier_contracts_ref(struct earlier_contracts *e)
+{
+    if (e)
+        atomic_fetch_add_explicit(&e->refs, 1, memory_order_relaxed);
+    return e;
+}
+
+void earlier_contracts_unref(struct earlier_contracts *e)
+{
+    if (!e || atomic_fetch_sub_explicit(&e->refs, 1, memory_order_acq_rel) != 1)
+        return;
+    for (size_t i = 0; i < e->terms_n; i++)
+        rule_set_unref(e->terms[i].rules);
+    for (size_t i = 0; i < e->policies_n; i++)
+        document_free(e->policy[i].document);
+    for (size_t i = 0; i < e->versions_n; i++)
+        leaf_topic_free(e->version[i]);
+    mem_free(e->terms);
+    mem_free(e->policy);
+    mem_free(e);
+}
+
 struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
                                    const struct touched_partition *moved, size_t n)
 {
@@ -179,6 +201,7 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
     memcpy(leaf->content, old->content, sizeof leaf->content);
     atomic_fetch_add_explicit(&leaf->body->refs, 1, memory_order_relaxed);
     rule_set_ref(leaf->v.rules);
+    leaf->earlier = earlier_contracts_ref(old->earlier);
     size_t total = (size_t)old->v.partitions_n, k = 0;
     size_t conflict_bytes = total * sizeof *old->v.conflict;
     if (old->v.conflict)
@@ -282,6 +305,20 @@ static void take_cut(struct leaf_topic *leaf, struct slice text)
     }
 }
 
+static void take_resolved(struct leaf_topic *leaf, const struct row *r)
+{
+    struct leaf_body *b = leaf->body;
+    int32_t partition = topic_state_partition(TOPIC_STATE_RESOLVED, r->cell[CONFIG_NAME].b);
+    if (!b->resolved) {
+        b->resolved_n = leaf->v.partitions_n;
+        leaf->v.resolved = b->resolved = mem_zalloc((size_t)b->resolved_n + 1, sizeof *b->resolved);
+    }
+    if (partition < 0 || partition >= b->resolved_n)
+        return;
+    resolved_free(&b->resolved[partition]);
+    (void)resolved_read(r->cell[CONFIG_VALUE].b, &b->resolved[partition]);
+}
+
 /* False: the row is a setting. */
 static bool take_state(const struct row *r, struct leaf_topic *leaf)
 {
@@ -335,6 +372,9 @@ static void body_unref(struct leaf_body *b)
     }
     mem_free(b->config);
     mem_free(b->cut);
+    for (int32_t i = 0; i < b->resolved_n; i++)
+        resolved_free(&b->resolved[i]);
+    mem_free(b->resolved);
     mem_free(b->deferral);
     mem_free((void *)(uintptr_t)b->schema_starts.p);
     mem_free((void *)(uintptr_t)b->stated.p);
@@ -353,6 +393,7 @@ static void body_unref(struct leaf_body *b)
 void leaf_topic_free(struct leaf_topic *leaf)
 {
     rule_set_unref(leaf->v.rules);
+    earlier_contracts_unref(leaf->earlier);
     body_unref(leaf->body);
     mem_free((void *)(uintptr_t)leaf->v.partition);
     mem_free((void *)(uintptr_t)leaf->v.conflict);
@@ -439,6 +480,21 @@ struct leaf_topic *leaf_topic_make(struct catalogue *c, const struct row *row,
     sqlite3_reset(c->configs);
     lay_free(&l);
     leaf_settings(&leaf->v);
+    return leaf;
+}
+
+struct leaf_topic *leaf_earlier_make(struct catalogue *c, const struct view_topic *t,
+                                     const struct row *history)
+{
+    static const struct packed_text no_examples;
+    struct packed_text schema = text_find(c, history->cell[HISTORY_SCHEMA].b);
+    struct leaf_topic *leaf = leaf_new(t->name, &schema, &no_examples);
+    leaf->is_earlier = true;
+    leaf->body->document = document_of_cut(&c->json, history->cell[HISTORY_DOCUMENT].b, &schema);
+    leaf->v.contract = &leaf->body->document->topic;
+    leaf->v.version = (uint64_t)history->cell[HISTORY_VERSION].i;
+    leaf->v.schema_id = (int32_t)history->cell[HISTORY_SCHEMA_ID].i;
+    leaf->v.updated_ms = history->cell[HISTORY_TIME].i;
     return leaf;
 }
 
@@ -607,42 +663,5 @@ struct leaf_topic *leaf_deleted_make(const struct row *row)
     leaf->v.updated_ms = row->cell[DELETED_TIME].i;
     leaf->v.deleted = true;
     leaf->rev = row->rev;
-    return leaf;
-}
-
-/* --- teams, producers, policies ------------------------------------------------------------------
- */
-
-static void load_keys(struct catalogue *c, struct document *d)
-{
-    if (!c->keys)
-        c->keys = rows_query(&c->rows, "SELECT * FROM producer_key WHERE producer=? AND state<2"
-                                       " ORDER BY position");
-    struct producer *p = &d->producer;
-    struct producer_key *list =
-        arena_zalloc(&d->arena, CATALOGUE_KEYS_PER_PRODUCER_MAX, sizeof *list);
-    size_t n = 0;
-    rows_bind_slice(c->keys, 1, p->name, true);
-    while (rows_step(c->keys) && n < CATALOGUE_KEYS_PER_PRODUCER_MAX) {
-        struct row r;
-        rows_column_row(c->keys, TABLE_KEY, &r);
-        list[n++] = key_of_row(&r, &d->arena);
-    }
-    sqlite3_reset(c->keys);
-    p->key = list;
-    p->keys_n = n;
-}
-
-struct leaf_document *leaf_document_make(struct catalogue *c, const struct row *row)
-{
-    struct row r = *row;
-    struct document *d = document_of(document_row_text(&r)->b);
-    if (d->kind == DOCUMENT_PRODUCER)
-        load_keys(c, d);
-    struct leaf_document *leaf = leaf_document_of(d);
-    leaf->v.version = row->rev;
-    leaf->v.updated_ms = document_row_updated(&r)->i;
-    if (row->table->id == TABLE_DOCUMENT)
-        leaf->v.unchecked = arena_copy(&leaf->document->arena, row->cell[DOCUMENT_ROW_UNCHECKED].b);
     return leaf;
 }

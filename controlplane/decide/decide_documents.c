@@ -1,13 +1,13 @@
 /* Decides a set of documents incrementally. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/links/link_scope.h"
 #include "catalogue/schemas/subject.h"
 #include "decide/access/approval.h"
 #include "decide/access/plan_team_policies.h"
 #include "decide/decisions.h"
 #include "decide/links/plan_link.h"
-#include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_steps.h"
@@ -15,6 +15,7 @@
 #include "decide/reserved_names.h"
 #include "decide/standby/standby.h"
 #include "decide/webhooks/decide_webhook.h"
+#include "policy/name_list.h"
 
 static void index_documents(struct plan *p)
 {
@@ -197,12 +198,20 @@ static size_t cost_of_document(const struct plan *p, const struct document *d, b
     return cost_of_topic(view_topic_live(p->v, d->name)) + bytes / WORK_UNIT_BYTES;
 }
 
+/* An item resolves the Policies for its name several times, and is compared with each Webhook. */
+static void spend_on_policies(struct plan *p)
+{
+    const size_t compared = 6 * p->policies_n + view_documents_of(p->v, DOCUMENT_WEBHOOK, NULL);
+    (void)work_spend(p->work, compared * WORK_COMPARISON);
+}
+
 static size_t next_document(struct plan *p)
 {
     if (p->at == p->apply->documents_n)
         return 0;
     size_t i = p->at++, changes = p->created + p->updated, wrong = p->out->violations.n;
     plan_one(p, i);
+    spend_on_policies(p);
     if (p->created + p->updated > changes)
         plan_tell_deprecations(p, p->apply->documents[i].document);
     const char *denied = p->apply->documents[i].denied;
@@ -212,14 +221,61 @@ static size_t next_document(struct plan *p)
                             p->created + p->updated > changes || p->out->violations.n > wrong);
 }
 
-/* Checks existing topics against new or changed policies. */
+static struct name_list topics_of_rule(const struct document *d)
+{
+    if (d->kind == DOCUMENT_GRANT)
+        return d->grant.topics;
+    return d->kind == DOCUMENT_PRODUCER ? d->producer.topics : (struct name_list){0};
+}
+
+static size_t count_topics_under(struct plan *p, struct slice prefix)
+{
+    const char *after = arena_printf(&p->c->scratch, "%.*s\xff", SLICE_FMT(prefix));
+    return view_topic_find(p->v, slice_str(after)) - view_topic_find(p->v, prefix);
+}
+
+/* The plan visits each topic under a new prefix of a Grant or Producer. Counting them takes two
+ * searches, so an apply with too many is rejected in its first step. */
+static void expect_matched_topics(struct plan *p)
+{
+    uint64_t matched = 0;
+    for (size_t i = 0; i < p->apply->documents_n; i++) {
+        const struct document *d = p->apply->documents[i].document;
+        const struct name_list now = topics_of_rule(d);
+        const struct view_document *old =
+            now.n > 0 ? view_document_by_name(p->v, d->kind, d->name) : NULL;
+        const struct name_list was = old ? topics_of_rule(old->document) : (struct name_list){0};
+        for (size_t k = 0; k < now.n; k++) {
+            const struct slice name = now.item[k];
+            if (!pattern_is_prefix(name) || (k < was.n && slice_eq(was.item[k], name)))
+                continue;
+            if (!work_spend(p->work, (uint64_t)2 * WORK_LOOKUP + was.n * WORK_COMPARISON))
+                return;
+            matched += name_list_has(was, name) ? 0 : count_topics_under(p, pattern_stem(name));
+        }
+    }
+    work_expect(p->work, matched * WORK_MATCHED_TOPIC);
+}
+
+/* Checks the existing topics under the prefix of each new or changed policy. p->at counts the pairs
+ * of a policy and a topic. */
 static size_t next_policy_topic(struct plan *p)
 {
-    if (p->at == p->moved_n * p->v->topics_n)
+    const size_t topics_n = p->v->topics_n;
+    if (p->at == p->moved_n * topics_n)
         return 0;
-    const struct view_topic *t = view_topic_at(p->v, p->at % p->v->topics_n);
-    plan_policy_topic(p, p->moved[p->at / p->v->topics_n], t);
-    p->at++;
+    const size_t moved = p->at / topics_n;
+    const struct policy *policy = p->moved[moved];
+    const size_t i =
+        p->at % topics_n > 0 ? p->at % topics_n : view_topic_find(p->v, policy->prefix);
+    const struct view_topic *t = i < topics_n ? view_topic_at(p->v, i) : NULL;
+    if (!t || !slice_starts(t->name, policy->prefix)) {
+        p->at = (moved + 1) * topics_n;
+        return 1;
+    }
+    plan_policy_topic(p, policy, t);
+    spend_on_policies(p);
+    p->at = moved * topics_n + i + 1;
     return cost_of_topic(t);
 }
 
@@ -268,18 +324,22 @@ static bool begin_documents(struct plan *p)
 
 bool decide_documents(struct plan *p, size_t work)
 {
+    if (!p->paused)
+        expect_matched_topics(p);
+    if (p->work->is_exceeded)
+        return true;
     if (p->step == 0 && p->at == 0 && !begin_documents(p))
         return false;
     for (size_t spent = 0; spent < work;) {
         size_t cost = steps[p->step](p);
         spent += cost ? cost : 1;
+        if (cost && work_step_is_over(p->work))
+            return true;
         if (cost)
             continue;
         p->at = p->step == 1 && p->apply->prune ? view_topic_find(p->v, p->apply->prune_scope) : 0;
-        if (++p->step == STEPS_N) {
-            clearance_tell_readers(p);
+        if (++p->step == STEPS_N)
             return false;
-        }
     }
     return true;
 }

@@ -2,6 +2,7 @@
  * so that every node's audit log records who deleted them. */
 #include "decide/decisions.h"
 #include "decide/plan.h"
+#include "policy/name_list.h"
 
 void decide_groups_deleted(struct plan *p)
 {
@@ -12,6 +13,8 @@ void decide_groups_deleted(struct plan *p)
         return;
     for (size_t i = 0; i < r->audit.values_n; i++)
         plan_list_deleted_group(p, r->audit.value[i].name);
+    if (name_list_has_str(r->accept, plan_code_name(GUARD_LOSES_RECORDS)))
+        plan_note_accepted(p, GUARD_LOSES_RECORDS);
     /* An entry without a fact would not count as a change, and would not be audited. */
     bool found = meta_get(p->c, "groups_deleted", &now);
     struct row row = meta_row(META_KEY_GROUPS_DELETED, r->now_ms, SLICE_LIT(""));
@@ -21,11 +24,13 @@ void decide_groups_deleted(struct plan *p)
             p, slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->audit.value[0].name))));
 }
 
-/* Records a reset of offsets or an aborted transaction, which a broker has carried out. */
+/* Records a reset of offsets, a rename or an aborted transaction, which a broker has carried out.
+ */
 void decide_audited(struct plan *p)
 {
     const struct request *r = p->r;
     const char *action = r->kind == REQUEST_GROUP_RESET      ? "group.reset"
+                         : r->kind == REQUEST_GROUP_RENAMED  ? "group.rename"
                          : r->kind == REQUEST_UNUSED_DELETED ? "unused.delete"
                                                              : "transaction.abort";
     struct json_writer w;

@@ -9,23 +9,33 @@
 
 #define BIT(operation) (UINT32_C(1) << (operation))
 
-/* An item before it is sorted into its subject. */
-struct raw {
-    struct slice principal;
-    unsigned part;
-    struct item item;
+/* The items of a part before it has an array: those of an earlier set, and a range of the
+ * builder's. Principals that the same rules list have the same set, and then share one array. A
+ * rule thus costs the sum of its principals and names, and not their product. */
+struct item_set {
+    size_t earlier; /* the index of a set; 0 is the empty one */
+    size_t from, to;
+    size_t items_n;              /* with the earlier ones */
+    size_t extension;            /* the last set whose earlier set is this one, or 0 */
+    const struct part *compiled; /* or NULL */
 };
 
 struct access_builder {
     struct access_rules *rules;
-    struct raw *raw;
-    size_t n, cap;
+    struct item *item;
+    size_t items_n, items_cap;
+    struct item_set *set;
+    size_t sets_n, sets_cap;
+    struct part **part; /* those with items; until access_end, part->n is the index of a set */
+    size_t parts_n, parts_cap;
 };
 
 struct access_builder *access_begin(access_team_of *team_of)
 {
     struct access_builder *b = MEM_NEW(struct access_builder);
     struct access_rules *r = b->rules = MEM_NEW(struct access_rules);
+    MEM_ROOM(b->set, b->sets_n, b->sets_cap, 64);
+    b->set[b->sets_n++] = (struct item_set){0};
     r->team_of = team_of;
     atomic_init(&r->refs, 1);
     arena_init(&r->arena, 0);
@@ -76,30 +86,76 @@ uint32_t access_with_implied(uint32_t operations)
     return operations;
 }
 
-static void put(struct access_builder *b, const struct name_list *principals,
-                enum access_resource resource, struct slice pattern, struct item item)
+static struct subject *subject_of(struct access_rules *set, struct slice principal)
 {
-    bool prefix = pattern.n > 0 && pattern.p[pattern.n - 1] == '*';
-    if (!item.operations)
-        return;
-    item.prefix = prefix;
-    item.text = slice_of(pattern.p, pattern.n - prefix);
+    struct subject *s = map_get(&set->subjects, principal);
+    if (s)
+        return s;
+    s = arena_zalloc(&set->arena, 1, sizeof *s);
+    map_put(&set->subjects, principal, s);
+    return s;
+}
+
+static void keep(struct arena *a, struct item *it)
+{
+    struct slice *host = it->hosts_n ? arena_zalloc(a, it->hosts_n, sizeof *host) : NULL;
+    it->text = arena_copy(a, it->text);
+    it->rule = arena_copy(a, it->rule);
+    for (size_t i = 0; i < it->hosts_n; i++)
+        host[i] = arena_copy(a, it->host[i]);
+    it->host = host;
+}
+
+static void add_item(struct access_builder *b, struct slice pattern, struct item item)
+{
+    item.prefix = pattern.n > 0 && pattern.p[pattern.n - 1] == '*';
+    item.text = slice_of(pattern.p, pattern.n - item.prefix);
     if (!item.deny)
         item.operations = access_with_implied(item.operations);
-    for (size_t i = 0; i < principals->n; i++) {
-        MEM_ROOM(b->raw, b->n, b->cap, 64);
-        b->raw[b->n++] = (struct raw){principals->item[i], part_of(resource), item};
+    keep(&b->rules->arena, &item);
+    MEM_ROOM(b->item, b->items_n, b->items_cap, 64);
+    b->item[b->items_n++] = item;
+}
+
+/* Gives the part the builder's items from this index on. */
+static void extend_part(struct access_builder *b, struct part *part, size_t from)
+{
+    const size_t earlier = part->n, known = b->set[earlier].extension;
+    if (earlier == 0) {
+        MEM_ROOM(b->part, b->parts_n, b->parts_cap, 64); /* NOLINT(bugprone-sizeof-expression) */
+        b->part[b->parts_n++] = part;
     }
+    if (known == 0 || b->set[known].from != from) {
+        MEM_ROOM(b->set, b->sets_n, b->sets_cap, 64);
+        b->set[b->sets_n] =
+            (struct item_set){.earlier = earlier,
+                              .from = from,
+                              .to = b->items_n,
+                              .items_n = b->set[earlier].items_n + b->items_n - from};
+        b->set[earlier].extension = b->sets_n++;
+    }
+    part->n = b->set[earlier].extension;
 }
 
 static void put_names(struct access_builder *b, const struct name_list *principals,
                       enum access_resource resource, const struct name_list *names, bool or_all,
                       struct item item)
 {
+    const size_t from = b->items_n;
+    if (!item.operations || principals->n == 0 || (names->n == 0 && !or_all))
+        return;
     for (size_t i = 0; i < names->n; i++)
-        put(b, principals, resource, names->item[i], item);
-    if (names->n == 0 && or_all)
-        put(b, principals, resource, SLICE_LIT("*"), item);
+        add_item(b, names->item[i], item);
+    if (names->n == 0)
+        add_item(b, SLICE_LIT("*"), item);
+    for (size_t i = 0; i < principals->n; i++)
+        extend_part(b, &subject_of(b->rules, principals->item[i])->part[part_of(resource)], from);
+}
+
+static void put_all(struct access_builder *b, const struct name_list *principals,
+                    enum access_resource resource, struct item item)
+{
+    put_names(b, principals, resource, &(struct name_list){0}, true, item);
 }
 
 /* Resource types whose permissions do not apply to individual names. */
@@ -133,7 +189,7 @@ static void add_role(struct access_builder *b, const struct grant *g, struct ite
         return;
     for (size_t i = 0; i < WHOLE_N; i++) {
         item.operations = access_role_operations(g->role, whole[i]);
-        put(b, &g->principals, whole[i], SLICE_LIT("*"), item);
+        put_all(b, &g->principals, whole[i], item);
     }
 }
 
@@ -192,7 +248,7 @@ static void add_grant(struct access_builder *b, const struct grant *g)
     bool changes = g->deny || g->operations & BIT(ACCESS_ALTER);
     for (size_t i = 0; g->cluster && i < WHOLE_N; i++)
         if (changes || (whole[i] != ACCESS_SECRET && whole[i] != ACCESS_AUDIT))
-            put(b, &g->principals, whole[i], SLICE_LIT("*"), item);
+            put_all(b, &g->principals, whole[i], item);
 }
 
 static void add_grant_to_groups(struct access_builder *b, const struct grant *g)
@@ -242,17 +298,7 @@ static void add_producer(struct access_builder *b, const struct producer *p)
     }
     add_other_logins(b, p, item);
     item.operations = access_role_operations(ACCESS_ROLE_PRODUCER, ACCESS_CLUSTER);
-    put(b, &p->principals, ACCESS_CLUSTER, SLICE_LIT("*"), item);
-}
-
-static struct subject *subject_of(struct access_rules *set, struct slice principal)
-{
-    struct subject *s = map_get(&set->subjects, principal);
-    if (s)
-        return s;
-    s = arena_zalloc(&set->arena, 1, sizeof *s);
-    map_put(&set->subjects, principal, s);
-    return s;
+    put_all(b, &p->principals, ACCESS_CLUSTER, item);
 }
 
 static void add_team(struct access_builder *b, const struct team *t)
@@ -295,15 +341,11 @@ void access_add(struct access_builder *b, const struct document *d)
     }
 }
 
-static int compare_raw(const void *a, const void *b)
+static int compare_items(const void *a, const void *b)
 {
-    const struct raw *x = *(const struct raw *const *)a, *y = *(const struct raw *const *)b;
-    int cmp = slice_cmp(x->principal, y->principal);
-    if (cmp == 0)
-        cmp = (x->part > y->part) - (x->part < y->part);
-    if (cmp == 0)
-        cmp = slice_cmp(x->item.text, y->item.text);
-    return cmp ? cmp : slice_cmp(x->item.rule, y->item.rule);
+    const struct item *x = a, *y = b;
+    int cmp = slice_cmp(x->text, y->text);
+    return cmp ? cmp : slice_cmp(x->rule, y->rule);
 }
 
 /* Sets the `up` links, so that every pattern that matches a name is on the chain that starts at
@@ -324,46 +366,37 @@ static void link_items(struct part *p)
     }
 }
 
-static void keep(struct arena *a, struct item *it)
+static struct part compile_set(struct access_builder *b, const struct item_set *set)
 {
-    struct slice *host = it->hosts_n ? arena_zalloc(a, it->hosts_n, sizeof *host) : NULL;
-    it->text = arena_copy(a, it->text);
-    it->rule = arena_copy(a, it->rule);
-    for (size_t i = 0; i < it->hosts_n; i++)
-        host[i] = arena_copy(a, it->host[i]);
-    it->host = host;
+    struct part p = {.item = arena_zalloc(&b->rules->arena, set->items_n, sizeof *p.item),
+                     .n = set->items_n};
+    for (; set->items_n > 0; set = &b->set[set->earlier])
+        memcpy(p.item + b->set[set->earlier].items_n, b->item + set->from,
+               (set->to - set->from) * sizeof *p.item);
+    for (const struct item *it = p.item; it < p.item + p.n; it++) {
+        p.denies |= it->deny;
+        p.has_hosts |= it->hosts_n > 0;
+        p.operations |= it->deny ? 0 : it->operations;
+    }
+    qsort(p.item, p.n, sizeof *p.item, compare_items);
+    link_items(&p);
+    return p;
 }
 
 struct access_rules *access_end(struct access_builder *b)
 {
     struct access_rules *rules = b->rules;
-    const struct raw **raw = mem_alloc((b->n + 1) * sizeof(struct raw *));
-    for (size_t i = 0; i < b->n; i++)
-        raw[i] = &b->raw[i];
-    if (b->n)
-        qsort(raw, b->n, sizeof(struct raw *), compare_raw);
-    for (size_t from = 0, to; from < b->n; from = to) {
-        const struct raw *first = raw[from];
-        for (to = from + 1; to < b->n && raw[to]->part == first->part &&
-                            slice_eq(raw[to]->principal, first->principal);
-             to++)
-            ;
-        struct part *p = &subject_of(rules, first->principal)->part[first->part];
-        p->item = arena_zalloc(&rules->arena, to - from, sizeof *p->item);
-        for (size_t i = from; i < to; i++) {
-            struct item *it = &p->item[p->n++];
-            *it = raw[i]->item;
-            keep(&rules->arena, it);
-            p->denies |= it->deny;
-            p->has_hosts |= it->hosts_n > 0;
-            p->operations |= it->deny ? 0 : it->operations;
-        }
-        link_items(p);
+    for (size_t i = 0; i < b->parts_n; i++) {
+        struct part *p = b->part[i];
+        struct item_set *set = &b->set[p->n];
+        *p = set->compiled ? *set->compiled : compile_set(b, set);
+        set->compiled = p;
+        rules->items_n += p->n;
     }
-    rules->items_n = b->n;
     rules->everybody = map_get(&rules->subjects, SLICE_LIT("*"));
-    mem_free(raw);
-    mem_free(b->raw);
+    mem_free(b->item);
+    mem_free(b->set);
+    mem_free((void *)b->part);
     mem_free(b);
     return rules;
 }

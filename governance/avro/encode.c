@@ -5,7 +5,9 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/short_bytes.h"
 
+#include <endian.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -29,6 +31,9 @@ static bool fail(struct encoder *e, uint32_t node, const char *rule, const char 
     return false;
 }
 
+static inline __attribute__((always_inline)) bool
+encode_part(struct encoder *e, const struct avro_type *t, uint32_t node);
+
 static void charge_bytes(struct encoder *e, size_t n)
 {
     e->steps -= e->counts_bytes ? (int64_t)n / 16 : 0;
@@ -36,14 +41,13 @@ static void charge_bytes(struct encoder *e, size_t n)
 
 void encode_long(struct bytes *out, int64_t v)
 {
-    uint8_t text[10];
-    bytes_add(out, text, varint_put(text, zigzag_encode(v)));
+    short_add_varint(out, zigzag_encode(v));
 }
 
 void encode_sized(struct bytes *out, struct slice s)
 {
     encode_long(out, (int64_t)s.n);
-    bytes_add_slice(out, s);
+    short_add(out, s);
 }
 
 static bool encode_number(struct encoder *e, const struct avro_type *t, uint32_t node)
@@ -87,8 +91,8 @@ static bool encode_real(struct encoder *e, const struct avro_type *t, uint32_t n
     } else {
         memcpy(&bits, &v, sizeof v);
     }
-    for (int i = 0; i < (t->kind == AVRO_FLOAT ? 4 : 8); i++)
-        bytes_add_u8(e->out, (uint8_t)(bits >> 8 * i));
+    bits = htole64(bits);
+    short_add(e->out, slice_of(&bits, t->kind == AVRO_FLOAT ? 4 : 8));
     return true;
 }
 
@@ -222,6 +226,20 @@ static bool encode_wide(struct encoder *e, const struct avro_type *t, uint32_t n
     return ok;
 }
 
+/* Members usually have the order of the fields, so the one at *next is tried first. Only a schema
+ * can have two members of one name. */
+static uint32_t find_member(const struct encoder *e, uint32_t object, struct slice name,
+                            uint32_t *next)
+{
+    const struct json_node *node = e->doc->node;
+    bool is_next = !e->is_default && *next < node[object].next && !node[*next].escaped &&
+                   short_eq(json_raw(e->doc, *next), name);
+    uint32_t value = is_next ? *next + 1 : json_get_slice(e->doc, object, name);
+    if (value != JSON_NONE)
+        *next = node[value].next;
+    return value;
+}
+
 static bool encode_record(struct encoder *e, const struct avro_type *t, uint32_t node)
 {
     uint32_t found = 0;
@@ -231,11 +249,11 @@ static bool encode_record(struct encoder *e, const struct avro_type *t, uint32_t
         e->doc->node[node].count > AVRO_NARROW_FIELDS_MAX)
         return encode_wide(e, t, node);
     e->steps -= (int64_t)t->n * e->doc->node[node].count / 16; /* cost of member lookups */
-    for (uint32_t i = 0; i < t->n; i++) {
+    for (uint32_t i = 0, next = node + 1; i < t->n; i++) {
         charge_bytes(e, t->field[i].name.n);
-        uint32_t value = json_get_slice(e->doc, node, t->field[i].name);
+        uint32_t value = find_member(e, node, t->field[i].name, &next);
         found += value != JSON_NONE;
-        if (!(value != JSON_NONE ? encode_value(e, t->part[i], value)
+        if (!(value != JSON_NONE ? encode_part(e, t->part[i], value)
                                  : encode_default(e, t, i, node)))
             return false;
     }
@@ -394,7 +412,7 @@ static bool encode_by_kind(struct encoder *e, const struct avro_type *t, uint32_
 {
     enum json_type type = json_type(e->doc, node);
     const char *why = NULL;
-    if (e->converts && readable_encode(e, t, node, &why))
+    if (e->converts && type < JSON_ARRAY && readable_encode(e, t, node, &why))
         return !why ||
                fail(e, node, t->meaning ? "logicalType" : avro_kind_names[t->kind], "%s", why);
     e->in_union = false;
@@ -423,18 +441,38 @@ static bool encode_by_kind(struct encoder *e, const struct avro_type *t, uint32_
     }
 }
 
-bool encode_value(struct encoder *e, const struct avro_type *t, uint32_t node)
+/* Is inlined in the loop over a record's fields. Plain strings, doubles and integers have only one
+ * reading and do not nest, so they bypass encode_by_kind. */
+static inline bool encode_part(struct encoder *e, const struct avro_type *t, uint32_t node)
 {
+    const struct json_node *given = &e->doc->node[node];
     if (t->kind >= AVRO_INT && t->kind <= AVRO_DOUBLE)
-        charge_bytes(e, e->doc->node[node].length);
+        charge_bytes(e, given->length);
     if (--e->steps < 0)
         return fail(e, node, "limit", "exceeds the work limit");
     if (e->depth == AVRO_JSON_DEPTH_MAX)
         return fail(e, node, "limit", "nests deeper than %d", AVRO_JSON_DEPTH_MAX);
+    if (t->kind == AVRO_STRING && t->logical == LOGICAL_NONE && given->type == JSON_STRING &&
+        !given->escaped) {
+        e->in_union = false;
+        e->steps -= given->length / 16;
+        encode_sized(e->out, json_raw(e->doc, node));
+        return true;
+    }
+    if (t->kind == AVRO_DOUBLE ||
+        (given->integer && (t->kind == AVRO_INT || t->kind == AVRO_LONG))) {
+        e->in_union = false;
+        return t->kind == AVRO_DOUBLE ? encode_real(e, t, node) : encode_number(e, t, node);
+    }
     e->depth++;
     bool ok = encode_by_kind(e, t, node);
     e->depth--;
     return ok;
+}
+
+bool encode_value(struct encoder *e, const struct avro_type *t, uint32_t node)
+{
+    return encode_part(e, t, node);
 }
 
 /* A printable string for a decimal can be text or bytes. The lenient reading of it stands only if
@@ -480,10 +518,10 @@ static enum schema_verdict encode_whole(const struct avro_schema *s, const struc
                                         bool converts)
 {
     struct json_limits limits = {.max_depth = AVRO_JSON_DEPTH_MAX};
-    struct json_doc doc = {0};
+    struct json_doc own = {0}, *doc = c->doc ? c->doc : &own;
     struct arena arena;
     struct encoder e = {.schema = s,
-                        .doc = &doc,
+                        .doc = doc,
                         .arena = &arena,
                         .out = c->out,
                         .converts = converts,
@@ -494,17 +532,17 @@ static enum schema_verdict encode_whole(const struct avro_schema *s, const struc
                         .problem = c->problem};
     enum schema_verdict verdict = SCHEMA_VALID;
     arena_init(&arena, 0);
-    if (json_parse(&doc, c->json, &limits, NULL) != 0) {
+    if (json_parse(doc, c->json, &limits, NULL) != 0) {
         if (c->problem) {
             *c->problem = (struct schema_problem){.rule = "malformed"};
             snprintf(c->problem->message, sizeof c->problem->message, "is not JSON: %s at byte %u",
-                     doc.error, doc.error_offset);
+                     doc->error, doc->error_offset);
         }
         verdict = SCHEMA_MALFORMED;
     } else if (!encode_root(&e)) {
         verdict = SCHEMA_INVALID;
     }
-    json_free(&doc);
+    json_free(&own);
     arena_free(&arena);
     return verdict;
 }

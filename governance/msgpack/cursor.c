@@ -2,6 +2,7 @@
 #include "msgpack/cursor.h"
 
 #include "base/codec.h"
+#include "base/number_text.h"
 #include "cel/decimal.h"
 #include "cel/times.h"
 #include "msgpack/internal.h"
@@ -27,7 +28,8 @@ static struct slice real_item_text(struct cel_run *run, struct item item, char t
     *finite = isfinite(d);
     if (!*finite)
         return slice_str(isnan(d) ? "NaN" : d > 0 ? "Infinity" : "-Infinity");
-    return slice_of(text, single ? real_text_single((float)d, text) : real_text(d, text));
+    return slice_of(text, single ? number_write_shortest_float((float)d, text)
+                                 : number_write_shortest(d, text));
 }
 
 /* The text of a scalar that is not a string, or the JSON of an extension. The buffer is large
@@ -139,11 +141,19 @@ static inline bool packed_next(struct cel_run *run, struct slice data, uint32_t 
     return cel_charge(run, steps);
 }
 
+static inline enum json_scan_step packed_step(struct cel_run *run, struct slice data, uint32_t *at,
+                                              uint32_t *left, struct slice *name,
+                                              const struct json_shape_field *expected)
+{
+    (void)expected;
+    return packed_next(run, data, at, left, name) ? JSON_SCAN_NAME : JSON_SCAN_END;
+}
+
 static __attribute__((flatten)) void packed_scan(struct cel_run *run,
                                                  const struct json_shape *shape,
                                                  struct cel_lazy_message *m, const uint32_t *wanted)
 {
-    json_shape_scan(run, shape, m, wanted, packed_next);
+    json_shape_scan(run, shape, m, wanted, packed_step);
 }
 
 const struct json_syntax msgpack_syntax = {

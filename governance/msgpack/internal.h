@@ -35,14 +35,14 @@ enum { READER_TIME_SIZE = 48 };
 bool reader_timestamp(struct slice data, int64_t *seconds, uint32_t *nanos);
 void reader_timestamp_text(int64_t seconds, uint32_t nanos, char out[READER_TIME_SIZE]);
 
-/* quick.c, for plain schemas (json/plain.h). True means that the value is valid; false is
+/* quick.c, the fast path (json/plain.h). True means that the value is valid; false is
  * inconclusive. */
-bool quick_is_valid(const struct json_program *program, struct slice value,
+bool quick_is_valid(const struct json_program *program, struct slice value, struct reader *reader,
                     struct json_scratch_run *scratch);
 
-/* real.cc: writes the shortest decimal, in JSON syntax, that parses back to the same number,
- * which must be finite. Writes at most 32 bytes and no NUL, and returns the length. */
-size_t real_text(double v, char *out);
-size_t real_text_single(float v, char *out);
+/* encode.c: these append an item in its shortest form. */
+void msgpack_put_map_head(struct bytes *out, uint32_t entries);
+void msgpack_put_text(struct bytes *out, struct slice text);
+void msgpack_put_binary(struct bytes *out, struct slice bytes);
 
 #endif

@@ -5,9 +5,12 @@
 #include "protobuf/known.h"
 #include "protobuf/wire.h"
 
+#include "base/base64.h"
 #include "base/decimal.h"
 #include "base/json.h"
+#include "base/short_bytes.h"
 
+#include <endian.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -51,7 +54,7 @@ static bool fail(struct encoder *e, uint32_t node, const char *rule, const char 
 
 static void put_tag(struct encoder *e, uint32_t number, enum wire_kind kind)
 {
-    bytes_add_varint(e->out, (uint64_t)number << 3 | kind);
+    short_add_varint(e->out, (uint64_t)number << 3 | kind);
 }
 
 static void put_unless_zero(struct encoder *e, uint32_t number, int64_t v)
@@ -86,6 +89,12 @@ static bool number_in(struct encoder *e, uint32_t node, struct decimal *out)
 static bool whole_of(struct encoder *e, uint32_t node, bool *negative, uint64_t *out)
 {
     struct decimal d;
+    int64_t plain;
+    if (json_int64(e->doc, node, &plain) && plain > 0) {
+        *negative = false;
+        *out = (uint64_t)plain;
+        return true;
+    }
     if (!number_in(e, node, &d))
         return false;
     *negative = d.negative;
@@ -175,7 +184,7 @@ static bool bytes_of(struct encoder *e, uint32_t node, struct slice *out)
         n--;
     for (size_t i = 0; i < n; i++)
         plain[i] = text.p[i] == '+' ? '-' : text.p[i] == '/' ? '_' : text.p[i];
-    if (!base64url_get(slice_of(plain, n), made, text.n + 1, &made_n))
+    if (!base64url_get_public(slice_of(plain, n), made, text.n + 1, &made_n))
         return fail(e, node, "bytes", "must be base64");
     *out = slice_of(made, made_n);
     return true;
@@ -216,14 +225,24 @@ static bool bits_of(struct encoder *e, const struct proto_field *f, uint32_t nod
 static void put_bits(struct encoder *e, const struct proto_field *f, uint64_t bits)
 {
     if (f->wire == WIRE_VARINT) {
-        bytes_add_varint(e->out, bits);
+        short_add_varint(e->out, bits);
         return;
     }
-    for (int i = 0; i < (f->wire == WIRE_64 ? 8 : 4); i++)
-        bytes_add_u8(e->out, (uint8_t)(bits >> 8 * i));
+    bits = htole64(bits);
+    short_add(e->out, slice_of(&bits, f->wire == WIRE_64 ? 8 : 4));
 }
 
 /* ---- fields ---- */
+
+static inline void put_text(struct encoder *e, const struct proto_field *f, struct slice text,
+                            bool zero)
+{
+    if (!zero && text.n == 0)
+        return;
+    put_tag(e, f->number, WIRE_SIZED);
+    short_add_varint(e->out, text.n);
+    short_add(e->out, text);
+}
 
 /* Writes one value with its tag. A zero or empty scalar is written only if `zero` is set. */
 static bool encode_one(struct encoder *e, const struct proto_field *f, uint32_t node, bool zero)
@@ -244,11 +263,7 @@ static bool encode_one(struct encoder *e, const struct proto_field *f, uint32_t 
     if (f->wire == WIRE_SIZED) {
         if (!encode_text(e, f, node, &text))
             return false;
-        if (zero || text.n > 0) {
-            put_tag(e, f->number, WIRE_SIZED);
-            bytes_add_varint(e->out, text.n);
-            bytes_add_slice(e->out, text);
-        }
+        put_text(e, f, text, zero);
         return true;
     }
     if (!bits_of(e, f, node, &bits))
@@ -345,8 +360,14 @@ static bool encode_map(struct encoder *e, const struct proto_field *f, uint32_t 
     return has_one_value_per_key(e, key, node);
 }
 
-static bool encode_field(struct encoder *e, const struct proto_field *f, uint32_t node)
+static inline __attribute__((always_inline)) bool
+encode_field(struct encoder *e, const struct proto_field *f, uint32_t node)
 {
+    if (f->type == PROTO_STRING && !f->repeated && json_type(e->doc, node) == JSON_STRING &&
+        !e->doc->node[node].escaped) { /* the most frequent case needs no call */
+        put_text(e, f, json_raw(e->doc, node), f->presence);
+        return true;
+    }
     if (f->repeated && f->message && f->message->entry)
         return encode_map(e, f, node);
     return f->repeated ? encode_list(e, f, node) : encode_one(e, f, node, f->presence);
@@ -358,16 +379,26 @@ static int by_number(const void *a, const void *b)
     return (x->field->number > y->field->number) - (x->field->number < y->field->number);
 }
 
+static uint32_t find_field(const struct proto_message *m, struct slice name, uint32_t likely)
+{
+    if (likely < m->n && !m->has_shared_name &&
+        (short_eq(m->field[likely].json, name) || short_eq(m->field[likely].name, name)))
+        return likely;
+    return proto_find_name(m->by_name, m->by_name_n, name);
+}
+
 /* Collects the members that have a value, sorted by field number. */
 static bool find_members(struct encoder *e, const struct proto_message *m, uint32_t node,
                          bool in_any, struct field_value *list, uint32_t *n)
 {
-    uint32_t *oneof = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *oneof);
-    uint32_t oneofs_n = 0;
-    for (uint32_t i = json_first(e->doc, node); i != JSON_NONE; i = json_sibling(e->doc, node, i)) {
-        struct slice name = json_string(e->doc, i, e->arena);
-        uint32_t at = proto_find_name(m->by_name, m->by_name_n, name);
-        i = json_sibling(e->doc, node, i);
+    uint32_t next = 0; /* members usually have the order of the fields */
+    bool is_sorted = true;
+    const struct json_node *tape = e->doc->node;
+    for (uint32_t i = node + 1; i < tape[node].next; i = tape[i].next) {
+        struct slice name =
+            tape[i].escaped ? json_string(e->doc, i, e->arena) : json_raw(e->doc, i);
+        uint32_t at = find_field(m, name, next);
+        i++; /* a value follows its name */
         if (in_any && slice_eq_str(name, "@type"))
             continue;
         if (at == UINT32_MAX)
@@ -376,14 +407,30 @@ static bool find_members(struct encoder *e, const struct proto_message *m, uint3
         if (json_type(e->doc, i) == JSON_NULL && !takes_null(f))
             continue;
         list[(*n)++] = (struct field_value){f, i};
-        if (f->oneof > 0)
-            oneof[oneofs_n++] = f->oneof;
+        is_sorted &= at >= next;
+        next = at + 1;
     }
+    if (is_sorted)
+        return true;
     qsort(list, *n, sizeof *list, by_number);
     for (uint32_t i = 1; i < *n; i++)
         if (list[i].field == list[i - 1].field)
             return fail(e, list[i].node, "duplicate", "appears twice, under both of its names");
-    qsort(oneof, oneofs_n, sizeof *oneof, compare_as_u32);
+    return true;
+}
+
+static bool check_oneofs(struct encoder *e, const struct proto_message *m, uint32_t node,
+                         const struct field_value *list, uint32_t n)
+{
+    uint32_t *oneof = NULL, oneofs_n = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        if (list[i].field->oneof == 0)
+            continue;
+        oneof = oneof ? oneof : arena_zalloc(e->arena, n, sizeof *oneof);
+        oneof[oneofs_n++] = list[i].field->oneof;
+    }
+    if (oneofs_n > 1)
+        qsort(oneof, oneofs_n, sizeof *oneof, compare_as_u32);
     for (uint32_t i = 1; i < oneofs_n; i++)
         if (oneof[i] == oneof[i - 1])
             return fail(e, node, "oneof", "has two members of the oneof %.*s",
@@ -396,9 +443,12 @@ static bool encode_fields(struct encoder *e, const struct proto_message *m, uint
 {
     if (json_type(e->doc, node) != JSON_OBJECT)
         return fail(e, node, "message", "must be an object: a %.*s", SLICE_FMT(m->name));
-    uint32_t n = 0;
-    struct field_value *list = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *list);
-    if (!find_members(e, m, node, in_any, list, &n))
+    enum { FEW_MEMBERS = 12 };
+    uint32_t n = 0, count = e->doc->node[node].count;
+    struct field_value few[FEW_MEMBERS];
+    struct field_value *list =
+        count <= FEW_MEMBERS ? few : arena_zalloc(e->arena, count, sizeof *list);
+    if (!find_members(e, m, node, in_any, list, &n) || !check_oneofs(e, m, node, list, n))
         return false;
     for (uint32_t i = 0; i < n; i++)
         if (!encode_field(e, list[i].field, list[i].node))
@@ -578,28 +628,28 @@ static bool encode_message(struct encoder *e, const struct proto_message *m, uin
                                               : encode_fields(e, m, node, false);
 }
 
-static enum schema_verdict encode_root(const struct proto_message *m, struct slice json,
-                                       bool converts, struct bytes *out,
-                                       struct schema_problem *problem)
+static enum schema_verdict encode_root(const struct proto_message *m, const struct conversion *c,
+                                       bool converts)
 {
     static const struct json_limits limits = {.max_depth = PROTO_JSON_DEPTH_MAX};
-    struct json_doc doc = {0};
+    struct schema_problem *problem = c->problem;
+    struct json_doc own = {0}, *doc = c->doc ? c->doc : &own;
     struct arena arena;
     struct encoder e = {
-        .doc = &doc, .arena = &arena, .out = out, .problem = problem, .converts = converts};
+        .doc = doc, .arena = &arena, .out = c->out, .problem = problem, .converts = converts};
     enum schema_verdict verdict = SCHEMA_VALID;
     arena_init(&arena, 0);
-    if (json_parse(&doc, json, &limits, NULL) != 0) {
+    if (json_parse(doc, c->json, &limits, NULL) != 0) {
         if (problem) {
             *problem = (struct schema_problem){.rule = "malformed"};
             snprintf(problem->message, sizeof problem->message, "is not JSON: %s at byte %u",
-                     doc.error, doc.error_offset);
+                     doc->error, doc->error_offset);
         }
         verdict = SCHEMA_MALFORMED;
     } else if (!encode_message(&e, m, 0)) {
         verdict = SCHEMA_INVALID;
     }
-    json_free(&doc);
+    json_free(&own);
     arena_free(&arena);
     return verdict;
 }
@@ -607,10 +657,11 @@ static enum schema_verdict encode_root(const struct proto_message *m, struct sli
 enum schema_verdict proto_encode(const struct proto_message *m, struct slice json,
                                  struct bytes *out, struct schema_problem *problem)
 {
-    return encode_root(m, json, false, out, problem);
+    return encode_root(m, &(struct conversion){.json = json, .out = out, .problem = problem},
+                       false);
 }
 
 enum schema_verdict proto_from_json(const void *message, const struct conversion *c)
 {
-    return encode_root(message, c->json, true, c->out, c->problem);
+    return encode_root(message, c, true);
 }

@@ -21,6 +21,9 @@ void admit_job_again(struct admit_job *job)
     mem_free(job->signature);
     mem_free(job->id_of);
     mem_free(job->spared);
+    mem_free(job->spared_index);
+    job->spared_index = NULL;
+    job->spared_indexes_n = job->spared_indexes_cap = 0;
     mem_free(job->misplaced);
     job->misplaced = NULL;
     job->misplaced_n = 0;
@@ -51,6 +54,7 @@ void admit_job_again(struct admit_job *job)
     job->spared_n = 0;
     memset(job->spared_code, 0, sizeof job->spared_code);
     job->spared_twice = job->valid_n = 0;
+    job->has_valid_headers = false;
     job->refusals_n = job->signatures_n = job->signed_n = 0;
     job->error = 0;
     job->max_timestamp_ms = -1;

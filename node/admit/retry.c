@@ -2,13 +2,14 @@
  * dead letters that an operator redrives. They are validated against the contract of their
  * original topic, and the batch is rebuilt with the retry headers after each record's own.
  *
- * A retry topic accepts only valid records, because the group processes them like records of the
- * original topic. The dead-letter topic accepts all records and notes any violation, so that a
- * record that was valid under an older contract or key can still be stored. A dead letter of
+ * A retry topic accepts only records that the contract or an earlier version of it accepts
+ * (earlier.h), because the group processes them like records of the original topic. The dead-letter
+ * topic accepts all records and notes any violation, so that a consumer is never stuck. A letter of
  * another topic (letter_origin.h) is validated against that topic's contract, and put into a batch
  * of its own. */
 #include "admit/scratch.h"
 
+#include "admit/earlier.h"
 #include "admit/letter_origin.h"
 #include "admit/written_back.h"
 #include "base/codec.h"
@@ -163,6 +164,12 @@ static struct slice count_text(int n, char room[NUMBER_SIZE])
     return n > 0 ? slice_str(room) : SLICE_NULL;
 }
 
+/* A dead letter that moves to another group stays as it is. */
+static bool is_moved_letter(const struct ladder *l)
+{
+    return l->job->moves && l->name.rung == LADDER_DEAD;
+}
+
 /* Adds the current record to a new batch of p's. verdict is why it stays a dead letter, or why the
  * contract rejects it, or NULL. */
 static void add(struct ladder *l, const struct parent *p, struct wire_batch_builder *to,
@@ -173,7 +180,8 @@ static void add(struct ladder *l, const struct parent *p, struct wire_batch_buil
     char attempts_text[NUMBER_SIZE], redrives_text[NUMBER_SIZE], refused[REFUSED_SIZE];
     bool is_delivered = p == &l->own && !verdict;
     int attempts = count_of(l->said[LADDER_ATTEMPTS]) + !job->redrives;
-    int redrives = count_of(l->said[LADDER_REDRIVES]) + (job->redrives && is_delivered);
+    int redrives =
+        count_of(l->said[LADDER_REDRIVES]) + (job->redrives && !job->moves && is_delivered);
     if (verdict) {
         struct verdict shown = *verdict;
         shown.detail[verdict_public_detail(verdict).n] = '\0';
@@ -184,10 +192,12 @@ static void add(struct ladder *l, const struct parent *p, struct wire_batch_buil
         [LADDER_ORIGIN] = cut(l->said[LADDER_ORIGIN], LADDER_ORIGIN_MAX_BYTES),
         [LADDER_ATTEMPTS] =
             count_text(attempts > l->name.rung ? attempts : l->name.rung, attempts_text),
-        [LADDER_BY] = job->redrives ? l->said[LADDER_BY] : job->principal,
+        [LADDER_BY] = job->redrives && !job->moves ? l->said[LADDER_BY] : job->principal,
         [LADDER_NEXT] = is_delivered ? l->next : SLICE_NULL,
         [LADDER_REDRIVES] = count_text(redrives, redrives_text),
-        [LADDER_REFUSED] = verdict ? slice_str(refused) : SLICE_NULL,
+        [LADDER_REFUSED] = verdict              ? slice_str(refused)
+                           : is_moved_letter(l) ? l->said[LADDER_REFUSED]
+                                                : SLICE_NULL,
     };
     size_t n = l->headers_n, before_bytes = to->records.n;
     for (int i = 0; i < LADDER_HEADERS; i++)
@@ -228,7 +238,9 @@ static bool is_valid(struct ladder *l, const struct parent *p, const struct wire
     bool is_masked = contract_masks(of->contract) && admit_is_masked_by(of, record);
     const struct judge_context *ctx = is_masked ? &p->masked.ctx : &p->judging.ctx;
     return !p->judges ||
-           judge_record(ctx, rec, l->scratch->judge, out, &unused) == VERDICT_ACCEPTED;
+           judge_record(ctx, rec, l->scratch->judge, out, &unused) == VERDICT_ACCEPTED ||
+           (!l->job->corrects &&
+            admit_earlier_accepts(&p->judging, rec, is_masked, l->scratch->judge));
 }
 
 /* Sends the current record to the dead-letter topic instead of this retry topic. */
@@ -246,7 +258,7 @@ static void take_own(struct ladder *l, const struct wire_record *record,
     struct verdict verdict;
     if (is_valid(l, &l->own, record, rec, &verdict))
         add(l, &l->own, &l->own.kept, record, NULL);
-    else if (l->name.rung == LADDER_DEAD)
+    else if (l->name.rung == LADDER_DEAD && !l->job->corrects) /* as in the dry run of a queue */
         add(l, &l->own, &l->own.kept, record, &verdict);
     else if (passes_on(l))
         pass_on(l, record, &verdict);
@@ -277,7 +289,7 @@ static bool begin_parent(struct ladder *l, struct parent *p, const struct view_t
         return false;
     }
     /* If the topic stores invalid records, its consumers receive them and may retry them. */
-    p->judges = of->governed && of->contract->mode != MODE_SHADOW;
+    p->judges = job->corrects || (of->governed && of->contract->mode != MODE_SHADOW);
     p->judging.ctx.handed_back = true;
     p->judging.ctx.principal_granted = true; /* access control decides who may retry */
     if (contract_masks(of->contract))
@@ -352,6 +364,8 @@ static void take_record(struct ladder *l, const struct wire_record *record)
     take_apart(l, record, &rec);
     if (!is_handed_back(l, &verdict)) {
         admit_refuse(l->job, l->batch, record, &verdict);
+    } else if (is_moved_letter(l)) {
+        add(l, &l->own, &l->own.kept, record, NULL);
     } else if (l->job->redrives && slice_eq_str(l->said[LADDER_REASON], NO_RECORD)) {
         verdict = foreign_verdict(l, "which has only the record's position");
         pass_on(l, record, &verdict); /* it would arrive as a tombstone */
@@ -388,7 +402,8 @@ static bool begin(struct ladder *l)
     l->name = job->topic->parent;
     if (!begin_parent(l, &l->own, of))
         return false;
-    l->is_oversized = (int64_t)l->batch->bytes.n > job->topic->max_message_bytes;
+    /* A redrive sends a stored batch, which the added headers may have taken past the limit. */
+    l->is_oversized = !job->redrives && (int64_t)l->batch->bytes.n > job->topic->max_message_bytes;
     l->router = (struct letter_router){
         .view = job->view, .to = &l->name, .writer = job->writer, .is_redrive = job->redrives};
     l->last = &l->own;

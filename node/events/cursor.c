@@ -1,12 +1,15 @@
 #include "events/cursor.h"
 
+#include "base/base64.h"
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "events/read/limits.h"
 #include "policy/limits.h"
+#include "wire/cursor_commit.h"
 
-enum { VERSION = 1, VERSION_BITS = 7, ORDER_BITS = 6, TIME_BITS = 61, CRC_BYTES = 4 };
+enum { VERSION = 1, VERSION_STAMPED = 2 };
+enum { VERSION_BITS = 7, ORDER_BITS = 6, TIME_BITS = 61, CRC_BYTES = 4 };
 
 static uint32_t hash_of(struct slice s)
 {
@@ -136,14 +139,16 @@ void cursor_write(const struct cursor *c, struct bytes *scratch, struct bytes *o
 {
     struct bit_writer w = {.out = scratch};
     bytes_clear(scratch);
-    put_bits(&w, VERSION, VERSION_BITS);
+    put_bits(&w, c->stamp != CURSOR_STAMP_NONE ? VERSION_STAMPED : VERSION, VERSION_BITS);
+    if (c->stamp != CURSOR_STAMP_NONE)
+        put_bits(&w, (uint64_t)c->stamp, TIME_BITS);
     put_bits(&w, c->backward, 1);
     put_number(&w, c->n, 0);
     for (size_t i = 0; i < c->n; i++)
         put_topic(&w, &c->topic[i]);
     put_bits(&w, 0, (8 - w.pending_bits) % 8);
     bytes_add_be32(scratch, hash_of(bytes_slice(scratch)));
-    base64url_add(out, bytes_slice(scratch));
+    base64url_add_public(out, bytes_slice(scratch));
 }
 
 /* ---- reading ---- */
@@ -198,8 +203,14 @@ static void get_topic(struct bit_reader *r, struct cursor *c)
 static bool get_cursor(struct slice in, struct cursor *out)
 {
     struct bit_reader r = {.in = slice_of(in.p, in.n - CRC_BYTES)};
-    if (hash_of(r.in) != be32_get(in.p + r.in.n) || get_bits(&r, VERSION_BITS) != VERSION)
+    uint64_t version = get_bits(&r, VERSION_BITS);
+    if (hash_of(r.in) != be32_get(in.p + r.in.n) ||
+        (version != VERSION && version != VERSION_STAMPED))
         return false;
+    if (version == VERSION_STAMPED) {
+        out->stamp = (int64_t)get_bits(&r, TIME_BITS);
+        r.failed |= out->stamp < CURSOR_STAMP_FIRST || out->stamp > CURSOR_STAMP_MAX;
+    }
     out->backward = get_bits(&r, 1) != 0;
     uint64_t n = get_number(&r, 0);
     r.failed |= n == 0 || n > READ_TOPICS_MAX;
@@ -215,7 +226,7 @@ int cursor_read(struct slice text, struct cursor *out, struct err *err)
     *out = (struct cursor){0};
     if (text.n > 0 && text.p[0] == CURSOR_LISTING_MARK)
         text = slice_of(text.p + 1, text.n - 1);
-    if (base64url_get(text, raw, sizeof raw, &n) && n > CRC_BYTES &&
+    if (base64url_get_public(text, raw, sizeof raw, &n) && n > CRC_BYTES &&
         get_cursor(slice_of(raw, n), out))
         return 0;
     cursor_free(out);

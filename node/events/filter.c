@@ -5,6 +5,11 @@
 #include "events/read/limits.h"
 #include "events/search_text.h"
 #include "events/spelling.h"
+#include "policy/webhooks/webhook_condition.h"
+
+#define FILTER_WHERE_FORMS                                                                         \
+    "where=/POINTER=TEXT tests only for equality, as in /status=paid; for other comparisons, "     \
+    "write an expression, as in where=value.total >= 100"
 
 /* ---- parsing ---- */
 
@@ -110,6 +115,19 @@ static int add_contains(struct filter *f, struct filter_term t, struct arena *a,
     return add_term(f, t, a, err);
 }
 
+/* "status=paid" is not valid CEL, and most likely lacks the slash of its pointer.
+ * "value.status=paid" is an expression with a mistake. */
+static bool is_expression(struct slice where)
+{
+    struct slice rest, name = split(where, '=', &rest);
+    size_t n = 0;
+    while (n < name.n && !slice_find(SLICE_LIT(" !<>(\"'"), (char)name.p[n]))
+        n++;
+    bool lacks_slash = n == name.n && rest.p != NULL && !slice_starts(rest, SLICE_LIT("="));
+    return name.n > 0 && name.p[0] != '/' &&
+           (!lacks_slash || slice_starts(name, SLICE_LIT("value.")));
+}
+
 int filter_add(struct filter *f, struct slice name, struct slice value, struct arena *a,
                struct err *err)
 {
@@ -131,15 +149,28 @@ int filter_add(struct filter *f, struct slice name, struct slice value, struct a
         t.name = split(value, colon != NULL && (!equals || colon < equals) ? ':' : '=', &t.value);
         if (t.name.n == 0)
             return err_set(err, ERR_INVALID, "header must be NAME or NAME=VALUE");
+    } else if (slice_eq_str(name, "where") && is_expression(value)) {
+        t.kind = FILTER_EXPRESSION;
     } else if (slice_eq_str(name, "where")) {
         t.kind = FILTER_WHERE;
         t.name = split(value, '=', &t.value);
         if (t.value.p == NULL)
-            return err_set(err, ERR_INVALID, "where must be POINTER=VALUE, such as /status=paid");
+            return err_set(err, ERR_INVALID, FILTER_WHERE_FORMS);
     } else if (!slice_eq_str(name, "key") && !slice_eq_str(name, "search_key")) {
         return err_set(err, ERR_INVALID, "\"%.*s\" is not a filter", SLICE_FMT(name));
     }
     return add_term(f, t, a, err);
+}
+
+int filter_add_requested(struct filter *f, struct slice name, struct slice value, struct arena *a,
+                         struct err *err)
+{
+    int rc = filter_add(f, name, value, a, err);
+    if (rc == 0 && slice_eq_str(name, "where") && f->first->kind == FILTER_WHERE &&
+        webhook_condition_has_other_operator(
+            (struct webhook_condition){f->first->name, f->first->value}))
+        return err_set(err, ERR_INVALID, FILTER_WHERE_FORMS);
+    return rc;
 }
 
 /* ---- matching ---- */
@@ -364,7 +395,7 @@ void filter_project(const struct filter *f, struct item_ref r, struct bytes *out
     project(&s, 0, out);
 }
 
-static bool returns(const struct filter *f, struct slice pointer)
+bool filter_returns(const struct filter *f, struct slice pointer)
 {
     for (const struct filter_term *t = f->first; t != NULL; t = t->next)
         if (t->kind == FILTER_FIELD && slice_starts(pointer, t->name) &&
@@ -376,8 +407,8 @@ static bool returns(const struct filter *f, struct slice pointer)
 bool filter_is_within(const struct filter *f, const struct filter *bound)
 {
     for (const struct filter_term *t = f->first; t != NULL && bound->has_fields; t = t->next)
-        if (t->kind == FILTER_CONTAINS ||
-            ((t->kind == FILTER_WHERE || t->kind == FILTER_FIELD) && !returns(bound, t->name)))
+        if (t->kind == FILTER_CONTAINS || ((t->kind == FILTER_WHERE || t->kind == FILTER_FIELD) &&
+                                           !filter_returns(bound, t->name)))
             return false;
     return true;
 }

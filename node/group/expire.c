@@ -4,10 +4,13 @@
  * so they outlast the first record that it has not read. The time counts from its last commit to
  * any partition of the topic or, if that is later, from when it became empty. An old client's own
  * retention time replaces only offsets_retention_ms. While a group has members, only offsets in
- * topics to which none of them subscribes expire. */
+ * topics to which none of them subscribes expire. A group without members keeps all while it has
+ * retries or dead letters. */
 #include "group/expire.h"
 
 #include "base/minmax.h"
+#include "group/deleted_offsets.h"
+#include "group/renames.h"
 
 static bool row_is_due(const struct offset_row *row)
 {
@@ -88,7 +91,7 @@ static bool row_may_expire(const struct offset_row *row)
     if (config->keeps && config->keeps(config->keeps_arg, row->topic->name))
         return false;
     if (g->state == GROUP_EMPTY)
-        return true;
+        return !expire_is_prevented(g);
     return g->state == GROUP_STABLE && slice_eq_str(g->protocol_type, "consumer") &&
            !members_subscribe(g, row->topic->name);
 }
@@ -100,7 +103,8 @@ static void expire_one(struct group_shard *s)
     if (!c->in_rows)
         return;
     if (c->row == NULL) { /* behind the last row */
-        if (g->state == GROUP_EMPTY && g->live_n == 0 && g->pending.n == 0 && !g->share.is)
+        if (g->state == GROUP_EMPTY && g->live_n == 0 && g->pending.n == 0 && !g->share.is &&
+            !expire_is_prevented(g))
             write_group_gone(g);
     } else if (row_is_due(c->row) && row_may_expire(c->row)) {
         write_offset_gone(c->row);
@@ -113,13 +117,25 @@ int64_t expire_interval_ms(const struct group_shard *s)
     return min_i64(GROUP_EXPIRE_EVERY_MS, s->config.offsets_retention_ms);
 }
 
+void expire_entry(struct group_shard *s, enum group_entry_kind kind, struct slice name,
+                  int64_t since_ms)
+{
+    bool is_due = group_time_ms(s) - since_ms >= s->config.offsets_retention_ms &&
+                  !(s->config.time && s->config.time->doubted);
+    if (is_due && write_has_room(s->store, GROUP_BATCH_MAX_BYTES, GROUP_PENDING_COMMITS_MAX_BYTES))
+        (void)group_entry_put(s, kind, name, SLICE_NULL, NULL);
+}
+
 void expire_tick(struct group_shard *s)
 {
     struct store *st = s->store;
     if (s->now_ms < st->expiry_ms)
         return;
-    if (st->expiry.group == NULL)
+    if (st->expiry.group == NULL) {
+        group_renames_expire(s);
+        deleted_offsets_expire(s);
         cursor_start(&st->expiry, s);
+    }
     for (size_t n = 0; n < GROUP_STEP_ROWS && st->expiry.group; n++) {
         if (!write_has_room(st, GROUP_BATCH_MAX_BYTES, GROUP_PENDING_COMMITS_MAX_BYTES))
             break;

@@ -2,6 +2,7 @@
  * states its purpose, and each purpose is open to one kind of connection. */
 #include "broker/damage.h"
 #include "broker/partitions/links/early_producers.h"
+#include "broker/partitions/redrive/produce_redrive.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/standby/standby_align.h"
 #include "kafka/handlers.h"
@@ -25,6 +26,11 @@ static const char *choose_origin(const struct broker *b, const struct request_ro
     case WIRE_PURPOSE_REDRIVE: /* writes_refused checks who may redrive */
         *origin = APPEND_REDRIVE;
         return NULL;
+    case WIRE_PURPOSE_MOVE:
+        *origin = APPEND_REDRIVE;
+        return row->conn->by_api && view_resolve(b->view, req->topic).hands_back
+                   ? NULL
+                   : "only a command moves records, and only to a retry or dead-letter topic";
     case WIRE_PURPOSE_REDRIVE_DRY_RUN:
         *origin = APPEND_REDRIVE_DRY_RUN;
         return NULL;
@@ -82,6 +88,8 @@ static void append_finish(struct broker *b, struct append *a)
     resp.record_errors = writes_record_errors(&row->arena, a->part);
     resp.record_errors_n = a->part->record_errors_n;
     resp.repeats = a->part->repeats;
+    resp.rejected = a->part->rejected;
+    resp.rejected_n = a->part->rejected_n;
     const struct partition *copy = a->origin == APPEND_STANDBY && !resp.error_code
                                        ? find_copy(b, req, &resp.error_code)
                                        : NULL;
@@ -120,6 +128,34 @@ static void list_early_producers(struct broker *b, struct request_row *row)
     row_answer(b, row, &resp);
 }
 
+static struct append_redrive redrive_of(const struct wire_append_request *req)
+{
+    if (req->purpose != WIRE_PURPOSE_REDRIVE && req->purpose != WIRE_PURPOSE_REDRIVE_DRY_RUN)
+        return (struct append_redrive){0};
+    bool has_claim = req->claim_serial > 0; /* other senders leave all these fields zero */
+    return (struct append_redrive){.serial = req->claim_serial,
+                                   .source_partition = req->source_partition,
+                                   .is_selection = req->is_selection,
+                                   .corrects = req->is_selection && req->corrects,
+                                   .is_compared = req->compared_end > 0 ||
+                                                  (req->compared_end == 0 && has_claim),
+                                   .compared_end = req->compared_end};
+}
+
+static void find_claimed(struct broker *b, struct request_row *row)
+{
+    const struct wire_append_request *req = row->request;
+    const struct append_redrive redrive = redrive_of(req);
+    struct wire_append_response resp = wire_append_response_default;
+    resp.error_code = writes_refused(b, row, APPEND_REDRIVE_DRY_RUN, req->topic);
+    const struct partition *p = resp.error_code ? NULL
+                                                : partition_find(b, topic_by_name(b, req->topic),
+                                                                 req->partition, &resp.error_code);
+    if (p)
+        resp.error_code = redrive_find_claimed(b, p, &redrive, req->records, &resp.base_offset);
+    row_answer(b, row, &resp);
+}
+
 static void append_request_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_append_request *req = row->request;
@@ -131,6 +167,10 @@ static void append_request_begin(struct broker *b, struct request_row *row)
         list_early_producers(b, row);
         return;
     }
+    if (req->purpose == WIRE_PURPOSE_REDRIVE_DRY_RUN && req->finds_only) {
+        find_claimed(b, row);
+        return;
+    }
     struct append_work *work = row->work = arena_alloc(&row->arena, sizeof *work);
     struct append *a = &work->append;
     work->row = row;
@@ -139,8 +179,10 @@ static void append_request_begin(struct broker *b, struct request_row *row)
     a->catalogue_version = (uint64_t)req->catalogue_version;
     a->link = (struct append_link){req->session, req->start_offset, req->opens_session, req->term,
                                    req->arrivals};
+    a->redrive = redrive_of(req);
     a->done = append_finish;
     const char *why_not = choose_origin(b, row, &a->origin);
+    a->moves = req->purpose == WIRE_PURPOSE_MOVE;
     if (req->purpose == WIRE_PURPOSE_UNCONVERTED) {
         a->acks = 1;
         a->lists_outcomes = true;
@@ -151,8 +193,10 @@ static void append_request_begin(struct broker *b, struct request_row *row)
     writes_charge(b, row, row->conn);
     struct slice topic = req->topic.n ? req->topic : writes_topic_name(b, row, req->topic_id);
     bool is_copy = a->origin == APPEND_STANDBY;
+    /* A move needs no more than a consumer does, which can send the same records back. */
+    enum append_origin checked = a->moves ? APPEND_CLIENT : a->origin;
     int16_t refused = why_not               ? WIRE_E_INVALID_REQUEST
-                      : topic.n && !is_copy ? writes_refused(b, row, a->origin, topic)
+                      : topic.n && !is_copy ? writes_refused(b, row, checked, topic)
                                             : 0;
     if (refused)
         append_fail(b, a->part, refused, why_not);

@@ -198,7 +198,7 @@ set_tests_properties(cluster_sim_replies PROPERTIES TIMEOUT 600 LABELS "unit;slo
 
 # Quarantined records, waiting retries and dead letters, which retention leaves alone.
 target_sources(cluster_sim PRIVATE kept.c)
-foreach(name IN ITEMS kept_records_limit_start view_longest_retention_ms committed_send team_storage_can_keep)
+foreach(name IN ITEMS kept_records_limit_start view_longest_retention_ms committed_send team_storage_can_keep group_create_empty)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 add_test(NAME cluster_sim_kept COMMAND cluster_sim --kept --count 6 --quiet)
@@ -280,3 +280,15 @@ add_test(NAME cluster_sim_plants COMMAND ${plants} --sample)
 add_test(NAME cluster_sim_plants_long COMMAND ${plants})
 set_tests_properties(cluster_sim_plants cluster_sim_plants_long PROPERTIES TIMEOUT 1800 LABELS "unit;slow" COST 100)
 set_property(TEST cluster_sim_plants_long APPEND PROPERTY LABELS soak)
+
+# Redrives that take each other's claims over.
+target_sources(cluster_sim PRIVATE redrives.c)
+target_link_options(cluster_sim PRIVATE "LINKER:--wrap=redrive_check_conditions")
+add_test(NAME cluster_sim_redrives COMMAND cluster_sim --redrives --count 6 --quiet)
+set_tests_properties(cluster_sim_redrives PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
+# The coordinator's part of a rename, and a reader over HTTP that commits after it.
+target_sources(cluster_sim PRIVATE renames.c)
+target_link_options(cluster_sim PRIVATE "LINKER:--wrap=group_rename_end" "LINKER:--wrap=deleted_offsets_note")
+add_test(NAME cluster_sim_renames COMMAND cluster_sim --renames --count 4 --quiet)
+set_tests_properties(cluster_sim_renames PROPERTIES TIMEOUT 600 LABELS "unit;slow")

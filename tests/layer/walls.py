@@ -130,7 +130,7 @@ def module_of(path: str) -> str:
 
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).
-MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/outage.h", "catalogue/kept_records.h", "catalogue/retention.h", "catalogue/development.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/groups/view_groups.h", "catalogue/history/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/restore/backup_locations.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/replies/relations.h", "catalogue/restore/view_hold.h", "catalogue/history/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/principal_teams.h", "catalogue/access/team_quotas.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
+MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/outage.h", "catalogue/kept_records.h", "catalogue/earlier_contracts.h", "catalogue/redrive/resolved.h", "catalogue/retention.h", "catalogue/development.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/groups/view_groups.h", "catalogue/history/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/restore/backup_locations.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/replies/relations.h", "catalogue/restore/view_hold.h", "catalogue/history/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/principal_teams.h", "catalogue/access/team_quotas.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
 MEETING_ROOMS = {"admit", "broker", "kafka"}
 
 # The parts of node/broker, each a subdirectory with a field of its name in struct broker, and the headers of other
@@ -144,7 +144,7 @@ BROKER_PARTS = {
     # A queue reads the log of a partition that this node leads.
     "queues": ["partitions/partition.h", "partitions/queue_hooks.h", "partitions/record_time.h", "partitions/repair/repair.h",
                "partitions/repair/repair_peer.h", "partitions/retry_delay.h", "partitions/transactions/stable.h", "partitions/tier/read.h",
-               "partitions/visible.h", "partitions/team_storage.h",
+               "partitions/visible.h", "partitions/team_storage.h", "partitions/redrive/conditions.h",
                "partitions/unfinished.h"],
 }
 
@@ -164,12 +164,12 @@ ROOM_CALLS = {
     # and read by the C library in the "C" locale that no room changes.
     # Base64, SipHash, iconv and the parsing of addresses are functions of their arguments.
     "base": r"""malloc calloc realloc free madvise abort write __errno_location inet_pton inet_aton
-        sodium_base64_encoded_len sodium_bin2base64 sodium_base642bin crypto_shorthash_siphash24 iconv iconv_open iconv_close""",
+        sodium_base64_encoded_len sodium_bin2base64 sodium_base642bin crypto_shorthash_siphash24 iconv iconv_open iconv_close
+        EVP_(En|De)codeBlock _ZSt(8to|10from)_chars\w+""",
     # Byte functions of libraries: no I/O, no state but what the caller holds.
     "json": r"pcre2_\w+_8 __u?(mod|div)ti3 __umodti3",
     # RE2's cache changes no result (cel/regex.h). The rest converts doubles and divides 128 bits.
     "cel": r"cel_regex_\w+ _ZSt(8to|10from)_chars\w+ __u?(mod|div)ti3 __u?divmodti4",
-    "msgpack": r"_ZSt8to_charsPcS_[df]",  # shortest decimals
     # libprotobuf reads texts behind one function of its arguments (protobuf/text.h).
     "protobuf": r"proto_text_read",
     "generate": r"proto_text_read proto_standard_file",
@@ -195,7 +195,7 @@ ROOM_CALLS = {
     "admit": r"crypto_generichash SHA256\w* EVP_\w+",
     "events": r"crypto_\w+ SHA256 EVP_(MD_CTX_|Digest|sha256)\w*",
     "formation": r"crypto_\w+ sodium_memzero",
-    "webhook": r"crypto_\w+ EVP_MAC_\w+",
+    "webhook": r"crypto_\w+ EVP_(MAC_|PKEY_|MD_CTX_|DigestSign)\w*",
     "tier": r"SHA256 EVP_\w+",
     "broker": r"SHA256\w* EVP_\w+",
 }
@@ -213,10 +213,10 @@ LONG_FILES: dict[str, int] = {}
 CYCLES: dict[str, int] = {}
 
 # How often a file of tests/system imports one that has cases. Only falls: shared code belongs in tests/system/support.
-TEST_FILE_IMPORTS = 163
+TEST_FILE_IMPORTS = 161
 
 # What controlplane/bodies replaces. The numbers only fall: whoever removes some lowers them.
-UNTYPED_BODIES = {"uses of cJSON": 1099, "hand-written schemas": 189}
+UNTYPED_BODIES = {"uses of cJSON": 1096, "hand-written schemas": 189}
 
 # Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
 # Plans and the reports about permissions describe clearance, but return no part of a record.

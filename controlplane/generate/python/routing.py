@@ -2,20 +2,22 @@
 from __future__ import annotations
 
 import _thread
+import collections
 import functools
 import importlib.machinery
 import importlib.util
 import math
-import struct
 import time
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import confluent_kafka
 
 # list_topics would import this in the lookup thread. A child forked during that import would wait forever for the module.
 from confluent_kafka import admin  # noqa: F401
+
+from ._murmur import TOGETHER_MIN, murmur2, murmur2_of_all
 
 _LOOKUP_S = 5.0
 _LOOKUP_WITHOUT_THREAD_S = 1.0
@@ -25,18 +27,6 @@ _NO_RESPONSE = (-185, -187, -195)  # librdkafka's TIMED_OUT, ALL_BROKERS_DOWN an
 _MASK = 0xFFFFFFFF
 
 
-def _murmur2(key: bytes) -> int:
-    factor, whole = 0x5BD1E995, len(key) // 4
-    state = 0x9747B28C ^ len(key)
-    for word in struct.unpack_from(f"<{whole}I", key):
-        mixed = word * factor & _MASK
-        state = (state * factor ^ (mixed ^ mixed >> 24) * factor) & _MASK
-    if len(key) % 4:
-        state = (state ^ int.from_bytes(key[4 * whole:], "little")) * factor & _MASK
-    state = (state ^ state >> 13) * factor & _MASK
-    return (state ^ state >> 15) & 0x7FFFFFFF
-
-
 def _fnv1a(key: bytes) -> int:
     state = 0x811C9DC5
     for byte in key:
@@ -44,15 +34,31 @@ def _fnv1a(key: bytes) -> int:
     return min(state, _MASK + 1 - state)  # the absolute value of the signed number
 
 
-_HASHES: dict[str, Callable[[bytes], int]] = {"consistent": zlib.crc32, "murmur2": _murmur2, "fnv1a": _fnv1a}
+_HASHES: dict[str, Callable[[bytes], int]] = {"consistent": zlib.crc32, "murmur2": murmur2, "fnv1a": _fnv1a}
 
 
-def key_hash(partitioner: str, key: bytes | None) -> int | None:
-    """As librdkafka's partitioner of this name computes it. None means that any partition will do."""
+@functools.cache
+def key_hasher(partitioner: str) -> Callable[[bytes | None], int | None]:
+    """Returns the hash of librdkafka's partitioner of this name. None means that any partition will do."""
     name = partitioner.removesuffix("_random")
-    if name == "random" or (name != partitioner and (key is None or (name == "consistent" and not key))):
-        return None
-    return _HASHES[name](key or b"")
+    compute, is_random = _HASHES.get(name), name != partitioner
+    if compute is None:  # "random"; the client rejects other names
+        return lambda _: None
+    return lambda key: compute(key or b"") if key or not is_random or (key is not None and name != "consistent") else None
+
+
+def key_hashes(partitioner: str, keys: Sequence[bytes | None]) -> list[int | None]:
+    """Returns the result of key_hasher for each key."""
+    hash_of = key_hasher(partitioner)
+    if len(keys) < TOGETHER_MIN or not partitioner.startswith("murmur2"):
+        return list(map(hash_of, keys))
+    by_length = collections.defaultdict(list)
+    for key in filter(None, keys):
+        by_length[len(key)].append(key)
+    found: dict[bytes | None, int | None] = {None: hash_of(None), b"": hash_of(b"")}
+    for alike in by_length.values():
+        found.update(zip(alike, murmur2_of_all(alike), strict=True))
+    return [found[key] for key in keys]
 
 
 @functools.cache

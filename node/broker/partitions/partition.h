@@ -39,6 +39,11 @@ struct topic_row {
     struct early_producers early;
     struct team_storage *storage; /* NULL: no limit applies to it (team_storage.h) */
     int64_t longest_retention_ms; /* view_longest_retention_ms */
+    /* Of a retry or dead-letter topic, at its group's coordinator (waiting_survey.c). */
+    struct {
+        uint64_t number;        /* of the newest survey or notice */
+        int64_t empty_until_ms; /* it counts as empty before then */
+    } surveyed;
 };
 
 struct produce_queue {
@@ -99,6 +104,12 @@ struct partition_gap {
     struct partition_version version;
 };
 
+/* Consecutive batches in which validation has found no record with headers. */
+struct partition_headerless {
+    int64_t from, to;
+    struct partition_version version;
+};
+
 /* In a quarantine: the last call that brought records (quarantine.c). */
 struct partition_sender {
     int32_t partition, leader_epoch; /* of the partition that rejected them */
@@ -113,8 +124,14 @@ struct partition_committed {
     struct partition_version version;
 };
 
+/* In such a topic: the group's coordinator knows that records below `end` wait. */
+struct partition_reported {
+    int64_t end;
+    struct partition_version version;
+};
+
 struct partition_kept {
-    struct partition_committed committed[COMMITTED_READERS];
+    struct partition_committed committed[RETRY_READERS];
     struct plog_place place; /* of the first kept record */
 };
 
@@ -316,6 +333,12 @@ struct partition {
     int64_t signed_until_ms;       /* its last signature is remembered until then */
     int64_t unsigned_from; /* no batch of the log from this offset on has a signature to remember */
 
+    /* The latest batches that the index of IDs need not decompress.
+     * Owner: produce.c
+     * New leader: their version is outdated.
+     * Cut: likewise. */
+    struct partition_headerless headerless;
+
     /* Transactions.
      * Owner: transactions/
      * New leader: they stay, because followers keep them too.
@@ -404,6 +427,12 @@ struct partition {
      * New leader: its versions are outdated.
      * Cut: likewise. */
     struct partition_kept kept;
+
+    /* What the group's coordinator knows of waiting records.
+     * Owner: waiting.c
+     * New leader: its version is outdated.
+     * Cut: likewise. */
+    struct partition_reported reported;
 
     /* Retention of the records that queues have not finished.
      * Owner: unfinished.c

@@ -1,6 +1,7 @@
 """The causes in the list of overdue records, and what a caller may see of them."""
 import contextlib
 import json
+import pathlib
 import sys
 from collections.abc import Iterator
 from typing import Any
@@ -17,7 +18,7 @@ from support.users import user, writ_as
 from node import main, wait
 
 CASE_DEFAULTS = suite("gate")
-INVALID_RECORD, DENIED = 87, 29
+INVALID_RECORD, DENIED, GZIP = 87, 29, 1
 VALUE = {"format": "json", "schema": {"type": "object", "properties": {
     "id": {"type": "string"}, "who": {"type": "string"}, "total": {"type": "integer"}}}}
 
@@ -49,8 +50,8 @@ class Service(Client):
         apply(self.node, None, {"kind": "Producer", "name": self.name, "team": "billing", "principals": ["svc"], "groups": ["billing*"],
                                 "replies": [{"to": self.to, "with": [self.reply], "id": "/id", "within": within}], **fields})
 
-    def write(self, name: str, *values: Any) -> int:
-        records = batch([(b"k", v if isinstance(v, bytes) else json.dumps(v).encode()) for v in values])
+    def write(self, name: str, *values: Any, codec: int = 0) -> int:
+        records = batch([(b"k", v if isinstance(v, bytes) else json.dumps(v).encode()) for v in values], codec=codec)
         request = {"acks": -1, "timeout_ms": 60000, "topic_data": [{"name": name, "partition_data": [{"records": records}]}]}
         return int(self.call("Produce", request, 9)["responses"][0]["partition_responses"][0]["error_code"])
 
@@ -106,27 +107,37 @@ def test_groups_and_retries(n: MemberNode) -> None:
 def test_overdue_records_are_redriven(n: MemberNode) -> None:
     def redrive(*more: str) -> Any:
         done = writ_as(n, user("bob"), "redrive", s.to, "--group", "billing", "--overdue", s.name, "-o", "json", *more)
-        assert done.stdout and done.returncode == (1 if json.loads(done.stdout)["refused"] else 0), done
+        assert done.stdout and done.returncode == (1 if json.loads(done.stdout)["refused"] and not more else 0), done
         return json.loads(done.stdout)
 
-    with Service(n, "redriven") as s:
+    def counts(*more: str) -> tuple[int, int]:
+        result = redrive(*more)
+        return result["accepted"], result["refused"]
+
+    def enforce(value: Any) -> None:
+        changed = topic(s.to, "shop", value=value, partitions=1, personal={"mode": "none"}, retry=["1h"], mode="enforce")
+        assert send(n, None, "POST", "/v1/apply", {"documents": [changed], "accept": ["breaks-schema"]})[0] == 200
+
+    with Service(n, "redriven", {"mode": "shadow"}) as s:
         ids = [f"o-{i}" for i in range(2100)]
-        s.ask("answered", "dead", "rejected", *ids, "unread")
+        s.ask("answered", "dead", "rejected", *ids)
+        assert s.write(s.to, {"id": "invalid", "total": "x"}) == 0  # no enforced version accepts it
+        enforce(VALUE)
+        s.ask("unread")
         assert s.write(s.to, {"id": "uncommitted"}) == 0 and s.write(s.reply, {"id": "answered"}) == 0
         assert s.write(s.reply, {"id": "rejected", "total": "x"}, {"id": "uncommitted", "total": "x"}) == INVALID_RECORD
         s.fail("dead", 1, "dead", "gave up")
-        s.commit(s.to, 3 + len(ids))
+        s.commit(s.to, 4 + len(ids))
         s.listed()
         early = writ_as(n, user("bob"), "redrive", s.to, "--group", "billing", "--overdue", s.name)
-        assert early.stdout.startswith("0 records") and f"{4 + len(ids)} unanswered records are not due yet" in early.stderr, early
+        assert early.stdout.startswith("0 records") and f"{5 + len(ids)} unanswered records are not due yet" in early.stderr, early
         s.declare(within="1s")
-        wait(lambda: redrive("--dry-run")["accepted"] == 1 + len(ids), seen=lambda: redrive("--dry-run"))
-        strict = {**VALUE, "schema": {"type": "object", "properties": {"id": {"type": "string", "not": {"const": "o-7"}}}}}
-        stricter = topic(s.to, "shop", value=strict, partitions=1, personal={"mode": "none"}, retry=["1h"])
-        assert send(n, None, "POST", "/v1/apply", {"documents": [stricter], "accept": ["breaks-schema"]})[0] == 200
-        assert [(r["accepted"], r["refused"]) for r in (redrive(), redrive())] == [(len(ids), 1), (0, 1)]
+        wait(lambda: counts("--dry-run") == (1 + len(ids), 1), seen=lambda: redrive("--dry-run"))
+        strict = {**VALUE, "schema": {"type": "object", "properties": {"id": {"type": "string", "not": {"enum": ["o-7", "invalid"]}}}}}
+        enforce(strict)
+        assert [counts(), counts(), counts("--dry-run")] == [(1 + len(ids), 1), (0, 1), (0, 1)]
         copies = [json.loads(line) for line in writ(n, "read", f"{s.to}.retry-1.billing", "-n", "9999", "-o", "json").splitlines()]
-        assert sorted(c["value"]["id"] for c in copies) == sorted({"rejected", *ids} - {"o-7"})
+        assert sorted(c["value"]["id"] for c in copies) == sorted({"rejected", *ids})
         assert s.causes()[:2] == [("dead-letter", "gave up"), ("retrying", "overdue: reply-rejected")]
         assert "declares no replies" in writ(n, "redrive", s.to, "--group", "billing", "--overdue", "web", code=1)
 
@@ -261,6 +272,25 @@ def test_zero_is_an_id_in_protobuf(n: MemberNode) -> None:
         s.ask("0", "1")
         wait(lambda: s.write(s.reply, b"\x12\x01x") == 0)
         assert [i["id"] for i in s.listed()["items"]] == ["1"]
+
+
+@suite("soak")
+def test_long_ids_are_cut_when_they_are_read() -> None:
+    count, size = 64, 900_000
+    with shared() as (n,), Service(n, "long") as s:
+        ids = [f"{i:02}" + "x" * size for i in range(count)]
+        s.ask("first")
+        assert s.write(s.reply, {"id": "first"}) == 0
+        for each in ids:  # compressed, because the client's checksum is slow
+            assert s.write(s.to, {"id": each}, codec=GZIP) == 0
+        s.fail("dead", 3, ids[2], "why" * 1000)
+        s.listed(query="limit=1")
+        pathlib.Path(f"/proc/{n.pid()}/clear_refs").write_text("5", encoding="ascii")  # resets the peak
+        before = n.rss("VmHWM")
+        items = s.listed(query="limit=1000")["items"]
+        assert n.rss("VmHWM") - before < count * size // 2
+        assert [i["id"] for i in items] == [each[:1024] for each in ids]
+        assert (items[2]["cause"], items[2]["reason"]) == ("dead-letter", ("why" * 1000)[:1024]), items[2]
 
 
 def test_a_team_learns_that_it_has_lost_the_permission(n: MemberNode) -> None:

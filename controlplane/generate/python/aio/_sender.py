@@ -8,15 +8,15 @@ from collections.abc import Callable
 from typing import Any
 
 import aiokafka.codec  # type: ignore[import-untyped,unused-ignore]
-from aiokafka.partitioner import murmur2  # type: ignore[import-untyped,unused-ignore]
 
 from ._errors import NotSent
+from ._murmur import murmur2
 from ._partition import Offset, PartitionWriter, Pending
 from ._topic import Header
 from ._transport import Transport
 from ._wire import OUTCOME_RECORDS_MAX
 
-_HASHES: dict[str, Callable[[bytes], int]] = {"murmur2": lambda key: murmur2(key) & 0x7FFFFFFF, "crc32": zlib.crc32}
+_HASHES: dict[str, Callable[[bytes], int]] = {"murmur2": murmur2, "crc32": zlib.crc32}
 _CODECS = ("none", "gzip", "snappy", "lz4", "zstd")  # by their numbers in a batch
 
 
@@ -56,7 +56,9 @@ class TopicWriter:
         if self.is_closed:
             raise NotSent("the producer has stopped")
         count = self._transport.partition_counts[self._name]
-        if partition is None:
+        if count == 1:  # no key needs a hash
+            partition = 0
+        elif partition is None:
             partition = self._keyless_partition(count) if key is None else self._hash(key)
         partition %= count
         writer = self.partitions.get(partition)
