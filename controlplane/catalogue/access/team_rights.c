@@ -99,22 +99,14 @@ static bool is_need_of_clients(struct access_need need)
            1U << need.operation;
 }
 
-/* A team has its groups by its topics or, if it only consumes, from a Grant. Their readers can
- * already move the offsets anywhere. */
-static bool reads_group(struct access_question q)
-{
-    q.need.operation = ACCESS_READ;
-    q.bounds = NULL;
-    return access_allows(&q);
-}
-
 static bool client_may(const struct access_question *q, struct slice team, bool is_login)
 {
     const struct view *v = q->view;
     if (q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_DELETE)
         return !is_login && q->name.n > 0 && pays_for(q, team);
     if (q->need.resource == ACCESS_GROUP && q->need.operation == ACCESS_DELETE)
-        return !is_login && q->name.n > 0 && is_named_after(v, q->name, team) && reads_group(*q);
+        return !is_login && q->name.n > 0 && is_named_after(v, q->name, team) &&
+               runs_clients(v, team);
     if (q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_CREATE)
         return is_login && team_login_creates(q, team);
     if (!is_need_of_clients(q->need))

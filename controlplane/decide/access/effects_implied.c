@@ -302,13 +302,6 @@ static void follow_adopted_deny(const struct implied *m, struct access_item s)
         effects_add(m->x, &s, false);
 }
 
-/* Members of a team may delete those of its groups that they may read. */
-static void follow_readers(const struct implied *m, struct access_item s)
-{
-    if (s.resource == ACCESS_GROUP && s.holder_kind == HOLDER_PRINCIPAL)
-        effects_probe(m->x, s, true);
-}
-
 static void follow_grant(const struct implied *m, const struct document_change *c)
 {
     const struct effects *x = m->x;
@@ -318,10 +311,6 @@ static void follow_grant(const struct implied *m, const struct document_change *
              view_is_by_team(x->before, c->kind, c->name) &&
              !view_is_by_team(x->after, c->kind, c->name))
         visit_permissions(m, c, c->now, follow_adopted_deny);
-    if (c->was)
-        visit_permissions(m, c, c->was, follow_readers);
-    if (c->now)
-        visit_permissions(m, c, c->now, follow_readers);
 }
 
 void effects_add_implied(struct effects *x)

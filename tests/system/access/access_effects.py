@@ -260,13 +260,6 @@ def test_every_team_approves_the_sharing_of_its_kind_of_pseudonym(n: Any) -> Non
     assert accept(n, "hanna", change) == "done"
 
 
-def test_a_plan_shows_that_a_team_without_topics_may_delete_its_groups(n: Any) -> None:
-    apply(n, None, team("audit", "ivy"))
-    grant = {"kind": "Grant", "name": "audit", "principals": ["team:audit"], "role": "consumer", "topics": ["shop.*"], "groups": ["audit-*"]}
-    items = planned(n, None, grant)
-    assert any("delete" in text and "audit-*" in text for text, _ in items), items
-
-
 def test_a_teams_token_changes_no_shared_subject(n: Any) -> None:
     ci = add_token(n, "sam", "team/shop/subjects")
     apply(n, None, {"kind": "Grant", "name": "money", "principals": ["team:shop"], "role": "owner", "topics": ["money"]})

@@ -27,7 +27,8 @@ def shared() -> Iterator[tuple[MemberNode]]:
         readers = {"kind": "Grant", "name": "billing", "principals": ["team:billing", "uma"], "role": "consumer",
                    "topics": ["shop.*"], "groups": ["billing*"]}
         deleter = {"kind": "Grant", "name": "uma", "principals": ["uma"], "operations": ["delete"], "groups": ["billing*"]}
-        set_up(n, "ada sam bob uma", admins("ada"), team("shop", "sam"), team("billing", "bob"), readers, deleter)
+        set_up(n, "ada sam bob uma", admins("ada"), team("shop", "sam"), team("billing", "bob"), readers, deleter,
+               topic("billing.own", "billing"))  # a team without topics may delete no groups
         yield (n,)
 
 
