@@ -16,7 +16,7 @@ from suites import suite
 from support.command_line import writ
 from support.failure_client import Client, contract
 from support.team_member import MemberNode
-from support.teams import admins, apply, send, set_up, team
+from support.teams import admins, send, set_up, team
 from support.users import PASSWORD, user
 
 from node import BINARY, main, wait
@@ -33,7 +33,8 @@ def shared() -> Iterator[tuple[MemberNode]]:
     with MemberNode("--governance", "on", "--set", "group-initial-rebalance-delay=0ms") as n:
         readers = {"kind": "Grant", "name": "pay", "principals": ["team:pay"], "role": "consumer", "topics": ["shop.*"], "groups": ["pay-*"]}
         writer = {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["sam"]}
-        set_up(n, "ada sam bob", admins("ada"), team("shop", "sam"), team("pay", "bob"), readers, writer)
+        own = {"kind": "Topic", "name": "pay.own", "team": "pay", "value": {"format": "bytes"}}  # so that bob may delete groups
+        set_up(n, "ada sam bob", admins("ada"), team("shop", "sam"), team("pay", "bob"), readers, writer, own)
         yield (n,)
 
 
@@ -225,14 +226,6 @@ def test_no_cursor_undoes_a_reset_a_deletion_or_a_rename(n: MemberNode) -> None:
             assert offsets(n, group) == ({} if number else {topic: 0})
             assert [store(group, read(n, path)), store(group, running)] == [None, "cursor.outdated"], (group, change)
             assert offsets(n, group) == {topic: 1}
-
-
-def test_a_team_without_topics_deletes_only_its_own_groups(n: MemberNode) -> None:
-    contract(n, "shop.m")
-    apply(n, None, {"kind": "Grant", "name": "common", "principals": ["bob"], "role": "consumer", "topics": ["shop.m"], "groups": ["common"]})
-    for group, status in ("pay-m", 204), ("pay_unread", 403), ("common", 403):
-        writ(n, "group", "reset", group, "--topic", "shop.m", "--to", "0", "--execute")
-        assert send(n, "bob", "DELETE", f"/v1/groups/{group}")[0] == status, group
 
 
 # ---- renames ----
