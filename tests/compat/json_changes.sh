@@ -5,5 +5,5 @@ set -eu
 build=$(cd "$1" && pwd)
 here=$(cd "$(dirname "$0")" && pwd)
 shift
-"$here/../lib/venv" "$build/json_changes" jsonschema-rs==0.66.1
+"$here/../lib/venv" "$build/json_changes" jsonschema-rs==0.68.0
 exec "$build/json_changes/bin/python" "$here/json_changes.py" "$build/tests/compat/json_changes" "$@"
