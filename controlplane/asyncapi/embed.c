@@ -11,6 +11,7 @@ struct embed {
     struct json_doc doc;
     struct arena arena;
     struct json_targets targets;
+    struct json_index index;
     struct slice place;
     struct bytes *out;
     size_t copied; /* bytes of the text copied so far */
@@ -44,7 +45,7 @@ static void put_reference(struct embed *e, uint32_t name)
         return;
     }
     struct bytes pointer = {0}, simple = {0};
-    json_index_pointer(e->targets.index, to, &pointer);
+    json_index_pointer(&e->index, to, &pointer);
     bytes_add_u8(&simple, '#');
     asyncapi_add_fragment(&simple, bytes_slice(&pointer));
     e->exact &= slice_eq(reference, bytes_slice(&simple));
@@ -90,7 +91,8 @@ bool asyncapi_embed(struct slice text, struct slice place, struct bytes *out)
         return false;
     }
     arena_init(&e.arena, 0);
-    json_targets_find(&e.targets, &e.doc, false, &e.arena);
+    e.targets = (struct json_targets){.doc = &e.doc};
+    e.index = (struct json_index){.doc = &e.doc, .arena = &e.arena};
     for (uint32_t i = 0; i + 1 < e.doc.n; i++) {
         if (asyncapi_is_reference(&e.doc, i))
             put_reference(&e, i);

@@ -29,16 +29,16 @@ struct topic_types {
     struct arena arena;
     struct json_doc doc;
     struct json_targets targets;
+    struct json_index index;
     struct node_state *state; /* by node */
     const char *place;
     uint64_t text_hash;
 };
 
-static uint32_t target_at(const struct topic_types *t, uint32_t name)
+static uint32_t target_at(struct topic_types *t, uint32_t name)
 {
-    return asyncapi_is_reference(&t->doc, name) && json_type(&t->doc, name + 1) == JSON_STRING
-               ? json_targets_follow(&t->targets, name + 1)
-               : JSON_NONE;
+    return asyncapi_is_reference(&t->doc, name) ? json_targets_follow(&t->targets, name + 1)
+                                                : JSON_NONE;
 }
 
 /* Equal hashes mean equal types. Where references form a cycle of several types or a long chain,
@@ -175,7 +175,7 @@ static void put_component(struct topic_types *t, uint32_t node, const char *name
         json_get(&t->doc, node, "$id") != JSON_NONE || json_get(&t->doc, node, "$ref") != JSON_NONE)
         return;
     t->state[node].is_named = true;
-    json_index_pointer(t->targets.index, node, &pointer);
+    json_index_pointer(&t->index, node, &pointer);
     bytes_printf(&reference, "#%s", t->place);
     asyncapi_add_fragment(&reference, bytes_slice(&pointer));
     /* The parser does not always resolve a pointer that has percent escapes. */
@@ -194,7 +194,8 @@ static void put_components(struct topic_types *t)
     t->place = asyncapi_schema_place(k, &listed, &t->arena);
     t->state = arena_zalloc(&t->arena, t->doc.n, sizeof *t->state);
     t->text_hash = hash_bytes(k->value.schema_text, 0);
-    json_targets_find(&t->targets, &t->doc, false, &t->arena);
+    t->targets = (struct json_targets){.doc = &t->doc};
+    t->index = (struct json_index){.doc = &t->doc, .arena = &t->arena};
     const char *name = json_name_from_type(k->type, &t->arena);
     if (listed.n == 1)
         put_component(t, 0, name[0] ? name : json_name_from_text(k->name, &t->arena));

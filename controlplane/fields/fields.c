@@ -34,6 +34,7 @@ static bool read_schema(struct fields *f, const struct fields_format *format, st
         return proto_compile(f->schema, NULL, 0, &options, &f->message, NULL, NULL) == 0;
     if (format->reader == READ_AVRO && !spell_out_names(f))
         return false;
+    f->targets.doc = &f->doc;
     return json_parse(&f->doc, f->schema, &limits, NULL) == 0;
 }
 
@@ -50,6 +51,7 @@ static const struct fields_format *open_schema(struct fields *f, const char *for
 
 static void close_schema(struct fields *f)
 {
+    json_targets_free(&f->targets);
     json_free(&f->doc);
     if (f->message != NULL)
         proto_free(f->message);

@@ -1,107 +1,18 @@
 /* The table of a JSON Schema, which also describes MessagePack values. */
 #include "fields/walk.h"
 
-#include "base/codec.h"
-#include "base/field_path.h"
-#include "base/uri.h"
-
 enum { TYPE_DEPTH_MAX = 6 };
 
 static const char *const alternatives[] = {"oneOf", "anyOf"};
 
 /* ---- References ---- */
 
-static bool contains(const struct fields *f, uint32_t outer, uint32_t inner)
-{
-    return outer <= inner && inner < f->doc.node[outer].next;
-}
-
-static bool has_id(struct fields *f, uint32_t node)
-{
-    return json_type(&f->doc, fields_member(f, node, "$id")) == JSON_STRING;
-}
-
-static const char *resolve_uri(struct fields *f, const char *base, const char *reference)
-{
-    struct slice uri = uri_resolve(slice_str(base), slice_str(reference), &f->arena);
-    return arena_strdup(&f->arena, uri);
-}
-
-/* The innermost schema with an $id around a node, or the root; *uri is its base URI. */
-static uint32_t resource_of(struct fields *f, uint32_t node, const char **uri)
-{
-    uint32_t found = 0;
-    *uri = "";
-    for (uint32_t i = 0; i <= node && fields_spend(f, 1);
-         i = contains(f, i, node) ? i + 1 : f->doc.node[i].next)
-        if (contains(f, i, node) && has_id(f, i) && fields_text(f, i, "$id")[0] != '#') {
-            found = i;
-            *uri = resolve_uri(f, *uri, fields_text(f, i, "$id"));
-        }
-    return found;
-}
-
-static uint32_t find_resource(struct fields *f, const char *uri, size_t n)
-{
-    for (uint32_t i = 0; i < f->doc.n && fields_spend(f, 0); i++) {
-        const char *own = "";
-        if (has_id(f, i) && fields_step(f) && resource_of(f, i, &own) == i &&
-            strcspn(own, "#") == n && strncmp(own, uri, n) == 0)
-            return i;
-    }
-    return JSON_NONE;
-}
-
-static bool member_is(struct fields *f, uint32_t node, const char *name, const char *text)
-{
-    uint32_t value = fields_member(f, node, name);
-    return json_type(&f->doc, value) == JSON_STRING &&
-           json_string_is(&f->doc, value, slice_str(text));
-}
-
-static uint32_t find_anchor(struct fields *f, uint32_t resource, const char *fragment)
-{
-    for (uint32_t i = resource; contains(f, resource, i) && fields_spend(f, 1); i++)
-        if (json_type(&f->doc, i) == JSON_OBJECT &&
-            (member_is(f, i, "$anchor", fragment + 1) ||
-             member_is(f, i, "$dynamicAnchor", fragment + 1) || member_is(f, i, "$id", fragment)))
-            return i;
-    return JSON_NONE;
-}
-
-/* As json_at, but counts the members and elements that each step passes. */
-static uint32_t follow_pointer(struct fields *f, uint32_t node, struct slice pointer)
-{
-    uint8_t *room = arena_alloc(&f->arena, pointer.n);
-    while (pointer.n > 0 && node != JSON_NONE) {
-        struct slice step = field_path_step(pointer);
-        struct slice name = field_path_unescape(slice_from(step, 1), room);
-        if (json_type(&f->doc, node) == JSON_ARRAY && fields_spend(f, f->doc.node[node].count))
-            node = json_at(&f->doc, node, step);
-        else
-            node = name.p != NULL ? fields_member_slice(f, node, name) : JSON_NONE;
-        pointer = slice_from(pointer, step.n);
-    }
-    return node;
-}
-
 uint32_t fields_json_target(struct fields *f, uint32_t node)
 {
-    const char *ref = fields_text(f, node, "$ref"), *base;
-    ref = *ref != '\0' ? ref : fields_text(f, node, "$dynamicRef");
-    if (*ref == '\0')
-        return JSON_NONE;
-    uint32_t resource = resource_of(f, node, &base);
-    const char *fragment = ref + strcspn(ref, "#");
-    if (fragment != ref) {
-        const char *uri = resolve_uri(f, base, ref);
-        resource = find_resource(f, uri, strcspn(uri, "#"));
-    }
-    if (resource == JSON_NONE || fragment[0] == '\0' || fragment[1] == '\0')
-        return resource;
-    if (fragment[1] != '/')
-        return find_anchor(f, resource, fragment);
-    return follow_pointer(f, resource, percent_decode(slice_str(fragment + 1), false, &f->arena));
+    uint32_t reference = fields_member(f, node, "$ref");
+    if (reference == JSON_NONE)
+        reference = fields_member(f, node, "$dynamicRef");
+    return json_targets_follow(&f->targets, reference);
 }
 
 /* A keyword of the schema, or of one that it includes through $ref or allOf. */

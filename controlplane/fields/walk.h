@@ -4,6 +4,7 @@
 
 #include "fields/fields.h"
 #include "protobuf/protobuf.h"
+#include "schema/json_targets.h"
 
 /* Shared types can multiply, so the list and the work are bounded. */
 enum { FIELDS_DEPTH_MAX = 32, FIELDS_STEPS_MAX = 100000 };
@@ -20,6 +21,7 @@ struct fields {
     size_t n, steps, depth, work;
     struct arena arena;
     struct json_doc doc;
+    struct json_targets targets; /* of a JSON Schema */
     struct {
         const void *type;
         const char *path;

@@ -3,86 +3,11 @@
 #include "base/json_read.h"
 #include "base/json_value.h"
 #include "base/map.h"
-#include "base/uri.h"
-
-#include <stdlib.h>
 
 /* The hash ends after a chain of this many references, so it also ends for a recursive schema. */
 enum { SHAPE_REFERENCES_MAX = 16 };
 
 static const char *const definition_lists[] = {"$defs", "definitions", NULL};
-
-static struct slice resource_uri(struct json_shapes *s, uint32_t resource)
-{
-    if (!s->uri)
-        s->uri = arena_zalloc(s->arena, s->doc->n, sizeof *s->uri);
-    if (s->uri[resource].p)
-        return s->uri[resource];
-    struct slice root = json_get_text(s->doc, 0, "$id", s->arena), uri, fragment;
-    struct slice own = json_get_text(s->doc, resource, "$id", s->arena);
-    uri_split(resource > 0 && root.n ? uri_resolve(root, own, s->arena) : own, &uri, &fragment);
-    s->uri[resource] = uri;
-    return uri;
-}
-
-static bool is_embedded_file(struct json_shapes *s, uint32_t node)
-{
-    struct slice id = json_string_or_null(s->doc, json_find(s->doc, node, "$id"), s->arena);
-    return id.n > 0 && id.p[0] != '#';
-}
-
-/* Returns the embedded file that contains the node, or else the root. */
-static uint32_t resource_around(struct json_shapes *s, uint32_t node)
-{
-    for (const char *const *word = definition_lists; *word; word++) {
-        uint32_t list = json_find(s->doc, 0, *word);
-        uint32_t file = json_type(s->doc, list) == JSON_OBJECT
-                            ? json_index_child_around(&s->index, list, node)
-                            : JSON_NONE;
-        if (is_embedded_file(s, file))
-            return file;
-    }
-    return 0;
-}
-
-struct embedded_file {
-    struct slice uri;
-    uint32_t node;
-};
-
-static int compare_files(const void *a, const void *b)
-{
-    return slice_cmp(((const struct embedded_file *)a)->uri,
-                     ((const struct embedded_file *)b)->uri);
-}
-
-/* Of several files with one URI, only the first is listed. */
-static void list_files(struct json_shapes *s)
-{
-    const struct json_doc *doc = s->doc;
-    struct map listed = {0};
-    s->file = arena_zalloc(s->arena, doc->n / 2 + 1, sizeof *s->file);
-    for (const char *const *word = definition_lists; *word; word++) {
-        uint32_t list = json_find(doc, 0, *word);
-        for (uint32_t i = json_type(doc, list) == JSON_OBJECT ? json_first(doc, list) : JSON_NONE;
-             i != JSON_NONE; i = json_sibling(doc, list, i + 1))
-            if (is_embedded_file(s, i + 1) && !map_put(&listed, resource_uri(s, i + 1), s))
-                s->file[s->files_n++] = (struct embedded_file){resource_uri(s, i + 1), i + 1};
-    }
-    qsort(s->file, s->files_n, sizeof *s->file, compare_files);
-    map_free(&listed);
-}
-
-static uint32_t resource_with_uri(struct json_shapes *s, struct slice uri)
-{
-    if (slice_eq(uri, resource_uri(s, 0)))
-        return 0;
-    if (!s->file)
-        list_files(s);
-    const struct embedded_file *found = bsearch(&(struct embedded_file){.uri = uri}, s->file,
-                                                s->files_n, sizeof *s->file, compare_files);
-    return found ? found->node : JSON_NONE;
-}
 
 /* A file is named by its title, or else as "common/money.schema.json" is by "money". */
 static struct slice definition_name(struct json_shapes *s, uint32_t node)
@@ -102,28 +27,26 @@ static struct slice definition_name(struct json_shapes *s, uint32_t node)
     return dot ? slice_of(name.p, (size_t)(dot - name.p)) : name;
 }
 
+struct slice json_shape_name(struct json_shapes *s, uint32_t node)
+{
+    if (node == JSON_NONE || node == 0 || !s->doc->node[node - 1].is_name)
+        return SLICE_NULL;
+    return definition_name(s, node);
+}
+
 uint32_t json_shape_target(struct json_shapes *s, uint32_t node, struct slice *name)
 {
-    struct slice to = json_string_or_null(s->doc, json_find(s->doc, node, "$ref"), s->arena);
-    struct slice place, fragment, pointer;
-    if (!to.n)
-        return JSON_NONE;
-    s->index.doc = s->doc;
-    s->index.arena = s->arena;
-    uint32_t resource = resource_around(s, node);
-    uri_split(to, &place, &fragment);
-    if (place.n) {
-        struct slice base = resource_uri(s, resource);
-        place = base.n ? uri_resolve(base, place, s->arena) : place;
-        resource = resource_with_uri(s, place);
-    }
-    (void)slice_take(&fragment, "#");
-    if (resource == JSON_NONE || !uri_decode(fragment, s->arena, &pointer))
-        return JSON_NONE;
-    uint32_t target = json_index_at(&s->index, resource, pointer);
-    if (target != JSON_NONE && target > 0 && s->doc->node[target - 1].is_name)
-        *name = definition_name(s, target);
+    s->targets.doc = s->doc;
+    const uint32_t target = json_targets_of(&s->targets, node);
+    const struct slice own = json_shape_name(s, target);
+    if (own.p)
+        *name = own;
     return target;
+}
+
+void json_shapes_free(struct json_shapes *s)
+{
+    json_targets_free(&s->targets);
 }
 
 static bool is_among(struct slice word, const char *const *list)
@@ -187,8 +110,9 @@ static uint64_t shape_of_target(struct json_shapes *s, uint32_t target, unsigned
 /* The parser has limited the depth of the schema. */
 static uint64_t shape_at(struct json_shapes *s, uint32_t node, unsigned references)
 {
-    static const char *const annotations[] = {"title",    "description", "examples", "example",
-                                              "$comment", "$id",         "$schema",  NULL};
+    static const char *const annotations[] = {"title",   "description", "examples",
+                                              "example", "$comment",    "$id",
+                                              "$schema", "$anchor",     NULL};
     const struct json_doc *doc = s->doc;
     struct slice ignored = SLICE_NULL;
     uint64_t shape = 0;

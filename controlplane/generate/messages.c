@@ -4,6 +4,8 @@
 #include "base/json_index.h"
 #include "base/json_value.h"
 #include "base/mem.h"
+#include "base/percent.h"
+#include "generate/json_shape.h"
 #include "generate/sharing.h"
 
 enum { MESSAGE_REFERENCES_MAX = 16 };
@@ -51,52 +53,60 @@ static struct slice after_last(struct slice text, char separator)
     return last ? slice_from(text, (size_t)(last - text.p) + 1) : text;
 }
 
-static uint32_t node_at(const struct json_doc *schema, struct slice reference)
-{
-    if (slice_eq_str(reference, "#"))
-        return 0;
-    return slice_take(&reference, "#") ? json_at(schema, 0, reference) : JSON_NONE;
-}
+/* The JSON Schema whose messages get their types. */
+struct typed_schema {
+    const struct json_doc *doc;
+    const char **known; /* types by node */
+    struct json_shapes shapes;
+    struct json_index index;
+};
 
-/* Follows the references of schemas that are nothing else. Updates *place. */
-static uint32_t resolve(const struct json_doc *schema, struct slice *place, struct arena *a)
+/* Follows the references of schemas that are nothing else. */
+static uint32_t skip_references(struct typed_schema *s, uint32_t node)
 {
-    uint32_t node = node_at(schema, *place);
     for (int i = 0; i < MESSAGE_REFERENCES_MAX; i++) {
-        struct slice to = json_get_text(schema, node, "$ref", a);
-        if (node_at(schema, to) == JSON_NONE || json_get(schema, node, "properties") != JSON_NONE ||
-            json_get(schema, node, "allOf") != JSON_NONE)
+        uint32_t target = json_targets_of(&s->shapes.targets, node);
+        if (target == JSON_NONE || json_get(s->doc, node, "properties") != JSON_NONE ||
+            json_get(s->doc, node, "allOf") != JSON_NONE)
             break;
-        *place = to;
-        node = node_at(schema, to);
+        node = target;
     }
     return node;
 }
 
 /* Finds the discriminator of a schema or of one that it extends. */
-static uint32_t find_discriminator(const struct json_doc *schema, uint32_t node, unsigned *steps,
-                                   struct arena *a)
+static uint32_t find_discriminator(struct typed_schema *s, uint32_t node, unsigned *steps)
 {
+    const struct json_doc *schema = s->doc;
     uint32_t found = json_get(schema, node, "discriminator"), all = json_get(schema, node, "allOf");
     if (node == JSON_NONE || found != JSON_NONE || ++*steps > MESSAGE_REFERENCES_MAX)
         return found;
-    found = find_discriminator(schema, node_at(schema, json_get_text(schema, node, "$ref", a)),
-                               steps, a);
+    found = find_discriminator(s, json_targets_of(&s->shapes.targets, node), steps);
     for (uint32_t i = json_first_item(schema, all); i != JSON_NONE && found == JSON_NONE;
          i = json_sibling(schema, all, i))
-        found = find_discriminator(schema, i, steps, a);
+        found = find_discriminator(s, i, steps);
     return found;
 }
 
-/* Returns the argument that says which values of the discriminator select the schema at `place`:
- * those that the mapping gives it, or else its name. */
-static const char *selector_argument(const struct json_doc *schema, uint32_t discriminator,
-                                     struct slice place, struct arena *a)
+/* A value of a mapping is a reference. If it leads nowhere in this schema, it ends with a name. */
+static bool maps_to(struct typed_schema *s, uint32_t value, uint32_t node, struct slice name)
 {
+    uint32_t target = json_targets_follow(&s->shapes.targets, value);
+    if (target != JSON_NONE)
+        return target == node;
+    return slice_eq(after_last(json_string_or_null(s->doc, value, s->shapes.arena), '/'), name);
+}
+
+/* Returns the argument that says which values of the discriminator select the subschema: those
+ * that the mapping gives it, or else its name. */
+static const char *selector_argument(struct typed_schema *s, uint32_t discriminator, uint32_t node)
+{
+    const struct json_doc *schema = s->doc;
+    struct arena *a = s->shapes.arena;
     struct slice property = json_type(schema, discriminator) == JSON_STRING
                                 ? json_string(schema, discriminator, a)
                                 : json_get_text(schema, discriminator, "propertyName", a);
-    struct slice name = after_last(place, '/');
+    struct slice name = json_shape_name(&s->shapes, node);
     uint32_t mapping = json_get(schema, discriminator, "mapping");
     struct bytes text = {0};
     if (!property.n)
@@ -107,7 +117,7 @@ static const char *selector_argument(const struct json_doc *schema, uint32_t dis
     mapping = json_type(schema, mapping) == JSON_OBJECT ? mapping : JSON_NONE;
     for (uint32_t i = json_first(schema, mapping); i != JSON_NONE;
          i = json_sibling(schema, mapping, i + 1)) {
-        if (!slice_eq(after_last(json_string_or_null(schema, i + 1, a), '/'), name))
+        if (!maps_to(s, i + 1, node, name))
             continue;
         bytes_add_str(&text, ", ");
         python_string(json_string(schema, i, a), &text);
@@ -142,11 +152,23 @@ static void put_declaration_of(const struct messages *ms, const struct message *
     bytes_printf(out, "%s%s),\n", first != JSON_NONE ? "}" : "", x->extra);
 }
 
-/* Declares the branches of a message's oneOf or anyOf that its discriminator selects. */
-static void declare_subtypes(struct messages *ms, const struct message *x,
-                             const struct json_doc *schema, const char **known)
+/* A reference that leads from the root to the node. */
+static struct slice reference_to(struct typed_schema *s, uint32_t node)
 {
-    struct arena *a = ms->m->arena;
+    struct bytes pointer = {0}, reference = {0};
+    json_index_pointer(&s->index, node, &pointer);
+    bytes_add_u8(&reference, '#');
+    percent_encode(&reference, bytes_slice(&pointer), "/!$&'()*+,;=:@");
+    const struct slice copy = arena_copy(s->shapes.arena, bytes_slice(&reference));
+    bytes_free(&pointer);
+    bytes_free(&reference);
+    return copy;
+}
+
+/* Declares the branches of a message's oneOf or anyOf that its discriminator selects. */
+static void declare_subtypes(struct messages *ms, const struct message *x, struct typed_schema *s)
+{
+    const struct json_doc *schema = s->doc;
     uint32_t discriminator = json_get(schema, x->node, "discriminator");
     uint32_t list = json_get(schema, x->node, "oneOf");
     list = list != JSON_NONE ? list : json_get(schema, x->node, "anyOf");
@@ -154,29 +176,26 @@ static void declare_subtypes(struct messages *ms, const struct message *x,
         list = json_get(schema, list + 1, "anyOf"); /* as the import translates it */
     for (uint32_t i = json_first_item(schema, list); discriminator != JSON_NONE && i != JSON_NONE;
          i = json_sibling(schema, list, i)) {
-        struct message branch = {.place = json_get_text(schema, i, "$ref", a),
-                                 .headers = x->headers};
-        if (!known[i] || !branch.place.n)
+        const uint32_t target = json_targets_of(&s->shapes.targets, i);
+        if (!s->known[i] || target == JSON_NONE)
             continue;
-        branch.extra = selector_argument(schema, discriminator, branch.place, a);
-        put_declaration_of(ms, &branch, known[i], &ms->subtypes);
+        const struct message branch = {.place = reference_to(s, target),
+                                       .headers = x->headers,
+                                       .extra = selector_argument(s, discriminator, target)};
+        put_declaration_of(ms, &branch, s->known[i], &ms->subtypes);
     }
 }
 
-static void bind_json(struct messages *ms, struct message *x, const struct json_doc *schema,
-                      const char **known)
+static void bind_json(struct messages *ms, struct message *x, struct typed_schema *s)
 {
-    struct arena *a = ms->m->arena;
-    struct slice place = x->place.n ? x->place : SLICE_LIT("#");
     unsigned steps = 0;
-    x->node = resolve(schema, &place, a);
+    x->node = skip_references(s, x->place.n ? json_targets_find(&s->shapes.targets, x->place) : 0);
     if (x->node == JSON_NONE)
         return;
-    x->type = known[x->node];
+    x->type = s->known[x->node];
     if (x->node > 0)
-        x->extra =
-            selector_argument(schema, find_discriminator(schema, x->node, &steps, a), place, a);
-    declare_subtypes(ms, x, schema, known);
+        x->extra = selector_argument(s, find_discriminator(s, x->node, &steps), x->node);
+    declare_subtypes(ms, x, s);
 }
 
 /* Notes a class that is within a definition, with the members that lead to it. */
@@ -238,20 +257,26 @@ const char *messages_type_of(struct messages *ms, const struct json_doc *schema,
     const char **known = (const char **)mem_zalloc(schema->n, sizeof *known);
     const char *type =
         is_avro ? type_of_avro(m, schema, hint) : types_of_json(m, schema, hint, known);
-    struct json_index index = {.doc = schema, .arena = m->arena};
+    struct typed_schema typed = {
+        .doc = schema,
+        .known = known,
+        .shapes = {.doc = schema, .arena = m->arena, .targets = {.doc = schema}},
+        .index = {.doc = schema, .arena = m->arena},
+    };
     bool is_untyped = strcmp(type, "Any") == 0;
     ms->is_json = !is_avro;
     for (size_t i = 0; i < ms->n && !is_avro; i++)
-        bind_json(ms, &ms->item[i], schema, known);
+        bind_json(ms, &ms->item[i], &typed);
     for (const struct module_class *c = m->made; c && ms->n > 0; c = c->next) {
         if (!is_avro)
-            add_nested(ms, &index, c);
+            add_nested(ms, &typed.index, c);
         for (size_t i = 0; i < ms->n && is_avro; i++)
             if (slice_eq(ms->item[i].place, c->full_name))
                 ms->item[i].type = arena_strdup(m->arena, c->name);
     }
     if (is_avro && ms->n == 1 && !ms->item[0].type)
         ms->item[0].type = type;
+    json_shapes_free(&typed.shapes);
     mem_free((void *)known);
     return is_untyped && ms->n > 1 ? union_of_messages(ms) : type;
 }

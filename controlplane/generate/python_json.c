@@ -532,6 +532,7 @@ const char *types_of_json(struct module *m, const struct json_doc *schema, struc
             map_free(t.required[i]);
     mem_free((void *)t.required);
     map_free(&t.constants);
+    json_shapes_free(&t.shapes);
     return type;
 }
 

@@ -306,15 +306,9 @@ static void free_compiler(struct compiler *c)
         mem_free(c->documents[i].rule_of);
         mem_free(c->documents[i].resource_of);
     }
-    map_free(&c->by_uri);
-    map_free(&c->by_text);
-    map_free(&c->by_anchor);
-    map_free(&c->dynamic_names);
-    map_free(&c->dynamic_at);
+    discover_free(c);
     map_free(&c->patterns);
     mem_free(c->documents);
-    mem_free(c->resources);
-    mem_free(c->dynamic);
     mem_free(c->work);
     mem_free(c->ops);
     mem_free(c->values);
@@ -344,6 +338,7 @@ static int compile_attempt(struct compiler c, struct slice text,
     if (ok) {
         keep_sources(&c);
         gaps_find(&c);
+        defaults_find(&c);
     }
     if (ok && !p->options.keeps_references) {
         program_optimise(p);

@@ -46,6 +46,7 @@ struct compiler {
     struct json_program *program;
     const struct json_compile_options *options;
     bool published;     /* accept what usual validators accept beyond the specification */
+    bool skips_faults;  /* discovery continues after a fault, which is not reported */
     struct arena arena; /* of the compilation */
     struct document *documents;
     uint32_t documents_n, documents_cap;
@@ -113,6 +114,11 @@ bool discover(struct compiler *c, uint32_t document, uint32_t node, uint32_t res
 /* The place that a reference from resource means. */
 bool resolve_reference(struct compiler *c, const struct place *at, uint32_t value,
                        uint32_t *document, uint32_t *node, struct anchor **anchor);
+/* The same for the text of a reference. A fault is reported at the node `value`. */
+bool resolve_text(struct compiler *c, const struct place *at, uint32_t value, struct slice text,
+                  uint32_t *document, uint32_t *node, struct anchor **anchor);
+/* Frees the tables of resources and anchors. */
+void discover_free(struct compiler *c);
 /* The dynamic anchor of a subschema, or NULL. */
 struct anchor *dynamic_anchor_at(const struct compiler *c, uint32_t document, uint32_t node);
 enum json_dialect dialect_of(struct slice schema_uri);
@@ -128,6 +134,18 @@ bool keyword_known(struct slice name, enum json_dialect d, enum json_dialect *ne
 
 /* lint.c: adds the program's warnings about one schema, whose rule is r. */
 void lint_schema(struct compiler *c, const struct place *at, const struct rule *r);
+/* Is it a name of OpenAPI or of common usage, which is no misspelling of a keyword? */
+bool lint_is_customary(struct slice name);
+
+/* mistakes.c: adds an unknown member, whose name is so many edits from the keyword, if it is a
+ * mistake. */
+void mistakes_check_member(struct compiler *c, const struct place *at, uint32_t value,
+                           const char *keyword, unsigned edits);
+/* `open_types` are those of which the complete program accepts every value. */
+void mistakes_check_root(struct compiler *c, unsigned open_types);
+
+/* defaults.c: fills in the defaults of the properties, in a program whose rules are complete. */
+void defaults_find(struct compiler *c);
 
 /* gaps.c: fills in the gaps of a program whose rules are complete. */
 void gaps_find(struct compiler *c);

@@ -39,6 +39,9 @@ bool compile_fail(struct compiler *c, enum err_code code, uint32_t document, uin
 {
     char message[200];
     va_list ap;
+    c->rc = (int)code;
+    if (c->skips_faults)
+        return false;
     va_start(ap, fmt);
     vsnprintf(message, sizeof message, fmt, ap);
     va_end(ap);
@@ -47,7 +50,6 @@ bool compile_fail(struct compiler *c, enum err_code code, uint32_t document, uin
     if (d->doc.n > 0)
         json_pointer(&d->doc, node, &c->text);
     const char *path = bytes_cstr(&c->text);
-    c->rc = (int)code;
     if (c->problem) {
         struct schema_problem *p = c->problem;
         snprintf(p->path, sizeof p->path, "%s", path);

@@ -410,7 +410,7 @@ static bool root_resource(struct compiler *c, uint32_t document, uint32_t *resou
         r.dialect = c->options->dialect ? c->options->dialect : JSON_DRAFT_2020;
         r.guessed = c->options->dialect == JSON_DIALECT_DEFAULT;
     }
-    if (json_type(&d->doc, 0) == JSON_OBJECT && !choose_dialect(c, d, 0, &r))
+    if (json_type(&d->doc, 0) == JSON_OBJECT && !choose_dialect(c, d, 0, &r) && !c->skips_faults)
         return false;
     return new_resource(c, r, resource);
 }
@@ -427,7 +427,7 @@ bool discover(struct compiler *c, uint32_t document, uint32_t node, uint32_t res
         if (d->resource_of[at.node] != RULE_NONE)
             continue;
         if (json_type(&d->doc, at.node) == JSON_OBJECT) {
-            ok = discover_one(c, document, at.node, &at.resource);
+            ok = discover_one(c, document, at.node, &at.resource) || c->skips_faults;
             push_subschemas(&v, &d->doc, at.node, at.resource);
         }
         d->resource_of[at.node] = at.resource;
@@ -481,10 +481,16 @@ static bool find_resource(struct compiler *c, const struct place *at, struct sli
 bool resolve_reference(struct compiler *c, const struct place *at, uint32_t value,
                        uint32_t *document, uint32_t *node, struct anchor **anchor)
 {
-    *anchor = NULL;
     if (json_type(at->doc, value) != JSON_STRING)
         return compile_fail(c, ERR_INVALID, at->document, value, "$ref", "must be a string");
-    struct slice text = json_string(at->doc, value, &c->arena);
+    return resolve_text(c, at, value, json_string(at->doc, value, &c->arena), document, node,
+                        anchor);
+}
+
+bool resolve_text(struct compiler *c, const struct place *at, uint32_t value, struct slice text,
+                  uint32_t *document, uint32_t *node, struct anchor **anchor)
+{
+    *anchor = NULL;
     struct slice without, fragment, decoded;
     uint32_t resource;
     uri_split(text, &without, &fragment);
@@ -514,4 +520,15 @@ bool resolve_reference(struct compiler *c, const struct place *at, uint32_t valu
     /* A pointer may lead into an unknown keyword: then what it means is a schema all the same. */
     return c->documents[*document].resource_of[*node] != RULE_NONE ||
            discover(c, *document, *node, resource);
+}
+
+void discover_free(struct compiler *c)
+{
+    map_free(&c->by_uri);
+    map_free(&c->by_text);
+    map_free(&c->by_anchor);
+    map_free(&c->dynamic_names);
+    map_free(&c->dynamic_at);
+    mem_free((void *)c->resources);
+    mem_free((void *)c->dynamic);
 }

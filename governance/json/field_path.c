@@ -2,9 +2,11 @@
 
 #include "base/field_path.h"
 #include "base/json.h"
+#include "json/targets.h"
 
 struct path_walk {
     struct json_doc doc;
+    struct json_targets targets;
     unsigned options;
     int work; /* limits the recursion */
 };
@@ -71,12 +73,8 @@ static bool node_may_match(struct path_walk *w, uint32_t node, struct slice poin
     const struct json_doc *d = &w->doc;
     if (json_type(d, node) != JSON_OBJECT || --w->work < 0)
         return json_type(d, node) != JSON_FALSE;
-    uint32_t ref = json_get(d, node, "$ref");
-    if (ref != JSON_NONE) {
-        struct slice target = json_raw(d, ref);
-        return !slice_take(&target, "#") || (target.n && target.p[0] != '/') ||
-               node_may_match(w, json_at(d, 0, target), pointer);
-    }
+    if (has_keyword(d, node, "$ref"))
+        return node_may_match(w, json_targets_of(&w->targets, node), pointer);
     if (any_gives(w, json_get(d, node, "allOf"), pointer, false) ||
         !any_gives(w, json_get(d, node, "anyOf"), pointer, true) ||
         !any_gives(w, json_get(d, node, "oneOf"), pointer, true))
@@ -99,10 +97,13 @@ static bool node_may_match(struct path_walk *w, uint32_t node, struct slice poin
            node_may_match(w, schema_of_member(d, node, step), slice_from(pointer, step.n));
 }
 
-bool json_path_may_match(struct slice schema_text, struct slice pointer, unsigned options)
+bool json_path_may_match(const struct json_program *program, struct slice schema_text,
+                         struct slice pointer, unsigned options)
 {
     struct path_walk w = {.options = options, .work = FIELD_PATH_WORK};
+    w.targets = (struct json_targets){.doc = &w.doc, .program = program};
     bool may = json_parse(&w.doc, schema_text, NULL, NULL) != 0 || node_may_match(&w, 0, pointer);
+    json_targets_free(&w.targets);
     json_free(&w.doc);
     return may;
 }

@@ -2,8 +2,9 @@
 #ifndef JSON_FIELD_PATH_H
 #define JSON_FIELD_PATH_H
 
-#include "base/slice.h"
+#include "json/program.h"
 
-bool json_path_may_match(struct slice schema_text, struct slice pointer, unsigned options);
+bool json_path_may_match(const struct json_program *program, struct slice schema_text,
+                         struct slice pointer, unsigned options);
 
 #endif

@@ -186,6 +186,7 @@ void gaps_find(struct compiler *c)
     const struct json_doc *doc = &c->documents[0].doc;
     struct gap_scan s = {.c = c};
     unsigned closed = TYPE_ANY & ~open_types(&(struct openness){p, GAP_STEPS_MAX}, p->root, 0);
+    mistakes_check_root(c, TYPE_ANY & ~closed);
     if (closed == 0)
         note_gap(&s, JSON_GAP_ANY_VALUE, 0, "");
     if (closed == TYPE_OBJECT || closed == TYPE_ARRAY)

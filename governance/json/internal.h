@@ -11,6 +11,7 @@
 #include "cel/dfa.h"
 #include "json/gaps.h"
 #include "json/limits.h"
+#include "json/mistakes.h"
 #include "json/pattern_table.h"
 #include "json/program.h"
 #include "json/rules.h"
@@ -92,6 +93,7 @@ struct json_program {
     struct json_warning *warnings;
     uint32_t warnings_n, warnings_omitted;
     struct json_gap gaps[JSON_GAP_KINDS];
+    struct json_mistakes mistakes;
     const struct plain_rule **plain_of; /* of each rule, or NULL; may itself be NULL (plain.h) */
     bool is_newer;                      /* json_program_is_newer */
     struct json_compile_options options;

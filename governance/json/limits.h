@@ -13,6 +13,7 @@ enum {
     JSON_PLAIN_STEPS_MAX = 16 * 1000 * 1000,     /* ... up to this */
     JSON_WARNINGS_MAX = 20,                      /* that one program keeps */
     JSON_WARNINGS_COUNTED_MAX = 1000,            /* further ones that it counts */
+    JSON_MISTAKES_MAX = 100,                     /* that one program keeps; it counts the others */
     JSON_PATTERN_SIZE_MAX = 4096,                /* bytes of one regular expression */
     JSON_PATTERNS_MAX = 4096,                    /* regular expressions of one program */
     JSON_PATTERNS_BRIEF_BYTES = 4 * 1024 * 1024, /* compiled, where a schema must not take long */
@@ -46,6 +47,7 @@ enum {
 
     JSON_COMPARE_STEPS = 3 * 1000 * 1000,        /* work for comparing two schemas, after ... */
     JSON_COMPARE_CLASS_STEPS = 40 * 1000 * 1000, /* ... that for finding what they share */
+    JSON_MEANING_STEPS = 6 * 1000 * 1000,        /* for comparing their defaults and names */
 
     JSON_SHAPE_DEPTH_MAX = 32,          /* of lists, maps or references in a type for rules */
     JSON_SHAPE_STEPS = 2 * 1000 * 1000, /* work for deriving those types, with ... */

@@ -14,7 +14,7 @@ static void warn(struct compiler *c, const struct place *at, uint32_t node, cons
     if (at->document != 0)
         return; /* references are checked when they are registered */
     if (p->warnings_n == JSON_WARNINGS_MAX) {
-        p->warnings_omitted++;
+        p->warnings_omitted += p->warnings_omitted < JSON_WARNINGS_COUNTED_MAX;
         return;
     }
     if (p->warnings == NULL)
@@ -46,6 +46,30 @@ static struct slice bare(struct slice s, uint8_t out[64])
     return slice_of(out, n);
 }
 
+/* Do the texts differ only in the order of two adjacent characters? */
+static bool is_transposed(struct slice x, struct slice y)
+{
+    size_t i = 0;
+    while (x.n == y.n && i < x.n && x.p[i] == y.p[i])
+        i++;
+    return x.n == y.n && i + 1 < x.n && x.p[i] == y.p[i + 1] && x.p[i + 1] == y.p[i] &&
+           slice_eq(slice_from(x, i + 2), slice_from(y, i + 2));
+}
+
+/* How many edits a misspelling `x` of `y` can have. Short words and words with another first letter
+ * resemble each other by chance. */
+static unsigned edits_allowed(struct slice x, struct slice y)
+{
+    size_t shorter = x.n < y.n ? x.n : y.n;
+    if (shorter < 3 || y.n < 4)
+        return 0;
+    if (x.p[0] != y.p[0])
+        return shorter < 6 ? 0 : 1;
+    if (shorter < 6)
+        return 1;
+    return shorter < 8 ? 2 : 3;
+}
+
 /* Returns the edit distance if `name` is probably a misspelling of `known`, else UINT32_MAX. */
 static unsigned slip(struct slice name, const char *known)
 {
@@ -53,18 +77,33 @@ static unsigned slip(struct slice name, const char *known)
     struct slice x = bare(name, a), y = bare(slice_str(known), b);
     if (slice_eq(x, y))
         return 0;
-    size_t shorter = x.n < y.n ? x.n : y.n;
-    if (shorter < 4 || x.p[0] != y.p[0])
+    if (y.n >= 4 && is_transposed(x, y))
+        return 1;
+    unsigned most = edits_allowed(x, y);
+    if (most == 0 && known[0] == '$' && name.n > 3 && name.p[0] == '$')
+        most = 1;
+    if (most == 0 || x.n > y.n + most || y.n > x.n + most)
         return UINT32_MAX;
-    unsigned distance = text_distance(x, y), most = shorter < 6 ? 1 : shorter < 8 ? 2 : 3;
+    unsigned distance = text_distance(x, y);
     return distance <= most ? distance : UINT32_MAX;
+}
+
+bool lint_is_customary(struct slice name)
+{
+    static const char *const names[] = {"example",  "comment",  "comments",      "note",
+                                        "notes",    "nullable", "discriminator", "externalDocs",
+                                        "xml",      "cost",     "container",     "containers",
+                                        "contents", "self"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (slice_eq_str(name, names[i]))
+            return true;
+    /* $$description is for documentation tools. */
+    return slice_starts(name, SLICE_LIT("x-")) || slice_starts(name, SLICE_LIT("$$"));
 }
 
 static void lint_unknown(struct compiler *c, const struct place *at, uint32_t node,
                          struct slice name)
 {
-    /* Names from OpenAPI and common usage that resemble keywords but are not misspellings. */
-    static const char *const meant[] = {"example", "comment", "comments", "note", "notes"};
     const char *nearest = NULL, *known;
     unsigned least = UINT32_MAX;
     if (slice_eq_str(name, "nullable")) {
@@ -72,10 +111,7 @@ static void lint_unknown(struct compiler *c, const struct place *at, uint32_t no
              "is an OpenAPI keyword and has no effect here; write \"type\": [..., \"null\"]");
         return;
     }
-    for (size_t i = 0; i < sizeof meant / sizeof *meant; i++)
-        if (slice_eq_str(name, meant[i]))
-            return;
-    if (slice_starts(name, SLICE_LIT("$$"))) /* $$description: for documentation tools */
+    if (lint_is_customary(name))
         return;
     for (size_t i = 0; (known = keyword_name(i)) != NULL; i++) {
         unsigned d = slip(name, known);
@@ -84,8 +120,10 @@ static void lint_unknown(struct compiler *c, const struct place *at, uint32_t no
             nearest = known;
         }
     }
-    if (nearest != NULL)
-        warn(c, at, node, "is not a keyword and has no effect; did you mean \"%s\"?", nearest);
+    if (nearest == NULL)
+        return;
+    warn(c, at, node, "is not a keyword and has no effect; did you mean \"%s\"?", nearest);
+    mistakes_check_member(c, at, node, nearest, least);
 }
 
 static void lint_format(struct compiler *c, const struct place *at, uint32_t node)
@@ -124,7 +162,7 @@ static void lint_value(struct compiler *c, const struct place *at, uint8_t types
 void lint_schema(struct compiler *c, const struct place *at, const struct rule *r)
 {
     const struct json_doc *doc = at->doc;
-    if (at->document != 0 || c->program->warnings_omitted >= JSON_WARNINGS_COUNTED_MAX)
+    if (at->document != 0)
         return;
     for (uint32_t i = json_first(doc, at->node); i != JSON_NONE;
          i = json_sibling(doc, at->node, i + 1)) {

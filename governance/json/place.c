@@ -3,15 +3,14 @@
 #include "base/json_index.h"
 #include "base/json_read.h"
 #include "base/json_value.h"
-#include "base/percent.h"
 #include "json/internal.h"
-#include "json/named_schemas.h"
+#include "json/targets.h"
 
 enum { PLACE_NESTING_MAX = 200, PLACE_REGEX_STEPS = 100000 };
 
 struct json_places {
     struct json_index index;
-    struct named_schemas named;
+    struct json_targets targets;
 };
 
 struct place_search {
@@ -21,12 +20,7 @@ struct place_search {
     int work, depth;
 };
 
-/* A subschema, and the enclosing one against which its references are resolved. */
-struct subschema {
-    uint32_t node, resource;
-};
-
-static struct value_place search_place(struct place_search *s, struct subschema in,
+static struct value_place search_place(struct place_search *s, uint32_t schema,
                                        struct place_path path);
 
 /* ---- The kinds that one subschema names ---- */
@@ -87,67 +81,6 @@ static unsigned kinds_named(const struct json_doc *d, uint32_t node)
         .kinds;
 }
 
-/* ---- References ---- */
-
-static struct slice id_of_subschema(struct place_search *s, uint32_t node)
-{
-    struct slice id = json_string_or_null(s->doc, json_find(s->doc, node, "$id"), &s->arena);
-    if (!id.p)
-        id = json_string_or_null(s->doc, json_find(s->doc, node, "id"), &s->arena);
-    id.n -= id.n > 0 && id.p[id.n - 1] == '#';
-    return id;
-}
-
-/* Compares the ends, because either may be relative. */
-static bool names_same_resource(struct slice id, struct slice reference)
-{
-    while (slice_take(&reference, "./") || slice_take(&reference, "../"))
-        continue;
-    struct slice longer = id.n > reference.n ? id : reference;
-    struct slice shorter = id.n > reference.n ? reference : id;
-    size_t at = longer.n - shorter.n;
-    return shorter.n > 0 && slice_eq(slice_from(longer, at), shorter) &&
-           (at == 0 || shorter.p[0] == '/' || longer.p[at - 1] == '/');
-}
-
-/* JSON_NONE unless exactly one subschema has this name. */
-static uint32_t find_named_subschema(struct place_search *s, uint32_t within, struct slice name)
-{
-    uint32_t found = JSON_NONE, n = 0;
-    const struct named_schemas similar = named_schemas_find(s->places->named, name);
-    for (size_t k = 0; k < similar.n; k++) {
-        const uint32_t i = similar.item[k].node;
-        if (i < within || i >= s->doc->node[within].next)
-            continue;
-        struct slice id = id_of_subschema(s, i);
-        if (slice_eq(id, name) ||
-            (name.p[0] == '#' &&
-             lists_name(s->doc, json_get(s->doc, i, "$anchor"), slice_from(name, 1))))
-            return i;
-        if (name.p[0] != '#' && names_same_resource(id, name) && n++ == 0)
-            found = i;
-    }
-    return n == 1 ? found : JSON_NONE;
-}
-
-static struct subschema follow_reference(struct place_search *s, struct subschema in,
-                                         struct slice reference)
-{
-    const uint8_t *hash = slice_find(reference, '#');
-    size_t n = hash ? (size_t)(hash - reference.p) : reference.n;
-    struct slice fragment = slice_from(reference, n);
-    if (n > 0)
-        in.resource = find_named_subschema(s, 0, slice_of(reference.p, n));
-    if (in.resource == JSON_NONE || fragment.n <= 1)
-        in.node = in.resource;
-    else if (fragment.p[1] == '/')
-        in.node = json_index_at(&s->places->index, in.resource,
-                                percent_decode(slice_from(fragment, 1), false, &s->arena));
-    else
-        in.node = find_named_subschema(s, in.resource, fragment);
-    return in;
-}
-
 /* ---- Members and items ---- */
 
 static bool pattern_accepts_name(struct slice pattern, struct slice name)
@@ -196,30 +129,28 @@ static uint32_t subschema_of_item(const struct json_doc *d, uint32_t node, int64
 }
 
 /* By the subschema's own keywords, without those that apply further subschemas to the value. */
-static struct value_place search_own(struct place_search *s, struct subschema in,
+static struct value_place search_own(struct place_search *s, uint32_t schema,
                                      struct place_path path)
 {
     const struct json_doc *d = s->doc;
     if (path.n == 0)
-        return (struct value_place){kinds_named(d, in.node), false};
+        return (struct value_place){kinds_named(d, schema), false};
     int64_t index = place_step_index(path.step[0]);
-    struct subschema part = {index >= 0 ? subschema_of_item(d, in.node, index) : JSON_NONE,
-                             in.resource};
-    if (part.node == JSON_NONE)
-        part.node = subschema_of_member(s, in.node, path.step[0]);
+    uint32_t part = index >= 0 ? subschema_of_item(d, schema, index) : JSON_NONE;
+    if (part == JSON_NONE)
+        part = subschema_of_member(s, schema, path.step[0]);
     struct value_place found = search_place(s, part, place_path_rest(path));
     if (path.n == 1)
-        found.is_required = lists_name(d, json_get(d, in.node, "required"), path.step[0]);
+        found.is_required = lists_name(d, json_get(d, schema, "required"), path.step[0]);
     return found;
 }
 
-static struct value_place search_branches(struct place_search *s, struct subschema in,
+static struct value_place search_branches(struct place_search *s, uint32_t schema,
                                           const char *keyword, struct place_path path)
 {
     struct value_place found = PLACE_OF_NO_BRANCH;
     bool has_branch = false;
-    JSON_EACH (node, s->doc, json_get(s->doc, in.node, keyword)) {
-        struct subschema branch = {node, in.resource};
+    JSON_EACH (branch, s->doc, json_get(s->doc, schema, keyword)) {
         if (path.n > 0 && !(search_place(s, branch, (struct place_path){path.step, 0}).kinds &
                             (PLACE_OBJECT | PLACE_ARRAY)))
             continue;
@@ -230,46 +161,46 @@ static struct value_place search_branches(struct place_search *s, struct subsche
     return found;
 }
 
-static struct value_place search_place(struct place_search *s, struct subschema in,
+static struct value_place search_place(struct place_search *s, uint32_t schema,
                                        struct place_path path)
 {
     const struct json_doc *d = s->doc;
-    if (json_type(d, in.node) != JSON_OBJECT || --s->work < 0 || s->depth == PLACE_NESTING_MAX)
-        return (struct value_place){json_type(d, in.node) == JSON_TRUE ? PLACE_ANY : 0, false};
-    struct slice id = id_of_subschema(s, in.node);
-    struct slice reference = json_get_string(d, in.node, "$ref", &s->arena);
-    if (id.n > 0 && id.p[0] != '#')
-        in.resource = in.node;
+    if (json_type(d, schema) != JSON_OBJECT || --s->work < 0 || s->depth == PLACE_NESTING_MAX)
+        return (struct value_place){json_type(d, schema) == JSON_TRUE ? PLACE_ANY : 0, false};
     s->depth++;
-    struct value_place found = search_own(s, in, path);
-    if (reference.p)
-        found = place_both(found, search_place(s, follow_reference(s, in, reference), path));
-    JSON_EACH (node, d, json_get(d, in.node, "allOf"))
-        found = place_both(found, search_place(s, (struct subschema){node, in.resource}, path));
-    found = place_both(found, search_branches(s, in, "anyOf", path));
-    found = place_both(found, search_branches(s, in, "oneOf", path));
+    struct value_place found = search_own(s, schema, path);
+    found = place_both(found, search_place(s, json_targets_of(&s->places->targets, schema), path));
+    JSON_EACH (node, d, json_get(d, schema, "allOf"))
+        found = place_both(found, search_place(s, node, path));
+    found = place_both(found, search_branches(s, schema, "anyOf", path));
+    found = place_both(found, search_branches(s, schema, "oneOf", path));
     /* Some members are described only under a condition. */
     if (!found.kinds)
-        found.kinds =
-            search_place(s, (struct subschema){json_get(d, in.node, "then"), in.resource}, path)
-                .kinds |
-            search_place(s, (struct subschema){json_get(d, in.node, "else"), in.resource}, path)
-                .kinds;
+        found.kinds = search_place(s, json_get(d, schema, "then"), path).kinds |
+                      search_place(s, json_get(d, schema, "else"), path).kinds;
     s->depth--;
     return found;
 }
 
-struct json_places *json_places_index(const struct json_doc *schema, struct arena *a)
+struct json_places *json_places_index(const struct json_doc *schema,
+                                      const struct json_program *program, struct arena *a)
 {
     struct json_places *places = arena_alloc(a, sizeof *places);
-    *places = (struct json_places){{.doc = schema, .arena = a}, named_schemas_collect(schema, a)};
+    *places =
+        (struct json_places){{.doc = schema, .arena = a}, {.doc = schema, .program = program}};
     return places;
 }
 
 struct value_place json_find_place(struct json_places *places, struct place_path path)
 {
     struct place_search s = {.places = places, .doc = places->index.doc, .work = PLACE_WORK_MAX};
-    struct value_place found = search_place(&s, (struct subschema){0, 0}, path);
+    struct value_place found = search_place(&s, 0, path);
     arena_free(&s.arena);
     return found;
+}
+
+void json_places_free(struct json_places *places)
+{
+    if (places != NULL)
+        json_targets_free(&places->targets);
 }

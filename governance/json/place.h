@@ -7,10 +7,13 @@
 #include "base/value_place.h"
 
 struct json_places;
+struct json_program;
 
-/* `schema` is the parsed text of a schema that compiles. It is borrowed, and the result lives in
- * the arena, where searches add to it. */
-struct json_places *json_places_index(const struct json_doc *schema, struct arena *a);
+/* `schema` is the parsed text of `program`, which may be NULL. Both are borrowed. The result lives
+ * in the arena, where searches add to it. Call json_places_free before the arena is freed. */
+struct json_places *json_places_index(const struct json_doc *schema,
+                                      const struct json_program *program, struct arena *a);
 struct value_place json_find_place(struct json_places *places, struct place_path path);
+void json_places_free(struct json_places *places); /* NULL is allowed */
 
 #endif

@@ -1,11 +1,10 @@
 #include "json/record_types.h"
 
-#include "base/json_index.h"
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "json/internal.h"
 #include "json/limits.h"
-#include "json/named_schemas.h"
+#include "json/targets.h"
 
 #include <stdatomic.h>
 
@@ -46,48 +45,15 @@ static struct slice text_member_of(const struct json_doc *d, uint32_t node, cons
                : SLICE_NULL;
 }
 
-static bool id_is_meant(struct slice id, struct slice ref)
-{
-    return slice_eq(id, ref) || (id.n > ref.n && id.p[id.n - ref.n - 1] == '/' &&
-                                 slice_eq(slice_from(id, id.n - ref.n), ref));
-}
-
-struct title_search {
-    struct json_index index;
-    struct named_schemas named;
-};
-
-/* Finds a pointer into the text, or a definition of the root by its $id. */
-static uint32_t follow_title_reference(struct title_search *s, struct slice ref)
-{
-    static const char *const places[] = {"$defs", "definitions"};
-    const struct json_doc *d = s->index.doc;
-    if (slice_take(&ref, "#"))
-        return json_index_at(&s->index, 0, ref);
-    (void)slice_take(&ref, "./");
-    const struct named_schemas similar = named_schemas_find(s->named, ref);
-    for (size_t k = 0; k < sizeof places / sizeof *places; k++) {
-        const uint32_t all = json_index_member(&s->index, 0, slice_str(places[k]));
-        for (size_t i = 0; json_type(d, all) == JSON_OBJECT && i < similar.n; i++) {
-            const uint32_t node = similar.item[i].node;
-            if (json_index_child_around(&s->index, all, node) == node &&
-                id_is_meant(text_member_of(d, node, "$id", s->index.arena), ref))
-                return node;
-        }
-    }
-    return JSON_NONE;
-}
-
-static struct titled_branch read_titled_branch(struct title_search *s, uint32_t node,
+static struct titled_branch read_titled_branch(struct json_targets *targets, uint32_t node,
                                                struct arena *a)
 {
-    const struct json_doc *d = s->index.doc;
+    const struct json_doc *d = targets->doc;
     struct titled_branch b = {.branch = json_verbatim(d, node)};
     for (size_t hops = 0; node != JSON_NONE && hops <= TITLE_REFERENCES_MAX; hops++) {
-        struct slice ref = text_member_of(d, node, "$ref", a);
         b.title = text_member_of(d, node, "title", a);
         b.definition = json_verbatim(d, node);
-        node = b.title.p == NULL && ref.p != NULL ? follow_title_reference(s, ref) : JSON_NONE;
+        node = b.title.p == NULL ? json_targets_of(targets, node) : JSON_NONE;
     }
     return b;
 }
@@ -113,7 +79,8 @@ static uint32_t find_title_list(const struct json_doc *d)
     return json_type(d, list) == JSON_ARRAY ? list : JSON_NONE;
 }
 
-static void read_titles(const struct json_doc *d, struct json_titles *t)
+static void read_titles(const struct json_program *p, const struct json_doc *d,
+                        struct json_titles *t)
 {
     uint32_t list = find_title_list(d);
     t->own = text_member_of(d, 0, "title", &t->arena);
@@ -122,16 +89,15 @@ static void read_titles(const struct json_doc *d, struct json_titles *t)
     const uint8_t *name = json_verbatim(d, list - 1).p;
     t->keyword = slice_of(name, (size_t)(slice_end(json_raw(d, list)) - name));
     t->item = arena_zalloc(&t->arena, d->node[list].count + 1, sizeof *t->item);
-    struct arena scratch = {0};
-    struct title_search s = {{.doc = d, .arena = &scratch}, named_schemas_collect(d, &scratch)};
+    struct json_targets targets = {.doc = d, .program = p};
     for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
-        t->item[t->n] = read_titled_branch(&s, i, &t->arena);
+        t->item[t->n] = read_titled_branch(&targets, i, &t->arena);
         if (t->item[t->n++].title.p == NULL) {
             t->n = 0;
             break;
         }
     }
-    arena_free(&scratch);
+    json_targets_free(&targets);
 }
 
 static const struct json_titles *titles_of(const struct json_program *p)
@@ -144,7 +110,7 @@ static const struct json_titles *titles_of(const struct json_program *p)
     t = MEM_NEW(struct json_titles);
     if (json_parse(&d, p->sources[0].text, &title_limits, NULL) == 0 &&
         json_type(&d, 0) == JSON_OBJECT)
-        read_titles(&d, t);
+        read_titles(p, &d, t);
     json_free(&d);
     if (atomic_compare_exchange_strong(kept, &other, t))
         return t;
@@ -224,8 +190,28 @@ bool json_type_fits(const struct json_program *list, const struct json_program *
     return fits;
 }
 
-/* The new definition keeps the $id by which the list refers to it. It needs some $id to have its
- * own dialect, and so that references that begin with # do not start at the list. */
+/* Writes the members of `doc`, after the identifiers that replace its own. */
+static void put_identified(struct json_writer *w, const struct json_doc *doc, struct slice id,
+                           struct slice anchor, struct arena *a)
+{
+    json_begin_object(w);
+    if (id.p != NULL)
+        json_member_text(w, "$id", id);
+    if (anchor.p != NULL)
+        json_member_text(w, "$anchor", anchor);
+    for (uint32_t i = json_first(doc, 0); i != JSON_NONE; i = json_sibling(doc, 0, i + 1)) {
+        struct slice name = json_string(doc, i, a);
+        if (slice_eq_str(name, "$id") || (anchor.p != NULL && slice_eq_str(name, "$anchor")))
+            continue;
+        json_name_slice(w, name);
+        json_put_raw(w, json_verbatim(doc, i + 1));
+    }
+    json_end_object(w);
+}
+
+/* The new definition keeps the $id and the anchor by which the list refers to it. It needs some $id
+ * to have its own dialect, and so that references that begin with # do not start at the list. An
+ * anchor of the list must stay outside of that $id, so it gets a subschema of its own. */
 static void put_definition(const struct titled_branch *old, struct slice newer, struct bytes *out)
 {
     struct json_doc was = {0}, now = {0};
@@ -233,23 +219,28 @@ static void put_definition(const struct titled_branch *old, struct slice newer, 
     struct json_writer w;
     (void)json_parse(&was, old->definition, &title_limits, NULL); /* both have compiled */
     (void)json_parse(&now, newer, &title_limits, NULL);
-    struct slice id = text_member_of(&was, 0, "$id", &a);
-    id = id.p != NULL ? id : text_member_of(&now, 0, "$id", &a);
+    const struct slice old_id = text_member_of(&was, 0, "$id", &a);
+    const struct slice anchor = text_member_of(&was, 0, "$anchor", &a);
+    const bool is_id_anchor = slice_starts(old_id, SLICE_LIT("#")); /* as in draft 7 */
+    const bool has_anchor_of_list = is_id_anchor || (old_id.p == NULL && anchor.p != NULL);
+    struct slice id =
+        old_id.p != NULL && !is_id_anchor ? old_id : text_member_of(&now, 0, "$id", &a);
     if (id.p == NULL && (json_get(&now, 0, "$schema") != JSON_NONE ||
                          memmem(newer.p, newer.n, "\"$ref\"", strlen("\"$ref\"")) != NULL))
         id = slice_str(arena_printf(&a, "type-%08x.json", (unsigned)hash_string(old->title)));
     json_writer_init(&w, out);
-    json_begin_object(&w);
-    if (id.p != NULL)
-        json_member_text(&w, "$id", id);
-    for (uint32_t i = json_first(&now, 0); i != JSON_NONE; i = json_sibling(&now, 0, i + 1)) {
-        struct slice name = json_string(&now, i, &a);
-        if (slice_eq_str(name, "$id"))
-            continue;
-        json_name_slice(&w, name);
-        json_put_raw(&w, json_verbatim(&now, i + 1));
+    if (has_anchor_of_list && id.p != NULL) {
+        json_begin_object(&w);
+        json_member_text(&w, is_id_anchor ? "$id" : "$anchor", is_id_anchor ? old_id : anchor);
+        json_member_text(&w, "title", old->title);
+        json_name(&w, "allOf");
+        json_begin_array(&w);
+        put_identified(&w, &now, id, SLICE_NULL, &a);
+        json_end_array(&w);
+        json_end_object(&w);
+    } else {
+        put_identified(&w, &now, is_id_anchor ? old_id : id, anchor, &a);
     }
-    json_end_object(&w);
     arena_free(&a);
     json_free(&was);
     json_free(&now);

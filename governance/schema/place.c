@@ -12,7 +12,7 @@ void schema_places_open(struct schema_places *p, const struct schema *s, struct 
     *p = (struct schema_places){.schema = s};
     if ((format == SCHEMA_JSON || format == SCHEMA_MSGPACK) &&
         json_parse(&p->doc, text, &limits, NULL) == 0)
-        p->json = json_places_index(&p->doc, &p->arena);
+        p->json = json_places_index(&p->doc, schema_compiled(s), &p->arena);
 }
 
 struct value_place schema_places_find(const void *places, struct place_path path)
@@ -27,6 +27,7 @@ struct value_place schema_places_find(const void *places, struct place_path path
 
 void schema_places_close(struct schema_places *p)
 {
+    json_places_free(p->json);
     arena_free(&p->arena);
     json_free(&p->doc);
 }

@@ -360,6 +360,12 @@ const struct json_gap *schema_gap(const struct schema *s, enum json_gap_kind kin
     return gap && gap->places > 0 ? gap : NULL;
 }
 
+const struct json_mistakes *schema_mistakes(const struct schema *s)
+{
+    static const struct json_mistakes none;
+    return s != NULL && is_json_schema(s) ? json_program_mistakes(s->compiled) : &none;
+}
+
 bool schema_is_newer(const struct schema *s)
 {
     return is_json_schema(s) && json_program_is_newer(s->compiled);
@@ -564,8 +570,9 @@ bool schema_path_may_match(const struct schema *s, struct slice text, struct sli
         return true;
     if (s->format == SCHEMA_AVRO)
         return avro_path_may_match(s->compiled, pointer, options);
-    return s->format == SCHEMA_PROTOBUF ? proto_path_may_match(s->compiled, pointer, options)
-                                        : json_path_may_match(text, pointer, options);
+    if (s->format == SCHEMA_PROTOBUF)
+        return proto_path_may_match(s->compiled, pointer, options);
+    return json_path_may_match(s->compiled, text, pointer, options);
 }
 
 bool schema_names_container(const struct schema *s, struct slice name)

@@ -33,6 +33,7 @@ struct source {
     struct exported_schema *schema;
     struct json_doc doc;
     struct json_targets targets;
+    struct json_index index;
     bool is_draft_4;
     bool is_whole;     /* it cannot be split */
     struct type *type; /* the root is first */
@@ -82,13 +83,13 @@ static const char *topic_name(const struct source *s)
     return arena_printf(a, "%s%s", name[0] ? name : "Topic", s->schema->is_key ? "Key" : "");
 }
 
-static struct slice member_text(const struct source *s, uint32_t node, const char *name)
+static struct slice member_text(struct source *s, uint32_t node, const char *name)
 {
-    return json_string(&s->doc, json_index_member(s->targets.index, node, slice_str(name)),
+    return json_string(&s->doc, json_index_member(&s->index, node, slice_str(name)),
                        &s->export->arena);
 }
 
-static const char *choose_name(const struct source *s, uint32_t node)
+static const char *choose_name(struct source *s, uint32_t node)
 {
     struct arena *a = &s->export->arena;
     const char *name = json_name_from_text(member_text(s, node, "title"), a);
@@ -102,7 +103,7 @@ static const char *choose_name(const struct source *s, uint32_t node)
 /* ---- Finding the types ---- */
 
 /* The "$schema" of the innermost object around the node that has one. */
-static struct slice dialect_at(const struct source *s, uint32_t node)
+static struct slice dialect_at(struct source *s, uint32_t node)
 {
     struct slice dialect = SLICE_NULL;
     for (uint32_t at = 0;;) {
@@ -110,7 +111,7 @@ static struct slice dialect_at(const struct source *s, uint32_t node)
         dialect = own.n ? own : dialect;
         if (at == node)
             return dialect;
-        at = json_index_child_around(s->targets.index, at, node);
+        at = json_index_child_around(&s->index, at, node);
         ASSERT(at != JSON_NONE);
     }
 }
@@ -128,11 +129,45 @@ static void add_type(struct source *s, uint32_t node)
     s->number_of[node] = (uint32_t)s->n;
 }
 
-static uint32_t target_of(const struct source *s, struct slice keyword, uint32_t value)
+static uint32_t target_of(struct source *s, struct slice keyword, uint32_t value)
 {
-    return slice_eq_str(keyword, "$ref") && json_type(&s->doc, value) == JSON_STRING
-               ? json_targets_follow(&s->targets, value)
-               : JSON_NONE;
+    return slice_eq_str(keyword, "$ref") ? json_targets_follow(&s->targets, value) : JSON_NONE;
+}
+
+/* The "mapping" of OpenAPI's discriminator, if the member is one. Otherwise JSON_NONE. */
+static uint32_t mapping_of(const struct source *s, struct slice keyword, uint32_t value)
+{
+    const uint32_t mapping =
+        slice_eq_str(keyword, "discriminator") ? json_get(&s->doc, value, "mapping") : JSON_NONE;
+    return json_type(&s->doc, mapping) == JSON_OBJECT ? mapping : JSON_NONE;
+}
+
+/* A value of a mapping is a reference, or the name of a definition. */
+static uint32_t mapped_type(struct source *s, uint32_t value)
+{
+    static const char *const lists[] = {"$defs", "definitions"};
+    const struct slice name = json_string_or_null(&s->doc, value, &s->export->arena);
+    uint32_t target = json_targets_follow(&s->targets, value);
+    for (size_t i = 0; name.p && target == JSON_NONE && i < sizeof lists / sizeof *lists; i++)
+        target = json_index_member(&s->index, json_index_member(&s->index, 0, slice_str(lists[i])),
+                                   name);
+    return target;
+}
+
+static void find_types(struct source *s, uint32_t node, bool has_names);
+
+/* pydantic maps a value to a whole subschema if that is another discriminated union. */
+static void find_mapped_types(struct source *s, uint32_t mapping)
+{
+    const struct json_doc *doc = &s->doc;
+    for (uint32_t i = json_first(doc, mapping); i != JSON_NONE;
+         i = json_sibling(doc, mapping, i + 1)) {
+        const uint32_t target = mapped_type(s, i + 1);
+        if (target != JSON_NONE)
+            add_type(s, target);
+        else
+            find_types(s, i + 1, false);
+    }
 }
 
 /* With `has_names`, the members of the node are not keywords. The parser has limited the depth. */
@@ -151,13 +186,15 @@ static void find_types(struct source *s, uint32_t node, bool has_names)
             slice_eq_str(keyword, "$dynamicRef") || slice_eq_str(keyword, "$recursiveRef");
         if (target != JSON_NONE)
             add_type(s, target);
+        else if (mapping_of(s, keyword, i + 1) != JSON_NONE)
+            find_mapped_types(s, mapping_of(s, keyword, i + 1));
         else if (!holds_data(keyword) && !is_dropped(s, keyword))
             find_types(s, i + 1, holds_names(keyword));
     }
 }
 
 /* A root that only refers to a definition stands for that definition. */
-static uint32_t find_root(const struct source *s)
+static uint32_t find_root(struct source *s)
 {
     const struct json_doc *doc = &s->doc;
     uint32_t root = 0, i = json_type(doc, 0) == JSON_OBJECT ? json_first(doc, 0) : JSON_NONE;
@@ -175,16 +212,51 @@ static uint32_t find_root(const struct source *s)
 /* ---- Writing a type ---- */
 
 /* Until the type has a file, writes its label and records the use. */
-static void put_reference(struct source *s, struct json_writer *w, uint32_t target)
+static void put_reference(struct source *s, struct json_writer *w, struct slice name,
+                          uint32_t target)
 {
     uint32_t index = s->number_of[target] - 1;
     const struct type *t = &s->type[index];
-    json_member_cstr(w, "$ref", t->written ? t->written->file : t->label);
+    json_name_slice(w, name);
+    json_put_cstr(w, t->written ? t->written->file : t->label);
     MEM_ROOM(s->use, s->uses_n, s->uses_cap, 16);
     s->use[s->uses_n++] = index;
 }
 
 static void put_value(struct source *s, struct json_writer *w, uint32_t node, bool has_names);
+
+static void put_mapping(struct source *s, struct json_writer *w, uint32_t mapping)
+{
+    const struct json_doc *doc = &s->doc;
+    json_begin_object(w);
+    for (uint32_t i = json_first(doc, mapping); i != JSON_NONE;
+         i = json_sibling(doc, mapping, i + 1)) {
+        const struct slice name = json_string(doc, i, &s->export->arena);
+        const uint32_t target = mapped_type(s, i + 1);
+        if (target != JSON_NONE) {
+            put_reference(s, w, name, target);
+        } else {
+            json_name_slice(w, name);
+            put_value(s, w, i + 1, false);
+        }
+    }
+    json_end_object(w);
+}
+
+static void put_discriminator(struct source *s, struct json_writer *w, uint32_t node,
+                              uint32_t mapping)
+{
+    const struct json_doc *doc = &s->doc;
+    json_begin_object(w);
+    for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i + 1)) {
+        json_name_slice(w, json_string(doc, i, &s->export->arena));
+        if (i + 1 == mapping)
+            put_mapping(s, w, mapping);
+        else
+            json_put_raw(w, json_verbatim(doc, i + 1));
+    }
+    json_end_object(w);
+}
 
 static void put_members(struct source *s, struct json_writer *w, uint32_t node, bool has_names)
 {
@@ -197,12 +269,14 @@ static void put_members(struct source *s, struct json_writer *w, uint32_t node, 
         if (is_dropped(s, keyword) || (is_type && slice_eq_str(keyword, "title")))
             continue;
         if (target != JSON_NONE) {
-            put_reference(s, w, target);
+            put_reference(s, w, name, target);
             continue;
         }
         json_name_slice(w, name);
         if (s->is_whole || holds_data(keyword))
             json_put_raw(w, json_verbatim(doc, i + 1));
+        else if (mapping_of(s, keyword, i + 1) != JSON_NONE)
+            put_discriminator(s, w, i + 1, mapping_of(s, keyword, i + 1));
         else
             put_value(s, w, i + 1, holds_names(keyword));
     }
@@ -219,7 +293,7 @@ static void put_value(struct source *s, struct json_writer *w, uint32_t node, bo
     } else if (json_type(doc, node) == JSON_OBJECT) {
         json_begin_object(w);
         if (s->number_of[node] > 0 && !has_names)
-            put_reference(s, w, node);
+            put_reference(s, w, SLICE_LIT("$ref"), node);
         else
             put_members(s, w, node, has_names);
         json_end_object(w);
@@ -274,7 +348,8 @@ static void read_source(struct source *s)
     struct bytes text = {0};
     s->is_draft_4 = has_part(json_string(&s->doc, json_get(&s->doc, 0, "$schema"), a), "/draft-04");
     s->number_of = arena_zalloc(a, s->doc.n, sizeof *s->number_of);
-    json_targets_find(&s->targets, &s->doc, s->is_draft_4, a);
+    s->targets = (struct json_targets){.doc = &s->doc};
+    s->index = (struct json_index){.doc = &s->doc, .arena = a};
     add_type(s, find_root(s));
     for (size_t i = 0; i < s->n; i++)
         find_types(s, s->type[i].node, false);

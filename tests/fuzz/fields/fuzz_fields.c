@@ -31,9 +31,10 @@ static void check_places(struct slice text)
     struct json_doc doc = {0};
     ASSERT(json_parse(&doc, text, &any_schema, NULL) == 0);
     struct arena arena = {0};
-    struct json_places *places = json_places_index(&doc, &arena);
+    struct json_places *places = json_places_index(&doc, NULL, &arena);
     for (size_t n = 1; n <= sizeof step / sizeof *step; n++)
         ASSERT(json_find_place(places, (struct place_path){step, n}).kinds < PLACE_OBJECT << 1);
+    json_places_free(places);
     arena_free(&arena);
     json_free(&doc);
 }

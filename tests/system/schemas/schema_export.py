@@ -81,6 +81,23 @@ def test_json_references_keep_their_meaning():
             assert not accepts(found, "a", wrong), wrong
 
 
+def test_a_discriminator_maps_to_the_exported_files():
+    def pet(name, **more):
+        return {"type": "object", "properties": {"kind": {"const": name}}, **more}
+
+    def union(mapping):
+        return {"oneOf": [{"$ref": "#/$defs/Cat"}, {"$ref": "#dog"}], "discriminator": {"propertyName": "kind", "mapping": mapping}}
+    mapping = {"default": "#/$defs/Cat", "dog": "#dog", "bird": "Bird", "nested": union({"cat": "#/$defs/Cat"}), "far": "https://example.com/x"}
+    schema = union(mapping) | {"$defs": {"Cat": pet("cat"), "Dog": pet("dog", **{"$anchor": "dog"}), "Bird": pet("bird")}}
+    with Scratch() as s:
+        found = s.export(contract("a", "json", schema))
+        written = json.loads(found["json/a.schema.json"])["discriminator"]
+        assert written["mapping"].pop("nested")["discriminator"]["mapping"] == {"cat": "Cat.schema.json"}, found
+        assert written == {"propertyName": "kind", "mapping": {
+            "default": "Cat.schema.json", "dog": "Dog.schema.json", "bird": "Bird.schema.json", "far": "https://example.com/x"}}, written
+        assert set(found) == {f"json/{name}.schema.json" for name in ("a", "Cat", "Dog", "Bird")}, found
+
+
 def test_avro_defines_a_name_once_in_a_directory():
     def using(name, cents):
         return contract(name, "avro", record(f"x.{name}", m=record("Money", cents=cents), again="Money"))

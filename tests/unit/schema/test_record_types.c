@@ -127,6 +127,13 @@ static void test_json_branches(void **state)
         "'b':{'$id':'b.json'," INVOLVED "}}}";
     (void)state;
     expect_relation(SCHEMA_JSON, list, "{" INVOLVED "}", "B", true, true);
+    const char *const anchored[] = {
+        "{'oneOf':[{'$ref':'#b'}],'$defs':{'b':{'$anchor':'b'," INVOLVED "}}}",
+        "{" DRAFT_7 "'oneOf':[{'$ref':'#b'}],'definitions':{'b':{'$id':'#b'," INVOLVED "}}}"};
+    for (size_t i = 0; i < sizeof anchored / sizeof *anchored; i++) {
+        expect_relation(SCHEMA_JSON, anchored[i], "{" INVOLVED "}", "B", true, true);
+        expect_relation(SCHEMA_JSON, anchored[i], "{" DRAFT_7 INVOLVED "}", "B", true, true);
+    }
     expect_relation(SCHEMA_JSON, "{" DRAFT_7 "'oneOf':[{" DRAFT_7 INVOLVED "}]}",
                     "{" DRAFT_7 INVOLVED "}", "B", true, true);
     expect_relation(

@@ -13,6 +13,8 @@ NESTING_MAX = 64  # of references and combinations at one place
 Shape: TypeAlias = dict[str, Any]
 
 _COMBINING = frozenset(("$ref", "allOf", "anyOf", "oneOf", "const"))
+_HOLDS_DATA = frozenset(("const", "default", "enum", "example", "examples"))
+_HOLDS_NAMES = frozenset(("$defs", "definitions", "properties", "patternProperties", "dependentSchemas"))
 _TYPE_NAMES = {type(None): "null", bool: "boolean", int: "integer", float: "number", str: "string", list: "array", dict: "object"}
 
 
@@ -41,9 +43,56 @@ def _combine(firsts: list[Shape], seconds: list[Shape]) -> list[Shape]:
     return [both for a in firsts for b in seconds if (both := _merge(a, b)) is not None][:SHAPES_MAX]
 
 
+class _References:
+    """Resolves references as JSON Schema does. A subschema is known by its identity."""
+
+    def __init__(self, root: Any) -> None:
+        self._base: dict[int, str] = {}
+        self._named: dict[tuple[str, str], Any] = {("", ""): root}  # by URI and anchor
+        self._add(root, "")
+
+    def _add(self, subschema: Any, base: str) -> None:
+        for item in subschema if isinstance(subschema, list) else ():
+            self._add(item, base)
+        if not isinstance(subschema, dict):
+            return
+        own = subschema.get("$id", subschema.get("id") if "/draft-04/" in str(subschema.get("$schema")) else None)
+        uri, _, fragment = own.partition("#") if isinstance(own, str) else ("", "", "")
+        if uri:
+            base = urllib.parse.urljoin(base, uri)
+            self._named.setdefault((base, ""), subschema)
+            self._named.setdefault((uri, ""), subschema)  # a collection's files are known by their IDs as written
+        for anchor in (fragment, subschema.get("$anchor"), subschema.get("$dynamicAnchor")):
+            if anchor and isinstance(anchor, str):
+                self._named.setdefault((base, anchor), subschema)
+        self._base[id(subschema)] = base
+        for word, value in subschema.items():
+            if word not in _HOLDS_DATA:
+                self._add(list(value.values()) if word in _HOLDS_NAMES and isinstance(value, dict) else value, base)
+
+    def target(self, subschema: dict[str, Any]) -> Any:
+        """Returns what the subschema's $ref means, or None if the text does not have that."""
+        uri, _, fragment = subschema["$ref"].partition("#")
+        base = self._base.get(id(subschema), "")
+        if uri:
+            joined = urllib.parse.urljoin(base, uri)
+            base = joined if (joined, "") in self._named else uri
+        fragment = urllib.parse.unquote(fragment)
+        if not fragment.startswith("/"):
+            return self._named.get((base, fragment))
+        try:
+            found = self._named[base, ""]
+            for step in fragment.split("/")[1:]:
+                found = found[int(step) if isinstance(found, list) else step.replace("~1", "/").replace("~0", "~")]
+        except (LookupError, TypeError, ValueError):
+            return None
+        return found
+
+
 class Schema:
     def __init__(self, root: Any) -> None:
         self.root = root
+        self._references = _References(root)
         self._known: dict[int, tuple[Any, list[Shape]]] = {}  # by identity; holding the subschema keeps that unique
 
     @classmethod
@@ -75,7 +124,7 @@ class Schema:
         types = own.pop("type", None) or list(dict.fromkeys(_TYPE_NAMES[type(value)] for value in own.get("enum", ())))
         found = _combine([{"type": name} for name in ([types] if isinstance(types, str) else types)] or [{}], [own])
         if "$ref" in subschema:
-            target = self._resolve(subschema["$ref"])
+            target = self._references.target(subschema)
             found = _combine([{"$ref": subschema["$ref"]}] if target is None else self.shapes(target, depth), found)
         for part in subschema.get("allOf", ()):
             found = _combine(self.shapes(part, depth), found)
@@ -83,18 +132,3 @@ class Schema:
             if word in subschema:
                 found = _combine(found, [shape for branch in subschema[word] for shape in self.shapes(branch, depth)])
         return found
-
-    def _resolve(self, reference: str) -> Any:
-        """Follows a JSON Pointer from the root, or from a bundled file. Returns None for other references."""
-        file, _, pointer = reference.partition("#")
-        found = self.root
-        if file:
-            bundled = [*found.get("$defs", {}).values(), *found.get("definitions", {}).values()]
-            found = next((part for part in bundled if isinstance(part, dict) and
-                          f"/{part.get('$id')}".endswith("/" + file.lstrip("./"))), None)
-        try:
-            for step in urllib.parse.unquote(pointer).split("/")[1:]:
-                found = found[int(step) if isinstance(found, list) else step.replace("~1", "/").replace("~0", "~")]
-        except (LookupError, TypeError, ValueError):
-            return None
-        return found if pointer[:1] in ("", "/") else None
