@@ -447,6 +447,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     check_placement(p, index, &d->topic, old);
     check_policy(p, index, d, pre);
     const struct schema *schema = check_schema(p, index, rd);
+    plan_guard_schema_mistakes(p, index, d, schema, old);
     if (old) {
         guard_replicas(p, index, &d->topic, old);
         check_retention(p, index, &d->topic, old);
@@ -484,7 +485,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     tell_replicas(p, &d->topic, old);
     plan_once(p, &d->topic, old);
     deferral_plan(p, &d->topic, old);
-    plan_tell_queues(p, &d->topic, old);
+    plan_tell_queues(p, index, &d->topic, old);
     plan_future_limit(p, old, &d->topic);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_TOPICS, "", "more than %d topics",

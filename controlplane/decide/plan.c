@@ -394,7 +394,7 @@ void plan_change_fields(struct plan *p, const char *action, enum document_kind k
     put_change(p, action, kind, name, fields, SLICE_NULL);
 }
 
-/* What has no effect is no reason to refuse, but nobody finds it alone. */
+/* Reports what has no effect. plan_ineffective.c guards the cases that are certainly mistakes. */
 static void tell_warnings(struct plan *p, struct slice topic)
 {
     const struct request_document *d = plan_document(p, DOCUMENT_TOPIC, topic);

@@ -4,8 +4,6 @@
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/plan_caller.h"
 #include "policy/delivery/retry.h"
-#include "policy/webhooks/webhook_condition.h"
-#include "schema/field_path.h"
 
 static bool is_ordered(const struct contract *k)
 {
@@ -63,42 +61,6 @@ void plan_tell_webhook_retention(struct plan *p, const struct webhook *w, const 
     tell_retention(p, &own, NULL, NULL);
 }
 
-/* The schema is asked only about strings and numbers. */
-static bool may_be_other_type(struct slice text)
-{
-    return slice_eq_str(text, "true") || slice_eq_str(text, "false") ||
-           slice_eq_str(text, "null") || slice_starts(text, SLICE_LIT("{")) ||
-           slice_starts(text, SLICE_LIT("["));
-}
-
-static void tell_unmatched(struct plan *p, const struct webhook *w, const struct document *topic,
-                           const struct schema *schema)
-{
-    for (size_t i = 0; schema && i < w->filter.values.n; i++) {
-        struct webhook_condition c;
-        if (webhook_condition_split(w->filter.values.item[i], &c) && !may_be_other_type(c.text) &&
-            !schema_path_may_match(schema, topic->topic.value.schema_text, c.pointer,
-                                   FIELD_PATH_AS_INDEX))
-            plan_impact(
-                p, WARNING_WEBHOOK_UNMATCHED, DOCUMENT_WEBHOOK, w->name, -1,
-                "its filter skips every valid record: the schema of %.*s allows no string or "
-                "number at %.*s",
-                SLICE_FMT(w->topic), SLICE_FMT(c.pointer));
-    }
-}
-
-void plan_tell_webhook_filter(struct plan *p, const struct webhook *w)
-{
-    const struct request_document *now = plan_document(p, DOCUMENT_TOPIC, w->topic);
-    const struct view_topic *t = view_topic_live(p->v, w->topic);
-    struct schema *schema = NULL;
-    if (now)
-        tell_unmatched(p, w, now->document, now->schema);
-    else if (w->filter.values.n > 0 && t && t->contract && !view_is_derived(t) &&
-             plan_shows_topic(p, w->topic) && view_topic_schema(t, &schema))
-        tell_unmatched(p, w, view_topic_document(t, &p->arena), schema);
-}
-
 /* A webhook that the request changes reports this itself. */
 static bool is_unchanged(struct plan *p, const struct document *d)
 {
@@ -129,23 +91,24 @@ static void tell_retention_of_webhooks(struct plan *p, const struct contract *k,
     }
 }
 
-static void tell_filters_of_webhooks(struct plan *p, struct slice topic)
+static void check_filters_of_webhooks(struct plan *p, int index, struct slice topic)
 {
     size_t from = 0, n = view_documents_of(p->v, DOCUMENT_WEBHOOK, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct document *d = view_document_at(p->v, i)->document;
         if (slice_eq(d->webhook.topic, topic) && is_unchanged(p, d) &&
             viewer_sees_document(plan_viewer(p), d) != VISIBLE_NOT)
-            plan_tell_webhook_filter(p, &d->webhook);
+            plan_check_webhook_filter(p, index, "/value/schema", &d->webhook);
     }
 }
 
-void plan_tell_queues(struct plan *p, const struct contract *k, const struct view_topic *old)
+void plan_tell_queues(struct plan *p, int index, const struct contract *k,
+                      const struct view_topic *old)
 {
     const struct contract *before = old ? old->contract : NULL;
     tell_retention(p, k, before, NULL);
     tell_retention_of_webhooks(p, k, before);
-    tell_filters_of_webhooks(p, k->name);
+    check_filters_of_webhooks(p, index, k->name);
     if (old && k->partitions > old->partitions_n &&
         (is_ordered(k) || has_ordered_webhook(p, k->name)))
         plan_impact(

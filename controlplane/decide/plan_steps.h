@@ -83,11 +83,19 @@ bool quarantine_returns(const struct view *v, struct slice name);
 /* ---- plan_queue.c: What a change of a contract means for the queues on its topic. Internal to the
  * module. */
 /* `old` is NULL for a new topic. */
-void plan_tell_queues(struct plan *p, const struct contract *k, const struct view_topic *old);
+void plan_tell_queues(struct plan *p, int index, const struct contract *k,
+                      const struct view_topic *old);
 /* Reports a webhook whose own delays outlast the records of its topic. */
 void plan_tell_webhook_retention(struct plan *p, const struct webhook *w, const struct contract *k);
-/* Warns of conditions that no record can meet under the topic's schema, as it is after the plan. */
-void plan_tell_webhook_filter(struct plan *p, const struct webhook *w);
+
+/* ---- plan_ineffective.c: The guard checks-nothing. Internal to the module. */
+/* `schema` is the compiled value schema, or NULL. `old` is NULL for a new topic. */
+void plan_guard_schema_mistakes(struct plan *p, int index, const struct document *d,
+                                const struct schema *schema, const struct view_topic *old);
+/* Reports conditions that no record can meet under the topic's schema, as it is after the plan.
+ * `index` and `pointer` say what the request changes: the webhook's filter, or that schema. */
+void plan_check_webhook_filter(struct plan *p, int index, const char *pointer,
+                               const struct webhook *w);
 
 /* ---- plan_retry.c: Retry and dead-letter topics are created when their group requests them, kept
  * consistent with their contract, and deleted with it. Internal to the module. */

@@ -1,5 +1,5 @@
 /* Lists the ways in which a contract checks less than it seems to. Plans and findings report them.
- * They never block a change. */
+ * They do not block a change, unless they are also mistakes (json/mistakes.h). */
 #ifndef POLICY_WEAKNESS_H
 #define POLICY_WEAKNESS_H
 

@@ -287,12 +287,12 @@ static int print_invalid_baseline(const struct judge *j, struct slice problem)
     return rc;
 }
 
-/* The baseline's masks may have holes that were accepted. With a history, a stand-in takes the
- * place of the subject's latest version. */
+/* The baseline may have holes in masks and mistakes that were accepted. With a history, a stand-in
+ * takes the place of the subject's latest version. */
 static void accept_baseline(struct judge *j)
 {
     j->before.n--;
-    bytes_add_str(&j->before, ",\"accept\":[\"reveals-data\"");
+    bytes_add_str(&j->before, ",\"accept\":[\"reveals-data\",\"checks-nothing\"");
     bytes_add_str(&j->before, j->has_history ? ",\"breaks-schema\"]}" : "]}");
 }
 

@@ -122,7 +122,7 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
     check_conditions(p, index, w, old);
     clearance_report_webhook(p, w);
     approval_note(p, old ? old->document : NULL, d);
-    plan_tell_webhook_filter(p, w);
+    plan_check_webhook_filter(p, index, "/filter/where", w);
     if (!old || !slice_eq(old->document->webhook.topic, w->topic))
         tell_start(p, w);
     if (old)

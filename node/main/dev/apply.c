@@ -58,8 +58,11 @@ static bool needs_new(const cJSON *error)
     return false;
 }
 
+/* A mistake in a document does not come from the node's earlier state. */
 static bool can_override(const cJSON *error)
 {
+    if (plan_code_is(answer_text(error, "code"), GUARD_CHECKS_NOTHING))
+        return false;
     return is_guard(error) || needs_new(error);
 }
 
