@@ -7,13 +7,15 @@
 #include "policy/plan_code.h"
 #include "schema/counterexample.h"
 #include "schema/from_json.h"
+#include "schema/meaning.h"
 
 /* What is known about one violation. */
 struct evidence {
     const struct incompatibility *of; /* NULL: the violation has another cause */
     bool has_conflict;
-    bool is_undecided; /* the violation's own text may say that the comparison is inconclusive */
-    bool is_forward;   /* the older version is the reader */
+    bool is_undecided;  /* the violation's own text may say that the comparison is inconclusive */
+    bool is_forward;    /* the older version is the reader */
+    bool is_of_meaning; /* both versions accept the record, and their consumers disagree */
     bool has_advice;
     bool retires_previous;
     struct counterexample example;
@@ -67,6 +69,7 @@ static void search_conflicts(const struct incompatibility *c, int64_t *steps, st
         e[i] = (struct evidence){.of = c,
                                  .has_conflict = true,
                                  .is_undecided = may_be_undecided(&c->conflict[i]),
+                                 .is_of_meaning = schema_conflict_is_of_meaning(&c->conflict[i]),
                                  .is_forward = i >= backward_n,
                                  .example = example[i]};
     mem_free(example);
@@ -88,6 +91,7 @@ static bool is_safe_for_new_consumers(const struct incompatibility *c)
 {
     bool is_by_position = c->is_unframed && schema_format_of(c->newer) == SCHEMA_AVRO;
     return c->conflicts_n > 0 && c->conflict[0].forward &&
+           schema_keeps_meaning(c->newer, c->previous, NULL) &&
            !(c->next && c->next->newer == c->newer) && schema_reads(c->newer, c->previous, NULL) &&
            (!is_by_position || schema_takes(c->newer, c->previous, NULL));
 }
@@ -110,7 +114,8 @@ static struct evidence *collect_evidence(const struct result *r)
         size_t last = c->first_violation + (c->conflicts_n > 0 ? c->conflicts_n - 1 : 0);
         /* A later step of the decision may have replaced the violations. */
         if (last >= r->violations.n || all[c->first_violation].of || all[last].of ||
-            !plan_code_is(r->violations.item[last].code, GUARD_BREAKS_SCHEMA))
+            !plan_code_is(r->violations.item[last].code,
+                          c->readers_of[0] ? GUARD_EXTENDS_SCHEMA : GUARD_BREAKS_SCHEMA))
             continue;
         (c->conflicts_n > 0 ? search_conflicts : search_unguided)(c, &steps,
                                                                   &all[c->first_violation]);
@@ -126,7 +131,7 @@ static struct evidence *collect_evidence(const struct result *r)
 
 static const char *stopped_by(const struct evidence *e)
 {
-    return e->is_forward ? "consumers" : "producers";
+    return e->is_forward || e->is_of_meaning ? "consumers" : "producers";
 }
 
 static bool stops_both(const struct evidence *e)
@@ -148,7 +153,9 @@ static void describe_example(const struct evidence *e, struct bytes *out)
     const char *outcome = is_avro ? "cannot read it" : "rejects it";
     if (e->is_undecided)
         bytes_add_str(out, "a record proves that ");
-    if (e->example.is_misread)
+    if (e->is_of_meaning)
+        bytes_add_str(out, "this changes the meaning of records");
+    else if (e->example.is_misread)
         bytes_printf(out, "this changes the meaning of what running %s %s", stopped_by(e),
                      e->is_forward ? "read" : "send");
     else
@@ -166,6 +173,10 @@ static void describe_evidence(const struct evidence *e, struct bytes *out)
     describe_retirement(e, out);
     if (result == COUNTEREXAMPLE_FOUND) {
         describe_example(e, out);
+        return;
+    }
+    if (e->is_of_meaning) {
+        bytes_add_str(out, "this changes the meaning of records");
         return;
     }
     if (result == COUNTEREXAMPLE_UNSUPPORTED && e->has_conflict) {
@@ -193,7 +204,9 @@ static void describe_advice(const struct evidence *e, struct bytes *out)
     const struct incompatibility *c = e->of;
     bytes_printf(out, "%sthe change is safe if consumers upgrade first, which ",
                  e->retires_previous ? "with value.accept: compatible, " : "");
-    if (schema_level_is_forward(c->policy_level))
+    if (c->readers_of[0])
+        bytes_printf(out, "you confirm by accepting %s", plan_code_name(GUARD_EXTENDS_SCHEMA));
+    else if (schema_level_is_forward(c->policy_level))
         bytes_printf(out, "the level BACKWARD would allow, but a Policy requires %s",
                      schema_level_name(c->policy_level));
     else
@@ -214,6 +227,8 @@ static void write_evidence(const struct evidence *e, struct json_writer *w)
     json_member_string_if(w, "example", is_found, bytes_slice(&e->example.json));
     if (e->example.result == COUNTEREXAMPLE_UNDECLARED && e->has_conflict)
         json_member_string(w, "undeclared_example", bytes_slice(&e->example.json));
+    if (e->of->readers_of[0])
+        json_member_cstr(w, "readers_of", e->of->readers_of);
     if (e->has_advice) {
         bytes_clear(&text);
         describe_advice(e, &text);

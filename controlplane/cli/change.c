@@ -3,6 +3,7 @@
 #include "cli/contracts/contracts.h"
 #include "cli/contracts/export_history.h"
 #include "cli/contracts/load.h"
+#include "cli/contracts/outdated_readers.h"
 #include "cli/effects.h"
 #include "cli/internal.h"
 #include "cli/omitted.h"
@@ -211,7 +212,7 @@ static int make_request(struct cli *c, struct documents *d, struct bytes *body)
     return 0;
 }
 
-static int tell_problem(const struct documents *d, const struct answer *a)
+static int tell_problem(const struct cli *c, const struct documents *d, const struct answer *a)
 {
     const char *detail = answer_text(a->json, "detail");
     const cJSON *errors = cJSON_GetObjectItemCaseSensitive(a->json, "errors");
@@ -219,6 +220,7 @@ static int tell_problem(const struct documents *d, const struct answer *a)
         return answer_tell(a);
     (void)fprintf(stderr, "writ: %s (%s)\n", detail, answer_text(a->json, "code"));
     tell_errors(d, errors);
+    outdated_readers_print(c, bytes_slice(&a->body));
     omitted_print_of_plan(bytes_slice(&a->body));
     return CLI_REFUSED;
 }
@@ -269,6 +271,7 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
         (void)fflush(stdout);
         (void)fprintf(stderr, "writ: this would be refused:\n");
         tell_errors(d, violations);
+        outdated_readers_print(c, bytes_slice(&a->body));
     }
     omitted_print_of_plan(bytes_slice(&a->body));
     return rc;
@@ -278,7 +281,7 @@ int cli_tell_change(struct cli *c, struct answer *a, bool applied)
 {
     struct documents none = {0};
     bool good = a->status >= 200 && a->status <= 299;
-    return good ? tell_plan(c, &none, a, applied, NULL) : tell_problem(&none, a);
+    return good ? tell_plan(c, &none, a, applied, NULL) : tell_problem(c, &none, a);
 }
 
 static bool has_same(const cJSON *a, const cJSON *b, const char *name)
@@ -346,7 +349,7 @@ static int change(struct cli *c, const char *path, bool applied, struct answer *
         rc = cli_post_change(c, path, &body, "/v1/plan",
                              applied && may_have_differences(&body) ? &body : NULL, a);
     if (rc == 0 && (a->status < 200 || a->status > 299))
-        rc = tell_problem(&d, a);
+        rc = tell_problem(c, &d, a);
     else if (rc == 0 && (lacking == NULL || (rc = diff_lacking(c, &d, lacking)) == 0))
         rc = tell_plan(c, &d, a, applied, lacking);
     documents_free(&d);

@@ -6,124 +6,29 @@
 #include "decide/plan_steps.h"
 #include "decide/schemas/constant_headers.h"
 #include "decide/schemas/incompatibility.h"
-#include "decide/schemas/schemas.h"
-#include "schema/comparisons.h"
+#include "decide/schemas/schema_change.h"
 #include "schema/from_json.h"
+#include "schema/meaning.h"
 #include "schema/numbers.h"
 
 #include <stdio.h>
 
-enum { CONFLICTS_MAX = COMPARISON_CONFLICTS_MAX, TEXT_MAX = 50 };
-enum { CONFLICT_BYTES_MAX = 239 }; /* plan_guard cuts a longer message */
-
-/* A version that the new schema is compared with. */
-struct beside {
-    const struct schema *schema;
-    char name[40]; /* "the contract's version 3" */
-};
-
-/* The replacement of a contract's value schema or key schema. */
-struct change {
-    struct plan *p;
-    struct schema_place at;
-    const struct schema *now;
-    struct beside was;
-    int32_t was_id;
-    const struct contract *unpacked;    /* the old contract with its schema; only for values */
-    const struct view_subject *subject; /* may be NULL */
-};
-
-static const char *pointer_of(const struct change *of)
-{
-    return of->at.is_key ? "/key/schema" : "/value/schema";
-}
-
-/* Appends "now ["a","b"], was ["a"]", unless the texts are equal or too long to show. */
-static void add_texts(const struct schema_conflict *c, struct bytes *out)
-{
-    const char *now = c->forward ? c->other_text : c->text;
-    const char *was = c->forward ? c->text : c->other_text;
-    if (strlen(now) > TEXT_MAX || strlen(was) > TEXT_MAX || strcmp(now, was) == 0)
-        return;
-    if (*now)
-        bytes_printf(out, "; now %s", now);
-    if (*was)
-        bytes_printf(out, "%s was %s", *now ? "," : ";", was);
-}
-
-static const char *place_of(const struct schema_conflict *c)
-{
-    return c->path[0] && strcmp(c->path, "/") != 0 ? c->path : "the root";
-}
-
-/* Reports the conflicts. Returns true if the guard was overridden by name. */
-static bool tell_conflicts(const struct change *of, enum schema_level level, const struct beside *b,
-                           const struct schema_conflicts *found)
-{
-    const char *name = schema_level_name(level), *pointer = pointer_of(of);
-    struct plan *p = of->p;
-    int index = of->at.index;
-    if (found->unknown || found->n == 0)
-        return plan_guard(p, index, GUARD_BREAKS_SCHEMA, pointer,
-                          "%s: the change could not be proved safe, because comparing it with %s "
-                          "exceeds the work limit",
-                          name, b->name);
-    for (size_t i = 0; i < found->n && i < found->cap; i++) {
-        const struct schema_conflict *c = &found->item[i];
-        struct bytes text = {0};
-        bytes_printf(&text, "%s: at %s%s%s: %s", name, place_of(c), c->forward ? " of " : "",
-                     c->forward ? b->name : "", c->message);
-        size_t without_texts = text.n;
-        add_texts(c, &text);
-        if (text.n + strlen("; ") + strlen(c->remedy) > CONFLICT_BYTES_MAX)
-            text.n = without_texts; /* the remedy matters more */
-        bytes_printf(&text, "; %s", c->remedy);
-        bool accepted = false;
-        if (i == 0)
-            accepted = plan_guard(p, index, GUARD_BREAKS_SCHEMA, pointer, "%s", bytes_cstr(&text));
-        else
-            plan_violation(p, index, GUARD_BREAKS_SCHEMA, pointer, "%s", bytes_cstr(&text));
-        bytes_free(&text);
-        if (accepted)
-            return true;
-    }
-    if (found->n > found->cap)
-        plan_violation(p, index, GUARD_BREAKS_SCHEMA, pointer, "and %zu more",
-                       found->n - found->cap);
-    return false;
-}
-
-static enum framing framing_of(const struct change *of)
-{
-    return of->at.is_key ? of->at.contract->key.framing : of->at.contract->value.framing;
-}
-
-/* For the violations that are reported next. */
-static struct incompatibility incompatibility_with(const struct change *of, enum schema_level level,
-                                                   const struct beside *b)
-{
-    struct incompatibility c = {.newer = of->now, .older = b->schema, .previous = of->was.schema};
-    c.level = level;
-    c.is_unframed = framing_of(of) == FRAMING_NONE;
-    c.accepts_only_latest = of->at.contract->value.accept == ACCEPT_LATEST;
-    c.first_violation = of->p->out->violations.n;
-    snprintf(c.older_name, sizeof c.older_name, "%s", b->name);
-    return c;
-}
-
-/* If the new schema is not compatible at this level, reports the conflicts and returns false. */
+/* Reports the conflicts of the new schema at this level. Returns false unless there are none, or
+ * they are only additions, which are reported for one version. */
 static bool is_kept(const struct change *of, enum schema_level level, const struct beside *b)
 {
     struct schema_conflict item[CONFLICTS_MAX];
     struct schema_conflicts found = {.item = item, .cap = CONFLICTS_MAX};
     if (schema_compatible(level, of->now, &b->schema, 1, &found, NULL))
         return true;
-    struct incompatibility c = incompatibility_with(of, level, b);
-    c.conflict = item;
-    c.conflicts_n = found.unknown ? 0 : found.n < found.cap ? found.n : found.cap;
-    tell_conflicts(of, level, b, &found);
-    plan_note_incompatibility(of->p, of->at.contract->name, c);
-    return false;
+    bool stops_producers =
+        schema_level_is_backward(level) && !schema_reads(of->now, b->schema, NULL);
+    enum plan_code guard =
+        stops_producers ? GUARD_BREAKS_SCHEMA : change_consumer_guard(of, b->schema);
+    if (guard == GUARD_BREAKS_SCHEMA ||
+        !plan_has_violation_since(of->p, of->at.first_violation, guard))
+        change_report_conflicts(of, guard, level, b, &found);
+    return guard == GUARD_EXTENDS_SCHEMA;
 }
 
 static struct beside version_beside(const struct change *of, const struct view_version *v)
@@ -165,8 +70,9 @@ static void check_level(const struct change *of, enum schema_level level)
             continue;
         bytes += ((const struct leaf_schema *)v->schema)->text.n;
         if (bytes > CATALOGUE_COMPARED_MAX_BYTES) {
-            tell_conflicts(of, level, &(struct beside){.name = "all versions before"},
-                           &(struct schema_conflicts){.unknown = true});
+            change_report_conflicts(of, GUARD_BREAKS_SCHEMA, level,
+                                    &(struct beside){.name = "all versions before"},
+                                    &(struct schema_conflicts){.unknown = true});
             return;
         }
         struct beside b = version_beside(of, v);
@@ -184,7 +90,7 @@ static void check_root(const struct change *of, enum schema_level level)
         schema_takes(of->now, of->was.schema, &found) || strcmp(first.rule, SCHEMA_RULE_ROOT) != 0)
         return;
     found.n = 1;
-    tell_conflicts(of, level, &of->was, &found);
+    change_report_conflicts(of, GUARD_BREAKS_SCHEMA, level, &of->was, &found);
 }
 
 static enum schema_format format_of(const struct contract *k, bool is_key)
@@ -216,17 +122,22 @@ static void check_layout(const struct change *of, enum schema_level level,
     else if (schema_level_is_forward(level) && !schema_takes(older, of->now, &found) &&
              schema_reads(older, of->now, NULL)) /* otherwise check_level reports it */
         why = "older consumers cannot decode it";
-    if (why && found.n == 0)
-        tell_conflicts(of, level, &of->was, &found);
-    else if (why)
-        plan_guard(of->p, of->at.index, GUARD_BREAKS_SCHEMA, pointer_of(of),
-                   "at %.40s: %.70s; Avro without a framing is read by position: keep the layout, "
-                   "or create a new topic with %s.framing: confluent",
-                   place_of(&first), why, of->at.is_key ? "key" : "value");
+    if (!why)
+        return;
+    if (found.n == 0) {
+        change_report_conflicts(of, GUARD_BREAKS_SCHEMA, level, &of->was, &found);
+        return;
+    }
     first.forward = why != first.message;
+    plan_guard(of->p, of->at.index,
+               first.forward ? change_consumer_guard(of, older) : GUARD_BREAKS_SCHEMA,
+               pointer_of(of),
+               "at %.40s: %.70s; Avro without a framing is read by position: keep the layout, "
+               "or create a new topic with %s.framing: confluent",
+               place_of(&first), why, of->at.is_key ? "key" : "value");
     c.by_position = true;
     c.conflict = &first;
-    c.conflicts_n = found.n > 0;
+    c.conflicts_n = 1;
     plan_note_incompatibility(of->p, of->at.contract->name, c);
 }
 
@@ -254,9 +165,6 @@ static void check_headers(const struct change *of, const struct view_topic *old)
                    "the stored and the new records: keep it, and add a message",
                    SLICE_FMT(changed.name), SLICE_FMT(changed.message));
 }
-
-typedef bool (*schema_comparison)(const struct schema *, const struct schema *,
-                                  struct schema_conflicts *);
 
 /* Returns true on a conflict, with the first one in *first and the count of the others in
  * `more`. A comparison that exceeds the work limit reports no conflict. */
@@ -373,10 +281,15 @@ static void tell_retired(const struct change *of, int32_t oldest, const struct v
         why = "because a later version is no longer accepted";
     else if (older && schema_format_of(older) == schema_format_of(of->now))
         guard_retirement(of, versions);
+    size_t first_violation = of->p->out->violations.n;
     plan_tell_broken_clients(
         of->p, &of->at, IMPACT_SCHEMA_PRODUCERS,
         "producers that still send %s of the subject %.*s will be rejected, %s", versions,
         SLICE_FMT(v->subject->name), why);
+    if (c.rule[0] != '\0') {
+        struct beside b = version_beside(of, v);
+        change_note_conflict(of, &b, first_violation, c);
+    }
 }
 
 /* Reports the impact on older versions that were accepted along with the contract's version,
@@ -465,6 +378,7 @@ static bool report_unframed_senders(const struct change *of, struct schema_confl
         schema_format_of(of->now) == SCHEMA_AVRO || strcmp(c->rule, SCHEMA_RULE_ROOT) == 0;
     if (stays_accepted && !is_by_position)
         return false;
+    size_t first_violation = of->p->out->violations.n;
     plan_tell_broken_clients(
         of->p, &of->at, IMPACT_SCHEMA_PRODUCERS,
         "%s written with %s will be %s: at %s: %s%s; change the producers at the same "
@@ -472,6 +386,8 @@ static bool report_unframed_senders(const struct change *of, struct schema_confl
         of->at.is_key ? "keys" : "values", old_name(of),
         stays_accepted ? "accepted, but may be misread" : "rejected or misread", place_of(c),
         c->message, more);
+    if (schema_format_of(of->now) == SCHEMA_PROTOBUF)
+        change_note_conflict(of, &of->was, first_violation, *c);
     return true;
 }
 
@@ -484,6 +400,7 @@ static void report_lost_values(const struct change *of, enum plan_code code, con
     const struct schema *writer = is_forward ? of->now : of->was.schema;
     struct schema_conflict c = {0};
     char more[32];
+    size_t first_violation = of->p->out->violations.n;
     if (breaks(schema_keeps_values, reader, writer, &c, more) && schema_reads(reader, writer, NULL))
         plan_tell_broken_clients(
             of->p, &of->at, code,
@@ -491,6 +408,8 @@ static void report_lost_values(const struct change *of, enum plan_code code, con
             is_forward ? "new" : "existing", place_of(&c), c.message, more,
             is_forward ? "upgrade the consumers first, or add a new field instead"
                        : "add a new field instead");
+    c.forward = is_forward;
+    change_note_conflict(of, &of->was, first_violation, c);
 }
 
 static void tell_users(const struct change *of)
@@ -513,10 +432,10 @@ static void tell_users(const struct change *of)
                                  "the new %sschema cannot read the existing records: at %s: %s%s",
                                  of->at.is_key ? "key " : "", place_of(&other), other.message,
                                  more);
-    if (breaks(schema_reads, known, now, &c, more))
-        plan_tell_broken_clients(p, &of->at, IMPACT_SCHEMA_FORWARD,
-                                 "consumers that use %s cannot read new records: at %s: %s%s",
-                                 old_name(of), place_of(&c), c.message, more);
+    if (breaks(schema_reads_newer, known, now, &c, more)) /* check_level has raised its guard */
+        plan_impact(p, IMPACT_SCHEMA_FORWARD, DOCUMENT_TOPIC, k->name, -1,
+                    "consumers that use %s cannot read new records: at %s: %s%s", old_name(of),
+                    place_of(&c), c.message, more);
     report_lost_values(of, IMPACT_SCHEMA_BACKWARD, "the new schema");
     report_lost_values(of, IMPACT_SCHEMA_FORWARD, old_name(of));
     if (breaks(schema_keeps_numbers, now, known, &c, more))
@@ -569,23 +488,18 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
         check_level(of, level);
         check_root(of, level);
     }
+    change_check_meaning(of, level);
     if (!schema_level_is_backward(level) && exceeds_work_limit(of->now, of->was.schema) &&
         !is_still_accepted(of, of->was.schema))
         guard_retirement(of, of->was.name);
-    past_versions_check_schema(
-        of->p, &(struct schema_step){.index = of->at.index,
-                                     .contract = of->at.contract,
-                                     .is_key = of->at.is_key,
-                                     .is_compatibility_required = level != LEVEL_NONE,
-                                     .now = of->now,
-                                     .was = of->was.schema,
-                                     .subject = of->subject});
+    past_versions_check_schema(of, level != LEVEL_NONE);
     tell_users(of);
     if (old && v && !of->p->apply->keeps_versions && old->contract->value.accept != ACCEPT_LATEST &&
         of->at.contract->value.accept != ACCEPT_LATEST)
         tell_older(of, v);
     if (old && of->at.contract->value.accept == ACCEPT_RESOLVABLE && !is_by_types(of))
         tell_writers(of, old);
+    change_name_readers(of);
 }
 
 static bool is_same(const struct contract *was, const struct contract *now)

@@ -138,6 +138,8 @@ static bool is_accepted(const struct plan *p, enum plan_code guard)
     for (size_t i = 0; i < p->r->accept.n; i++)
         if (slice_eq_str(p->r->accept.item[i], plan_code_name(guard)))
             return true;
+    if (guard == GUARD_EXTENDS_SCHEMA) /* it is a special case of the other */
+        return is_accepted(p, GUARD_BREAKS_SCHEMA);
     return (guard == GUARD_BREAKS_SCHEMA || guard == GUARD_REVERTS_SCHEMA ||
             guard == GUARD_LOWERS_REPLICAS || guard == GUARD_MOVES_KEYS) &&
            plan_approves_earlier_change(p);

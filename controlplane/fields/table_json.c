@@ -1,5 +1,6 @@
 /* The table of a JSON Schema, which also describes MessagePack values. */
 #include "fields/walk.h"
+#include "schema/json_extensible.h"
 
 enum { TYPE_DEPTH_MAX = 6 };
 
@@ -85,6 +86,12 @@ static const char *constraints_of(struct fields *f, uint32_t node)
     uint32_t values = keyword(f, node, "enum", 0);
     FIELDS_EACH (f, i, values, JSON_ARRAY)
         text = fields_join(f, text, ", ", fields_literal(f, i));
+    uint32_t growing = values != JSON_NONE ? JSON_NONE : keyword(f, node, "x-extensible-enum", 0);
+    FIELDS_EACH (f, i, growing, JSON_ARRAY)
+        if (json_extensible_value(&f->doc, i) != JSON_NONE)
+            text = fields_join(f, text, ", ", fields_literal(f, json_extensible_value(&f->doc, i)));
+    if (json_first_item(&f->doc, growing) != JSON_NONE)
+        text = fields_join(f, text, " ", "(may grow)");
     for (size_t k = 0; k < sizeof valued / sizeof valued[0]; k++) {
         uint32_t v = keyword(f, node, valued[k], 0);
         if (v != JSON_NONE)

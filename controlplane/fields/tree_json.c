@@ -1,5 +1,6 @@
 /* The tree of a JSON Schema. */
 #include "fields/tree.h"
+#include "schema/json_extensible.h"
 
 /* Everything that applies to one value. */
 struct shape {
@@ -244,6 +245,12 @@ static void add_keyword_rules(struct field_tree *t, uint32_t part, struct text_l
     uint32_t values = fields_member(t->f, part, "enum");
     if (values != JSON_NONE)
         text_list_add_new(t, rules, tree_one_of(t, tree_values(t, values)));
+    uint32_t growing = json_extensible_list(&t->f->doc, part);
+    struct text_list listed = {0};
+    FIELDS_EACH (t->f, i, growing, JSON_ARRAY)
+        text_list_add(t, &listed, tree_value(t, json_extensible_value(&t->f->doc, i)));
+    if (listed.n > 0)
+        text_list_add_new(t, rules, tree_concat(t, tree_one_of(t, listed), " (may grow)"));
     for (size_t i = 0; i < sizeof labels / sizeof labels[0]; i++) {
         uint32_t value = fields_member(t->f, part, labels[i].keyword);
         const char *text = tree_value(t, value);

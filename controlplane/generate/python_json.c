@@ -5,6 +5,7 @@
 #include "base/json_value.h"
 #include "base/mem.h"
 #include "generate/json_shape.h"
+#include "schema/json_extensible.h"
 
 enum { DEPTH_MAX = 60, SOURCES_MAX = 64 };
 
@@ -94,6 +95,33 @@ static bool take_literals(struct typing *t, uint32_t node, struct choices *c)
     }
     bytes_free(&text);
     return true;
+}
+
+/* Adds the values of an x-extensible-enum to c, with their types for the values that later versions
+ * add. False if there is no such list, or a Literal cannot hold it. */
+static bool take_extensible(struct typing *t, uint32_t node, struct choices *c)
+{
+    uint32_t list = json_extensible_list(t->doc, node);
+    struct choices open = {.n = 0};
+    struct bytes text = {0};
+    bool fits = list != JSON_NONE && get(t, node, "format") == JSON_NONE &&
+                !json_string_is(t->doc, get(t, node, "type"), SLICE_LIT("number"));
+    for (uint32_t i = json_first_item(t->doc, list); fits && i != JSON_NONE;
+         i = json_sibling(t->doc, list, i)) {
+        uint32_t value = json_extensible_value(t->doc, i);
+        enum json_type type = json_type(t->doc, value);
+        fits = is_literal(t->doc, value) && type != JSON_TRUE && type != JSON_FALSE;
+        add_literal(t, value, &text, &open);
+        if (type != JSON_NULL)
+            choices_add(&open, type == JSON_STRING ? "str" : "int");
+    }
+    fits = fits && text.n > 0;
+    if (fits) {
+        choices_add(c, arena_printf(t->m->arena, "Literal[%.*s]", SLICE_FMT(bytes_slice(&text))));
+        choices_add(c, choices_type(&open, t->m));
+    }
+    bytes_free(&text);
+    return fits;
 }
 
 static const char *type_of(struct typing *t, uint32_t node, struct slice hint);
@@ -486,7 +514,7 @@ static const char *type_found(struct typing *t, uint32_t node, struct slice hint
         t->is_named = was_named;
         return found;
     }
-    if (take_literals(t, node, &c))
+    if (take_literals(t, node, &c) || take_extensible(t, node, &c))
         return choices_type(&c, t->m);
     c = (struct choices){.n = 0};
     if (take_branches(t, node, hint, &c))

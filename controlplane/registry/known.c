@@ -4,7 +4,9 @@
 #include "catalogue/access/team_policies.h"
 #include "catalogue/schemas/legacy.h"
 #include "policy/policy.h"
+#include "schema/meaning.h"
 #include "schema/messages.h"
+#include "schema/pydantic.h"
 
 /* Each candidate must be compiled, so only the latest versions are tried, to bound a lookup's
  * cost. */
@@ -40,6 +42,72 @@ static bool lists_messages(struct registry_ctx *x, const struct view_subject *s)
            schema_messages_find(v->schema->format, view_schema_text(v->schema, x->arena)).p;
 }
 
+/* Returns the text in which a contract would have the client's schema, or SLICE_NULL if that is
+ * the client's own. */
+static struct slice repaired_text(struct registry_ctx *x, const struct registration *r)
+{
+    struct pydantic_repair repair;
+    pydantic_repair(r->text, PYDANTIC_IF_RECOGNIZED, &repair);
+    struct slice text =
+        repair.text.n > 0 ? arena_copy(x->arena, bytes_slice(&repair.text)) : SLICE_NULL;
+    pydantic_repair_free(&repair);
+    return text;
+}
+
+/* The latest version that was drafted from the model whose own schema the client has. */
+static const struct view_version *drafted_from(struct registry_ctx *x, const struct view_subject *s,
+                                               const struct registry_search *q)
+{
+    size_t bytes = 0;
+    for (size_t i = s->versions_n, left = SIMILAR_MAX; left && i--; left--) {
+        const struct view_version *v = &s->version[i];
+        if (v->deleted || v->schema->format != SCHEMA_JSON)
+            continue;
+        if (bytes >= (q->is_thorough ? THOROUGH_MAX_BYTES : QUICK_MAX_BYTES)) {
+            x->has_uncompared_versions = true;
+            x->needs_thorough_search |= !q->is_thorough;
+            break;
+        }
+        struct slice text = view_schema_text(v->schema, x->arena);
+        bytes += text.n + q->schema->text.n;
+        if (pydantic_is_source(text, q->schema->text) && !registry_adds_tags(x, s, q->compiled, v))
+            return v;
+    }
+    return NULL;
+}
+
+/* A serializer has the schema that pydantic writes, and a contract has the repaired one. */
+static const struct view_version *
+of_same_model(struct registry_ctx *x, const struct view_subject *s, const struct registry_search *q)
+{
+    const struct view_version *found = drafted_from(x, s, q);
+    struct registration repaired = *q->schema;
+    struct schema *compiled = NULL;
+    repaired.text = found ? SLICE_NULL : repaired_text(x, q->schema);
+    if (repaired.text.n == 0)
+        return found;
+    found = registry_same(x, s, &repaired, q->deleted, OPTIONS_SAME);
+    if (!found && lists_messages(x, s) &&
+        schema_compile(SCHEMA_JSON, repaired.text, NULL, 0,
+                       &(struct schema_options){.bounded = true, .no_values = true}, &compiled,
+                       NULL, NULL) == 0)
+        found = same_values(x, s, compiled);
+    schema_unref(compiled);
+    return found;
+}
+
+void registry_repair_proposal(struct registry_ctx *x, const struct view_subject *s,
+                              struct registration *r)
+{
+    const struct view_version *now = s ? view_contract_version(s) : NULL;
+    if (!now || r->format != SCHEMA_JSON || r->references_n > 0 ||
+        !pydantic_is_repaired(view_schema_text(now->schema, x->arena)))
+        return;
+    struct slice text = repaired_text(x, r);
+    if (text.n > 0)
+        r->text = text;
+}
+
 static bool same_references(const struct registration *r, const struct view_schema *s)
 {
     for (size_t i = 0; i < r->references_n && r->references_n == s->references_n; i++) {
@@ -64,6 +132,15 @@ static bool is_candidate(const struct registration *r, const struct view_schema 
            (!r->rules.n || slice_eq(r->rules, s->rules));
 }
 
+/* No Policy applies a schema with another default, so its serializer gets the contract's ID. */
+static bool is_alike(const struct schema *sent, const struct schema *known,
+                     bool is_contract_version, enum schema_likeness least)
+{
+    enum schema_likeness likeness = schema_likeness(sent, known);
+    return likeness >= least || (likeness == SCHEMA_ANNOTATED && is_contract_version &&
+                                 !schema_keeps_meaning(sent, known, NULL));
+}
+
 /* Returns the latest version whose likeness is at least `least`. */
 static const struct view_version *similar(struct registry_ctx *x, const struct view_subject *s,
                                           const struct registry_search *q, bool contract,
@@ -83,7 +160,8 @@ static const struct view_version *similar(struct registry_ctx *x, const struct v
             break;
         }
         struct schema *old = view_schema_compile(x->view, v->schema);
-        bool found = old && schema_likeness(q->compiled, old) >= least &&
+        bool found = old &&
+                     is_alike(q->compiled, old, contract && v == view_contract_version(s), least) &&
                      !registry_adds_tags(x, s, q->compiled, v);
         bytes +=
             view_schema_text(v->schema, x->arena).n + (old ? schema_memory_bytes(old) / 16 : 0);
@@ -137,6 +215,12 @@ static const struct view_version *search(struct registry_ctx *x, const struct vi
     bool is_key;
     const struct view_topic *t = view_subject_topic(x->view, s->context, s->name, &is_key);
     const struct view_version *found = registry_same(x, s, q->schema, q->deleted, OPTIONS_SAME);
+    /* A contract may have had pydantic's own schema before the repaired one. A key keeps its ID. */
+    if (t && q->schema->format == SCHEMA_JSON && !q->schema->references_n &&
+        (!found || (!is_key && found != view_contract_version(s)))) {
+        const struct view_version *repaired = of_same_model(x, s, q);
+        found = repaired && (!found || repaired->version > found->version) ? repaired : found;
+    }
     if (!found && t &&
         ((q->schema->format == SCHEMA_JSON && q->schema->references_n) || lists_messages(x, s)))
         found = same_values(x, s, q->compiled);

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "catalogue/schemas/legacy.h"
 #include "policy/policy.h"
+#include "schema/meaning.h"
 #include "schema/numbers.h"
 
 /* Combines the contract's level with the one that policies require. */
@@ -64,15 +65,18 @@ static bool compare_one_way(struct comparison *c, enum schema_level direction,
     c->found.unknown = false;
     bool back = direction == LEVEL_BACKWARD;
     c->found.forward = !back;
-    bool fits = (c->contract ? schema_reads : schema_registry_reads)(
-        back ? c->newer : older, back ? older : c->newer, &c->found);
+    const struct schema *reading = back ? c->newer : older, *writing = back ? older : c->newer;
+    bool fits = !c->contract ? schema_registry_reads(reading, writing, &c->found)
+                : back       ? schema_reads(reading, writing, &c->found)
+                             : schema_reads_newer(reading, writing, &c->found);
     const struct legacy_comparison step = {.version = v,
                                            .older = older,
                                            .newer = c->newer,
                                            .forward = !back,
                                            .registry = !c->contract};
     if (fits && c->contract && v == view_contract_version(v->subject)) /* as the guard decides */
-        fits = schema_keeps_values(back ? c->newer : older, back ? older : c->newer, &c->found);
+        fits = schema_keeps_values(reading, writing, &c->found) &&
+               schema_keeps_meaning(reading, writing, &c->found);
     fits = fits || (c->transitive && legacy_excuses(c->x->view, &step));
     if (!fits && !c->found.n)
         put_reason(c, arena_printf(a,

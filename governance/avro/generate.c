@@ -3,14 +3,12 @@
 #include "avro/generate.h"
 
 #include "avro/internal.h"
+#include "avro/meaning.h"
 #include "base/decimal.h"
 #include "base/map.h"
 #include "base/mem.h"
 
-#include <stdio.h>
-
 enum { GENERATED_DEPTH_MAX = 100, DECIMAL_DIGITS_GENERATED_MAX = 200, VARIANTS_MAX = 64 };
-enum { VALUE_SHOWN_BYTES = 115 }; /* two fit into a message */
 
 #define NO_PART UINT32_MAX
 
@@ -384,15 +382,6 @@ static uint32_t named_part(const struct schema_conflict *c, const struct avro_ty
     return NO_PART;
 }
 
-/* Ends at the start of a character. */
-static int shown_bytes(const struct bytes *text)
-{
-    size_t n = text->n < VALUE_SHOWN_BYTES ? text->n : VALUE_SHOWN_BYTES;
-    while (n > 0 && n < text->n && (bytes_slice(text).p[n] & 0xc0) == 0x80)
-        n--;
-    return (int)n;
-}
-
 /* Without the writer's schema, does the reader reject the bytes, or read them as another value?
  * The order of a record's fields is no part of its value. */
 static bool fails_to_decode(const struct avro_schema *reader, const struct avro_schema *writer,
@@ -408,15 +397,10 @@ static bool fails_to_decode(const struct avro_schema *reader, const struct avro_
                    !slice_eq(bytes_slice(&written), bytes_slice(&read)) &&
                    !json_texts_equal(bytes_slice(&written), bytes_slice(&read), &limits);
     if (differs) {
-        why = (struct schema_problem){.rule = "misread"};
-        (void)snprintf(why.message, sizeof why.message, "%.*s%s is read as %.*s%s",
-                       shown_bytes(&written), bytes_cstr(&written),
-                       written.n > VALUE_SHOWN_BYTES ? "..." : "", shown_bytes(&read),
-                       bytes_cstr(&read), read.n > VALUE_SHOWN_BYTES ? "..." : "");
-    }
-    if (is_rejected || differs) {
+        counterexample_set_readings(out, bytes_slice(&written), bytes_slice(&read));
+    } else if (is_rejected) {
         out->rejection = why;
-        out->is_misread = differs;
+        out->is_misread = false;
     }
     bytes_free(&written);
     bytes_free(&read);
@@ -476,9 +460,102 @@ static bool try_meaning(struct pair_search *s, const struct type_pair *pair,
     return is_found;
 }
 
+/* The node of the value at the end of the route, in Avro's JSON encoding. */
+static uint32_t node_along(const struct json_doc *doc, const struct avro_type *t,
+                           const struct route *route)
+{
+    uint32_t node = 0;
+    for (uint32_t i = 0; i < route->n && node != JSON_NONE; i++) {
+        uint32_t step = route->step[i];
+        if (t->kind == AVRO_RECORD)
+            node = json_get_slice(doc, node, t->field[step].name);
+        else if (t->kind == AVRO_ARRAY)
+            node = json_first(doc, node);
+        else /* the only member of a map or a union, which follows its name */
+            node = json_first(doc, node) + 1;
+        t = t->part[step];
+    }
+    return node;
+}
+
+/* Appends an object that has only this member. */
+static void put_field_reading(struct slice name, struct slice json, struct bytes *out)
+{
+    bytes_printf(out, "{\"%.*s\":", SLICE_FMT(name));
+    json_squeeze(json, out);
+    bytes_add_u8(out, '}');
+}
+
+static struct slice default_text(const struct avro_schema *s, const struct avro_type *t, uint32_t i)
+{
+    return json_verbatim(&s->documents[t->document], t->field[i].standard);
+}
+
+/* Removes the member with this value from the compact JSON that `doc` has parsed. */
+static void remove_member(const struct json_doc *doc, uint32_t value, struct bytes *json)
+{
+    size_t start = (size_t)(json_verbatim(doc, value - 1).p - json->p);
+    size_t end = (size_t)(slice_end(json_verbatim(doc, value)) - json->p);
+    if (json->p[end] == ',')
+        end++;
+    else if (json->p[start - 1] == ',')
+        start--;
+    memmove(json->p + start, json->p + end, json->n - end);
+    json->n -= end - start;
+}
+
+/* A record without the field shows two defaults. One with a value shows a rename, unless that is
+ * the reader's default. */
+static bool try_misread_field(struct pair_search *s, const struct type_pair *pair,
+                              struct route route, struct counterexample *out)
+{
+    static const struct json_limits limits = {.max_depth = 512};
+    const struct record_pair records = {s->reader, s->writer, pair->r, pair->w};
+    const bool is_renamed = strcmp(s->conflict->rule, SCHEMA_RULE_RENAMED) == 0;
+    struct misread_field field;
+    struct json_doc doc = {0};
+    struct bytes written = {0}, read = {0};
+    bool is_found = false;
+    s->is_unframed = false;
+    if (route.n + 1 >= GENERATED_DEPTH_MAX ||
+        !avro_find_misread_field(&records, s->conflict, &field))
+        return false;
+    const struct avro_type *t = pair->w->part[field.written];
+    const struct slice absent = default_text(s->reader, pair->r, field.read);
+    route.step[route.n++] = field.written;
+    if (is_renamed && t->kind == AVRO_UNION && t->n > 1)
+        route.step[route.n++] = t->part[0]->kind == AVRO_NULL;
+    for (uint32_t i = 0; i < GENERATION_EDGE_CASES && !is_found; i++) {
+        bytes_clear(&out->json);
+        if (!try_route(s, &route, i == 0 ? GENERATION_SMALLEST : GENERATION_RANDOM, out) ||
+            json_parse(&doc, bytes_slice(&out->json), &limits, NULL) != 0)
+            continue;
+        uint32_t node = node_along(&doc, s->writer->root, &route);
+        struct slice meant = is_renamed ? json_verbatim(&doc, node)
+                                        : default_text(s->writer, pair->w, field.written);
+        is_found = !json_texts_equal(meant, absent, &limits);
+        if (!is_found)
+            continue;
+        put_field_reading(pair->w->field[field.written].name, meant, &written);
+        put_field_reading(pair->r->field[field.read].name, absent, &read);
+        counterexample_set_readings(out, bytes_slice(&written), bytes_slice(&read));
+        if (!is_renamed)
+            remove_member(&doc, node, &out->json);
+    }
+    if (!is_found)
+        bytes_clear(&out->json);
+    bytes_free(&written);
+    bytes_free(&read);
+    json_free(&doc);
+    return is_found;
+}
+
 static bool try_conflict(struct pair_search *s, const struct type_pair *pair,
                          const struct route *route, struct counterexample *out)
 {
+    if (strcmp(s->conflict->rule, SCHEMA_RULE_DEFAULT) == 0 ||
+        strcmp(s->conflict->rule, SCHEMA_RULE_RENAMED) == 0)
+        return try_misread_field(s, pair, *route, out);
     if (strcmp(s->conflict->rule, "logicalType") == 0)
         return try_meaning(s, pair, route, out);
     if (strcmp(s->conflict->rule, "aliases") == 0 && !s->is_unframed)

@@ -1,6 +1,7 @@
 /* The record_format implementation for Avro. */
 #include "avro/internal.h"
 
+#include "avro/meaning.h"
 #include "base/codec.h"
 
 static int compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
@@ -188,6 +189,11 @@ static enum schema_verdict encode(const void *compiled, struct slice json, struc
     return avro_encode(compiled, json, out, problem);
 }
 
+static bool keeps_meaning(const void *reader, const void *writer, struct schema_conflicts *found)
+{
+    return avro_keeps_meaning(reader, writer, found);
+}
+
 const struct record_format avro_record_format = {
     .compile = compile,
     .free = release,
@@ -203,6 +209,7 @@ const struct record_format avro_record_format = {
     .likeness = likeness,
     .unencoded = unencoded,
     .takes = takes,
+    .keeps_meaning = keeps_meaning,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,
     .judge = judge,

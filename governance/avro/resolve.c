@@ -96,6 +96,22 @@ static bool fail(struct resolver *v, const struct avro_type *r, const struct avr
     return false;
 }
 
+/* Classifies the conflict that `fail` has just reported. */
+static void count_addition(struct resolver *v, bool is_addition)
+{
+    if (is_addition && v->steps >= 0)
+        schema_conflicts_count_addition(v->found);
+}
+
+/* Is the branch a further record in a union of records, such as a new type of event? */
+static bool is_further_record(const struct avro_type *r, const struct avro_type *branch)
+{
+    for (uint32_t i = 0; branch->kind == AVRO_RECORD && i < r->n; i++)
+        if (r->part[i]->kind == AVRO_RECORD)
+            return true;
+    return false;
+}
+
 static struct slice last_part(struct slice name)
 {
     size_t n = avro_space_of(name).n;
@@ -294,9 +310,11 @@ static bool reads_enum(struct resolver *v, const struct avro_type *r, const stru
     bool ok = true;
     v->steps -= (int64_t)(r->n < 64 ? r->n : 64) * w->n / 64;
     for (uint32_t i = 0; i < w->n && v->steps >= 0 && (ok || v->found); i++) {
-        if (position_of(v, r, w->symbol[i]) == r->n)
-            ok = fail(v, r, w, "symbols", "lacks the symbol %.*s, and has no default",
-                      SLICE_FMT(w->symbol[i]));
+        if (position_of(v, r, w->symbol[i]) < r->n)
+            continue;
+        ok = fail(v, r, w, "symbols", "lacks the symbol %.*s, and has no default",
+                  SLICE_FMT(w->symbol[i]));
+        count_addition(v, true);
     }
     return ok && v->steps >= 0;
 }
@@ -323,10 +341,14 @@ static bool stands_record(struct resolver *v, const struct avro_type *r, const s
 
 static bool stands_enum(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
-    for (uint32_t i = 0; i < w->n; i++)
-        if (i >= r->n || !slice_eq(r->symbol[i], w->symbol[i]))
-            return fail(v, r, w, "symbols", "the symbol %.*s has changed position",
-                        SLICE_FMT(w->symbol[i]));
+    for (uint32_t i = 0; i < w->n; i++) {
+        if (i < r->n && slice_eq(r->symbol[i], w->symbol[i]))
+            continue;
+        (void)fail(v, r, w, "symbols", "the symbol %.*s has changed position",
+                   SLICE_FMT(w->symbol[i]));
+        count_addition(v, i >= r->n);
+        return false;
+    }
     return true;
 }
 
@@ -360,9 +382,12 @@ static bool stands_union(struct resolver *v, const struct avro_type *r, const st
                     avro_kind_names[w->kind]);
     bool ok = true;
     for (uint32_t i = 0; i < w->n && (ok || v->found); i++) {
-        if (i >= r->n)
-            return fail(v, r, w, "union", "the branch %.*s was removed",
-                        SLICE_FMT(avro_branch_name(w->part[i])));
+        if (i >= r->n) {
+            (void)fail(v, r, w, "union", "the branch %.*s was removed",
+                       SLICE_FMT(avro_branch_name(w->part[i])));
+            count_addition(v, is_further_record(r, w->part[i]));
+            return false;
+        }
         if (!reads(v, r->part[i], w->part[i]))
             ok = false;
         else if (!v->ignores_moves && branch_has_moved(v, r, i, w))
@@ -505,6 +530,7 @@ static bool reads_chosen(struct resolver *v, const struct avro_type *r, const st
         else
             ok = fail(v, r, one, "union", "has no branch that reads %.*s",
                       SLICE_FMT(avro_branch_name(one)));
+        count_addition(v, !branch && is_further_record(r, one));
     }
     return ok;
 }

@@ -10,7 +10,7 @@ add_custom_command(
 writ_room(NAME base PURE SOURCES check.c mem.c slice.c buf.c bytes.c err.c arena.c map.c base64.c codec.c
           utf8.c quantity.c crc32c.c log.c decimal.c json.c json_index.c json_names.c json_value.c json_equal.c json_canonical.c
           json_write.c field_path.c generation.c http_message.c ip.c mask_id.c metrics.c neutral.c number_text.cc omissions.c percent.c phrases.c
-          problem.c rfc3339.c shell_word.c text_encoding.c uri.c uri_parts.c uri_secrets.c yaml_scalar.c yaml_write.c version.c ${tables}
+          problem.c renames.c rfc3339.c shell_word.c text_encoding.c uri.c uri_parts.c uri_secrets.c yaml_scalar.c yaml_write.c version.c ${tables}
           LIBS libsodium libcrypto)
 set_source_files_properties(number_text.cc PROPERTIES COMPILE_OPTIONS "-std=c++17;-fno-exceptions;-fno-rtti")
 set_source_files_properties(version.c PROPERTIES COMPILE_DEFINITIONS WRIT_VERSION="${PROJECT_VERSION}")

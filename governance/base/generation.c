@@ -2,6 +2,8 @@
 
 #include "base/random.h"
 
+#include <stdio.h>
+
 struct generation generation_of(uint64_t seed, uint64_t index)
 {
     struct generation g = {.style = GENERATION_RANDOM,
@@ -95,4 +97,24 @@ void generation_float(struct generation *g, size_t size_bytes, struct bytes *out
     bits = size_bytes == sizeof narrow ? narrow_bits : bits;
     for (size_t i = 0; i < size_bytes; i++)
         bytes_add_u8(out, (uint8_t)(bits >> (8 * i)));
+}
+
+/* Ends at the start of a character. */
+static int reading_shown_bytes(struct slice text)
+{
+    enum { READING_SHOWN_BYTES = 115 }; /* two fit into a message */
+    size_t n = text.n < READING_SHOWN_BYTES ? text.n : READING_SHOWN_BYTES;
+    while (n > 0 && n < text.n && (text.p[n] & 0xc0) == 0x80)
+        n--;
+    return (int)n;
+}
+
+void counterexample_set_readings(struct counterexample *c, struct slice written, struct slice read)
+{
+    int written_n = reading_shown_bytes(written), read_n = reading_shown_bytes(read);
+    c->is_misread = true;
+    c->rejection = (struct schema_problem){.rule = "misread"};
+    (void)snprintf(c->rejection.message, sizeof c->rejection.message, "%.*s%s is read as %.*s%s",
+                   written_n, (const char *)written.p, (size_t)written_n < written.n ? "..." : "",
+                   read_n, (const char *)read.p, (size_t)read_n < read.n ? "..." : "");
 }

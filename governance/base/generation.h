@@ -64,4 +64,7 @@ struct counterexample {
     bool is_misread;                 /* it is read as another value, which `rejection` names */
 };
 
+/* Marks the record as misread, with the JSON of both readings. Long ones are truncated. */
+void counterexample_set_readings(struct counterexample *c, struct slice written, struct slice read);
+
 #endif

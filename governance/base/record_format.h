@@ -74,6 +74,13 @@ struct schema_conflict {
 #define SCHEMA_RULE_ROOT "root"
 /* The rule of a conflict in which a field has a number that the older schema reserves. */
 #define SCHEMA_RULE_REUSED "reused"
+/* The rule of a conflict that no record shows yet, because the writer only announces values. */
+#define SCHEMA_RULE_EXTENSIBLE "x-extensible-enum"
+/* The rules and remedies of the conflicts from schema_keeps_meaning. */
+#define SCHEMA_RULE_DEFAULT   "changed-default"
+#define SCHEMA_RULE_RENAMED   "renamed"
+#define SCHEMA_REMEDY_DEFAULT "keep the default, or add a new field"
+#define SCHEMA_REMEDY_RENAMED "keep both fields for now, and remove the old one in a later change"
 
 /* The conflicts that a comparison finds, in the order of the reader schema. The caller owns
  * item, which has cap elements. n counts all conflicts, including those that did not fit. */
@@ -82,7 +89,17 @@ struct schema_conflicts {
     size_t cap, n;
     bool forward; /* input: the writer is the newer schema, which remedies address */
     bool unknown; /* too much work to compare; the false result is inconclusive */
+    /* How many of the n say only that the writer's schema has more: a value of an enum, a member of
+     * a closed object, or a further type of record. */
+    size_t additions_n;
 };
+
+/* Classifies the conflict that was counted last. `found` may be NULL. */
+static inline void schema_conflicts_count_addition(struct schema_conflicts *found)
+{
+    if (found)
+        found->additions_n++;
+}
 
 enum schema_verdict {
     SCHEMA_VALID,
@@ -132,6 +149,8 @@ struct record_format {
     /* Is every payload that is valid under `older` also valid under `newer`, unchanged and with
      * the same meaning? Optional; `found` is as for `reads`. */
     bool (*takes)(const void *newer, const void *older, struct schema_conflicts *found);
+    /* See schema_keeps_meaning. */
+    bool (*keeps_meaning)(const void *reader, const void *writer, struct schema_conflicts *found);
     /* Can it be proved that both schemas accept exactly the same values? Optional; the default
      * is false. */
     bool (*same_values)(const void *a, const void *b);

@@ -1,6 +1,6 @@
 writ_room(NAME json PURE
           SOURCES cases.c field_change.c field_path.c applicators.c array.c classes.c partition.c compare.c compare_array.c compare_leaf.c
-                  compare_choice.c compare_pattern.c declared.c discriminator.c
+                  compare_choice.c compare_pattern.c compare_strings.c declared.c discriminator.c
                   compare_object.c compile.c compiler.c conflict.c discover.c facts.c few.c format.c format_net.c frame.c
                   hash.c keywords.c leaf.c linear.c lint.c malformed.c mistakes.c metaschema.c number.c object.c ops.c
                   optimise.c targets.c place.c plain.c problem.c quick.c record_format.c regex.c run.c scratch.c union.c

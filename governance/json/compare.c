@@ -95,6 +95,30 @@ static bool types_meet(struct compare *v, const struct facts *f, struct part r)
     return conflict(v, f, r, "type", "rejects %s, which the writer allows", names);
 }
 
+/* Does r, or a subschema that it applies in place, list values of one of these types? */
+static bool lists_values(struct compare *v, struct part r, uint8_t types, uint32_t depth)
+{
+    const struct rule *rule = rule_at(v, r);
+    const struct rule_values *values = rule->constant ? rule->constant : rule->values;
+    if (values)
+        return (types_of(values->types) & types_of(rule->types) & types) != 0;
+    for (uint32_t i = 0; i < rule->ops_n && depth < COMPARE_DEPTH_MAX; i++)
+        for (uint32_t k = 0, next; op_subschema(&rule->ops[i], k, &next); k++)
+            if (next != RULE_NONE && compare_charge(v, 1) &&
+                lists_values(v, (struct part){r.side, next}, types, depth + 1))
+                return true;
+    return false;
+}
+
+/* Has the writer declared that the values which r lists may grow? See json_program_consumes. */
+static bool becomes_extensible(struct compare *v, const struct facts *f, struct part r)
+{
+    for (uint32_t i = 0; v->found && i < f->is_n; i++)
+        if (rule_at(v, f->is[i])->is_extensible)
+            return lists_values(v, r, f->types & (uint8_t)~TYPE_NULL, 0);
+    return false;
+}
+
 static bool few_meet(struct compare *v, const struct facts *f, struct part r, const struct few *few)
 {
     bool ok = true;
@@ -103,8 +127,10 @@ static bool few_meet(struct compare *v, const struct facts *f, struct part r, co
         if (!few_value(v, f, few, i) || text_is_valid(v, r, v->found ? &v->problem : NULL))
             continue;
         const char *keyword = rule->constant ? "const" : rule->values ? "enum" : v->problem.rule;
-        ok = conflict(v, f, r, keyword, "rejects %.*s, which the writer allows",
-                      (int)(v->text.n < 80 ? v->text.n : 80), (const char *)v->text.p);
+        bool is_added = v->found && few->program && lists_values(v, r, few_type(few, i), 0);
+        ok = (is_added ? conflict_of_addition
+                       : conflict)(v, f, r, keyword, "rejects %.*s, which the writer allows",
+                                   (int)(v->text.n < 80 ? v->text.n : 80), (const char *)v->text.p);
     }
     return ok;
 }
@@ -140,7 +166,10 @@ static bool meets(struct compare *v, const struct facts *f, struct part r)
     bool ok = types_meet(v, f, r);
     if (!ok && (!v->found || (f->types & types_of(rule->types)) == 0))
         return false;
-    if (rule->constant || rule->values)
+    if ((rule->constant || rule->values) && becomes_extensible(v, f, r))
+        ok = conflict_of_addition(v, f, r, SCHEMA_RULE_EXTENSIBLE,
+                                  "accepts only the listed values, but the writer's list may grow");
+    else if (rule->constant || rule->values)
         ok = conflict(v, f, r, rule->constant ? "const" : "enum",
                       "accepts only certain values; the writer allows others");
     ok = (ok || v->found) && leaf_meets(v, f, r) && ok;
@@ -231,6 +260,7 @@ bool is_impossible(struct compare *v, const struct facts *f)
     v->must = false;
     bool never = f->types & (f->types - 1) ? each_type_impossible(v, f)
                                            : f->types == TYPE_OBJECT && object_impossible(v, f);
+    never = never || (f->types == TYPE_STRING && strings_are_excluded(v, f, NULL));
     never = never || contradicts(v, f);
     if (!never && f->isnt_n > 0)
         map_put(&v->known, key, state_of(FAILS, 0, 0));
@@ -490,6 +520,7 @@ void compare_end(struct compare *v)
     map_free(&v->known);
     map_free(&v->told);
     map_free(&v->branches);
+    map_free(&v->automata);
     arena_free(&v->arena);
     bytes_free(&v->text);
     json_scratch_free(v->scratch);
@@ -519,6 +550,7 @@ static bool takes(const struct json_program *reader, const struct json_program *
     bool ok = !v.over && fits_all(&v, &f, root);
     if (found && !ok && (v.over || v.deep)) {
         found->unknown |= found->n == before;
+        found->additions_n = 0; /* there may be conflicts of other kinds */
     } else if (found && !ok && found->n == before) {
         conflict(&v, &f, root, NULL, "cannot be shown to accept everything that the writer allows");
     }

@@ -65,6 +65,8 @@ struct compare {
     struct map known;    /* goals that were settled, or are being settled */
     struct map told;     /* goals whose conflicts were reported */
     struct map branches; /* how many branches of a oneOf have a class */
+    struct map automata; /* of patterns, by their source */
+    int64_t automata_visits;
     struct arena arena;
     struct bytes text;
     struct schema_problem problem;
@@ -151,6 +153,11 @@ bool pattern_includes(struct compare *v, const struct pattern *wide, const struc
 /* Does the pattern match only a few texts, which r all accepts? */
 bool pattern_texts_fit(struct compare *v, const struct pattern *pattern, struct part r);
 
+/* compare_strings.c: do the patterns among the facts rule out every string? If `unmatched` is not
+ * NULL, only the strings that it does not match count. */
+bool strings_are_excluded(struct compare *v, const struct facts *f,
+                          const struct pattern *unmatched);
+
 /* discriminator.c: compares the members for which both the facts and a rule list the values. */
 enum discrimination {
     DISCRIMINATORS_MAY_AGREE,
@@ -176,6 +183,7 @@ struct few {
     uint8_t words; /* which of TYPE_NULL and TYPE_BOOLEAN are possible */
 };
 bool facts_few(const struct compare *v, const struct facts *f, struct few *out);
+uint8_t few_type(const struct few *few, uint32_t i); /* of the i-th value; `program` must be set */
 /* Writes the i-th value as JSON to v->text. Returns false if the facts exclude it. */
 bool few_value(struct compare *v, const struct facts *f, const struct few *few, uint32_t i);
 /* Validates the string, which it writes as JSON to v->text. */
@@ -188,6 +196,12 @@ bool text_is_valid(struct compare *v, struct part p, struct schema_problem *prob
  * `keyword` is a keyword of r, or NULL for r itself. */
 bool conflict(struct compare *v, const struct facts *f, struct part r, const char *keyword,
               const char *fmt, ...) __attribute__((cold, format(printf, 5, 6)));
+/* The same for a conflict that only an addition to the writer's schema causes. */
+bool conflict_of_addition(struct compare *v, const struct facts *f, struct part r,
+                          const char *keyword, const char *fmt, ...)
+    __attribute__((cold, format(printf, 5, 6)));
+/* The rule's location, as in a conflict. */
+void compare_locate(struct compare *v, struct part p, char path[256]);
 /* The text that has the rule, parsed on first use. */
 const struct json_doc *compare_source(struct compare *v, struct part p);
 

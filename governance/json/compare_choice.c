@@ -166,6 +166,20 @@ static enum union_result find_branch(struct compare *v, const struct facts *f, u
     return result;
 }
 
+/* Are the values objects whose discriminator selects none of the union's types of object? */
+static bool is_new_record_type(struct compare *v, const struct facts *f, uint32_t side,
+                               const struct rule_op *op)
+{
+    bool has_objects = false;
+    for (uint32_t i = 0; i < op->branches_n; i++) {
+        struct part branch = {side, op->branches[i]};
+        if (discriminate(v, f, branch) != DISCRIMINATORS_EXCLUDE)
+            return false;
+        has_objects |= (rule_at(v, branch)->types & TYPE_OBJECT) != 0;
+    }
+    return f->types == TYPE_OBJECT && has_objects;
+}
+
 /* If only one branch can match the values, its conflicts are the ones to report. */
 static bool report_union(struct compare *v, const struct facts *f, struct part r,
                          const struct rule_op *op, enum union_result result)
@@ -183,6 +197,9 @@ static bool report_union(struct compare *v, const struct facts *f, struct part r
     }
     if (candidates == 1 && !fits(v, f, (struct part){r.side, op->branches[candidate]}))
         return false;
+    if (candidates == 0 && is_new_record_type(v, f, r.side, op))
+        return conflict_of_addition(v, f, r, keyword,
+                                    "has no branch that accepts the writer's values");
     return conflict(v, f, r, keyword,
                     candidates == 0
                         ? "has no branch that accepts the writer's values"

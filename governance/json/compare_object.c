@@ -110,8 +110,9 @@ static bool name_fits(struct compare *v, const struct facts *f, const struct fac
                          is_evaluated_alike(v, f, r, name))))
         return ok;
     if (rule_at(v, rest)->never && !is_impossible(v, member))
-        return conflict(v, f, r, unevaluated ? "unevaluatedProperties" : "additionalProperties",
-                        "rejects the member %.*s, which the writer allows", SLICE_FMT(name));
+        return conflict_of_addition(
+            v, f, r, unevaluated ? "unevaluatedProperties" : "additionalProperties",
+            "rejects the member %.*s, which the writer allows", SLICE_FMT(name));
     return child_fits(v, member, rest) && ok;
 }
 

@@ -338,7 +338,7 @@ static int compile_attempt(struct compiler c, struct slice text,
     if (ok) {
         keep_sources(&c);
         gaps_find(&c);
-        defaults_find(&c);
+        property_defaults_find(&c);
     }
     if (ok && !p->options.keeps_references) {
         program_optimise(p);

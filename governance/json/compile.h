@@ -145,7 +145,7 @@ void mistakes_check_member(struct compiler *c, const struct place *at, uint32_t 
 void mistakes_check_root(struct compiler *c, unsigned open_types);
 
 /* defaults.c: fills in the defaults of the properties, in a program whose rules are complete. */
-void defaults_find(struct compiler *c);
+void property_defaults_find(struct compiler *c);
 
 /* gaps.c: fills in the gaps of a program whose rules are complete. */
 void gaps_find(struct compiler *c);

@@ -2,6 +2,7 @@
 #include "json/compare.h"
 
 #include "base/mem.h"
+#include "json/extensible.h"
 #include "json/limits.h"
 
 #include <stdarg.h>
@@ -40,7 +41,9 @@ static void place(struct compare *v, struct part p, const char *keyword, char pa
     struct slice name = v->side[p.side].program->sources[r->document].name;
     struct bytes out = {0};
     uint32_t node = r->node, value = JSON_NONE;
-    if (keyword && json_type(doc, node) == JSON_OBJECT)
+    if (keyword && r->is_extensible && strcmp(keyword, "enum") == 0)
+        value = json_extensible_list(doc, node);
+    else if (keyword && json_type(doc, node) == JSON_OBJECT)
         value = json_get(doc, node, keyword);
     if (name.n > 0) {
         bytes_add_slice(&out, name);
@@ -61,6 +64,12 @@ static void place(struct compare *v, struct part p, const char *keyword, char pa
     bytes_free(&out);
 }
 
+void compare_locate(struct compare *v, struct part p, char path[256])
+{
+    char text[160];
+    place(v, p, "", path, text);
+}
+
 /* The suggested fix: `back` if the reader is the newer schema, `forth` if the writer is. */
 static const char *remedy_of(const char *rule, bool forward)
 {
@@ -72,6 +81,8 @@ static const char *remedy_of(const char *rule, bool forward)
         {"type", "let type allow both", "keep the previous types"},
         {"enum", "keep the value", later},
         {"const", "keep the value", later},
+        {SCHEMA_RULE_EXTENSIBLE, "keep the values",
+         "keep enum until all readers accept other values"},
         {"additionalProperties", "describe the member, or allow others", later},
         {"unevaluatedProperties", "describe the member, or allow others", later},
         {"pattern", "keep the pattern, or allow both with anyOf", "keep the pattern"},
@@ -97,16 +108,18 @@ static bool is_known(const struct schema_conflicts *found, const struct schema_c
     return false;
 }
 
-bool conflict(struct compare *v, const struct facts *f, struct part r, const char *keyword,
-              const char *fmt, ...)
+/* Returns whether the conflict was counted. */
+__attribute__((format(printf, 5, 0))) static bool add_conflict(struct compare *v,
+                                                               const struct facts *f, struct part r,
+                                                               const char *keyword, const char *fmt,
+                                                               va_list ap)
 {
     struct schema_conflict c = {0};
-    va_list ap;
     if (!v->found || v->over)
         return false;
     if (v->found->n >= v->found->cap) {
         v->found->n++;
-        return false;
+        return true;
     }
     snprintf(c.rule, sizeof c.rule, "%s", keyword ? keyword : "false");
     place(v, r, keyword, c.path, c.text);
@@ -117,14 +130,34 @@ bool conflict(struct compare *v, const struct facts *f, struct part r, const cha
             break;
         }
     }
-    va_start(ap, fmt);
     vsnprintf(c.message, sizeof c.message, fmt, ap);
-    va_end(ap);
     c.forward = v->found->forward;
     bool is_of_branch = c.forward && f->done_n > 0 && strcmp(c.rule, "required") == 0;
     snprintf(c.remedy, sizeof c.remedy, "%s",
              is_of_branch ? "require it in every branch" : remedy_of(c.rule, c.forward));
-    if (!is_known(v->found, &c))
-        v->found->item[v->found->n++] = c;
+    if (is_known(v->found, &c))
+        return false;
+    v->found->item[v->found->n++] = c;
+    return true;
+}
+
+bool conflict(struct compare *v, const struct facts *f, struct part r, const char *keyword,
+              const char *fmt, ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    (void)add_conflict(v, f, r, keyword, fmt, ap);
+    va_end(ap);
+    return false;
+}
+
+bool conflict_of_addition(struct compare *v, const struct facts *f, struct part r,
+                          const char *keyword, const char *fmt, ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    if (add_conflict(v, f, r, keyword, fmt, ap))
+        schema_conflicts_count_addition(v->found);
+    va_end(ap);
     return false;
 }

@@ -56,7 +56,7 @@ static bool put_text(struct compare *v, const struct few *few, uint32_t i)
     return true;
 }
 
-static uint8_t type_of(const struct few *few, uint32_t i)
+uint8_t few_type(const struct few *few, uint32_t i)
 {
     const struct json_doc *doc = &few->program->constants;
     uint32_t node = few->values->list[i].node;
@@ -80,7 +80,7 @@ static bool text_has_facts(struct compare *v, const struct facts *f)
 
 bool few_value(struct compare *v, const struct facts *f, const struct few *few, uint32_t i)
 {
-    return put_text(v, few, i) && (!few->program || f->types & type_of(few, i)) &&
+    return put_text(v, few, i) && (!few->program || f->types & few_type(few, i)) &&
            text_has_facts(v, f);
 }
 

@@ -5,6 +5,7 @@
 #include "base/field_path.h"
 #include "base/mem.h"
 #include "json/cases.h"
+#include "json/extensible.h"
 #include "json/limits.h"
 
 enum { JSON_FIELD_STEPS = 4 * JSON_COMPARE_STEPS }; /* for all fields together */
@@ -467,7 +468,10 @@ static bool value_is_kept(struct json_fields *c, const struct facts *was, const 
 void json_compare_fields(const struct json_program *older, const struct json_program *newer,
                          struct field_change *field, size_t n)
 {
-    struct json_fields c = {.v = {.side = {{.program = older}, {.program = newer}},
+    struct json_program read[2]; /* a reader expects new values in an extensible list */
+    json_program_open_lists(older, &read[READER]);
+    json_program_open_lists(newer, &read[WRITER]);
+    struct json_fields c = {.v = {.side = {{.program = &read[READER]}, {.program = &read[WRITER]}},
                                   .scratch = json_scratch_new(),
                                   .steps = JSON_FIELD_STEPS,
                                   .assumed = UINT32_MAX}};
@@ -489,4 +493,6 @@ void json_compare_fields(const struct json_program *older, const struct json_pro
     }
     arena_free(&c.arena);
     compare_end(&c.v);
+    mem_free(read[READER].rules);
+    mem_free(read[WRITER].rules);
 }

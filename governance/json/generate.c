@@ -19,14 +19,14 @@ struct json_search {
     } edges[2];
 };
 
-static void solver_open(struct solver *s, const struct json_program *reader,
-                        const struct json_program *writer, struct generation *g)
+void solver_open(struct solver *s, const struct json_program *reader,
+                 const struct json_program *writer, struct generation *g)
 {
     *s = (struct solver){.program = {*reader, *writer}, .g = g, .scratch = json_scratch_new()};
     arena_init(&s->arena, 0);
 }
 
-static void solver_close(struct solver *s)
+void solver_close(struct solver *s)
 {
     json_scratch_free(s->scratch);
     arena_free(&s->arena);
@@ -149,7 +149,7 @@ static uint8_t *find_relevance(struct json_search *search, uint32_t side, const 
     const char *last = strrchr(path, '/');
     uint8_t *relevance = mem_zalloc(p->rules_n, 1);
     uint32_t *queue = mem_zalloc(p->rules_n, sizeof *queue), n = 0;
-    if (last && strcmp(last + 1, keyword) == 0)
+    if (last && (strcmp(last + 1, keyword) == 0 || strcmp(last + 1, "x-extensible-enum") == 0))
         n = mark_targets(&search->side[side], slice_of(path, (size_t)(last - path)), relevance,
                          queue);
     if (n == 0)

@@ -1,6 +1,8 @@
 /* Assertions about a single value: type, enum, const, numbers, strings. */
 #include "json/compile.h"
 
+#include "json/extensible.h"
+
 static const struct {
     const char *name;
     uint8_t bit;
@@ -66,6 +68,10 @@ static void add_value(struct compiler *c, const struct place *at, uint32_t node,
 static bool compile_values(struct compiler *c, const struct place *at, struct rule *r)
 {
     uint32_t value = keyword(at, "enum", JSON_DRAFT_4, JSON_DRAFT_2020);
+    if (value == JSON_NONE) {
+        value = json_extensible_list(at->doc, at->node);
+        r->is_extensible = value != JSON_NONE;
+    }
     if (value != JSON_NONE) {
         if (json_type(at->doc, value) != JSON_ARRAY)
             return compile_fail(c, ERR_INVALID, at->document, value, "enum", "must be an array");
@@ -73,7 +79,7 @@ static bool compile_values(struct compiler *c, const struct place *at, struct ru
         uint32_t n = 0;
         for (uint32_t i = json_first(at->doc, value); i != JSON_NONE;
              i = json_sibling(at->doc, value, i))
-            add_value(c, at, i, v, n++);
+            add_value(c, at, r->is_extensible ? json_extensible_value(at->doc, i) : i, v, n++);
         r->values = v;
     }
     value = keyword(at, "const", JSON_DRAFT_6, JSON_DRAFT_2020);

@@ -1,7 +1,9 @@
 /* The record format for JSON with a JSON Schema. */
 #include "json/program.h"
 
+#include "json/extensible.h"
 #include "json/limits.h"
+#include "json/meaning.h"
 
 static int compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
                    const struct schema_options *options, void **compiled,
@@ -62,6 +64,12 @@ static bool reads(const void *reader, const void *writer, struct schema_conflict
     return json_program_takes(reader, writer, false, found);
 }
 
+/* Other registries do not know x-extensible-enum. */
+static bool registry_reads(const void *reader, const void *writer, struct schema_conflicts *found)
+{
+    return json_program_consumes(reader, writer, found);
+}
+
 static bool same_values(const void *a, const void *b)
 {
     return json_program_takes(a, b, true, NULL) && json_program_takes(b, a, true, NULL);
@@ -83,6 +91,11 @@ static enum schema_verdict judge(const void *compiled, struct slice payload, voi
     return json_program_run(compiled, payload, scratch, problems, max, found);
 }
 
+static bool keeps_meaning(const void *reader, const void *writer, struct schema_conflicts *found)
+{
+    return json_keeps_meaning(reader, writer, found);
+}
+
 const struct record_format json_record_format = {
     .compile = compile,
     .free = release,
@@ -92,8 +105,10 @@ const struct record_format json_record_format = {
     .same_text = same_text,
     .normal = normal,
     .reads = reads,
+    .registry_reads = registry_reads,
     .takes = reads,
     .same_values = same_values,
+    .keeps_meaning = keeps_meaning,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,
     .judge = judge,

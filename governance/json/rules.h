@@ -67,6 +67,8 @@ struct property {
     uint32_t hash;
     uint32_t rule;     /* RULE_NONE: listed only in "required" */
     uint16_t required; /* 1 or 0 */
+    bool has_default;
+    uint32_t default_rule; /* the subschema that has it */
 };
 
 struct pattern_property {
@@ -128,6 +130,7 @@ struct rule {
     bool never;     /* the schema false */
     bool unevaluated;
     bool draft4_integer; /* 1.0 is not an integer */
+    bool is_extensible;  /* `values` is an x-extensible-enum */
     uint32_t resource;
     uint32_t document, node; /* its location in the program's sources */
     uint8_t dialect;         /* enum json_dialect */

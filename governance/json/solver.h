@@ -73,6 +73,11 @@ static inline const struct rule *solver_rule(const struct solver *s, struct part
     return &s->program[p.side].rules[p.rule];
 }
 
+/* generate.c. The programs and `g` must outlive the solver. */
+void solver_open(struct solver *s, const struct json_program *reader,
+                 const struct json_program *writer, struct generation *g);
+void solver_close(struct solver *s);
+
 /* demands.c. The functions that take a list return a longer one. */
 const struct demand *demands_empty(void);
 const struct demand *demands_add(struct solver *s, const struct demand *list, struct demand d);

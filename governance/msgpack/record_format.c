@@ -164,6 +164,11 @@ static enum schema_verdict encode(const void *compiled, struct slice json, struc
                              &(struct conversion){.json = json, .out = out, .problem = problem});
 }
 
+static bool keeps_meaning(const void *reader, const void *writer, struct schema_conflicts *found)
+{
+    return json_record_format.keeps_meaning(reader, writer, found);
+}
+
 const struct record_format msgpack_record_format = {
     .compile = compile,
     .free = release,
@@ -175,6 +180,7 @@ const struct record_format msgpack_record_format = {
     .reads = reads,
     .takes = reads,
     .same_values = same_values,
+    .keeps_meaning = keeps_meaning,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,
     .judge = judge,

@@ -13,13 +13,12 @@ struct pair {
     const struct proto_message *reader, *writer;
 };
 
-#define RULE_DOUBT "doubt"
-
 struct comparison {
     bool as_it_stands; /* check that values stay valid under the reader */
     bool is_lossless;  /* check that the reader gets each value of its fields unchanged */
     bool registry;     /* use the rules for subjects without a contract */
-    bool doubts;       /* report only what may be a conflict: RULE_DOUBT */
+    bool doubts;       /* report only what may be a conflict */
+    bool renames;      /* with `doubts`: only fields that seem to be renamed and renumbered */
     struct map seen;   /* pairs of messages, and of enums */
     struct pair *pair;
     uint32_t n, cap, next;
@@ -38,34 +37,6 @@ struct place {
     const struct proto_field *reader, *writer;
 };
 
-/* "repeated Line lines = 3" */
-static void put_field(const struct proto_field *f, char *out, size_t size)
-{
-    if (f->message && f->message->entry)
-        (void)snprintf(out, size, "map<%.*s, %.*s> %.*s = %u",
-                       SLICE_FMT(meaning_type_name(proto_field_at(f->message, 1))),
-                       SLICE_FMT(meaning_type_name(proto_field_at(f->message, 2))),
-                       SLICE_FMT(f->name), f->number);
-    else
-        (void)snprintf(out, size, "%s%.*s %.*s = %u",
-                       f->repeated   ? "repeated "
-                       : f->required ? "required "
-                                     : "",
-                       SLICE_FMT(meaning_type_name(f)), SLICE_FMT(f->name), f->number);
-}
-
-static void put_place(const struct proto_message *m, const struct proto_field *f, char *path,
-                      size_t path_size, char *text, size_t text_size)
-{
-    struct bytes place = {0};
-    if (m)
-        proto_place(m, f, &place);
-    (void)snprintf(path, path_size, "%s", bytes_cstr(&place));
-    if (f)
-        put_field(f, text, text_size);
-    bytes_free(&place);
-}
-
 static void conflict(struct comparison *c, const struct place *at, const char *rule,
                      const char *remedy, const char *fmt, ...)
     __attribute__((format(printf, 5, 6)));
@@ -73,20 +44,23 @@ static void conflict(struct comparison *c, const struct place *at, const char *r
 static void conflict(struct comparison *c, const struct place *at, const char *rule,
                      const char *remedy, const char *fmt, ...)
 {
-    if (c->doubts && strcmp(rule, RULE_DOUBT) != 0 && strcmp(rule, SCHEMA_RULE_REUSED) != 0)
-        return;
-    if (c->inherited && strcmp(rule, SCHEMA_RULE_REUSED) != 0)
+    bool is_reuse = strcmp(rule, SCHEMA_RULE_REUSED) == 0;
+    if (is_reuse ? c->renames
+                 : c->inherited || (c->doubts && strcmp(rule, SCHEMA_RULE_RENAMED) != 0))
         return;
     c->fits = false;
+    if (strcmp(rule, "symbol") == 0 || strcmp(rule, "message") == 0)
+        schema_conflicts_count_addition(c->found);
     if (!c->found || c->found->n++ >= c->found->cap)
         return;
     struct schema_conflict *to = &c->found->item[c->found->n - 1];
     *to = (struct schema_conflict){.forward = c->found->forward};
     (void)snprintf(to->rule, sizeof to->rule, "%s", rule);
     (void)snprintf(to->remedy, sizeof to->remedy, "%s", remedy);
-    put_place(at->in->reader, at->reader, to->path, sizeof to->path, to->text, sizeof to->text);
-    put_place(at->in->writer, at->writer, to->other_path, sizeof to->other_path, to->other_text,
-              sizeof to->other_text);
+    meaning_put_place(at->in->reader, at->reader, to->path, sizeof to->path, to->text,
+                      sizeof to->text);
+    meaning_put_place(at->in->writer, at->writer, to->other_path, sizeof to->other_path,
+                      to->other_text, sizeof to->other_text);
     va_list ap;
     va_start(ap, fmt);
     (void)vsnprintf(to->message, sizeof to->message, fmt, ap);
@@ -141,7 +115,8 @@ static void compare_symbols(struct comparison *c, const struct place *at)
     c->steps -= writer->n / 8;
     for (uint32_t i = 0; i < writer->n; i++)
         if (!proto_symbol_at(reader, writer->symbol[i].number))
-            conflict(c, at, "enum", remedy(c, "keep the symbol", "add it when all readers know it"),
+            conflict(c, at, "symbol",
+                     remedy(c, "keep the symbol", "add it when all readers know it"),
                      "lacks %.*s = %d, which the writer allows", SLICE_FMT(writer->symbol[i].name),
                      (int)writer->symbol[i].number);
 }
@@ -332,7 +307,8 @@ static void tell_doubts(struct comparison *c, const struct place *at)
             "has the number %u, which was reserved, so it may read the values of a removed field",
             r->number);
     else if (w)
-        conflict(c, at, RULE_DOUBT, "a renamed field must keep its number",
+        conflict(c, &(struct place){at->in, r, w}, SCHEMA_RULE_RENAMED,
+                 "a renamed field must keep its number",
                  "has the number %u, so it does not read the values of the former field %.*s = %u",
                  r->number, SLICE_FMT(w->name), w->number);
 }
@@ -668,6 +644,13 @@ bool proto_keeps_numbers(const struct proto_message *newer, const struct proto_m
                          struct schema_conflicts *found)
 {
     return compare((struct comparison){.doubts = true, .found = found}, newer, older);
+}
+
+bool proto_keeps_meaning(const struct proto_message *reader, const struct proto_message *writer,
+                         struct schema_conflicts *found)
+{
+    return compare((struct comparison){.doubts = true, .renames = true, .found = found}, reader,
+                   writer);
 }
 
 bool proto_reuses_number(const struct proto_message *now, const struct proto_message *was,

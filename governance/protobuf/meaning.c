@@ -1,8 +1,10 @@
 #include "protobuf/meaning.h"
 
+#include "base/renames.h"
+
 #include <stdio.h>
 
-enum { LETTERS_MAX = 128, STEM_MIN = 3 };
+enum { LETTERS_MAX = 128 };
 
 struct slice meaning_type_name(const struct proto_field *f)
 {
@@ -46,16 +48,10 @@ static bool same_letters(struct slice a, struct slice b)
     return slice_eq(letters(a, one), letters(b, other));
 }
 
-/* Does one name begin or end with the other, as payer_id does with payer? b may be NULL. */
+/* b may be NULL. */
 static bool resembles(const struct proto_field *a, const struct proto_field *b)
 {
-    uint8_t one[LETTERS_MAX], other[LETTERS_MAX];
-    if (!b)
-        return false;
-    struct slice x = letters(a->name, one), y = letters(b->name, other);
-    struct slice longer = x.n > y.n ? x : y, stem = x.n > y.n ? y : x;
-    return slice_eq(x, y) ||
-           (stem.n >= STEM_MIN && (slice_starts(longer, stem) || ends_with(longer, stem)));
+    return b && names_resemble(a->name, b->name);
 }
 
 bool meaning_is_retired(struct slice name, struct slice of)
@@ -178,4 +174,34 @@ bool meaning_same_default(const struct proto_field *r, const struct proto_field 
     if (r->type != w->type && r->standard.n && w->standard.n && slice_find(bytes->standard, '\\'))
         return true; /* only the default of bytes is escaped, so the texts cannot be compared */
     return slice_eq(default_value(r, one), default_value(w, other));
+}
+
+/* ---- places ---- */
+
+/* "repeated Line lines = 3" */
+static void put_field(const struct proto_field *f, char *out, size_t size)
+{
+    if (f->message && f->message->entry)
+        (void)snprintf(out, size, "map<%.*s, %.*s> %.*s = %u",
+                       SLICE_FMT(meaning_type_name(proto_field_at(f->message, 1))),
+                       SLICE_FMT(meaning_type_name(proto_field_at(f->message, 2))),
+                       SLICE_FMT(f->name), f->number);
+    else
+        (void)snprintf(out, size, "%s%.*s %.*s = %u",
+                       f->repeated   ? "repeated "
+                       : f->required ? "required "
+                                     : "",
+                       SLICE_FMT(meaning_type_name(f)), SLICE_FMT(f->name), f->number);
+}
+
+void meaning_put_place(const struct proto_message *m, const struct proto_field *f, char *path,
+                       size_t path_size, char *text, size_t text_size)
+{
+    struct bytes place = {0};
+    if (m)
+        proto_place(m, f, &place);
+    (void)snprintf(path, path_size, "%s", bytes_cstr(&place));
+    if (f)
+        put_field(f, text, text_size);
+    bytes_free(&place);
 }

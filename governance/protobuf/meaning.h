@@ -27,5 +27,8 @@ const struct proto_field *meaning_may_have_moved(struct meaning_pair in,
 bool meaning_same_default(const struct proto_field *r, const struct proto_field *w);
 /* The value of an absent field, for a message. */
 struct slice meaning_default(const struct proto_field *f);
+/* Writes the location and the declaration of a field for a conflict. m and f may be NULL. */
+void meaning_put_place(const struct proto_message *m, const struct proto_field *f, char *path,
+                       size_t path_size, char *text, size_t text_size);
 
 #endif

@@ -73,6 +73,9 @@ bool proto_keeps_values(const struct proto_message *reader, const struct proto_m
 /* See schema_keeps_numbers. */
 bool proto_keeps_numbers(const struct proto_message *newer, const struct proto_message *older,
                          struct schema_conflicts *found);
+/* See schema_keeps_meaning. */
+bool proto_keeps_meaning(const struct proto_message *reader, const struct proto_message *writer,
+                         struct schema_conflicts *found);
 /* See schema_reuses_number. */
 bool proto_reuses_number(const struct proto_message *now, const struct proto_message *was,
                          const struct proto_message *older, struct schema_conflict *first);

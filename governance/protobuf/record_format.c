@@ -147,6 +147,11 @@ static enum schema_verdict encode(const void *compiled, struct slice json, struc
     return proto_encode(compiled, json, out, problem);
 }
 
+static bool keeps_meaning(const void *reader, const void *writer, struct schema_conflicts *found)
+{
+    return proto_keeps_meaning(reader, writer, found);
+}
+
 const struct record_format proto_record_format = {
     .compile = compile,
     .free = release,
@@ -163,6 +168,7 @@ const struct record_format proto_record_format = {
     .indexed = indexed,
     .typed = typed,
     .put_index = put_index,
+    .keeps_meaning = keeps_meaning,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,
     .judge = judge,

@@ -1,5 +1,7 @@
 #include "schema/compatible.h"
 
+#include "schema/meaning.h"
+
 static const struct {
     const char *name;
     bool backward, forward, transitive;
@@ -66,7 +68,7 @@ bool schema_compatible(enum schema_level level, const struct schema *newer,
         bool back = !levels[level].backward || schema_reads(newer, older[i], found);
         if (found)
             found->forward = true;
-        bool forth = !levels[level].forward || schema_reads(older[i], newer, found);
+        bool forth = !levels[level].forward || schema_reads_newer(older[i], newer, found);
         if (found)
             found->forward = false;
         bool fits = back && forth;

@@ -1,8 +1,11 @@
 #include "schema/counterexample.h"
 
 #include "avro/generate.h"
+#include "protobuf/counterexample.h"
 #include "schema/compiled.h"
+#include "schema/meaning.h"
 #include "json/generate.h"
+#include "json/meaning.h"
 
 struct example_search {
     const struct counterexample_query *q;
@@ -44,7 +47,7 @@ static struct counterexample search_conflict(struct example_search *s,
     enum schema_format format = schema_format_of(q->writer);
     struct counterexample found = {0};
     if (format != schema_format_of(q->reader) || format == SCHEMA_BYTES ||
-        format == SCHEMA_PROTOBUF)
+        (conflict && strcmp(conflict->rule, SCHEMA_RULE_EXTENSIBLE) == 0))
         return (struct counterexample){.result = COUNTEREXAMPLE_UNSUPPORTED};
     if (*s->steps <= 0)
         return (struct counterexample){.result = COUNTEREXAMPLE_WORK_LIMIT};
@@ -55,6 +58,12 @@ static struct counterexample search_conflict(struct example_search *s,
     if (format == SCHEMA_AVRO)
         avro_find_counterexample(schema_compiled(q->reader), schema_compiled(q->writer), conflict,
                                  q->by_position, q->is_unframed, &s->g, &found);
+    else if (format == SCHEMA_PROTOBUF)
+        proto_find_counterexample(schema_compiled(q->reader), schema_compiled(q->writer), conflict,
+                                  &s->g, &found);
+    else if (conflict && schema_conflict_is_of_meaning(conflict))
+        json_find_misreading(schema_compiled(q->reader), schema_compiled(q->writer), conflict,
+                             &s->g, &found);
     else
         search_json(s, conflict, &found);
     *s->steps += s->g.steps - (int64_t)found.json.n; /* which also limits the size of a response */
@@ -65,12 +74,14 @@ void schema_find_counterexamples(const struct counterexample_query *q, int64_t *
                                  struct counterexample *out)
 {
     struct example_search s = {.q = q, .steps = steps};
-    bool has_example = false;
+    bool needs_any = true;
     for (size_t i = 0; i < q->conflicts_n; i++) {
         out[i] = search_conflict(&s, &q->conflict[i]);
-        has_example |= out[i].result == COUNTEREXAMPLE_FOUND;
+        needs_any &= out[i].result != COUNTEREXAMPLE_FOUND &&
+                     out[i].result != COUNTEREXAMPLE_UNSUPPORTED &&
+                     !schema_conflict_is_of_meaning(&q->conflict[i]);
     }
-    if (!has_example) {
+    if (needs_any) {
         struct counterexample any = search_conflict(&s, NULL);
         bool replaces = q->conflicts_n == 0 || any.result == COUNTEREXAMPLE_FOUND;
         if (replaces && q->conflicts_n > 0)

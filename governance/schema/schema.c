@@ -15,9 +15,11 @@
 #include "schema/field_path.h"
 #include "schema/from_json.h"
 #include "schema/gaps.h"
+#include "schema/meaning.h"
 #include "schema/newer.h"
 #include "schema/numbers.h"
 #include "schema/plain.h"
+#include "json/extensible.h"
 #include "json/field_path.h"
 #include "json/program.h"
 
@@ -219,10 +221,24 @@ static bool compare_schemas(compare_function *function, const struct schema *a,
         for (size_t i = 0; i < c->found.n && i < found->cap; i++)
             found->item[i] = c->found.item[i];
         found->n = c->found.n;
+        found->additions_n = c->found.additions_n;
         found->unknown |= c->found.unknown;
         return false;
     }
     return !function || function(a->compiled, b->compiled, found);
+}
+
+static bool is_json_schema(const struct schema *s)
+{
+    return s->format == SCHEMA_JSON || s->format == SCHEMA_MSGPACK;
+}
+
+/* Both schemas have one format, which is not bytes. */
+static compare_function *consumer_comparison(const struct schema *a, const struct schema *b)
+{
+    bool has_open_lists = is_json_schema(a) && (json_program_is_extensible(a->compiled) ||
+                                                json_program_is_extensible(b->compiled));
+    return has_open_lists ? json_record_format.registry_reads : a->room->reads;
 }
 
 static void add_comparison(struct schema *s, compare_function *function, struct schema *a,
@@ -254,10 +270,22 @@ struct schema *schema_with_comparisons(struct schema *s, struct schema *older)
         s = copy;
     }
     add_comparison(s, s->room->reads, s, older, false);
-    add_comparison(s, s->room->reads, older, s, false);
-    add_comparison(s, s->room->reads, older, s, true);
+    add_comparison(s, consumer_comparison(older, s), older, s, false);
+    add_comparison(s, consumer_comparison(older, s), older, s, true);
     add_comparison(s, s->room->takes, s, older, false);
     add_comparison(s, s->room->takes, older, s, false);
+    if (s->format == SCHEMA_AVRO)
+        add_comparison(s, s->room->takes, older, s, true);
+    return s;
+}
+
+struct schema *schema_with_meaning_compared(struct schema *s, struct schema *previous)
+{
+    if (!s || !previous || !s->comparisons || s->room != previous->room)
+        return s;
+    add_comparison(s, s->room->keeps_meaning, s, previous, false);
+    if (s->format == SCHEMA_AVRO)
+        add_comparison(s, s->room->keeps_meaning, previous, s, true);
     return s;
 }
 
@@ -271,6 +299,20 @@ bool schema_reads(const struct schema *reader, const struct schema *writer,
 {
     return reader->room != writer->room || !reader->room ||
            compare_schemas(reader->room->reads, reader, writer, found);
+}
+
+bool schema_reads_newer(const struct schema *older, const struct schema *newer,
+                        struct schema_conflicts *found)
+{
+    return older->room != newer->room || !older->room ||
+           compare_schemas(consumer_comparison(older, newer), older, newer, found);
+}
+
+bool schema_keeps_meaning(const struct schema *reader, const struct schema *writer,
+                          struct schema_conflicts *found)
+{
+    return reader->room != writer->room || !reader->room || !reader->compiled ||
+           !writer->compiled || compare_schemas(reader->room->keeps_meaning, reader, writer, found);
 }
 
 bool schema_registry_reads(const struct schema *reader, const struct schema *writer,
@@ -347,11 +389,6 @@ bool schema_same_values(const struct schema *a, const struct schema *b)
 {
     return a->room == b->room && a->room && a->room->same_values &&
            a->room->same_values(a->compiled, b->compiled);
-}
-
-static bool is_json_schema(const struct schema *s)
-{
-    return s->format == SCHEMA_JSON || s->format == SCHEMA_MSGPACK;
 }
 
 const struct json_gap *schema_gap(const struct schema *s, enum json_gap_kind kind)

@@ -265,6 +265,21 @@ def test_meanings():
             assert module.TOPIC.encode(module.TOPIC.decode(b"\x81\xa1a\xc0")) == b"\x81\xa1a\xc0"
 
 
+def test_a_later_value_of_an_extensible_enum_is_read():
+    members = {"via": {"type": "string", "x-extensible-enum": ["web", {"value": "shop"}]},
+               "codes": {"type": "array", "items": {"x-extensible-enum": [1, None]}}}
+    schema = {"title": "Order", "type": "object", "properties": members, "required": ["via"]}
+    with tempfile.TemporaryDirectory() as directory:
+        (codecs,) = codecs_of(directory, "extensible", [{"format": "json", "schema": schema}])
+        for codec in codecs:
+            for value in ({"via": "shop", "codes": [1, None]}, {"via": "phone", "codes": [7]}):
+                read = codec.decode(json.dumps(value).encode())
+                assert (read.via, read.codes) == (value["via"], value["codes"])
+                assert json.loads(codec.encode(read)) == value
+            assert type(read)(via="fax").via == "fax"
+            assert 'Literal["web", "shop"] | str' in pathlib.Path(sys.modules[type(read).__module__].__file__).read_text()
+
+
 def test_registry_login():
     """Over TLS with a private authority, and with a password that has every character that a URL minds."""
     password = "p@ss:w/r,d#only for this test"

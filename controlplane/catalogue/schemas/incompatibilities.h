@@ -11,6 +11,7 @@ struct incompatibility {
     const struct schema *newer, *older;
     const struct schema *previous; /* the version that `newer` replaces */
     char older_name[40];           /* "version 3" */
+    char readers_of[256];          /* the topic, if the guard is extends-schema; otherwise "" */
     enum schema_level level;
     enum schema_level policy_level; /* the minimum that Policies require */
     bool by_position;               /* the conflicts are those of schema_takes */

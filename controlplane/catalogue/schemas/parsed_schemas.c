@@ -112,6 +112,12 @@ static void add_pair(struct parsed_schemas *p, const struct contract *k, struct 
     map_put(&p->pairs, pair_key(k->value.format, k->value.schema_text, older, key), same);
 }
 
+/* For the version that a schema replaces. */
+static struct schema *compare_previous(struct schema *s, struct schema *previous)
+{
+    return schema_with_meaning_compared(schema_with_comparisons(s, previous), previous);
+}
+
 /* The versions before the contract's, as far back as a decision goes. Only those that are still
  * readable are compiled. */
 static void compare_history(struct parsed_schemas *p, const struct view *v,
@@ -167,7 +173,7 @@ static void add_key_schema(struct parsed_schemas *p, const struct view *v,
     if (had_schema)
         (void)view_topic_key_schema(old, &older);
     if (older)
-        map_put(&p->keys, k->name, schema_with_comparisons(parsed_key_schema(NULL, k), older));
+        map_put(&p->keys, k->name, compare_previous(parsed_key_schema(NULL, k), older));
 }
 
 struct schema *parsed_key_schema(const struct parsed_schemas *p, const struct contract *k)
@@ -223,11 +229,11 @@ void parsed_schemas_add_change(struct parsed_schemas *p, const struct view *v,
     add_key_schema(p, v, old, k);
     /* The size of two schemas says little about the cost of comparing them. */
     if (!was)
-        *compiled = schema_with_comparisons(*compiled, registered_schema(v, k, false));
+        *compiled = compare_previous(*compiled, registered_schema(v, k, false));
     if (was && was->value.format == k->value.format && !slice_eq(before, k->value.schema_text) &&
         view_topic_schema(old, &older)) {
         add_pair(p, k, before);
-        *compiled = schema_with_comparisons(*compiled, older);
+        *compiled = compare_previous(*compiled, older);
         compare_history(p, v, old, k, compiled);
     }
     arena_free(&a);

@@ -29,12 +29,11 @@ static bool level_protects(enum schema_level level, enum plan_code impact)
     return schema_level_is_backward(level);
 }
 
-/* The guard is reported once for a document, and the impacts have the further reasons. */
-static bool is_blocked(const struct plan *p, size_t first_violation)
+bool plan_has_violation_since(const struct plan *p, size_t first_violation, enum plan_code code)
 {
     const struct document_errors *all = &p->out->violations;
     for (size_t i = first_violation; i < all->n; i++)
-        if (plan_code_is(all->item[i].code, GUARD_BREAKS_SCHEMA))
+        if (plan_code_is(all->item[i].code, code))
             return true;
     return false;
 }
@@ -50,10 +49,12 @@ void plan_tell_broken_clients(struct plan *p, const struct schema_place *at, enu
     va_end(arguments);
     plan_impact(p, impact, DOCUMENT_TOPIC, k->name, -1, "%s", detail);
 
-    /* Only an apply can accept a guard, and a new topic has no clients. */
+    /* Only an apply can accept a guard, and a new topic has no clients. The guard is reported
+     * once for a document, and the impacts have the further reasons. */
     enum schema_level level = plan_schema_level(p, k);
     if (p->r->kind == REQUEST_APPLY && view_topic_live(p->v, k->name) &&
-        level_protects(level, impact) && !is_blocked(p, at->first_violation))
+        level_protects(level, impact) &&
+        !plan_has_violation_since(p, at->first_violation, GUARD_BREAKS_SCHEMA))
         (void)plan_guard(p, at->index, GUARD_BREAKS_SCHEMA,
                          at->is_key ? "/key/schema" : "/value/schema", "%s: %s",
                          schema_level_name(level), detail);

@@ -1,30 +1,33 @@
 #include "catalogue/schemas/parsed_schemas.h"
-#include "decide/schemas/schemas.h"
+#include "decide/schemas/schema_change.h"
 
 #include "decide/schemas/subject_plan.h"
 #include "policy/policy.h"
 #include "schema/numbers.h"
 
-static const char *step_pointer(const struct schema_step *step)
-{
-    return step->is_key ? "/key/schema" : "/value/schema";
-}
+#include <stdio.h>
 
-static bool guard_reuse(struct plan *p, const struct schema_step *step, const struct schema *older)
+/* `version` is the number of `older`, or 0 for the previous schema. */
+static bool guard_reuse(const struct change *of, const struct schema *older, int32_t version)
 {
     struct schema_conflict c;
-    if (!older || !schema_reuses_number(step->now, step->was, older, &c))
+    struct beside b = of->was;
+    size_t first_violation = of->p->out->violations.n;
+    if (!older || !schema_reuses_number(of->now, of->was.schema, older, &c))
         return false;
-    plan_guard(p, step->index, GUARD_BREAKS_SCHEMA, step_pointer(step), "at %s: %s; %s", c.path,
+    plan_guard(of->p, of->at.index, GUARD_BREAKS_SCHEMA, pointer_of(of), "at %s: %s; %s", c.path,
                c.message, c.remedy);
+    b.schema = older;
+    if (version > 0)
+        (void)snprintf(b.name, sizeof b.name, "version %d", version);
+    change_note_conflict(of, &b, first_violation, c);
     return true;
 }
 
-static bool step_has_text(struct plan *p, const struct schema_step *step,
-                          const struct view_version *v)
+static bool step_has_text(struct plan *p, const struct change *step, const struct view_version *v)
 {
-    const struct contract *k = step->contract;
-    const struct slice text = step->is_key ? k->key.schema_text : k->value.schema_text;
+    const struct contract *k = step->at.contract;
+    const struct slice text = step->at.is_key ? k->key.schema_text : k->value.schema_text;
     if (v->schema->references_n > 0)
         return version_is_whole_text(p, v, text);
     return parsed_same_text(p->apply->parsed, v->schema->format, text,
@@ -47,28 +50,28 @@ static bool contract_is_behind(struct plan *p, const struct view_version *v)
     return false;
 }
 
-static bool guard_revert(struct plan *p, const struct schema_step *step,
-                         const struct view_version *v)
+static bool guard_revert(struct plan *p, const struct change *step, const struct view_version *v)
 {
     if (!step_has_text(p, step, v) || (v->schema->references_n > 0 && contract_is_behind(p, v)))
         return false;
-    plan_guard(p, step->index, GUARD_REVERTS_SCHEMA, step_pointer(step),
+    plan_guard(p, step->at.index, GUARD_REVERTS_SCHEMA, pointer_of(step),
                "this is version %d, but the contract has moved on to version %d, which "
                "applications may use: take the schema from writ get topic -o yaml",
                v->version, view_contract_version(step->subject)->version);
     return true;
 }
 
-void past_versions_check_schema(struct plan *p, const struct schema_step *step)
+void past_versions_check_schema(const struct change *step, bool is_compatibility_required)
 {
+    struct plan *p = step->p;
     enum schema_format format = schema_format_of(step->now);
     if (p->r->kind != REQUEST_APPLY)
         return;
     const struct view_version *v = view_contract_version(step->subject);
     /* A request with made_of starts from the current contract, so it cannot be out of date. */
     bool may_revert = v && !p->apply->made_of && !step_has_text(p, step, v);
-    bool may_reuse = format == SCHEMA_PROTOBUF && step->is_compatibility_required &&
-                     !guard_reuse(p, step, step->was);
+    bool may_reuse = format == SCHEMA_PROTOBUF && is_compatibility_required &&
+                     !guard_reuse(step, step->was.schema, 0);
     for (size_t bytes = 0;
          v && v > step->subject->version && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
         v--;
@@ -76,7 +79,8 @@ void past_versions_check_schema(struct plan *p, const struct schema_step *step)
             continue;
         bytes += ((const struct leaf_schema *)v->schema)->text.n;
         may_revert = may_revert && !guard_revert(p, step, v);
-        may_reuse = may_reuse && !guard_reuse(p, step, version_compiled(p, v, step->contract));
+        may_reuse =
+            may_reuse && !guard_reuse(step, version_compiled(p, v, step->at.contract), v->version);
     }
 }
 

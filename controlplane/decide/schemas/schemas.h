@@ -20,6 +20,7 @@ struct schema_place {
 
 /* Combines the levels that the contract and the Policies require. */
 enum schema_level plan_schema_level(const struct plan *p, const struct contract *k);
+bool plan_has_violation_since(const struct plan *p, size_t first_violation, enum plan_code code);
 /* Reports the impact schema.producers, schema.senders, schema.backward or schema.forward. If the
  * level protects the affected clients, it also raises the guard breaks-schema. */
 void plan_tell_broken_clients(struct plan *p, const struct schema_place *at, enum plan_code impact,
@@ -45,15 +46,8 @@ void record_types_register(struct plan *p, int32_t id, bool is_new);
 
 /* ---- past_versions.c: Guards against changes that every compatibility
  * level allows, because their harm follows from a subject's history. Internal to the module. */
-struct schema_step {
-    int index; /* of the document */
-    const struct contract *contract;
-    bool is_key, is_compatibility_required;
-    const struct schema *now, *was;     /* of one format */
-    const struct view_subject *subject; /* may be NULL */
-};
-
-void past_versions_check_schema(struct plan *p, const struct schema_step *step);
+struct change; /* schema_change.h; both schemas have one format */
+void past_versions_check_schema(const struct change *of, bool is_compatibility_required);
 void past_versions_check_accept(struct plan *p, int index, const struct contract *k,
                                 const struct view_topic *old);
 

@@ -2,6 +2,7 @@
  * are: a verdict or a reason, the same twice, and every refusal says where. */
 #include "base/check.h"
 #include "json/limits.h"
+#include "json/meaning.h"
 #include "json/program.h"
 
 static struct slice next_part(struct slice *rest)
@@ -52,6 +53,10 @@ static void compare(const struct json_program *program, struct slice payload)
         bool takes = json_program_takes(k ? program : other, k ? other : program, k, &found);
         ASSERT(takes == (found.n == 0 && !found.unknown));
         ASSERT(takes == json_program_takes(k ? program : other, k ? other : program, k, NULL));
+        ASSERT(found.additions_n <= found.n);
+        found = (struct schema_conflicts){.item = found.item, .cap = found.cap};
+        bool keeps = json_keeps_meaning(k ? program : other, k ? other : program, &found);
+        ASSERT(keeps == (found.n == 0 && !found.unknown));
     }
     json_program_free(other);
 }

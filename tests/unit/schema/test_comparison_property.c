@@ -4,6 +4,7 @@
 #include "base/random.h"
 #include "schema/counterexample.h"
 #include "schema/generator.h"
+#include "schema/meaning.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -94,6 +95,7 @@ static const char *const json_leaves[] = {
     "{'type':'string','pattern':'^[%;]$'}|{'enum':['%',';']}",
     "{'type':'string','pattern':'^[a-%]\\\\d$'}|{'type':'string','pattern':'^[a-%][0-9]$'}",
     "{'type':'string','format':'uuid'}",
+    "{'default':&}|{'allOf':[{'default':&}]}",
     "{'type':'object','required':['%']}|{'type':'object','required':['%'],'properties':{'%':{}}}",
 };
 
@@ -160,6 +162,7 @@ static const char *const avro_leaves[] = {
 static const char *const avro_containers[] = {
     RECORD "}]}|" RECORD ",'order':'ascending','aliases':[]}]}",
     RECORD "},{'name':';','type':~}]}",
+    RECORD "},{'name':';','type':'int','default':#}]}",
     RECORD "},{'name':';','type':['null','int'],'default':null}]}",
     "{'type':'array','items':@}",
     "{'type':'map','values':@}",
@@ -264,9 +267,33 @@ static void check_verdict(struct findings *f, struct random_schema *reader,
     bytes_free(&example.json);
 }
 
+/* The example of a changed meaning is a record of the writer, and has two readings. */
+static void check_meaning(struct findings *f, struct random_schema *reader,
+                          struct random_schema *writer, int *misread_n)
+{
+    struct schema_conflict first = {0};
+    struct schema_conflicts found = {.item = &first, .cap = 1};
+    struct counterexample example = {0};
+    int64_t steps = GENERATION_STEPS / 10;
+    if (schema_keeps_meaning(reader->schema, writer->schema, &found))
+        return;
+    assert_true(found.n > 0);
+    struct schema_scratch *scratch = schema_scratch_new();
+    struct counterexample_query query = {reader->schema, writer->schema, &first, 1, false, false};
+    schema_find_counterexamples(&query, &steps, &example);
+    if (example.result == COUNTEREXAMPLE_FOUND &&
+        (!example.is_misread || schema_judge_example(writer->schema, bytes_slice(&example.json),
+                                                     scratch, NULL) != SCHEMA_VALID))
+        report(f, reader, writer, bytes_cstr(&example.json));
+    *misread_n += example.result == COUNTEREXAMPLE_FOUND;
+    bytes_free(&example.json);
+    schema_scratch_free(scratch);
+}
+
 static void no_record_refutes_a_compatible_change(void **state)
 {
     struct findings f = {0};
+    int misread_n = 0;
     (void)state;
     for (uint64_t seed = first_seed(); seed < first_seed() + SCHEMAS; seed++) {
         enum schema_format format = format_of_seed(seed);
@@ -274,6 +301,7 @@ static void no_record_refutes_a_compatible_change(void **state)
         struct random_schema newer = make_schema(format, seed, seed % 2 * seed, seed + 1);
         check_verdict(&f, &newer, &older, true, seed);
         check_verdict(&f, &older, &newer, true, seed);
+        check_meaning(&f, &newer, &older, &misread_n);
         if (format == SCHEMA_AVRO) {
             check_verdict(&f, &newer, &older, false, seed);
             check_verdict(&f, &older, &newer, false, seed);
@@ -281,9 +309,10 @@ static void no_record_refutes_a_compatible_change(void **state)
         free_schema(&older);
         free_schema(&newer);
     }
-    print_message("%d compatible, %d with an example\n", f.compatible, f.shown);
+    print_message("%d compatible, %d with an example, %d misread\n", f.compatible, f.shown,
+                  misread_n);
     assert_int_equal(f.wrong, 0);
-    assert_true(f.compatible > SCHEMAS / 2 && f.shown > SCHEMAS / 4);
+    assert_true(f.compatible > SCHEMAS / 2 && f.shown > SCHEMAS / 4 && misread_n > SCHEMAS / 100);
 }
 
 static void check_spelling(struct findings *f, struct random_schema *reader,
@@ -292,7 +321,8 @@ static void check_spelling(struct findings *f, struct random_schema *reader,
     struct schema_conflict first = {.message = "exceeds the work limit"};
     struct schema_conflicts found = {.item = &first, .cap = 1};
     if (!schema_takes(reader->schema, writer->schema, &found) ||
-        !schema_reads(reader->schema, writer->schema, &found))
+        !schema_reads(reader->schema, writer->schema, &found) ||
+        !schema_keeps_meaning(reader->schema, writer->schema, &found))
         report(f, reader, writer, first.message);
 }
 
