@@ -4,6 +4,7 @@
 #include "asyncapi/settings.h"
 #include "base/json_value.h"
 #include "schema/bundle.h"
+#include "schema/pydantic.h"
 
 enum { EXAMPLES_MAX = 16 };
 
@@ -76,6 +77,22 @@ static const char *find_schema(struct taking *t, const struct taking_message *me
     return taking_is_json_format(out->format) ? format_of_type(type) : NULL;
 }
 
+/* FastStream's documents have the schemas that pydantic writes. */
+static struct slice repair_pydantic(struct taking *t, uint32_t node, struct slice text)
+{
+    struct pydantic_repair repair;
+    bool has_dialect = taking_text(t, node, "$schema").n > 0 ||
+                       taking_text(t, taking_file_of(t, node), "$schema").n > 0;
+    pydantic_repair(text, has_dialect ? PYDANTIC_IF_RECOGNIZED : PYDANTIC_IMPORTED, &repair);
+    if (repair.text.n > 0)
+        text = arena_copy(&t->out->arena, bytes_slice(&repair.text));
+    for (size_t i = 0; i < PYDANTIC_TODOS; i++)
+        if (repair.todo[i].n > 0)
+            taking_note(t, node, false, "TODO: %s", bytes_cstr(&repair.todo[i]));
+    pydantic_repair_free(&repair);
+    return text;
+}
+
 static struct slice schema_text(struct taking *t, const char *format, struct taking_schema *schema,
                                 size_t n, bool own)
 {
@@ -83,7 +100,8 @@ static struct slice schema_text(struct taking *t, const char *format, struct tak
         return taking_avro(t, schema, n);
     if (strcmp(format, "protobuf") == 0)
         return taking_protobuf_text(t, schema->node);
-    return taking_json(t, schema, n, own);
+    struct slice text = taking_json(t, schema, n, own);
+    return own ? text : repair_pydantic(t, schema->node, text);
 }
 
 /* Finds the Avro record or the Protobuf message of each payload. */

@@ -26,6 +26,7 @@
 #include "decide/soft_delete.h"
 #include "decide/tier/tier.h"
 #include "policy/stated.h"
+#include "schema/pydantic.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -439,6 +440,9 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
 {
     const struct document *d = rd->document, *was = stored_document(p, old);
     if (!document_fits_release_0_7(d) && !plan_needs(p, FEATURE_TOPIC_ACCESS))
+        return;
+    if (!view_allows(p->v, FEATURE_DECIMAL_STRINGS) &&
+        pydantic_has_decimal(d->topic.value.schema_text) && !plan_needs(p, FEATURE_DECIMAL_STRINGS))
         return;
     if (!old)
         check_name(p, index, d->name);

@@ -7,6 +7,7 @@
 #include "documents/text.h"
 #include "documents/yaml_read.h"
 #include "os/files.h"
+#include "schema/pydantic.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +24,14 @@ struct slice path_last_name(struct slice path)
 {
     const uint8_t *slash = path.n > 0 ? memrchr(path.p, '/', path.n) : NULL;
     return slash ? slice_of(slash + 1, (size_t)(slice_end(path) - slash) - 1) : path;
+}
+
+/* A schema of several lines may begin with a comment. */
+bool path_is_meant(struct slice s)
+{
+    bool begins = slice_starts(s, SLICE_LIT("./")) || slice_starts(s, SLICE_LIT("../")) ||
+                  slice_starts(s, SLICE_LIT("/"));
+    return begins && memchr(s.p, '\n', s.n) == NULL;
 }
 
 void path_beside(const char *file, struct slice relative, struct bytes *out)
@@ -177,4 +186,18 @@ void bundles_free(struct bundles *b)
     }
     mem_free(b->item);
     *b = (struct bundles){0};
+}
+
+void bundle_repair_pydantic(const char *file, struct bytes *text, struct bytes *notes)
+{
+    struct pydantic_repair repair;
+    pydantic_repair(bytes_slice(text), PYDANTIC_IF_RECOGNIZED, &repair);
+    if (repair.text.n > 0) {
+        bytes_clear(text);
+        bytes_add_slice(text, bytes_slice(&repair.text));
+    }
+    for (size_t i = 0; i < PYDANTIC_TODOS; i++)
+        if (repair.todo[i].n > 0)
+            bytes_printf(notes, "%s: TODO: %s\n", file, bytes_cstr(&repair.todo[i]));
+    pydantic_repair_free(&repair);
 }

@@ -28,6 +28,10 @@ enum bundle_syntax { BUNDLE_TEXT, BUNDLE_JSON, BUNDLE_JSON_SCHEMA, BUNDLE_AVRO }
 int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text, uint32_t **line,
                 struct err *err);
 
+/* Repairs the text of a file if pydantic has written it (schema/pydantic.h). Appends a line to
+ * *notes for each decision that remains. */
+void bundle_repair_pydantic(const char *file, struct bytes *text, struct bytes *notes);
+
 /* A search for JSON Schema files by their `$id`. */
 struct nearby bundle_json_ids(const char *file);
 /* JSON Schema: for each `$ref` to a local file, by path or `$id`, adds the file's text under
@@ -55,6 +59,8 @@ void bundles_add(struct bundles *b, const char *pointer, const char *file);
 void bundles_put_message(const struct bundles *b, const char *message, struct bytes *out);
 void bundles_free(struct bundles *b);
 
+/* Does the string in a document name a file, instead of being a schema or an example? */
+bool path_is_meant(struct slice s);
 bool path_ends_with(const char *name, const char *end); /* case-insensitive */
 /* What follows the last slash, or the whole path. */
 struct slice path_last_name(struct slice path);

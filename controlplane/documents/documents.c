@@ -40,14 +40,6 @@ struct loading {
 
 static const struct json_limits schema_limits = {.max_depth = 256};
 
-/* A schema of several lines may begin with a comment. */
-static bool is_path(struct slice s)
-{
-    bool begins = slice_starts(s, SLICE_LIT("./")) || slice_starts(s, SLICE_LIT("../")) ||
-                  slice_starts(s, SLICE_LIT("/"));
-    return begins && memchr(s.p, '\n', s.n) == NULL;
-}
-
 /* A file that a document refers to is no document, even if it is in a directory of them. */
 static void note_used(struct loading *l, const char *path)
 {
@@ -97,6 +89,8 @@ static int put_file(struct loading *l, size_t line, struct slice path, bool is_s
     else
         rc = file_read_text(bytes_cstr(&name), DOCUMENTS_FILE_MAX_BYTES, &text, err);
     note_used(l, bytes_cstr(&name));
+    if (rc == 0 && syntax == BUNDLE_JSON_SCHEMA)
+        bundle_repair_pydantic(bytes_cstr(&name), &text, &l->d->notes);
     if (rc == 0 && is_schema)
         rc = bundle(l, bytes_cstr(&name), &text, err);
     if (rc == 0 && is_schema && l->json_values && text.n > POLICY_SMALL_SCHEMA_MAX_BYTES) {
@@ -168,7 +162,7 @@ static int put_source(struct loading *l, const struct json_doc *doc, uint32_t i,
                       struct arena *a, struct json_writer *w, struct err *err)
 {
     struct slice text = json_string_or_null(doc, i, a);
-    if (text.p != NULL && is_path(text))
+    if (text.p != NULL && path_is_meant(text))
         return put_file(l, l->line[i], text, is_schema, w, err);
     if (text.p != NULL && is_bare_name(l, text))
         return refuse_bare_name(l, l->line[i], text, err);

@@ -125,7 +125,6 @@ static struct document *parse_contract(struct draft *d, struct document_errors *
                                              .nodes_n = (int32_t)d->cluster.nodes_n};
     struct json_doc doc = {0};
     struct document *parsed = NULL;
-    write_contract(d);
     if (json_parse(&doc, bytes_slice(&d->json), &contract_limits, NULL) == 0)
         parsed = document_parse_with_defaults(&doc, 0, &defaults, errors);
     else
@@ -201,7 +200,7 @@ static void note_defaults(struct draft *d, struct slice supplied)
     json_free(&doc);
 }
 
-void draft_check(struct draft *d)
+void draft_check_json(struct draft *d)
 {
     struct document_errors errors = {0};
     struct document *parsed = parse_contract(d, &errors);
@@ -213,16 +212,20 @@ void draft_check(struct draft *d)
         check_schema(d, parsed, &errors);
     }
     add_violations(d, &errors);
-    if (d->source->unchecked)
-        draft_add_todo(d, "value.schema", "",
-                       arena_printf(&d->arena,
-                                    "JSON Schema cannot check these limits of the model, so add a "
-                                    "rule for each that matters: %s",
-                                    d->source->unchecked));
+    for (size_t i = 0; i < PYDANTIC_TODOS; i++)
+        if (d->source->pydantic.todo[i].n > 0)
+            draft_add_todo(d, "value.schema", "",
+                           arena_strdup(&d->arena, bytes_slice(&d->source->pydantic.todo[i])));
     if (d->source->doubts & (1U << CELL_SHORTENED))
         draft_add_todo(d, "value.schema", "",
                        "a column has numbers such as 4.00638E+12, whose digits a spreadsheet has "
                        "dropped; if they are IDs, save them as text and start again");
     document_free(parsed);
+}
+
+void draft_check(struct draft *d)
+{
     write_contract(d);
+    draft_check_json(d);
+    write_contract(d); /* the checks may add fields */
 }

@@ -54,6 +54,8 @@ struct draft {
 
 /* Chooses the fields, sets `team` if it can be known, and validates the result. */
 void draft_compose(struct draft *d);
+/* Instead of draft_compose: validates `json`, an existing contract that has the source's schema. */
+void draft_check_json(struct draft *d);
 /* Adds a violation to the todos, unless they have it. `pointer` is into the contract. */
 void draft_add_violation(struct draft *d, const char *code, const char *pointer,
                          const char *detail);

@@ -4,7 +4,6 @@
 #include "base/json_read.h"
 #include "csv/sheet.h"
 #include "draft/infer.h"
-#include "draft/pydantic.h"
 #include "protobuf/outline.h"
 #include "schema/gaps.h"
 
@@ -358,6 +357,24 @@ static void add_proto_text(struct slice text, struct bytes *out)
     bytes_add_u8(out, '\n');
 }
 
+static void repair_pydantic(struct draft_source *s)
+{
+    pydantic_repair(bytes_slice(&s->schema), s->is_model ? PYDANTIC_MODEL : PYDANTIC_IF_RECOGNIZED,
+                    &s->pydantic);
+    if (s->pydantic.text.n == 0)
+        return;
+    bytes_free(&s->schema);
+    s->schema = s->pydantic.text;
+    s->pydantic.text = (struct bytes){0};
+    if (!s->is_model)
+        s->repair = arena_printf(
+            &s->arena, "pydantic's schema was corrected where it differs from the model.%s",
+            s->pydantic.has_guessed
+                ? " Each `number or string` with a limit was taken for a Decimal. If one "
+                  "is a float | str, remove its patterns."
+                : "");
+}
+
 static bool read_schema(struct draft_source *s, struct slice text, struct bytes *why)
 {
     struct schema_options options = {.check_formats = true, .type = slice_str(s->type)};
@@ -367,16 +384,16 @@ static bool read_schema(struct draft_source *s, struct slice text, struct bytes 
         add_proto_text(text, &s->schema);
     else
         bytes_add_slice(&s->schema, text);
+    if (s->kind == SOURCE_JSON_SCHEMA)
+        repair_pydantic(s);
     if (schema_compile(s->format, bytes_slice(&s->schema), NULL, 0, &options, &compiled,
                        &(struct schema_problem){0}, &err) != 0) {
         bytes_printf(why, "it is not a valid schema of the format %s: %s\n",
                      schema_format_name(s->format), err.msg);
         return false;
     }
-    if (s->kind == SOURCE_JSON_SCHEMA) {
+    if (s->kind == SOURCE_JSON_SCHEMA)
         repair_root(s, compiled);
-        draft_pydantic_repair(s);
-    }
     if (s->kind == SOURCE_PROTOBUF)
         choose_message(s);
     schema_unref(compiled);
@@ -406,6 +423,7 @@ void draft_source_free(struct draft_source *s)
     bytes_free(&s->schema);
     bytes_free(&s->samples);
     bytes_free(&s->personal);
+    pydantic_repair_free(&s->pydantic);
     json_free(&s->doc);
     arena_free(&s->arena);
 }

@@ -3,6 +3,7 @@
 #define DRAFT_SOURCE_H
 
 #include "policy/contract.h"
+#include "schema/pydantic.h"
 
 enum source_kind { SOURCE_RECORDS, SOURCE_CSV, SOURCE_JSON_SCHEMA, SOURCE_AVRO, SOURCE_PROTOBUF };
 
@@ -14,10 +15,8 @@ struct draft_source {
     const char *type; /* the message of a Protobuf schema, or what the user gave; may be NULL */
     bool is_type_uncertain; /* other messages could be the record's too */
     const char *repair;     /* a sentence on what was added to the given schema; may be NULL */
-    const char *unchecked;  /* a list of a model's limits that the schema lacks; may be NULL */
-    const char *ambiguous;  /* the places that may be a Decimal or a float | str; or NULL */
-    bool is_pydantics;      /* pydantic has written the schema by itself */
-    bool is_model;          /* set it before reading what draft_pydantic_program has printed */
+    struct pydantic_repair pydantic; /* its text has been moved to `schema` */
+    bool is_model; /* set it before reading what draft_pydantic_program has printed */
 
     struct bytes samples;  /* a JSON array; empty for a schema */
     struct json_doc doc;   /* of the samples */

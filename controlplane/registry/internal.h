@@ -200,6 +200,10 @@ struct registry_search {
  * contract, it may belong to the subject that view_topic_writers returns. */
 const struct view_version *registry_known(struct registry_ctx *x, const struct view_subject *s,
                                           const struct registry_search *q);
+/* If the subject's contract has a repaired schema of pydantic, gives the client's schema the same
+ * repair, so that a proposal differs from the contract only where the models do. */
+void registry_repair_proposal(struct registry_ctx *x, const struct view_subject *s,
+                              struct registration *r);
 /* Does the schema resolve to the contract's, so that `accept: resolvable` accepts it? */
 bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer);
 

@@ -113,6 +113,7 @@ static void answer_compatible(struct registry_ctx *x, struct registry_name name,
     struct json_writer w;
     if (!registry_read(x, name.context, &r))
         return;
+    registry_repair_proposal(x, s, &r);
     bool compiles =
         registry_compile(x, name.context, &r, &newer) && registry_is_valid(x, name, s, &r);
     if (compiles ? !check_references_readable(x, name.context, &r) : !verbose) {
@@ -241,9 +242,15 @@ static void normalise(struct registry_ctx *x, struct slice context, struct regis
 /* For a contract's subject, the schema becomes a proposal. It awaits a decision unless the
  * topic's policy accepts it automatically. */
 static void propose(struct registry_ctx *x, struct registry_name name, const struct view_subject *s,
-                    const struct registration *r, const struct schema *newer)
+                    const struct registration *sent, const struct schema *newer)
 {
     struct bytes reasons = {0};
+    struct registration proposed = *sent, *r = &proposed;
+    struct schema *repaired = NULL;
+    registry_repair_proposal(x, s, r);
+    if (r->text.p != sent->text.p && !registry_compile(x, name.context, r, &repaired))
+        return;
+    newer = repaired ? repaired : newer;
     const struct view_topic *t =
         view_subject_topic(x->view, name.context, name.name, &x->out->is_key);
     bool accept = view_proposals_rule(x->view, t->contract) == PROPOSALS_COMPATIBLE &&
@@ -253,6 +260,7 @@ static void propose(struct registry_ctx *x, struct registry_name name, const str
         registry_change(x, SUBJECT_PROPOSE, name, s, r);
         x->out->accept = accept ? t : NULL;
     }
+    schema_unref(repaired);
     bytes_free(&reasons);
 }
 

@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "schema/bundle.h"
 #include "schema/files.h"
+#include "schema/pydantic.h"
 #include "schema/record_types.h"
 #include "survey/internal.h"
 
@@ -248,6 +249,20 @@ static void find_level(struct analysis *x, struct contract_choice *c)
                               c->comment);
 }
 
+/* A record is validated by the version whose ID it has, so the repaired schema must be a later one.
+ */
+static void note_pydantic(struct analysis *x, struct contract_choice *c)
+{
+    if (c->format == SCHEMA_JSON && pydantic_needs_repair(c->text))
+        c->comment = arena_printf(
+            &x->arena,
+            "%s# TODO: pydantic wrote this schema, which can reject what its model writes. "
+            "Records\n"
+            "# name it by its ID, so apply it as it is. Then update it from the model with\n"
+            "# writ new topic --from FILE.py:CLASS -f, before you assert its formats.\n",
+            c->comment);
+}
+
 static bool reuses_ids(const struct analysis *x)
 {
     for (size_t i = 0; i < x->types_n; i++)
@@ -278,6 +293,7 @@ static struct contract_choice choose_registered(struct analysis *x, struct surve
             if (x->latest != NULL && !slice_eq(x->latest->source->text, c.text))
                 c.comment = IDS_COMMENT "# This is not the subject's latest schema, which does not "
                                         "accept all versions in use.\n";
+            note_pydantic(x, &c);
             list_versions(x, &c, result);
             find_level(x, &c);
             return c;

@@ -11,6 +11,7 @@ enum {
     DFA_STATES_MAX = 320,
     DFA_COLUMNS_MAX = 64,
     DFA_PATTERN_BYTES_MAX = 512,
+    DFA_LARGE_SCALE = 8,
     DFA_ASCII_N = 128,
     COLUMN_RESULT = 0,
     COLUMN_NOT_ASCII = 1,
@@ -214,12 +215,13 @@ static const struct dfa *build_table(struct dfa_builder *b, struct arena *a)
     return d;
 }
 
-const struct dfa *dfa_new(struct slice pattern, const struct automaton_library *library,
-                          int64_t *visits, struct arena *a)
+/* `scale` multiplies the limits of the pattern's size and of the visits. */
+static const struct dfa *dfa_build(struct slice pattern, const struct automaton_library *library,
+                                   uint32_t scale, int64_t *visits, struct arena *a)
 {
-    if (*visits <= 0 || pattern.n > DFA_PATTERN_BYTES_MAX)
+    if (*visits <= 0 || pattern.n > (size_t)scale * DFA_PATTERN_BYTES_MAX)
         return NULL;
-    int64_t allowed = min_i64(*visits, DFA_VISITS_MAX);
+    int64_t allowed = min_i64(*visits, (int64_t)scale * DFA_VISITS_MAX);
     struct dfa_builder *b = MEM_NEW(struct dfa_builder);
     b->visits = allowed;
     struct automaton *automaton = automaton_new(pattern, library, &b->visits);
@@ -229,4 +231,16 @@ const struct dfa *dfa_new(struct slice pattern, const struct automaton_library *
     automaton_free(automaton);
     mem_free(b);
     return d;
+}
+
+const struct dfa *dfa_new(struct slice pattern, const struct automaton_library *library,
+                          int64_t *visits, struct arena *a)
+{
+    return dfa_build(pattern, library, 1, visits, a);
+}
+
+const struct dfa *dfa_new_large(struct slice pattern, const struct automaton_library *library,
+                                int64_t *visits, struct arena *a)
+{
+    return dfa_build(pattern, library, DFA_LARGE_SCALE, visits, a);
 }

@@ -29,6 +29,10 @@ struct dfa {
 const struct dfa *dfa_new(struct slice pattern, const struct automaton_library *library,
                           int64_t *visits, struct arena *a);
 
+/* The same, for a longer pattern and more visits, if the result is not kept. */
+const struct dfa *dfa_new_large(struct slice pattern, const struct automaton_library *library,
+                                int64_t *visits, struct arena *a);
+
 /* Does the pattern match any part of the text? `d` may be NULL. */
 static inline enum dfa_result dfa_search(const struct dfa *d, struct slice text)
 {

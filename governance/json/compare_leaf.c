@@ -102,6 +102,7 @@ static bool string_meets(struct compare *v, const struct facts *f, struct part r
         pattern |= w->pattern && s->pattern && pattern_includes(v, s->pattern, w->pattern);
         format |= w->format == s->format;
     }
+    pattern = pattern || strings_are_excluded(v, f, s->pattern);
     bool ok = lengths_meet(v, f, r);
     if (!pattern)
         ok =

@@ -31,6 +31,8 @@ void json_shape_string(struct cel_run *run, const struct json_shape *shape, stru
         cel_set_string(out, text);
     else if (shape->text == FORM_DATE_TIME)
         cel_timestamp_read(text, true, out);
+    else if (shape->text == FORM_DECIMAL)
+        *out = cel_decimal_of_text(text);
     else
         *out = shape->text == FORM_DATE ? cel_lazy_date(text) : base64_value(run, text);
     if (run->expects_invalid && out->kind == CEL_ERROR && run->steps >= 0)

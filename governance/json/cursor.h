@@ -22,7 +22,7 @@ struct json_shape {
     struct cel_class message; /* its type is NULL if objects are maps */
     struct cel_lazy_class list, map;
     const struct cel_type *type;
-    enum json_text_form { FORM_STRING, FORM_DATE_TIME, FORM_DATE, FORM_BASE64 } text;
+    enum json_text_form { FORM_STRING, FORM_DATE_TIME, FORM_DATE, FORM_BASE64, FORM_DECIMAL } text;
     enum cel_kind number; /* CEL_INT, CEL_DECIMAL or CEL_DOUBLE; CEL_DYN: as it is written */
     bool standard;
     const struct json_shape *element, *other; /* of arrays; of members that are not fields */

@@ -62,7 +62,8 @@ static const struct cel_type *type_of_shape(struct shaper *b, const struct json_
     static const enum cel_kind texts[] = {[FORM_STRING] = CEL_STRING,
                                           [FORM_DATE_TIME] = CEL_TIMESTAMP,
                                           [FORM_DATE] = CEL_TIMESTAMP,
-                                          [FORM_BASE64] = CEL_BYTES};
+                                          [FORM_BASE64] = CEL_BYTES,
+                                          [FORM_DECIMAL] = CEL_DECIMAL};
     switch (types & ~TYPE_NULL) {
     case TYPE_BOOLEAN:
         return CEL_T(BOOL);
@@ -71,6 +72,8 @@ static const struct cel_type *type_of_shape(struct shaper *b, const struct json_
         return &cel_types[s->number];
     case TYPE_STRING:
         return &cel_types[texts[s->text]];
+    case TYPE_STRING | TYPE_INTEGER | TYPE_NUMBER:
+        return s->text == FORM_DECIMAL ? CEL_T(DECIMAL) : CEL_T(DYN);
     case TYPE_ARRAY:
         return cel_list_type(b->a, s->element->type);
     case TYPE_OBJECT:

@@ -1,6 +1,7 @@
 #include "json/terms.h"
 
 #include "base/compare.h"
+#include "json/decimal_string.h"
 
 #include <stdlib.h>
 
@@ -61,6 +62,8 @@ enum json_text_form terms_form_at(struct term_finder *b, const struct json_doc *
         return FORM_DATE_TIME;
     if (json_string_is(doc, format, SLICE_LIT("date")))
         return FORM_DATE;
+    if (format != JSON_NONE && json_is_decimal_string(doc, node))
+        return FORM_DECIMAL;
     return json_string_is(doc, terms_annotation(b, doc, node, "contentEncoding"),
                           SLICE_LIT("base64"))
                ? FORM_BASE64

@@ -14,6 +14,7 @@
 #include "policy/name_list.h"
 #include "policy/rules/rule_json.h"
 #include "schema/bundle.h"
+#include "schema/pydantic.h"
 
 enum {
     INLINE_DEPTH_MAX = 32, /* a deeper schema is printed as text */
@@ -243,6 +244,10 @@ static void put_value(const struct view *v, const struct adoption *of, const str
         put_choice(v, of, "value.compatibility", policy->adopt.compatibility,
                    schema_level_name(level < 0 ? LEVEL_BACKWARD : (enum schema_level)level), w);
         put_choice(v, of, "value.accept", policy->adopt.accept, "compatible", w);
+        /* Records name pydantic's own schema, whose formats reject what the model writes. */
+        if (value->schema->format == SCHEMA_JSON &&
+            pydantic_needs_repair(adoption_schema(v, value, a)))
+            json_member_cstr(w, "formats", "annotate");
         put_schema(v, value, of->by_policy, a, w);
     } else {
         json_member_cstr(w, "format", "bytes");

@@ -123,6 +123,7 @@ static const struct cli_option adopt_options[] = {
 };
 static const struct cli_option new_topic_options[] = {
     {"from", 0, "FILE", "sample records, a schema, or FILE.py:CLASS; - for standard input"},
+    {"file", 'f', "PATH", "update the schema of the topic's contract in this file or directory"},
     {"as", 0, "KIND",
      "what FILE contains: records, csv, json-schema, avro or protobuf (default: by its name and "
      "contents)"},
@@ -192,15 +193,20 @@ static const struct cli_command commands[] = {
      "the input contains any.\n\n"
      "  writ diff -f contracts/ || echo 'the cluster differs'\n"},
     {"new topic", "NAME", 1, 1, new_topic_options, true, false, cli_new_topic,
-     "print a first contract from samples or a schema",
+     "print a first contract from samples or a schema, or update its schema",
      "FILE contains sample records (JSON lines, a JSON array, one JSON value, or CSV) or a schema "
      "(JSON Schema, Avro or Protobuf). Only the names and types of fields are taken from samples, "
      "never their values. With FILE.py:CLASS, python3 imports the file, and the schema is that of "
      "the pydantic model.\n\n"
      "The contract satisfies the cluster's Policies as far as that needs no decision from you. The "
      "fields that you must decide are marked with TODO, and listed on standard error. Without a "
-     "cluster, no Policies are considered, and the contract says so. Nothing is changed.\n\n"
+     "cluster, no Policies are considered, and the contract says so.\n\n"
+     "With -f, the command replaces the schema in the existing contract, or in the schema file "
+     "that "
+     "the contract names, and keeps all other fields and the comments. The cluster is not "
+     "changed.\n\n"
      "  writ new topic shop.orders --from orders.jsonl --team orders > orders.yaml\n"
+     "  writ new topic shop.orders --from shop.py:Order -f orders.yaml\n"
      "  writ plan -f orders.yaml\n"},
     {"new schema", "", 0, 0, NULL, false, false, cli_new_schema,
      "print a JSON Schema of the documents, for editors",

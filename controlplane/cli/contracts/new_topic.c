@@ -1,9 +1,10 @@
-/* writ new topic: reads samples or a schema, and prints a first contract. */
+/* writ new topic: reads samples or a schema, and prints a first contract or updates one. */
 #include "cli/internal.h"
 
 #include "base/mem.h"
 #include "cli/contracts/new_topic_cluster.h"
 #include "cli/contracts/new_topic_model.h"
+#include "cli/contracts/new_topic_update.h"
 #include "cli/records/csv_options.h"
 #include "documents/bundle.h"
 #include "draft/foreign.h"
@@ -105,15 +106,20 @@ static void print_draft(struct draft *d)
     if (d->cluster.why_no_policies)
         (void)fprintf(stderr, "The contract was made without the cluster's Policies, because %s.\n",
                       d->cluster.why_no_policies);
-    if (d->source->is_pydantics)
+}
+
+static void print_decisions(const struct draft *d)
+{
+    if (d->source->pydantic.is_recognized)
         (void)fputs("note: pydantic's schema omits limits of Decimals, datetimes and keys. To get "
                     "them all, use --from FILE.py:CLASS\n",
                     stderr);
-    if (d->source->ambiguous)
-        (void)fprintf(stderr,
-                      "warning: the contract admits any string at %s, because pydantic writes the "
-                      "same schema for a Decimal and a float | str\n",
-                      d->source->ambiguous);
+    if (d->source->pydantic.ambiguous.n > 0)
+        (void)fprintf(
+            stderr,
+            "warning: the contract admits any string at %.*s, because pydantic writes the "
+            "same schema for a Decimal and a float | str\n",
+            SLICE_FMT(bytes_slice(&d->source->pydantic.ambiguous)));
     for (size_t i = 0; i < d->todos_n; i++)
         (void)fprintf(stderr, "TODO: %s\n", d->todo[i].text);
     if (d->has_producer == FACT_NO)
@@ -142,11 +148,15 @@ int cli_new_topic(struct cli *c)
     d->source = &source;
     if (rc == 0)
         rc = cluster_survey_take(&survey, c, &d->cluster);
-    if (rc == 0) {
+    if (rc == 0 && cli_value(c, "file")) {
+        rc = new_topic_update(c, d);
+    } else if (rc == 0) {
         draft_compose(d);
         cluster_survey_review(&survey, c, d);
         print_draft(d);
     }
+    if (rc == 0)
+        print_decisions(d);
     draft_free(d);
     mem_free(d);
     cluster_survey_free(&survey);

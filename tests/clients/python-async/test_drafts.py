@@ -34,7 +34,7 @@ class Colour(enum.StrEnum):
 
 
 class Cat(BaseModel):
-    model_config = ConfigDict(extra="forbid")
+    model_config = ConfigDict(extra="forbid", serialize_by_alias=True)
     kind: Literal["cat"] = "cat"
     pet_name: str = Field(alias="petName")
 
@@ -75,7 +75,9 @@ CASES = [
     (datetime.timedelta, ALL, ALL, ["PT1.5S", "-P400DT1S", "PT1H2S", "PT0S", "P", "long"]),
     (limited(datetime.timedelta, gt=datetime.timedelta()), ALL, MODEL, ["PT0.5S", "PT0S", "-PT1S"]),
     (datetime.time, ALL, ALL, ["09:30:00", "09:30:00.000005+01:00", "25:00:00", "noon"]),
-    (pydantic.AwareDatetime, ALL, ALL, TIMES), (pydantic.NaiveDatetime, MODEL, MODEL, TIMES), (datetime.datetime, MODEL, ALL, TIMES),
+    (pydantic.AwareDatetime, ALL, MODEL, TIMES), (pydantic.NaiveDatetime, ALL, MODEL, TIMES), (datetime.datetime, ALL, ALL, TIMES),
+    (limited(str, pattern=r"^\S.\s[a-z]$"), ALL, ALL, ["\ufeff\r\x85a", "a\n a", " a a", "aa a\n", "aa A"]),
+    (limited(str, pattern=re.compile("^[a-k].$", re.IGNORECASE | re.DOTALL)), MODEL, ALL, ["A\n", "\u212ab", "ab\n", "Lb"]),
     (limited(datetime.date, gt=datetime.date(2019, 9, 30), le=datetime.date(2020, 2, 1)), ALL, MODEL,
      ["2019-09-30", "2019-10-01", "2020-02-01", "2020-02-02", "2019-11-31"]),
     (UUID, ALL, ALL, IDS), (pydantic.UUID4, ALL, ALL, IDS), (pydantic.AnyUrl, ALL, MODEL, URLS[:-1]), (pydantic.HttpUrl, ALL, ALL, URLS),
@@ -94,12 +96,26 @@ CASES = [
                                                          {"kind": "dog", "age": 1}, {"kind": "cow"}]),
     (float | str, ALL, ALL, [1.5, "free", None]),
     (Gauge, MODEL, MODEL, [{"level": "Infinity"}, {"level": "-Infinity"}, {"raw": "YQ=="}, {"raw": "YWJjZA=="}, {"raw": "YWJjZGU="}])]
-Everything = create_model("Everything", **{f"field_{n}": (kind, Field(default_factory=list)) for n, (kind, *_) in enumerate(CASES)})
+Everything = create_model("Everything", **{f"field_{n}": (kind, Field(default_factory=list, validate_default=True)) for n, (kind, *_) in enumerate(CASES)})
 
 
 class Deadline(BaseModel):
     at: pydantic.FutureDate
     share: Decimal = Field(multiple_of=Decimal("0.3"))
+
+
+class Doubtful(BaseModel):
+    name: str = Field(pattern=r"^\w+$")
+    lines: str = Field(pattern=re.compile("^a$", re.MULTILINE))
+    currency: Annotated[str, pydantic.StringConstraints(pattern="^[a-z]{3}$", to_upper=True)]
+    stamp: Annotated[datetime.datetime, pydantic.PlainSerializer(lambda value: value.year)]
+    pet: pydantic.SerializeAsAny[Cat]
+    skipped: pydantic.SkipValidation[int]
+    custom: Annotated[int, pydantic.WithJsonSchema({"type": "string"})]
+    wave: complex
+    step: float = Field(multiple_of=0.1)
+    total_cents: int = Field(alias="totalCents")
+    at: pydantic.AwareDatetime = Field(default_factory=datetime.datetime.now)
 
 
 class Reading(BaseModel):
@@ -130,8 +146,11 @@ def examples(way):
 
 @pytest.mark.parametrize("way", ALL)
 def test_the_contract_agrees_with_the_model(way, writ, tmp_path):
-    contract, (records, verdicts) = draft(way).stdout.replace("name: t\n", f"name: {way}\n"), zip(*examples(way), strict=True)
-    assert "TODO" not in contract and min(collections.Counter(verdicts).values()) > 20, contract
+    drafted = draft(way)
+    contract, (records, verdicts) = drafted.stdout.replace("name: t\n", f"name: {way}\n"), zip(*examples(way), strict=True)
+    todos = re.findall(r"TODO: .*: (.*)", drafted.stderr)
+    assert todos == ["a validator at Everything.field_30 and Everything.field_31"] * (way == "model"), drafted.stderr
+    assert min(collections.Counter(verdicts).values()) > 20, contract
     others = [{"kind": "Team", "name": "t"}, {"kind": "Producer", "name": "p", "team": "t", "topics": ["*"], "principals": ["admin"]}]
     (tmp_path / "all.yaml").write_text("\n---\n".join([contract, *map(json.dumps, others)]))
     env = os.environ | {"WRIT_SERVER": writ["admin"], "WRIT_TOKEN": writ["token"]}
@@ -153,6 +172,15 @@ def test_the_contract_agrees_with_the_model(way, writ, tmp_path):
 def test_what_cannot_be_checked_is_a_todo():
     assert "past or future at /properties/at, multiple_of at /properties/share" in draft("model", "Deadline").stderr
     assert "has no Absent" in draft("model", "Absent", code=2).stderr
+
+
+def test_what_may_differ_is_a_todo():
+    drafted = draft("model", "Doubtful")
+    for place in ("beyond ASCII at /properties/name", "pattern at /properties/lines", "to_lower at Doubtful.currency", "multipleOf at /properties/step",
+                  "return type at Doubtful.stamp and Doubtful.pet", "SkipValidation at Doubtful.skipped", "custom JSON Schema at Doubtful.custom",
+                  "complex at Doubtful.wave", "by_alias=True: totalCents at Doubtful.total_cents", "rejects at Doubtful.at"):
+        assert place in drafted.stderr, drafted.stderr
+    assert drafted.stdout.count("# TODO") == 3
 
 
 def test_other_schemas_are_kept():

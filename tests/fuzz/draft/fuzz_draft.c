@@ -37,7 +37,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bytes_free(&out);
     enum source_kind kind = draft_source_detect(SLICE_LIT("-"), text);
     draft_from(text, kind, false);
-    if (kind == SOURCE_JSON_SCHEMA)
-        draft_from(text, kind, true);
+    if (kind == SOURCE_JSON_SCHEMA) {
+        struct bytes printed = {0};
+        bytes_printf(&printed, "{\"schema\":%.*s,\"sources\":[%.*s]}", SLICE_FMT(text),
+                     SLICE_FMT(text));
+        draft_from(bytes_slice(&printed), kind, true);
+        bytes_free(&printed);
+    }
     return 0;
 }

@@ -1,6 +1,6 @@
 /* The patterns for the limits of a decimal accept exactly the numbers that arithmetic accepts. */
 #include "base/decimal.h"
-#include "draft/decimal_pattern.h"
+#include "schema/decimal_pattern.h"
 #include "schema/schema.h"
 
 #include <setjmp.h>

@@ -14,13 +14,15 @@ struct field_case {
     const char *field; /* the members of its schema, without the title */
     const char *valid, *invalid;
     const char *unchecked, *ambiguous;
-    bool is_model;
+    bool is_model, is_inexact;
 };
 
 #define DEFINITIONS                                                                                \
     "'Size':{'enum':[1,'two']},"                                                                   \
     "'Cat':{'properties':{'kind':{'const':'cat'}}},"                                               \
     "'Dog':{'properties':{'kind':{'const':'dog'}},'required':['age']}"
+#define SCHEMA_START                                                                               \
+    "{'type':'object','$defs':{" DEFINITIONS "},'properties':{'a_b':{'title':'A B',"
 #define PYDANTIC_DECIMAL "'type':'string','pattern':'^(?!^[-+.]*$)[+-]?0*"
 
 static struct bytes quoted(const char *before, const char *text, const char *after)
@@ -49,9 +51,8 @@ static void assert_case(const struct field_case *c)
 {
     struct draft_source s = {.is_model = c->is_model};
     struct bytes why = {0};
-    struct bytes text =
-        quoted("{'type':'object','$defs':{" DEFINITIONS "},'properties':{'a_b':{'title':'A B',",
-               c->field, "}}}");
+    struct bytes text = quoted(c->is_model ? "{'schema':" SCHEMA_START : SCHEMA_START, c->field,
+                               c->is_model ? "}}}}" : "}}}");
     struct schema *schema = NULL;
     assert_true(draft_source_read(&s, SOURCE_JSON_SCHEMA, bytes_slice(&text), 0, NULL, &why));
     assert_int_equal(schema_compile(SCHEMA_JSON, bytes_slice(&s.schema), NULL, 0,
@@ -60,8 +61,11 @@ static void assert_case(const struct field_case *c)
                      0);
     assert_verdict(schema, c, true);
     assert_verdict(schema, c, false);
-    assert_string_equal(s.unchecked ? s.unchecked : "", c->unchecked ? c->unchecked : "");
-    assert_string_equal(s.ambiguous ? s.ambiguous : "", c->ambiguous ? c->ambiguous : "");
+    const char *unchecked = strchr(bytes_cstr(&s.pydantic.todo[PYDANTIC_UNCHECKED]), ':');
+    assert_string_equal(unchecked ? unchecked + 2 : "", c->unchecked ? c->unchecked : "");
+    assert_string_equal(bytes_cstr(&s.pydantic.ambiguous), c->ambiguous ? c->ambiguous : "");
+    assert_int_equal(s.pydantic.todo[PYDANTIC_INEXACT].n > 0, c->is_inexact);
+    assert_false(pydantic_needs_repair(bytes_slice(&s.schema)));
     schema_unref(schema);
     draft_source_free(&s);
     bytes_free(&text);
@@ -148,6 +152,52 @@ static void test_limits_keys_and_tags(void **state)
         assert_case(&cases[i]);
 }
 
+#define PATTERN(text) "'type':'string','pattern':'" text "'"
+
+static void test_patterns(void **state)
+{
+    static const struct field_case cases[] = {
+        {PATTERN("^\\\\w+$"), "'M\\u00fcller'", "'a b'", .is_inexact = true},
+        {PATTERN("^\\\\d$"), "'\\u0663'", "'\\u00fc'", .is_inexact = true},
+        {PATTERN("^[^\\\\W\\\\d]$"), "'\\u00fc'", "'1'", .is_inexact = true},
+        {PATTERN("^a\\\\b\\\\W$"), "'a-'", "'ab'", .is_inexact = true},
+        {PATTERN("^\\\\S.\\\\s$"), "'\\ufeff\\r\\u0085'", "'a\\n '"},
+        {PATTERN("(?is)\\\\A[a-k].\\\\z"), "'\\u212a\\n'", "'La'"},
+        {PATTERN("^(?P<n>a){,2}(?!b)$"), "'aa\\n'", "'aaa'"},
+        {PATTERN("^\\\\p{Lu}$"), "'\\u00dc'", "'a'"},
+        {PATTERN("^(?!\\\\d)"), "'\\u4e2d'", "1", .unchecked = "pattern at /properties/a_b"},
+        {PATTERN("^[a-z&&b]$"), "'b'", "1", .unchecked = "pattern at /properties/a_b"},
+        {PATTERN("(?m)^a$"), "'b\\na'", "1", .unchecked = "pattern at /properties/a_b"},
+        {"'patternProperties':{'^\\\\w$':{'type':'null'}}", "{'\\u00fc':null}", "{'\\u00fc':1}",
+         .is_inexact = true},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_case(&cases[i]);
+}
+
+static void test_values_that_pydantic_does_not_check_as_written(void **state)
+{
+    static const struct field_case cases[] = {
+        {.field = "'type':'integer','default':null", .valid = "null", .invalid = "'a'"},
+        {.field = "'type':'string','minLength':2,'default':''", .valid = "''", .invalid = "'a'"},
+        {.field = "'$ref':'#/$defs/Size','default':3", .valid = "3", .invalid = "2"},
+        {.field = "'type':'string','format':'date-time'",
+         .valid = "'2026-03-01T09:30:00.25'",
+         .invalid = "'2026-02-30T09:30:00'"},
+        {.field = "'type':'string','format':'email'",
+         .valid = "'j\\u00f6rg@example.com'",
+         .invalid = "'j\\u00f6rg'"},
+        {"'type':'number','multipleOf':0.1", "0.30000000000000004", "'a'",
+         .unchecked = "multipleOf at /properties/a_b"},
+        {"'type':'string','format':'password','minLength':12", "'**********'", "1",
+         .unchecked = "minLength at /properties/a_b"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_case(&cases[i]);
+}
+
 /* A field without a title shows that pydantic has not written the schema. */
 static void test_other_schemas_keep_their_meaning(void **state)
 {
@@ -162,6 +212,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_decimals),
         cmocka_unit_test(test_formats),
+        cmocka_unit_test(test_patterns),
+        cmocka_unit_test(test_values_that_pydantic_does_not_check_as_written),
         cmocka_unit_test(test_limits_keys_and_tags),
         cmocka_unit_test(test_other_schemas_keep_their_meaning),
     };

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from typing import Any, Literal
 
@@ -25,6 +26,11 @@ class _MarkingDecimals(GenerateJsonSchema):  # type: ignore[misc,unused-ignore]
         return {**super().decimal_schema(schema), _DECIMAL: {word: str(schema[word]) for word in _DECIMAL_LIMITS if word in schema}}
 
 
+def _without_flags(pattern: str) -> str:
+    """pydantic's own schema lacks the flags of a compiled pattern."""
+    return re.sub(r"^(\(\?[a-z]+\))+", "", pattern)
+
+
 def _without_patterns(node: dict[str, Any]) -> Any:
     """Replaces the patterns of a drafted contract with what their comment says."""
     comment = node.get("$comment")
@@ -32,6 +38,11 @@ def _without_patterns(node: dict[str, Any]) -> Any:
         del node["required"]
     if not isinstance(comment, str) or not comment.startswith("pydantic: "):
         return node
+    if comment == "pydantic: default":  # the default is allowed beside the field's type
+        return node["anyOf"][0]
+    if comment.startswith("pydantic: {"):  # the model's keywords that were translated or left out
+        original = json.loads(comment.removeprefix("pydantic: "))
+        return node | original | ({"pattern": _without_flags(original["pattern"])} if "pattern" in original else {})
     kind, *limits = comment.removeprefix("pydantic: ").split(", ")
     kept = {word: value for word, value in node.items() if word not in ("format", "pattern", "allOf", "anyOf", "if", "else")}
     return kind != "float" and kept | {_DRAFTED: (kind, dict(limit.partition("=")[::2] for limit in limits))}
@@ -125,7 +136,8 @@ class _Comparison:
         if _DRAFTED in theirs:
             yield from _drafted_limits(ours, *theirs[_DRAFTED])
         ours = {word: ours[own] for word, own in _OWN_WORDS.items() if own in ours and word in theirs} | ours
-        is_binary = ours.get("format") in ("binary", "base64url")
+        ours = ours | ({"pattern": _without_flags(ours["pattern"])} if "pattern" in ours and ours["pattern"] != theirs.get("pattern") else {})
+        is_binary = ours.get("format") in ("binary", "base64", "base64url")
         replaced = ("format", "pattern", *(("minLength", "maxLength") if is_binary else ())) if _DRAFTED in theirs else ()
         for word in (word for word in (*_LIMITS, "default") if word not in replaced):
             # A default_factory has no default in the schema, and a contract need not spell out what a decimal is.
@@ -154,6 +166,8 @@ class _Comparison:
             if ours.get(word) is not False and theirs.get(word) is not False and (word in ours or word in theirs):
                 yield from self.places(f"{path}/*", ours.get(word, True), theirs.get(word, True))
         patterns, others = ours.get("patternProperties", {}), theirs.get("patternProperties", {})
+        if len(patterns) == len(others) == 1 and _DRAFTED in theirs.get("propertyNames", {}):
+            others = dict(zip(patterns, others.values(), strict=True))  # the draft has translated the pattern
         for pattern in patterns | others:
             yield from self.places(f"{path}/{pattern}", patterns.get(pattern, False), others.get(pattern, False))
         firsts, seconds = (dict(enumerate(shape.get("prefixItems", ()))) for shape in (ours, theirs))

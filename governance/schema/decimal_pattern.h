@@ -1,8 +1,8 @@
 /* Expresses the limits of a decimal as patterns, because JSON Schema has no limits for a number
  * that is written as a string. The strings are those of Python and Java: "-12.50", "1.5E-7",
  * "1E+3". */
-#ifndef DRAFT_DECIMAL_PATTERN_H
-#define DRAFT_DECIMAL_PATTERN_H
+#ifndef SCHEMA_DECIMAL_PATTERN_H
+#define SCHEMA_DECIMAL_PATTERN_H
 
 #include "base/json.h"
 

@@ -1,6 +1,7 @@
-#include "draft/decimal_pattern.h"
+#include "schema/decimal_pattern.h"
 
 #include "base/decimal.h"
+#include "json/decimal_string.h"
 
 #include <stdlib.h>
 
@@ -10,9 +11,6 @@ enum {
     STEP_DIGITS_MAX = 2,   /* on which it depends whether a number is a multiple */
     DECIMAL_PATTERNS_MAX = 12,
 };
-
-/* The other patterns rely on this one. */
-#define DECIMAL_SYNTAX "^-?((0|[1-9][0-9]*)(\\.[0-9]+)?|(0|[1-9](\\.[0-9]+)?)E[+-][1-9][0-9]*)$"
 
 struct decimal_patterns {
     struct arena *arena;
@@ -190,7 +188,7 @@ unsigned decimal_pattern_write(const struct slice limit[DECIMAL_LIMITS], struct 
     for (enum decimal_limit i = 0; i < DECIMAL_LIMITS; i++)
         if (limit[i].n > 0 && !add_limit(&p, limit, i))
             unchecked |= 1U << i;
-    json_member_cstr(w, "pattern", DECIMAL_SYNTAX);
+    json_member_cstr(w, "pattern", DECIMAL_SYNTAX); /* the other patterns rely on this one */
     if (p.n == 0)
         return unchecked;
     json_name(w, "allOf");
