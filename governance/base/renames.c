@@ -68,7 +68,8 @@ static struct label_words words_of(struct field_label label)
     return words;
 }
 
-/* Does the shorter description share less than half of its words with the other? */
+/* Two descriptions agree if they share most words of the shorter one, or half of all their words.
+ */
 static bool descriptions_differ(struct field_label was, struct field_label now)
 {
     struct label_words before = words_of(was);
@@ -77,7 +78,8 @@ static bool descriptions_differ(struct field_label was, struct field_label now)
     for (size_t i = 0; i < before.n; i++)
         if (words_contain(&after, before.hash[i]))
             shared_n++;
-    return 2 * shared_n < (before.n < after.n ? before.n : after.n);
+    size_t shorter_n = before.n < after.n ? before.n : after.n;
+    return shorter_n > 0 && 2 * shared_n <= shorter_n && 4 * shared_n < before.n + after.n;
 }
 
 bool field_is_renamed(struct field_label was, struct field_label now, bool has_same_type)

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 
 enum { ALTERNATIVES_DEPTH_MAX = 60, CONTAINER_TYPES = TYPE_OBJECT | TYPE_ARRAY };
+enum { CERTAIN_LIKENESS = 1000 }; /* see value_case_likeness */
 
 const struct property *facts_property(const struct compare *v, const struct facts *f,
                                       struct slice name)
@@ -104,12 +105,33 @@ struct value_cases value_alternatives(struct compare *v, const struct facts *f, 
 
 /* ---- Pairs ---- */
 
+/* Tuples such as [2, "insert", {...}] are identified by their first items. */
+static bool first_items_agree(struct compare *v, const struct facts *a, const struct facts *b)
+{
+    enum { TAG_POSITIONS_MAX = 3 };
+    struct facts *both = facts_new(v, NULL);
+    struct facts *item = facts_new(v, NULL);
+    bool agree = true;
+    for (uint32_t index = 0; index < TAG_POSITIONS_MAX && agree; index++) {
+        facts_item(v, a, index, both);
+        facts_item(v, b, index, item);
+        if (both->types == 0 || item->types == 0 || (both->types & CONTAINER_TYPES))
+            continue;
+        for (uint32_t i = 0; i < item->is_n; i++)
+            facts_add(v, both, item->is[i]);
+        agree = !is_impossible(v, both);
+    }
+    facts_done(v, item);
+    facts_done(v, both);
+    return agree;
+}
+
 static bool discriminators_agree(struct compare *v, const struct facts *a, const struct facts *b)
 {
-    for (uint32_t i = 0; i < b->is_n; i++)
+    for (uint32_t i = b->is_n; i-- > 0;)
         if (discriminate(v, a, b->is[i]) != DISCRIMINATORS_MAY_AGREE)
             return false;
-    return true;
+    return (a->types & b->types) != TYPE_ARRAY || first_items_agree(v, a, b);
 }
 
 /* Pairs the alternatives whose branches are equivalent, which most are. */
@@ -130,24 +152,46 @@ static void pair_unchanged(struct compare *v, struct value_cases cases[2], uint3
     }
 }
 
-/* The most similar of the reader's changed alternatives, or PAIR_NONE. */
-static uint32_t changed_partner(struct compare *v, const struct value_cases cases[2], uint32_t i)
+/* The most similar of the reader's remaining alternatives, if its likeness is at least `least`.
+ * Branches usually keep their order, so the search begins at `from`, and ends at a shared title or
+ * discriminator. */
+static uint32_t changed_partner(struct compare *v, const struct value_cases cases[2], uint32_t i,
+                                uint32_t from, int64_t least)
 {
     const struct facts *written = &cases[WRITER].item[i].facts;
     uint32_t best = PAIR_NONE;
-    int64_t best_score = INT64_MIN;
-    for (uint32_t k = 0; k < cases[READER].n && !v->over; k++) {
+    for (uint32_t n = 0; n < cases[READER].n && compare_charge(v, n % 64 == 0); n++) {
+        uint32_t k = (from + n) % cases[READER].n;
         const struct value_case *r = &cases[READER].item[k];
         if (r->is_paired || !(r->facts.types & written->types & CONTAINER_TYPES) ||
             !discriminators_agree(v, written, &r->facts))
             continue;
-        int64_t score = value_case_likeness(v, &cases[WRITER], i, r);
-        if (score > best_score) {
+        int64_t likeness = value_case_likeness(v, &cases[WRITER], i, r);
+        if (likeness >= CERTAIN_LIKENESS)
+            return k;
+        if (likeness >= least) {
             best = k;
-            best_score = score;
+            least = likeness + 1;
         }
     }
     return best;
+}
+
+/* The clear pairs come first, so that a removed branch does not take another one's partner. */
+static void pair_changed(struct compare *v, struct value_cases cases[2], uint32_t *partner)
+{
+    static const int64_t least[] = {1, INT64_MIN};
+    for (size_t round = 0; round < sizeof least / sizeof *least; round++) {
+        uint32_t from = 0;
+        for (uint32_t i = 0; i < cases[WRITER].n; i++) {
+            if (partner[i] == PAIR_NONE)
+                partner[i] = changed_partner(v, cases, i, from, least[round]);
+            if (partner[i] == PAIR_NONE)
+                continue;
+            cases[READER].item[partner[i]].is_paired = true;
+            from = partner[i] + 1;
+        }
+    }
 }
 
 static const struct facts *keep_facts(struct compare *v, const struct facts *f)
@@ -183,8 +227,9 @@ static void add_pairs(struct object_pairs *all, struct facts *const f[2], uint32
                                    value_alternatives(v, f[WRITER], CONTAINER_TYPES)};
     uint32_t *partner = mem_zalloc(cases[WRITER].n + 1, sizeof *partner);
     pair_unchanged(v, cases, partner);
+    pair_changed(v, cases, partner);
     for (uint32_t i = 0; i < cases[WRITER].n && !v->over; i++) {
-        uint32_t k = partner[i] != PAIR_NONE ? partner[i] : changed_partner(v, cases, i);
+        uint32_t k = partner[i];
         if (k == PAIR_NONE)
             continue;
         MEM_ROOM(all->item, all->n, all->cap, 16);

@@ -131,8 +131,24 @@ def test_a_renamed_field_of_json_is_blocked_and_a_removed_one_is_not() -> None:
                         shape(rebate={"type": ["integer", "null"], "description": "Rebate, in euros"})) == {BREAKS}
         for old, new in ((shape(id=TEXT, note=TEXT), shape(id=TEXT)), (shape(note=TEXT), shape(note=TEXT, remark=TEXT)),
                          (shape(note=TEXT), shape(weight=NUMBER)), (shape(a=shape(x=TEXT), b=shape()), shape(a=shape(), b=shape(y=TEXT))),
-                         (shape(note=TEXT | {"description": "Free text of the buyer"}), shape(city=TEXT | {"description": "Where it goes"}))):
+                         (shape(note=TEXT | {"description": "The buyer's remark"}), shape(city=TEXT | {"description": "Where the buyer wants it"}))):
             assert c.violations(old, new) == [], (old, new)
+
+
+def test_changed_branches_are_compared_with_their_own_successors() -> None:
+    def tuples(names: str, **more: Any) -> Json:
+        return {"anyOf": [{"type": "array", "prefixItems": [{"const": name}, shape(**{name: TEXT}, **more)]} for name in names]}
+
+    def events(**shared: Any) -> Json:
+        branches = [tagged(f"k{i}", **{f"m{i}": TEXT | {"default": str(i)}}, meta={"$ref": "#/$defs/meta"}) for i in range(300)]
+        return {"oneOf": branches, "$defs": {"meta": shape(**shared)}}
+
+    with Node() as n:
+        c = Changes(n)
+        assert c.violations(tuples("abc"), tuples("cab", more=NUMBER)) == []
+        assert c.violations(events(), events(more=TEXT)) == []
+        assert c.violations({"oneOf": [tagged("a", x=TEXT), tagged("b", y=TEXT)]}, {"oneOf": [tagged("b", y=TEXT, z=TEXT)]},
+                            compatibility="FORWARD") == []
 
 
 def test_avro_keeps_its_meaning() -> None:
