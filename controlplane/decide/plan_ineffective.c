@@ -4,6 +4,7 @@
 #include "decide/plan_steps.h"
 
 #include "base/check.h"
+#include "base/field_match.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/plan_caller.h"
 #include "policy/webhooks/webhook_condition.h"
@@ -137,7 +138,7 @@ static struct filtered_schema planned_schema_of(struct plan *p, struct slice top
     return stored;
 }
 
-/* The schema is examined only for strings and numbers. */
+/* Can the text stand for a value other than a string or a number? */
 static bool may_be_other_type(struct slice text)
 {
     return slice_eq_str(text, "true") || slice_eq_str(text, "false") ||
@@ -147,8 +148,9 @@ static bool may_be_other_type(struct slice text)
 
 static bool never_matches(const struct webhook_condition *c, struct filtered_schema s)
 {
-    return s.compiled != NULL && !may_be_other_type(c->text) &&
-           !schema_path_may_match(s.compiled, s.text, c->pointer, FIELD_PATH_AS_INDEX);
+    const unsigned options =
+        FIELD_PATH_AS_FILTER | (may_be_other_type(c->text) ? FIELD_MATCH_ANY_VALUE : 0);
+    return s.compiled != NULL && !schema_path_may_match(s.compiled, s.text, c->pointer, options);
 }
 
 static bool is_stored_condition(const struct plan *p, const struct webhook *w, struct slice text)
@@ -176,8 +178,10 @@ void plan_check_webhook_filter(struct plan *p, int index, const char *pointer,
             continue;
         const char *why = arena_printf(&p->arena,
                                        "skips every valid record: the schema of %.*s allows no "
-                                       "string or number at %.*s",
-                                       SLICE_FMT(w->topic), SLICE_FMT(c.pointer));
+                                       "%s at %.*s",
+                                       SLICE_FMT(w->topic),
+                                       may_be_other_type(c.text) ? "value" : "string or number",
+                                       SLICE_FMT(c.pointer));
         plan_impact(p, WARNING_WEBHOOK_UNMATCHED, DOCUMENT_WEBHOOK, w->name, -1, "its filter %s",
                     why);
         const bool is_known =

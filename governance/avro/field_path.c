@@ -1,7 +1,7 @@
 #include "avro/field_path.h"
 
 #include "avro/internal.h"
-#include "base/field_path.h"
+#include "base/field_match.h"
 
 /* *work limits the recursion. */
 static bool type_may_match(const struct avro_type *t, struct slice pointer, unsigned options,
@@ -10,10 +10,11 @@ static bool type_may_match(const struct avro_type *t, struct slice pointer, unsi
     struct slice step = field_path_step(pointer), name = slice_from(step, step.n > 0);
     struct slice rest = slice_from(pointer, step.n);
     bool is_wildcard = field_path_read(pointer, options).is_wildcard;
-    if (--*work < 0)
+    if (--*work < 0 || field_match_is_complete(pointer, options))
         return true;
     if (t->kind == AVRO_ARRAY)
-        return type_may_match(t->part[0], field_path_in_array(pointer), options, work);
+        return field_match_enters_array(pointer, options) &&
+               type_may_match(t->part[0], field_path_in_array(pointer), options, work);
     if (t->kind == AVRO_MAP)
         return (is_wildcard || !slice_eq_str(name, "*")) &&
                type_may_match(t->part[0], rest, options, work);

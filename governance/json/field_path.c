@@ -1,6 +1,6 @@
 #include "json/field_path.h"
 
-#include "base/field_path.h"
+#include "base/field_match.h"
 #include "base/json.h"
 #include "json/targets.h"
 
@@ -79,7 +79,9 @@ static bool node_may_match(struct path_walk *w, uint32_t node, struct slice poin
         !any_gives(w, json_get(d, node, "anyOf"), pointer, true) ||
         !any_gives(w, json_get(d, node, "oneOf"), pointer, true))
         return false;
-    if (allows_type(d, node, "array") &&
+    if (field_match_is_complete(pointer, w->options))
+        return true;
+    if (allows_type(d, node, "array") && field_match_enters_array(pointer, w->options) &&
         (has_keyword(d, node, "prefixItems") ||
          node_may_match(w, json_get(d, node, "items"), field_path_in_array(pointer))))
         return true;

@@ -1,6 +1,6 @@
 #include "protobuf/field_path.h"
 
-#include "base/field_path.h"
+#include "base/field_match.h"
 #include "protobuf/internal.h"
 #include "protobuf/record_types.h"
 
@@ -44,8 +44,13 @@ static bool message_may_match(const struct proto_message *m, struct slice pointe
 static bool field_may_match(const struct proto_field *f, struct slice pointer, unsigned options,
                             int *work)
 {
-    if (f->repeated && !(f->message && f->message->entry))
+    if (f->repeated && !(f->message && f->message->entry)) {
+        if (!field_match_enters_array(pointer, options))
+            return field_match_is_complete(pointer, options);
         pointer = field_path_in_array(pointer);
+    }
+    if (field_match_is_complete(pointer, options))
+        return true;
     return f->message ? message_may_match(f->message, pointer, options, work)
                       : !pointer.n && f->type != PROTO_BOOL;
 }
@@ -55,12 +60,17 @@ static bool message_may_match(const struct proto_message *m, struct slice pointe
                               int *work)
 {
     struct field_step step = field_path_read(pointer, options);
+    if (field_match_is_complete(pointer, options))
+        return true;
     if (m->known == KNOWN_ANY || m->known == KNOWN_STRUCT)
         return pointer.n > 0;
     if (m->known != KNOWN_NONE)
         return m->known == KNOWN_VALUE || m->known == KNOWN_LIST || !pointer.n;
     if (!step.is_wildcard) {
         const struct proto_field *f = pointer.n ? field_of_step(m, step.raw) : NULL;
+        /* A filter also takes the declared name of a field that has another json_name. */
+        if (!f && pointer.n && !(options & FIELD_PATH_THROUGH_ARRAYS))
+            f = field_of_name(m, slice_from(step.raw, 1));
         return f && field_may_match(f, step.rest, options, work);
     }
     if (m->entry)

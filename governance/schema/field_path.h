@@ -6,8 +6,8 @@
 #include "schema/schema.h"
 
 /* False only if no valid value has a string or a number there. `text` is the schema's. `options` is
- * FIELD_PATH_AS_SUBJECTS, or FIELD_PATH_AS_INDEX, with which an asterisk is taken to match no key
- * of a map. */
+ * FIELD_PATH_AS_SUBJECTS, or FIELD_PATH_AS_INDEX or FIELD_PATH_AS_FILTER, with which an asterisk is
+ * taken to match no key of a map. base/field_match.h has a further option. */
 bool schema_path_may_match(const struct schema *s, struct slice text, struct slice pointer,
                            unsigned options);
 /* Can this be the name that an Avro union gives to a record, a map or an array? s may be NULL. */

@@ -41,7 +41,7 @@ def run(words, documents, before=()):
 
 
 def omitted(*documents, before=()):
-    done = run(["check", "-o", "json", "--accept", "reveals-data"], documents, before)
+    done = run(["check", "-o", "json", "--accept", "reveals-data,checks-nothing"], documents, before)
     assert done.stdout, done.stderr
     return {(o["list"], o["subject"], o["kind"]): o["count"] for o in json.loads(done.stdout).get("omitted", [])}
 
@@ -75,7 +75,7 @@ def test_plan_and_apply_report_on_standard_error():
             assert done.returncode == 0 and done.stdout.count("is masked, but") == 5 and "not shown" not in done.stdout, done
             assert done.stderr == "writ: personal.visible of shop.a: 3 more are not shown\n", done.stderr
         many = [topic(record(20, maxLenght=1), f"shop.t{i}") for i in range(30)]
-        plan = json.loads(run(["plan", "--data", n.data, "-o", "json"], many).stdout)
+        plan = json.loads(run(["plan", "--data", n.data, "-o", "json", "--accept", "checks-nothing"], many).stdout)
         counts = {(o["list"], o["kind"]): o["count"] for o in plan["omitted"]}
         assert sum(i["code"] == "schema.warning" for i in plan["impact"]) + counts["schema.warning", "exact"] == 600
         assert sum(i["code"] == "grant.none" for i in plan["impact"]) + counts["grant.none", "unexamined"] == 30

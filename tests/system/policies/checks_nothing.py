@@ -72,7 +72,7 @@ def test_a_filter_that_can_never_match_is_blocked() -> None:
     with Node() as n:
         apply(n, team("shop"), POLICY, contract(ORDER))
         assert guarded(n, hook("/totl=1")) == ["/documents/0/filter/where"]
-        assert guarded(n, contract(ORDER), hook("/totl=1")) == ["/documents/1/filter/where"]
+        assert guarded(n, contract(ORDER), hook("/payed=true")) == ["/documents/1/filter/where"]
         apply(n, hook("/total=1"))
         assert guarded(n, contract(renamed)) == ["/documents/0/value/schema"]
         force(n, contract(renamed))

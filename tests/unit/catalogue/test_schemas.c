@@ -286,7 +286,7 @@ static void test_warnings(void **state)
     assert_int_equal(
         document_compile(r->apply.documents[1].document, &r->apply.documents[1].schema, &errors),
         0);
-    struct result out = world_do(&w, r);
+    struct result out = world_do(&w, request_accepting(r, "checks-nothing"));
     assert_int_equal(out.code, ERR_OK);
     const char *body = bytes_cstr(&out.body);
     assert_non_null(strstr(body, "\"schema.warning\",\"kind\":\"Topic\",\"name\":\"a\",\"detail\":"

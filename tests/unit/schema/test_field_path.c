@@ -1,6 +1,8 @@
 /* Which pointers a schema lets match. */
 #include "schema/field_path.h"
 
+#include "base/field_match.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,8 +11,9 @@
 #include <cmocka.h>
 
 /* Each pointer follows a plus if it may match, a minus if it cannot, and a question mark if it may
- * only as a place of personal.subjects. Quotes are single. */
-static void check_paths(enum schema_format format, const char *source, const char *pointers)
+ * only with the options `wide`. Quotes are single. */
+static void check_with(enum schema_format format, const char *source, const char *pointers,
+                       unsigned narrow, unsigned wide)
 {
     struct bytes text = {0};
     struct schema *s;
@@ -22,13 +25,36 @@ static void check_paths(enum schema_format format, const char *source, const cha
     for (const char *p = pointers; *p;) {
         size_t n = strcspn(p, " ");
         struct slice source_text = bytes_slice(&text), pointer = slice_of(p + 1, n - 1);
-        if (schema_path_may_match(s, source_text, pointer, FIELD_PATH_AS_INDEX) != (*p == '+') ||
-            schema_path_may_match(s, source_text, pointer, FIELD_PATH_AS_SUBJECTS) != (*p != '-'))
+        if (schema_path_may_match(s, source_text, pointer, narrow) != (*p == '+') ||
+            schema_path_may_match(s, source_text, pointer, wide) != (*p != '-'))
             fail_msg("%.*s", (int)n, p);
         p += n + (p[n] != 0);
     }
     schema_unref(s);
     bytes_free(&text);
+}
+
+static void check_paths(enum schema_format format, const char *source, const char *pointers)
+{
+    check_with(format, source, pointers, FIELD_PATH_AS_INDEX, FIELD_PATH_AS_SUBJECTS);
+}
+
+static void test_filters(void **state)
+{
+    static const char *const sources[] = {
+        "{'additionalProperties':false,'properties':{'id':{'type':'string'},"
+        "'paid':{'type':'boolean'},'items':{'type':'array','items':{'$ref':'#'}}}}",
+        "{'type':'record','name':'R','fields':[{'name':'id','type':'string'},"
+        "{'name':'paid','type':'boolean'},{'name':'items','type':{'type':'array','items':'R'}}]}",
+        "syntax = 'proto3'; message R { string id = 1 [json_name = 'key']; bool paid = 2; "
+        "repeated R items = 3; }"};
+    static const enum schema_format formats[] = {SCHEMA_JSON, SCHEMA_AVRO, SCHEMA_PROTOBUF};
+    (void)state;
+    for (size_t i = 0; i < sizeof formats / sizeof *formats; i++)
+        check_with(
+            formats[i], sources[i],
+            "+/id +/items/0/id -/items/id -/items/*/id ?/paid -/payed ?/items ?/items/1/paid",
+            FIELD_PATH_AS_FILTER, FIELD_PATH_AS_FILTER | FIELD_MATCH_ANY_VALUE);
 }
 
 static void test_paths(void **state)
@@ -56,6 +82,7 @@ static void test_paths(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_paths)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_paths),
+                                       cmocka_unit_test(test_filters)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -159,7 +159,7 @@ static void test_disabling(void **state)
 
 static bool plan_says(struct world *w, const char *documents, const char *text)
 {
-    struct request *r = world_documents(w, documents);
+    struct request *r = request_accepting(world_documents(w, documents), "checks-nothing");
     r->dry_run = true;
     for (size_t i = 0; i < r->apply.documents_n; i++) { /* as the API does */
         struct request_document *d = &r->apply.documents[i];
