@@ -186,7 +186,8 @@ void plan_check_webhook_filter(struct plan *p, int index, const char *pointer,
                     why);
         const bool is_known =
             is_stored_condition(p, w, text) && never_matches(&c, stored_schema_of(p, w->topic));
-        if (!is_known && p->r->kind == REQUEST_APPLY)
+        /* A condition with another operator is a violation, or has been stored. */
+        if (!is_known && !webhook_condition_has_other_operator(c) && p->r->kind == REQUEST_APPLY)
             guard_mistake(p, index, pointer,
                           arena_printf(&p->arena, "the filter of the webhook %.*s %s",
                                        SLICE_FMT(w->name), why));

@@ -41,7 +41,7 @@ def run(words, documents, before=()):
 
 
 def omitted(*documents, before=()):
-    done = run(["check", "-o", "json", "--accept", "reveals-data,checks-nothing"], documents, before)
+    done = run(["check", "-o", "json", "--accept", "reveals-data", "--accept", "checks-nothing"], documents, before)
     assert done.stdout, done.stderr
     return {(o["list"], o["subject"], o["kind"]): o["count"] for o in json.loads(done.stdout).get("omitted", [])}
 
