@@ -239,13 +239,19 @@ static void test_white_space_is_counted(void **state)
     assert_in_range(check_truncated("avro", &s, "]}"), 1, 100);
 }
 
-static void test_pointers_are_counted(void **state)
+static void test_pointers_into_a_long_array(void **state)
 {
     (void)state;
     struct bytes s = {0};
     add_repeated(&s, "{'properties': {", "'p^': {'$ref': '#/list/100000'},", 600);
     add_repeated(&s, "'z': {}}, 'list': [", "0,", 100000);
-    assert_in_range(check_truncated("json", &s, "{}]}"), 1, 500);
+    bytes_add_str(&s, "{}]}");
+    struct bytes expected = {0};
+    add_repeated(&expected, "", "p^: any\n", 600);
+    bytes_add_str(&expected, "z: any\n");
+    check_tree("json", bytes_cstr(&s), bytes_cstr(&expected));
+    bytes_free(&expected);
+    bytes_free(&s);
     check_tree("json", "{'$ref': '#/a~1b/1', 'a/b': [{}, {'required': ['x']}]}", "x!: any\n");
 }
 
@@ -319,7 +325,7 @@ int main(void)
                                        cmocka_unit_test(test_avro_names_have_a_limit),
                                        cmocka_unit_test(test_long_names_are_counted),
                                        cmocka_unit_test(test_white_space_is_counted),
-                                       cmocka_unit_test(test_pointers_are_counted),
+                                       cmocka_unit_test(test_pointers_into_a_long_array),
                                        cmocka_unit_test(test_equal_hashes_are_counted),
                                        cmocka_unit_test(test_an_entry_must_fit),
                                        cmocka_unit_test(test_the_table_copies_no_anchors),
