@@ -129,12 +129,15 @@ static void check_layout(const struct change *of, enum schema_level level,
         return;
     }
     first.forward = why != first.message;
-    plan_guard(of->p, of->at.index,
-               first.forward ? change_consumer_guard(of, older) : GUARD_BREAKS_SCHEMA,
-               pointer_of(of),
-               "at %.40s: %.70s; Avro without a framing is read by position: keep the layout, "
-               "or create a new topic with %s.framing: confluent",
-               place_of(&first), why, of->at.is_key ? "key" : "value");
+    if (first.forward && change_consumer_guard(of, older) == GUARD_EXTENDS_SCHEMA)
+        plan_guard(of->p, of->at.index, GUARD_EXTENDS_SCHEMA, pointer_of(of),
+                   "at %.40s: %s, because Avro without a framing is read by position",
+                   place_of(&first), why);
+    else
+        plan_guard(of->p, of->at.index, GUARD_BREAKS_SCHEMA, pointer_of(of),
+                   "at %.40s: %.70s; Avro without a framing is read by position: keep the layout, "
+                   "or create a new topic with %s.framing: confluent",
+                   place_of(&first), why, of->at.is_key ? "key" : "value");
     c.by_position = true;
     c.conflict = &first;
     c.conflicts_n = 1;

@@ -3,6 +3,7 @@
 #include "json/compare.h"
 
 #include "base/mem.h"
+#include "json/extensible.h"
 #include "json/limits.h"
 
 enum state { OPEN = 1, HOLDS, FAILS };
@@ -564,6 +565,19 @@ bool json_program_takes(const struct json_program *reader, const struct json_pro
 {
     bool untyped;
     return takes(reader, writer, strict ? SENDS_ANY : SENDS_DECLARED, found, &untyped);
+}
+
+bool json_program_consumes(const struct json_program *reader, const struct json_program *writer,
+                           struct schema_conflicts *found)
+{
+    struct json_program open_reader;
+    struct json_program open_writer;
+    json_program_open_lists(reader, &open_reader);
+    json_program_open_lists(writer, &open_writer);
+    bool takes = json_program_takes(&open_reader, &open_writer, false, found);
+    mem_free(open_reader.rules);
+    mem_free(open_writer.rules);
+    return takes;
 }
 
 /* Has the writer nothing in place of the reader's list of values or branches? */

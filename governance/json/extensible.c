@@ -47,16 +47,3 @@ void json_program_open_lists(const struct json_program *program, struct json_pro
         out->plain_of = NULL; /* the fast path has its own copies of the lists */
     }
 }
-
-bool json_program_consumes(const struct json_program *reader, const struct json_program *writer,
-                           struct schema_conflicts *found)
-{
-    struct json_program open_reader;
-    struct json_program open_writer;
-    json_program_open_lists(reader, &open_reader);
-    json_program_open_lists(writer, &open_writer);
-    bool takes = json_program_takes(&open_reader, &open_writer, false, found);
-    mem_free(open_reader.rules);
-    mem_free(open_writer.rules);
-    return takes;
-}

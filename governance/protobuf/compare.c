@@ -49,8 +49,6 @@ static void conflict(struct comparison *c, const struct place *at, const char *r
                  : c->inherited || (c->doubts && strcmp(rule, SCHEMA_RULE_RENAMED) != 0))
         return;
     c->fits = false;
-    if (strcmp(rule, "symbol") == 0 || strcmp(rule, "message") == 0)
-        schema_conflicts_count_addition(c->found);
     if (!c->found || c->found->n++ >= c->found->cap)
         return;
     struct schema_conflict *to = &c->found->item[c->found->n - 1];
@@ -113,12 +111,14 @@ static void compare_symbols(struct comparison *c, const struct place *at)
         return;
     }
     c->steps -= writer->n / 8;
-    for (uint32_t i = 0; i < writer->n; i++)
-        if (!proto_symbol_at(reader, writer->symbol[i].number))
-            conflict(c, at, "symbol",
-                     remedy(c, "keep the symbol", "add it when all readers know it"),
-                     "lacks %.*s = %d, which the writer allows", SLICE_FMT(writer->symbol[i].name),
-                     (int)writer->symbol[i].number);
+    for (uint32_t i = 0; i < writer->n; i++) {
+        if (proto_symbol_at(reader, writer->symbol[i].number))
+            continue;
+        conflict(c, at, "enum", remedy(c, "keep the symbol", "add it when all readers know it"),
+                 "lacks %.*s = %d, which the writer allows", SLICE_FMT(writer->symbol[i].name),
+                 (int)writer->symbol[i].number);
+        schema_conflicts_count_addition(c->found);
+    }
 }
 
 /* Strips the prefix that the style guide recommends: "ORDER_STATE_" for the enum OrderState. */
@@ -487,6 +487,7 @@ static void tell_missing(struct comparison *c, const struct proto_message *w)
     conflict(c, &(struct place){.in = &(struct pair){NULL, w}}, "message",
              remedy(c, "keep the message", "add it when all readers know it"),
              "the message %.*s does not exist", SLICE_FMT(w->name));
+    schema_conflicts_count_addition(c->found);
 }
 
 /* Is m used by a field of another message? Recursive uses, by messages that m itself contains,

@@ -116,7 +116,7 @@ def test_the_history_of_a_schema() -> None:
         assert "breaks-schema" in refusal(n, None, proto("bool a=3; int64 user=2;"))
         assert n.http("POST", "/v1/apply", {"documents": [avro("id"), proto("bool a=3; int64 user=2;")], "accept": ["reverts-schema", "breaks-schema"]})[0] == 200
         apply(n, None, proto("bool a=3; int64 user=2; bool b=4;"))
-        for fields in ("enum S { U=0; PAID=1; } S s=5; int64 tax=6;", "enum S { U=0; } S s=5;"):
+        for fields in ("enum S { U=0; PAID=1; } S s=5;", "enum S { U=0; PAID=1; } S s=5; int64 tax=6;", "enum S { U=0; } S s=5;"):
             apply(n, None, proto(fields))
         for fields in ("enum S { U=0; LOST=1; } S s=5;", "enum S { U=0; } S s=5; int64 age=6;", "enum S { U=0; } S s=5; string tax=6;"):
             assert "breaks-schema" in refusal(n, None, proto(fields))

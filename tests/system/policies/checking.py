@@ -176,8 +176,10 @@ def test_a_blocked_change_shows_a_record():
     assert lost["message"] in piped and added["example"] in piped, piped
 
     (added,), shown, _ = incompatibilities(order("new"), order("new", "sent"))
+    assert "accepting extends-schema" in added["advice"] and added["advice"] in shown, shown
+    (added,), shown, _ = incompatibilities(order("new"), order("new", None))
     assert "value.compatibility: BACKWARD" in added["advice"] and added["advice"] in shown, shown
-    (added,), _, _ = incompatibilities(order("new"), order("new", "sent"), "{kind: Policy, name: all, prefix: shop., compatibility: FULL}\n---\n")
+    (added,), _, _ = incompatibilities(order("new"), order("new", None), "{kind: Policy, name: all, prefix: shop., compatibility: FULL}\n---\n")
     assert "a Policy requires FULL" in added["advice"], added
     (lost,), _, _ = incompatibilities(order("new", "paid"), order("new"))
     assert "advice" not in lost, lost

@@ -127,9 +127,9 @@ def test_unframed_avro_keeps_its_layout(n):
         given["channels"][name]["x-writ"] = {"value": {"compatibility": "FULL", **value}}
         return given
 
-    def refusal(given):
+    def refusal(given, guard="breaks-schema"):
         done = writ(n, "apply", given=given, status=1)
-        assert "breaks-schema" in done.stdout + done.stderr, done
+        assert guard in done.stdout + done.stderr, done
         return done.stdout + done.stderr
 
     def event(name, *symbols):
@@ -142,7 +142,7 @@ def test_unframed_avro_keeps_its_layout(n):
     assert "carry no schema ID" in writ(n, "apply", given=channel("plain", added, removed)).stderr
     writ(n, "apply", given=channel("framed", added, removed, framing="confluent"))
     for reason, payloads in changes.items():
-        assert reason in refusal(channel("plain", *payloads))
+        assert reason in refusal(channel("plain", *payloads), "extends-schema" if "consumers" in reason else "breaks-schema")
         writ(n, "plan", given=channel("framed", *payloads, framing="confluent"))
     assert "another framing" in refusal(channel("plain", wider, removed, framing="confluent"))
     assert "another framing" in refusal(channel("framed", added, removed))
