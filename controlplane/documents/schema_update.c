@@ -1,6 +1,7 @@
 #include "documents/schema_update.h"
 
 #include "base/ascii_space.h"
+#include "base/codec.h"
 #include "base/json_read.h"
 #include "base/json_value.h"
 #include "base/text_encoding.h"
@@ -53,18 +54,13 @@ static int replace_file(const char *path, struct slice text, struct err *err)
     return rc;
 }
 
-/* A file with a byte order mark gets that of UTF-8, whatever its encoding was. */
+/* The byte order mark of UTF-8 stays. A file in another encoding becomes UTF-8 if it changes. */
 static int read_for_edit(const char *path, struct bytes *text, struct err *err)
 {
-    struct bytes decoded = {0};
-    int rc = file_read(path, DOCUMENTS_FILE_MAX_BYTES, &decoded, err);
-    if (rc == 0 && text_marked_encoding(bytes_slice(&decoded)) != NULL)
-        bytes_add_str(text, "\xef\xbb\xbf");
-    if (rc == 0)
-        rc = text_decode(path, &decoded, err);
-    bytes_add_slice(text, bytes_slice(&decoded));
-    bytes_free(&decoded);
-    return rc;
+    int rc = file_read(path, DOCUMENTS_FILE_MAX_BYTES, text, err);
+    struct slice rest = bytes_slice(text);
+    return rc != 0 || (text_take_mark(&rest) && utf8_valid(rest)) ? rc
+                                                                  : text_decode(path, text, err);
 }
 
 static void put_with_line_ends_of(struct slice old, struct slice text, struct bytes *out)

@@ -247,7 +247,7 @@ static void put_indented(struct editor *e, struct slice lines, int column)
         bool is_blank = i + 1 == lines.n || lines.p[i + 1] == '\n';
         if (lines.p[i] == '\n')
             put_line_break(e, is_blank ? 0 : column);
-        else if (lines.p[i] != ' ' || !is_blank || i == 0 || lines.p[i - 1] != ':')
+        else
             bytes_add_u8(e->out, lines.p[i]);
     }
 }
@@ -260,8 +260,7 @@ static int column_of_entries(const struct editor *e, const struct text_collectio
 
 static void put_entry(struct editor *e, const struct text_collection *c, uint32_t value)
 {
-    struct bytes lines = {0}, list = {0};
-    struct json_doc item = {0};
+    struct bytes lines = {0};
     if (c->is_flow || e->prefers_flow) {
         if (c->is_mapping)
             put_flow_scalar(e, value - 1);
@@ -269,17 +268,14 @@ static void put_entry(struct editor *e, const struct text_collection *c, uint32_
         put_flow_value(e, value, c->is_flow ? c->flow_column : ONE_LINE);
         return;
     }
-    if (c->is_mapping) {
-        yaml_write_member(&e->wanted, value, json_string(&e->wanted, value - 1, &e->arena), 0,
-                          &lines);
-    } else {
-        bytes_printf(&list, "[%.*s]", SLICE_FMT(json_verbatim(&e->wanted, value)));
-        if (json_parse(&item, bytes_slice(&list), &edit_limits, NULL) == 0)
-            yaml_write(&item, 0, &lines);
-    }
-    put_indented(e, bytes_slice(&lines), column_of_entries(e, c));
-    json_free(&item);
-    bytes_free(&list);
+    /* An item is written as the member "a", whose value has the indentation that a dash needs. */
+    struct slice name =
+        c->is_mapping ? json_string(&e->wanted, value - 1, &e->arena) : SLICE_LIT("a");
+    yaml_write_member(&e->wanted, value, name, 0, &lines);
+    struct slice text = bytes_slice(&lines);
+    if (!c->is_mapping && (slice_take(&text, "a: ") || slice_take(&text, "a:\n  ")))
+        bytes_add_str(e->out, "- ");
+    put_indented(e, text, column_of_entries(e, c));
     bytes_free(&lines);
 }
 
@@ -351,10 +347,11 @@ static void edit_value(struct editor *e, const struct text_collection *c,
     if (json_equal(&e->old, x->old, &e->wanted, x->wanted) ||
         (x->value != NULL && edit_entries(e, x->value, x->old, x->wanted)))
         return;
+    bool stays_on_line = e->prefers_flow && x->value_start < end_of_line(e, x->start);
     bool was_flow = x->value != NULL && is_flow_node(x->value) && entries_of(x->value) > 0;
-    if (x->end > x->value_start && (c->is_flow || was_flow)) {
-        bool has_lines =
-            was_flow ? end_of_line(e, x->value_start) < x->end : c->flow_column != ONE_LINE;
+    if (x->end > x->value_start && (c->is_flow || was_flow || stays_on_line)) {
+        bool has_lines = was_flow ? end_of_line(e, x->value_start) < x->end
+                                  : c->is_flow && c->flow_column != ONE_LINE;
         cut_text(e, x->value_start, x->end);
         put_flow_value(e, x->wanted, has_lines ? indentation_at(e, x->value_start) : ONE_LINE);
     } else {

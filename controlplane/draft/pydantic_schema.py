@@ -27,13 +27,16 @@ BOUNDS = ("ge", "gt", "le", "lt")
 CLOCK = r"([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]+)?"
 FLAGS = {re.IGNORECASE: "i", re.DOTALL: "s", re.ASCII: "a", re.MULTILINE: "m", re.VERBOSE: "x"}
 # The kinds of core schemas whose JSON Schema says what they write, after the corrections here and in schema/pydantic.c.
-KNOWN = frozenset("""any none bool int float decimal fraction str bytes date time datetime timedelta literal enum uuid url multi-host-url
-    missing-sentinel list deque tuple set frozenset dict frozendict ordered-dict counter default nullable union tagged-union chain
-    lax-or-strict json-or-python json custom-error is-instance definitions definition-ref function-before function-after function-wrap
-    function-plain computed-field model model-fields model-field typed-dict typed-dict-field dataclass dataclass-args dataclass-field
-    named-tuple named-tuple-field call arguments""".split())
-CONSTRAINTS = frozenset("""type enum const format pattern minLength maxLength minimum maximum exclusiveMinimum exclusiveMaximum multipleOf
-    items minItems maxItems properties required additionalProperties allOf anyOf oneOf not if""".split())
+KNOWN = frozenset((
+    "any", "none", "bool", "int", "float", "decimal", "fraction", "str", "bytes", "date", "time", "datetime", "timedelta", "literal",
+    "enum", "uuid", "url", "multi-host-url", "missing-sentinel", "list", "deque", "tuple", "set", "frozenset", "dict", "frozendict",
+    "ordered-dict", "counter", "default", "nullable", "union", "tagged-union", "chain", "lax-or-strict", "json-or-python", "json",
+    "custom-error", "is-instance", "definitions", "definition-ref", "function-before", "function-after", "function-wrap", "function-plain",
+    "computed-field", "model", "model-fields", "model-field", "typed-dict", "typed-dict-field", "dataclass", "dataclass-args",
+    "dataclass-field", "named-tuple", "named-tuple-field", "call", "arguments"))
+CONSTRAINTS = frozenset((
+    "type", "enum", "const", "format", "pattern", "minLength", "maxLength", "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum",
+    "multipleOf", "items", "minItems", "maxItems", "properties", "required", "additionalProperties", "allOf", "anyOf", "oneOf", "not", "if"))
 FACTORIES = frozenset(("builtins", "collections", "datetime", "decimal", "time", "uuid"))  # modules whose functions are safe to call
 
 

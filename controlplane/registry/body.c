@@ -288,11 +288,27 @@ static bool try_compile(const struct registry_ctx *x, struct slice context,
     return ok;
 }
 
+/* pydantic copies patterns that JSON Schema does not allow. A contract knows such a schema by its
+ * repaired form. */
+static bool compile_repaired(struct registry_ctx *x, struct slice context,
+                             const struct registration *r, struct schema **out)
+{
+    struct registration repaired = *r;
+    if (!x->call->param[0].p)
+        return false;
+    struct registry_name name = registry_name_parse(x->call->context, x->call->param[0]);
+    registry_repair_proposal(x, view_subject_by_name(x->view, name.context, name.name), &repaired);
+    return repaired.text.p != r->text.p && try_compile(x, context, &repaired, false, out);
+}
+
 bool registry_compile(struct registry_ctx *x, struct slice context, struct registration *r,
                       struct schema **out)
 {
     r->lenient = false;
     if (r->format == SCHEMA_AVRO && try_compile(x, context, r, false, out))
+        return true;
+    if (r->format == SCHEMA_JSON &&
+        (try_compile(x, context, r, false, out) || compile_repaired(x, context, r, out)))
         return true;
     r->lenient = r->format == SCHEMA_AVRO && try_compile(x, context, r, true, out);
     return r->lenient || compile(x, context, r, false, out);

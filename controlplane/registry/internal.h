@@ -200,12 +200,17 @@ struct registry_search {
  * contract, it may belong to the subject that view_topic_writers returns. */
 const struct view_version *registry_known(struct registry_ctx *x, const struct view_subject *s,
                                           const struct registry_search *q);
+/* Does the schema resolve to the contract's, so that `accept: resolvable` accepts it? */
+bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer);
+
+/* ---- pydantic.c ---- */
+/* Returns the text in which a contract would have the client's schema, in the arena, or SLICE_NULL
+ * if that is the client's own. */
+struct slice registry_repaired_text(struct registry_ctx *x, const struct registration *r);
 /* If the subject's contract has a repaired schema of pydantic, gives the client's schema the same
  * repair, so that a proposal differs from the contract only where the models do. */
 void registry_repair_proposal(struct registry_ctx *x, const struct view_subject *s,
                               struct registration *r);
-/* Does the schema resolve to the contract's, so that `accept: resolvable` accepts it? */
-bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer);
 
 /* ---- masked_tags.c ---- */
 /* Does the client's schema tag a field that the subject's topic would show in values of this

@@ -42,18 +42,6 @@ static bool lists_messages(struct registry_ctx *x, const struct view_subject *s)
            schema_messages_find(v->schema->format, view_schema_text(v->schema, x->arena)).p;
 }
 
-/* Returns the text in which a contract would have the client's schema, or SLICE_NULL if that is
- * the client's own. */
-static struct slice repaired_text(struct registry_ctx *x, const struct registration *r)
-{
-    struct pydantic_repair repair;
-    pydantic_repair(r->text, PYDANTIC_IF_RECOGNIZED, &repair);
-    struct slice text =
-        repair.text.n > 0 ? arena_copy(x->arena, bytes_slice(&repair.text)) : SLICE_NULL;
-    pydantic_repair_free(&repair);
-    return text;
-}
-
 /* The latest version that was drafted from the model whose own schema the client has. */
 static const struct view_version *drafted_from(struct registry_ctx *x, const struct view_subject *s,
                                                const struct registry_search *q)
@@ -83,7 +71,7 @@ of_same_model(struct registry_ctx *x, const struct view_subject *s, const struct
     const struct view_version *found = drafted_from(x, s, q);
     struct registration repaired = *q->schema;
     struct schema *compiled = NULL;
-    repaired.text = found ? SLICE_NULL : repaired_text(x, q->schema);
+    repaired.text = found ? SLICE_NULL : registry_repaired_text(x, q->schema);
     if (repaired.text.n == 0)
         return found;
     found = registry_same(x, s, &repaired, q->deleted, OPTIONS_SAME);
@@ -94,18 +82,6 @@ of_same_model(struct registry_ctx *x, const struct view_subject *s, const struct
         found = same_values(x, s, compiled);
     schema_unref(compiled);
     return found;
-}
-
-void registry_repair_proposal(struct registry_ctx *x, const struct view_subject *s,
-                              struct registration *r)
-{
-    const struct view_version *now = s ? view_contract_version(s) : NULL;
-    if (!now || r->format != SCHEMA_JSON || r->references_n > 0 ||
-        !pydantic_is_repaired(view_schema_text(now->schema, x->arena)))
-        return;
-    struct slice text = repaired_text(x, r);
-    if (text.n > 0)
-        r->text = text;
 }
 
 static bool same_references(const struct registration *r, const struct view_schema *s)

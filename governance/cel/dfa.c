@@ -7,11 +7,9 @@
 #include "cel/automaton_program.h"
 
 enum {
-    DFA_POSITIONS_MAX = 512,
-    DFA_STATES_MAX = 320,
+    DFA_POSITIONS_MAX = 1024,
+    DFA_STATES_MAX = 1000,
     DFA_COLUMNS_MAX = 64,
-    DFA_PATTERN_BYTES_MAX = 512,
-    DFA_LARGE_SCALE = 8,
     DFA_ASCII_N = 128,
     COLUMN_RESULT = 0,
     COLUMN_NOT_ASCII = 1,
@@ -19,12 +17,22 @@ enum {
 };
 _Static_assert(DFA_STATES_MAX *DFA_COLUMNS_MAX <= UINT16_MAX, "a state is stored in 16 bits");
 
+struct dfa_limits {
+    uint32_t pattern_bytes, positions, states, visits;
+};
+
+static const struct dfa_limits usual_limits = {512, 512, 320, DFA_VISITS_MAX};
+/* Enough for the patterns of a decimal with 38 digits. */
+static const struct dfa_limits large_limits = {4096, DFA_POSITIONS_MAX, DFA_STATES_MAX,
+                                               5000 * 1000};
+
 struct position_set {
     uint64_t word[DFA_POSITIONS_MAX / 64];
 };
 
 struct dfa_builder {
     const struct automaton *a;
+    const struct dfa_limits *limits;
     int64_t visits;
     uint32_t positions_n, states_n, columns_n;
     uint16_t first_position[DFA_POSITIONS_MAX]; /* of each of the automaton's states */
@@ -32,8 +40,8 @@ struct dfa_builder {
     uint32_t reached[DFA_POSITIONS_MAX];        /* the last `pass` that visited such a state */
     uint32_t pass;
     uint8_t column_of[DFA_ASCII_N], example[DFA_COLUMNS_MAX];
-    struct position_set state[DFA_STATES_MAX];
-    uint16_t next[DFA_STATES_MAX * DFA_COLUMNS_MAX];
+    struct position_set *state; /* limits->states of them */
+    uint16_t *next;             /* a row for each */
 };
 
 static void position_add(struct position_set *set, uint32_t position)
@@ -70,7 +78,7 @@ static bool number_positions(struct dfa_builder *b)
     for (uint32_t i = 0; i < b->a->states_n; i++) {
         const struct automaton_state *s = &b->a->state[i];
         uint32_t n = s->kind == STATE_RUN ? run_positions(s) : s->kind == STATE_TEXT_END;
-        if (i == DFA_POSITIONS_MAX || n > DFA_POSITIONS_MAX - b->positions_n ||
+        if (i == b->limits->positions || n > b->limits->positions - b->positions_n ||
             s->kind == STATE_LINE_START || s->kind == STATE_LINE_END ||
             s->kind == STATE_WORD_BOUNDARY)
             return false;
@@ -161,8 +169,8 @@ static bool step_positions(struct dfa_builder *b, struct position_set from, uint
     return follow_state(b, 0, false, false, to);
 }
 
-/* The number of the set's state, or DFA_STATES_MAX. The first open state is only for the start of
- * the text, where other assertions hold. */
+/* The number of the set's state, or the limit of states. The first open state is only for the start
+ * of the text, where other assertions hold. */
 static uint32_t state_of_set(struct dfa_builder *b, const struct position_set *set)
 {
     if (memcmp(set, &b->state[DFA_NO], sizeof *set) == 0)
@@ -171,7 +179,7 @@ static uint32_t state_of_set(struct dfa_builder *b, const struct position_set *s
     while (i < b->states_n && memcmp(set, &b->state[i], sizeof *set) != 0)
         i++;
     b->visits -= i / 4;
-    if (i == b->states_n && i < DFA_STATES_MAX)
+    if (i == b->states_n && i < b->limits->states)
         b->state[b->states_n++] = *set;
     return i;
 }
@@ -186,7 +194,7 @@ static bool fill_row(struct dfa_builder *b, uint32_t i)
         bool matches = step_positions(b, b->state[i], b->example[column], &to);
         uint32_t next = matches ? DFA_YES : state_of_set(b, &to);
         b->visits -= (int64_t)sizeof *row;
-        if (next == DFA_STATES_MAX || b->visits < 0)
+        if (next == b->limits->states || b->visits < 0)
             return false;
         row[column] = (uint16_t)(next * b->columns_n);
     }
@@ -197,6 +205,8 @@ static const struct dfa *build_table(struct dfa_builder *b, struct arena *a)
 {
     if (b->visits < 0 || !number_positions(b) || !find_classes(b))
         return NULL;
+    b->state = mem_zalloc(b->limits->states, sizeof *b->state);
+    b->next = mem_zalloc((size_t)b->limits->states * b->columns_n, sizeof *b->next);
     for (uint32_t result = 0; result < DFA_RESULTS; result++)
         b->next[result * b->columns_n + COLUMN_RESULT] = (uint16_t)result;
     b->pass++;
@@ -215,20 +225,23 @@ static const struct dfa *build_table(struct dfa_builder *b, struct arena *a)
     return d;
 }
 
-/* `scale` multiplies the limits of the pattern's size and of the visits. */
 static const struct dfa *dfa_build(struct slice pattern, const struct automaton_library *library,
-                                   uint32_t scale, int64_t *visits, struct arena *a)
+                                   const struct dfa_limits *limits, int64_t *visits,
+                                   struct arena *a)
 {
-    if (*visits <= 0 || pattern.n > (size_t)scale * DFA_PATTERN_BYTES_MAX)
+    if (*visits <= 0 || pattern.n > limits->pattern_bytes)
         return NULL;
-    int64_t allowed = min_i64(*visits, (int64_t)scale * DFA_VISITS_MAX);
+    int64_t allowed = min_i64(*visits, limits->visits);
     struct dfa_builder *b = MEM_NEW(struct dfa_builder);
+    b->limits = limits;
     b->visits = allowed;
     struct automaton *automaton = automaton_new(pattern, library, &b->visits);
     b->a = automaton;
     const struct dfa *d = automaton != NULL ? build_table(b, a) : NULL;
     *visits -= allowed - b->visits;
     automaton_free(automaton);
+    mem_free(b->state);
+    mem_free(b->next);
     mem_free(b);
     return d;
 }
@@ -236,11 +249,11 @@ static const struct dfa *dfa_build(struct slice pattern, const struct automaton_
 const struct dfa *dfa_new(struct slice pattern, const struct automaton_library *library,
                           int64_t *visits, struct arena *a)
 {
-    return dfa_build(pattern, library, 1, visits, a);
+    return dfa_build(pattern, library, &usual_limits, visits, a);
 }
 
 const struct dfa *dfa_new_large(struct slice pattern, const struct automaton_library *library,
                                 int64_t *visits, struct arena *a)
 {
-    return dfa_build(pattern, library, DFA_LARGE_SCALE, visits, a);
+    return dfa_build(pattern, library, &large_limits, visits, a);
 }

@@ -29,7 +29,7 @@ struct dfa {
 const struct dfa *dfa_new(struct slice pattern, const struct automaton_library *library,
                           int64_t *visits, struct arena *a);
 
-/* The same, for a longer pattern and more visits, if the result is not kept. */
+/* The same, with higher limits, for a result that is not kept. */
 const struct dfa *dfa_new_large(struct slice pattern, const struct automaton_library *library,
                                 int64_t *visits, struct arena *a);
 

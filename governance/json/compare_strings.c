@@ -11,7 +11,7 @@ enum {
     PRODUCT_STATES_MAX = 20 * 1000,
     /* For all such proofs of a comparison. It is a budget of its own, so that a proof that fails
      * here leaves the steps for the others. */
-    PRODUCT_VISITS_MAX = 20 * 1000 * 1000,
+    PRODUCT_VISITS_MAX = 30 * 1000 * 1000,
     SYMBOL_NOT_ASCII = 128, /* stands for all other characters */
     SYMBOLS_N,
 };

@@ -235,6 +235,7 @@ SINGLE_RULES = [
     (r"\bfile_read\(",
      ("controlplane/os/", "controlplane/apiclient/client_pins.c", "controlplane/cli/applications/", "controlplane/cli/contexts/context_add.c",
       "controlplane/cli/erasure/erase.c", "controlplane/cli/explain.c", "controlplane/cli/records/prove.c", "controlplane/cli/sign.c",
+      "controlplane/documents/schema_update.c",  # keeps the byte order mark of the file that it rewrites
       "controlplane/documents/bundle_protobuf.c", "node/commands/backup/erasing.c", "node/commands/backup/secrets.c",
       "node/commands/survey/out_directory.c", "node/commands/survey/settings.c", "node/identity/secret_file.c", "node/main/dev/"),
      "read a user's text with file_read_text"),

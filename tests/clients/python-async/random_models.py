@@ -75,7 +75,7 @@ class Generator:
             lambda: self.one_of(Annotated[pydantic.SecretStr, Field(min_length=12)], "a long enough secret"),
             lambda: self.one_of(Annotated[bytes, Field(min_length=4, max_length=5)], b"abcd", "äö".encode()),
             lambda: self.one_of(Annotated[pydantic.Base64Str, Field(max_length=4)], "YWJj", "YQ=="),
-            lambda: self.one_of(Literal["a", 1, None], "a", 1, None), lambda: self.one_of(enum.Enum(self.name(), {"A": "a", "B": 2}), "a", 2)]
+            lambda: self.one_of(Literal["a", 1] | None, "a", 1, None), lambda: self.one_of(enum.Enum(self.name(), {"A": "a", "B": 2}), "a", 2)]
         hidden: list[Callable[[], Kind]] = [
             lambda: Kind(Annotated[datetime.datetime, PlainSerializer(lambda value: value.year)], self.moment),
             lambda: self.one_of(Annotated[int, Field(ge=0), PlainSerializer(lambda value: f"#{value}", return_type=str)], 1),
@@ -96,13 +96,14 @@ class Generator:
         if shape == "tagged":
             a, b = (self.model(depth + 1, 1, tag) for tag in "ab")
             return Kind(Annotated[Union[a.annotation, b.annotation], Field(discriminator="tag")], lambda: r.choice((a, b)).value())  # noqa: UP007
+        # b comes first in a union, because the serializers of some of pydantic's types write any value as a string.
         a, b = self.kind(depth + 1), self.one_of(list[bool], [True])
         key = r.choice((self.pattern(), self.one_of(int, -1, 7), Kind(datetime.datetime, self.moment), self.one_of(Decimal, "1E+3")))
         return {"optional": Kind(Union[a.annotation, None], lambda: r.choice((None, a.value()))),  # noqa: UP007
                 "list": Kind(list[a.annotation], lambda: [a.value() for _ in range(r.randint(0, 2))]),  # type: ignore[name-defined]
                 "tuple": Kind(tuple[a.annotation, b.annotation], lambda: (a.value(), b.value())),  # type: ignore[name-defined]
                 "dict": Kind(dict[key.annotation, a.annotation], lambda: {key.value(): a.value()}),  # type: ignore[name-defined]
-                "union": Kind(Union[a.annotation, b.annotation], lambda: r.choice((a, b)).value())}[shape]  # noqa: UP007
+                "union": Kind(Union[b.annotation, a.annotation], lambda: r.choice((a, b)).value())}[shape]  # noqa: UP007
 
     def model(self, depth: int, fields_n: int, tag: str | None = None) -> Kind:
         r = self.random

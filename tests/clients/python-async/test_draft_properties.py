@@ -4,6 +4,7 @@ DRAFT_SEEDS selects the generated models, as FIRST-LAST."""
 from __future__ import annotations
 
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -66,6 +67,7 @@ def faststream_document(topic: str, schema: Any) -> Any:
             "channels": {f"{topic}:Handle": {"address": topic, "messages": {"SubscribeMessage": message}}}, "components": {"schemas": schemas}}
 
 
+@functools.cache
 def dumps(name: str) -> str:
     model, value = random_models.generate(name)
     lines = []
@@ -78,15 +80,21 @@ def dumps(name: str) -> str:
 
 
 @pytest.mark.parametrize("seed", range(FIRST, LAST + 1))
-@pytest.mark.parametrize(("way", "mode"), [("model", "validation"), ("draft", "validation"), ("draft", "serialization"), ("file", "validation"), ("asyncapi", "validation")])
-def test_the_contract_accepts_what_the_model_writes(seed: int, way: str, mode: str, writ: Any, tmp_path: pathlib.Path) -> None:
-    cluster, topic = Cluster(writ, tmp_path), f"{way}.{mode}.{seed}"
+def test_the_contract_accepts_what_the_model_writes(seed: int, writ: Any, tmp_path: pathlib.Path) -> None:
+    cluster = Cluster(writ, tmp_path)
+    for way in ("model", "draft", "file", "asyncapi"):
+        check_way(cluster, seed, way, "validation")
+    check_way(cluster, seed, "draft", "serialization")
+
+
+def check_way(cluster: Cluster, seed: int, way: str, mode: str) -> None:
+    topic = f"{way}.{mode}.{seed}"
     name = f"{'Hidden' if way == 'model' else 'Shown'}{seed}"
     model = getattr(random_models, name)
     schema = model.model_json_schema(mode=mode)
     cluster.create(topic, way, name, schema)
     cluster.run("send", topic, stdin=dumps(name))
-    with pytest.raises(AssertionError, match="rejected"):
+    with pytest.raises(AssertionError, match="payload.invalid"):
         cluster.run("send", topic, stdin=json.dumps({field: {"": {"": [{}]}} for field in schema["properties"]}))
 
     status, known = cluster.register(topic, schema)

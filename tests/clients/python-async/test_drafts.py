@@ -84,7 +84,7 @@ CASES = [
     (pydantic.PostgresDsn, ALL, MODEL, ["postgres://a,b/c", *URLS]),
     *((kind, ALL, ALL, ADDRESSES) for kind in (ipaddress.IPv4Address, ipaddress.IPv6Address, pydantic.IPvAnyAddress, ipaddress.IPv4Network,
                                                ipaddress.IPv6Interface, pydantic.IPvAnyNetwork)),
-    (limited(bytes, min_length=3, max_length=4), MODEL, ALL, ["ab", "abc", "abcde", "\u00e4\u00f6"]),
+    (limited(bytes, min_length=3, max_length=4), ALL, MODEL, ["ab", "abc", "abcde", "\u00e4\u00f6"]),
     (pydantic.Base64Bytes, ALL, ALL, ["YQ==", "YWJj", "Y"]), (Fraction, ALL, ALL, ["1/3", "2", "half"]), (re.Pattern, ALL, (), ["(?P<a>b)(?i:c)\\Z"]),
     (limited(set[int], max_length=2), ALL, ALL, [[1, 2], [1, 2, 3], ["a"]]), (tuple[int, Colour], ALL, ALL, [[1, "red"], [1], [1, "blue"]]),
     (Size | Literal["none"], ALL, ALL, [1, 2, "none", "all"]),
@@ -149,7 +149,8 @@ def test_the_contract_agrees_with_the_model(way, writ, tmp_path):
     drafted = draft(way)
     contract, (records, verdicts) = drafted.stdout.replace("name: t\n", f"name: {way}\n"), zip(*examples(way), strict=True)
     todos = re.findall(r"TODO: .*: (.*)", drafted.stderr)
-    assert todos == ["a validator at Everything.field_30 and Everything.field_31"] * (way == "model"), drafted.stderr
+    lengths = ", ".join(f"{word} at {place}" for place in ("/$defs/Gauge/properties/raw", "/properties/field_52") for word in ("maxLength", "minLength"))
+    assert todos == ["a validator at Everything.field_30 and Everything.field_31" if way == "model" else lengths], drafted.stderr
     assert min(collections.Counter(verdicts).values()) > 20, contract
     others = [{"kind": "Team", "name": "t"}, {"kind": "Producer", "name": "p", "team": "t", "topics": ["*"], "principals": ["admin"]}]
     (tmp_path / "all.yaml").write_text("\n---\n".join([contract, *map(json.dumps, others)]))

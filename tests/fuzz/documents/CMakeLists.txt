@@ -1,2 +1,4 @@
 writ_fuzzer(NAME documents SOURCES fuzz_documents.c USES documents base
             WRAP access file_read lstat realpath scandir stat)
+
+add_subdirectory(edit)

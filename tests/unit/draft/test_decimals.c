@@ -175,6 +175,54 @@ static void test_all_limits_together(void **state)
                                                 SLICE_LIT("0.05"), SLICE_LIT("4"), SLICE_LIT("5")});
 }
 
+static struct schema *compile_limits(const char *const text[DECIMAL_LIMITS])
+{
+    struct slice limit[DECIMAL_LIMITS];
+    struct bytes patterns = {0}, whole = {0};
+    struct schema *schema = NULL;
+    for (size_t i = 0; i < DECIMAL_LIMITS; i++)
+        limit[i] = slice_str(text[i]);
+    assert_int_equal(write_schema(limit, &patterns), 0);
+    bytes_printf(&whole, "{\"type\":\"string\",%s", bytes_cstr(&patterns) + 1);
+    assert_int_equal(
+        schema_compile(SCHEMA_JSON, bytes_slice(&whole), NULL, 0, NULL, &schema, NULL, NULL), 0);
+    bytes_free(&patterns);
+    bytes_free(&whole);
+    return schema;
+}
+
+#define DIGITS(digits, places)                                                                     \
+    {                                                                                              \
+        [DECIMAL_MAX_DIGITS] = (digits), [DECIMAL_PLACES] = (places)                               \
+    }
+
+static void test_a_wider_decimal_reads_a_narrower_one(void **state)
+{
+    static const struct {
+        const char *narrow[DECIMAL_LIMITS], *wide[DECIMAL_LIMITS];
+    } cases[] = {{DIGITS("10", "2"), DIGITS("12", "2")},
+                 {DIGITS("10", "2"), DIGITS("12", "4")},
+                 {DIGITS("10", NULL), DIGITS("28", NULL)},
+                 {DIGITS("28", NULL), DIGITS("38", NULL)},
+                 {DIGITS("10", "2"), DIGITS(NULL, "2")},
+                 {DIGITS("28", "8"), DIGITS("38", "18")},
+                 {DIGITS("36", "18"), DIGITS("40", "20")},
+                 {{[DECIMAL_GT] = "0"}, {[DECIMAL_GE] = "0"}},
+                 {{[DECIMAL_GE] = "5"}, {[DECIMAL_GE] = "-5"}},
+                 {{[DECIMAL_LE] = "-5"}, {[DECIMAL_LT] = "999.99"}},
+                 {{[DECIMAL_LE] = "99.5"}, {[DECIMAL_LE] = "99.51"}},
+                 {{[DECIMAL_MULTIPLE_OF] = "0.05"}, {[DECIMAL_MULTIPLE_OF] = "0.01"}}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct schema *narrow = compile_limits(cases[i].narrow);
+        struct schema *wide = compile_limits(cases[i].wide);
+        if (!schema_reads(wide, narrow, NULL) || schema_reads(narrow, wide, NULL))
+            fail_msg("case %zu", i);
+        schema_unref(narrow);
+        schema_unref(wide);
+    }
+}
+
 static void test_limits_without_a_pattern_are_reported(void **state)
 {
     static const struct {
@@ -204,6 +252,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_bounds),
         cmocka_unit_test(test_steps),
+        cmocka_unit_test(test_a_wider_decimal_reads_a_narrower_one),
         cmocka_unit_test(test_digits_and_places),
         cmocka_unit_test(test_all_limits_together),
         cmocka_unit_test(test_limits_without_a_pattern_are_reported),

@@ -1,0 +1,140 @@
+"""writ new topic -f: a changed model updates its contract. Rules read the model's Decimal as a number."""
+from __future__ import annotations
+
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+from typing import Any
+
+from suites import suite
+from support.framework_requests import GOVERNED, TEAM, writ
+
+import node
+
+CASE_DEFAULTS = suite("gate")
+OLD: dict[str, Any] = {"type": "object", "properties": {"id": {"type": "string"}, "size": {"enum": ["s", "m"]}, "gone": {"type": "null"}}, "required": ["id"]}
+NEW: dict[str, Any] = {"type": "object", "properties": {"id": {"type": "string", "maxLength": 9}, "size": {"enum": ["s", "l", "m"]}, "n": {"type": "integer"}},
+                       "required": ["id"]}
+BLOCK = """\
+# Orders, für alle.
+kind: Team
+name: data
+---
+---
+kind: Topic
+name: other
+team: data
+value: {format: json, schema: {type: object}}
+---
+kind: Topic
+name: t  # the name
+team: data
+value:
+    format: json
+    schema:  # from the model
+        type: object
+        properties:
+            # The order's ID.
+            id:
+                type: string  # never a number
+            size:
+                enum:
+                - s  # small
+                - m
+            gone: {type: "null"}
+        required: [id]
+
+    # Stays.
+    compatibility: BACKWARD
+retention: {time: 3d}
+"""
+BLOCK_UPDATED = (BLOCK.replace("a number\n", "a number\n                maxLength: 9\n").replace("# small\n", "# small\n                - l\n")
+                 .replace('gone: {type: "null"}', '"n":\n              type: integer'))
+
+
+def update(directory: pathlib.Path, source: str = "new.schema.json", path: str = "t.yaml", code: int = 0) -> str:
+    done = subprocess.run([node.BINARY, "new", "topic", "t", "--offline", "--from", source, "-f", path],
+                          cwd=directory, capture_output=True, text=True, timeout=60, check=False)
+    assert done.returncode == code, done
+    return done.stdout + done.stderr
+
+
+def updated(files: dict[str, str], source: str = "new.schema.json", path: str = "t.yaml", code: int = 0) -> tuple[dict[str, str], str]:
+    """Returns the files and the output. A second update must change nothing."""
+    with tempfile.TemporaryDirectory() as name:
+        directory = pathlib.Path(name)
+        for file, text in ({"new.schema.json": json.dumps(NEW)} | files).items():
+            (directory / file).write_bytes(text.encode())
+            (directory / file).chmod(0o640)
+        output = update(directory, source, path, code)
+        assert code or "is up to date" in update(directory, source, path)
+        assert {file.stat().st_mode & 0o777 for file in directory.iterdir()} == {0o640}
+        return {file: (directory / file).read_bytes().decode() for file in files}, output
+
+
+def contract(schema: Any, **more: Any) -> dict[str, Any]:
+    return {"kind": "Topic", "name": "t", "team": "data", "value": {"format": "json", "schema": schema}} | more
+
+
+def test_only_what_differs_is_rewritten() -> None:
+    for start, line_end in (("", "\n"), ("\ufeff", "\r\n")):
+        files, output = updated({"t.yaml": start + BLOCK.replace("\n", line_end)}, path=".")
+        assert files["t.yaml"] == start + BLOCK_UPDATED.replace("\n", line_end), files["t.yaml"]
+        assert "t.yaml: the schema of t was updated" in output, output
+    flow = "{kind: Topic, name: t, team: data, # ours\n value: {schema: %s, format: json}, partitions: 3} # end"
+    assert updated({"t.yaml": flow % json.dumps(OLD)})[0]["t.yaml"] == flow % json.dumps(NEW)
+    for indent in (None, 2):
+        old, new = (json.dumps([TEAM, contract(schema, partitions=3)], indent=indent) for schema in (OLD, NEW))
+        assert updated({"t.json": old}, path="t.json")[0]["t.json"] == new
+    head = "kind: Topic\nname: t\nteam: data\nvalue:\n  format: json\n"
+    for schema in ("", f"  schema: |\n    {json.dumps(OLD)}\n"):
+        text = updated({"t.yaml": f"{head}{schema}# Stays.\npartitions: 3"})[0]["t.yaml"]
+        assert text.startswith(head + "  schema:\n    type: object\n") and text.endswith("[id]\n# Stays.\npartitions: 3"), text
+
+
+def test_a_schema_in_its_own_file_is_updated_there() -> None:
+    for file, old, new in (("s.json", json.dumps(OLD, indent=2) + "\n", json.dumps(NEW, indent=2) + "\n"),
+                           ("s.yaml", "# Ours.\n" + json.dumps(OLD), "# Ours.\n" + json.dumps(NEW))):
+        text = json.dumps(contract("./" + file))
+        assert updated({"t.yaml": text, file: old})[0] == {"t.yaml": text, file: new}
+    proto = 'syntax = "proto3";\nmessage A { string %s = 1; }\n'
+    text = "kind: Topic\nname: t\nteam: data\nvalue:\n  format: protobuf\n  schema: %s # why\n"
+    files = updated({"t.yaml": text % "./s.proto", "s.proto": proto % "a", "new.proto": proto % "b"}, "new.proto")[0]
+    assert files["s.proto"] == proto % "b", files
+    files = updated({"t.yaml": text % json.dumps(proto % "a"), "new.proto": proto % "b"}, "new.proto")[0]
+    assert files["t.yaml"] == text % json.dumps(proto % "b"), files
+
+
+def test_what_cannot_be_updated_stays_as_it_is() -> None:
+    shared = "kind: Topic\nname: t\nteam: data\nvalue: {format: json, schema: &s {type: object}}\nkey: {format: json, schema: *s}\n"
+    for text, why in ((shared, "alias"), (BLOCK.replace("name: t ", "name: u "), "has no contract of t"), (BLOCK.replace("other", "t"), "a second contract"),
+                      (BLOCK.replace("    format: json", "    format: avro"), "value.format: avro")):
+        files, output = updated({"t.yaml": text}, code=2)
+        assert files["t.yaml"] == text and why in output, output
+    repeated = "kind: Topic\nname: t\nteam: data\nkey: {format: json, schema: &s {type: object}}\nvalue:\n  schema: *s\n  format: json\n"
+    assert updated({"t.yaml": repeated})[0]["t.yaml"].startswith(repeated.partition(" *s")[0] + "\n    type: object\n    properties:")
+    ruled = json.dumps(contract(OLD, rules=[{"name": "r", "expression": "value.gone == null"}]))
+    assert "TODO: rules" in updated({"t.yaml": ruled})[1]
+
+
+def test_rules_compare_a_drafted_decimal_exactly() -> None:
+    money = {"anyOf": [{"type": "number", "minimum": 0}, {"type": "string"}], "title": "Total"}
+    with node.Node(*GOVERNED) as n, tempfile.TemporaryDirectory() as name:
+        directory = pathlib.Path(name)
+        (directory / "new.schema.json").write_text(json.dumps({"type": "object", "properties": {"total": money}, "required": ["total"]}))
+        producer: dict[str, Any] = {"kind": "Producer", "name": "all", "team": "data", "topics": ["*"], "principals": ["admin"]}
+        producer["replies"] = [{"to": "t", "with": ["done"], "id": "/total", "within": "1m", "when": "value.total > 99.5"}]
+        done = {"kind": "Topic", "name": "done", "team": "data", "value": {"format": "json", "schema": "./new.schema.json"}}
+        rules = [{"name": "small", "expression": "value.total <= 100.1 && decimal(value.total) != 7"}]
+        (directory / "t.yaml").write_text(json.dumps([TEAM, producer, done, contract(OLD, rules=rules)]))
+        assert "TODO" not in update(directory)
+        writ(n, "apply", "-f", str(directory / "t.yaml"))
+        writ(n, "send", "t", stdin="".join(json.dumps({"total": total}) + "\n" for total in ("100.10", "9", "1E+2", "0E-8", 100.1)))
+        for total in ("100.100000000000000000001", "1000", "7.0", 101):
+            writ(n, "send", "t", stdin=json.dumps({"total": total}), code=1)
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
