@@ -246,7 +246,7 @@ def test_check_knows_older_versions() -> None:
         save("documents.yaml", exported[:exported.index("# Older versions")])
         with open(os.path.join(n.base, "windows.yaml"), "w", encoding="utf-16", newline="\r\n") as f:
             f.write(exported)
-        for note, code in ({"name": "note", "type": "string"}, 1), ({**NOTE, "default": "none"}, 0):
+        for note, code in ({"name": "note", "type": "string"}, 1), ({**NOTE, "doc": "A remark"}, 0):
             save("new.json", json.dumps([{**contract(record(ID, note), compatibility="BACKWARD_TRANSITIVE"), "key": key},
                                          contract(TAGGED % "B", "u")]))
             plan = writ("plan", "-f", "new.json", "--data", n.data)

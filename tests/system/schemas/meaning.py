@@ -53,7 +53,7 @@ def contract(name: str, schema: Any, **value: Any) -> Json:
 
 
 def service(field: str) -> Json:
-    return {"kind": "Producer", "name": "billing", "team": "shop", "topics": ["shop.a"], "principals": ["anonymous"],
+    return {"kind": "Producer", "name": "billing", "team": "shop", "topics": ["shop.a"], "principals": ["anonymous", "admin"],
             "reads": [{"topic": "shop.a", "fields": [field]}]}
 
 
