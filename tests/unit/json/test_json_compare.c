@@ -80,7 +80,8 @@ static const struct change changes[] = {
     {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^a','maxLength':1}",
      "maxLength /maxLength: rejects strings of more than 1 characters, which the writer allows"},
     {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^[ab]'}", NULL},
-    {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^(a|b)'}",
+    {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^(a|b)'}", NULL},
+    {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^(ab|b)'}",
      "pattern /pattern: is a different pattern, which cannot be shown to accept everything that "
      "the writer "
      "allows"},
@@ -281,8 +282,11 @@ static void patterns_are_compared_by_their_sets(void **state)
         {"^[^ab]$", "^[^a]$", true, false},
         {"b", "[^a]", true, false},
         {"^a{1}$", "^a{2}$", false, false},
-        {"^a$", "^a$b", false, false},
-        {"^\\\\.$", "^.$", false, false},
+        {"^a$", "^a$b", false, true}, /* which matches nothing */
+        {"^a{1,3}$", "^(a|b){1,4}$", true, false},
+        {"^.$", "^[\\\\x00-\\\\x7f]$", false, false},
+        {"a", "^[ -~]*a", false, true},
+        {"^\\\\.$", "^.$", true, false},
         {"^(?!a)", "^(?![ab])", false, false},
         {"(?i)^[^A]", "(?i)^[^a]", false, false},
         {"^(a)(b)\\\\1", "^(?:a)(b)\\\\1", false, false},
