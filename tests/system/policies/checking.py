@@ -186,7 +186,7 @@ def test_a_blocked_change_shows_a_record():
 
     (closed,), _, _ = incompatibilities(order("new"), order("new", additionalProperties=False))
     assert closed["example"] is None and closed["undeclared_example"] == '{"x":null}', closed
-    (unknown,), _, _ = incompatibilities({"type": "string", "pattern": "^(a|b)+$"}, {"type": "string", "pattern": "^[ab]+$"},
+    (unknown,), _, _ = incompatibilities({"type": "string", "pattern": "^(?!z)(a|b)+$"}, {"type": "string", "pattern": "^(?!z)[ab]+$"},
                                          compatibility="BACKWARD")
     assert unknown["example"] is None and "could not be proved safe" in unknown["message"], unknown
 
@@ -194,7 +194,7 @@ def test_a_blocked_change_shows_a_record():
         return {"properties": {f"p{i}": {"type": "string", "pattern": pattern} for i in range(11)}}
 
     # The listed conflicts are all backward ones, and harmless.
-    *listed, others = incompatibilities(texts("^(a|b)+$"), texts("^[abc]+$"))[0]
+    *listed, others = incompatibilities(texts("^(?!z)(a|b)+$"), texts("^(?!z)[abc]+$"))[0]
     assert not any(i["example"] for i in listed) and others["stops"] == "consumers" and "c" in others["example"], others
 
     (layout,), _, _ = incompatibilities(row("a"), row("a", "b"), format="avro", framing="none")
