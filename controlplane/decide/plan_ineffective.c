@@ -4,7 +4,7 @@
 #include "decide/plan_steps.h"
 
 #include "base/check.h"
-#include "base/field_match.h"
+#include "base/decimal.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/plan_caller.h"
 #include "policy/webhooks/webhook_condition.h"
@@ -53,7 +53,7 @@ static void guard_json_schema(struct plan *p, int index, const char *pointer,
                       arena_printf(&p->arena, "%zu more keywords are misspelled", unlisted));
 }
 
-/* The only warning of a Protobuf schema is that the type selects none of several messages. */
+/* The only warning of a Protobuf schema is that the type names none of its messages. */
 static bool lacks_message(const struct schema *s, struct slice *message)
 {
     struct slice path;
@@ -138,19 +138,9 @@ static struct filtered_schema planned_schema_of(struct plan *p, struct slice top
     return stored;
 }
 
-/* Can the text stand for a value other than a string or a number? */
-static bool may_be_other_type(struct slice text)
-{
-    return slice_eq_str(text, "true") || slice_eq_str(text, "false") ||
-           slice_eq_str(text, "null") || slice_starts(text, SLICE_LIT("{")) ||
-           slice_starts(text, SLICE_LIT("["));
-}
-
 static bool never_matches(const struct webhook_condition *c, struct filtered_schema s)
 {
-    const unsigned options =
-        FIELD_PATH_AS_FILTER | (may_be_other_type(c->text) ? FIELD_MATCH_ANY_VALUE : 0);
-    return s.compiled != NULL && !schema_path_may_match(s.compiled, s.text, c->pointer, options);
+    return s.compiled != NULL && !schema_filter_may_match(s.compiled, s.text, c->pointer, c->text);
 }
 
 static bool is_stored_condition(const struct plan *p, const struct webhook *w, struct slice text)
@@ -165,23 +155,67 @@ static bool is_stored_condition(const struct plan *p, const struct webhook *w, s
     return false;
 }
 
+/* A time, a duration, an object and an array can be written in several ways. */
+static bool has_other_spellings(struct slice text)
+{
+    struct decimal seconds;
+    return slice_find(text, ':') != NULL || slice_starts(text, SLICE_LIT("{")) ||
+           slice_starts(text, SLICE_LIT("[")) ||
+           (text.n > 0 && text.p[text.n - 1] == 's' &&
+            decimal_parse(slice_of(text.p, text.n - 1), &seconds));
+}
+
+static bool exclude_each_other(struct slice first, struct slice second)
+{
+    struct webhook_condition a, b;
+    struct decimal x, y;
+    if (!webhook_condition_split(first, &a) || !webhook_condition_split(second, &b) ||
+        !slice_eq(a.pointer, b.pointer) || slice_eq(a.text, b.text) ||
+        webhook_condition_has_other_operator(a) || webhook_condition_has_other_operator(b))
+        return false;
+    if (decimal_parse(a.text, &x) && decimal_parse(b.text, &y))
+        return decimal_cmp(&x, &y) != 0;
+    return !has_other_spellings(a.text) || !has_other_spellings(b.text);
+}
+
+/* A record must meet all conditions, whereas their author may have meant any of them. */
+static void guard_contradiction(struct plan *p, int index, const char *pointer,
+                                const struct webhook *w)
+{
+    for (size_t i = 0; i < w->filter.values.n; i++) {
+        for (size_t k = 0; k < i; k++) {
+            const struct slice a = w->filter.values.item[k], b = w->filter.values.item[i];
+            if (!exclude_each_other(a, b) ||
+                (is_stored_condition(p, w, a) && is_stored_condition(p, w, b)))
+                continue;
+            guard_mistake(p, index, pointer,
+                          arena_printf(&p->arena,
+                                       "the filter of the webhook %.*s skips every record: none "
+                                       "has both %.*s and %.*s; use one webhook for each value",
+                                       SLICE_FMT(w->name), SLICE_FMT(a), SLICE_FMT(b)));
+            return;
+        }
+    }
+}
+
 void plan_check_webhook_filter(struct plan *p, int index, const char *pointer,
                                const struct webhook *w)
 {
     if (w->filter.values.n == 0)
         return;
+    if (p->r->kind == REQUEST_APPLY)
+        guard_contradiction(p, index, pointer, w);
     const struct filtered_schema schema = planned_schema_of(p, w->topic);
     for (size_t i = 0; i < w->filter.values.n; i++) {
         const struct slice text = w->filter.values.item[i];
         struct webhook_condition c;
         if (!webhook_condition_split(text, &c) || !never_matches(&c, schema))
             continue;
-        const char *why = arena_printf(&p->arena,
-                                       "skips every valid record: the schema of %.*s allows no "
-                                       "%s at %.*s",
-                                       SLICE_FMT(w->topic),
-                                       may_be_other_type(c.text) ? "value" : "string or number",
-                                       SLICE_FMT(c.pointer));
+        const char *why =
+            arena_printf(&p->arena,
+                         "skips every valid record: the schema of %.*s does not "
+                         "allow \"%.*s\" at %.*s",
+                         SLICE_FMT(w->topic), SLICE_FMT(c.text), SLICE_FMT(c.pointer));
         plan_impact(p, WARNING_WEBHOOK_UNMATCHED, DOCUMENT_WEBHOOK, w->name, -1, "its filter %s",
                     why);
         const bool is_known =

@@ -4,7 +4,10 @@
 
 #include "avro/avro.h"
 
-bool avro_path_may_match(const struct avro_schema *s, struct slice pointer, unsigned options);
+struct field_match;
+
+bool avro_path_may_match(const struct avro_schema *s, struct slice pointer,
+                         const struct field_match *match);
 bool avro_names_container(const struct avro_schema *s, struct slice name);
 struct slice avro_field_alias(const struct avro_schema *s, struct slice name, size_t i);
 

@@ -7,7 +7,9 @@
 struct path_walk {
     struct json_doc doc;
     struct json_targets targets;
-    unsigned options;
+    const struct field_match *match;
+    struct json_doc given; /* the text of the match */
+    bool is_given_json;
     int work; /* limits the recursion */
 };
 
@@ -68,6 +70,27 @@ static bool any_member_may_match(struct path_walk *w, uint32_t node, struct slic
     return node_may_match(w, schema_of_member(d, node, SLICE_LIT("/*")), rest);
 }
 
+/* A filter compares a string with its text, and any other value with that text as JSON. */
+static bool equals_text(const struct path_walk *w, uint32_t value)
+{
+    if (json_type(&w->doc, value) == JSON_STRING)
+        return json_string_is(&w->doc, value, w->match->text);
+    return w->is_given_json && json_equal(&w->doc, value, &w->given, 0);
+}
+
+/* An x-extensible-enum is not read, because a filter may expect a value of a later version. */
+static bool lists_text(const struct path_walk *w, uint32_t node)
+{
+    const struct json_doc *d = &w->doc;
+    const uint32_t only = json_get(d, node, "const"), list = json_get(d, node, "enum");
+    if (only != JSON_NONE)
+        return equals_text(w, only);
+    for (uint32_t i = json_first_item(d, list); i != JSON_NONE; i = json_sibling(d, list, i))
+        if (equals_text(w, i))
+            return true;
+    return list == JSON_NONE;
+}
+
 static bool node_may_match(struct path_walk *w, uint32_t node, struct slice pointer)
 {
     const struct json_doc *d = &w->doc;
@@ -79,17 +102,20 @@ static bool node_may_match(struct path_walk *w, uint32_t node, struct slice poin
         !any_gives(w, json_get(d, node, "anyOf"), pointer, true) ||
         !any_gives(w, json_get(d, node, "oneOf"), pointer, true))
         return false;
-    if (field_match_is_complete(pointer, w->options))
+    if (!pointer.n && w->match->text.p != NULL && !lists_text(w, node))
+        return false;
+    if (field_match_is_complete(pointer, w->match))
         return true;
-    if (allows_type(d, node, "array") && field_match_enters_array(pointer, w->options) &&
+    if (allows_type(d, node, "array") && field_match_enters_array(pointer, w->match) &&
         (has_keyword(d, node, "prefixItems") ||
          node_may_match(w, json_get(d, node, "items"), field_path_in_array(pointer))))
         return true;
     if (!pointer.n)
-        return allows_type(d, node, "string") || allows_type(d, node, "integer") ||
-               allows_type(d, node, "number");
+        return allows_type(d, node, "string") ||
+               (field_match_takes_number(w->match) &&
+                (allows_type(d, node, "integer") || allows_type(d, node, "number")));
     struct slice step = field_path_step(pointer);
-    if (field_path_read(pointer, w->options).is_wildcard)
+    if (field_path_read(pointer, w->match->options).is_wildcard)
         return allows_type(d, node, "object") &&
                any_member_may_match(w, node, slice_from(pointer, step.n));
     if (slice_eq_str(step, "/*") && (!has_keyword(d, node, "properties") ||
@@ -100,12 +126,14 @@ static bool node_may_match(struct path_walk *w, uint32_t node, struct slice poin
 }
 
 bool json_path_may_match(const struct json_program *program, struct slice schema_text,
-                         struct slice pointer, unsigned options)
+                         struct slice pointer, const struct field_match *match)
 {
-    struct path_walk w = {.options = options, .work = FIELD_PATH_WORK};
+    struct path_walk w = {.match = match, .work = FIELD_PATH_WORK};
     w.targets = (struct json_targets){.doc = &w.doc, .program = program};
+    w.is_given_json = match->text.n > 0 && json_parse(&w.given, match->text, NULL, NULL) == 0;
     bool may = json_parse(&w.doc, schema_text, NULL, NULL) != 0 || node_may_match(&w, 0, pointer);
     json_targets_free(&w.targets);
+    json_free(&w.given);
     json_free(&w.doc);
     return may;
 }

@@ -4,7 +4,9 @@
 
 #include "json/program.h"
 
+struct field_match;
+
 bool json_path_may_match(const struct json_program *program, struct slice schema_text,
-                         struct slice pointer, unsigned options);
+                         struct slice pointer, const struct field_match *match);
 
 #endif

@@ -58,6 +58,13 @@ static const struct proto_message *no_message(struct proto_schema *s)
     return m;
 }
 
+/* A type can also name the event, as com.example.order.placed does. Messages are capitalized. */
+static bool is_capitalized(struct slice type)
+{
+    const struct slice name = last_part(type);
+    return name.n > 0 && name.p[0] >= 'A' && name.p[0] <= 'Z';
+}
+
 static void choose_root(struct proto_schema *s, struct slice type)
 {
     s->root = s->top_n ? s->top[0] : no_message(s);
@@ -67,7 +74,7 @@ static void choose_root(struct proto_schema *s, struct slice type)
     s->named = full != NULL;
     if (full)
         s->root = full;
-    else if (s->top_n > 1)
+    else if (s->top_n > 1 || (s->top_n == 1 && is_capitalized(type)))
         s->warning = slice_str(arena_printf(&s->arena,
                                             "has no message %.*s, which is the contract's type: "
                                             "values are validated as %.*s, the first message",

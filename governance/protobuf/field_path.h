@@ -4,7 +4,10 @@
 
 #include "protobuf/protobuf.h"
 
-bool proto_path_may_match(const struct proto_message *m, struct slice pointer, unsigned options);
+struct field_match;
+
+bool proto_path_may_match(const struct proto_message *m, struct slice pointer,
+                          const struct field_match *match);
 bool proto_path_step(const struct proto_message **m, struct slice name, struct slice *shown);
 
 #endif

@@ -2,14 +2,29 @@
 #ifndef SCHEMA_FIELD_PATH_H
 #define SCHEMA_FIELD_PATH_H
 
-#include "base/field_path.h"
+#include "base/field_match.h"
 #include "schema/schema.h"
 
-/* False only if no valid value has a string or a number there. `text` is the schema's. `options` is
- * FIELD_PATH_AS_SUBJECTS, or FIELD_PATH_AS_INDEX or FIELD_PATH_AS_FILTER, with which an asterisk is
- * taken to match no key of a map. base/field_match.h has a further option. */
-bool schema_path_may_match(const struct schema *s, struct slice text, struct slice pointer,
-                           unsigned options);
+/* False only if no valid value has what `match` describes at the pointer. `text` is the schema's.
+ */
+bool schema_may_match(const struct schema *s, struct slice text, struct slice pointer,
+                      const struct field_match *match);
+
+/* For any string or number. `options` is FIELD_PATH_AS_SUBJECTS, or FIELD_PATH_AS_INDEX, with which
+ * an asterisk is taken to match no key of a map. */
+static inline bool schema_path_may_match(const struct schema *s, struct slice text,
+                                         struct slice pointer, unsigned options)
+{
+    return schema_may_match(s, text, pointer, &(struct field_match){options, SLICE_NULL});
+}
+
+/* For the filter POINTER=WANTED. */
+static inline bool schema_filter_may_match(const struct schema *s, struct slice text,
+                                           struct slice pointer, struct slice wanted)
+{
+    return schema_may_match(s, text, pointer, &(struct field_match){FIELD_PATH_AS_FILTER, wanted});
+}
+
 /* Can this be the name that an Avro union gives to a record, a map or an array? s may be NULL. */
 bool schema_names_container(const struct schema *s, struct slice name);
 /* The i-th alias of the Avro fields with this name, borrowed, or SLICE_NULL. */

@@ -600,16 +600,16 @@ bool schema_place_step(struct schema_place *at, struct slice name, struct slice 
     return proto_path_step(&at->message, name, shown);
 }
 
-bool schema_path_may_match(const struct schema *s, struct slice text, struct slice pointer,
-                           unsigned options)
+bool schema_may_match(const struct schema *s, struct slice text, struct slice pointer,
+                      const struct field_match *match)
 {
     if (!s->compiled)
         return true;
     if (s->format == SCHEMA_AVRO)
-        return avro_path_may_match(s->compiled, pointer, options);
+        return avro_path_may_match(s->compiled, pointer, match);
     if (s->format == SCHEMA_PROTOBUF)
-        return proto_path_may_match(s->compiled, pointer, options);
-    return json_path_may_match(s->compiled, text, pointer, options);
+        return proto_path_may_match(s->compiled, pointer, match);
+    return json_path_may_match(s->compiled, text, pointer, match);
 }
 
 bool schema_names_container(const struct schema *s, struct slice name)

@@ -24,9 +24,9 @@ def contract(schema: Any, name: str = "shop.a", **more: Any) -> Json:
     return topic(name, "shop", value={"format": "json", "compatibility": "NONE", "schema": schema}, **more)
 
 
-def hook(condition: str, **more: Any) -> Json:
+def hook(*conditions: str, **more: Any) -> Json:
     return {"kind": "Webhook", "name": "shop.hook", "team": "shop", "topic": "shop.a", "url": "http://127.0.0.1:9/",
-            "filter": {"where": [condition]}, **more}
+            "filter": {"where": conditions}, **more}
 
 
 def guarded(n: Node, *documents: Json) -> list[str]:
@@ -47,6 +47,9 @@ def test_a_new_mistake_is_blocked_and_a_stored_one_is_not() -> None:
             assert guarded(n, contract(schema)) == ["/documents/0/value/schema"]
         assert guarded(n, contract(ORDER, key={"format": "json", "schema": {"tpye": "string"}})) == ["/documents/0/key/schema"]
         assert guarded(n, topic("shop.p", "shop", type="Placd", value=PROTO)) == ["/documents/0/type"]
+        single = PROTO | {"schema": 'syntax = "proto3"; message Address { string street = 1; }'}
+        assert guarded(n, topic("shop.p", "shop", type="shop.Placed", value=single)) == ["/documents/0/type"]
+        apply(n, topic("shop.event", "shop", type="shop.address.changed", value=single))
         assert n.http("GET", "/v1/topics/shop.a")[0] == 404
         apply(n, contract({}, "shop.any"), topic("shop.right", "shop", type="Placed", value=PROTO))
 
@@ -78,6 +81,20 @@ def test_a_filter_that_can_never_match_is_blocked() -> None:
         force(n, contract(renamed))
         apply(n, contract(renamed | {"title": "Order"}))
         apply(n, hook("/total=1", concurrency=2))
+
+
+def test_a_filter_needs_a_value_that_a_record_can_have() -> None:
+    def states(*names: str) -> Json:
+        return contract({"type": "object", "properties": {"state": {"enum": names}}})
+
+    with Node() as n:
+        apply(n, team("shop"), POLICY, states("new", "paid"))
+        for conditions in (["/state=PAID"], ["/state=new", "/state=paid"], ["/n=1", "/n=2"]):
+            assert guarded(n, hook(*conditions)) == ["/documents/0/filter/where"]
+        apply(n, hook("/state=paid", "/n=1", "/n=1.0"))
+        assert guarded(n, states("new")) == ["/documents/0/value/schema"]
+        force(n, hook("/state=new", "/state=paid"))
+        apply(n, hook("/state=new", "/state=paid", concurrency=2))
 
 
 if __name__ == "__main__":

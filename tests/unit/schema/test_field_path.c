@@ -1,8 +1,6 @@
 /* Which pointers a schema lets match. */
 #include "schema/field_path.h"
 
-#include "base/field_match.h"
-
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,23 +8,30 @@
 
 #include <cmocka.h>
 
-/* Each pointer follows a plus if it may match, a minus if it cannot, and a question mark if it may
- * only with the options `wide`. Quotes are single. */
-static void check_with(enum schema_format format, const char *source, const char *pointers,
-                       unsigned narrow, unsigned wide)
+/* The source's quotes are single. */
+static struct schema *compile_source(enum schema_format format, const char *source,
+                                     struct bytes *text)
 {
-    struct bytes text = {0};
     struct schema *s;
     for (const char *c = source; *c; c++)
-        bytes_add_u8(&text, *c == '\'' ? '"' : (uint8_t)*c);
-    assert_int_equal(schema_compile(format, bytes_slice(&text), NULL, 0,
-                                    &(struct schema_options){0}, &s, NULL, NULL),
+        bytes_add_u8(text, *c == '\'' ? '"' : (uint8_t)*c);
+    assert_int_equal(schema_compile(format, bytes_slice(text), NULL, 0, &(struct schema_options){0},
+                                    &s, NULL, NULL),
                      0);
+    return s;
+}
+
+/* Each pointer follows a plus if it may match, a minus if it cannot, and a question mark if it may
+ * only as a pointer of subjects. */
+static void check_paths(enum schema_format format, const char *source, const char *pointers)
+{
+    struct bytes text = {0};
+    struct schema *s = compile_source(format, source, &text);
     for (const char *p = pointers; *p;) {
         size_t n = strcspn(p, " ");
         struct slice source_text = bytes_slice(&text), pointer = slice_of(p + 1, n - 1);
-        if (schema_path_may_match(s, source_text, pointer, narrow) != (*p == '+') ||
-            schema_path_may_match(s, source_text, pointer, wide) != (*p != '-'))
+        if (schema_path_may_match(s, source_text, pointer, FIELD_PATH_AS_INDEX) != (*p == '+') ||
+            schema_path_may_match(s, source_text, pointer, FIELD_PATH_AS_SUBJECTS) != (*p != '-'))
             fail_msg("%.*s", (int)n, p);
         p += n + (p[n] != 0);
     }
@@ -34,9 +39,20 @@ static void check_with(enum schema_format format, const char *source, const char
     bytes_free(&text);
 }
 
-static void check_paths(enum schema_format format, const char *source, const char *pointers)
+/* Each condition follows a plus if it may match, and a minus if it cannot. */
+static void check_filters(enum schema_format format, const char *source, const char *conditions)
 {
-    check_with(format, source, pointers, FIELD_PATH_AS_INDEX, FIELD_PATH_AS_SUBJECTS);
+    struct bytes text = {0};
+    struct schema *s = compile_source(format, source, &text);
+    for (const char *p = conditions; *p;) {
+        const size_t n = strcspn(p, " "), equals = strcspn(p, "=");
+        if (schema_filter_may_match(s, bytes_slice(&text), slice_of(p + 1, equals - 1),
+                                    slice_of(p + equals + 1, n - equals - 1)) != (*p == '+'))
+            fail_msg("%.*s", (int)n, p);
+        p += n + (p[n] != 0);
+    }
+    schema_unref(s);
+    bytes_free(&text);
 }
 
 static void test_filters(void **state)
@@ -51,10 +67,33 @@ static void test_filters(void **state)
     static const enum schema_format formats[] = {SCHEMA_JSON, SCHEMA_AVRO, SCHEMA_PROTOBUF};
     (void)state;
     for (size_t i = 0; i < sizeof formats / sizeof *formats; i++)
-        check_with(
+        check_filters(
             formats[i], sources[i],
-            "+/id +/items/0/id -/items/id -/items/*/id ?/paid -/payed ?/items ?/items/1/paid",
-            FIELD_PATH_AS_FILTER, FIELD_PATH_AS_FILTER | FIELD_MATCH_ANY_VALUE);
+            "+/id=a +/id= +/items/0/id=a -/items/id=a -/items/*/id=a -/paid=a +/paid=true "
+            "-/payed=true -/items=a +/items=[] -/items/1/paid=a +/items/1/paid=true");
+}
+
+static void test_values_of_filters(void **state)
+{
+    (void)state;
+    check_filters(SCHEMA_JSON,
+                  "{'properties':{'state':{'anyOf':[{'$ref':'#/$defs/S'},{'type':'null'}]},"
+                  "'n':{'type':'integer'},'level':{'enum':[1,true]},'v':{'const':'a'},"
+                  "'grows':{'type':'string','x-extensible-enum':['a']}},"
+                  "'$defs':{'S':{'enum':['NEW','PAID']}}}",
+                  "+/state=PAID -/state=paid -/state= +/state=null +/n=1e2 -/n=one +/level=1.0 "
+                  "-/level=2 +/level=true -/level=false +/v=a -/v=b +/grows=b +/other=a");
+    check_filters(
+        SCHEMA_AVRO,
+        "{'type':'record','name':'R','fields':[{'name':'n','type':'long'},"
+        "{'name':'at','type':{'type':'long','logicalType':'timestamp-millis'}},"
+        "{'name':'state','type':['null',{'type':'enum','name':'S','symbols':['PAID']}]}]}",
+        "+/state=PAID +/state/S=PAID -/state=paid +/state=null +/n=7 -/n=one "
+        "+/at=2027-01-01T00:00:00Z");
+    check_filters(SCHEMA_PROTOBUF,
+                  "syntax = 'proto3'; enum S { NEW = 0; PAID = 1; } "
+                  "message R { S state = 1; int64 n = 2; double d = 3; }",
+                  "+/state=NEW +/state=PAID -/state=paid +/state=9 +/n=7 -/n=one +/d=NaN");
 }
 
 static void test_paths(void **state)
@@ -82,7 +121,7 @@ static void test_paths(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_paths),
-                                       cmocka_unit_test(test_filters)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_paths), cmocka_unit_test(test_filters),
+                                       cmocka_unit_test(test_values_of_filters)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
