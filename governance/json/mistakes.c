@@ -9,7 +9,8 @@ enum {
     VALUE_STRING = 1 << JSON_STRING,
     VALUE_LIMIT = 1 << JSON_NUMBER | VALUE_STRING, /* a number may be in quotes */
     VALUE_ARRAY = 1 << JSON_ARRAY,
-    VALUE_CONTAINER = 1 << JSON_OBJECT | VALUE_ARRAY,
+    VALUE_OBJECT = 1 << JSON_OBJECT,
+    VALUE_CONTAINER = VALUE_OBJECT | VALUE_ARRAY,
     LONG_KEYWORD_BYTES = 16, /* a keyword that no other word resembles by chance */
 };
 
@@ -29,8 +30,8 @@ static const struct {
       "maxProperties"}},
     {VALUE_CONTAINER,
      {"properties", "patternProperties", "propertyNames", "dependencies", "dependentRequired",
-      "dependentSchemas", "items", "prefixItems", "contains", "allOf", "anyOf", "oneOf", "not",
-      "if", "then"}},
+      "dependentSchemas", "items", "prefixItems", "allOf", "anyOf", "oneOf"}},
+    {VALUE_OBJECT, {"contains", "not", "if", "then"}},
     {VALUE_CONTAINER | VALUE_BOOLEAN,
      {"additionalProperties", "additionalItems", "unevaluatedProperties", "unevaluatedItems",
       "else"}},

@@ -56,6 +56,7 @@ static void leaves_intended_schemas_alone(void **state)
         "true",
         "{'title':'Anything','x-owner':'shop','nullable':true}",
         "{'type':'object'}",
+        "{'type':'object','contacts':['shop@example.org']}",
         "{'type':'object','unit':{'type':'string'},'self':{'vendor':'a'}}",
         "{'$ref':'#/$defs/a','$defs':{'a':{},'unused':{}}}",
         "{'type':'object','required':['a'],'$defs':{'unused':{}}}",
