@@ -32,6 +32,26 @@ test("the violated keyword of a JSON Schema is marked", () => {
   assert.equal(marked("json", '{"maximum":9223372036854775807}', "", "maximum"), '"maximum": 9223372036854775807');
 });
 
+test("a keyword is found behind an anchor, an $id and an escaped pointer", () => {
+  const schema = {
+    $id: "https://example.org/shop/order.json",
+    properties: {
+      a: { $ref: "#count" },
+      b: { $ref: "line.json" },
+      c: { $ref: "#/$defs/a%20b" },
+      d: { $ref: "urn:example:price" },
+    },
+    $defs: {
+      n: { $anchor: "count", minimum: 1 },
+      line: { $id: "line.json", $ref: "#/$defs/n", $defs: { n: { minimum: 2 } } },
+      "a b": { minimum: 3 },
+      default: { $id: "urn:example:price", $ref: "#/$defs/n", $defs: { n: { minimum: 4 } } },
+    },
+  };
+  for (const [i, path] of ["/a", "/b", "/c", "/d"].entries())
+    assert.equal(marked("json", schema, path, "minimum"), `"minimum": ${i + 1}`);
+});
+
 test("a field of an Avro schema is found through unions, arrays and names", () => {
   const line = { type: "record", name: "Line", fields: [{ name: "n", type: "int" }] };
   const fields = [

@@ -28,8 +28,57 @@ export function valueAt(root: Json | undefined, path: Path): Json | undefined {
   return path.reduce((value, name) => members(value).find(([member]) => member === name)?.[1], root);
 }
 
+const DATA_KEYWORDS = ["const", "default", "enum", "example", "examples"];
+const NAMING_KEYWORDS = ["$defs", "definitions", "dependentSchemas", "patternProperties", "properties"];
+
+/** Returns the place that the reference of the subschema at `path` leads to, if the text has it. */
+type Resolver = (path: Path, reference: string) => Path | undefined;
+
+/** Splits a reference into its absolute URI and its fragment. */
+function locate(reference: string, base: string): [string, string] {
+  const [uri = "", fragment = ""] = reference.split("#");
+  try {
+    return [uri ? new URL(uri, base).href : base, decodeURIComponent(fragment)];
+  } catch {
+    return [uri || base, fragment];
+  }
+}
+
+function resolverOf(root: Json): Resolver {
+  const rootBase = "https://schema.invalid/"; // of a schema without an $id
+  const named = new Map<string, Path>([[`${rootBase}#`, []]]);
+  const bases = new Map<string, string>();
+  const visit = (schema: Json, path: Path, outerBase: string) => {
+    let base = outerBase;
+    if (isObject(schema)) {
+      const id = schema.$id ?? schema.id;
+      const anchors = [schema.$anchor, schema.$dynamicAnchor];
+      if (typeof id === "string") {
+        const [uri, fragment] = locate(id, base);
+        base = uri;
+        anchors.push("", fragment);
+      }
+      for (const anchor of anchors)
+        if (typeof anchor === "string" && !named.has(`${base}#${anchor}`)) named.set(`${base}#${anchor}`, path);
+      bases.set(JSON.stringify(path), base);
+    }
+    for (const [keyword, value] of members(schema)) {
+      if (NAMING_KEYWORDS.includes(keyword))
+        for (const [name, member] of members(value)) visit(member, [...path, keyword, name], base);
+      else if (!DATA_KEYWORDS.includes(keyword)) visit(value, [...path, keyword], base);
+    }
+  };
+  visit(root, [], rootBase);
+  return (path, reference) => {
+    const [uri, fragment] = locate(reference, bases.get(JSON.stringify(path)) ?? rootBase);
+    if (!fragment.startsWith("/")) return named.get(`${uri}#${fragment}`);
+    const resource = named.get(`${uri}#`);
+    return resource && [...resource, ...splitPointer(fragment)];
+  };
+}
+
 /** The subschemas that apply to the same value as those at `paths`, including these. */
-function applicable(root: Json, paths: Path[]): Path[] {
+function applicable(root: Json, resolve: Resolver, paths: Path[]): Path[] {
   const found = new Map(paths.map((path) => [JSON.stringify(path), path]));
   for (const path of found.values()) {
     const schema = valueAt(root, path);
@@ -37,14 +86,16 @@ function applicable(root: Json, paths: Path[]): Path[] {
     const more = ["then", "else"].filter((keyword) => keyword in schema).map((keyword) => [...path, keyword]);
     for (const keyword of ["allOf", "anyOf", "oneOf"])
       more.push(...members(schema[keyword]).map(([i]) => [...path, keyword, i]));
-    if (typeof schema.$ref === "string" && /^#(\/|$)/.test(schema.$ref)) more.push(splitPointer(schema.$ref));
+    const target = typeof schema.$ref === "string" && resolve(path, schema.$ref);
+    if (target) more.push(target);
     for (const next of more) found.set(JSON.stringify(next), next);
   }
   return [...found.values()];
 }
 
 function inJsonSchema(root: Json, place: Path, keyword: string): Path {
-  let paths = applicable(root, [[]]);
+  const resolve = resolverOf(root);
+  let paths = applicable(root, resolve, [[]]);
   for (const name of place) {
     const steps = [["properties", name], ["prefixItems", name], ["items", name], ["items"], ["additionalProperties"]];
     const next = paths.flatMap((path) => {
@@ -52,7 +103,7 @@ function inJsonSchema(root: Json, place: Path, keyword: string): Path {
       return step ? [[...path, ...step]] : [];
     });
     if (!next.length) break;
-    paths = applicable(root, next);
+    paths = applicable(root, resolve, next);
   }
   return paths.map((path) => [...path, keyword]).find((path) => valueAt(root, path) !== undefined) ?? paths[0] ?? [];
 }
