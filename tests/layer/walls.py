@@ -253,8 +253,8 @@ SINGLE_RULES = [
     (r'"://"\) \+ 3|\w = strstr\([^;]*"://"\)[,;]|SLICE_LIT\("://"\)|slice_take\([^;]*"://"\)|"[:\]]?/\?#?"\)',
      ("governance/base/uri_secrets.c", "node/commands/survey/brokers.c"), "use base/uri_parts.h"),
     # Only the validator resolves a reference of a JSON Schema. So do the two bundlers, which make one schema from files and
-    # from an AsyncAPI document. Others may not read the text of a reference or an anchor, or follow a fragment.
-    (r'\buri_resolve\(|\w*(text|string|raw|cstr)\w*\([^;{]*, "\$(ref|dynamicRef|recursiveRef|dynamicAnchor)"[,)]'
+    # from an AsyncAPI document. Others may not read the text of a reference or an anchor, or follow a fragment. They may write one.
+    (r'\buri_resolve\(|\b(?!json_member_)\w*(text|string|raw|cstr)\w*\([^;{]*, "\$(ref|dynamicRef|recursiveRef|dynamicAnchor)"[,)]'
      r'|slice_take\([^;]*"#"\)[^;]*;?[^;]*\bjson_(index_)?at\(|\b(resolve_reference|resolve_text)\(c,',
      ("governance/base/uri.", "governance/json/discover.c", "governance/json/compiler.c", "governance/json/applicators.c",
       "governance/json/targets.c", "controlplane/documents/bundle_json.c", "controlplane/documents/asyncapi_files.c",
