@@ -116,6 +116,8 @@ static bool take_extensible(struct typing *t, uint32_t node, struct choices *c)
             choices_add(&open, type == JSON_STRING ? "str" : "int");
     }
     fits = fits && text.n > 0;
+    if (fits && json_extensible_is_nullable(t->doc, node))
+        choices_add(&open, "None");
     if (fits) {
         choices_add(c, arena_printf(t->m->arena, "Literal[%.*s]", SLICE_FMT(bytes_slice(&text))));
         choices_add(c, choices_type(&open, t->m));

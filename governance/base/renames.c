@@ -21,17 +21,41 @@ static struct slice label_letters(struct slice text, uint8_t out[LABEL_LETTERS_M
     return slice_of(out, n);
 }
 
+static bool is_capital(uint8_t c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+/* Does a word of the name end after this many letters, or only its plural ending follow? */
+static bool word_ends_after(struct slice name, size_t letters_n)
+{
+    size_t i = 0;
+    for (; i < name.n && letters_n > 0; i++)
+        if (is_label_letter(name.p[i]))
+            letters_n--;
+    if (i == 0 || i == name.n)
+        return true;
+    uint8_t last = name.p[i - 1];
+    uint8_t next = name.p[i];
+    bool continues = (next >= 'a' && next <= 'z') || (is_capital(next) && is_capital(last));
+    bool is_plural = (next | 0x20) == 's' && i + 1 == name.n;
+    return !continues || is_plural || last <= '9';
+}
+
 bool names_resemble(struct slice a, struct slice b)
 {
     uint8_t one[LABEL_LETTERS_MAX];
     uint8_t other[LABEL_LETTERS_MAX];
     struct slice x = label_letters(a, one);
     struct slice y = label_letters(b, other);
+    struct slice name = x.n > y.n ? a : b;
     struct slice longer = x.n > y.n ? x : y;
     struct slice stem = x.n > y.n ? y : x;
+    size_t rest_n = longer.n - stem.n;
     if (stem.n < STEM_LETTERS_MIN)
         return slice_eq(x, y);
-    return slice_starts(longer, stem) || slice_eq(slice_from(longer, longer.n - stem.n), stem);
+    return (slice_starts(longer, stem) && word_ends_after(name, stem.n)) ||
+           (slice_eq(slice_from(longer, rest_n), stem) && word_ends_after(name, rest_n));
 }
 
 struct label_words {

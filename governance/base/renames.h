@@ -11,8 +11,8 @@ struct field_label {
     struct slice description; /* may be empty */
 };
 
-/* Does one name begin or end with the other, as payer_id does with payer? Case and punctuation do
- * not count. */
+/* Are the first or last words of one name the other, as with payer_id and payer, but not with
+ * message and age? Case and punctuation only separate the words. */
 bool names_resemble(struct slice a, struct slice b);
 
 /* Similar names and equal descriptions show a rename whatever the types are. Otherwise two fields

@@ -65,6 +65,13 @@ static void add_value(struct compiler *c, const struct place *at, uint32_t node,
     v->types |= node_type_bit(&at->doc->node[node]);
 }
 
+static void add_null(struct compiler *c, struct rule_values *v, uint32_t i)
+{
+    bytes_add_str(&c->constants, c->constants_n == 0 ? "[null" : ",null");
+    v->list[i].node = c->constants_n++;
+    v->types |= TYPE_NULL;
+}
+
 static bool compile_values(struct compiler *c, const struct place *at, struct rule *r)
 {
     uint32_t value = keyword(at, "enum", JSON_DRAFT_4, JSON_DRAFT_2020);
@@ -75,11 +82,14 @@ static bool compile_values(struct compiler *c, const struct place *at, struct ru
     if (value != JSON_NONE) {
         if (json_type(at->doc, value) != JSON_ARRAY)
             return compile_fail(c, ERR_INVALID, at->document, value, "enum", "must be an array");
-        struct rule_values *v = new_values(c, at->doc->node[value].count);
+        bool is_nullable = r->is_extensible && json_extensible_is_nullable(at->doc, at->node);
+        struct rule_values *v = new_values(c, at->doc->node[value].count + (is_nullable ? 1U : 0U));
         uint32_t n = 0;
         for (uint32_t i = json_first(at->doc, value); i != JSON_NONE;
              i = json_sibling(at->doc, value, i))
             add_value(c, at, r->is_extensible ? json_extensible_value(at->doc, i) : i, v, n++);
+        if (is_nullable)
+            add_null(c, v, n);
         r->values = v;
     }
     value = keyword(at, "const", JSON_DRAFT_6, JSON_DRAFT_2020);

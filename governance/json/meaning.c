@@ -4,6 +4,7 @@
 #include "base/json_value.h"
 #include "base/mem.h"
 #include "base/renames.h"
+#include "json/extensible.h"
 #include "json/misreading.h"
 
 #include <stdio.h>
@@ -230,6 +231,8 @@ struct lone_member {
     uint8_t types;                    /* without null; integers count as numbers */
     const char *format;               /* may be NULL */
     const struct rule_values *values; /* may be NULL */
+    const struct rule_object *object; /* NULL unless it names members */
+    uint8_t item_types;               /* 0 unless it is an array with one rule for its items */
     bool is_paired;
 };
 
@@ -250,6 +253,12 @@ static void note_evidence(struct compare *v, const struct facts *f, struct lone_
             m->format = r->string->format_name;
         if (r->values)
             m->values = r->values;
+        if (r->object && r->object->properties_n > 0)
+            m->object = r->object;
+        if (r->array && r->array->items != RULE_NONE) {
+            uint8_t types = rule_at(v, (struct part){f->is[i].side, r->array->items})->types;
+            m->item_types |= types & TYPE_INTEGER ? types | TYPE_NUMBER : types;
+        }
     }
 }
 
@@ -290,10 +299,10 @@ static void add_moved_members(struct compare *v, const struct facts *own, const 
     facts_done(v, inner);
 }
 
-static bool share_value(const struct rule_values *a, const struct rule_values *b)
+static bool share_member(const struct rule_object *a, const struct rule_object *b)
 {
-    for (uint32_t i = 0; i < a->n; i++)
-        if (!a->list[i].text.p || values_have_text(b, a->list[i].text))
+    for (uint32_t i = 0; i < a->properties_n; i++)
+        if (object_property(b, a->properties[i].name))
             return true;
     return false;
 }
@@ -302,7 +311,9 @@ static bool have_same_type(const struct lone_member *a, const struct lone_member
 {
     return (a->types & b->types) != 0 &&
            (!a->format || !b->format || strcmp(a->format, b->format) == 0) &&
-           (!a->values || !b->values || share_value(a->values, b->values));
+           (!a->values || !b->values || json_values_overlap(a->values, b->values)) &&
+           (!a->object || !b->object || share_member(a->object, b->object)) &&
+           (!a->item_types || !b->item_types || (a->item_types & b->item_types) != 0);
 }
 
 /* The rounds of pairing, from the strongest evidence to the weakest. */

@@ -267,16 +267,17 @@ def test_meanings():
 
 def test_a_later_value_of_an_extensible_enum_is_read():
     members = {"via": {"type": "string", "x-extensible-enum": ["web", {"value": "shop"}]},
-               "codes": {"type": "array", "items": {"x-extensible-enum": [1, None]}}}
-    schema = {"title": "Order", "type": "object", "properties": members, "required": ["via"]}
+               "codes": {"type": "array", "items": {"x-extensible-enum": [1, None]}},
+               "state": {"type": ["string", "null"], "x-extensible-enum": ["new"]}}
+    schema = {"title": "Order", "type": "object", "properties": members, "required": ["via", "state"]}
     with tempfile.TemporaryDirectory() as directory:
         (codecs,) = codecs_of(directory, "extensible", [{"format": "json", "schema": schema}])
         for codec in codecs:
-            for value in ({"via": "shop", "codes": [1, None]}, {"via": "phone", "codes": [7]}):
+            for value in ({"via": "shop", "codes": [1, None], "state": None}, {"via": "phone", "codes": [7], "state": "paid"}):
                 read = codec.decode(json.dumps(value).encode())
                 assert (read.via, read.codes) == (value["via"], value["codes"])
                 assert json.loads(codec.encode(read)) == value
-            assert type(read)(via="fax").via == "fax"
+            assert type(read)(via="fax", state=None).via == "fax"
             assert 'Literal["web", "shop"] | str' in pathlib.Path(sys.modules[type(read).__module__].__file__).read_text()
 
 

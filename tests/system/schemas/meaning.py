@@ -135,6 +135,22 @@ def test_a_renamed_field_of_json_is_blocked_and_a_removed_one_is_not() -> None:
             assert c.violations(old, new) == [], (old, new)
 
 
+def test_unrelated_fields_are_no_rename() -> None:
+    def array(item: Json) -> Json:
+        return {"type": "array", "items": item}
+
+    with Node() as n:
+        c = Changes(n)
+        for old, new in ((shape(age=NUMBER), shape(message=TEXT)), (shape(count=NUMBER), shape(country=TEXT)),
+                         (shape(COUNT=NUMBER), shape(DISCOUNT=TEXT)), (record(optional("age", "int")), record(optional("language"))),
+                         (shape(a=shape(x=TEXT)), shape(b=shape(y=TEXT))), (shape(a=array(TEXT)), shape(b=array(shape(x=TEXT))))):
+            assert c.violations(old, new) == [], (old, new)
+        for old, new in ((shape(tag=TEXT), shape(tags=array(TEXT))), (shape(age=NUMBER), shape(userAge=TEXT)),
+                         (shape(PAYER=NUMBER), shape(PAYER_ID=TEXT)), (shape(zip=NUMBER), shape(zip5=TEXT)),
+                         (shape(a=shape(x=TEXT)), shape(b=shape(x=TEXT, y=TEXT))), (shape(a=array(TEXT)), shape(b=array(TEXT)))):
+            assert c.guards(old, new) == {BREAKS}, (old, new)
+
+
 def test_changed_branches_are_compared_with_their_own_successors() -> None:
     def tuples(names: str, **more: Any) -> Json:
         return {"anyOf": [{"type": "array", "prefixItems": [{"const": name}, shape(**{name: TEXT}, **more)]} for name in names]}
@@ -266,6 +282,39 @@ def test_an_extensible_enum_is_enforced_and_may_grow() -> None:
         assert c.guards(channels("web", "shop"), channels("web")) == {BREAKS}
         assert c.guards(shape(n={"x-extensible-enum": ["a"]}), shape(n={"x-extensible-enum": ["a", 1]})) == {BREAKS}
         assert c.violations(shape(n=TEXT), shape(n=TEXT | {"x-extensible-enum": True})) == []
+
+
+def test_an_extensible_enum_admits_a_stated_null() -> None:
+    listed = {"x-extensible-enum": ["web"]}
+    schema = shape(a=listed | {"type": ["string", "null"]}, b=listed | {"anyOf": [TEXT, {"type": "null"}]}, c=listed,
+                   d={"type": ["string", "null"], "x-extensible-enum": ["web", None]})
+    with Node() as n:
+        apply(n, team("shop"), contract("shop.a", schema), service("/a"))
+        for value, is_valid in (({"a": None, "b": None, "d": None}, True), ({"b": "shop"}, False), ({"c": None}, False)):
+            sent = n.kcat("-P", "-t", "shop.a", stdin=json.dumps(value) + "\n", check=False)
+            assert (sent.returncode == 0) == is_valid, value
+
+
+def test_an_extensible_enum_that_selects_a_branch_is_closed() -> None:
+    def kinds(*values: str, **members: Any) -> Json:
+        return shape(kind=TEXT | {"x-extensible-enum": values}, **members) | {"required": ["kind"]}
+
+    def either(first: Json) -> Json:
+        return {"oneOf": [first, kinds("b")]}
+
+    def condition(value: str) -> Json:
+        return shape(kind=TEXT, n={"type": ["number", "string"]}) | {"if": kinds(value), "then": shape(n=NUMBER)}
+
+    def shared(*values: str) -> Json:
+        return {"oneOf": [tagged(kind, via=TEXT | {"x-extensible-enum": values}) for kind in "ab"]}
+
+    with Node() as n:
+        c = Changes(n)
+        assert c.guards(either(kinds("a", n=NUMBER)), either(kinds("a", n={"type": ["number", "string"]}))) == {BREAKS}
+        assert c.guards(condition("a"), condition("b"), compatibility="FORWARD") == {BREAKS}
+        assert c.guards(either(kinds("a")), either(kinds("a", "c"))) == {EXTENDS}
+        assert c.violations(either(kinds("a")), either(kinds("a", note=TEXT))) == []
+        assert c.violations(shared("web"), shared("web", "shop")) == []
 
 
 def test_the_registry_and_policies_keep_the_meaning() -> None:
