@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "schema/pydantic.h"
 
 #include <stdio.h>
 
@@ -25,6 +26,16 @@ static void add_prefix(struct document_errors *errors, size_t from, const char *
     }
 }
 
+/* The command repairs pydantic's schemas in the files that it reads. A contract that has one as
+ * pydantic wrote it keeps that until the file changes, because its readers and rules rely on it. */
+static void keep_pydantic_schemas(struct document *d, const struct contract *old)
+{
+    if (pydantic_is_repair_of(d->topic.value.schema_text, old->value.schema_text))
+        d->topic.value.schema_text = arena_copy(&d->arena, old->value.schema_text);
+    if (pydantic_is_repair_of(d->topic.key.schema_text, old->key.schema_text))
+        d->topic.key.schema_text = arena_copy(&d->arena, old->key.schema_text);
+}
+
 static bool compile_schemas(const struct api_ctx *x, struct request_document *d,
                             struct document_errors *errors)
 {
@@ -32,8 +43,10 @@ static bool compile_schemas(const struct api_ctx *x, struct request_document *d,
         d->document->kind == DOCUMENT_TOPIC ? view_topic_by_name(x->view, d->document->name) : NULL;
     struct arena arena;
     arena_init(&arena, 0);
-    int rc = document_compile_new(d->document, t ? view_topic_document(t, &arena) : NULL,
-                                  &d->schema, errors);
+    const struct document *old = t ? view_topic_document(t, &arena) : NULL;
+    if (old && !t->deleted)
+        keep_pydantic_schemas(d->document, &old->topic);
+    int rc = document_compile_new(d->document, old, &d->schema, errors);
     arena_free(&arena);
     return rc == 0;
 }

@@ -27,6 +27,8 @@ struct loading {
     bool json_values;     /* of the part at hand: schema and examples are JSON */
     bool avro;            /* of the part at hand */
     bool protobuf;        /* of the part at hand */
+    bool
+        repairs_inline; /* of the part at hand: pydantic's schema is repaired in the document too */
     struct bundle_contract contract;
     struct bundles bundled; /* into schemas of the document at hand */
     struct grown {
@@ -145,10 +147,12 @@ static int put_schema_in_place(struct loading *l, const struct json_doc *doc, ui
     struct bytes text = {0};
     bytes_add_slice(&text, json_raw(doc, i));
     struct json_doc now = {0};
+    if (l->repairs_inline)
+        bundle_repair_pydantic(l->file, &text, &l->d->notes);
     int rc = bundle(l, l->path, &text, err);
     if (rc != 0)
         rc = err_wrap(err, "%s:%u", l->file, l->line[i]);
-    else if (text.n != json_raw(doc, i).n && l->grown_n < 2 &&
+    else if (!slice_eq(bytes_slice(&text), json_raw(doc, i)) && l->grown_n < 2 &&
              json_parse(&now, bytes_slice(&text), &schema_limits, NULL) == 0)
         l->grown[l->grown_n++] = (struct grown){i, doc->node[i].next - i, now.n};
     if (rc == 0)
@@ -172,6 +176,12 @@ static int put_source(struct loading *l, const struct json_doc *doc, uint32_t i,
         char *plain = arena_strdup(a, text);
         avro_blank_comments((uint8_t *)plain, text.n);
         json_put_string(w, slice_of(plain, text.n));
+    } else if (is_schema && l->repairs_inline && text.p != NULL) {
+        struct bytes schema = {0};
+        bytes_add_slice(&schema, text);
+        bundle_repair_pydantic(l->file, &schema, &l->d->notes);
+        json_put_string(w, bytes_slice(&schema));
+        bytes_free(&schema);
     } else {
         json_put_raw(w, json_verbatim(doc, i));
     }
@@ -204,6 +214,16 @@ static bool has_json(const struct json_doc *doc, uint32_t part)
            json_string_is(doc, format, SLICE_LIT("avro"));
 }
 
+/* writ survey and writ adopt print a registered schema, which must stay the one that the records'
+ * IDs name. It is a key's, or has `formats: annotate`. */
+static bool may_repair_inline(const struct json_doc *doc, uint32_t part, struct slice name)
+{
+    uint32_t format = json_get(doc, part, "format");
+    return slice_eq_str(name, "value") && has_json(doc, part) &&
+           !json_string_is(doc, format, SLICE_LIT("avro")) &&
+           !json_string_is(doc, json_get(doc, part, "formats"), SLICE_LIT("annotate"));
+}
+
 enum object_place { AT_TOP, AT_VALUE_OR_KEY, AT_SOURCE, AT_TLS };
 
 static bool is_pem_field(enum object_place at, struct slice name)
@@ -234,6 +254,8 @@ static int put_object(struct loading *l, const struct json_doc *doc, uint32_t ob
         struct slice name = json_string(doc, i, a);
         bool is_map = json_type(doc, value) == JSON_OBJECT;
         json_name_slice(w, name);
+        if (at == AT_TOP)
+            l->repairs_inline = is_map && may_repair_inline(doc, value, name);
         if (inner && slice_eq_str(name, "schema"))
             rc = put_source(l, doc, value, true, a, w, err);
         else if (inner && slice_eq_str(name, "examples"))

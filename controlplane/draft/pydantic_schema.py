@@ -166,13 +166,15 @@ class Complete(GenerateJsonSchema):  # type: ignore[misc,unused-ignore]
 
     def float_schema(self, schema: Any) -> Schema:
         found: Schema = super().float_schema(schema)
-        if self._config.ser_json_inf_nan == "constants" and schema.get("allow_inf_nan", self._config.allow_inf_nan):
-            self.note("inexact", 'ser_json_inf_nan="constants", which is not JSON,')
-        if self._config.ser_json_inf_nan != "strings" or not schema.get("allow_inf_nan", self._config.allow_inf_nan):
-            return found
         low, high = (any(math.isfinite(schema[word]) for word in stated(schema, *words)) for words in (BOUNDS[:2], BOUNDS[2:]))
         names = ["Infinity"] * (not high) + ["-Infinity"] * (not low) + ["NaN"] * (not low and not high)
-        return {"anyOf": [found, {"$comment": "pydantic: float", "enum": names}]} if names else found
+        if not names or not schema.get("allow_inf_nan", self._config.allow_inf_nan):
+            return found
+        if self._config.ser_json_inf_nan == "strings":
+            return {"anyOf": [found, {"$comment": "pydantic: float", "enum": names}]}
+        is_null = self._config.ser_json_inf_nan == "null"
+        self.note("inexact", "null for NaN or infinity (set allow_inf_nan=False)" if is_null else 'ser_json_inf_nan="constants", which is not JSON,')
+        return found
 
     def bytes_schema(self, schema: Any) -> Schema:
         """The limits count bytes, and those of JSON Schema count characters."""

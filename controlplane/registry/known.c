@@ -84,6 +84,15 @@ of_same_model(struct registry_ctx *x, const struct view_subject *s, const struct
     return found;
 }
 
+/* A package that was generated from a file has the repaired schema, also if the contract has kept
+ * pydantic's own. */
+static const struct view_version *before_repair(struct registry_ctx *x,
+                                                const struct view_subject *s, struct slice text)
+{
+    const struct view_version *v = view_contract_version(s);
+    return v && pydantic_is_repair_of(text, view_schema_text(v->schema, x->arena)) ? v : NULL;
+}
+
 static bool same_references(const struct registration *r, const struct view_schema *s)
 {
     for (size_t i = 0; i < r->references_n && r->references_n == s->references_n; i++) {
@@ -197,6 +206,8 @@ static const struct view_version *search(struct registry_ctx *x, const struct vi
         const struct view_version *repaired = of_same_model(x, s, q);
         found = repaired && (!found || repaired->version > found->version) ? repaired : found;
     }
+    if (!found && t && q->schema->format == SCHEMA_JSON)
+        found = before_repair(x, s, q->schema->text);
     if (!found && t &&
         ((q->schema->format == SCHEMA_JSON && q->schema->references_n) || lists_messages(x, s)))
         found = same_values(x, s, q->compiled);

@@ -647,3 +647,16 @@ bool pydantic_is_repaired(struct slice text)
     pydantic_repair_free(&r);
     return is_repaired;
 }
+
+bool pydantic_is_repair_of(struct slice repaired, struct slice own)
+{
+    struct pydantic_repair r;
+    if (slice_eq(repaired, own))
+        return false;
+    bool has_dialect_of_import = own.n > 0 && memmem(own.p, own.n, "/draft-07/", 10) != NULL;
+    pydantic_repair(own, has_dialect_of_import ? PYDANTIC_IMPORTED : PYDANTIC_IF_RECOGNIZED, &r);
+    bool is_repair =
+        r.text.n > 0 && json_texts_equal(repaired, bytes_slice(&r.text), PYDANTIC_LIMITS);
+    pydantic_repair_free(&r);
+    return is_repair;
+}

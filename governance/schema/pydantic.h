@@ -45,6 +45,8 @@ void pydantic_repair_free(struct pydantic_repair *r);
 bool pydantic_needs_repair(struct slice text);
 /* Does the schema come from pydantic, and either is repaired or needs no repair? */
 bool pydantic_is_repaired(struct slice text);
+/* Is `repaired` what the repair makes of `own`, which may have come from an import? */
+bool pydantic_is_repair_of(struct slice repaired, struct slice own);
 /* Was `drafted` made from a model for which pydantic itself writes the schema `own`? */
 bool pydantic_is_source(struct slice drafted, struct slice own);
 /* May rules read one of its strings as a decimal (json/decimal_string.h)? */

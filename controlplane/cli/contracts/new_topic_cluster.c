@@ -199,7 +199,8 @@ void cluster_survey_review(struct cluster_survey *s, const struct cli *c, struct
     if (status_of_get(c, bytes_cstr(&path)) == HTTP_OK)
         draft_add_todo(d, "name", "",
                        "this topic exists, and applying the file would replace its contract and "
-                       "settings; choose another name, or start from writ adopt");
+                       "settings; choose another name, start from writ adopt, or update only the "
+                       "schema of its file with -f");
     else
         review_plan(c, d);
     if (d->has_team == FACT_NO)

@@ -9,7 +9,7 @@ import tempfile
 from typing import Any
 
 from suites import suite
-from support.framework_requests import GOVERNED, TEAM, writ
+from support.framework_requests import GOVERNED, PRODUCER, TEAM, apply, document, produce, register, writ
 
 import node
 
@@ -125,7 +125,7 @@ def test_rules_compare_a_drafted_decimal_exactly() -> None:
         directory = pathlib.Path(name)
         (directory / "new.schema.json").write_text(json.dumps({"type": "object", "properties": {"total": money}, "required": ["total"]}))
         producer: dict[str, Any] = {"kind": "Producer", "name": "all", "team": "data", "topics": ["*"], "principals": ["admin"]}
-        producer["replies"] = [{"to": "t", "with": ["done"], "id": "/total", "within": "1m", "when": "value.total > 99.5"}]
+        producer["replies"] = [{"to": "t", "with": ["done"], "id": "/total", "within": "1s", "when": "value.total > 99.5"}]
         done = {"kind": "Topic", "name": "done", "team": "data", "value": {"format": "json", "schema": "./new.schema.json"}}
         rules = [{"name": "small", "expression": "value.total <= 100.1 && decimal(value.total) != 7"}]
         (directory / "t.yaml").write_text(json.dumps([TEAM, producer, done, contract(OLD, rules=rules)]))
@@ -134,6 +134,55 @@ def test_rules_compare_a_drafted_decimal_exactly() -> None:
         writ(n, "send", "t", stdin="".join(json.dumps({"total": total}) + "\n" for total in ("100.10", "9", "1E+2", "0E-8", 100.1)))
         for total in ("100.100000000000000000001", "1000", "7.0", 101):
             writ(n, "send", "t", stdin=json.dumps({"total": total}), code=1)
+
+        def waiting() -> list[str]:
+            return [item["id"] for item in n.http("GET", "/v1/overdue")[1]["items"]]
+
+        writ(n, "send", "t", stdin='{"total": "99.5"}\n{"total": "99.51"}')
+        node.wait(lambda: "99.51" in waiting())
+        assert sorted(waiting()) == ["100.1", "100.10", "1E+2", "99.51"], waiting()
+
+
+OWN: dict[str, Any] = {"type": "object", "title": "Order", "properties": {"at": {"type": "string", "format": "date-time", "title": "At"}}, "required": ["at"]}
+NAIVE = json.dumps({"at": "2027-01-02T03:04:05"})
+
+
+def test_an_inline_schema_is_repaired() -> None:
+    with node.Node(*GOVERNED) as n:
+        topics = [contract(OWN), contract(json.dumps(OWN), name="text")]
+        writ(n, "apply", "-f", "-", stdin=json.dumps([TEAM, PRODUCER | {"principals": ["admin"]}, *topics]))
+        for topic in topics:
+            writ(n, "send", topic["name"], stdin=NAIVE)
+            writ(n, "send", topic["name"], stdin='{"at": "soon"}', code=1)
+
+
+def test_a_stored_schema_stays_until_its_file_changes() -> None:
+    """The API stores a schema as release 0.7.0 did."""
+    rules = [{"name": "recent", "expression": "value.at > timestamp('2020-01-01T00:00:00Z')"}]
+    key = {"format": "json", "framing": "confluent", "schema": OWN}
+    with node.Node(*GOVERNED) as n, tempfile.TemporaryDirectory() as name:
+        directory = pathlib.Path(name)
+        apply(n, contract(OWN, rules=rules, key=key))
+        (directory / "own.json").write_text(json.dumps(OWN))
+        for schema in ("./own.json", OWN):
+            (directory / "t.yaml").write_text(json.dumps(contract(schema, rules=rules, key=key | {"schema": schema})))
+            writ(n, "diff", "-f", str(directory / "t.yaml"))
+        writ(n, "diff", "-f", "-", stdin=writ(n, "export").stdout)
+        writ(n, "apply", "-f", "-", stdin=json.dumps(contract(OWN, name="new")))
+        repaired = document(n, "new")["value"]["schema"]
+        assert repaired != OWN and register(n, "t-value", repaired, schemaType="JSON") == register(n, "t-value", OWN, schemaType="JSON")
+        changed = contract(OWN | {"description": "An order."}, key=key)
+        writ(n, "apply", "-f", "-", "--accept", "breaks-schema", stdin=json.dumps(changed))
+        assert "pydantic: date-time" in json.dumps(document(n, "t")["value"])
+
+
+def test_an_adopted_schema_keeps_its_id() -> None:
+    with node.Node("--governance", "optional") as n:
+        apply(n)
+        prefix = register(n, "t-value", OWN, schemaType="JSON")
+        writ(n, "apply", "-f", "-", stdin=writ(n, "adopt", "t", "--team", "data").stdout)
+        assert n.http("GET", "/subjects/t-value/versions")[1] == [1]
+        assert produce(n, "t", (None, prefix + NAIVE.encode()))[0] == 0
 
 
 if __name__ == "__main__":
