@@ -26,6 +26,7 @@
 #include "decide/soft_delete.h"
 #include "decide/tier/tier.h"
 #include "policy/stated.h"
+#include "schema/pydantic.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -440,6 +441,9 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     const struct document *d = rd->document, *was = stored_document(p, old);
     if (!document_fits_release_0_7(d) && !plan_needs(p, FEATURE_TOPIC_ACCESS))
         return;
+    if (!view_allows(p->v, FEATURE_DECIMAL_STRINGS) &&
+        pydantic_has_decimal(d->topic.value.schema_text) && !plan_needs(p, FEATURE_DECIMAL_STRINGS))
+        return;
     if (!old)
         check_name(p, index, d->name);
     plan_check_stored(p, index, pre->skeleton, true);
@@ -447,6 +451,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     check_placement(p, index, &d->topic, old);
     check_policy(p, index, d, pre);
     const struct schema *schema = check_schema(p, index, rd);
+    plan_guard_schema_mistakes(p, index, d, schema, old);
     if (old) {
         guard_replicas(p, index, &d->topic, old);
         check_retention(p, index, &d->topic, old);
@@ -484,7 +489,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     tell_replicas(p, &d->topic, old);
     plan_once(p, &d->topic, old);
     deferral_plan(p, &d->topic, old);
-    plan_tell_queues(p, &d->topic, old);
+    plan_tell_queues(p, index, &d->topic, old);
     plan_future_limit(p, old, &d->topic);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_TOPICS, "", "more than %d topics",

@@ -138,6 +138,8 @@ static bool is_accepted(const struct plan *p, enum plan_code guard)
     for (size_t i = 0; i < p->r->accept.n; i++)
         if (slice_eq_str(p->r->accept.item[i], plan_code_name(guard)))
             return true;
+    if (guard == GUARD_EXTENDS_SCHEMA) /* it is a special case of the other */
+        return is_accepted(p, GUARD_BREAKS_SCHEMA);
     return (guard == GUARD_BREAKS_SCHEMA || guard == GUARD_REVERTS_SCHEMA ||
             guard == GUARD_LOWERS_REPLICAS || guard == GUARD_MOVES_KEYS) &&
            plan_approves_earlier_change(p);
@@ -394,7 +396,7 @@ void plan_change_fields(struct plan *p, const char *action, enum document_kind k
     put_change(p, action, kind, name, fields, SLICE_NULL);
 }
 
-/* What has no effect is no reason to refuse, but nobody finds it alone. */
+/* Reports what has no effect. plan_ineffective.c guards the cases that are certainly mistakes. */
 static void tell_warnings(struct plan *p, struct slice topic)
 {
     const struct request_document *d = plan_document(p, DOCUMENT_TOPIC, topic);

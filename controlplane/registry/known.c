@@ -4,7 +4,9 @@
 #include "catalogue/access/team_policies.h"
 #include "catalogue/schemas/legacy.h"
 #include "policy/policy.h"
+#include "schema/meaning.h"
 #include "schema/messages.h"
+#include "schema/pydantic.h"
 
 /* Each candidate must be compiled, so only the latest versions are tried, to bound a lookup's
  * cost. */
@@ -40,6 +42,57 @@ static bool lists_messages(struct registry_ctx *x, const struct view_subject *s)
            schema_messages_find(v->schema->format, view_schema_text(v->schema, x->arena)).p;
 }
 
+/* The latest version that was drafted from the model whose own schema the client has. */
+static const struct view_version *drafted_from(struct registry_ctx *x, const struct view_subject *s,
+                                               const struct registry_search *q)
+{
+    size_t bytes = 0;
+    for (size_t i = s->versions_n, left = SIMILAR_MAX; left && i--; left--) {
+        const struct view_version *v = &s->version[i];
+        if (v->deleted || v->schema->format != SCHEMA_JSON)
+            continue;
+        if (bytes >= (q->is_thorough ? THOROUGH_MAX_BYTES : QUICK_MAX_BYTES)) {
+            x->has_uncompared_versions = true;
+            x->needs_thorough_search |= !q->is_thorough;
+            break;
+        }
+        struct slice text = view_schema_text(v->schema, x->arena);
+        bytes += text.n + q->schema->text.n;
+        if (pydantic_is_source(text, q->schema->text) && !registry_adds_tags(x, s, q->compiled, v))
+            return v;
+    }
+    return NULL;
+}
+
+/* A serializer has the schema that pydantic writes, and a contract has the repaired one. */
+static const struct view_version *
+of_same_model(struct registry_ctx *x, const struct view_subject *s, const struct registry_search *q)
+{
+    const struct view_version *found = drafted_from(x, s, q);
+    struct registration repaired = *q->schema;
+    struct schema *compiled = NULL;
+    repaired.text = found ? SLICE_NULL : registry_repaired_text(x, q->schema);
+    if (repaired.text.n == 0)
+        return found;
+    found = registry_same(x, s, &repaired, q->deleted, OPTIONS_SAME);
+    if (!found && lists_messages(x, s) &&
+        schema_compile(SCHEMA_JSON, repaired.text, NULL, 0,
+                       &(struct schema_options){.bounded = true, .no_values = true}, &compiled,
+                       NULL, NULL) == 0)
+        found = same_values(x, s, compiled);
+    schema_unref(compiled);
+    return found;
+}
+
+/* A package that was generated from a file has the repaired schema, also if the contract has kept
+ * pydantic's own. */
+static const struct view_version *before_repair(struct registry_ctx *x,
+                                                const struct view_subject *s, struct slice text)
+{
+    const struct view_version *v = view_contract_version(s);
+    return v && pydantic_is_repair_of(text, view_schema_text(v->schema, x->arena)) ? v : NULL;
+}
+
 static bool same_references(const struct registration *r, const struct view_schema *s)
 {
     for (size_t i = 0; i < r->references_n && r->references_n == s->references_n; i++) {
@@ -64,6 +117,15 @@ static bool is_candidate(const struct registration *r, const struct view_schema 
            (!r->rules.n || slice_eq(r->rules, s->rules));
 }
 
+/* No Policy applies a schema with another default, so its serializer gets the contract's ID. */
+static bool is_alike(const struct schema *sent, const struct schema *known,
+                     bool is_contract_version, enum schema_likeness least)
+{
+    enum schema_likeness likeness = schema_likeness(sent, known);
+    return likeness >= least || (likeness == SCHEMA_ANNOTATED && is_contract_version &&
+                                 !schema_keeps_meaning(sent, known, NULL));
+}
+
 /* Returns the latest version whose likeness is at least `least`. */
 static const struct view_version *similar(struct registry_ctx *x, const struct view_subject *s,
                                           const struct registry_search *q, bool contract,
@@ -83,7 +145,8 @@ static const struct view_version *similar(struct registry_ctx *x, const struct v
             break;
         }
         struct schema *old = view_schema_compile(x->view, v->schema);
-        bool found = old && schema_likeness(q->compiled, old) >= least &&
+        bool found = old &&
+                     is_alike(q->compiled, old, contract && v == view_contract_version(s), least) &&
                      !registry_adds_tags(x, s, q->compiled, v);
         bytes +=
             view_schema_text(v->schema, x->arena).n + (old ? schema_memory_bytes(old) / 16 : 0);
@@ -137,6 +200,14 @@ static const struct view_version *search(struct registry_ctx *x, const struct vi
     bool is_key;
     const struct view_topic *t = view_subject_topic(x->view, s->context, s->name, &is_key);
     const struct view_version *found = registry_same(x, s, q->schema, q->deleted, OPTIONS_SAME);
+    /* A contract may have had pydantic's own schema before the repaired one. A key keeps its ID. */
+    if (t && q->schema->format == SCHEMA_JSON && !q->schema->references_n &&
+        (!found || (!is_key && found != view_contract_version(s)))) {
+        const struct view_version *repaired = of_same_model(x, s, q);
+        found = repaired && (!found || repaired->version > found->version) ? repaired : found;
+    }
+    if (!found && t && q->schema->format == SCHEMA_JSON)
+        found = before_repair(x, s, q->schema->text);
     if (!found && t &&
         ((q->schema->format == SCHEMA_JSON && q->schema->references_n) || lists_messages(x, s)))
         found = same_values(x, s, q->compiled);
