@@ -305,7 +305,7 @@ static const char package_text[] =
     "\"\"\"Topics as typed Python, a module for each. Made by `writ generate python`; changes "
     "would be "
     "lost.\"\"\"\n"
-    "from ._outbox import StillSending, Unsent\n"
+    "from ._buffer import StillSending, Unsent\n"
     "from ._writ import Consumer, Invalid, NotSent, Producer, Record, Topic\n\n"
     "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Producer\", \"Record\", "
     "\"StillSending\", \"Topic\", \"Unsent\"]\n";

@@ -14,7 +14,7 @@ foreach(name avro avro_codec avro_reading avro_writing exit_status json_format m
   add_runtime_file(RUNTIME_BOTH _${name} ${python}/${name}.py)
 endforeach()
 add_runtime_file(RUNTIME_BOTH _sign ${CMAKE_SOURCE_DIR}/governance/clients/python/writ_sign.py)
-foreach(name acceptance fields outbox progress registry routing sending)
+foreach(name acceptance buffer fields progress registry routing sending)
   add_runtime_file(RUNTIME_DEFAULT _${name} ${python}/${name}.py)
 endforeach()
 add_runtime_file(RUNTIME_DEFAULT _writ ${python}/runtime.py)

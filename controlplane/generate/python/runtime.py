@@ -24,12 +24,12 @@ from typing import Any, Generic, TypeVar
 import confluent_kafka
 
 from ._acceptance import acceptor
+from ._buffer import FLUSH_S, Buffer
+from ._buffer import NotSent as NotSent  # noqa: PLC0414 (exported)
 from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
 from ._fields import hide_from_pydantic
 from ._json_format import Typing, parse_with_decimals, serialize
 from ._messages import Messages
-from ._outbox import FLUSH_S, Outbox
-from ._outbox import NotSent as NotSent  # noqa: PLC0414 (exported)
 from ._progress import Progress
 from ._sending import Outgoing
 from ._sign import SIGNATURE_HEADER, Signer
@@ -172,7 +172,7 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
     def __init__(self, servers: str | Mapping[str, Any], key_file: str | None = None, *,
                  signer: Signer | None = None, registry: RegistrySettings | None = None) -> None:
         own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
-        self._outbox = Outbox(own, self)
+        self._buffer = Buffer(own, self)
         self._signer = Signer.from_file(key_file) if key_file else signer
         self._registry = _registry(registry, own)
         self._blocks = 0  # open with blocks
@@ -195,7 +195,7 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         self._check(topic, record)
         if self._signer:
             record.add_header(SIGNATURE_HEADER, self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers))
-        self._outbox.add(record, (topic, value, key, headers), topic.partitioner)
+        self._buffer.add(record, (topic, value, key, headers), topic.partitioner)
 
     def _encode(self, topic: Topic[Any], part: str, value: object, headers: list[tuple[str, bytes | None]]) -> bytes:
         data = topic.encode(value)
@@ -236,7 +236,7 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         """Waits until all is stored. Raises NotSent with the records of this thread or task that the cluster has refused
         since its last flush, or TimeoutError. The Producer's creator, and a caller that has sent nothing, also get
         those of callers that never flush."""
-        self._outbox.flush(timeout)
+        self._buffer.flush(timeout)
 
     def __enter__(self) -> Producer:  # noqa: PYI034 (Self needs Python 3.11)
         with self._lock:
@@ -248,9 +248,9 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
             self._blocks = max(self._blocks - 1, 0)
             is_last = not self._blocks
         if kind is None:
-            self._outbox.flush(FLUSH_S, is_last)
+            self._buffer.flush(FLUSH_S, is_last)
         else:  # the application's exception must remain the one that is raised
-            self._outbox.leave_block(value, is_last)
+            self._buffer.leave_block(value, is_last)
 
 
 class _Cached(Generic[T]):

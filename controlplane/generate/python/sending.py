@@ -44,7 +44,7 @@ class Outgoing:
 
     __slots__ = ("arguments", "caller", "error", "headers", "is_reported", "key", "length", "number", "partition", "size", "taken",
                  "timestamp_ms", "topic", "unsent", "value")
-    arguments: tuple[Any, Any, Any, Any]  # of send; this and the next two belong to the Outbox
+    arguments: tuple[Any, Any, Any, Any]  # of send; this and the next two belong to the Buffer
     caller: Any
     unsent: Any
 

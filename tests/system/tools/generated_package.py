@@ -54,7 +54,7 @@ def shared():
 
 def script(n, text):
     name = n.package.__name__
-    head = f"import os, sys, time\nfrom {name} import *\nfrom {name} import _outbox\nfrom {name}.late import *\nSERVERS = {n.kafka!r}\n"
+    head = f"import os, sys, time\nfrom {name} import *\nfrom {name} import _buffer\nfrom {name}.late import *\nSERVERS = {n.kafka!r}\n"
     return subprocess.run([sys.executable, "-c", head + text], cwd=n.directory, capture_output=True, text=True, timeout=200, check=False)
 
 
@@ -123,7 +123,7 @@ def test_an_expired_timeout_is_not_waited_for_again(n):
         ("import threading\ndef refuse(_): raise RuntimeError\nthreading.Thread.start = refuse\n"
          "with Producer(away) as p:\n    p.send(TOPIC, order)\n    p.flush(0.1)"))
     with no_cluster() as away, concurrent.futures.ThreadPoolExecutor(len(endings)) as pool:
-        head = f"_outbox.FLUSH_S = _outbox._process._exit_wait_s = 1000\naway, order = {away!r}, Order(total_cents=1)\n"
+        head = f"_buffer.FLUSH_S = _buffer._process._exit_wait_s = 1000\naway, order = {away!r}, Order(total_cents=1)\n"
         for done in pool.map(lambda ending: script(n, head + ending), endings):
             assert done.returncode and "not confirmed in time: record 1 " in done.stderr, done.stderr
 
@@ -131,7 +131,7 @@ def test_an_expired_timeout_is_not_waited_for_again(n):
 def test_records_are_stored_after_a_timeout_and_without_a_thread(n):
     done = script(n, f"""
 import threading
-_outbox._SILENCE_S = 100
+_buffer._SILENCE_S = 100
 def refuse(_): raise RuntimeError
 for first in 0, 3:
     p = Producer({{'bootstrap.servers': SERVERS, 'linger.ms': 100000}})
@@ -162,7 +162,7 @@ def test_a_job_fails_unless_its_records_are_stored_or_an_exception_has_named_the
 def test_dropped_producers_are_limited(n):
     with no_cluster() as away:
         done = script(n, f"""
-_outbox._DROPPED_MAX = 2
+_buffer._DROPPED_MAX = 2
 for i in range(8):
     p = Producer({away!r})
     p.send(TOPIC, Order(id=i, total_cents=1))
@@ -170,7 +170,7 @@ for i in range(8):
         p.flush(0)
     except TimeoutError:
         pass
-while len(_outbox._process.unfinished) > 3:
+while len(_buffer._process.unfinished) > 3:
     time.sleep(0.01)
 """)
     assert (done.stderr.count("not sent: "), done.stderr.count("not confirmed in time: ")) == (5, 3), done.stderr
@@ -239,7 +239,7 @@ def test_a_record_expires_from_its_send(n):
             producer.send(m.TOPIC, m.Order(id=i, total_cents=GOOD), key="k")
             with contextlib.suppress(TimeoutError):
                 producer.flush(10 * sending._STEP_S)
-        for sender in producer._outbox._senders.values():
+        for sender in producer._buffer._senders.values():
             sender._timeout_s = 0
         try:
             producer.flush(100)

@@ -125,7 +125,7 @@ class _Caller:
         return owner is None or (not owner.is_alive() if isinstance(owner, threading.Thread) else bool(owner.done()))
 
 
-class Outbox:
+class Buffer:
     """May be shared by threads. A record is overdue once a wait for it has run out or was interrupted. Only an explicit
     flush, or the normal end of a with block, waits for it again."""
 
@@ -139,7 +139,7 @@ class Outbox:
         self._partitioner = self._settings.get("partitioner", "consistent_random")
         self._reset()
         self._senders[self._partitioner] = Sender(self._settings, self._changed, _weakly(self))
-        _process.outboxes.add(self)
+        _process.buffers.add(self)
 
     def _reset(self) -> None:
         self._lock = threading.RLock()  # where each record takes it, it is used without the slower Condition
@@ -346,48 +346,48 @@ class Outbox:
             _process.unfinished.discard(self)
 
 
-def _weakly(outbox: Outbox) -> Callable[[Sequence[Outgoing], Refusal | None], None]:
+def _weakly(buffer: Buffer) -> Callable[[Sequence[Outgoing], Refusal | None], None]:
     """Without a cycle, the clients' connections are closed as soon as a finished Producer is dropped."""
-    proxy = weakref.proxy(outbox)
+    proxy = weakref.proxy(buffer)
     return lambda records, why: proxy.done(records, why)
 
 
 class _Process:
-    """Keeps the outboxes that have something to send or report, and finishes them at exit."""
+    """Keeps the buffers that have something to send or report, and finishes them at exit."""
 
     def __init__(self) -> None:
-        self.unfinished: set[Outbox] = set()
-        self.outboxes: weakref.WeakSet[Outbox] = weakref.WeakSet()
+        self.unfinished: set[Buffer] = set()
+        self.buffers: weakref.WeakSet[Buffer] = weakref.WeakSet()
         self.exiting = False
         self.has_lost = False  # a record that no exception has reported
-        self._exit_wait_s: float = FLUSH_S  # what is left of it, for all outboxes together
+        self._exit_wait_s: float = FLUSH_S  # what is left of it, for all buffers together
         atexit.register(self.end)
         if hasattr(os, "register_at_fork"):
             os.register_at_fork(after_in_child=self._forked)
 
     def _forked(self) -> None:
-        for outbox in list(self.outboxes):
-            outbox.leave_to_parent()
+        for buffer in list(self.buffers):
+            buffer.leave_to_parent()
         self.unfinished.clear()
         self.has_lost = False
 
     def limit_dropped(self) -> None:
         """A service with a Producer for each request would run out of threads and descriptors during an outage."""
-        dropped = sorted((outbox for outbox in list(self.unfinished) if outbox.is_given_up), key=lambda outbox: outbox.added)
-        for outbox in dropped[:-_DROPPED_MAX]:
-            outbox.stop()
+        dropped = sorted((buffer for buffer in list(self.unfinished) if buffer.is_given_up), key=lambda buffer: buffer.added)
+        for buffer in dropped[:-_DROPPED_MAX]:
+            buffer.stop()
 
-    def finish(self, outbox: Outbox) -> None:
+    def finish(self, buffer: Buffer) -> None:
         start = time.monotonic()
-        outbox.finish(self._exit_wait_s)
+        buffer.finish(self._exit_wait_s)
         self._exit_wait_s -= time.monotonic() - start
         if self.has_lost:
             fail_at_exit()
 
     def end(self) -> None:
         self.exiting = True
-        for outbox in list(self.unfinished):
-            self.finish(outbox)
+        for buffer in list(self.unfinished):
+            self.finish(buffer)
         if self.has_lost:
             fail_at_exit()
 
