@@ -18,7 +18,9 @@ static bool is_one_of(struct slice name, const char *const *list, size_t n)
 
 bool header_confirms_guess(const struct contract *c, struct slice name)
 {
-    static const char *const names[] = {SIGN_HEADER_NAME, IDEMPOTENCY_HEADER, ONCE_CHECKSUM_HEADER};
+    /* The last has a digest of the value (generate/python/identity.py). */
+    static const char *const names[] = {SIGN_HEADER_NAME, IDEMPOTENCY_HEADER, ONCE_CHECKSUM_HEADER,
+                                        "writ-inbox-id"};
     return is_one_of(name, names, sizeof names / sizeof *names) ||
            (slice_eq_nocase(name, SLICE_LIT(ATTACHMENT_HEADER)) &&
             (personal_marks_attachments(&c->personal) ||

@@ -28,6 +28,7 @@ struct move {
     int64_t current; /* -1: nothing is committed */
     int64_t start, end, next;
     bool clamped;
+    struct slice metadata; /* to commit */
 };
 
 struct reset_topic {
@@ -220,13 +221,19 @@ static bool follows_parent(const struct reset *r, struct slice topic)
 }
 
 /* Without --topic, this also chooses the topic. */
-static void note_current(struct reset *r, struct slice topic, int32_t partition, int64_t offset)
+/* Other metadata describes the old offset. That of an inbox names the group's rows, which it must
+ * still find after a rename (generate/python/inbox.py). */
+static void note_current(struct reset *r, struct slice topic, int32_t partition, int64_t offset,
+                         struct slice metadata)
 {
     struct reset_topic *t = find_topic(r, topic);
     if (t == NULL && cli_value(r->c, "topic") == NULL && !follows_parent(r, topic))
         t = add_topic(r, topic, true);
-    if (t != NULL && partition >= 0 && partition < t->n)
-        t->move[partition].current = offset;
+    if (t == NULL || partition < 0 || partition >= t->n)
+        return;
+    t->move[partition].current = offset;
+    if (slice_starts(metadata, SLICE_LIT("writ-inbox=")))
+        t->move[partition].metadata = arena_copy(&r->arena, metadata);
 }
 
 /* The current offset of a share group is its first unfinished one. */
@@ -246,7 +253,7 @@ static int fetch_share_offsets(struct reset *r, struct err *err)
         const struct wire_describe_share_group_offsets_response_topic *t = &got->groups->topics[i];
         for (int32_t k = 0; k < t->partitions_n; k++)
             note_current(r, t->topic_name, t->partitions[k].partition_index,
-                         t->partitions[k].start_offset);
+                         t->partitions[k].start_offset, SLICE_NULL);
     }
     return kafka_error(got->groups->error_code, "group", r->group, -1, err);
 }
@@ -270,7 +277,7 @@ static int fetch_committed(struct reset *r, struct err *err)
         const struct wire_offset_fetch_response_topic *from = &got->topics[i];
         for (int32_t k = 0; k < from->partitions_n; k++)
             note_current(r, from->name, from->partitions[k].partition_index,
-                         from->partitions[k].committed_offset);
+                         from->partitions[k].committed_offset, from->partitions[k].metadata);
     }
     return kafka_error(got->error_code, "group", r->group, -1, err);
 }
@@ -418,6 +425,8 @@ static struct wire_offset_commit_request commit_request(struct reset *r)
             p[k] = wire_offset_commit_request_partition_default;
             p[k].partition_index = t->move[k].partition;
             p[k].committed_offset = t->move[k].next;
+            if (t->move[k].metadata.n > 0)
+                p[k].committed_metadata = t->move[k].metadata;
         }
         req.topics[i] = (struct wire_offset_commit_request_topic){
             .name = t->name, .partitions = p, .partitions_n = t->n};

@@ -187,6 +187,7 @@ static void test_headers(void **state)
                                         "writ-once-checksum",
                                         "Writ-Object",
                                         "writ-retry-reason",
+                                        "writ-inbox-id",
                                         "writ-retry-refused",
                                         "__dlq.errors.message",
                                         HEADER_MASKED};
