@@ -297,6 +297,10 @@ static void put_settings(const struct topic_module *t, struct bytes *out)
     if (slice_eq_str(setting_text(t, "once", "id"), "signature") ||
         setting_text(t, "signing", "replay").n)
         bytes_add_str(out, "    once_signature=True,\n");
+    if (slice_eq_str(setting_text(t, "once", "id"), "cloudevent"))
+        bytes_add_str(out, "    once_cloudevent=True,\n");
+    if (slice_starts(setting_text(t, "retention", "cleanup"), SLICE_LIT("compact")))
+        bytes_add_str(out, "    compacted=True,\n");
     if (json_first_item(t->doc, json_get(t->doc, t->contract, "retry")) != JSON_NONE)
         bytes_add_str(out, "    has_retry=True,\n");
     if (allows_tombstones(t))

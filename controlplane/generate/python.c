@@ -90,6 +90,26 @@ void generated_note_partitioner(struct generated *g, const struct json_doc *doc,
                                  "the package for asyncio with murmur2"));
 }
 
+/* Writes what an inbox needs to identify a record, and to know when it cannot return. */
+static void put_identity(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
+{
+    struct slice id = json_string_or_null(doc, topic_field(doc, k, "once", "id"), a);
+    struct slice header = json_string_or_null(doc, topic_field(doc, k, "once", "header"), a);
+    struct slice cleanup = json_string_or_null(doc, topic_field(doc, k, "retention", "cleanup"), a);
+    if (header.n) {
+        bytes_add_str(out, "    once_header=");
+        python_string(header, out);
+        bytes_add_str(out, ",\n");
+    }
+    if (slice_eq_str(id, "signature") ||
+        json_string_or_null(doc, topic_field(doc, k, "signing", "replay"), a).n)
+        bytes_add_str(out, "    once_signature=True,\n");
+    if (slice_eq_str(id, "cloudevent"))
+        bytes_add_str(out, "    once_cloudevent=True,\n");
+    if (slice_starts(cleanup, SLICE_LIT("compact")))
+        bytes_add_str(out, "    compacted=True,\n");
+}
+
 /* Writes the rules that the producer checks in addition to a record's value. */
 static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
 {
@@ -118,6 +138,7 @@ static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, s
     struct slice hash = partitioner_of(doc, k, a);
     if (slice_eq_str(hash, "murmur2") || slice_eq_str(hash, "crc32"))
         bytes_printf(out, "    partitioner=\"%.*s\",\n", SLICE_FMT(hash));
+    put_identity(doc, k, a, out);
 }
 
 static void put_head(const struct module *m, struct slice topic, struct slice about,

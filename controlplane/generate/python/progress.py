@@ -35,6 +35,7 @@ class Progress:
         self.iterator: object = None  # identifies the iterator that has returned it; None stands for poll
         self._left = 0  # iterators that have returned it and were not resumed
         self._has_warned = False
+        self.metadata: dict[str, str] = {}  # of the commits, by topic
 
     def next(self, iterator: object, timeout: float) -> Any:
         """Returns the next message, or None. Python does not tell an iterator whether its loop has ended normally or by
@@ -58,10 +59,23 @@ class Progress:
     def handled(self) -> None:
         if self.message is not None:
             try:
-                self._client.store_offsets(self.message)
+                if self.metadata and self.message.topic() in self.metadata:
+                    self._store_with_metadata(self.message)
+                else:
+                    self._client.store_offsets(self.message)
             except confluent_kafka.KafkaException as error:
                 if error.args[0].code() not in _NOT_ASSIGNED:
                     raise
+        self.message, self._left = None, 0
+
+    def _store_with_metadata(self, message: Any) -> None:
+        epoch = message.leader_epoch()
+        self._client.store_offsets(offsets=[confluent_kafka.TopicPartition(
+            message.topic(), message.partition(), message.offset() + 1, self.metadata[message.topic()], -1 if epoch is None else epoch)])
+
+    def repeat(self) -> None:
+        """The client delivers the last message again, unless it loses the partition."""
+        self._client.seek(confluent_kafka.TopicPartition(self.message.topic(), self.message.partition(), self.message.offset()))
         self.message, self._left = None, 0
 
     def commit(self) -> None:
@@ -92,7 +106,7 @@ class Progress:
         message, self.message = self.message, None
         if message is None or has_failed:
             return
-        if self._commits_itself and self._count_in_group(message) >= _LEFT_MAX:
+        if self._commits_itself and message.topic() not in self.metadata and self._count_in_group(message) >= _LEFT_MAX:
             raise _no_progress(message)
         _log.warning("%s will be delivered again; %s", _name(message), _REMEDY)
 

@@ -26,6 +26,8 @@ import confluent_kafka
 from ._acceptance import acceptor
 from ._buffer import FLUSH_S, Buffer
 from ._buffer import NotSent as NotSent  # noqa: PLC0414 (exported)
+from ._database import Database
+from ._dispatch import Dispatcher
 from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
 from ._fields import hide_from_pydantic
 from ._json_format import Typing, parse_with_decimals, serialize
@@ -38,6 +40,8 @@ from ._values import _classes, _fields_of
 from ._values import _kept as _kept  # noqa: PLC0414 (values that release 0.4.0 has pickled name it)
 
 T = TypeVar("T")
+F = TypeVar("F", bound=Callable[..., object])
+_NO_DATABASE = object()  # a sessionmaker that is still None must not turn the inbox off
 _EPOCH = datetime.datetime.fromisoformat("1970-01-01T00:00:00+00:00")
 _PARTS = (bytes, str, type(None))  # of a record
 _MILLISECOND = datetime.timedelta(milliseconds=1)
@@ -84,6 +88,10 @@ class Topic(Generic[T]):
     partitioner: str | None = None
     messages: Messages | None = None  # where the type alone does not identify a message
     resolvable: bool = dataclasses.field(default=False, repr=False, compare=False)  # value.accept
+    once_header: str = ""
+    once_signature: bool = False
+    once_cloudevent: bool = False
+    compacted: bool = False
 
     def __getstate__(self) -> dict[str, Any]:
         return dict(_fields_of(self))
@@ -320,19 +328,53 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
     resumed; if poll has returned it, when the next one is asked for or the with block ends without an exception. Any
     other record is delivered again, and RuntimeError is raised when it is left for the third time in a row."""
 
-    def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T], *,
+    def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T] | None = None, *,
                  registry: RegistrySettings | None = None) -> None:
         own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
         self._registry = _registry(registry, own)
-        if not self._registry and topic.framing != "none" and topic.format == "avro":
-            raise _needs_registry(topic)
+        self._topics: dict[str, Topic[Any]] = {}
+        if topic:
+            self._add_topic(topic)
         self._client = confluent_kafka.Consumer({"auto.offset.reset": "earliest", **own, "group.id": group,
                                                  "enable.auto.offset.store": False})
-        self._client.subscribe([topic.name])
-        self._topic = topic
-        self._has_bytes = topic.format not in ("avro", "json") and topic.framing == "none"  # as its values
+        if topic:
+            self._client.subscribe([topic.name])
+        self._topic = topic  # None if the records can be of several
+        self._has_bytes = topic is not None and topic.format not in ("avro", "json") and topic.framing == "none"  # as its values
         self._progress = Progress(self._client, str(own.get("enable.auto.commit", True)).lower() in ("true", "t", "1"))
+        self._dispatcher = Dispatcher(self._client, self._progress, group)
         self._closed = False
+
+    def _add_topic(self, topic: Topic[Any]) -> None:
+        if not self._registry and topic.framing != "none" and topic.format == "avro":
+            raise _needs_registry(topic)
+        self._topics[topic.name] = topic
+
+    def on(self, *topics: Topic[Any], database: object = _NO_DATABASE) -> Callable[[F], F]:
+        """Decorates the handler that run calls for these topics: handler(event) or handler(event, record). With a
+        database, such as a sessionmaker or django.db.connection, it is handler(event, db) or handler(event, db, record),
+        and what it does in the transaction db takes effect once for each event."""
+        store = None if database is _NO_DATABASE else Database(database)
+
+        def register(handler: F) -> F:
+            if not topics:
+                raise TypeError("a handler needs at least one topic")
+            for topic in topics:
+                self._dispatcher.add(topic, handler, store)
+                self._add_topic(topic)
+            return handler
+        return register
+
+    def run(self) -> None:
+        """Calls the handlers until stop is called. Raises a handler's exception, and its record is delivered again."""
+        if self._topics and (not self._topic or len(self._topics) > 1):
+            self._topic, self._has_bytes = None, False
+            self._client.subscribe(list(self._topics))
+        self._dispatcher.run(list(self._topics), self._next)
+
+    def stop(self) -> None:
+        """Makes run return once the running handler has finished. A handler or another thread may call it."""
+        self._dispatcher.stopping.set()
 
     def poll(self, timeout: float = 1) -> Record[T] | None:
         """The next record, or None when there was none in time."""
@@ -343,7 +385,7 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
         if message is None:
             return None
         record: Record[T] = object.__new__(Record)  # a frozen class's __init__ takes longer than the client's poll
-        fields, topic = record.__dict__, self._topic
+        fields, topic = record.__dict__, self._topic or self._topics[message.topic()]
         fields["topic"], fields["partition"], fields["offset"] = topic, message.partition() or 0, message.offset() or 0
         fields["_timestamp_ms"], fields["key"], fields["data"] = message.timestamp()[1], message.key(), message.value()
         fields["headers"], fields["registry"] = tuple(message.headers() or ()), self._registry

@@ -105,30 +105,51 @@ class Scene(Program):
         self.dev("start", leader, "--wait")
 
 
+class Postgres:
+    """A server with the database shop."""
+
+    def __init__(self, tools: pathlib.Path, data: str, role: str) -> None:
+        self.tools, self.data, self.role, self.port = tools, data, role, free_port()
+        self.user = "postgres" if os.geteuid() == 0 else None  # it does not run as root
+
+    def tool(self, name: str, *words: str, stdin: str = "") -> str:
+        return subprocess.check_output([self.tools / name, *words], input=stdin, user=self.user, cwd=self.data, encoding="utf-8")
+
+    def sql(self, statements: str, database: str = "shop") -> str:
+        """Returns their rows."""
+        return self.tool("psql", "-qAt", "-h", "127.0.0.1", "-p", str(self.port), "-U", self.role, "-d", database,
+                         "-v", "ON_ERROR_STOP=1", stdin=statements)
+
+    def start(self) -> None:
+        self.tool("pg_ctl", "-D", self.data, "-l", "log", "-w", "-t", "300", "start", "-o",
+                  f"-h 127.0.0.1 -p {self.port} -k {self.data} -c wal_level=logical -c fsync=off")
+
+    def crash(self) -> None:
+        """Its processes end at once, and the next start recovers from the log."""
+        self.tool("pg_ctl", "-D", self.data, "-m", "immediate", "stop")
+
+
 @contextlib.contextmanager
-def postgres(role: str) -> Iterator[tuple[int, Callable[[str], str]]]:
-    """Its port, and a function that runs statements in the database shop and returns their rows."""
+def postgres_server(role: str) -> Iterator[Postgres]:
     found = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb"))
     if not found:
         print("skipped: no PostgreSQL here")
         sys.exit(CANNOT)
-    tools, port = found[-1].parent, free_port()
-    user = "postgres" if os.geteuid() == 0 else None  # it does not run as root
     with tempfile.TemporaryDirectory() as data:
-        def tool(name: str, *words: str, stdin: str = "") -> str:
-            return subprocess.check_output([tools / name, *words], input=stdin, user=user, cwd=data, encoding="utf-8")
-
-        def sql(statements: str, database: str = "shop") -> str:
-            return tool("psql", "-qAt", "-h", "127.0.0.1", "-p", str(port), "-U", role, "-d", database,
-                        "-v", "ON_ERROR_STOP=1", stdin=statements)
-
-        if user:
-            shutil.chown(data, user)
-        tool("initdb", "-D", data, "-U", role, "-A", "trust", "-E", "UTF8", "--no-sync")
-        tool("pg_ctl", "-D", data, "-l", "log", "-w", "-t", "300", "start", "-o",
-             f"-h 127.0.0.1 -p {port} -k {data} -c wal_level=logical -c fsync=off")
+        server = Postgres(found[-1].parent, data, role)
+        if server.user:
+            shutil.chown(data, server.user)
+        server.tool("initdb", "-D", data, "-U", role, "-A", "trust", "-E", "UTF8", "--no-sync")
+        server.start()
         try:
-            sql("CREATE DATABASE shop", "postgres")
-            yield port, sql
+            server.sql("CREATE DATABASE shop", "postgres")
+            yield server
         finally:
-            tool("pg_ctl", "-D", data, "-m", "immediate", "stop")
+            server.crash()
+
+
+@contextlib.contextmanager
+def postgres(role: str) -> Iterator[tuple[int, Callable[[str], str]]]:
+    """Its port, and a function that runs statements in the database shop and returns their rows."""
+    with postgres_server(role) as server:
+        yield server.port, server.sql

@@ -1,7 +1,7 @@
 """Typed events for asyncio. Each topic has a module with its models and its `TOPIC`."""
 from ._config import Config
 from ._consumer import Consumer
-from ._errors import NotSent, Quarantined, Rejected, SendError, Unconfirmed, Undecodable
+from ._errors import DeadLetter, NotSent, Quarantined, Rejected, SendError, Unconfirmed, Undecodable
 from ._partition import Offset
 from ._producer import Producer
 from ._reader import Record
@@ -11,6 +11,7 @@ from ._tracing import TraceMiddleware
 __all__ = [
     "Config",
     "Consumer",
+    "DeadLetter",
     "NotSent",
     "Offset",
     "Producer",

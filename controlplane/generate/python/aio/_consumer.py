@@ -13,16 +13,21 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from typing import Any, NamedTuple, Protocol, Self, TypeVar, overload
 
 from . import _config
+from ._database import Database
 from ._errors import Undecodable
 from ._handlers import ThreadedHandler, Turns, is_async
+from ._inbox import Inbox, InboxUnavailable, check_parameters
+from ._inbox_upkeep import Upkeep, delivery_of
 from ._member import Member, Position, is_cancellation
 from ._own import OwnModel, topics_for
 from ._reader import Reader, Record
+from ._scheduler import Scheduler
 from ._signals import stopping_on_sigterm
 from ._topic import Topic
 from ._tracing import MASKED_HEADER, Handling
 
 LOOKUP_INTERVAL_SECONDS = 10  # of the retry topics
+CONCURRENCY_MAX = 10_000
 
 A = TypeVar("A")
 B = TypeVar("B")
@@ -30,6 +35,7 @@ C = TypeVar("C")
 D = TypeVar("D")
 M = TypeVar("M", bound=OwnModel | None)
 R = TypeVar("R")
+_NO_DATABASE = object()  # a sessionmaker that is still None must not turn the inbox off
 _log = logging.getLogger(__package__)
 
 
@@ -44,10 +50,31 @@ class Decorator(Protocol[A]):
     def __call__(self, handler: Callable[[M], R], /) -> Callable[[M], R]: ...
 
 
+class DatabaseDecorator(Protocol[A]):
+    @overload
+    def __call__(self, handler: Callable[[A, B, Record], R], /) -> Callable[[A, B, Record], R]: ...
+    @overload
+    def __call__(self, handler: Callable[[A, B], R], /) -> Callable[[A, B], R]: ...
+    @overload
+    def __call__(self, handler: Callable[[M, B, Record], R], /) -> Callable[[M, B, Record], R]: ...
+    @overload
+    def __call__(self, handler: Callable[[M, B], R], /) -> Callable[[M, B], R]: ...
+
+
 class _Subscription(NamedTuple):
     topic: Topic[Any]
-    handler: Callable[..., Awaitable[object]]
+    handler: Callable[..., Awaitable[object]]  # with an inbox, it takes the Delivery before its own arguments
     takes_record: bool
+    inbox: Inbox | None
+
+
+def _through_inbox(inbox: Inbox, handler: Callable[..., Any], concurrency: int) -> Callable[..., Awaitable[object]]:
+    if inbox.database.is_async != is_async(handler):
+        raise TypeError("a handler with an asynchronous database needs `async def`, and one with a blocking database `def`")
+
+    def handle(delivery: Any, *arguments: Any) -> Any:
+        return (inbox.handle_async if inbox.database.is_async else inbox.handle)(delivery, handler, *arguments)
+    return handle if inbox.database.is_async else ThreadedHandler(handle, concurrency)
 
 
 def _accepts_none(handler: Callable[..., object], parameter: str, is_batch: bool) -> bool:
@@ -77,15 +104,19 @@ def check_handler(handler: Callable[..., object], topics: Sequence[Topic[Any]], 
 class Consumer:
     """Calls handlers as a member of a consumer group, and acknowledges each record after its handler has returned.
 
-    Partitions are handled concurrently, and the records of each in order. `config` is what Config accepts. When the
+    Partitions are handled concurrently, and the records of each in order. With `concurrency`, so many records of each
+    partition are handled at a time, and those of one key in order. `config` is what Config accepts. When the
     consumer stops or loses a partition, a running handler is cancelled after `grace` seconds. With
     `require_clearance`, a partition waits instead of delivering a masked record. `options` go to AIOKafkaConsumer.
     """
 
     def __init__(self, config: _config.ConfigSource, *, group: str, grace: float = 20, require_clearance: bool = False,
-                 **options: Any) -> None:
+                 concurrency: int = 1, **options: Any) -> None:
+        if not isinstance(concurrency, int) or not 1 <= concurrency <= CONCURRENCY_MAX:
+            raise ValueError(f"concurrency must be an integer from 1 to {CONCURRENCY_MAX}, not {concurrency!r}")
         self._source, self._group, self._grace, self._options = config, group, grace, options
-        self._require_clearance = require_clearance
+        self._require_clearance, self._concurrency = require_clearance, concurrency
+        self._upkeep: dict[str, Upkeep] = {}  # by the names of the topics with an inbox
         self._subscriptions: dict[str, _Subscription] = {}  # by the names of topics and retry topics
         self._member: Member | None = None
         self._is_joining = self._stops = self._is_locked_out = False
@@ -103,23 +134,41 @@ class Consumer:
     def on(self, a: Topic[A], b: Topic[B], c: Topic[C], d: Topic[D], /) -> Decorator[A | B | C | D]: ...
     @overload
     def on(self, *topics: Topic[Any]) -> Decorator[Any]: ...
+    @overload
+    def on(self, a: Topic[A], /, *, database: object) -> DatabaseDecorator[A]: ...
+    @overload
+    def on(self, a: Topic[A], b: Topic[C], /, *, database: object) -> DatabaseDecorator[A | C]: ...
+    @overload
+    def on(self, *topics: Topic[Any], database: object) -> DatabaseDecorator[Any]: ...
 
-    def on(self, *topics: Topic[Any]) -> Any:
+    def on(self, *topics: Topic[Any], database: object = _NO_DATABASE) -> Any:
         """Decorates the handler of these topics: `handler(event)` or `handler(event, record)`. Unless it is
-        `async def`, it runs in a thread."""
+        `async def`, it runs in a thread.
+
+        With `database`, such as a sessionmaker, it is `handler(event, db)` or `handler(event, db, record)`. What it
+        does in the transaction `db` takes effect once for each event."""
+        store = None if database is _NO_DATABASE else Database(database)
+
         def register(handler: Callable[..., Any]) -> Callable[..., Any]:
             parameters = check_handler(handler, topics)
             if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
                 raise TypeError("a handler cannot be a generator")
             if self._member or self._is_joining:
                 raise RuntimeError("handlers must be added before the consumer runs")
+            if store:
+                check_parameters(parameters)
+                del parameters[1]
             takes_record = len(parameters) > 1 and parameters[1].default is inspect.Parameter.empty
-            called = handler if is_async(handler) else ThreadedHandler(handler)
+            called = handler if is_async(handler) else ThreadedHandler(handler, self._concurrency)
             for topic in topics_for(handler, topics):
                 if topic.name in self._subscriptions:
                     raise ValueError(f"{topic.name} already has a handler in the group {self._group}")
+                inbox = Inbox(store, self._group, topic) if store else None
+                subscription = _Subscription(topic, _through_inbox(inbox, handler, self._concurrency) if inbox else called,
+                                             takes_record, inbox)
                 for name in (topic.name, *topic.retry_topics(self._group)):
-                    self._subscriptions[name] = _Subscription(topic, called, takes_record)
+                    self._subscriptions[name] = subscription
+                self._subscriptions.setdefault(topic.sources_of_retries(self._group)[0], subscription)
             return handler
         return register
 
@@ -175,6 +224,8 @@ class Consumer:
         try:
             member = Member(connection | self._options | {"group_id": self._group}, await self._find_sources(reader),
                             self._grace, functools.partial(self._handle, reader, Turns()))
+            self._upkeep = {each.topic.name: Upkeep(each.inbox, self._group, member, reader, connection)
+                            for each in self._subscriptions.values() if each.inbox}
             await member.join()
         except BaseException:
             await reader.close()
@@ -199,24 +250,33 @@ class Consumer:
                 _log.warning("the consumer of the group %s has no connection: %s", self._group, error)
 
     async def _serve(self, member: Member, reader: Reader) -> None:
-        watching = asyncio.create_task(self._watch(member, reader))
+        chores = [self._watch(member, reader), *(upkeep.prune_regularly() for upkeep in self._upkeep.values())]
+        tasks = [asyncio.create_task(chore) for chore in chores]
         try:
             await member.run()
         except Exception as error:
             _log.critical("the consumer of the group %s has stopped: %r", self._group, error)
             raise
         finally:
-            watching.cancel()
+            for task in tasks:
+                task.cancel()
             self._member = None
             await reader.close()
 
     async def _handle(self, reader: Reader, turns: Turns, position: Position, records: Sequence[Any]) -> None:
         subscription = self._subscriptions[records[0].topic]
-        topic, handler, takes_record = subscription
+        topic, handler, takes_record, inbox = subscription
+        if inbox:
+            await self._upkeep[topic.name].prepare()
+        if self._concurrency > 1:
+            position.take = position.take or Scheduler(position, self._concurrency, turns,
+                                                       functools.partial(self._handle_one_of_many, reader, subscription)).add
+            await position.take(records)
+            return
         if isinstance(handler, ThreadedHandler):
             handler = functools.partial(handler, (records[0].topic, records[0].partition))
             subscription = subscription._replace(handler=handler)
-        decode, is_plain = topic._decode_plain, topic.value.framing == "none" and not takes_record
+        decode, is_plain = topic._decode_plain, topic.value.framing == "none" and not takes_record and not inbox
         for raw in records:
             if turns.is_over():
                 await turns.wait()
@@ -231,8 +291,14 @@ class Consumer:
                 await self._handle_record(reader, subscription, raw)
             position.next = raw.offset + 1
 
+    async def _handle_one_of_many(self, reader: Reader, subscription: _Subscription, raw: Any) -> None:
+        if isinstance(subscription.handler, ThreadedHandler):
+            sequence = raw.topic, raw.partition, raw.offset if raw.key is None else raw.key
+            subscription = subscription._replace(handler=functools.partial(subscription.handler, sequence))
+        await self._handle_record(reader, subscription, raw)
+
     async def _handle_record(self, reader: Reader, subscription: _Subscription, raw: Any) -> None:
-        topic, handler, takes_record = subscription
+        topic, handler, takes_record, inbox = subscription
         if self._require_clearance and MASKED_HEADER in dict(raw.headers):
             raise PermissionError("the record is masked; this client needs a Grant with `personal: true`")
         try:
@@ -242,6 +308,8 @@ class Consumer:
         except Undecodable as error:
             await self._hand_back(reader, topic, raw, error)
             return
+        if inbox:
+            arguments.insert(0, delivery_of(raw))
         try:
             with Handling(raw.headers):
                 await handler(*arguments)
@@ -249,6 +317,7 @@ class Consumer:
             await self._hand_back(reader, topic, raw, error)
 
     async def _hand_back(self, reader: Reader, topic: Topic[Any], raw: Any, error: BaseException) -> None:
-        if is_cancellation(error):
+        if is_cancellation(error) or isinstance(error, InboxUnavailable):
             raise error
-        await reader.hand_back(topic, self._group, raw, error)
+        inbox = self._subscriptions[raw.topic].inbox
+        await reader.hand_back(topic, self._group, raw, error, *([inbox.identify(delivery_of(raw)).header()] if inbox else []))

@@ -36,6 +36,10 @@ class Unconfirmed(SendError):
     """The record may or may not be stored. Sending it again can duplicate it, unless the contract has `once`."""
 
 
+class DeadLetter(Exception):
+    """A handler raises it to send its record to the group's dead letters without a retry. The text is the reason."""
+
+
 class Undecodable(Exception):
     """A stored key or value does not fit the generated type."""
 

@@ -11,7 +11,7 @@ from typing import Any
 
 TURN_SECONDS = 0.01
 FREE_ITERATIONS = 10  # of the event loop between two turns; a request and its response need several
-THREADS_MAX = 40  # for each handler
+THREADS_MAX = 40  # for each handler, unless the concurrency is higher
 
 
 class Turns:
@@ -49,12 +49,12 @@ class ThreadedHandler:
     event loop from the moment at which it returns one, or fails for lack of a loop.
     """
 
-    def __init__(self, handler: Callable[..., object]) -> None:
+    def __init__(self, handler: Callable[..., object], concurrency: int = 1) -> None:
         self._handler = handler
         self._is_plain_function = inspect.isfunction(handler) and handler.__name__ != "<lambda>"
         self._needs_loop = False
         # The loop's own threads resolve names and call the registry, which must not wait for handlers.
-        self._threads = concurrent.futures.ThreadPoolExecutor(THREADS_MAX, "writ-handler")
+        self._threads = concurrent.futures.ThreadPoolExecutor(max(THREADS_MAX, concurrency), "writ-handler")
         self._last_calls: dict[Hashable, concurrent.futures.Future[object]] = {}
 
     def _run(self, *arguments: Any) -> object:
@@ -63,19 +63,24 @@ class ThreadedHandler:
         except StopIteration as error:  # asyncio's futures cannot hold it
             raise RuntimeError("the handler raised StopIteration") from error
 
-    async def _call_in_thread(self, partition: Hashable, *arguments: Any) -> object:
-        last = self._last_calls.get(partition)
+    async def _call_in_thread(self, sequence: Hashable, *arguments: Any) -> object:
+        last = self._last_calls.get(sequence)
         if last and not last.done():  # a thread goes on when its task is cancelled
             await asyncio.gather(asyncio.wrap_future(last), return_exceptions=True)
-        call = self._last_calls[partition] = self._threads.submit(contextvars.copy_context().run, self._run, *arguments)
-        return await asyncio.wrap_future(call)
+        call = self._last_calls[sequence] = self._threads.submit(contextvars.copy_context().run, self._run, *arguments)
+        try:
+            return await asyncio.wrap_future(call)
+        finally:
+            if call.done() and self._last_calls.get(sequence) is call:
+                del self._last_calls[sequence]
 
-    async def __call__(self, partition: Hashable, *arguments: Any) -> None:
+    async def __call__(self, sequence: Hashable, *arguments: Any) -> None:
+        """Calls with an equal `sequence` never overlap."""
         if self._needs_loop:
             result = self._handler(*arguments)
         else:
             try:
-                result = await self._call_in_thread(partition, *arguments)
+                result = await self._call_in_thread(sequence, *arguments)
             except RuntimeError as error:
                 if self._is_plain_function or not str(error).startswith(("no running event loop", "There is no current event loop")):
                     raise

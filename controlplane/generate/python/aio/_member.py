@@ -36,6 +36,16 @@ class Position:
         self.pause_seconds: float = FAILURE_PAUSE_FIRST_SECONDS
         self.wake = asyncio.Event()
         self.task: asyncio.Task[None] | None = None
+        # With concurrency, records outlast the task that has taken them.
+        self.workers: set[asyncio.Task[None]] = set()
+        self.has_unfinished = False
+        self.room = asyncio.Event()  # for further records
+        self.take: Callable[[Sequence[Any]], Awaitable[None]] | None = None  # passes records to the workers
+
+    async def pause(self, seconds: float) -> None:
+        """Returns early if the position ends."""
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(self.wake.wait(), seconds)
 
 
 class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
@@ -50,6 +60,7 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
         self.topics = topics  # may be replaced at any time
         self._subscribe()
         self._grace, self._handle = grace, handle
+        self.metadata: dict[str, str | None] = {}  # of the commits, by topic; None: the topic's commits must wait
         self._positions: dict[Any, Position] = {}
         self._committing: asyncio.Task[None] | None = None
         self._stopping = asyncio.Event()
@@ -98,12 +109,13 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
         for position in self._positions.values():
             position.is_ending = True
             position.wake.set()
+            position.room.set()
 
     async def _release(self, grace: float) -> None:
         """Ends the work on all partitions, and commits what was handled."""
         self._interrupt()
         positions = self._positions
-        tasks = [position.task for position in positions.values() if position.task]
+        tasks = [task for position in positions.values() for task in (position.task, *position.workers) if task]
         try:
             if tasks and grace:
                 await asyncio.wait(tasks, timeout=grace)
@@ -124,11 +136,32 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
             async with asyncio.timeout(LAST_STEP_SECONDS):
                 await self._kafka.stop()
 
+    def has(self, partition: Any) -> bool:
+        return partition in self._kafka.assignment()
+
+    async def committed(self, partitions: Sequence[Any]) -> dict[Any, Any]:
+        """Returns the offset and the metadata of those partitions that have them. aiokafka's method drops the latter."""
+        found = await self._kafka._coordinator.fetch_committed_offsets(partitions)
+        return {partition: entry for partition, entry in found.items() if entry.offset >= 0}
+
+    async def commit_metadata(self, topic: str, committed: dict[Any, Any]) -> bool:
+        """Stores the topic's metadata with the offsets of this member's partitions. Returns False if it has none."""
+        offsets = {partition: entry.offset for partition, entry in committed.items() if self.has(partition)}
+        offsets |= {partition: p.next for partition, p in self._positions.items() if partition.topic == topic}
+        if offsets:
+            await self._kafka.commit(self._with_metadata(offsets))
+        return bool(offsets)
+
+    def _with_metadata(self, offsets: dict[Any, int]) -> dict[Any, Any]:
+        return {partition: (offset, self.metadata[partition.topic]) if partition.topic in self.metadata else offset
+                for partition, offset in offsets.items()}
+
     async def _commit(self, positions: dict[Any, Position]) -> None:
-        offsets = {partition: p.next for partition, p in positions.items() if p.next != p.committed}
+        offsets = {partition: p.next for partition, p in positions.items()
+                   if p.next != p.committed and self.metadata.get(partition.topic, "") is not None}
         try:
             if offsets:
-                await self._kafka.commit(offsets)
+                await self._kafka.commit(self._with_metadata(offsets))
         except errors.KafkaError as error:
             _log.warning("the commit failed, so records may be handled again: %r", error)
         else:
@@ -163,7 +196,8 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
         started = {}
         for partition, records in fetched.items():
             position = self._positions[partition] = self._positions.get(partition) or Position()
-            position.next = records[0].offset
+            if not position.has_unfinished:
+                position.next = records[0].offset
             position.task = asyncio.create_task(self._work(partition, position, records))
             started[position.task] = partition, position
         _, busy = await asyncio.wait(started, timeout=BUSY_SECONDS)
@@ -183,12 +217,11 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
                 position.pause_seconds = FAILURE_PAUSE_FIRST_SECONDS
             _log.exception("the record %s/%d/%d failed; its partition waits %g s and tries it again",
                            partition.topic, partition.partition, position.next, position.pause_seconds)
-            with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(position.wake.wait(), position.pause_seconds)
+            await position.pause(position.pause_seconds)
             position.pause_seconds = min(2 * position.pause_seconds, FAILURE_PAUSE_MAX_SECONDS)
         finally:
             if not position.is_ending:  # otherwise the next assignment starts at the committed offset
-                if position.next <= records[-1].offset:
+                if position.next <= records[-1].offset and not position.has_unfinished:
                     self._kafka.seek(partition, position.next)
                 if position.is_paused:
                     position.is_paused = False

@@ -8,8 +8,10 @@ import logging
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from aiokafka import TopicPartition  # type: ignore[import-untyped,unused-ignore]
+
 from ._config import Config
-from ._errors import NotSent, Rejected, Undecodable
+from ._errors import DeadLetter, NotSent, Rejected, Undecodable
 from ._framing import Registry
 from ._sender import Sender
 from ._topic import Header, Topic
@@ -54,6 +56,11 @@ class Record:
         return int(self.header("writ-retry-attempts") or 0) if self.source != self.topic else 0
 
 
+def _is_final(error: BaseException) -> bool:
+    """A TaskGroup raises the exceptions of its tasks as a group."""
+    return isinstance(error, DeadLetter) or (isinstance(error, BaseExceptionGroup) and error.subgroup(DeadLetter) is not None)
+
+
 class Reader:
     """`raw` is a ConsumerRecord of aiokafka, from the topic or from one of the group's retry topics."""
 
@@ -72,10 +79,20 @@ class Reader:
     async def find_sources(self, topics: Iterable[Topic[Any]], group: str) -> list[str]:
         """Returns the names to subscribe to: the topics, and the retry topics that the group has now. These include
         the topics of removed delays, in which records can still wait. Raises OSError."""
-        sender = await self._connect()
-        found = {(topic.name, group): await sender.existing(topic.name, topic.retry_topics(group)) for topic in topics}
+        found = {(topic.name, group): (await self.failure_topics(topic, group))[1] for topic in topics}
         self._retry_topics |= found
         return sorted(name for (topic, _), retry_topics in found.items() for name in (topic, *retry_topics))
+
+    async def failure_topics(self, topic: Topic[Any], group: str) -> tuple[str | None, list[str]]:
+        """Returns the group's dead-letter topic and retry topics, as far as they exist. Without `retry`, only a redrive
+        writes to a retry topic, so one that has no dead-letter topic is an unrelated topic with that name."""
+        dead = topic.dead_letter_topic(group)
+        found = await (await self._connect()).existing(topic.name, [*topic.sources_of_retries(group), dead])
+        retry_topics = [name for name in found if name != dead]
+        return (dead, retry_topics) if dead in found else (None, retry_topics if topic.has_retry else [])
+
+    async def partitions(self, topic: str) -> list[Any]:
+        return [TopicPartition(topic, number) for number in range(await (await self._connect()).count_partitions(topic))]
 
     async def value(self, topic: Topic[Any], raw: Any) -> Any:
         """Raises Undecodable if the record is at fault, and OSError if the registry is."""
@@ -93,20 +110,24 @@ class Reader:
         key = None if raw.key is None else await self._registry.decode("key", topic.key, raw.key, raw.headers)
         return Record(topic.name, raw.topic, raw.partition, raw.offset, raw.timestamp, key, raw.headers, raw.value is None)
 
-    async def hand_back(self, topic: Topic[Any], group: str, raw: Any, error: BaseException) -> None:
+    async def hand_back(self, topic: Topic[Any], group: str, raw: Any, error: BaseException, *added: Header) -> None:
         """Stores a failed record in its next retry topic or among the dead letters. If this raises, as it does with
-        `error` for a contract without `retry`, the record must not be acknowledged."""
-        retry_topics, dead = self._retry_topics.get((topic.name, group)), topic.dead_letter_topic(group)
-        if not retry_topics:
-            raise error
-        target = retry_topics[0]
-        if raw.topic != topic.name:
+        `error` for a contract without `retry`, the record must not be acknowledged. `added` replaces headers."""
+        retry_topics, dead = self._retry_topics.get((topic.name, group), []), topic.dead_letter_topic(group)
+        if _is_final(error):
+            target = dead
+        elif raw.topic != topic.name:
             target = (dict(raw.headers).get("writ-retry-next") or b"").decode()
+        elif retry_topics and topic.has_retry:
+            target = retry_topics[0]
+        else:
+            raise error
         if target not in retry_topics or isinstance(error, Undecodable):
             target = dead
         origin = f"{raw.topic}/{raw.partition}/{raw.offset}"
         reason = repr(error).encode(errors="replace")[:REASON_BYTES_MAX].decode(errors="ignore")
-        headers = [*raw.headers, ("writ-retry-reason", reason.encode()), ("writ-retry-origin", origin.encode())]
+        kept = [header for header in raw.headers if header[0] not in dict(added)]
+        headers = [*kept, *added, ("writ-retry-reason", reason.encode()), ("writ-retry-origin", origin.encode())]
         try:
             await self._forward(target, raw, headers)
         except NotSent:  # the retry topic may have been deleted

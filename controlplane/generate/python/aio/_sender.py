@@ -83,6 +83,10 @@ class Sender:
     async def existing(self, parent: str, topics: list[str]) -> list[str]:
         return await self._transport.existing(parent, topics)
 
+    async def count_partitions(self, topic: str) -> int:
+        await self._transport.find_topic(topic, self._timeout)
+        return self._transport.partition_counts[topic]
+
     async def open(self, topic: str, **options: Any) -> TopicWriter:
         """`options` are those of TopicWriter. The topic's writers share a producer ID, so there can be only one."""
         await self._transport.find_topic(topic, self._timeout)

@@ -123,6 +123,8 @@ class Topic(Generic[T]):
     signed_headers: tuple[str, ...] = ()
     once_header: str = ""
     once_signature: bool = False
+    once_cloudevent: bool = False
+    compacted: bool = False
     has_retry: bool = False
     tombstones: bool = False
     quarantines: bool = False
@@ -180,6 +182,10 @@ class Topic(Generic[T]):
         if not self.has_retry:  # the names are not reserved, so they may be those of unrelated topics
             return []
         return [f"{self.name}.retry-{n}.{_escape(group)}" for n in range(1, RETRY_TOPICS_MAX + 1)]
+
+    def sources_of_retries(self, group: str) -> list[str]:
+        """As retry_topics. Without `retry`, a redrive still delivers dead letters through the first one."""
+        return self.retry_topics(group) or [f"{self.name}.retry-1.{_escape(group)}"]
 
     def dead_letter_topic(self, group: str) -> str:
         return f"{self.name}.dead.{_escape(group)}"

@@ -60,7 +60,7 @@ async def _parse(raw: Any, parse: Callable[[Any], Awaitable[Any]]) -> Any:
 class _Subscription:
     def __init__(self, reader: Reader, topics: tuple[Topic[Any], ...], group: str) -> None:
         self._reader, self._group = reader, group
-        self.topics = {name: topic for topic in topics for name in (topic.name, *topic.retry_topics(group))}
+        self.topics = {name: topic for topic in topics for name in (topic.name, *topic.sources_of_retries(group))}
         self.subscriber: Any = None
 
     async def find_sources(self) -> None:
