@@ -17,7 +17,8 @@ static void tell_asked(struct plan *p, const struct contract *k)
                 k->once.id != ONCE_SIGNATURE ? "a record without it violates the contract"
                 : k->signing.required        ? "producers choose the jti"
                                              : "an unsigned record is stored each time",
-                wide ? "; each write waits for the leaders of all partitions" : "");
+                k->retention.size_bytes >= 0 ? "; retention.bytes deletes IDs with their records"
+                                             : "");
 }
 
 /* Producers choose a partition by the key's hash and the number of partitions. */
@@ -39,7 +40,7 @@ static void tell_partitions(struct plan *p, const struct contract *k, const stru
 /* How long compaction must keep records if that exceeds compaction.max_lag; otherwise 0. */
 static int64_t lag_override_ms(const struct contract *k)
 {
-    bool remembers = k && (k->once.id != ONCE_NONE || k->signing.required);
+    bool remembers = k && (k->once.id == ONCE_SIGNATURE || k->signing.required);
     return remembers && k->compaction.max_lag_ms >= 0 &&
                    contract_remembers_ms(k) > k->compaction.max_lag_ms
                ? contract_remembers_ms(k)
@@ -53,14 +54,12 @@ static void tell_max_lag(struct plan *p, const struct contract *k, const struct 
     if (!kept_ms ||
         (kept_ms == lag_override_ms(was) && k->compaction.max_lag_ms == was->compaction.max_lag_ms))
         return;
-    bool by_signing = kept_ms == 2 * k->signing.window_ms;
     duration_text(kept_ms, kept);
     duration_text(k->compaction.max_lag_ms, limit);
-    plan_impact(
-        p, by_signing ? IMPACT_SIGNING_MAX_LAG : IMPACT_ONCE_MAX_LAG, DOCUMENT_TOPIC, k->name, -1,
-        "%s overrides compaction.max_lag: replaced and deleted values are kept for at least "
-        "%s, not at most %s",
-        by_signing ? "signing.window" : "once.window", kept, limit);
+    plan_impact(p, IMPACT_SIGNING_MAX_LAG, DOCUMENT_TOPIC, k->name, -1,
+                "signing.window overrides compaction.max_lag: replaced and deleted values are kept "
+                "for at least %s, not at most %s",
+                kept, limit);
 }
 
 void plan_once(struct plan *p, const struct contract *k, const struct view_topic *old)
@@ -77,6 +76,9 @@ void plan_once(struct plan *p, const struct contract *k, const struct view_topic
     }
     bool same = was && was->once.id == k->once.id && slice_eq(was->once.header, k->once.header) &&
                 was->once.window_ms == k->once.window_ms && was->once.replay == k->once.replay;
-    if (!same)
+    bool has_size = k->retention.size_bytes >= 0;
+    if (has_size && !plan_needs(p, FEATURE_IDS_ON_DISK))
+        return;
+    if (!same || has_size != (was->retention.size_bytes >= 0))
         tell_asked(p, k);
 }

@@ -390,6 +390,14 @@ static void choose_key_spelling(const struct completion *c, struct contract *now
         now->key.canonical = !(source->exists && source->exists(source->arg, c->topic));
 }
 
+static void choose_once(const struct completion *c, struct contract *now)
+{
+    if (c->stored)
+        once_keep_earlier_defaults(now, c->stored, has_standard(now, "once.window"),
+                                   has_standard(now, "once.replay") &&
+                                       has_standard(now, "signing.replay"));
+}
+
 /* Two defaults would stop the producers of an existing topic, move its keys or give access to it.
  * Omitting the field does not keep its value, because the file would then mean something else on a
  * test node. */
@@ -625,8 +633,10 @@ struct document *document_parse_with_defaults(const struct json_doc *doc, uint32
         unstate_supplied(&d->topic, &c);
         note_supplied(d, &c.list);
     }
-    if (d)
+    if (d) {
         choose_key_spelling(&c, &d->topic);
+        choose_once(&c, &d->topic);
+    }
     name_origins(&c.list, &own);
     if (d)
         check_existing_topic(&c, &d->topic, &own);

@@ -142,8 +142,7 @@ static const struct field_choice once_ids[] = {
 
 static const struct field_choice replays[] = {
     {"partition", REPLAY_PARTITION, true, "once per partition"},
-    {"topic", REPLAY_TOPIC, true,
-     "once across all partitions, at the cost of a network round trip"},
+    {"topic", REPLAY_TOPIC, true, "once across all partitions"},
     END_OF_CHOICES,
 };
 
@@ -383,10 +382,13 @@ static const struct field topic_fields[] = {
      .about = "The header that holds the record id. Each record must carry it, with a value."},
     {"once.window", FIELD_DURATION, AT(contract, once.window_ms), .least = 1000,
      .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
-     .about = "How long an id is remembered after its record is stored. Default: `1h`, or "
-              "`retention.time` if that is shorter."},
+     .about = "How long an id is remembered after its record is stored. Default: as long as the "
+              "topic keeps records, but at most `30d`. A topic that has `1h` keeps it if the field "
+              "is omitted."},
     {"once.replay", FIELD_CHOICE, AT(contract, once.replay), .choices = replays, .standard = "null",
-     .later = true, .about = "The scope within which an id is unique. Default: `partition`."},
+     .later = true,
+     .about = "The scope within which an id is unique. If it is omitted, a topic that has `once` "
+              "keeps its scope, and any other gets `topic`."},
     {"retention.time", FIELD_DURATION, AT(contract, retention.time_ms), .least = 1000,
      .most = INT64_MAX, .standard = "7d",
      .about = "How long records are kept; `forever` means no time limit."},

@@ -47,6 +47,10 @@ static bool has_default(const struct field *f, const struct contract *c, int32_t
         parse_set_field(&p, f, &other, "", 0);
     else if (strcmp(f->path, "replicas") == 0)
         other.replicas = default_replicas;
+    else if (c->once.id != ONCE_NONE && strcmp(f->path, "once.window") == 0)
+        other.once.window_ms = once_default_window_ms(c);
+    else if (c->once.id != ONCE_NONE && strcmp(f->path, "once.replay") == 0)
+        other.once.replay = REPLAY_TOPIC;
     else
         parse_set_text(&p, f, &other, f->applies && !f->applies(c) ? f->otherwise : f->standard);
     bool same = errors.n == 0 && agree(f, c, &other);

@@ -2,15 +2,43 @@
 #include "policy/parse.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "sign/sign.h"
 
-enum { ONCE_WINDOW_DEFAULT_MS = 3600000 };
+static const int64_t window_default_most_ms = INT64_C(30) * 86400000;
+static const int64_t earlier_window_most_ms = 3600000; /* before release 0.8.0 */
 
 int64_t contract_remembers_ms(const struct contract *c)
 {
-    int64_t signatures_ms = 2 * c->signing.window_ms; /* before and after the record's time */
-    int64_t ids_ms = c->once.id != ONCE_NONE ? c->once.window_ms + 2 * CONTRACT_ONCE_SLACK_MS : 0;
-    return ids_ms > signatures_ms ? ids_ms : signatures_ms;
+    return 2 * c->signing.window_ms; /* before and after the record's time */
+}
+
+int64_t once_default_window_ms(const struct contract *c)
+{
+    bool has_limit = c->retention.time_ms >= 0 && c->retention.cleanup != CLEANUP_COMPACT;
+    return has_limit ? min_i64(c->retention.time_ms, window_default_most_ms)
+                     : window_default_most_ms;
+}
+
+static int64_t earlier_window_ms(const struct contract *c)
+{
+    return c->retention.time_ms >= 0 ? min_i64(c->retention.time_ms, earlier_window_most_ms)
+                                     : earlier_window_most_ms;
+}
+
+/* Every release has stored both values, also in exports and backups, so the values themselves show
+ * which topics have the earlier defaults. */
+void once_keep_earlier_defaults(struct contract *now, const struct contract *stored,
+                                bool omits_window, bool omits_replay)
+{
+    if (now->once.id == ONCE_NONE || stored->once.id == ONCE_NONE)
+        return;
+    bool may_keep = omits_window && now->retention.size_bytes < 0; /* see check_retention */
+    if (may_keep && stored->once.window_ms == earlier_window_ms(stored) &&
+        stored->once.window_ms != once_default_window_ms(stored))
+        now->once.window_ms = earlier_window_ms(now);
+    if (omits_replay)
+        now->once.replay = stored->once.replay;
 }
 
 static void read_short_form(struct document_errors *errors, struct contract *c)
@@ -41,10 +69,11 @@ static void check_retention(struct document_errors *errors, const struct contrac
             errors, VIOLATION_VALUE_INVALID, "/once/window",
             "is longer than retention.time, %s: ids are kept only as long as their records", time);
     }
-    if (c->retention.size_bytes >= 0)
+    /* The default window is the retention, of which a limit of size is part. */
+    if (c->retention.size_bytes >= 0 && c->once.window_ms != once_default_window_ms(c))
         document_errors_add(errors, VIOLATION_VALUE_INVALID, "/retention/bytes",
-                            "may delete records within once.window, and their ids with them; limit "
-                            "the topic with retention.time instead");
+                            "may delete records within once.window, and their ids with them; omit "
+                            "once.window, or limit the topic with retention.time instead");
 }
 
 void once_read(struct document_errors *errors, struct contract *c)
@@ -69,11 +98,9 @@ void once_read(struct document_errors *errors, struct contract *c)
     if (slice_eq_str(c->once.header, SIGN_HEADER_NAME))
         document_errors_add(errors, VIOLATION_VALUE_INVALID, "/once/header",
                             "changes with every signing; use id: signature");
-    if (c->once.window_ms < 0) {
-        bool shorter = c->retention.time_ms >= 0 && c->retention.time_ms < ONCE_WINDOW_DEFAULT_MS;
-        c->once.window_ms = shorter ? c->retention.time_ms : ONCE_WINDOW_DEFAULT_MS;
-    }
+    if (c->once.window_ms < 0)
+        c->once.window_ms = once_default_window_ms(c);
     if (c->once.replay == REPLAY_UNSET)
-        c->once.replay = REPLAY_PARTITION;
+        c->once.replay = REPLAY_TOPIC;
     check_retention(errors, c);
 }

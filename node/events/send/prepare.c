@@ -18,11 +18,11 @@ void send_request_free(struct send_request *r)
 /* ---- Partitions ---- */
 
 /* The `once` ID of the first record without a key, less its position in the request. Returns
- * SLICE_NULL if there is none, or if any partition would find it. */
+ * SLICE_NULL if there is none. */
 static struct slice keyless_once_id(const struct send_parser *p)
 {
     const struct contract *c = p->in->topic->contract;
-    if (!c || c->once.id != ONCE_HEADER || c->once.replay == REPLAY_TOPIC)
+    if (!c || c->once.id != ONCE_HEADER)
         return SLICE_NULL;
     for (size_t i = 0; i < p->request->records_n; i++) {
         const struct send_record *r = &p->request->record[i];
@@ -36,7 +36,7 @@ static struct slice keyless_once_id(const struct send_parser *p)
 }
 
 /* Records without a key stay together, and so keep their order. A repeated request must reach the
- * partition that knows its idempotency key or its `once` ID. */
+ * partition that knows its idempotency key, or the offset of its `once` ID. */
 static int32_t keyless_partition(const struct send_parser *p)
 {
     const struct view_topic *t = p->in->topic;
