@@ -61,7 +61,9 @@
 
 static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_QUARANTINE] = quarantine_serve,
-    [PEER_CALL_ONCE] = once_ask_answer,
+    [PEER_CALL_ONCE] = once_serve_one,
+    [PEER_CALL_ONCE_QUERIES] = once_serve_queries,
+    [PEER_CALL_ONCE_PAGE] = once_serve_page,
     [PEER_CALL_TXN_POSTS] = transactions_serve,
     [PEER_CALL_COPY] = repair_peer_serve,
     [PEER_CALL_OBJECT_CLAIM] = object_store_serve_claim,
@@ -493,7 +495,7 @@ static void broker_settle(struct broker *b)
             fetch_look_again(b);
             waiters_tell(b);
         } while (peer_calls_step(b) || b->partitions.dirty);
-    } while (transactions_step(b) || queues_step(b) || broker_serve(b));
+    } while (transactions_step(b) || queues_step(b) || broker_serve(b) || once_calls_step(b));
     isr_flush(b);
     history_start_step(b);
     deferred_sync_step(b);

@@ -35,6 +35,8 @@ enum peer_call_kind {
     PEER_CALL_COMPACTION = 21,     /* one-way: followers may compact so far (superseded.h) */
     PEER_CALL_WAITING = 22,        /* do retries or dead letters wait? (waiting_call.h) */
     PEER_CALL_WAITING_NOTICE = 23, /* one-way: some have begun to wait */
+    PEER_CALL_ONCE_QUERIES = 24,   /* PEER_CALL_ONCE for several batches (once_query.h) */
+    PEER_CALL_ONCE_PAGE = 25,      /* list the IDs of this partition (once_summary.h) */
     PEER_CALL_KINDS,
 };
 

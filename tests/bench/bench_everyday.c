@@ -10,7 +10,8 @@
  *
  *     bench.first-id=N   numbers the values, which begin with {"id":"UUID, in the UUID's first part
  *     bench.records=N    ends the measurement after so many records
- *     bench.consumers=N  has fewer consumers */
+ *     bench.consumers=N  has fewer consumers
+ *     bench.id=N         adds a unique header "id": 1 for the key, 2 for other bytes */
 #include "../lib/read_file.h"
 #include "base/minmax.h"
 #include "values_file.h"
@@ -31,6 +32,8 @@ enum {
     BUCKETS = 10 * 1000 * BUCKETS_PER_MS,
 };
 
+enum id_header { ID_NONE, ID_KEY, ID_OTHER };
+
 struct consumer {
     rd_kafka_t *client;
     pthread_t thread;
@@ -48,6 +51,7 @@ struct job {
     int64_t next_id; /* -1: the values are sent unchanged */
     uint64_t records_max;
     int64_t consumers;
+    enum id_header id_header;
     struct consumer consumer[CONSUMERS];
 };
 
@@ -190,6 +194,21 @@ static struct slice numbered(struct slice value, int64_t id)
     return slice_of(copy, value.n);
 }
 
+static rd_kafka_resp_err_t produce(const struct job *job, rd_kafka_topic_t *topic,
+                                   struct slice value, int flags, double key)
+{
+    if (job->id_header == ID_NONE)
+        return rd_kafka_produce(topic, RD_KAFKA_PARTITION_UA, flags, (void *)value.p, value.n, &key,
+                                sizeof key, NULL) == 0
+                   ? RD_KAFKA_RESP_ERR_NO_ERROR
+                   : rd_kafka_last_error();
+    double id = job->id_header == ID_KEY ? key : -key;
+    return rd_kafka_producev(job->producer, RD_KAFKA_V_RKT(topic), RD_KAFKA_V_MSGFLAGS(flags),
+                             RD_KAFKA_V_VALUE((void *)value.p, value.n),
+                             RD_KAFKA_V_KEY(&key, sizeof key),
+                             RD_KAFKA_V_HEADER("id", &id, sizeof id), RD_KAFKA_V_END);
+}
+
 /* False if the producer's queue is full. */
 static bool send_record(struct job *job, rd_kafka_topic_t *topic, double now_s)
 {
@@ -198,14 +217,15 @@ static bool send_record(struct job *job, rd_kafka_topic_t *topic, double now_s)
     bool is_numbered = job->next_id >= 0;
     if (is_numbered)
         value = numbered(value, job->next_id);
-    if (rd_kafka_produce(topic, RD_KAFKA_PARTITION_UA, is_numbered ? RD_KAFKA_MSG_F_COPY : 0,
-                         (void *)value.p, value.n, &now_s, sizeof now_s, NULL) == 0) {
+    rd_kafka_resp_err_t error =
+        produce(job, topic, value, is_numbered ? RD_KAFKA_MSG_F_COPY : 0, now_s);
+    if (!error) {
         job->next_id += is_numbered;
         return true;
     }
     job->values = unsent;
-    if (rd_kafka_last_error() != RD_KAFKA_RESP_ERR__QUEUE_FULL)
-        require("produce", rd_kafka_last_error());
+    if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL)
+        require("produce", error);
     return false;
 }
 
@@ -278,6 +298,7 @@ int main(int argc, char **argv)
     job.next_id = take_setting(&job, "bench.first-id=", UINT32_MAX, -1);
     job.records_max = (uint64_t)take_setting(&job, "bench.records=", INT32_MAX, INT64_MAX);
     job.consumers = take_setting(&job, "bench.consumers=", CONSUMERS, CONSUMERS);
+    job.id_header = (enum id_header)take_setting(&job, "bench.id=", ID_OTHER, ID_NONE);
     job.producer = new_client(&job, RD_KAFKA_PRODUCER);
     rd_kafka_topic_t *topic = rd_kafka_topic_new(job.producer, job.topic, NULL);
     start_consumers(&job, (int32_t)slice_to_int(slice_str(argv[2]), INT32_MAX));

@@ -38,9 +38,9 @@ endforeach()
 # Ids that are stored once, and transactions: clients of their own in the same cluster.
 target_sources(cluster_sim PRIVATE exact.c exact_ghost.c exact_ledger.c exact_once.c exact_plant_once.c
                exact_plant_txn.c exact_read.c exact_txn.c)
-foreach(name IN ITEMS admit_ids once_memory_truncated once_stamp once_ask once_ask_answer
+foreach(name IN ITEMS admit_ids once_memory_truncated once_stamp once_ask once_serve_queries once_summary_add
         gate_check gate_doom txn_check markers_hear partition_stable_offset txn_aborted_add_list txn_outcome_of
-        txn_init txn_end group_transaction_end group_offset_is_unstable)
+        reused_keep resent_check txn_init txn_end group_transaction_end group_offset_is_unstable)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 

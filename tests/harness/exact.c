@@ -95,7 +95,9 @@ static struct slice batch_of(struct cluster *c, const struct exact_batch *b)
     struct wire_batch_builder bb;
     struct bytes batch = {0};
     int64_t time_ms = c->now_us / 1000 - (cluster_random(c, 8) ? 0 : 86400000);
-    wire_batch_builder_init(&bb, cluster_random(c, 4) ? WIRE_CODEC_NONE : WIRE_CODEC_SNAPPY);
+    bool is_compressed = b->time_ms ? b->time_ms % 4 == 0 : cluster_random(c, 4) == 0;
+    time_ms = b->time_ms ? b->time_ms : time_ms;
+    wire_batch_builder_init(&bb, is_compressed ? WIRE_CODEC_SNAPPY : WIRE_CODEC_NONE);
     bb.attributes = b->transactional_id ? WIRE_BATCH_TRANSACTIONAL : 0;
     if (b->producer_id >= 0) {
         bb.producer_id = b->producer_id;
@@ -105,8 +107,8 @@ static struct slice batch_of(struct cluster *c, const struct exact_batch *b)
     for (int i = 0; i < b->n; i++) {
         const struct exact_value *v = &b->value[i];
         struct wire_record_header h = {SLICE_LIT("id"), slice_of(&v->id, sizeof v->id)};
-        wire_batch_builder_add(&bb, time_ms, SLICE_NULL, slice_of(v, sizeof *v), &h,
-                               v->id != EXACT_NO_ID);
+        wire_batch_builder_add(&bb, time_ms, exact_key(b->place, &v->id), slice_of(v, sizeof *v),
+                               &h, v->id != EXACT_NO_ID);
     }
     int code = wire_batch_builder_finish(&bb, &batch, NULL);
     ASSERT(code == 0);
@@ -157,7 +159,7 @@ static void exact_set_up(struct cluster *c)
     client_apply(c, "[{\"kind\":\"Producer\",\"name\":\"exact\",\"team\":\"ops\",\"topics\":[\"x.*\"],"
                     "\"principals\":[\"anonymous\"]}"
         TOPIC("x.plain", "\"partitions\":2,\"mode\":\"off\"")
-        TOPIC("x.narrow", "\"partitions\":2,\"once\":{\"header\":\"id\"}")
+        TOPIC("x.narrow", "\"partitions\":2,\"once\":{\"header\":\"id\",\"window\":\"1h\",\"replay\":\"partition\"}")
         TOPIC("x.wide", "\"partitions\":3,\"once\":{\"header\":\"id\",\"replay\":\"topic\"}") "]");
     /* clang-format on */
 }

@@ -12,6 +12,8 @@ enum {
     EXACT_WIDE = 4,
     EXACT_PLACES = 7,
     EXACT_SENDERS = 6,
+    EXACT_RENUMBERERS = 2,
+    EXACT_VARIANTS = 3,
     EXACT_BATCH_MAX = 4,
     EXACT_IDS_MAX = 1 << 15,
     EXACT_GIVE_UP_US = 3500000,
@@ -20,9 +22,10 @@ enum {
 
 /* A record's value. */
 struct exact_value {
-    int32_t id;     /* also its header */
-    int32_t txn;    /* -1: of none */
-    int32_t fenced; /* first sent when a later epoch had been told: it must not be stored */
+    int32_t id;      /* also its header */
+    int32_t txn;     /* -1: of none */
+    int32_t fenced;  /* first sent when a later epoch had been told: it must not be stored */
+    int32_t variant; /* below EXACT_VARIANTS; a sender gives an id to different records */
 };
 
 /* A client's connection, with one request at a time. */
@@ -43,6 +46,10 @@ struct sender {
     struct exact_value value[EXACT_BATCH_MAX];
     bool again;     /* it was sent before */
     int acked_last; /* batches, since all faults have ended */
+    /* Of a producer that raises its epoch and numbers its batch anew, as librdkafka does: */
+    int16_t epoch;
+    bool is_renumbered;
+    int64_t time_ms;
 };
 
 /* An offset that is committed: below the high watermark of some replica. */
@@ -59,9 +66,10 @@ struct ledger { /* of one partition */
     int64_t committed; /* above n while damage keeps the ledger from following */
 };
 
-struct id_fate {               /* in one partition, or in the whole of EXACT_WIDE */
-    bool logged, counts, owed; /* owed: somebody was told that it is stored */
-    int place;                 /* where it counts */
+struct id_fate {                /* in one partition, or in the whole of EXACT_WIDE */
+    bool logged, counts, owed;  /* owed: somebody was told that it is stored */
+    uint8_t acked, quarantined; /* a bit for each variant, outside transactions */
+    int place;                  /* where it counts */
     int64_t offset;
 };
 
@@ -71,7 +79,8 @@ struct exact {
     struct ledger ledger[EXACT_PLACES];
     struct id_fate id[EXACT_WIDE + 1][EXACT_IDS_MAX];
     int32_t next_id;
-    struct sender sender[EXACT_SENDERS];
+    int32_t renumbered_ids;
+    struct sender sender[EXACT_SENDERS + EXACT_RENUMBERERS];
     struct transactions *txn; /* exact_txn.h */
 };
 
@@ -98,6 +107,7 @@ struct exact_batch {
     int32_t sequence;
     const struct exact_value *value;
     int n;
+    int64_t time_ms; /* not 0: the batch has the same records whenever it is made */
 };
 /* In the cluster's arena. */
 struct wire_produce_request *exact_produce(struct cluster *c, const struct exact_batch *b);
@@ -113,6 +123,7 @@ void ledger_check_end(struct cluster *c);
 /* ---- exact_once.c ---- */
 
 int32_t once_pick_id(struct cluster *c);
+struct slice exact_key(int place, const int32_t *id); /* borrows the id */
 void senders_open(struct cluster *c);
 void senders_tick(struct cluster *c);
 bool senders_are_done(const struct cluster *c);

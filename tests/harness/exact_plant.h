@@ -24,6 +24,9 @@ enum exact_plant {
     PLANT_OFFSETS_ALWAYS_STABLE,
     PLANT_ABORTED_ID_USED,
     PLANT_OPEN_ID_COUNTS,
+    PLANT_SUMMARY_NOT_FED,
+    PLANT_REUSED_ID_DROPPED,
+    PLANT_RENUMBERED_STORED,
     PLANT_EXACT_END,
 };
 
@@ -52,7 +55,10 @@ static inline bool exact_planted(enum exact_plant which)
     {PLANT_ABORTED_OFFSETS_SHOWN, "safety 26", "offsets of an aborted transaction are committed"}, \
     {PLANT_OFFSETS_ALWAYS_STABLE, "KIP-447", "old offsets are shown though new ones are pending"}, \
     {PLANT_ABORTED_ID_USED, "once", "an aborted transaction has used its ids up"}, \
-    {PLANT_OPEN_ID_COUNTS, "once", "a repeat of what an open transaction has is acknowledged"}
+    {PLANT_OPEN_ID_COUNTS, "once", "a repeat of what an open transaction has is acknowledged"}, \
+    {PLANT_SUMMARY_NOT_FED, "once", "a node forgets the ids that other partitions have queried"}, \
+    {PLANT_REUSED_ID_DROPPED, "once", "a different record with a known id is dropped"}, \
+    {PLANT_RENUMBERED_STORED, "librdkafka 4953", "a batch that comes again with a higher epoch is stored twice"}
 /* clang-format on */
 
 #endif

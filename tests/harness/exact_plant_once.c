@@ -4,6 +4,9 @@
 #include "broker/partitions/once/once.h"
 #include "broker/partitions/once/once_ask.h"
 #include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/once/once_summary.h"
+#include "broker/partitions/once/reused.h"
+#include "broker/partitions/resent.h"
 
 WRAPPED(int, admit_ids, const struct wire_batch *batch, const struct contract *c,
         struct admit_scratch *scratch, admit_id_seen seen, void *arg, struct err *err)
@@ -32,7 +35,7 @@ WRAPPED(enum once_asked, once_ask, struct broker *b, struct produce_part *part)
                                                                                : asked;
 }
 
-WRAPPED(void, once_ask_answer, struct broker *b, struct peer_incoming *in)
+WRAPPED(void, once_serve_queries, struct broker *b, struct peer_incoming *in)
 {
     enum { MOST = 8 };
     const struct topic_row *t = topic_by_name(b, SLICE_LIT("x.wide"));
@@ -44,8 +47,28 @@ WRAPPED(void, once_ask_answer, struct broker *b, struct peer_incoming *in)
             t->partition[i]->admission.first = NULL;
         }
     }
-    __real_once_ask_answer(b, in);
+    __real_once_serve_queries(b, in);
     for (int32_t i = 0; i < n && i < MOST; i++)
         if (first[i])
             t->partition[i]->admission.first = first[i];
+}
+
+WRAPPED(void, once_summary_add, struct broker *b, struct topic_row *t, int32_t partition,
+        struct slice ids, bool uses_home)
+{
+    __real_once_summary_add(b, t, partition,
+                            exact_planted(PLANT_SUMMARY_NOT_FED) ? SLICE_NULL : ids, uses_home);
+}
+
+WRAPPED(enum once_result, reused_keep, struct broker *b, struct produce_part *part,
+        const int32_t *index, size_t n, const char **why)
+{
+    return exact_planted(PLANT_REUSED_ID_DROPPED) ? ONCE_STORE
+                                                  : __real_reused_keep(b, part, index, n, why);
+}
+
+WRAPPED(enum resent_result, resent_check, struct broker *b, struct produce_part *part,
+        struct slice bytes)
+{
+    return exact_planted(PLANT_RENUMBERED_STORED) ? RESENT_NO : __real_resent_check(b, part, bytes);
 }

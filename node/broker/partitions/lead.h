@@ -13,7 +13,7 @@ void lead_open_link_session(struct partition *p, int64_t session);
 /* Is it certain that no record missing from this log can reappear? A replica that has not
  * fetched in this epoch may hold such records and become the next leader. So may a replica
  * outside the ISR while too few are in sync (KIP-966). This does not cover a longer log that takes
- * over after an outage (repair/compare_serve.c). */
+ * over after an outage (once/once_barrier.h). */
 bool lead_is_settled(const struct partition *p);
 /* Can a write with acks=all succeed? An isolated node cannot remove a follower from the ISR. */
 bool lead_can_replicate(const struct broker *b, const struct partition *p);

@@ -5,6 +5,7 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/history_start.h"
 #include "broker/partitions/masks/redact.h"
+#include "broker/partitions/once/once_ask.h"
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/orphans.h"
 #include "broker/partitions/repair/compare.h"
@@ -50,6 +51,7 @@ void partitions_free(struct broker *b)
     tiering_free(b);
     redact_free(b);
     topics_free_all(b);
+    once_calls_free(b);
     team_storage_free(b);
     cleaner_free(all->cleaner);
     repairs_free(all->repairs);

@@ -6,6 +6,7 @@
 #include "broker/partitions/erasure/erase_state.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/once/once_summary.h"
 #include "broker/partitions/orphans.h"
 #include "broker/partitions/produce.h"
 #include "broker/partitions/rebuild.h"
@@ -154,6 +155,7 @@ static void topic_apply(struct broker *b, struct topic_row *t, const struct view
     topic_memory_follow(b, t);
     topic_check_record_limit(b, t);
     deferred_sync_look(b, t);
+    once_summary_apply(b, t);
     if (v->partitions_n > t->partitions_n) {
         t->partition = mem_realloc(t->partition, (size_t)v->partitions_n * sizeof *t->partition);
         memset(t->partition + t->partitions_n, 0,
@@ -221,6 +223,7 @@ static void topic_remove(struct broker *b, struct topic_row *t)
         if (t->partition[i])
             partition_remove(b, t->partition[i], WIRE_E_UNKNOWN_TOPIC_OR_PARTITION, false);
     waiters_topic_gone(b, view_topic_name(t->view));
+    once_summary_free(b, t);
     topic_memory_forget(t);
     mem_free(t->partition);
     mem_free((void *)t->name.p);
@@ -334,6 +337,7 @@ void topics_free_all(struct broker *b)
         for (int32_t i = 0; i < t->partitions_n; i++)
             if (t->partition[i])
                 partition_free(b, t->partition[i]);
+        once_summary_free(b, t);
         topic_memory_forget(t);
         mem_free(t->partition);
         mem_free((void *)t->name.p);

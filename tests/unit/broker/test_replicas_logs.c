@@ -1,10 +1,9 @@
 /* Replication over several brokers: logs that have parted and become one again, replicas that come
  * and go, who may call itself one. */
-#include "../../lib/expected_failure.h"
 #include "trio.h"
 
 #include "broker/partitions/fetcher.h"
-#include "broker/partitions/lead.h"
+#include "broker/partitions/once/once_barrier.h"
 
 #include "base/slice.h"
 
@@ -59,9 +58,9 @@ static void test_old_leader_truncates(void **state)
     trio_free(t);
 }
 
-/* Node 2 leads without the second record, and is settled, so it would report that record's ID as
- * unused. Returns the end of the partition after node 1, which has the record, has come back. */
-static int64_t end_after_an_idle_leader(bool has_outage)
+/* Node 2 leads without the second record, and passes the barrier to report that record's ID as
+ * unused. Node 1, which has the record, then comes back. */
+static void return_after_an_idle_leader(bool has_outage)
 {
     struct trio *t = trio_new(7, 3, 1, 2);
     uint64_t c = trio_connect(t, 1, PEER_CLIENT);
@@ -76,7 +75,10 @@ static int64_t end_after_an_idle_leader(bool has_outage)
     trio_elect(t, 0, 2);
     trio_run_ms(t, 1000);
     assert_int_equal(trio_part(t, 2, 0)->high_watermark, 1);
-    assert_true(lead_is_settled(trio_part(t, 2, 0)));
+    assert_false(once_barrier_is_passed(trio_part(t, 2, 0)));
+    once_barrier_append(t->node[2].broker, trio_part(t, 2, 0));
+    trio_publish(t); /* any event has the batch written */
+    TRIO_UNTIL(t, 2000, once_barrier_is_passed(trio_part(t, 2, 0)));
     if (has_outage) {
         trio_crash(t, 2, false);
         trio_crash(t, 3, false);
@@ -88,17 +90,16 @@ static int64_t end_after_an_idle_leader(bool has_outage)
     trio_start(t, 1);
     TRIO_UNTIL(t, 10000, t->part[0].isr.n == 3);
     trio_assert_same(t, 0);
-    int64_t end = trio_end(t, 2, 0);
-    assert_in_range(end, 1, 2);
+    assert_int_equal(trio_end(t, 1, 0), 2);
+    assert_true(plog_epoch_at(trio_part(t, 1, 0)->log, 1) > 0); /* the barrier, not the record */
     trio_free(t);
-    return end;
 }
 
 static void test_a_record_that_a_leader_left_out_does_not_return(void **state)
 {
     (void)state;
-    assert_int_equal(end_after_an_idle_leader(false), 1);
-    expect_failure("once-repeated-after-outage", end_after_an_idle_leader(true) == 1);
+    return_after_an_idle_leader(false);
+    return_after_an_idle_leader(true);
 }
 
 /* An idempotent producer's retry after a failover is found (invariant 19), the next is next. */

@@ -1,223 +1,75 @@
-/* Queries between partition leaders about stored IDs.
- * Request, big-endian: topic ID (16), topic state (8), requesting partition (4), its
- * transaction's producer ID (8), epoch (2) and number (8), then the IDs, sorted.
- * Response: enum answer (1), then the index (4) and offset (8) of each ID that is stored. If the ID
- * has a checksum, a second entry has the index plus CHECKSUM_MARK, and the checksum. */
+/* Finds out whether other partitions have the IDs of a batch. */
 #include "broker/partitions/once/once_ask.h"
-#include "broker/partitions/lead.h"
-#include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/once/once_query.h"
+#include "broker/partitions/once/once_summary.h"
 #include "broker/partitions/transactions/txn_outcome.h"
 
 #include "base/backoff.h"
 #include "base/codec.h"
-#include "txn/outcomes.h"
-#include "wire/outcome.h"
 
-#include <stdlib.h>
-
-enum { ID = TXN_ONCE_ID_BYTES, QUESTION_HEAD = 46, FOUND_BYTES = 12, CHECKSUM_MARK = 1 << 30 };
-
-/* When responses differ, the highest value wins. */
-enum answer { ANSWER_TOLD, ANSWER_NOT_NOW, ANSWER_OPEN };
-
-struct once_question {
-    uint64_t version;   /* of the contract that produced the IDs */
-    uint8_t *text;      /* the encoded request */
-    size_t ids_n;       /* IDs in text */
-    int64_t *found;     /* offset of each ID */
-    uint32_t *checksum; /* of each ID that was found; 0: none */
-    uint64_t state;     /* topic_state when the request was sent */
-    int32_t *node;      /* the other nodes that lead partitions */
-    int32_t nodes_n, nodes_cap;
-    struct peer_call *call; /* one for each node */
-    int32_t calls_cap, calls_pending;
-    struct broker_timer pause;
-    struct produce_part *part;
-    enum answer answer;
-    bool stands; /* claims the IDs from the request until the append */
-    int64_t until_ms, pause_ms;
+enum {
+    ID = TXN_ONCE_ID_BYTES,
+    CROWDED_PAUSE_MOST_MS = 32, /* a batch that others wait behind gives up after this pause */
 };
-
-/* Increases whenever the contract, the partition count or a leader changes. Nodes exchange IDs
- * only if they agree on this value, so a node never responds for a partition that it has lost. */
-static uint64_t topic_state(const struct view_topic *t)
-{
-    uint64_t state = t->version;
-    for (int32_t i = 0; i < t->partitions_n; i++)
-        state += (uint64_t)t->partition[i].leader_epoch + 1;
-    return state;
-}
-
-static int id_compare(const void *a, const void *b)
-{
-    return memcmp(a, b, ID);
-}
-
-static const uint8_t *question_has(const struct once_question *q, const uint8_t *id)
-{
-    return bsearch(id, q->text + QUESTION_HEAD, q->ids_n, ID, id_compare);
-}
-
-/* ---- responding side ---- */
-
-/* When two partitions want the same ID at the same time, the lower-numbered one goes first. The
- * other's responses become invalid, and it queries again. */
-static bool partition_goes_first(struct partition *p, int32_t asker, struct slice ids)
-{
-    struct once_question *q = p->admission.first ? p->admission.first->question : NULL;
-    for (size_t at = 0; q && q->stands && at < ids.n; at += ID) {
-        if (!question_has(q, ids.p + at))
-            continue;
-        if (p->index < asker)
-            return true;
-        q->stands = false;
-    }
-    return false;
-}
-
-/* A transaction of the requester's producer that is open here may be its previous, aborted one.
- * It counts as the requester's own only if that exact transaction is permitted to write here. */
-static struct txn_outcome_asker question_asker(const struct partition *p, struct slice question)
-{
-    int64_t id = (int64_t)be64_get(question.p + 28), number = (int64_t)be64_get(question.p + 38);
-    int16_t epoch = (int16_t)be16_get(question.p + 36);
-    bool same = id >= 0 && number >= 0 &&
-                txn_outcomes_permitted(p->outcomes, id, epoch, p->leader_epoch) == number;
-    return (struct txn_outcome_asker){.producer_id = same ? id : -1, .producer_epoch = epoch};
-}
-
-static enum answer partition_answer(struct broker *b, struct partition *p, struct slice question,
-                                    struct bytes *out)
-{
-    struct slice ids = slice_of(question.p + QUESTION_HEAD, question.n - QUESTION_HEAD);
-    if (!p || !p->lead || !p->once || !lead_is_settled(p) ||
-        once_memory_knows(b, p) != ONCE_KNOWS_ALL ||
-        partition_goes_first(p, (int32_t)be32_get(question.p + 24), ids))
-        return ANSWER_NOT_NOW;
-    struct txn_outcome_asker asker = question_asker(p, question);
-    for (size_t at = 0; at < ids.n; at += ID) {
-        int64_t offset = once_memory_find(b, p, ids.p + at);
-        if (offset < 0)
-            continue;
-        if (offset >= p->high_watermark) /* it could still be lost */
-            return ANSWER_NOT_NOW;
-        enum txn_outcome outcome = txn_outcome_of(b, p, offset, &asker);
-        if (outcome == TXN_OUTCOME_ABORTED)
-            continue;
-        if (outcome != TXN_OUTCOME_COUNTS)
-            return outcome == TXN_OUTCOME_OPEN ? ANSWER_OPEN : ANSWER_NOT_NOW;
-        bytes_add_be32(out, (uint32_t)(at / ID));
-        bytes_add_be64(out, (uint64_t)offset);
-        uint32_t checksum = once_memory_checksum(b, p, ids.p + at);
-        if (checksum && ids.n / ID <= WIRE_OUTCOME_RECORDS_MAX) {
-            bytes_add_be32(out, (uint32_t)(at / ID) + CHECKSUM_MARK);
-            bytes_add_be64(out, checksum);
-        }
-    }
-    return ANSWER_TOLD;
-}
-
-/* Responds for all other partitions of the topic that this node leads. */
-static void node_answer(struct broker *b, struct slice question, struct bytes *out)
-{
-    bool whole = question.n >= QUESTION_HEAD && (question.n - QUESTION_HEAD) % ID == 0;
-    const struct topic_row *t = whole ? topic_by_id(b, question.p) : NULL;
-    enum answer answer =
-        t && topic_state(t->view) == be64_get(question.p + 16) ? ANSWER_TOLD : ANSWER_NOT_NOW;
-    bytes_add(out, "", 1);
-    for (int32_t i = 0; t && answer == ANSWER_TOLD && i < t->view->partitions_n; i++)
-        if (t->view->partition[i].leader == b->config.node_id &&
-            (uint32_t)i != be32_get(question.p + 24))
-            answer = partition_answer(b, t->partition[i], question, out);
-    out->p[0] = (uint8_t)answer;
-}
-
-void once_ask_answer(struct broker *b, struct peer_incoming *in)
-{
-    struct bytes answer = {0};
-    node_answer(b, in->payload, &answer);
-    peer_reply(b, in, 0, bytes_slice(&answer));
-    bytes_free(&answer);
-}
-
-/* ---- requesting side ---- */
 
 size_t once_ask_most(const struct broker *b)
 {
     return ((size_t)b->config.max_request_bytes - 1024) / ID;
 }
 
-static struct once_question *question_new(struct broker *b, struct produce_part *part)
-{
-    ASSERT(part->job);
-    struct arena *a = part->append->arena;
-    const struct admit_job *job = part->job;
-    const struct partition *p = part->partition;
-    struct txn_outcome_asker asker = txn_outcome_asker_of(&part->batch);
-    struct once_question *q = arena_zalloc(a, 1, sizeof *q);
-    q->version = p->topic->view->version;
-    q->text = arena_alloc(a, QUESTION_HEAD + job->signatures_n * ID);
-    q->found = arena_alloc(a, job->signatures_n * sizeof *q->found);
-    q->checksum = arena_alloc(a, job->signatures_n * sizeof *q->checksum);
-    q->nodes_cap = p->topic->view->partitions_n;
-    q->node = arena_alloc(a, (size_t)q->nodes_cap * sizeof *q->node);
-    q->until_ms = part->question ? part->question->until_ms : b->now_ms + BROKER_ONCE_ASK_MS;
-    q->pause_ms = 1;
-    q->part = part;
-    memcpy(q->text, p->topic->id.bytes, sizeof p->topic->id.bytes);
-    be32_put(q->text + 24, (uint32_t)p->index);
-    be64_put(q->text + 28, (uint64_t)asker.producer_id);
-    be16_put(q->text + 36, (uint16_t)asker.producer_epoch);
-    be64_put(q->text + 38, (uint64_t)part->gate.number);
-    uint8_t *ids = q->text + QUESTION_HEAD;
-    size_t n = 0;
-    for (size_t i = 0; i < job->signatures_n; i++)
-        if (job->id_of[i].present)
-            memcpy(ids + ID * n++, job->id_of[i].bytes, ID);
-    qsort(ids, n, ID, id_compare);
-    for (size_t i = 0; i < n; i++)
-        if (i == 0 || id_compare(ids + ID * i, ids + ID * (q->ids_n - 1)) != 0)
-            memmove(ids + ID * q->ids_n++, ids + ID * i, ID);
-    return q;
-}
+/* ---- IDs at home ---- */
 
-/* Does the query cover the job's current IDs? Changed rules may have accepted other records. */
-static bool question_fits(const struct once_question *q, const struct produce_part *part)
+/* Could the batch do without a query? Each ID must be its record's key, and this the key's
+ * partition. A chance match would make a keyless topic depend on the homes of its IDs. */
+static bool is_at_home(const struct broker *b, const struct produce_part *part)
 {
     const struct admit_job *job = part->job;
-    const struct view_topic *t = part->partition->topic->view;
-    if (q->version != t->version || q->nodes_cap != t->partitions_n)
-        return false;
-    for (size_t i = 0; i < job->signatures_n; i++)
-        if (job->id_of[i].present && !question_has(q, job->id_of[i].bytes))
+    for (size_t i = 0; i < job->signatures_n; i++) {
+        const struct admit_id *id = &job->id_of[i];
+        if (id->present && !(id->is_key && id->home == part->partition->index))
             return false;
-    return true;
-}
-
-static struct slice question_text(const struct once_question *q)
-{
-    return slice_of(q->text, QUESTION_HEAD + q->ids_n * ID);
-}
-
-static void question_take(struct once_question *q, struct slice text)
-{
-    enum answer answer = text.n % FOUND_BYTES == 1 && text.p[0] <= ANSWER_OPEN
-                             ? (enum answer)text.p[0]
-                             : ANSWER_NOT_NOW;
-    for (size_t at = 1; answer == ANSWER_TOLD && at < text.n; at += FOUND_BYTES) {
-        uint32_t i = be32_get(text.p + at);
-        if (i < q->ids_n)
-            q->found[i] = (int64_t)be64_get(text.p + at + 4);
-        else if (i >= CHECKSUM_MARK && i - CHECKSUM_MARK < q->ids_n)
-            q->checksum[i - CHECKSUM_MARK] = (uint32_t)be64_get(text.p + at + 4);
     }
-    q->answer = answer > q->answer ? answer : q->answer;
+    return once_summary_is_complete(b, part->partition->topic);
+}
+
+/* An ID has one home, so any other partition that has it has sent a query for it to this node. */
+static bool needs_query(const struct broker *b, const struct produce_part *part)
+{
+    const struct admit_job *job = part->job;
+    if (!once_summary_is_home_confirmed(part->partition) || !is_at_home(b, part))
+        return true;
+    for (size_t i = 0; i < job->signatures_n; i++)
+        if (job->id_of[i].present && once_summary_has_elsewhere(part->partition, &job->id_of[i]))
+            return true;
+    return false;
+}
+
+/* ---- responses ---- */
+
+static void query_take(struct once_question *q, struct slice text)
+{
+    enum once_status status = text.n % ONCE_ENTRY_BYTES == 1 && text.p[0] <= ONCE_STATUS_OPEN
+                                  ? (enum once_status)text.p[0]
+                                  : ONCE_STATUS_NOT_NOW;
+    for (size_t at = 1; status == ONCE_STATUS_KNOWN && at < text.n; at += ONCE_ENTRY_BYTES) {
+        uint32_t i = be32_get(text.p + at);
+        uint64_t value = be64_get(text.p + at + 4);
+        if (i < q->ids_n)
+            q->found[i] = (int64_t)value;
+        else if (i >= ONCE_DIGEST_MARK && i - ONCE_DIGEST_MARK < q->ids_n)
+            q->digest[i - ONCE_DIGEST_MARK] = value;
+        else if (i == ONCE_SILENT_MARK && value < (uint64_t)q->partitions_n &&
+                 q->silent_n < q->partitions_n)
+            q->silent[q->silent_n++] = (int32_t)value;
+        else
+            status = ONCE_STATUS_NOT_NOW;
+    }
+    q->status = status > q->status ? status : q->status;
 }
 
 bool once_ask_waits(const struct produce_part *part)
 {
-    const struct once_question *q = part->question;
-    return q && (q->calls_pending > 0 || broker_timer_is_set(&q->pause));
+    return part->question && broker_timer_is_set(&part->question->timer);
 }
 
 void once_ask_leave(struct broker *b, struct produce_part *part)
@@ -225,138 +77,240 @@ void once_ask_leave(struct broker *b, struct produce_part *part)
     struct once_question *q = part->question;
     if (!q)
         return;
-    for (int32_t i = 0; q->calls_pending > 0 && i < q->nodes_n; i++)
-        peer_call_cancel(b, &q->call[i]);
-    q->calls_pending = 0;
-    broker_timer_stop(b, &q->pause);
+    q->stands &= q->responses_pending == 0;
+    once_calls_cancel(b, q);
+    broker_timer_stop(b, &q->timer);
 }
 
-/* The queue calls once_ask again, which finds out how the wait has ended. */
-static void question_resume(struct broker *b, struct once_question *q)
+/* If the part waits, the queue calls once_ask again, which finds out how the wait has ended. */
+static void query_end_wait(struct broker *b, struct once_question *q, bool is_waiting)
 {
     once_ask_leave(b, q->part);
+    if (!is_waiting)
+        return;
     q->part->state = PART_JUDGED;
     partition_note(b, q->part->partition, CHANGED_HEAD);
 }
 
-static void question_paused(struct broker *b, struct broker_timer *timer)
+static void query_woken(struct broker *b, struct broker_timer *timer)
 {
-    question_resume(b, OWNER_OF(timer, struct once_question, pause));
+    query_end_wait(b, OWNER_OF(timer, struct once_question, timer), true);
 }
 
-static void question_answered(struct broker *b, struct peer_call *call, int16_t error,
-                              struct slice response)
+static void query_received(struct broker *b, struct once_question *q, struct slice response)
 {
-    struct once_question *q = call->arg;
-    question_take(q, error ? SLICE_NULL : response);
-    if (error || q->calls_pending == 1)
-        question_resume(b, q);
-    else
-        q->calls_pending--;
+    query_take(q, response);
+    if (q->responses_pending == 0 || q->status != ONCE_STATUS_KNOWN)
+        query_end_wait(b, q, once_ask_waits(q->part));
 }
 
-static void question_send(struct broker *b, struct once_question *q)
+/* ---- queries ---- */
+
+static struct once_question *query_new(struct produce_part *part)
 {
-    ASSERT(q->answer == ANSWER_TOLD && q->nodes_n <= q->nodes_cap);
-    const struct append *a = q->part->append;
-    if (q->nodes_n > q->calls_cap) {
-        q->calls_cap = q->nodes_n;
-        q->call = arena_alloc(a->arena, (size_t)q->calls_cap * sizeof *q->call);
-    }
-    q->calls_pending = q->nodes_n;
-    for (int32_t i = 0; i < q->nodes_n; i++) {
-        q->call[i] = (struct peer_call){.done = question_answered, .arg = q};
-        peer_call(b, &q->call[i],
-                  &(struct peer_request){.kind = PEER_CALL_ONCE,
-                                         .node = q->node[i],
-                                         .principal = a->principal,
-                                         .timeout_ms = (int32_t)(q->until_ms - b->now_ms),
-                                         .payload = question_text(q)});
-    }
+    struct arena *a = part->append->arena;
+    const struct admit_job *job = part->job;
+    const struct partition *p = part->partition;
+    struct once_question *q = arena_zalloc(a, 1, sizeof *q);
+    q->part = part;
+    q->version = p->topic->view->version;
+    q->partitions_n = p->topic->view->partitions_n;
+    q->text = arena_alloc(a, ONCE_QUERY_HEAD_BYTES + job->signatures_n * ID);
+    q->found = arena_alloc(a, job->signatures_n * sizeof *q->found);
+    q->digest = arena_alloc(a, job->signatures_n * sizeof *q->digest);
+    q->silent = arena_alloc(a, (size_t)q->partitions_n * sizeof *q->silent);
+    q->receive = query_received;
+    q->timer.fire = query_woken;
+    q->until_ms = part->question ? part->question->until_ms : 0;
+    q->pause_ms = 1;
+    memcpy(q->text, p->topic->id.bytes, sizeof p->topic->id.bytes);
+    be32_put(q->text + 24, (uint32_t)p->index);
+    uint8_t *ids = q->text + ONCE_QUERY_HEAD_BYTES;
+    size_t n = 0;
+    for (size_t i = 0; i < job->signatures_n; i++)
+        if (job->id_of[i].present)
+            memcpy(ids + ID * n++, job->id_of[i].bytes, ID);
+    qsort(ids, n, ID, once_id_compare);
+    for (size_t i = 0; i < n; i++)
+        if (i == 0 || once_id_compare(ids + ID * i, ids + ID * (q->ids_n - 1)) != 0)
+            memmove(ids + ID * q->ids_n++, ids + ID * i, ID);
+    return q;
 }
 
-/* Lists the other nodes that lead partitions of the topic. Returns false if one cannot be
- * queried. */
-static bool question_find_nodes(const struct broker *b, struct once_question *q,
-                                const struct view_topic *t)
+/* Does the query cover the job's current IDs? Changed rules may have accepted other records. */
+static bool query_fits(const struct once_question *q, const struct produce_part *part)
 {
-    q->nodes_n = 0;
-    for (int32_t i = 0; i < t->partitions_n; i++) {
-        int32_t leader = t->partition[i].leader;
-        if (leader == b->config.node_id || view_ids_have(q->node, q->nodes_n, leader))
-            continue;
-        if (!peer_is_reachable(b, leader))
+    const struct admit_job *job = part->job;
+    const struct view_topic *t = part->partition->topic->view;
+    if (q->version != t->version || q->partitions_n != t->partitions_n)
+        return false;
+    for (size_t i = 0; i < job->signatures_n; i++)
+        if (job->id_of[i].present && once_query_index(q, job->id_of[i].bytes) < 0)
             return false;
-        q->node[q->nodes_n++] = leader;
-    }
     return true;
 }
 
-/* Checks this node first, and queries the others only if that succeeds. */
-static void question_ask(struct broker *b, struct produce_part *part)
+/* Claims the IDs, and forgets all earlier responses. */
+static void query_begin(const struct broker *b, struct once_question *q)
 {
-    ASSERT(b->now_ms < part->question->until_ms);
-    struct once_question *q = part->question;
-    const struct view_topic *t = part->partition->topic->view;
-    struct bytes own = {0};
-    b->partitions.once.questions++;
+    const struct produce_part *part = q->part;
+    struct txn_outcome_asker asker = txn_outcome_asker_of(&part->batch);
     q->stands = true;
-    q->state = topic_state(t);
-    q->answer = question_find_nodes(b, q, t) ? ANSWER_TOLD : ANSWER_NOT_NOW;
-    be64_put(q->text + 16, q->state);
-    for (size_t i = 0; i < q->ids_n; i++)
+    q->state = once_summary_state(part->partition->topic);
+    q->uses_home = is_at_home(b, part);
+    q->status = ONCE_STATUS_KNOWN;
+    q->silent_n = 0;
+    for (size_t i = 0; i < q->ids_n; i++) {
         q->found[i] = -1;
-    memset(q->checksum, 0, q->ids_n * sizeof *q->checksum);
-    node_answer(b, question_text(q), &own);
-    question_take(q, bytes_slice(&own));
-    bytes_free(&own);
-    if (q->answer == ANSWER_TOLD)
-        question_send(b, q);
+        q->digest[i] = 0;
+    }
+    be64_put(q->text + 16, q->state);
+    be64_put(q->text + 28, (uint64_t)asker.producer_id);
+    be16_put(q->text + 36, (uint16_t)asker.producer_epoch);
+    be64_put(q->text + 38, (uint64_t)part->gate.number);
 }
 
-static enum once_asked question_wait(struct produce_part *part)
+/* Checks this node first, and queries the others only if that succeeds. */
+static void query_send(struct broker *b, struct once_question *q)
 {
-    part->state = PART_ASKING;
+    ASSERT(q->responses_pending == 0);
+    const struct view_topic *t = q->part->partition->topic->view;
+    struct bytes own = {0};
+    b->partitions.once.questions++;
+    query_begin(b, q);
+    struct once_request request = {
+        .text = once_query_text(q), .uses_home = q->uses_home, .accepts_silent = true};
+    once_serve_query(b, &request, &own);
+    query_take(q, bytes_slice(&own));
+    bytes_free(&own);
+    for (int32_t i = 0; i < t->partitions_n && q->status == ONCE_STATUS_KNOWN; i++) {
+        if (t->partition[i].leader < 0)
+            q->silent[q->silent_n++] = i;
+        else if (t->partition[i].leader != b->config.node_id)
+            once_calls_send(b, q, t->partition[i].leader);
+    }
+}
+
+/* A response can arrive while the first batches still wait for theirs. Whatever is undecided is
+ * queried again when the batch has reached the head. */
+void once_query_ahead(struct broker *b, struct partition *p)
+{
+    struct produce_part *part = p->admission.first;
+    if (!part || !p->topic->once_summary || !once_summary_is_checked(b, p->topic))
+        return;
+    /* The head may have been taken out of the queue, and be put back. */
+    for (int i = 1; part && i < ONCE_QUERIES_AHEAD; i++, part = part->next) {
+        const struct admit_job *job = part->job;
+        if (part->state != PART_JUDGED || part->question || !job || !job->id_of || job->error ||
+            job->topic->version != p->topic->view->version ||
+            job->signatures_n > once_ask_most(b) || !needs_query(b, part))
+            continue;
+        part->question = query_new(part);
+        query_send(b, part->question);
+    }
+}
+
+/* ---- the decision ---- */
+
+/* A partition that has not reported its IDs and may hold one that was not found, or -1. */
+static int32_t blocking_partition(const struct broker *b, const struct once_question *q)
+{
+    const struct admit_job *job = q->part->job;
+    const struct topic_row *t = q->part->partition->topic;
+    for (int32_t k = 0; k < q->silent_n; k++)
+        for (const struct admit_id *id = job->id_of; id < job->id_of + job->signatures_n; id++)
+            if (id->present && once_summary_may_hold(b, t, q->silent[k], id) &&
+                once_ask_found(q->part, id->bytes) < 0)
+                return q->silent[k];
+    return -1;
+}
+
+static enum once_asked query_wait(struct broker *b, struct once_question *q, int64_t wait_ms)
+{
+    q->part->state = PART_ASKING;
+    broker_timer_set(b, &q->timer, wait_ms);
     return ONCE_ASKED_WAITS;
+}
+
+/* The query has left an ID undecided. A batch that waited long would delay the IDs behind it. */
+static enum once_asked query_pause(struct broker *b, struct once_question *q, int32_t blocking)
+{
+    const struct partition *p = q->part->partition;
+    bool is_open = q->status == ONCE_STATUS_OPEN;
+    bool is_down = blocking >= 0 && p->topic->view->partition[blocking].leader < 0;
+    bool is_crowded = p->admission.first && q->pause_ms >= CROWDED_PAUSE_MOST_MS;
+    q->stands = false;
+    q->status = ONCE_STATUS_KNOWN; /* the query is repeated after the pause */
+    if (is_open)
+        return ONCE_ASKED_OPEN;
+    if (is_down || is_crowded || b->now_ms >= q->until_ms)
+        return ONCE_ASKED_TIMED_OUT;
+    q->pause_ms = backoff_next_ms(q->pause_ms, 2, BROKER_ONCE_PAUSE_MOST_MS);
+    return query_wait(b, q, q->pause_ms);
+}
+
+static bool query_is_current(const struct once_question *q)
+{
+    return q->stands && q->state == once_summary_state(q->part->partition->topic);
+}
+
+/* The query of the part that has reached the head. */
+static struct once_question *query_of_head(struct broker *b, struct produce_part *part)
+{
+    if (!part->question || !query_fits(part->question, part)) {
+        once_ask_leave(b, part);
+        part->question = query_new(part);
+    }
+    struct once_question *q = part->question;
+    if (q->until_ms != 0)
+        return q;
+    q->until_ms = b->now_ms + BROKER_ONCE_ASK_MS;
+    if (q->status != ONCE_STATUS_KNOWN) { /* it was sent ahead, and the reason may have passed */
+        q->status = ONCE_STATUS_KNOWN;
+        q->stands = false;
+    }
+    return q;
 }
 
 enum once_asked once_ask(struct broker *b, struct produce_part *part)
 {
-    if (!part->question || !question_fits(part->question, part))
-        part->question = question_new(b, part);
-    struct once_question *q = part->question;
-    bool holds = q->stands && q->state == topic_state(part->partition->topic->view);
-    if (q->answer == ANSWER_TOLD && !holds && b->now_ms < q->until_ms) {
-        question_ask(b, part);
-        if (q->calls_pending > 0)
-            return question_wait(part);
-        holds = true;
-    }
-    if (q->answer == ANSWER_TOLD && holds)
+    struct partition *p = part->partition;
+    ASSERT(part->job && p->topic->once_summary);
+    if (!needs_query(b, part)) {
+        once_ask_leave(b, part);
+        part->question = NULL;
         return ONCE_ASKED_ALL;
-    q->stands = false;
-    if (q->answer == ANSWER_OPEN)
-        return ONCE_ASKED_OPEN;
-    if (b->now_ms >= q->until_ms)
-        return ONCE_ASKED_TIMED_OUT;
-    q->answer = ANSWER_TOLD; /* stands is false, so the query is repeated after the pause */
-    q->pause_ms = backoff_next_ms(q->pause_ms, 2, BROKER_ONCE_PAUSE_MOST_MS);
-    q->pause.fire = question_paused;
-    broker_timer_set(b, &q->pause, q->pause_ms);
-    return question_wait(part);
-}
-
-static size_t question_index(const struct once_question *q, const uint8_t *id)
-{
-    return (size_t)(question_has(q, id) - q->text - QUESTION_HEAD) / ID;
+    }
+    struct once_question *q = query_of_head(b, part);
+    if (q->status == ONCE_STATUS_KNOWN && !query_is_current(q) && b->now_ms < q->until_ms) {
+        once_calls_cancel(b, q);
+        query_send(b, q);
+    }
+    if (q->responses_pending > 0 && b->now_ms < q->until_ms) {
+        once_query_ahead(b, p);
+        return query_wait(b, q, q->until_ms - b->now_ms);
+    }
+    once_ask_leave(b, part);
+    if (q->status != ONCE_STATUS_KNOWN || !query_is_current(q))
+        return query_pause(b, q, -1);
+    int32_t blocking = blocking_partition(b, q);
+    if (blocking >= 0)
+        return query_pause(b, q, blocking);
+    if (q->uses_home)
+        once_summary_confirm_home(p);
+    return ONCE_ASKED_ALL;
 }
 
 int64_t once_ask_found(const struct produce_part *part, const uint8_t *id)
 {
-    return part->question->found[question_index(part->question, id)];
+    const struct once_question *q = part->question;
+    ptrdiff_t i = q ? once_query_index(q, id) : -1;
+    return i >= 0 ? q->found[i] : -1;
 }
 
-uint32_t once_ask_checksum(const struct produce_part *part, const uint8_t *id)
+uint64_t once_ask_digest(const struct produce_part *part, const uint8_t *id)
 {
-    return part->question->checksum[question_index(part->question, id)];
+    const struct once_question *q = part->question;
+    ptrdiff_t i = q ? once_query_index(q, id) : -1;
+    return i >= 0 ? q->digest[i] : 0;
 }

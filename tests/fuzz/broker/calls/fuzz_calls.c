@@ -111,6 +111,16 @@ static void put_ids(struct bytes *payload)
     }
 }
 
+static bool is_about_ids(enum peer_call_kind kind)
+{
+    return kind == PEER_CALL_ONCE || kind == PEER_CALL_ONCE_QUERIES || kind == PEER_CALL_ONCE_PAGE;
+}
+
+static void add_partition(void)
+{
+    world_apply(world, "[" TOPIC(2) "]"); /* PEER gets it */
+}
+
 /* ---- calls ---- */
 
 static void call(enum form form, enum peer_call_kind kind, int32_t id, struct slice payload)
@@ -180,8 +190,8 @@ static void erase(void)
 
 static void provoke(enum peer_call_kind kind)
 {
-    if (kind == PEER_CALL_ONCE) {
-        world_apply(world, "[" TOPIC(2) "]"); /* PEER gets the new partition */
+    if (is_about_ids(kind)) {
+        add_partition();
         produce("b");
     } else if (kind == PEER_CALL_OBJECT_LOCATE) {
         erase();
@@ -199,7 +209,7 @@ static void respond(enum form form, enum peer_call_kind kind, struct slice paylo
     peer_handler *const *real = calls->handlers;
     peer_handler *handlers[PEER_CALL_KINDS];
     memcpy(handlers, real, sizeof handlers);
-    if (kind != PEER_CALL_ONCE && kind != PEER_CALL_TEAM_STORAGE)
+    if (!is_about_ids(kind) && kind != PEER_CALL_TEAM_STORAGE)
         handlers[kind] = respond_locally;
     calls->handlers = handlers;
     awaited = payload;
@@ -227,6 +237,8 @@ static void play(uint8_t what, int32_t id, struct slice text)
     if (form == PAUSE) {
         world_run_ms(world, what & 31);
     } else if (form < RESPONSE) {
+        if (is_about_ids(kind))
+            add_partition();
         call(form, kind, id, bytes_slice(&payload));
     } else if (payload.n > 0) {
         decode_response(text);
