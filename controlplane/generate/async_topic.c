@@ -2,6 +2,7 @@
 
 #include "base/json_value.h"
 #include "generate/messages.h"
+#include "generate/python.h"
 #include "schema/files.h"
 
 enum { TOPIC_DESCRIPTION_BYTES_MAX = 1000 };
@@ -307,6 +308,7 @@ static void put_settings(const struct topic_module *t, struct bytes *out)
         bytes_add_str(out, "    tombstones=True,\n");
     if (slice_eq_str(json_get_text(t->doc, t->contract, "mode", t->m.arena), "quarantine"))
         bytes_add_str(out, "    quarantines=True,\n");
+    generated_put_record_rules(t->doc, t->contract, t->m.arena, out);
 }
 
 const char *async_topic_write(struct async_topics *all, const struct json_doc *doc,

@@ -110,26 +110,32 @@ static void put_identity(const struct json_doc *doc, uint32_t k, struct arena *a
         bytes_add_str(out, "    compacted=True,\n");
 }
 
-/* Writes the rules that the producer checks in addition to a record's value. */
-static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
+void generated_put_record_rules(const struct json_doc *doc, uint32_t k, struct arena *a,
+                                struct bytes *out)
 {
     int64_t most;
     struct slice limit = json_string_or_null(doc, topic_field(doc, k, "limits", "record"), a);
-    struct slice cleanup = json_string_or_null(doc, topic_field(doc, k, "retention", "cleanup"), a);
     if (!json_string_is(doc, topic_field(doc, k, "value", "formats"), SLICE_LIT("annotate")))
         bytes_add_str(out, "    formats_count=True,\n");
     if (is_true(doc, topic_field(doc, k, "key", "required")))
         bytes_add_str(out, "    key_required=True,\n");
-    if (slice_eq_str(json_string_or_null(doc, topic_field(doc, k, "key", "format"), a), "string"))
-        bytes_add_str(out, "    key_text=True,\n");
     put_names(doc, topic_field(doc, k, "headers", "required"),
               json_string_or_null(doc, topic_field(doc, k, "once", "header"), a), "headers", a,
               out);
+    if (limit.p && size_parse(limit, &most) && most > 0)
+        bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
+}
+
+/* Writes the rules that the producer checks in addition to a record's value. */
+static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
+{
+    struct slice cleanup = json_string_or_null(doc, topic_field(doc, k, "retention", "cleanup"), a);
+    generated_put_record_rules(doc, k, a, out);
+    if (slice_eq_str(json_string_or_null(doc, topic_field(doc, k, "key", "format"), a), "string"))
+        bytes_add_str(out, "    key_text=True,\n");
     if (is_true(doc, topic_field(doc, k, "signing", "required")))
         bytes_add_str(out, "    signed=True,\n");
     put_names(doc, topic_field(doc, k, "signing", "headers"), SLICE_NULL, "signed_headers", a, out);
-    if (limit.p && size_parse(limit, &most) && most > 0)
-        bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
     struct slice tombstones =
         json_string_or_null(doc, topic_field(doc, k, "value", "tombstones"), a);
     if (tombstones.n ? slice_eq_str(tombstones, "allow")
@@ -315,6 +321,9 @@ static const char project[] = "# Made by `writ generate python`; changes would b
                               "requires-python = \">=3.10\"\n"
                               "dependencies = [\"confluent-kafka>=2\", " RUNTIME_DEPENDENCIES ", "
                               "\"jsonschema[format-nongpl]>=4.18\", \"jsonschema-rs>=0.68\"]\n\n"
+                              "[project.optional-dependencies]\n"
+                              "django = [\"django>=4.2\"]\n"
+                              "sqlalchemy = [\"sqlalchemy>=2\"]\n\n"
                               "[tool.setuptools]\n"
                               "packages = [\"%.*s\"]\n\n"
                               "[tool.setuptools.package-data]\n"
@@ -327,9 +336,11 @@ static const char package_text[] =
     "would be "
     "lost.\"\"\"\n"
     "from ._buffer import StillSending, Unsent\n"
+    "from ._outbox import Outbox\n"
+    "from ._outbox_table import RejectedRecord\n"
     "from ._writ import Consumer, Invalid, NotSent, Producer, Record, Topic\n\n"
-    "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Producer\", \"Record\", "
-    "\"StillSending\", \"Topic\", \"Unsent\"]\n";
+    "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Outbox\", \"Producer\", \"Record\", "
+    "\"RejectedRecord\", \"StillSending\", \"Topic\", \"Unsent\"]\n";
 
 bool generated_is_runtime_file(const char *name)
 {

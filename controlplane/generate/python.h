@@ -29,6 +29,10 @@ bool generated_is_runtime_file(const char *name);
 void generated_note(struct generated *g, struct slice topic, struct slice lines);
 /* Adds a note if the Topic document has keys, but leaves their partitions to each sender. */
 void generated_note_partitioner(struct generated *g, const struct json_doc *doc, uint32_t contract);
+/* Writes the arguments of Topic, in both kinds of package, for the rules of the contract `k` that
+ * are checked before a record is sent. */
+void generated_put_record_rules(const struct json_doc *doc, uint32_t k, struct arena *a,
+                                struct bytes *out);
 void generated_free(struct generated *g);
 
 #endif

@@ -75,7 +75,8 @@ static void add_project(struct generated *g, struct slice package, const struct 
     bytes_printf(&text,
                  "]\n\n"
                  "[project.optional-dependencies]\n"
-                 "faststream = [\"faststream[kafka]>=0.7\"]\n\n"
+                 "faststream = [\"faststream[kafka]>=0.7\"]\n"
+                 "sqlalchemy = [\"sqlalchemy[asyncio]>=2\", \"jsonschema[format-nongpl]\"]\n\n"
                  "[tool.setuptools.packages.find]\n"
                  "include = [\"%.*s\", \"%.*s.proto\"]\n\n"
                  "[tool.setuptools.package-data]\n"

@@ -27,7 +27,7 @@ _DROPPED_MAX = 16  # Producers that go on sending overdue records although the a
 _COPIES_MAX = 10_000  # failures that are kept for their caller after another one was told of them
 _SHOWN_MAX = 200  # bytes of a key or value in a message
 _NAMED_MAX = 10  # records in the message of an exception
-_PARTITIONERS = {"murmur2": "murmur2_random", "crc32": "consistent_random"}
+PARTITIONERS = {"murmur2": "murmur2_random", "crc32": "consistent_random"}
 _log = logging.getLogger("writ")
 _task: contextvars.ContextVar[weakref.ref[Any] | None] = contextvars.ContextVar("writ_task", default=None)
 
@@ -125,17 +125,22 @@ class _Caller:
         return owner is None or (not owner.is_alive() if isinstance(owner, threading.Thread) else bool(owner.done()))
 
 
+def client_settings(given: Mapping[str, Any]) -> dict[str, Any]:
+    settings = {"enable.idempotence": True, **given}
+    settings.update(settings.pop("default.topic.config", {}))
+    for name in "partitioner", "message.timeout.ms", "delivery.timeout.ms":  # librdkafka also accepts them with a prefix
+        if "topic." + name in settings:
+            settings[name] = settings.pop("topic." + name)
+    return settings
+
+
 class Buffer:
     """May be shared by threads. A record is overdue once a wait for it has run out or was interrupted. Only an explicit
     flush, or the normal end of a with block, waits for it again."""
 
     def __init__(self, settings: Mapping[str, Any], producer: object) -> None:
         self._producer = weakref.ref(producer)
-        self._settings = {"enable.idempotence": True, **settings}
-        self._settings.update(self._settings.pop("default.topic.config", {}))
-        for name in "partitioner", "message.timeout.ms", "delivery.timeout.ms":  # librdkafka also accepts them with a prefix
-            if "topic." + name in self._settings:
-                self._settings[name] = self._settings.pop("topic." + name)
+        self._settings = client_settings(settings)
         self._partitioner = self._settings.get("partitioner", "consistent_random")
         self._reset()
         self._senders[self._partitioner] = Sender(self._settings, self._changed, _weakly(self))
@@ -163,7 +168,7 @@ class Buffer:
 
     def add(self, record: Outgoing, arguments: tuple[Any, Any, Any, Any], partitioner: str | None) -> None:
         """Takes the record, or raises an exception. arguments: those of send. partitioner: the contract's."""
-        name = _PARTITIONERS[partitioner] if partitioner else self._partitioner
+        name = PARTITIONERS[partitioner] if partitioner else self._partitioner
         with self._lock:
             if not self._count:
                 run_at_child_exit(_process.end)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import abc
 import asyncio
 import contextlib
+import copy
 import functools
 import importlib
 import re
@@ -56,9 +57,15 @@ class Transaction(abc.ABC):
             raise
 
     def require(self, table: str) -> None:
-        """Creates the table in this transaction, unless a migration or an earlier call has done so."""
+        """Creates the table in this transaction, unless a migration or an earlier call has done so.
+
+        In SQLite it also takes the write lock, for which a transaction cannot wait once it has read."""
         if self.dialect == "sqlite":
-            if not self.execute("SELECT 1 FROM sqlite_master WHERE name = :name", name=table):
+            try:
+                self.execute(f"DELETE FROM {table} WHERE false")
+            except Exception as error:
+                if "no such table" not in str(error):
+                    raise
                 self._create(table)
             return
         known = _known_tables.setdefault(self.owner, {})
@@ -82,7 +89,7 @@ class Transaction(abc.ABC):
                 self.execute(statement)
         except Exception as error:
             raise RuntimeError(f"the table {table} does not exist and cannot be created; run the statements of "
-                               f"{__package__}.ddl({self.dialect!r}) in a migration: {error}") from error
+                               f"Outbox.ddl({self.dialect!r}) in a migration: {error}") from error
 
 
 @functools.lru_cache(_STATEMENTS_CACHED)
@@ -227,6 +234,20 @@ class Database:
             return await asyncio.to_thread(self.run, work)
         async with self.begin_async() as db:
             return await within(db, work)
+
+    @contextlib.asynccontextmanager
+    async def unpooled(self) -> AsyncIterator[Database]:
+        """Yields the same database for another event loop, which cannot use the pool's connections."""
+        if not self.is_async:
+            yield self
+            return
+        engine = copy.copy(self.engine)
+        engine.pool = engine.pool.recreate()
+        other = sys.modules["sqlalchemy.ext.asyncio"].AsyncEngine(engine)
+        try:
+            yield Database(other)
+        finally:
+            await importlib.import_module("sqlalchemy.util").greenlet_spawn(engine.pool.dispose)
 
     def end_thread(self) -> None:
         """Closes the connection that Django has opened for the calling thread."""

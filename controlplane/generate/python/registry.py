@@ -16,7 +16,6 @@ from typing import Any
 from ._writ import Invalid
 
 _HEADER = "__{}_schema_id"  # of "value" or "key": the name of the header, where it is one
-_TYPES = {"json": "JSON", "avro": "AVRO", "msgpack": "MSGPACK"}
 _PREFIX, _GUID = 5, 17  # bytes: 0 and the number; 1 and the GUID
 _SETTINGS = ("url", "basic.auth.user.info", "basic.auth.credentials.source", "bearer.auth.token", "ssl.ca.location",
              "ssl.certificate.location", "ssl.key.location", "ssl.key.password")
@@ -83,7 +82,7 @@ class Registry:
         self._urls = [url for url, _ in addresses]
         self._logins = {url: _basic(login) if login else common for url, login in addresses}
         self._context = _context(own)
-        self._names: dict[str, tuple[int, uuid.UUID]] = {}
+        self._names: dict[tuple[str, str], tuple[int, uuid.UUID]] = {}
         self._schemas: dict[str, str] = {}
 
     def _ask(self, path: str, body: dict[str, Any] | None = None) -> Any:
@@ -107,21 +106,23 @@ class Registry:
                 return found
         raise ConnectionError(f"no registry answers at {', '.join(self._urls)}: {failed}")
 
-    def _name(self, subject: str, kind: str, schema: str) -> tuple[int, uuid.UUID]:
-        if subject not in self._names:
+    def identifier(self, subject: str, schema_type: str, schema: str, framing: str) -> bytes:
+        """The bytes that name the schema, in a header or before the data."""
+        if (subject, schema) not in self._names:
             path = "/subjects/" + urllib.parse.quote(subject, safe="")
-            found = self._ask(path, {"schema": schema, "schemaType": _TYPES[kind]})
-            self._names[subject] = found["id"], uuid.UUID(found["guid"])
-        return self._names[subject]
+            found = self._ask(path, {"schema": schema, "schemaType": schema_type})
+            self._names[subject, schema] = found["id"], uuid.UUID(found["guid"])
+        number, guid = self._names[subject, schema]
+        return b"\1" + guid.bytes if framing == "header" else b"\0" + number.to_bytes(4, "big")
 
     def add(self, topic: str, part: str, kind: str, schema: str, framing: str, data: bytes,
             headers: list[tuple[str, bytes | None]]) -> bytes:
         """The part ("value" or "key") as it is sent; a header is added to the others."""
-        number, guid = self._name(f"{topic}-{part}", kind, schema)
+        identifier = self.identifier(f"{topic}-{part}", kind.upper(), schema, framing)
         if framing == "header":
-            headers.append((_HEADER.format(part), b"\1" + guid.bytes))
+            headers.append((_HEADER.format(part), identifier))
             return data
-        return b"\0" + number.to_bytes(4, "big") + data
+        return identifier + data
 
     def schema(self, name: int | uuid.UUID) -> str:
         """The text of any schema, by its number or GUID. An Avro schema includes the types that it refers to."""

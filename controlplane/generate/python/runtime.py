@@ -15,7 +15,7 @@ import contextlib
 import dataclasses
 import datetime
 import functools
-import importlib
+import importlib.util
 import threading
 import typing
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -33,8 +33,10 @@ from ._fields import hide_from_pydantic
 from ._json_format import Typing, parse_with_decimals, serialize
 from ._messages import Messages
 from ._progress import Progress
+from ._record_rules import check_record
 from ._sending import Outgoing
 from ._sign import SIGNATURE_HEADER, Signer
+from ._tables import OUTBOX_ID_HEADER
 from ._values import Invalid as Invalid  # noqa: PLC0414 (exported)
 from ._values import _classes, _fields_of
 from ._values import _kept as _kept  # noqa: PLC0414 (values that release 0.4.0 has pickled name it)
@@ -149,7 +151,8 @@ class Topic(Generic[T]):
 # ---- Records ----
 
 def _registry(settings: RegistrySettings | None, kafka: Mapping[str, Any]) -> Any:
-    settings = settings or getattr(kafka, "schema_registry", None)  # the pytest fixture's writ.config() has it
+    if not settings and importlib.util.find_spec("._registry", __package__):  # only a package with framing has the module
+        settings = getattr(kafka, "schema_registry", None)  # the pytest fixture's writ.config() has it
     return importlib.import_module("._registry", __package__).Registry(settings, kafka) if settings else None
 
 
@@ -173,6 +176,27 @@ def _of_key() -> Iterator[None]:
         raise Invalid("key.invalid", error.path, "the key: " + error.why) from None
 
 
+def _headers_of(given: Headers) -> list[tuple[str, bytes | None]]:
+    """An inbox would take a new record with a copied identity for a repeat."""
+    return [(name, _bytes(v)) for name, v in (given.items() if isinstance(given, Mapping) else given)
+            if name not in (OUTBOX_ID_HEADER, "writ-inbox-id")]
+
+
+def _key_of(topic: Topic[Any], key: object, headers: list[tuple[str, bytes | None]], encode: Callable[..., bytes]) -> bytes | None:
+    if key is None:
+        return None
+    if topic.key:
+        with _of_key():
+            key = encode(topic.key, "key", key, headers)
+    elif topic.key_text and isinstance(key, bytes) and key.decode(errors="ignore").encode() != key:
+        raise Invalid("key.invalid", "", "the key is not UTF-8 text")
+    if isinstance(key, bytes):
+        return key
+    if isinstance(key, str):
+        return key.encode()
+    raise TypeError(f"a key of {topic.name} is a text or bytes, not {type(key).__name__}")
+
+
 class Producer(contextlib.AbstractContextManager["Producer"]):
     """Sends values to topics. servers: "host:port,..." or the settings of confluent-kafka's Producer. Without a
     key_file (`writ key new --out`) or signer, records are not signed. May be shared by threads."""
@@ -190,17 +214,17 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         """Takes a record, and sends it in the background. value None: a tombstone. key: a value of the keys'
         schema, or without one a text or bytes. Raises Invalid, and sends nothing, where the cluster would refuse it;
         what the cluster refuses all the same is told by flush."""
-        sent: list[tuple[str, bytes | None]] = []
-        if headers:
-            sent = [(name, _bytes(v)) for name, v in (headers.items() if isinstance(headers, Mapping) else headers)]
+        sent = _headers_of(headers) if headers else []
         if topic.messages:
             topic.messages.add_headers(value, sent)
-        key_data = key if type(key) is bytes and not (topic.key or topic.key_text) else self._key(topic, key, sent)
+        key_data = key if type(key) is bytes and not (topic.key or topic.key_text) else _key_of(topic, key, sent, self._encode)
         data = None if value is None else topic.encode(value) if topic.framing == "none" else self._encode(topic, "value", value, sent)
         if not isinstance(data, _PARTS) or (sent and not all(isinstance(v, _PARTS) for _, v in sent)):
             raise TypeError(f"the value and the headers of {topic.name} must be bytes or text")
         record = Outgoing(topic.name, key_data, data if type(data) is bytes else _bytes(data), sent)
-        self._check(topic, record)
+        check_record(topic, key_data, record.value, sent, record.length)
+        if topic.signed and not self._signer:
+            raise Invalid("signature.missing", "", f"the contract requires a signature in the header {SIGNATURE_HEADER}")
         if self._signer:
             record.add_header(SIGNATURE_HEADER, self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers))
         self._buffer.add(record, (topic, value, key, headers), topic.partitioner)
@@ -212,33 +236,6 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         if not self._registry:
             raise _needs_registry(topic, part)
         return bytes(self._registry.add(topic.name, part, topic.format, topic.schema, topic.framing, data, headers))
-
-    def _key(self, topic: Topic[Any], key: object, headers: list[tuple[str, bytes | None]]) -> bytes | None:
-        if key is None:
-            return None
-        if topic.key:
-            with _of_key():
-                key = self._encode(topic.key, "key", key, headers)
-        elif topic.key_text and isinstance(key, bytes) and key.decode(errors="ignore").encode() != key:
-            raise Invalid("key.invalid", "", "the key is not UTF-8 text")
-        if isinstance(key, bytes):
-            return key
-        if isinstance(key, str):
-            return key.encode()
-        raise TypeError(f"a key of {topic.name} is a text or bytes, not {type(key).__name__}")
-
-    def _check(self, topic: Topic[Any], record: Outgoing) -> None:
-        if record.length > topic.most_bytes:
-            raise Invalid("record.too-large", "", f"is {record.length} bytes; at most {topic.most_bytes}")
-        if record.value is None and not topic.deletes:
-            raise Invalid("tombstone.forbidden", "", "null values need cleanup: compact or value.tombstones: allow")
-        if record.key is None and topic.key_required:
-            raise Invalid("key.required", "", "the contract requires a key")
-        for name in topic.headers:
-            if not any(n == name and v is not None for n, v in record.headers):
-                raise Invalid("header.missing", name, "the contract requires this header, with a value")
-        if topic.signed and not self._signer:
-            raise Invalid("signature.missing", "", f"the contract requires a signature in the header {SIGNATURE_HEADER}")
 
     def flush(self, timeout: float = FLUSH_S) -> None:
         """Waits until all is stored. Raises NotSent with the records of this thread or task that the cluster has refused

@@ -35,6 +35,7 @@ _ANY = -1  # as a partition: the client chooses
 _BATCH_OVERHEAD, _RECORD_OVERHEAD, _HEADER_OVERHEAD = 512, 36, 10  # upper bounds, in bytes
 _TOO_LARGE, _TIMED_OUT, _OTHER_RECORD = 10, -192, -138
 _ONE_FAILS_ALL = (_TOO_LARGE, 18, 32, 87, _OTHER_RECORD)  # errors that a single record can cause for its batch
+_SOFTWARE = "confluent-kafka-python-writ"  # the cluster then rejects a different record with a known `once` ID
 _size = operator.attrgetter("size")
 _random = random.SystemRandom()  # leaves the application's seeded sequence alone
 
@@ -132,7 +133,7 @@ class Sender:
         self._queue_bytes = int(own.get("queue.buffering.max.kbytes", 1 << 20)) * 1024
         # With this linger.ms, the client sends only when it is flushed, which is when it has a whole round.
         self._client = confluent_kafka.Producer({**own, "linger.ms": int(min(timeout_ms / 2, _LINGER_MAX_MS)),
-                                                 "delivery.report.only.error": False})
+                                                 "delivery.report.only.error": False, "client.software.name": _SOFTWARE})
         self._changed, self._done = changed, done
         self._topics: dict[str, dict[int, _Lane]] = {}  # those that have records; each has the lane _ANY
         self._layouts: dict[str, Layout] = {}

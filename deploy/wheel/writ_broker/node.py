@@ -137,6 +137,11 @@ class Node(Mapping[str, str]):
                 raise TimeoutError("\n  ".join([f"after {timeout:g} s:", *lines]))
             time.sleep(POLL_S)
 
+    def wait_for_outbox(self, outbox: Any, *, timeout: float = TIMEOUT_S) -> None:
+        """Waits until a relay has sent all committed records of a generated package's Outbox. Raises TimeoutError."""
+        __tracebackhide__ = True
+        outbox._wait_blocking(timeout)
+
     def overdue(self, service: str | None = None, *, timeout: float = TIMEOUT_S) -> list[Overdue]:
         """Returns the records that have no reply now, whatever `within` allows, oldest first. Raises LookupError if no
         replies are declared, and NotChecked if the list is still incomplete after `timeout` seconds."""

@@ -2,6 +2,8 @@
 from ._config import Config
 from ._consumer import Consumer
 from ._errors import DeadLetter, NotSent, Quarantined, Rejected, SendError, Unconfirmed, Undecodable
+from ._outbox import Outbox
+from ._outbox_table import RejectedRecord
 from ._partition import Offset
 from ._producer import Producer
 from ._reader import Record
@@ -14,10 +16,12 @@ __all__ = [
     "DeadLetter",
     "NotSent",
     "Offset",
+    "Outbox",
     "Producer",
     "Quarantined",
     "Record",
     "Rejected",
+    "RejectedRecord",
     "SendError",
     "Topic",
     "TraceMiddleware",

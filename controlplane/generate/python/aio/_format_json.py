@@ -87,6 +87,17 @@ class Json(Codec):
         except (ValueError, TypeError, OverflowError) as error:
             raise Rejected("payload.malformed", str(error), rule="value.format") from error
 
+    def check(self, data: bytes, checks_formats: bool) -> None:
+        try:
+            if self.schema:
+                (self._typing_with_formats if checks_formats else self._typing).check(self._parse(data))
+        except Invalid as error:
+            raise Rejected(error.code, error.why, error.path, "value.schema") from None
+
+    @functools.cached_property
+    def _typing_with_formats(self) -> Typing:
+        return Typing(self.annotation, self.schema, formats_count=True, as_json=self._as_json)
+
     def decode(self, data: bytes) -> Any:
         return self.decode_record(data, ())
 

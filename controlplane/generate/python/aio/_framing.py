@@ -10,6 +10,7 @@ from typing import Any
 from . import _http
 from ._config import Config
 from ._errors import NotSent, Rejected, Undecodable
+from ._outbox_table import Frame
 from ._topic import Codec, Header
 
 SCHEMAS_CACHED = 1024
@@ -64,7 +65,7 @@ class Registry:
             failures.append(f"{url}: {status} {response}")
         raise ConnectionError("the schema registry is unavailable: " + ("; ".join(failures) or "the settings name none"))
 
-    async def _identifier(self, codec: Codec, subject: str, schema: str) -> bytes:
+    async def identifier(self, codec: Codec | Frame, subject: str, schema: str) -> bytes:
         try:
             status, found = await self._request("/subjects/" + urllib.parse.quote(subject, safe=""),
                                                 {"schema": schema, "schemaType": codec.schema_type})
@@ -81,7 +82,7 @@ class Registry:
 
     async def encoder(self, topic: str, part: str, codec: Codec) -> Encoder:
         subjects = codec.subjects(topic, part) if codec.framing != "none" else {}
-        return Encoder(codec, part, {kind: await self._identifier(codec, *named) for kind, named in subjects.items()})
+        return Encoder(codec, part, {kind: await self.identifier(codec, *named) for kind, named in subjects.items()})
 
     async def _schema(self, path: str) -> str:
         if path not in self._schemas:

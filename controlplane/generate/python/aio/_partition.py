@@ -272,7 +272,7 @@ class PartitionWriter:
             self._epoch = EPOCH_MAX
 
     def _handle_denial(self, result: Result, lists_outcomes: bool) -> None:
-        """A masked topic with `once` accepts records from a client without clearance, but denies it outcomes."""
+        """A masked topic with `once` accepts records from a client that reads it masked, but denies it outcomes."""
         if not lists_outcomes:
             self._outcomes_denied_until = 0
             _fail(self.waiting(), lambda: _error_of(result))

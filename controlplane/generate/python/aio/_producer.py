@@ -4,15 +4,15 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import dataclasses
-import hashlib
 import os
 import zlib
-from collections.abc import AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from typing import Any, NamedTuple, Self, TypeAlias, TypeVar
 
 from . import _config, _tracing
 from ._errors import NotSent, Rejected, SendError
 from ._framing import Encoder, Registry
+from ._outbox_table import UNCOPIED_HEADERS, jti_of
 from ._own import OwnModel
 from ._partition import Offset
 from ._sender import Sender, TopicWriter, codec_number
@@ -22,10 +22,6 @@ from ._unawaited import sends
 
 T = TypeVar("T")
 Headers: TypeAlias = Mapping[str, str | bytes | None] | Iterable[tuple[str, str | bytes | None]]
-
-_JTI_BYTES = 12
-# These describe one stored record, and would be wrong on a new record that copies its headers.
-_UNCOPIED_HEADERS = (SIGNATURE_HEADER, "writ-idempotency", "writ-once-checksum")
 
 
 class _Route(NamedTuple):
@@ -45,14 +41,26 @@ def _headers(given: Headers) -> list[Header]:
     for name, value in given.items() if isinstance(given, Mapping) else given:
         if not isinstance(name, str) or not isinstance(value, (str, bytes, type(None))):
             raise TypeError(f"the header {name!r} needs a str as its name, and a str, bytes or None as its value")
-        if name not in _UNCOPIED_HEADERS:
+        if name not in UNCOPIED_HEADERS:
             headers.append((str(name), value.encode() if isinstance(value, str) else None if value is None else bytes(value)))
     return headers
 
 
-def _encode_key(encoder: Encoder, key: object, headers: list[Header]) -> bytes:
+def headers_of(value: object, topic: Topic[Any], given: Headers | None) -> list[Header]:
+    headers = _headers(given) if given else []
+    if topic.messages:
+        topic.messages.add_headers(value, headers)
+    _tracing.add_context(topic.name, headers)
+    return headers
+
+
+def is_tombstone(value: object, topic: Topic[Any]) -> bool:
+    return value is None and (topic.tombstones or type(None) not in topic.value.alternatives)
+
+
+def encode_key(encode: Callable[[Any, list[Header]], bytes], key: object, headers: list[Header]) -> bytes:
     try:
-        return encoder.encode(key, headers)
+        return encode(key, headers)
     except Rejected as error:
         raise Rejected("key.invalid", "the key: " + error.detail, error.path, error.rule.replace("value", "key", 1)) from None
 
@@ -144,13 +152,9 @@ class Producer:
 
     async def _send(self, value: object, topic: Topic[Any], key: object, headers: Headers | None, once_id: str | None) -> Offset:
         route = self._routes.get(topic) or await self._wait_for_route(topic)
-        sent = _headers(headers) if headers else []
-        if topic.messages:
-            topic.messages.add_headers(value, sent)
-        _tracing.add_context(topic.name, sent)
-        key_data = None if key is None else _encode_key(route.key, key, sent)
-        is_tombstone = value is None and (topic.tombstones or type(None) not in topic.value.alternatives)
-        data = None if is_tombstone else route.value.encode(value, sent)
+        sent = headers_of(value, topic, headers)
+        key_data = None if key is None else encode_key(route.key.encode, key, sent)
+        data = None if is_tombstone(value, topic) else route.value.encode(value, sent)
         jti = None if once_id is None else self._identify(topic, once_id, sent)
         if self._signer:
             sent.append((SIGNATURE_HEADER, self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers, jti=jti)))
@@ -164,7 +168,7 @@ class Producer:
             return None
         if not (topic.once_signature and self._signer):
             raise ValueError(f"once_id needs once.header in the contract of {topic.name}, or once.id: signature and a key_file")
-        return hashlib.sha256(once_id.encode()).digest()[:_JTI_BYTES]
+        return jti_of(once_id.encode())
 
     async def _wait_for_route(self, topic: Topic[Any]) -> _Route:
         """Shares one lookup among all callers. They continue in order, and no later call overtakes them."""

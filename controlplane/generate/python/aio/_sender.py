@@ -52,7 +52,7 @@ class TopicWriter:
         return self._keyless
 
     def write(self, key: bytes | None, value: bytes | None, headers: list[Header],
-              partition: int | None = None) -> asyncio.Future[Offset]:
+              partition: int | None = None, result: asyncio.Future[Offset] | None = None) -> asyncio.Future[Offset]:
         if self.is_closed:
             raise NotSent("the producer has stopped")
         count = self._transport.partition_counts[self._name]
@@ -64,7 +64,8 @@ class TopicWriter:
         writer = self.partitions.get(partition)
         if writer is None:
             writer = self.partitions[partition] = PartitionWriter(self._transport, (self._name, partition), **self._options)
-        result: asyncio.Future[Offset] = self._loop.create_future()
+        if result is None:
+            result = self._loop.create_future()
         writer.add(Pending(key, value, headers, self._loop.time() + self._timeout, result))
         return result
 

@@ -45,6 +45,10 @@ class Codec(abc.ABC):
     def decode(self, data: bytes) -> Any:
         """Raises Undecodable."""
 
+    def check(self, data: bytes, checks_formats: bool) -> None:
+        """Raises Rejected if the result of encode violates the schema. Most formats cannot encode such a value."""
+        return
+
     def declare(self, messages: Messages) -> None:
         self.messages = messages
 
@@ -128,6 +132,10 @@ class Topic(Generic[T]):
     has_retry: bool = False
     tombstones: bool = False
     quarantines: bool = False
+    formats_count: bool = False  # this and the next three are checked before a record enters an outbox
+    key_required: bool = False
+    headers: tuple[str, ...] = ()
+    most_bytes: int = 1 << 20
     messages: Messages | None = None  # where the type alone does not identify a message
     convert: Callable[[Any], Any] | None = None  # only in a handler's copy: gives a decoded value the annotated type
     payload_types: tuple[type, ...] = ()  # only in a handler's copy: those in which it takes unknown messages
@@ -143,6 +151,11 @@ class Topic(Generic[T]):
 
     def __repr__(self) -> str:
         return f"Topic({self.name!r})"
+
+    @property
+    def deletes(self) -> bool:
+        """The name that check_record uses."""
+        return self.tombstones
 
     def _payload_of(self, error: Undecodable) -> Any:
         """Raises the error unless its cause is an unknown message whose payload the handler takes."""
