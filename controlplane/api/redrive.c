@@ -69,7 +69,7 @@ static bool add_assignment(struct expression_audit *a, struct slice text)
         return false;
     }
     struct slice shown = audited_text(a, s.expression, s.pointer.n == 0);
-    struct slice pointer = audited_pointer(a, s.pointer);
+    struct slice pointer = s.header.p ? s.pointer : audited_pointer(a, s.pointer);
     add_value(a, "set",
               slice_str(arena_printf(x->arena, "%.*s=%.*s", SLICE_FMT(pointer), SLICE_FMT(shown))));
     struct slice hidden = view_assignment_reveals(x->view, a->topic, &s, x->arena);

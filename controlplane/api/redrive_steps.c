@@ -4,6 +4,7 @@
 #include "api/handlers.h"
 #include "api/masks/clearance.h"
 #include "catalogue/redrive/resolved.h"
+#include "catalogue/redrive/written_topics.h"
 #include "policy/delivery/quarantine.h"
 
 /* The topic's quarantine, or the dead letters of the group that the query names. Returns NULL after
@@ -44,7 +45,14 @@ void api_get_redrive_state(struct api_ctx *x)
     struct bytes text = {0};
     view_resolved_copy(source, (int32_t)partition, &state);
     resolved_write(&state, &text);
-    struct body_redrive_state body = {.state = bytes_slice(&text), .principal = x->principal};
+    struct body_redrive_state body = {
+        .state = bytes_slice(&text), .principal = x->principal, .once_topic = SLICE_LIT("")};
+    const struct slice group = api_query(x, "group");
+    const struct view_topic *written = group.p ? view_shortest_once_window(x->view, group) : NULL;
+    if (written)
+        body.once_window_ms = written->contract->once.window_ms;
+    if (written && api_sees_topic(x, written->name))
+        body.once_topic = written->name;
     api_respond(x, 200, BODY_VALUE(redrive_state, &body));
     bytes_free(&text);
     resolved_free(&state);

@@ -73,6 +73,8 @@ enum { REQUEST_DEAD_LETTERS_ONLY = -1000 };
 /* In place of `partitions`, for a name that is offered (view_resolved): create the group's topic,
  * not an ordinary one. */
 enum { REQUEST_GROUP_TOPIC = -1001 };
+/* In place of `partitions`, for a topic with `once`: create its quarantine. */
+enum { REQUEST_QUARANTINE = -1002 };
 
 struct request_topic {
     int32_t partitions; /* the new total */

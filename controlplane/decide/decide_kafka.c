@@ -252,6 +252,10 @@ static void create_topic(struct plan *p)
 void decide_topic_create(struct plan *p)
 {
     plan_set_action(p, "topic.create");
+    if (p->r->topic.partitions == REQUEST_QUARANTINE) {
+        decide_quarantine(p);
+        return;
+    }
     if (decide_ladder(p))
         return;
     if (view_topic_live(p->v, p->r->name))

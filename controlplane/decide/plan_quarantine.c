@@ -90,18 +90,53 @@ static void fit(struct plan *p, const struct contract *k, const struct view_topi
                                q->partitions_n, grows ? k->partitions : q->partitions_n)));
 }
 
+/* A topic with `once` gets its quarantine when a record first needs it (decide_quarantine). */
 void plan_quarantine(struct plan *p, int index, const struct contract *k)
 {
-    if (k->mode != MODE_QUARANTINE)
-        return;
     struct slice name = name_for(p, k->name);
     const struct view_topic *q = view_topic_live(p->v, name);
+    if (k->mode != MODE_QUARANTINE && k->once.id != ONCE_NONE && q && view_is_quarantine(q))
+        fit(p, k, q);
+    if (k->mode != MODE_QUARANTINE)
+        return;
     if (!name_is_free(p, index, k, name, q))
         return;
     if (q)
         fit(p, k, q);
     else
         make(p, k, name);
+}
+
+static bool has_room(struct plan *p, const struct contract *k)
+{
+    char why[160];
+    if (p->v->topics_all_n >= CATALOGUE_TOPICS_MAX ||
+        (size_t)p->v->partitions_n + (size_t)k->partitions > CATALOGUE_PARTITIONS_MAX)
+        outcome_set(p->out, ERR_LIMIT, "limit.topics", "more than %d topics or %d partitions",
+                    CATALOGUE_TOPICS_MAX, CATALOGUE_PARTITIONS_MAX);
+    else if (!topic_replicas_ok(p, k->replicas, why))
+        outcome_set(p->out, ERR_INVALID, "replicas.too-many", "%s", why);
+    else
+        return true;
+    return false;
+}
+
+void decide_quarantine(struct plan *p)
+{
+    const struct view_topic *of = view_topic_live(p->v, p->r->name);
+    plan_require_same_version(p); /* the topic is derived from the contract */
+    if (!of || !of->contract || of->contract->once.id == ONCE_NONE) {
+        outcome_set(p->out, ERR_INVALID, "name.invalid", "%.*s is not a topic with once",
+                    SLICE_FMT(p->r->name));
+        return;
+    }
+    if (view_quarantine(p->v, of)) /* the leader of another partition was first */
+        return;
+    struct slice name = name_for(p, of->name);
+    if (plan_needs(p, FEATURE_REUSED_IDS) &&
+        name_is_free(p, -1, of->contract, name, view_topic_live(p->v, name)) &&
+        has_room(p, of->contract))
+        make(p, of->contract, name);
 }
 
 /* The topic whose quarantine could not be created if a topic had this name. '.' and '_' are

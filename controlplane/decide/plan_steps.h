@@ -69,6 +69,8 @@ void plan_signed_headers(struct plan *p, const struct contract *now);
 /* Called for a new, changed or unchanged contract. Creates or adjusts the quarantine if the mode
  * needs one. */
 void plan_quarantine(struct plan *p, int index, const struct contract *k);
+/* REQUEST_QUARANTINE: creates the quarantine of the topic with `once` that the request names. */
+void decide_quarantine(struct plan *p);
 /* Reports a violation and returns true if the name is a quarantine, which cannot have a
  * contract. A new topic that takes the name of another team's future quarantine is also a
  * violation, but returns false. */

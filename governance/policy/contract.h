@@ -478,8 +478,8 @@ int document_compile(const struct document *d, struct schema **out, struct docum
 
 /* With `once` the time in a batch's header is at most so much before its storing. */
 enum { CONTRACT_ONCE_SLACK_MS = 60000 };
-/* Ids and signatures are read from the log after a start: so long after the time in its header a
- * batch is needed for that. */
+/* Signatures are read from the log after a start: so long after the time in its header a batch is
+ * needed for that. */
 int64_t contract_remembers_ms(const struct contract *c);
 
 static inline bool contract_is_tiered(const struct contract *c)

@@ -109,7 +109,10 @@
       "Read it with a Grant that has personal: true, or write it to another topic.")               \
     X(TOPIC_OVER_QUOTA, "topic.over-quota",                                                        \
       "The topic's team has reached the storage limit of its Quota.",                              \
-      "Delete records or topics of the team, or ask for a higher limit.")
+      "Delete records or topics of the team, or ask for a higher limit.")                          \
+    X(ONCE_ID_REUSED, "once.id-reused",                                                            \
+      "A record with this ID is stored, and this one has another key or value.",                   \
+      "A retry needs nothing more. A correction needs a new ID.")
 
 enum verdict_code {
 #define X(sym, code, cause, remedy) VERDICT_##sym,

@@ -69,8 +69,10 @@ struct admit_rule_count {
 /* By what a record is stored once: a BLAKE2b of 128 bits. */
 struct admit_id {
     bool present;
+    bool is_key; /* the record's key is the ID's text */
     uint8_t bytes[16];
-    uint32_t checksum; /* of the record (wire/once_checksum.h); 0: none */
+    int32_t home;    /* the partition of such a key; -1: the ID is no text */
+    uint64_t digest; /* of the record (wire/once_checksum.h); 0: none */
 };
 
 /* The dead letters of a batch that belong to another topic (letter_origin.h). */
@@ -111,7 +113,8 @@ struct admit_job {
      * others, which are then the job's buf and batch. Owned; NULL: none. */
     bool *stored;
     /* One for each record: 0, or the code for which the replay memory refuses it
-     * (signature.replayed or .expired), so that it goes to the quarantine. Owned; NULL: none. */
+     * (signature.replayed or .expired) or `once` does, so that it counts as invalid. Owned; NULL:
+     * none. */
     uint8_t *seen;
     /* One for each record: its id is stored already, and `kept` is to have no record in its place.
      * Owned; NULL: none. */
@@ -238,11 +241,16 @@ int admit_signatures(struct slice topic, struct slice batch, struct admit_scratc
 /* Reads the record's idempotency header (wire/outcome.h), and adds its attachments to the checksum.
  */
 void admit_idempotency_id(const struct wire_record *record, struct admit_id *out);
-/* Like admit_signatures, for the ids of a contract with `once`, or for idempotency headers if `c`
- * is NULL. */
+/* Like admit_signatures, for the ids of a contract with `once`, including those of records that
+ * compaction has removed, or for idempotency headers if `c` is NULL. */
 typedef void (*admit_id_seen)(void *arg, int32_t offset_delta, const struct admit_id *id);
 int admit_ids(const struct wire_batch *batch, const struct contract *c,
               struct admit_scratch *scratch, admit_id_seen seen, void *arg, struct err *err);
+/* Identifies how a contract with `once` computes IDs. It is stored, so it must never change. */
+uint64_t admit_id_rule(const struct contract *c);
+/* For compaction (log/clean.h): writes the hash and digest of the record's ID under the contract
+ * `ctx`, as in wire/removed_ids.h. Returns false if it has none. */
+bool admit_id_encode(const void *ctx, const struct wire_record *record, uint8_t *out);
 /* The same for the stored objects that records name. *size_bytes is the decompressed size. */
 typedef void (*admit_object_seen)(void *arg, int32_t offset_delta, const uint8_t *sha256);
 int admit_objects(const struct wire_batch *batch, struct admit_scratch *scratch,

@@ -222,6 +222,11 @@ static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
     judge_time(job, rec.timestamp_ms);
     if (personal_rejects(ctx->topic, rec.headers, rec.headers_n, verdict))
         return false;
+    if ((job->seen && job->seen[record->index] == VERDICT_ONCE_ID_REUSED) ||
+        (job->redrives && admit_stays_reused(job, was))) {
+        admit_reused_verdict(job->topic->contract, verdict);
+        return false;
+    }
     if (job->seen && job->seen[record->index]) {
         admit_seen_verdict((enum verdict_code)job->seen[record->index], verdict);
         return false;

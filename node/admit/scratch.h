@@ -64,6 +64,14 @@ bool admit_returned(struct admit_returned *r, struct err *err);
 bool admit_names_corrector(const struct admit_job *job, const struct wire_batch *batch,
                            struct slice records);
 
+/* reused.c */
+void admit_reused_verdict(const struct contract *c, struct verdict *out);
+/* Adds the record's ID to that verdict, for the quarantine. */
+void admit_mark_reused(const struct contract *c, const struct wire_record *record,
+                       struct verdict *v);
+/* Was this redriven record quarantined for its ID, and has no correction replaced that ID? */
+bool admit_stays_reused(const struct admit_job *job, const struct admit_returned *was);
+
 /* A batch of which records go to the quarantine (split.c). */
 struct admit_split {
     struct admit_job *job;
@@ -82,6 +90,8 @@ void admit_split_off(struct admit_split *s, const struct wire_record *record,
                      const struct verdict *verdict, const struct admit_returned *returned);
 /* Returns a redriven record to the quarantine as it was there. */
 void admit_split_return(struct admit_split *s, const struct wire_record *record);
+/* Appends the batch for the quarantine to *out, and sets s->too_large if it cannot be sent. */
+int admit_split_finish_away(struct admit_split *s, struct bytes *out, struct err *err);
 /* Makes the job's `kept` and `away`, or its error; records NULL: only frees. */
 void admit_split_end(struct admit_split *s, struct slice records);
 /* Makes the job's `kept` for a batch that has dropped records, and needed no split otherwise. */

@@ -22,7 +22,7 @@ void admit_split_begin(struct admit_split *s, struct admit_job *job, const struc
     s->away.producer_id = batch->producer_id;
     s->away.attributes |= batch->attributes & WIRE_BATCH_TRANSACTIONAL;
     s->away.producer_epoch = batch->producer_epoch;
-    s->away.base_sequence = -1; /* set in admit_split_end */
+    s->away.base_sequence = -1; /* set in admit_split_finish_away */
     s->set = (uint64_t)batch->base_sequence;
     /* Retention in the quarantine uses the arrival time, not the records' own timestamps. */
     s->away.times_given = true;
@@ -51,6 +51,12 @@ void admit_split_off(struct admit_split *s, const struct wire_record *record,
         s->away.records.n + record->bytes.n + REASONS_BYTES > ADMIT_RECORDS_MAX_BYTES) {
         s->too_large = true;
         return;
+    }
+    struct verdict marked;
+    if (v->code == VERDICT_ONCE_ID_REUSED) {
+        marked = *v;
+        admit_mark_reused(job->topic->contract, record, &marked);
+        v = &marked;
     }
     snprintf(partition, sizeof partition, "%d", job->partition);
     snprintf(contract, sizeof contract, "%" PRIu64, job->topic->version);
@@ -125,6 +131,15 @@ static int split_keep(struct admit_split *s, struct slice records, struct err *e
     return code;
 }
 
+int admit_split_finish_away(struct admit_split *s, struct bytes *out, struct err *err)
+{
+    if (s->away.producer_id >= 0)
+        s->away.base_sequence = (int32_t)(s->set & INT32_MAX);
+    int code = wire_batch_builder_finish(&s->away, out, err);
+    s->too_large = !code && out->n > s->job->away_max_bytes;
+    return code;
+}
+
 void admit_split_end(struct admit_split *s, struct slice records)
 {
     struct admit_job *job = s->job;
@@ -136,10 +151,7 @@ void admit_split_end(struct admit_split *s, struct slice records)
             code = split_keep(s, records, &err);
         s->too_large = false;
     } else if (!s->too_large) {
-        if (s->away.producer_id >= 0)
-            s->away.base_sequence = (int32_t)(s->set & INT32_MAX);
-        code = wire_batch_builder_finish(&s->away, &out, &err);
-        s->too_large = !code && out.n > job->away_max_bytes;
+        code = admit_split_finish_away(s, &out, &err);
         if (!code && !s->too_large)
             code = split_keep(s, records, &err);
         if (!code && !s->too_large) {

@@ -4,4 +4,4 @@ set(shared accounting.c broker.c budgets.c catalogue_wait.c effects.c flows.c he
 # A new file of a part needs no edit here.
 file(GLOB_RECURSE parts CONFIGURE_DEPENDS sessions/*.c partitions/*.c coordinators/*.c queues/*.c)
 writ_room(NAME broker PURE SOURCES ${shared} ${parts}
-          USES access alarm base flows policy sasl sign catalogue wire log tier txn admit replica timer quota usage attachments group queue)
+          USES access alarm base flows policy sasl sign catalogue wire log idindex tier txn admit replica timer quota usage attachments group queue)

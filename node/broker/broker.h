@@ -48,6 +48,7 @@ struct broker_config {
     int64_t request_memory_bytes;  /* the runtime's budget for clients' requests; 0: none */
     uint64_t replay_memory_bytes;  /* bound of the replay memory of signed topics */
     uint64_t once_memory_bytes;    /* ... and of the ids that are stored once; 0: 256 MiB */
+    uint32_t once_flush_ids;       /* for tests: so many IDs are written to a file; 0: by memory */
     bool saves_flows;              /* in the data directory */
     int64_t telemetry_interval_ms; /* at most 5 minutes; 0: telemetry is off */
     int64_t idempotency_window_ms; /* how long idempotency keys are remembered; 0: 15 min */

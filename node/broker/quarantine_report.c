@@ -1,6 +1,7 @@
 #include "broker/quarantine_report.h"
 #include "alarm/table.h"
 #include "broker/partitions/kept_records.h"
+#include "broker/partitions/once/reused.h"
 #include "broker/partitions/unread.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/kept_records.h"
@@ -40,7 +41,7 @@ static struct quarantine_report report_quarantine(const struct broker *b, const 
         struct partition *p = t->partition[i];
         if (!p || !p->lead)
             continue;
-        int64_t first = kept_records_estimate_first(b, p);
+        int64_t first = reused_skip(b, p, kept_records_estimate_first(b, p));
         int64_t records = unread_count(b, p, first, p->high_watermark);
         if (records == 0)
             continue;

@@ -11,6 +11,7 @@
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/once/once_ask.h"
 #include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/once/reused.h"
 #include "broker/partitions/produce.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/retry_delay.h"
@@ -293,7 +294,8 @@ static void check_partition(const struct broker *b, const struct partition *p)
                ((part->state == PART_QUARANTINING || part->state == PART_ASKING) &&
                 part == p->admission.first));
         ASSERT((part->state == PART_QUARANTINING) ==
-               ((part->away && peer_call_is_pending(part->away)) || forward_is_pausing(part)));
+               ((part->away && peer_call_is_pending(part->away)) || forward_is_pausing(part) ||
+                reused_is_pausing(part)));
         ASSERT((part->state == PART_ASKING) ==
                (once_ask_waits(part) || object_claim_is_pending(part)));
         ASSERT((part->state == PART_JUDGING) ==

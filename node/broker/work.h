@@ -19,9 +19,11 @@ struct work {
      * it for the duration of `run`. */
     struct disk *pool_disk;
     bool overwrites; /* writes into the middle of a file; else only appends */
-    /* With `disk`: it prepares an object for the tier, or saves or removes discarded records.
+    /* With `disk`: it prepares an object for the tier, or writes discarded records or IDs.
      * Producers or replicas wait for it, so it avoids the thread and the pauses of compaction. */
     bool uploads;
+    bool is_lookup; /* with `disk`: short reads that a request waits for, which have their own
+                       thread */
     void (*run)(struct work *w);
     void (*done)(struct broker *b, struct work *w); /* in a step; takes ownership of the work */
     void (*free)(struct work *w);                   /* called when the result is no longer wanted */

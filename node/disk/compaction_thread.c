@@ -23,7 +23,7 @@ struct compaction_thread {
  * the store is under pressure. Returns how many of `bytes` the next piece may cover. */
 static size_t rest(struct compaction_thread *s, size_t bytes)
 {
-    if (s->config.uploads)
+    if (s->config.kind != DISK_WORK_COMPACTION)
         return bytes < COMPACTION_ALONE_PIECE_BYTES ? bytes : COMPACTION_ALONE_PIECE_BYTES;
     struct watch *w = s->config.watch;
     uint64_t now_ns = thread_clock_ns();
@@ -112,7 +112,8 @@ static struct work *next_work(struct compaction_thread *s)
 static void *compaction_thread_main(void *arg)
 {
     struct compaction_thread *s = arg;
-    thread_yield_to_others();
+    if (s->config.kind != DISK_WORK_LOOKUPS)
+        thread_yield_to_others();
     for (struct work *work; (work = next_work(s));) {
         s->piece_ns = thread_clock_ns();
         work->disk = &s->files.disk;
@@ -127,14 +128,15 @@ static void *compaction_thread_main(void *arg)
 int compaction_thread_start(struct compaction_thread **out,
                             const struct compaction_thread_config *config, struct err *err)
 {
+    static const char *const name[] = {"writ-cleaner", "writ-uploads", "writ-once"};
     struct compaction_thread *s = MEM_NEW(struct compaction_thread);
     s->config = *config;
     files_init(&s->files, config->root, COMPACTION_FILES);
-    s->files.disk.read = compaction_thread_read;
+    if (config->kind != DISK_WORK_LOOKUPS)
+        s->files.disk.read = compaction_thread_read;
     s->files.disk.write = compaction_thread_write;
     worker_init(&s->worker, WORKER_UNLIMITED);
-    int rc = worker_start(&s->worker, config->uploads ? "writ-uploads" : "writ-cleaner",
-                          compaction_thread_main, s, err);
+    int rc = worker_start(&s->worker, name[config->kind], compaction_thread_main, s, err);
     if (rc) {
         compaction_thread_stop(s);
         return rc;

@@ -1,6 +1,7 @@
 /* The thread for work with lengthy file I/O (work.disk), such as compaction. It gives the work
  * its own disk, which does I/O in pieces and pauses between them while producers are syncing.
- * A second instance, which does not pause, prepares uploads (work.uploads). */
+ * A second instance, which does not pause, prepares uploads (work.uploads). A third reads through
+ * the page cache, at normal priority (work.is_lookup). */
 #ifndef DISK_COMPACTION_THREAD_H
 #define DISK_COMPACTION_THREAD_H
 
@@ -8,12 +9,14 @@
 #include "disk/files.h"
 #include "threads/inbox.h"
 
+enum disk_work { DISK_WORK_COMPACTION, DISK_WORK_UPLOADS, DISK_WORK_LOOKUPS };
+
 struct compaction_thread_config {
     struct files_root *root;
     struct watch *watch;
     struct inbox *inbox;
     int worked_kind; /* message: p = work */
-    bool uploads;
+    enum disk_work kind;
 };
 
 struct compaction_thread;

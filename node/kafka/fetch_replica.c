@@ -172,6 +172,7 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
         .end = part->offset,
         .synced = in->synced_offset,
         .full = req->full,
+        .is_loading = in->loads_ids,
     };
     switch (replica_leader_fetched(p->lead, &progress, b->now_ms)) {
     case REPLICA_FETCH_STRANGER:

@@ -99,12 +99,25 @@ static bool lacks_clearance(const struct broker *b, const struct request_row *ro
     return t && !t->deleted && clearance_is_lacking(b, row, t);
 }
 
-/* Can outcomes tell whether these records equal stored ones? That takes `once` or an idempotency
- * key. Keys in compressed batches are ignored, so the header's name cannot be hidden. */
-static bool outcomes_compare(const struct broker *b, const struct wire_produce_request_topic *in)
+/* Whoever reads a record masked knows its ID and its other fields. If told whether another record
+ * differs from it, they could test guesses of the rest. */
+static bool must_hide_reuse(const struct broker *b, const struct request_row *row,
+                            struct slice topic)
+{
+    const struct access_need reading = {ACCESS_READ, ACCESS_TOPIC};
+    return row->conn && lacks_clearance(b, row, topic) &&
+           view_permits_client(b->view, &row->conn->caller, reading, topic);
+}
+
+/* Can outcomes tell whether these records equal stored ones that the sender reads masked, or has
+ * not sent? That takes `once` or an idempotency key. Keys in compressed batches are ignored, so the
+ * header's name cannot be hidden. */
+static bool outcomes_compare(const struct broker *b, const struct request_row *row,
+                             const struct wire_produce_request_topic *in)
 {
     const struct view_topic *t = view_topic_by_name(b->view, in->name);
-    if (!t->contract || t->contract->once.id != ONCE_NONE || view_is_ladder(t))
+    if (!t->contract || view_is_ladder(t) ||
+        (t->contract->once.id != ONCE_NONE && must_hide_reuse(b, row, in->name)))
         return true;
     for (int32_t i = 0; i < in->partition_data_n; i++) {
         struct slice records = in->partition_data[i].records;
@@ -113,21 +126,6 @@ static bool outcomes_compare(const struct broker *b, const struct wire_produce_r
             return true;
     }
     return false;
-}
-
-/* The outcome of a duplicate has the checksum of the first copy (wire/once_checksum.h). Whoever
- * reads that record masked knows its ID and its other fields, and could test guesses of the rest.
- */
-static void hide_checksums(const struct broker *b, const struct request_row *row,
-                           struct slice topic, struct wire_produce_response_partition *o)
-{
-    const struct access_need reading = {ACCESS_READ, ACCESS_TOPIC};
-    if (o->outcomes_n == 0 || !row->conn || !lacks_clearance(b, row, topic) ||
-        !view_permits_client(b->view, &row->conn->caller, reading, topic))
-        return;
-    for (int32_t i = 0; i < o->outcomes_n; i++)
-        if (o->outcomes[i].kind == WIRE_OUTCOME_DUPLICATE)
-            o->outcomes[i].detail = SLICE_LIT("");
 }
 
 static void list_twice(struct arena *arena, struct wire_produce_response_partition *o)
@@ -217,7 +215,6 @@ static void produce_finish(struct broker *b, struct append *a)
             o->repeats = part->repeats;
             o->outcomes = part->outcome;
             o->outcomes_n = part->outcomes_n;
-            hide_checksums(b, row, in->name, o);
             o->error_message = text_or_null(part->error_message);
             moved |= part->error == WIRE_E_NOT_LEADER_OR_FOLLOWER;
         }
@@ -257,6 +254,7 @@ static struct append *produce_new_append(struct request_row *row, const struct c
     a->forbids_zstd = row->header.api_version < PRODUCE_ZSTD;
     a->library = library_of(row, c);
     a->can_split = c && software_halves_batches(c);
+    a->rejects_reused = c && software_is_own_package(c);
     a->timeout_ms = req->timeout_ms;
     a->lists_outcomes = req->lists_outcomes;
     a->catalogue_version = (uint64_t)req->catalogue_version;
@@ -286,10 +284,12 @@ static void produce_begin(struct broker *b, struct request_row *row)
             refused = writes_refused(b, row, a->origin, in->name);
         /* Only the gateway limits comparisons to the sender's own idempotency keys. */
         if (!refused && a->lists_outcomes && !(c && c->by_gateway) &&
-            lacks_clearance(b, row, in->name) && outcomes_compare(b, in))
+            lacks_clearance(b, row, in->name) && outcomes_compare(b, row, in))
             refused = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
+        bool hides_reuse = !refused && must_hide_reuse(b, row, in->name);
         for (int32_t j = 0; j < in->partition_data_n; j++, part++) {
             const struct wire_produce_request_partition *p = &in->partition_data[j];
+            part->hides_reuse = hides_reuse;
             if (refused)
                 append_fail(b, part, refused, NULL);
             else

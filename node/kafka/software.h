@@ -13,6 +13,13 @@ static inline bool software_is_librdkafka(const struct conn *c)
     return strstr(c->software, "rdkafka") || strstr(c->software, "confluent-kafka");
 }
 
+/* The blocking Python package of `writ generate`, which sends the other records of a rejected batch
+ * again. */
+static inline bool software_is_own_package(const struct conn *c)
+{
+    return slice_starts(slice_str(c->software), SLICE_LIT("confluent-kafka-python-writ/"));
+}
+
 /* franz-go and kafka-python. Java's consumer does the same, but its `listTopics`, from which
  * frameworks select by pattern, includes internal topics. */
 static inline bool software_skips_internal_topics(const struct conn *c)

@@ -31,6 +31,12 @@ bool log_batch_is_sparse(const uint8_t *p)
     return log_batch_parse(p, &b) && b.records_n > 0 && b.records_n <= b.last_delta;
 }
 
+bool log_batch_is_empty(const uint8_t *p)
+{
+    struct log_batch b;
+    return log_batch_parse(p, &b) && b.records_n == 0;
+}
+
 bool log_batch_is_transactional(const uint8_t *p)
 {
     enum { TRANSACTIONAL = 0x10, CONTROL = 0x20 };

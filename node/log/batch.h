@@ -27,6 +27,7 @@ struct log_batch {
 bool log_batch_parse(const uint8_t *p, struct log_batch *out);
 bool log_batch_is_transactional(const uint8_t *p); /* or a control batch */
 bool log_batch_is_sparse(const uint8_t *p);        /* it has records, but not at every offset */
+bool log_batch_is_empty(const uint8_t *p);         /* it has no records */
 void log_batch_patch(uint8_t *p, int64_t base_offset, int32_t epoch);
 /* Whole batch in bytes: does its CRC-32C agree? */
 bool log_batch_intact(struct slice bytes);

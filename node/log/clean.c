@@ -195,6 +195,7 @@ struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *r
     r->plog_repairs = p->repairs;
     r->means = *means;
     r->lists_removed = rules->lists_removed;
+    r->ids = rules->ids;
     r->time_ms = log_time_ms(s, now_ms);
     r->horizon_ms =
         max_i64(r->time_ms + min_i64(rules->delete_retention_ms, LOG_CLEAN_HORIZON_MOST_MS), 1);

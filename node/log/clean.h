@@ -12,6 +12,18 @@
 
 #include "log/store.h"
 
+struct wire_record;
+
+/* The IDs of removed records stay in their batch (wire/removed_ids.h). */
+struct clean_ids {
+    int64_t keep_ms; /* from the batch's largest timestamp; 0: records have no IDs */
+    uint64_t rule;
+    /* Writes the hash and the digest, or returns false. Steps call it, so `ctx` must outlive the
+     * round and allow any thread. */
+    bool (*encode)(const void *ctx, const struct wire_record *record, uint8_t *out);
+    const void *ctx;
+};
+
 struct clean_rules {
     int64_t min_lag_ms;          /* younger records (by timestamp) are kept */
     int64_t max_lag_ms;          /* longest wait of dirty records, at any ratio */
@@ -20,6 +32,7 @@ struct clean_rules {
     int64_t below;               /* limit: records from here on are unreplicated or undecided */
     int64_t purge_below; /* tombstones and markers from here on are kept: a replica lacks them */
     bool lists_removed;  /* for clean_round_removals */
+    struct clean_ids ids;
 };
 
 /* Returns how long a segment may stay open if max_lag_ms is to be met. */

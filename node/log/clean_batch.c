@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "wire/batch_filter.h"
+#include "wire/removed_ids.h"
 
 #include <stdlib.h>
 
@@ -149,8 +150,61 @@ struct sifted {
     struct wire_record_iter records; /* positioned at the first record */
     int32_t n;
     int64_t newest;
-    bool deletes; /* a tombstone or marker is kept */
+    bool deletes;   /* a tombstone or marker is kept */
+    bool keeps_ids; /* those of its removed records, in r->removed_ids */
 };
+
+/* ---- the IDs of removed records ---- */
+
+/* Begins r->removed_ids with the batch's own list, unless its IDs have expired or are of another
+ * definition. Returns false if the batch needs no list. */
+static bool ids_begin(struct clean_round *r, const struct wire_batch *b)
+{
+    struct bytes *list = &r->removed_ids;
+    if (r->ids.keep_ms == 0 || (b->attributes & WIRE_BATCH_CONTROL) ||
+        b->max_timestamp <= r->time_ms - r->ids.keep_ms) {
+        return false;
+    }
+    if (!wire_removed_ids_get(b, list) || be64_get(list->p) != r->ids.rule) {
+        bytes_clear(list);
+        bytes_add_be64(list, r->ids.rule);
+    }
+    return true;
+}
+
+static void ids_add(struct clean_round *r, const struct wire_record *record)
+{
+    uint8_t entry[WIRE_REMOVED_ID_BYTES];
+    be32_put(entry, (uint32_t)record->offset_delta);
+    if (r->ids.encode(r->ids.ctx, record, entry + 4)) {
+        bytes_add(&r->removed_ids, entry, sizeof entry);
+    }
+}
+
+static size_t ids_count(const struct clean_round *r, const struct sifted *f)
+{
+    return f->keeps_ids ? r->removed_ids.n / WIRE_REMOVED_ID_BYTES : 0;
+}
+
+static int by_offset_delta(const void *a, const void *b)
+{
+    return memcmp(a, b, 4);
+}
+
+static void ids_attach(struct clean_round *r, size_t n)
+{
+    qsort(r->removed_ids.p + WIRE_REMOVED_RULE_BYTES, n, WIRE_REMOVED_ID_BYTES, by_offset_delta);
+    wire_removed_ids_attach(&r->made, 0, bytes_slice(&r->removed_ids));
+}
+
+static void note_horizon(struct clean_output *o, int64_t horizon_ms)
+{
+    if (!o->horizon_ms || horizon_ms < o->horizon_ms) {
+        o->horizon_ms = horizon_ms;
+    }
+}
+
+/* ---- the records that stay ---- */
 
 /* May a tombstone or marker be purged? An earlier round must have put a horizon in its batch's base
  * timestamp. That time must have passed, and no replica may still need the record. */
@@ -211,6 +265,7 @@ static int sift(struct clean_round *r, const struct wire_batch *b, bool pinned, 
     bool marker = b->attributes & WIRE_BATCH_CONTROL;
     walk_begin(r, b, &w);
     out->records = w.it;
+    out->keeps_ids = ids_begin(r, b);
     bytes_clear(&r->stays);
     for (const struct keyed *k; (k = walk_next(r, &w));) {
         const struct wire_record *record = &k->record;
@@ -236,8 +291,13 @@ static int sift(struct clean_round *r, const struct wire_batch *b, bool pinned, 
         } else if (r->lists_removed && offset >= r->out.removed_end) {
             list_removed(&r->out, offset);
         }
+        if (!stays && out->keeps_ids) {
+            ids_add(r, record);
+        }
     }
-    if (out->n && (b->attributes & WIRE_BATCH_LOG_APPEND_TIME)) {
+    /* The window of IDs counts from the header's time, which can be later than any record's. */
+    if ((out->n && (out->keeps_ids || (b->attributes & WIRE_BATCH_LOG_APPEND_TIME))) ||
+        ids_count(r, out) > 0) {
         out->newest = b->max_timestamp;
     }
     return w.code;
@@ -253,6 +313,9 @@ static int rebuild(struct clean_round *r, const struct wire_batch *b, const stru
     bb.attributes = (int16_t)(h->attributes & ~WIRE_BATCH_CODEC_MASK);
     bb.base_timestamp = h->base_timestamp;
     bb.max_timestamp = f->newest;
+    if (ids_count(r, f) > 0) {
+        bb.codec = WIRE_CODEC_GZIP;
+    }
     while (f->n && wire_record_next(&f->records, &record, NULL) == 1) {
         if (r->stays.p[record.index]) {
             wire_rebuild_keep(&bb, b, &record);
@@ -262,6 +325,9 @@ static int rebuild(struct clean_round *r, const struct wire_batch *b, const stru
     wire_batch_builder_free(&bb);
     if (e) {
         return e;
+    }
+    if (ids_count(r, f) > 0) {
+        ids_attach(r, ids_count(r, f));
     }
     if (r->made.n > b->bytes.n && r->made.n > r->batch_bytes) { /* followers would reject it */
         return err_set(&r->err, ERR_LIMIT, "after recompression it would have %zu bytes",
@@ -310,18 +376,25 @@ int clean_batch_left(struct clean_round *r, const struct wire_batch *b, struct c
     }
     r->out.removed_records += (uint64_t)(b->records_count - f.n);
     *out = (struct clean_left){.may_grow = !pinned && !marker};
-    /* Of an emptied batch, only a remembered producer's header stays, for its sequence number. */
-    if (!f.n && (!pinned || marker)) {
+    /* Of an emptied batch, only the IDs stay, and a remembered producer's sequence number. */
+    size_t ids_n = ids_count(r, &f);
+    if (!f.n && !ids_n && (!pinned || marker)) {
         return 0;
     }
     struct wire_batch h = header_of(r, b, &f);
-    if (f.deletes && (h.attributes & WIRE_BATCH_DELETE_HORIZON) && !(marker && pinned) &&
-        (!r->out.horizon_ms || h.base_timestamp < r->out.horizon_ms)) {
-        r->out.horizon_ms = h.base_timestamp;
+    if (f.deletes && (h.attributes & WIRE_BATCH_DELETE_HORIZON) && !(marker && pinned)) {
+        note_horizon(&r->out, h.base_timestamp);
     }
+    if (ids_n > 0) {
+        note_horizon(&r->out,
+                     min_i64(b->max_timestamp, INT64_MAX - r->ids.keep_ms) + r->ids.keep_ms);
+    }
+    /* A list that a client has made up would begin to count if its batch were extended. */
+    bool has_same_ids =
+        ids_n > 0 ? ids_n == wire_removed_ids_count(b) : !wire_removed_ids_are_claimed(b);
     bool whole = f.n == b->records_count && h.base_timestamp == b->base_timestamp &&
-                 f.newest == b->max_timestamp;
-    if (whole && h.attributes == b->attributes) {
+                 f.newest == b->max_timestamp && has_same_ids;
+    if (whole && (h.attributes == b->attributes || (!f.n && ids_n > 0))) {
         out->bytes = b->bytes;
         return 0;
     }

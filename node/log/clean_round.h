@@ -70,7 +70,7 @@ struct clean_output {
     bool may_grow, has_grown;
     struct log_index *index; /* owned */
     int64_t max_timestamp, max_offset;
-    int64_t horizon_ms; /* earliest purge time of its tombstones or markers; 0: none */
+    int64_t horizon_ms; /* earliest purge time of its tombstones, markers or IDs; 0: none */
     int64_t purged;     /* offset after the last one purged */
     uint64_t removed_records, purged_records;
     /* With lists_removed: two varints for each range of removed records, its distance from the
@@ -104,6 +104,7 @@ struct clean_round {
     int64_t young_from;          /* batches from here on are copied as they are */
     int64_t purge_below;
     bool lists_removed;
+    struct clean_ids ids;
     uint64_t segment_bytes, batch_bytes; /* maximum size of an output and of a batch */
     int64_t span_ms;                     /* maximum span of append times in one output */
     uint32_t index_interval;
@@ -128,7 +129,7 @@ struct clean_round {
 
     /* Scratch space for one batch. */
     struct wire_codec_scratch *codec;
-    struct bytes records, stays, made;
+    struct bytes records, stays, made, removed_ids;
 };
 
 /* ---- clean_batch.c: compacting one batch ---- */

@@ -393,6 +393,7 @@ void clean_round_free(struct clean_round *r)
     bytes_free(&r->out.removed);
     bytes_free(&r->records);
     bytes_free(&r->stays);
+    bytes_free(&r->removed_ids);
     bytes_free(&r->made);
     mem_free(r->reader.bytes);
     mem_free(r->keys.slot);

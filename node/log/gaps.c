@@ -66,8 +66,9 @@ static bool sift_batch(void *arg, uint32_t position, const struct log_batch *b)
 {
     struct sifting *k = arg;
     struct plog_sifted *out = k->out;
-    if (b->records_n == 0 && b->size_bytes == LOG_BATCH_HEADER_BYTES) {
-        k->passed++;
+    if (b->records_n == 0) {
+        /* One that has the IDs of removed records is never sent. */
+        k->passed += b->size_bytes == LOG_BATCH_HEADER_BYTES ? 1 : 2;
         return true;
     }
     /* A single empty batch between records harms no client, and costs less than another piece. */

@@ -109,9 +109,6 @@ void log_plog_account(struct store *s, struct plog *p, struct log_segment *g, in
         log_recent_add(&p->places->recent,
                        (struct log_recent_batch){base_offset, lo, size_bytes, records_n});
     }
-    if (size_bytes == LOG_BATCH_HEADER_BYTES) {
-        log_empty_note(g, lo, g->size);
-    }
     if (max_timestamp > g->max_timestamp || g->max_offset < 0) {
         g->max_timestamp = max_timestamp;
         g->max_offset = base_offset;

@@ -66,7 +66,7 @@ void range_check_run(struct range_check *c, struct disk *disk)
     while ((rc = log_reader_next(&r, &batch, NULL)) == 1) {
         if (log_batch_is_sparse(batch.p))
             c->sparse_hi = (uint32_t)r.position;
-        if (batch.n != LOG_BATCH_HEADER_BYTES)
+        if (!log_batch_is_empty(batch.p))
             continue;
         c->empty_lo = c->empty_hi ? c->empty_lo : (uint32_t)(r.position - batch.n);
         c->empty_hi = (uint32_t)r.position;

@@ -271,7 +271,7 @@ static int check_all(struct log_reader *r, struct log_segment *g, struct err *er
     struct slice batch;
     int e;
     while ((e = log_reader_next(r, &batch, err)) == 1) {
-        if (g && batch.n == LOG_BATCH_HEADER_BYTES) {
+        if (g && log_batch_is_empty(batch.p)) {
             log_empty_note(g, (uint32_t)(r->position - batch.n), (uint32_t)r->position);
         }
         if (g && log_batch_is_sparse(batch.p))

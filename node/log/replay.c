@@ -203,6 +203,8 @@ static int apply_batch(struct log_replay *r, struct plog *p, const struct log_re
     g->belied |= bytes && log_batch_parse(bytes, &b) && rec->max_timestamp > b.max_timestamp;
     log_plog_account(r->s, p, g, rec->base_offset, rec->records_n, rec->size_bytes,
                      rec->max_timestamp, rec->epoch, r->group_ms);
+    if (bytes && log_batch_is_empty(bytes))
+        log_empty_note(g, g->size - rec->size_bytes, g->size);
     if (bytes && log_batch_is_sparse(bytes))
         log_sparse_note(g, g->size);
     if (!bytes) {

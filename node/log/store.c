@@ -149,6 +149,8 @@ static void append(struct store *s, struct plog *p, struct buf *buf, struct slic
     s->commits.has_deferred_entry |= p->settings.defers_sync && !e->in_transaction;
     log_plog_account(s, p, g, base, records_n, (uint32_t)bytes.n, max_timestamp, epoch,
                      log_time_ms(s, now_ms));
+    if (log_batch_is_empty(bytes.p))
+        log_empty_note(g, g->size - (uint32_t)bytes.n, g->size);
     if (log_batch_is_sparse(bytes.p))
         log_sparse_note(g, g->size);
     s->pending_bytes += bytes.n;

@@ -301,8 +301,8 @@ KEY("replay-memory", replay_memory_bytes, SIZE, "64MiB", MIB(1), INT64_MAX, NULL
     "Memory for recently seen signatures, used to detect replays. When it is full, signed "        \
     "topics return a retriable error.")                                                            \
 KEY("once-memory", once_memory_bytes, SIZE, "256MiB", KIB(64), INT64_MAX, NULL,                    \
-    "Memory for the ids of records that are stored once, at 36 to 54 bytes each, allocated on "    \
-    "demand. When it is full, new ids get a retriable error.")                                     \
+    "Memory for deduplication, allocated on demand: idempotency keys, the newest ids of `once`, "  \
+    "and filters for the ids on the disk. The default has full filters for 100 million ids.")      \
 KEY("idempotency-window", idempotency_window_ms, DURATION, "15m", SECONDS(1), DAYS(7), NULL,       \
     "How long the `Idempotency-Key` of an HTTP request is remembered. Each of its records uses "   \
     "`once-memory` for this time. Set the same value on all nodes.")                               \

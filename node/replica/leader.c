@@ -9,6 +9,7 @@ struct follower {
     bool proposed; /* member of the proposal under way */
     bool fetched;  /* from this leader, in this epoch: the rest is known */
     bool full;     /* takes no records */
+    bool is_loading;
     uint64_t broker_epoch;
     int64_t start, end, synced;
     int64_t doubt_until_ms; /* was a new member of a proposal whose answer was lost; 0: no */
@@ -252,6 +253,7 @@ enum replica_fetch_answer replica_leader_fetched(struct replica_leader *l,
     f->end = p->end;
     f->synced = p->synced < p->end ? p->synced : p->end;
     f->full = p->full;
+    f->is_loading = p->is_loading;
     follower_mark(l, f, now_ms);
     leader_advance(l);
     return REPLICA_FETCH_OK;
@@ -310,6 +312,9 @@ static bool follower_may_join(const struct replica_leader *l, const struct follo
                               replica_eligible eligible, void *arg, int64_t now_ms)
 {
     uint64_t epoch;
+    /* A member may be elected, so one that is loading joins only if writes need it. */
+    if (f->is_loading && l->isr_n >= l->min_insync)
+        return false;
     return !f->in_isr && f->fetched && !f->full && !follower_lags(l, f, now_ms) &&
            f->synced >= l->high_watermark && f->synced >= l->epoch_start && f->start >= l->start &&
            eligible(arg, f->node, &epoch) && epoch == f->broker_epoch;

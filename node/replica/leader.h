@@ -61,6 +61,7 @@ struct replica_progress {
     int64_t start, end; /* of its log; it fetches from end. start: durable */
     int64_t synced;     /* all below is durable there; at most end counts */
     bool full;          /* its disk takes no records */
+    bool is_loading;    /* as a leader, it would not accept records yet */
 };
 enum replica_fetch_answer {
     REPLICA_FETCH_OK,

@@ -91,6 +91,7 @@ struct runtime {
     struct pool *pool;
     struct compaction_thread *slow;
     struct compaction_thread *uploads; /* NULL until it is needed */
+    struct compaction_thread *lookups; /* likewise */
     struct tierstore *tier_store;      /* may be NULL */
     struct reader *reader;
     struct remover *remover;

@@ -394,7 +394,7 @@ static int start_threads(struct runtime *rt, struct err *err)
     if (!rc)
         rc = pool_start(&rt->pool, &pool, err);
     struct compaction_thread_config slow = {rt->config.root, &rt->watch, &rt->inbox, MESSAGE_WORKED,
-                                            false};
+                                            DISK_WORK_COMPACTION};
     if (!rc)
         rc = compaction_thread_start(&rt->slow, &slow, err);
     struct reader_config reader = {.root = rt->config.root,
@@ -413,6 +413,8 @@ static void stop_threads(struct runtime *rt)
         tierstore_stop(rt->tier_store);
     if (rt->uploads)
         compaction_thread_stop(rt->uploads);
+    if (rt->lookups)
+        compaction_thread_stop(rt->lookups);
     if (rt->reader)
         reader_stop(rt->reader);
     if (rt->slow)

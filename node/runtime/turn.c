@@ -263,18 +263,21 @@ static void submit_held(struct runtime *rt)
             runtime_submit(rt, (enum disk_queue)q);
 }
 
-/* If the thread for uploads cannot start, they share that of compaction. */
+/* If the thread for uploads or lookups cannot start, they share that of compaction. */
 static void do_work(struct runtime *rt, struct work *work)
 {
     if (!work->disk) {
         pool_push_work(rt->pool, work);
         return;
     }
-    struct compaction_thread_config uploads = {rt->config.root, &rt->watch, &rt->inbox,
-                                               MESSAGE_WORKED, true};
-    if (work->uploads && !rt->uploads)
-        (void)compaction_thread_start(&rt->uploads, &uploads, NULL);
-    compaction_thread_push(work->uploads && rt->uploads ? rt->uploads : rt->slow, work);
+    struct compaction_thread **own = work->is_lookup ? &rt->lookups : &rt->uploads;
+    struct compaction_thread_config config = {
+        rt->config.root, &rt->watch, &rt->inbox, MESSAGE_WORKED,
+        work->is_lookup ? DISK_WORK_LOOKUPS : DISK_WORK_UPLOADS};
+    bool is_urgent = work->uploads || work->is_lookup;
+    if (is_urgent && !*own)
+        (void)compaction_thread_start(own, &config, NULL);
+    compaction_thread_push(is_urgent && *own ? *own : rt->slow, work);
 }
 
 static void on_tier_done(void *arg, struct tier_op *op)

@@ -10,7 +10,8 @@
 
 struct entry {
     uint8_t id[TXN_ONCE_ID_BYTES];
-    int64_t offset;
+    uint32_t extra;
+    uint32_t offset_high, offset_low; /* an int64_t would need padding */
     uint32_t stored_s;
     uint32_t older; /* number of the next entry in the chain */
 };
@@ -20,6 +21,8 @@ enum {
     ONCE_MOST = 1 << 30,
     PLACE_BYTES = sizeof(struct entry) + sizeof(uint32_t)
 };
+
+#define DISCARDED_S UINT32_MAX /* in stored_s */
 
 struct txn_once {
     struct txn_once_budget *budget;
@@ -71,6 +74,11 @@ static struct entry *entry_at(const struct txn_once *m, uint32_t i)
 {
     uint32_t at = m->head + i;
     return &m->ring[at < m->cap ? at : at - m->cap];
+}
+
+static int64_t offset_of(const struct entry *e)
+{
+    return (int64_t)((uint64_t)e->offset_high << 32 | e->offset_low);
 }
 
 static uint32_t *bucket_of(const struct txn_once *m, const uint8_t *id)
@@ -152,8 +160,16 @@ bool txn_once_reserve_stored(struct txn_once *m, size_t n)
 
 void txn_once_add(struct txn_once *m, const uint8_t *id, int64_t offset, int64_t stored_ms)
 {
+    txn_once_add_extra(m, id, 0, offset, stored_ms);
+}
+
+void txn_once_add_extra(struct txn_once *m, const uint8_t *id, uint32_t extra, int64_t offset,
+                        int64_t stored_ms)
+{
     ASSERT(m->n < m->cap && txn_once_last_offset(m) < offset);
-    struct entry e = {.offset = offset,
+    struct entry e = {.extra = extra,
+                      .offset_high = (uint32_t)(offset >> 32),
+                      .offset_low = (uint32_t)offset,
                       .stored_s = stored_ms > 0 ? (uint32_t)((stored_ms + 999) / 1000) : 0};
     memcpy(e.id, id, sizeof e.id);
     push(m, &e);
@@ -162,12 +178,12 @@ void txn_once_add(struct txn_once *m, const uint8_t *id, int64_t offset, int64_t
 
 int64_t txn_once_last_offset(const struct txn_once *m)
 {
-    return m->n ? entry_at(m, m->n - 1)->offset : -1;
+    return m->n ? offset_of(entry_at(m, m->n - 1)) : -1;
 }
 
 static bool has_expired(const struct entry *e, int64_t since_ms)
 {
-    return (int64_t)e->stored_s * 1000 < since_ms;
+    return e->stored_s == DISCARDED_S || (int64_t)e->stored_s * 1000 < since_ms;
 }
 
 int64_t txn_once_find(const struct txn_once *m, const uint8_t *id, int64_t since_ms)
@@ -178,43 +194,87 @@ int64_t txn_once_find(const struct txn_once *m, const uint8_t *id, int64_t since
 
 int64_t txn_once_get(const struct txn_once *m, const uint8_t *id, int64_t since_ms, uint8_t *stored)
 {
-    if (m->n == 0)
+    struct txn_once_entry e;
+    if (!txn_once_find_entry(m, id, since_ms, &e))
         return -1;
+    memcpy(stored, e.id, TXN_ONCE_ID_BYTES);
+    return e.offset;
+}
+
+bool txn_once_find_entry(const struct txn_once *m, const uint8_t *id, int64_t since_ms,
+                         struct txn_once_entry *out)
+{
+    if (m->n == 0)
+        return false;
     uint32_t below = m->n, i = *bucket_of(m, id) - m->first;
     while (i < below) {
         const struct entry *e = entry_at(m, i);
         if (memcmp(e->id, id, m->match_bytes) == 0 && !has_expired(e, since_ms)) {
-            memcpy(stored, e->id, sizeof e->id);
-            return e->offset;
+            *out = txn_once_at(m, i);
+            return true;
         }
         below = i;
         i = e->older - m->first;
     }
-    return -1;
+    return false;
 }
 
 void txn_once_truncate(struct txn_once *m, int64_t end_offset)
 {
-    while (m->n > 0 && entry_at(m, m->n - 1)->offset >= end_offset) {
+    while (m->n > 0 && txn_once_last_offset(m) >= end_offset) {
         const struct entry *e = entry_at(m, --m->n);
         *bucket_of(m, e->id) = e->older;
         m->budget->entries--;
     }
 }
 
-void txn_once_expire(struct txn_once *m, int64_t since_ms)
+void txn_once_drop_oldest(struct txn_once *m, size_t n)
 {
-    while (m->n > 0 && has_expired(entry_at(m, 0), since_ms)) {
-        m->head = m->head + 1 == m->cap ? 0 : m->head + 1;
-        m->first++;
-        m->n--;
-        m->budget->entries--;
-    }
+    ASSERT(n <= m->n);
+    m->head = n > 0 ? (uint32_t)((m->head + n) % m->cap) : m->head;
+    m->first += (uint32_t)n;
+    m->n -= (uint32_t)n;
+    m->budget->entries -= n;
     if (m->cap && (m->n == 0 || (m->cap > ONCE_FIRST && m->n < m->cap / 2)))
         resize(m, m->n + m->n / 4);
+}
+
+void txn_once_expire(struct txn_once *m, int64_t since_ms)
+{
+    uint32_t n = 0;
+    while (n < m->n && has_expired(entry_at(m, n), since_ms))
+        n++;
+    txn_once_drop_oldest(m, n);
 }
 
 size_t txn_once_count(const struct txn_once *m)
 {
     return m->n;
+}
+
+size_t txn_once_count_below(const struct txn_once *m, int64_t offset)
+{
+    uint32_t low = 0, high = m->n;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (offset_of(entry_at(m, middle)) < offset)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+struct txn_once_entry txn_once_at(const struct txn_once *m, size_t i)
+{
+    ASSERT(i < m->n);
+    const struct entry *e = entry_at(m, (uint32_t)i);
+    return (struct txn_once_entry){e->id, e->extra, offset_of(e), e->stored_s,
+                                   e->stored_s == DISCARDED_S};
+}
+
+void txn_once_discard(struct txn_once *m, size_t i)
+{
+    ASSERT(i < m->n);
+    entry_at(m, (uint32_t)i)->stored_s = DISCARDED_S;
 }

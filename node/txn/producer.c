@@ -30,6 +30,11 @@ static struct producer *find(const struct txn_producers *t, int64_t id)
     return map_get(&t->by_id, id_key(&id));
 }
 
+struct producer *producers_find(const struct txn_producers *t, int64_t id)
+{
+    return find(t, id);
+}
+
 /* ---- the list by silence ---- */
 
 static void list_remove(struct txn_producers *t, struct producer *p)
@@ -52,6 +57,7 @@ static void drop(struct txn_producers *t, struct producer *p)
     list_remove(t, p);
     map_remove(&t->by_id, id_key(&p->id));
     mem_free(p->unstored);
+    mem_free(p->resend);
     mem_free(p);
 }
 
@@ -127,6 +133,9 @@ void txn_lead(struct txn_producers *t)
         p->ahead = false;
         mem_free(p->unstored);
         p->unstored = NULL;
+        mem_free(p->resend); /* the log may have been truncated since */
+        p->resend = NULL;
+        p->conn = 0;
     }
 }
 
@@ -467,7 +476,9 @@ static void store(struct txn_producers *t, struct producer *p, const struct txn_
     if (b->epoch != p->epoch) {
         p->epoch = b->epoch;
         p->n = p->first = 0;
+        p->has_failed = false;
     }
+    p->conn = 0;
     struct stored *s;
     if (p->n < TXN_BATCHES) {
         s = &p->stored[(p->first + p->n++) % TXN_BATCHES];

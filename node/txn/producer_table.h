@@ -1,4 +1,4 @@
-/* The state that producer.c, producer_holders.c and producer_note.c have in common. */
+/* The state that producer.c, producer_holders.c, producer_note.c and resend.c have in common. */
 #ifndef TXN_PRODUCER_TABLE_H
 #define TXN_PRODUCER_TABLE_H
 
@@ -34,7 +34,11 @@ struct producer {
     uint8_t gap_batches;
     enum txn_gap_cause gap_cause;
     struct txn_unstored *unstored; /* owned; NULL: this leader has rejected nothing */
-    struct holder *holder;         /* a reference; NULL: unknown */
+    /* On a leader (resend.h): */
+    uint64_t conn;             /* that has brought the last stored batch; 0: unknown */
+    bool has_failed;           /* a stored batch of this epoch got an error */
+    struct txn_resend *resend; /* owned; may be NULL */
+    struct holder *holder;     /* a reference; NULL: unknown */
     /* All producers, the longest silent first. */
     struct producer *older, *younger;
 };
@@ -52,6 +56,7 @@ static inline const struct stored *stored_at(const struct producer *p, uint8_t i
     return &p->stored[(p->first + i) % TXN_BATCHES];
 }
 
+struct producer *producers_find(const struct txn_producers *t, int64_t id); /* NULL: unknown */
 /* Like txn_record, but adds the producer even if the table is full. */
 void producers_restore(struct txn_producers *t, const struct txn_batch *b, int64_t base_offset,
                        int64_t append_time_ms, int64_t now_ms);

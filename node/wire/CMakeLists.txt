@@ -7,7 +7,7 @@ file(CONFIGURE OUTPUT generated/wire/def_files.h CONTENT "${includes}" @ONLY)
 
 writ_room(NAME wire PURE
   SOURCES aborted.c api.c batch.c batch_build.c batch_filter.c compress.c decode.c describe.c
-          encode.c error.c header.c record.c
+          encode.c error.c header.c record.c removed_ids.c
   USES base
   LIBS zlib snappy liblz4 libzstd)
 

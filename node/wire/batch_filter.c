@@ -1,6 +1,7 @@
 #include "wire/batch_filter.h"
 
 #include "base/check.h"
+#include "wire/removed_ids.h"
 
 void wire_rebuild_begin(struct wire_batch_builder *bb, const struct wire_batch *b)
 {
@@ -104,6 +105,33 @@ static int filter_records(struct wire_filter *f, const struct wire_batch *b,
     return more;
 }
 
+static int finish_filtered(const struct wire_filter *f, const struct wire_batch *b,
+                           struct wire_batch_builder *bb, int64_t newest, struct bytes *out,
+                           struct err *err)
+{
+    struct wire_batch header = *b;
+    struct bytes ids = {0};
+    size_t start = out->n;
+    bool keeps_ids = !f->replaced && !f->rest_delta && wire_removed_ids_get(b, &ids);
+    if (!bb->records_count && !keeps_ids) {
+        wire_batch_add_emptied(b, out);
+        return 0;
+    }
+    if (f->rest_delta) {
+        header.last_offset_delta = f->rest_delta - 1;
+    }
+    if ((f->dropped || f->rest_delta) && !keeps_ids &&
+        !(b->attributes & WIRE_BATCH_LOG_APPEND_TIME)) {
+        bb->max_timestamp = newest;
+    }
+    int e = wire_rebuild_finish(bb, &header, out, err);
+    if (!e && keeps_ids) {
+        wire_removed_ids_attach(out, start, bytes_slice(&ids));
+    }
+    bytes_free(&ids);
+    return e;
+}
+
 int wire_batch_filter(struct wire_filter *f, const struct wire_batch *b, struct bytes *out,
                       struct err *err)
 {
@@ -122,20 +150,10 @@ int wire_batch_filter(struct wire_filter *f, const struct wire_batch *b, struct 
     bb.records = f->built;
     bytes_clear(&bb.records);
     int e = filter_records(f, b, &bb, &newest, err);
-    bool lacks_records = f->dropped || f->rest_delta;
-    if (!e && !lacks_records && !f->replaced) {
+    if (!e && !f->dropped && !f->rest_delta && !f->replaced) {
         bytes_add_slice(out, b->bytes);
-    } else if (!e && !bb.records_count) {
-        wire_batch_add_emptied(b, out);
     } else if (!e) {
-        struct wire_batch header = *b;
-        if (f->rest_delta) {
-            header.last_offset_delta = f->rest_delta - 1;
-        }
-        if (lacks_records && !(b->attributes & WIRE_BATCH_LOG_APPEND_TIME)) {
-            bb.max_timestamp = newest;
-        }
-        e = wire_rebuild_finish(&bb, &header, out, err);
+        e = finish_filtered(f, b, &bb, newest, out, err);
     }
     f->built = bb.records;
     return e;

@@ -40,6 +40,9 @@ void wire_filter_free(struct wire_filter *f);
  * is still transactional if the batch was. Dropping records in several steps therefore gives the
  * same bytes as dropping them in one.
  *
+ * If records are only dropped, the IDs of those that compaction has removed stay, and with them the
+ * largest timestamp (removed_ids.h).
+ *
  * The result ends before a replaced record that would take it beyond max_bytes, unless that would
  * be its only record. To get the rest, filter the batch again and drop the records before
  * rest_delta.

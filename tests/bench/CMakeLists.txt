@@ -26,6 +26,10 @@ writ_link(bench_transactional_ids USES txn usage base)
 add_executable(bench_store EXCLUDE_FROM_ALL bench_store.c)
 writ_link(bench_store USES runtime log wire)
 
+# The files of IDs, for tests/bench/run_ids.
+add_executable(bench_ids EXCLUDE_FROM_ALL bench_ids.c)
+writ_link(bench_ids USES idindex disk log base LIBS sqlite3)
+
 # The running node, or any server that speaks Kafka's protocol; tests/bench/run starts it all.
 add_executable(bench_node EXCLUDE_FROM_ALL bench_node.c bench_load.c bench_modes.c bench_topic.c
                bench_signed.c bench_fetch.c)

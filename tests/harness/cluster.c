@@ -381,6 +381,8 @@ void node_start(struct cluster *c, struct sim_node *n)
     /* Not with a planted bug, whose stored seed needs its history. */
     if (cluster_planted(PLANT_NONE) && config.seed % 2)
         config.verify_in_pool_above_bytes = 100;
+    if (cluster_planted(PLANT_NONE))
+        config.once_flush_ids = (uint32_t)(config.seed / 6 % 12);
     struct disk *disk = sim_disk_disk(n->disk);
     disk->read_cached = config.verify_in_pool_above_bytes && config.seed % 3 ? disk->read : NULL;
     damage_configure(c, &config, &store);

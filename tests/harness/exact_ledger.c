@@ -7,6 +7,8 @@
 
 #include "broker/partitions/transactions/stable.h"
 
+#include <stdio.h>
+
 struct following {
     struct cluster *c;
     int place;
@@ -174,8 +176,70 @@ bool ledger_is_decided(const struct cluster *c)
     return true;
 }
 
+static bool follow_quarantined(void *arg, int64_t base_offset, struct slice bytes)
+{
+    const struct following *f = arg;
+    struct bytes scratch = {0};
+    struct wire_batch b;
+    struct wire_record_iter it;
+    struct wire_record r;
+    struct exact_value v;
+    if (base_offset >= f->below || wire_batch_parse(bytes, &b, NULL))
+        return false;
+    if (b.attributes & (WIRE_BATCH_CONTROL | WIRE_BATCH_TRANSACTIONAL))
+        return true;
+    (void)wire_record_iter_open(&it, &b, 1 << 20, NULL, &scratch, NULL);
+    while (wire_record_next(&it, &r, NULL) == 1) {
+        ASSERT(r.value.n == sizeof v);
+        memcpy(&v, r.value.p, sizeof v);
+        ledger_id(f->c, f->place, v.id)->quarantined |= (uint8_t)(1U << v.variant);
+    }
+    bytes_free(&scratch);
+    return true;
+}
+
+/* Returns false if damage hides a part of the place's quarantine. */
+static bool read_quarantine(struct cluster *c, int place)
+{
+    int32_t index;
+    char name[32];
+    bool exists = false;
+    (void)snprintf(name, sizeof name, "%s.quarantine", exact_topic(place, &index));
+    for (struct sim_node *n = c->node; n < c->node + c->nodes; n++) {
+        const struct topic_row *t = n->broker ? topic_by_name(n->broker, slice_str(name)) : NULL;
+        const struct partition *p = t ? t->partition[index] : NULL;
+        struct following f = {c, place, p ? p->high_watermark : 0};
+        exists |= p != NULL;
+        if (p && p->lead && tiered_scan(c, n, p->log, 0, follow_quarantined, &f) == 0)
+            return true;
+    }
+    return !exists || !c->damage;
+}
+
+/* Rule 54: an acknowledged record is the one that counts for its id, or is in the quarantine. */
+static void check_reused_ids(struct cluster *c)
+{
+    bool is_known = true;
+    for (int place = EXACT_NARROW; place < EXACT_PLACES; place++)
+        is_known &= read_quarantine(c, place);
+    for (int place = EXACT_NARROW; place <= EXACT_WIDE && is_known; place++) {
+        for (int32_t id = 0; id < EXACT_IDS_MAX; id++) {
+            const struct id_fate *fate = ledger_id(c, place, id);
+            if (!fate->counts)
+                continue;
+            const struct exact_value *v = &c->exact->ledger[fate->place].fact[fate->offset].value;
+            unsigned kept = fate->quarantined | (v->txn < 0 ? 1U << v->variant : 0);
+            if (fate->acked & ~kept)
+                cluster_violation(
+                    c, "place %d: another record with id %d was acknowledged, and is kept nowhere",
+                    place, id);
+        }
+    }
+}
+
 void ledger_check_end(struct cluster *c)
 {
+    check_reused_ids(c);
     for (int place = 0; place <= EXACT_WIDE; place++)
         for (int32_t id = 0; id < EXACT_IDS_MAX; id++)
             if (ledger_id(c, place, id)->owed && !ledger_id(c, place, id)->counts)

@@ -132,9 +132,14 @@ static void ask_add(struct cluster *c, struct worker *w)
 
 static void ask_produce(struct cluster *c, struct worker *w)
 {
-    struct exact_batch b = {w->place, name_of(c, w)->text,   w->producer_id,
-                            w->epoch, w->sequence[w->place], w->value,
-                            w->n};
+    struct exact_batch b = {w->place,
+                            name_of(c, w)->text,
+                            w->producer_id,
+                            w->epoch,
+                            w->sequence[w->place],
+                            w->value,
+                            w->n,
+                            0};
     for (int i = 0; i < w->n && w->tries == 0; i++)
         w->value[i].fenced = is_fenced(c, w);
     ask(c, &w->data, exact_leader(c, w->place), WIRE_PRODUCE, EXACT_PRODUCE_VERSION,

@@ -354,13 +354,13 @@ void tiered_check_replicas(struct cluster *c, struct sim_node *n)
 
 /* ---- at the end (93, 94) ---- */
 
-/* The windows of IDs stay on the disk, and one segment may reach beyond the limit. */
+/* The windows of idempotency keys stay on the disk, and one segment may reach beyond the limit. */
 static bool exceeds_local_limits(const struct cluster *c, const struct partition *p)
 {
     enum { BATCH_MOST_BYTES = 12000 };
     const struct view_topic *topic = p->topic->view;
     int64_t size = (int64_t)plog_size_bytes(p->log);
-    if (!topic->tiering.on || !p->lead || p->once || (p->keys && txn_once_count(p->keys->ids) > 0))
+    if (!topic->tiering.on || !p->lead || (p->keys && txn_once_count(p->keys->ids) > 0))
         return false;
     if (topic->tiering.local_bytes >= 0)
         return size >

@@ -41,6 +41,7 @@ PURPOSES = {
     "s3": "Credentials, signatures and responses of S3",
     "surveyor": "`writ survey`, which samples the topics of any Kafka cluster",
     "threads": "Worker threads, inboxes and the output of log lines",
+    "idindex": "The files that hold the IDs for deduplication, and their filters",
     "tier": "The formats and operations of tiered storage",
     "tierstore": "The threads that perform the operations of tiered storage on a directory or a bucket",
     "timer": "A heap of deadlines",

@@ -34,7 +34,7 @@ struct slice view_assignment_reveals(const struct view *v, const struct view_top
     struct view_mask *mask = view_mask_open(v, origin);
     const struct schema_mask *of_value = view_mask_schema(mask);
     struct hidden_search search = {.mask = mask};
-    if (!of_value || !schema_mask_covers(of_value, s->pointer))
+    if (s->header.p || !of_value || !schema_mask_covers(of_value, s->pointer))
         (void)expression_list_items(s->expression, a, note_if_hidden, &search);
     view_mask_close(mask);
     return search.found;

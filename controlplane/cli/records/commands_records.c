@@ -119,7 +119,7 @@ static const struct cli_option redrive_options[] = {
     {"where", 0, "EXPRESSION",
      "only records for which this CEL expression is true; the others stay as they are"},
     {"set", 0, "POINTER=EXPRESSION",
-     "correct this field of each value; null removes it; can be repeated"},
+     "correct this field of each value, or header:NAME; null removes a field; can be repeated"},
     {"discard", 0, NULL, "delete the records instead of writing them"},
     {"sign", 0, "FILE", "with --set: sign the corrected records with this secret key file"},
     {"kid", 0, "PRODUCER/KEY", "full name of the signing key (default: the name in the file)"},
@@ -130,7 +130,8 @@ static const struct cli_option redrive_options[] = {
      "with compaction or event: change, also write records whose key has been written or deleted "
      "since"},
     {"accept", 0, "GUARD",
-     "override the named guard: loses-records, reveals-data or restores-deleted-keys; can be "
+     "override the named guard: loses-records, reveals-data, restores-deleted-keys or "
+     "stores-twice; can be "
      "repeated"},
     END_OF_OPTIONS,
 };
@@ -270,6 +271,9 @@ static const struct cli_command records[] = {
      "In a compacted topic, a record whose key has been written or deleted since is left out, "
      "counted and removed from the quarantine. It stays there if a policy "
      "requires an approval for deletions.\n\n"
+     "A record with the verdict once.id-reused stays, unless --set gives it a new ID. A dead "
+     "letter that is older than the once.window of a topic to which its service writes needs "
+     "--accept stores-twice.\n\n"
      "An interrupted redrive resumes where it stopped, and no record is written to the topic "
      "twice. With --group, the dead letters of that group are validated and written to its first "
      "retry topic, so other groups do not receive them again. Those of a share group, an "

@@ -64,7 +64,8 @@ void prefix_check_contract(struct plan *p, int index, const struct contract *k,
                        reservation_text(p, policy, k->name));
     if (!policy && !old)
         check_unowned(p, index, k);
-    if (k->mode == MODE_QUARANTINE && !(old && view_quarantine(p->v, old)))
+    bool gains_once = k->once.id != ONCE_NONE && !(was && was->once.id != ONCE_NONE);
+    if ((k->mode == MODE_QUARANTINE || gains_once) && !(old && view_quarantine(p->v, old)))
         check_derived(p, index, k, QUARANTINE_SUFFIX);
     if (attachments_are_stored(k) && !(old && view_object_store(p->v, old)))
         check_derived(p, index, k, ATTACHMENT_STORE_SUFFIX);

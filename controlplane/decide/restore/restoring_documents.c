@@ -13,7 +13,10 @@ struct document *restoring_parse(struct restoring *x, struct slice text, enum do
                                    errors.item[0].pointer, errors.item[0].detail)
                     : "its document is damaged";
     document_errors_free(&errors);
+    bool limits_ids = d && d->kind == DOCUMENT_TOPIC && d->topic.once.id != ONCE_NONE &&
+                      d->topic.retention.size_bytes >= 0;
     if (d && d->kind == kind && slice_eq(d->name, name) &&
+        (!limits_ids || plan_needs(x->p, FEATURE_IDS_ON_DISK)) &&
         (!saved_text_has_access(text) || plan_needs(x->p, FEATURE_TOPIC_ACCESS)))
         return d;
     document_free(d);

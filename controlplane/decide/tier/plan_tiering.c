@@ -105,24 +105,6 @@ static void tell_local(struct plan *p, const struct contract *k, const struct vi
                     list);
 }
 
-static int64_t once_window_ms(const struct contract *k)
-{
-    return k && k->once.id != ONCE_NONE ? k->once.window_ms : 0;
-}
-
-static void tell_once(struct plan *p, const struct contract *k, const struct view_topic *old)
-{
-    char window[TIME_TEXT_SIZE];
-    if (!old || (!old->tier && !old->tiering.on) ||
-        once_window_ms(k) <= once_window_ms(old->contract))
-        return;
-    duration_text(k->once.window_ms, window);
-    plan_impact(p, IMPACT_TIERING_ONCE_WINDOW, DOCUMENT_TOPIC, k->name, -1,
-                "once does not remember records that have already left the nodes' disks: for up "
-                "to %s, a repeat of such a record can be stored again",
-                window);
-}
-
 void tiering_check_contract(struct plan *p, int index, const struct contract *k,
                             const struct view_topic *old)
 {
@@ -140,7 +122,6 @@ void tiering_check_contract(struct plan *p, int index, const struct contract *k,
         (on ? tell_on : tell_off)(p, k);
     if (on)
         tell_local(p, k, old);
-    tell_once(p, k, old);
 }
 
 /* --- Kafka's settings --- */

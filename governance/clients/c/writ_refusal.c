@@ -8,10 +8,10 @@
 /* clang-format off */
 /* Generated from the broker's table by make-verdicts. */
 #define VERDICTS_FAMILIES \
-    "access|catalogue|header|key|object|payload|rate|record|rule|schema|signature|" \
-    "timestamp|tombstone|topic|type|write"
+    "access|catalogue|header|key|object|once|payload|rate|record|rule|schema|" \
+    "signature|timestamp|tombstone|topic|type|write"
 #define VERDICTS_DEAD_LETTER \
-    "header|key|payload|record|rule|object.invalid|object.not-allowed"
+    "header|key|once|payload|record|rule|object.invalid|object.not-allowed"
 #define VERDICTS_LATER \
     "catalogue|rate"
 #define VERDICTS_NEVER \

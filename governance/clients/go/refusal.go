@@ -34,9 +34,9 @@ type Refusal struct {
 }
 
 // Generated from the broker's table by make-verdicts.
-const verdictsFamilies = "access|catalogue|header|key|object|payload|rate|record|rule|schema|signature|" +
-	"timestamp|tombstone|topic|type|write"
-const verdictsDeadLetter = "header|key|payload|record|rule|object.invalid|object.not-allowed"
+const verdictsFamilies = "access|catalogue|header|key|object|once|payload|rate|record|rule|schema|" +
+	"signature|timestamp|tombstone|topic|type|write"
+const verdictsDeadLetter = "header|key|once|payload|record|rule|object.invalid|object.not-allowed"
 const verdictsLater = "catalogue|rate"
 const verdictsNever = "signature.replayed"
 

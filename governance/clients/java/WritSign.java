@@ -543,9 +543,9 @@ public final class WritSign {
     public record Refusal(Action action, String code, String path, String detail, String topic, int version) {}
 
     // Generated from the broker's table by make-verdicts.
-    private static final String VERDICTS_FAMILIES = "access|catalogue|header|key|object|payload|rate|record|rule|schema|signature|"
-        + "timestamp|tombstone|topic|type|write";
-    private static final String VERDICTS_DEAD_LETTER = "header|key|payload|record|rule|object.invalid|object.not-allowed";
+    private static final String VERDICTS_FAMILIES = "access|catalogue|header|key|object|once|payload|rate|record|rule|schema|"
+        + "signature|timestamp|tombstone|topic|type|write";
+    private static final String VERDICTS_DEAD_LETTER = "header|key|once|payload|record|rule|object.invalid|object.not-allowed";
     private static final String VERDICTS_LATER = "catalogue|rate";
     private static final String VERDICTS_NEVER = "signature.replayed";
     // End of the generated lists.

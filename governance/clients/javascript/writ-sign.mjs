@@ -335,9 +335,9 @@ export class Keys {
 }
 
 // Generated from the broker's table by make-verdicts.
-const VERDICTS_FAMILIES = "access|catalogue|header|key|object|payload|rate|record|rule|schema|signature|" +
-  "timestamp|tombstone|topic|type|write";
-const VERDICTS_DEAD_LETTER = "header|key|payload|record|rule|object.invalid|object.not-allowed";
+const VERDICTS_FAMILIES = "access|catalogue|header|key|object|once|payload|rate|record|rule|schema|" +
+  "signature|timestamp|tombstone|topic|type|write";
+const VERDICTS_DEAD_LETTER = "header|key|once|payload|record|rule|object.invalid|object.not-allowed";
 const VERDICTS_LATER = "catalogue|rate";
 const VERDICTS_NEVER = "signature.replayed";
 // End of the generated lists.

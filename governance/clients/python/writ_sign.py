@@ -365,9 +365,9 @@ class Refusal(NamedTuple):
 
 
 # Generated from the broker's table by make-verdicts.
-_VERDICTS_FAMILIES = ("access|catalogue|header|key|object|payload|rate|record|rule|schema|signature|"
-                      "timestamp|tombstone|topic|type|write")
-_VERDICTS_DEAD_LETTER = "header|key|payload|record|rule|object.invalid|object.not-allowed"
+_VERDICTS_FAMILIES = ("access|catalogue|header|key|object|once|payload|rate|record|rule|schema|"
+                      "signature|timestamp|tombstone|topic|type|write")
+_VERDICTS_DEAD_LETTER = "header|key|once|payload|record|rule|object.invalid|object.not-allowed"
 _VERDICTS_LATER = "catalogue|rate"
 _VERDICTS_NEVER = "signature.replayed"
 # End of the generated lists.

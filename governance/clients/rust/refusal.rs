@@ -61,9 +61,9 @@ pub struct Refusal {
 }
 
 // Generated from the broker's table by make-verdicts.
-const VERDICTS_FAMILIES: &str = concat!("access|catalogue|header|key|object|payload|rate|record|rule|schema|signature|",
-    "timestamp|tombstone|topic|type|write");
-const VERDICTS_DEAD_LETTER: &str = "header|key|payload|record|rule|object.invalid|object.not-allowed";
+const VERDICTS_FAMILIES: &str = concat!("access|catalogue|header|key|object|once|payload|rate|record|rule|schema|",
+    "signature|timestamp|tombstone|topic|type|write");
+const VERDICTS_DEAD_LETTER: &str = "header|key|once|payload|record|rule|object.invalid|object.not-allowed";
 const VERDICTS_LATER: &str = "catalogue|rate";
 const VERDICTS_NEVER: &str = "signature.replayed";
 // End of the generated lists.

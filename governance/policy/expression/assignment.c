@@ -7,10 +7,24 @@
 #include "cel/paths.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
+#include "sign/sign.h"
 
 #include <sodium.h>
 
 enum { LITERAL_DIGEST_BYTES = 8 };
+
+static int check_header(struct slice name, struct err *err)
+{
+    if (name.n == 0 || !utf8_valid(name))
+        return err_set(err, ERR_INVALID, "header: must be followed by a name");
+    bool is_own = name.n >= strlen("writ-") &&
+                  slice_eq_nocase(slice_of(name.p, strlen("writ-")), SLICE_LIT("writ-"));
+    if (is_own || slice_starts(name, SLICE_LIT("__")) ||
+        slice_eq_nocase(name, SLICE_LIT(SIGN_HEADER_NAME)))
+        return err_set(err, ERR_INVALID,
+                       "Writ's own headers, schema IDs and signatures cannot be set");
+    return 0;
+}
 
 int assignment_parse(struct slice text, struct assignment *out, struct err *err)
 {
@@ -21,10 +35,14 @@ int assignment_parse(struct slice text, struct assignment *out, struct err *err)
     out->expression = slice_from(text, out->pointer.n + 1);
     while (out->pointer.n > 0 && out->pointer.p[out->pointer.n - 1] == ' ')
         out->pointer.n--;
+    out->header = out->pointer;
+    if (slice_take(&out->header, "header:"))
+        return check_header(out->header, err);
+    out->header = SLICE_NULL;
     if (!field_path_is_valid(out->pointer) || (out->pointer.n > 0 && !utf8_valid(out->pointer)))
         return err_set(err, ERR_INVALID,
                        "the part before the first = must be a JSON Pointer into the value, such as "
-                       "/customer/id");
+                       "/customer/id, or header:NAME");
     if (field_path_depth(out->pointer) > PLACE_DEPTH_MAX)
         return err_set(err, ERR_INVALID, "a pointer has at most %d levels", PLACE_DEPTH_MAX);
     return 0;

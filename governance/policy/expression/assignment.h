@@ -9,6 +9,7 @@ enum { ASSIGNMENTS_MAX = 64, EXPRESSION_SALT_BYTES = 16 };
 
 struct assignment {
     struct slice pointer; /* into the value; empty: the whole value */
+    struct slice header;  /* "header:NAME" sets this header instead; else SLICE_NULL */
     struct slice expression;
 };
 

@@ -218,6 +218,19 @@ struct stored_expression *stored_assignment_new(const struct stored_types *t,
     return e;
 }
 
+struct stored_expression *stored_text_new(const struct stored_types *t, struct slice text,
+                                          struct err *err)
+{
+    struct stored_expression *e = compile_expression(&(struct stored_source){t, text, NULL}, err);
+    enum cel_kind kind = e ? cel_program_info(e->program)->type->kind : CEL_DYN;
+    if (kind != CEL_STRING && kind != CEL_DYN) {
+        (void)err_set(err, ERR_INVALID, "the value of a header must be a string");
+        stored_expression_free(e);
+        return NULL;
+    }
+    return e;
+}
+
 void stored_expression_free(struct stored_expression *e)
 {
     if (!e)

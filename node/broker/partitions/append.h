@@ -69,6 +69,7 @@ struct append {
     int32_t unconverted_n;
     enum append_library library;
     bool can_split; /* the library halves a batch that gets MESSAGE_TOO_LARGE, and loses nothing */
+    bool rejects_reused; /* the library reports a record with a reused ID (once/reused.h) */
     struct append_source source;
     struct append_link link;
     struct append_redrive redrive;

@@ -1,6 +1,7 @@
 /* Runs one compaction round at a time. All partitions that are due are queued, dirtiest first,
  * and each gets its turn before the queue is rebuilt. */
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
@@ -25,6 +26,8 @@ struct cleaner_turn {
 struct cleaner_work {
     struct work work;
     struct clean_round *round; /* owned */
+    const struct view *view;   /* a reference; it has the contract of the round's rules */
+    struct clean_ids ids;
 };
 
 struct cleaner {
@@ -48,6 +51,7 @@ struct cleaner *cleaner_new(void)
 static void work_free(struct work *w)
 {
     clean_round_free(((struct cleaner_work *)w)->round);
+    view_unref(((struct cleaner_work *)w)->view);
     mem_free(w);
 }
 
@@ -61,22 +65,31 @@ void cleaner_free(struct cleaner *c)
 
 /* ---- the rules of a partition ---- */
 
-/* At startup, signatures and record IDs are reloaded from the log, so records are not compacted
- * while the contract still remembers them. */
-static struct clean_rules topic_rules(const struct view_topic *t, bool has_signatures)
+/* At startup, signatures are reloaded from their records, so these are not compacted while the
+ * contract still remembers them. The same holds for IDs while a node cannot read them elsewhere. */
+static struct clean_rules topic_rules(const struct broker *b, const struct view_topic *t,
+                                      bool has_signatures)
 {
     const struct contract *k = t->governed ? t->contract : NULL;
-    bool remembers = k && (has_signatures || k->signing.required || k->once.id != ONCE_NONE);
-    int64_t least_ms = remembers ? contract_remembers_ms(k) : 0;
+    int64_t least_ms = k && (has_signatures || k->signing.required) ? contract_remembers_ms(k) : 0;
+    struct clean_ids ids = {0};
+    if (k && k->once.id != ONCE_NONE)
+        ids = (struct clean_ids){.keep_ms = k->once.window_ms + 2 * (int64_t)CONTRACT_ONCE_SLACK_MS,
+                                 .rule = admit_id_rule(k),
+                                 .encode = admit_id_encode,
+                                 .ctx = k};
+    if (!view_allows(b->view, FEATURE_IDS_ON_DISK))
+        least_ms = max_i64(least_ms, ids.keep_ms);
     return (struct clean_rules){.min_lag_ms = max_i64(t->compaction.min_lag_ms, least_ms),
                                 .max_lag_ms = t->compaction.max_lag_ms,
                                 .delete_retention_ms = t->compaction.delete_retention_ms,
-                                .dirty_ratio = t->compaction.dirty_ratio};
+                                .dirty_ratio = t->compaction.dirty_ratio,
+                                .ids = ids};
 }
 
 int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t)
 {
-    struct clean_rules rules = topic_rules(t, false);
+    struct clean_rules rules = topic_rules(b, t, false);
     int64_t own = config_own_number(t, "segment.ms"), lag = clean_segment_ms(&rules);
     int64_t set = own > 0 ? own : store_config_in_force(b->store)->segment_ms;
     return t->compaction.on && lag < set ? lag : own;
@@ -121,9 +134,10 @@ static int64_t transactions_kept_from(const struct broker *b, const struct parti
 
 static struct clean_rules partition_rules(const struct broker *b, const struct partition *p)
 {
-    struct clean_rules rules = topic_rules(p->topic->view, p->signed_until_ms > b->early_ms);
+    struct clean_rules rules = topic_rules(b, p->topic->view, p->signed_until_ms > b->early_ms);
     /* A record may supersede others only when no truncation or abort can remove it. */
     rules.below = min_i64(partition_stable_offset(p), transactions_kept_from(b, p));
+    rules.below = min_i64(rules.below, once_memory_unsettled_from(p));
     rules.purge_below = purge_below(b, p);
     superseded_adjust_rules(b, p, &rules);
     return rules;
@@ -216,6 +230,8 @@ static void begin(struct broker *b, struct partition *p)
         means.seed[i] = hash_bytes(secret, broker_random(b));
     struct cleaner_work *w = MEM_NEW(struct cleaner_work);
     w->round = plog_clean_begin(p->log, &rules, &need, &means, b->now_ms);
+    w->view = view_ref(b->view);
+    w->ids = rules.ids;
     partition_aborted(p, need.from, need.end, tell_aborted, w->round);
     txn_each_oldest(p->producers, tell_producer, w->round);
     c->busy = true;
@@ -245,6 +261,14 @@ static void tell_done(const struct broker *b, const struct partition *p)
               LOG_I("ms", b->now_ms - c->began_ms));
 }
 
+/* Does the round keep all IDs that the contract needs by now? */
+static bool keeps_ids(const struct broker *b, const struct partition *p,
+                      const struct cleaner_work *w)
+{
+    struct clean_ids now = topic_rules(b, p->topic->view, false).ids;
+    return now.keep_ms == 0 || (now.rule == w->ids.rule && now.keep_ms <= w->ids.keep_ms);
+}
+
 /* Applies the result of a step, unless the round must pause. */
 static void apply_step(struct broker *b, struct cleaner_work *w)
 {
@@ -253,7 +277,7 @@ static void apply_step(struct broker *b, struct cleaner_work *w)
     struct partition *p = partition_of(b, &c->line[c->line_at - 1]);
     struct err err = {0};
     enum superseded_decision decision = SUPERSEDED_GIVE_UP;
-    if (may_clean(b, p))
+    if (may_clean(b, p) && keeps_ids(b, p, w))
         decision = superseded_check(b, p, w->round, b->now_ms - c->stepped_ms);
     c->paused = decision == SUPERSEDED_PAUSE ? w : NULL;
     if (c->paused)

@@ -2,6 +2,7 @@
  * last asked with, so a request names only those of which something is new (f->stale), and those
  * that it is to forget. The first one of a connection names all. */
 #include "broker/partitions/fetcher.h"
+#include "broker/partitions/once/once_memory.h"
 
 #include "base/minmax.h"
 
@@ -52,6 +53,7 @@ static void request_add(const struct broker *b, struct request_parts *r, struct 
     out->log_start_offset = plog_start_offset(p->log);
     out->partition_max_bytes = copy_max_bytes(b, p);
     out->has_readers = b->now_ms < p->readers_until_ms;
+    out->loads_ids = p->once && p->once->is_loading;
     out->drop_offset = p->drop.end;
     out->synced_offset = p->told_synced = plog_stable_offset(p->log);
 }

@@ -131,16 +131,6 @@ void outcomes_list_copy(struct produce_part *part, int32_t index, enum wire_outc
             outcome_describe(part, o, &job->violation[i].verdict);
 }
 
-void outcomes_list_duplicate(struct produce_part *part, int32_t index, int64_t offset,
-                             uint32_t checksum)
-{
-    struct wire_produce_outcome *o = outcome_add(part, index, WIRE_OUTCOME_DUPLICATE);
-    if (o)
-        o->offset = offset;
-    if (o && checksum)
-        o->detail = slice_str(arena_printf(part->append->arena, "%u", checksum));
-}
-
 bool outcomes_are_durable(struct produce_part *part)
 {
     for (int32_t i = 0; i < part->outcomes_n; i++) {

@@ -18,9 +18,6 @@ bool outcomes_list_stored(struct broker *b, struct produce_part *part, int64_t b
 /* Lists a record whose first copy is at `offset` of this partition, or elsewhere if that is -1. */
 void outcomes_list_copy(struct produce_part *part, int32_t index, enum wire_outcome_kind kind,
                         int64_t offset);
-/* The same for a duplicate by `once`, with its first copy's checksum or 0. */
-void outcomes_list_duplicate(struct produce_part *part, int32_t index, int64_t offset,
-                             uint32_t checksum);
 /* Are all listed first copies below the high watermark? If not, they could still be lost, and the
  * list is discarded. */
 bool outcomes_are_durable(struct produce_part *part);

@@ -28,10 +28,11 @@ struct topic_row {
     struct layout_history earlier_layouts;
     int64_t spared_from_ms; /* start of spared_told's minute (BROKER_SPARED_A_MINUTE) */
     uint32_t spared_told;
-    struct rule_counts *rule_counts;      /* owned; NULL: no rule has been violated */
-    int64_t record_limit_bytes;           /* the contract's, when last compared with the node's */
-    struct txn_once_topic once;           /* of its local replicas (topic_memory.h) */
-    struct topic_signatures *signatures;  /* likewise; NULL: none is remembered */
+    struct rule_counts *rule_counts;     /* owned; NULL: no rule has been violated */
+    int64_t record_limit_bytes;          /* the contract's, when last compared with the node's */
+    struct txn_once_topic once;          /* of its local replicas (topic_memory.h) */
+    struct once_summary *once_summary;   /* owned; with once.replay: topic and several partitions */
+    struct topic_signatures *signatures; /* as `once`; NULL: none is remembered */
     int64_t once_full_ms, once_logged_ms; /* last time once-memory was full; 0: never */
     bool wants_deferral;                  /* deferred_sync.h */
     uint64_t ended_deferral;              /* the version of the last one that was given up */
@@ -156,6 +157,12 @@ struct partition_superseded {
 /* The time of the first kept record, remembered to spare the disk (quarantine_report.c). */
 struct partition_oldest {
     int64_t offset, time_ms;
+    struct partition_version version;
+};
+
+/* In a quarantine: offsets [from, to) have no record, except ones with reused IDs. */
+struct partition_reused {
+    int64_t from, to;
     struct partition_version version;
 };
 
@@ -451,6 +458,12 @@ struct partition {
      * New leader: its version is outdated.
      * Cut: likewise. */
     struct partition_oldest oldest;
+
+    /* A cache of the quarantined records that need nobody's attention.
+     * Owner: once/reused_expiry.c
+     * New leader: its version is outdated.
+     * Cut: likewise. */
+    struct partition_reused reused;
 
     /* Compaction.
      * Owner: cleaner.c

@@ -15,6 +15,7 @@
 #include "broker/partitions/once/once.h"
 #include "broker/partitions/once/once_ask.h"
 #include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/once/reused.h"
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce_queue.h"
 #include "broker/partitions/produce_room.h"
@@ -22,6 +23,7 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/redrive/produce_redrive.h"
 #include "broker/partitions/rejected.h"
+#include "broker/partitions/resent.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/produce_site.h"
@@ -104,6 +106,7 @@ void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
     part->needed_offset = part->base_offset + in.records_n;
     sequence_appended(b, p, batch, part->base_offset);
     sequence_charge(p, batch, part->append);
+    resent_note_stored(part);
     if (part_is_headerless(part, batch))
         note_headerless(p, part->base_offset, part->needed_offset);
     if (part_is_unsigned(part))
@@ -271,6 +274,10 @@ static bool part_check_once(struct broker *b, struct produce_part *part, bool *a
     case ONCE_LISTED:
         part_has_copies(b, part);
         return true;
+    case ONCE_REUSED:
+        sequence_refused(part->partition, &part->batch);
+        produce_refuse_reused(b, part, part->job->refusal, part->job->refusals_n);
+        return true;
     case ONCE_JUDGE:
         produce_judge(b, part);
         return false;
@@ -361,6 +368,10 @@ static bool part_forward_and_store(struct broker *b, struct produce_part *part)
         part_is_redrive(part) ? redrive_check_conditions(b, part) : REDRIVE_PROCEED;
     if (conditions != REDRIVE_PROCEED)
         return conditions == REDRIVE_REFUSED;
+    struct buf *buf;
+    enum resent_result resent = resent_check(b, part, part_bytes(part, &buf));
+    if (resent != RESENT_NO)
+        return resent == RESENT_STORED;
     switch (forward_letters(b, part, &why)) {
     case FORWARD_WAIT:
         return false;
@@ -548,8 +559,11 @@ void produce_moved(struct broker *b, struct partition *p)
 void produce_judged(struct broker *b, struct admit_job *job)
 {
     struct produce_part *part = produce_take_judged(b, job);
-    if (part)
-        produce_kick(b, part->partition);
+    if (!part)
+        return;
+    struct partition *p = part->partition;
+    produce_kick(b, p);
+    once_query_ahead(b, p);
 }
 
 void produce_room(struct broker *b)
@@ -670,7 +684,7 @@ void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
         if (part->away)
             peer_call_cancel(b, part->away);
         forward_cancel(b, part);
-        once_ask_leave(b, part);
+        reused_cancel(b, part);
         object_claim_cancel(b, part);
         produce_answer(b, part, error);
     }

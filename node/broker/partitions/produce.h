@@ -42,7 +42,9 @@ struct produce_part {
     bool other_time;                /* clock uncertain, and the first of the two times failed */
     struct once_question *question; /* to other partitions; in the append's arena */
     int64_t first_offset;           /* first copy's offset if all records are repeats; else -1 */
-    struct keyed_record *keyed;     /* records with an idempotency key; in the append's arena */
+    struct reused_wait *reused;     /* once/reused.h; in the append's arena, or NULL */
+    bool hides_reuse;           /* the sender must not learn whether a record equals a stored one */
+    struct keyed_record *keyed; /* records with an idempotency key; in the append's arena */
     int32_t keyed_n;
     struct object_claim *claim; /* in the append's arena, or NULL */
     struct txn_gate gate;
@@ -128,6 +130,12 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
 bool produce_has_valid_records(const struct produce_part *part);
 /* True: the part is answered, with a request to send its records again in smaller batches. */
 bool produce_request_split(struct broker *b, struct produce_part *part);
+/* Enters n records with reused IDs in the ledger. They count in no metric that has an alarm. */
+void produce_log_reused(struct broker *b, const struct produce_part *part,
+                        const struct admit_refusal *first, uint32_t n, bool are_kept);
+/* Rejects the batch of a sender that sends the other records again, and lists these. */
+void produce_refuse_reused(struct broker *b, struct produce_part *part,
+                           const struct admit_refusal *refusal, size_t n);
 /* The batch is stored without the records that its job has dropped. Reports them as rejected. */
 void produce_report_dropped(struct broker *b, struct produce_part *part);
 /* For the retry of such a batch: lists the job's refusals in the response, and nowhere else. */

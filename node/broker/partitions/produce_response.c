@@ -1,8 +1,10 @@
 /* Records the outcome of a batch in the response and, for a rejection, also in the ledger. */
+#include "broker/partitions/once/once_ask.h"
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/rejected.h"
+#include "broker/partitions/resent.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/start.h"
 #include "broker/trace_note.h"
@@ -28,6 +30,7 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
 {
     struct partition *p = part->partition;
     ASSERT(p && part->state != PART_ANSWERED); /* each part releases its append once */
+    once_ask_leave(b, part);
     part->error = error;
     part->state = PART_ANSWERED;
     part->start_offset = p->lead ? start_for_clients(p) : -1;
@@ -42,6 +45,8 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         sequence_rejected_in_transaction(b, p, &part->batch);
     if (part->has_dropped && error != WIRE_E_INVALID_RECORD)
         part->record_errors_n = 0; /* the producer is to send the whole batch again */
+    if (error)
+        resent_note_error(p, part);
     if (error && !part->has_dropped) {
         rejected_note(b, p, part);
         part->awaits_split = rejected_awaits_split(p, part);
@@ -484,6 +489,27 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
         error = WIRE_E_POLICY_VIOLATION;
     }
     produce_answer(b, part, error);
+}
+
+void produce_log_reused(struct broker *b, const struct produce_part *part,
+                        const struct admit_refusal *first, uint32_t n, bool are_kept)
+{
+    if (!spared_may_be_told(b, part->partition->topic))
+        return;
+    struct rejection j = record_rejection(b, part, first);
+    j.outcome = are_kept ? REJECTION_QUARANTINED : REJECTION_REFUSED;
+    j.count = n;
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+void produce_refuse_reused(struct broker *b, struct produce_part *part,
+                           const struct admit_refusal *refusal, size_t n)
+{
+    part->partition->topic->counters.repeats += n;
+    span_reject_records(b, part, refusal, n);
+    outcomes_list_refusals(part, WIRE_OUTCOME_REJECTED, refusal, n);
+    list_record_errors(part, refusal, n);
+    produce_answer(b, part, WIRE_E_INVALID_RECORD);
 }
 
 void produce_explain_unknown(struct broker *b, struct produce_part *part, struct slice topic,

@@ -8,6 +8,7 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/kept_records.h"
+#include "broker/partitions/once/reused.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/tier/state.h"
 #include "broker/partitions/transactions/stable.h"
@@ -142,7 +143,7 @@ void start_retain(struct broker *b)
                 start_wish(b, p, plog_start_wanted(p->log)); /* a coordinator may have raised it */
             } else if (!p->tier) {                           /* else tier/retain.c decides */
                 int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
-                offset = kept_records_limit_start(b, p, offset);
+                offset = max_i64(kept_records_limit_start(b, p, offset), reused_expired_end(b, p));
                 offset = min_i64(offset, partition_stable_offset(p)); /* transactions stay whole */
                 if (view_suspends_retention(b->view, t->view))
                     offset = 0;

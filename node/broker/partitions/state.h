@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "broker/idmap.h"
 #include "broker/partitions/once/once_state.h"
+#include "broker/partitions/once/reused_recent.h"
 #include "broker/partitions/usage_state.h"
 #include "broker/pending.h"
 #include "catalogue/fitness.h"
@@ -95,6 +96,7 @@ struct partitions {
     uint64_t replay_refusals; /* batches */
     struct txn_usage producers;
     struct once_state once;
+    struct reused_recent reused;
     struct partition_txns txn;
     struct partition *unnoted; /* written to since their producer state was saved */
     int64_t expire_at_ms;      /* of the next search for idle producers */

@@ -20,6 +20,11 @@ struct correction {
     struct value_edit edit[ASSIGNMENTS_MAX];
     bool keeps_null[ASSIGNMENTS_MAX]; /* null does not remove the field */
     bool is_known[ASSIGNMENTS_MAX];   /* the edit has the result of a constant expression */
+    size_t headers_n;
+    struct stored_expression *header_expression[ASSIGNMENTS_MAX];
+    struct wire_record_header header[ASSIGNMENTS_MAX];
+    struct arena header_values; /* of one record */
+    struct json_doc header_doc;
     struct err failure;
 };
 
@@ -70,12 +75,26 @@ static bool is_whole_json(struct correction *c, const struct assignment *a)
            json_type(doc, 0) >= JSON_ARRAY;
 }
 
+static int add_header_assignment(struct correction *c, const struct assignment *a, struct err *err)
+{
+    for (size_t i = 0; i < c->headers_n; i++)
+        if (slice_eq(a->header, c->header[i].key))
+            return err_set(err, ERR_INVALID, "another assignment sets this header");
+    c->header_expression[c->headers_n] = stored_text_new(&c->decoder.types, a->expression, err);
+    if (!c->header_expression[c->headers_n])
+        return ERR_INVALID;
+    c->header[c->headers_n++].key = a->header;
+    return 0;
+}
+
 static int add_assignment(struct correction *c, struct slice text, struct err *err)
 {
     struct assignment a;
     int rc = assignment_parse(text.n > 0 ? arena_copy(&c->arena, text) : text, &a, err);
     if (rc != 0)
         return rc;
+    if (a.header.p)
+        return add_header_assignment(c, &a, err);
     struct place_path path = path_of(a.pointer, &c->arena);
     for (size_t i = 0; i < c->n; i++)
         if (paths_overlap(path, c->edit[i].path))
@@ -136,6 +155,10 @@ void correction_free(struct correction *c)
         return;
     for (size_t i = 0; i < c->n; i++)
         stored_expression_free(c->expression[i]);
+    for (size_t i = 0; i < c->headers_n; i++)
+        stored_expression_free(c->header_expression[i]);
+    arena_free(&c->header_values);
+    json_free(&c->header_doc);
     schema_places_close(&c->places);
     rewrite_free(&c->rewrite);
     expression_decoder_free(&c->decoder);
@@ -160,7 +183,23 @@ static int evaluate_assignment(struct correction *c, size_t i)
     return 0;
 }
 
-static int correct_record(struct correction *c)
+static int evaluate_header(struct correction *c, size_t i)
+{
+    struct wire_record_header *h = &c->header[i];
+    struct value_edit edit = {.pointer = h->key, .path = {&h->key, 1}};
+    expression_decoder_prepare(&c->decoder, c->header_expression[i]);
+    int rc = stored_assignment_evaluate(c->header_expression[i], &c->decoder.record, NULL, &edit,
+                                        &c->failure);
+    if (rc == 0 && (json_parse(&c->header_doc, edit.json, &values_limits, NULL) != 0 ||
+                    json_type(&c->header_doc, 0) != JSON_STRING))
+        rc = err_set(&c->failure, ERR_INVALID, "the value of a header must be a string");
+    if (rc != 0)
+        return err_wrap(&c->failure, "header:%.*s", SLICE_FMT(h->key));
+    h->value = arena_copy(&c->header_values, json_string(&c->header_doc, 0, &c->header_values));
+    return 0;
+}
+
+static int correct_value(struct correction *c)
 {
     bool is_whole = c->edit[0].path.n == 0;
     int rc = 0;
@@ -181,10 +220,25 @@ bool correction_make(struct correction *c, const struct expression_record *r, st
                      const char **why)
 {
     expression_decoder_begin(&c->decoder, r);
-    bool ok = correct_record(c) == 0;
-    *out = ok ? c->rewrite.result : (struct corrected){0};
-    *why = ok ? NULL : c->failure.msg;
-    return ok;
+    arena_reset(&c->header_values);
+    int rc = 0;
+    for (size_t i = 0; i < c->headers_n && rc == 0; i++)
+        rc = evaluate_header(c, i);
+    if (rc == 0 && c->n > 0)
+        rc = correct_value(c);
+    *out = (struct corrected){0};
+    *why = rc == 0 ? NULL : c->failure.msg;
+    if (rc != 0)
+        return false;
+    if (c->n > 0) {
+        *out = c->rewrite.result;
+    } else {
+        out->value = r->wire->value;
+        (void)wire_record_header_find(r->wire, FRAME_VALUE_HEADER, &out->schema_header);
+    }
+    out->header = c->header;
+    out->headers_n = c->headers_n;
+    return true;
 }
 
 /* ---- the preview ---- */
@@ -236,5 +290,11 @@ void correction_print_original(const struct expression_topic *t, const struct ex
 
 void correction_print_result(struct correction *c, struct bytes *out)
 {
+    if (c->n == 0) {
+        expression_decoder_decode(&c->decoder, false, STORED_NEEDS_PAYLOAD);
+        print_value(c->decoder.topic.values, c->decoder.record.part[0].payload,
+                    c->decoder.whole.value, out);
+        return;
+    }
     print_value(c->decoder.topic.values, c->rewrite.payload, c->rewrite.result.value, out);
 }

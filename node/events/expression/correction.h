@@ -1,4 +1,5 @@
-/* Corrects the values of stored records by assignments of the form POINTER=EXPRESSION. The
+/* Corrects the values of stored records by assignments of the form POINTER=EXPRESSION, and
+ * their headers by header:NAME=EXPRESSION. The
  * expressions see what a selection sees, and all of them see the original record. What no
  * assignment names keeps its bytes. */
 #ifndef EVENTS_EXPRESSION_CORRECTION_H
@@ -7,10 +8,12 @@
 #include "events/expression/selection.h"
 
 struct corrected {
-    struct slice value; /* with the contract's framing; never null */
+    struct slice value; /* with the contract's framing; null only if it is unchanged */
     /* The corrected record has none of the original's headers FRAME_VALUE_HEADER. Unless this is
      * SLICE_NULL, it has one with this value. */
     struct slice schema_header;
+    const struct wire_record_header *header; /* these replace the original's of the same names */
+    size_t headers_n;
 };
 
 struct correction; /* one thread at a time may use it */

@@ -233,7 +233,8 @@ static void batch_stored(struct batcher *q, const struct wire_produce_response_p
     q->flight_n = 0;
 }
 
-/* The first copy has the checksum of its JSON or, without that header, of its stored bytes. */
+/* A leader of release 0.7.0 leaves the comparison to the gateway. The first copy has the checksum
+ * of its JSON or of its stored bytes. */
 static bool differs_from_first(const struct send_record *r, const struct wire_produce_outcome *o)
 {
     int64_t first = slice_to_int(o->detail, UINT32_MAX);

@@ -172,7 +172,7 @@ static void drop_header(struct send_record *r, struct slice name)
     r->headers_n = n;
 }
 
-/* Lets a repeat of the record be told from another one at its position (wire/once_checksum.h). */
+/* Lets a repeat of the record be told from another one with its ID (wire/once_checksum.h). */
 static void add_once_checksum(struct send_parser *p, struct send_record *r)
 {
     const struct slice name = SLICE_LIT(ONCE_CHECKSUM_HEADER);
@@ -180,7 +180,9 @@ static void add_once_checksum(struct send_parser *p, struct send_record *r)
                                           r->value.source.p ? r->value.source : r->value.bytes);
     drop_header(r, name);
     if (r->key.source.p || r->value.source.p)
-        send_add_header(p, r, name, slice_str(arena_printf(p->arena, "%u", r->once_checksum)));
+        send_add_header(p, r, name,
+                        slice_str(arena_printf(p->arena, "%u/%u", r->once_checksum,
+                                               wire_once_checksum(r->key.bytes, r->value.bytes))));
 }
 
 /* One `once` ID for several records would make all but the first duplicates, so it is numbered. */
@@ -199,8 +201,6 @@ static void add_shared(struct send_parser *p, size_t index, const struct send_re
         }
         send_add_header(p, r, h.key, h.value);
     }
-    if (r->is_numbered)
-        add_once_checksum(p, r);
 }
 
 static size_t record_size_bytes(const struct send_record *r)
@@ -245,6 +245,8 @@ bool send_carry_headers(struct send_parser *p)
             continue;
         drop_header(r, SLICE_LIT(IDEMPOTENCY_HEADER));
         add_shared(p, i, &shared, once);
+        if (c && (c->once.id == ONCE_HEADER || c->once.id == ONCE_CLOUDEVENT))
+            add_once_checksum(p, r);
         if (q->has_idempotency_key && r->state == SEND_WAITING) {
             struct slice id = idempotency_value(p, i, &scratch);
             if (once.p && !send_find_header(r, once))

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "mirror/limits.h"
+#include "wire/removed_ids.h"
 
 enum { AT_LENGTH = 8, AT_MAGIC = 16, EMPTY_BATCH_OFFSETS = 1 << 30 };
 
@@ -57,7 +58,9 @@ static int add_tail(struct batches *b, const struct wire_batch *batch, struct by
 static int add_batch(struct batches *b, const struct wire_batch *batch, struct bytes *out)
 {
     int64_t end = wire_batch_last_offset(batch) + 1;
-    if (records_are_void(&b->aborted, batch) || batch->records_count == 0 || end <= b->next) {
+    bool has_ids = wire_removed_ids_count(batch) > 0 && batch->base_offset >= b->next;
+    if (records_are_void(&b->aborted, batch) || (batch->records_count == 0 && !has_ids) ||
+        end <= b->next) {
         fill_to(b, end, out);
         return 0;
     }

@@ -346,6 +346,7 @@ def test_limits() -> set[str]:
                          topic("signed", signing={"required": True, "window": "1h"}, partitions=4))
         p.scrape()
         ids = (str(i).encode() for i in itertools.count())
+        Path(n.data, "once").touch()  # so that no ID can be written to a file
         p.fire("WritOnceMemoryFull", "WritOnceMemoryNearlyFull",
                by=lambda: send(n, "large", [[("id", next(ids))] for _ in range(100)]), repeat=True)
         n.produce("small", ["still fits"], "-H", "id=1")

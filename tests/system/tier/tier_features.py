@@ -220,7 +220,7 @@ def test_a_lost_tier() -> None:
 
 
 def test_local_damage_that_the_tier_covers() -> None:
-    """It is dropped and never skipped. Within a window of IDs, that takes an operator."""
+    """It is dropped and never skipped. Its IDs still count."""
     lines = [json.dumps({"n": f"record-{i}"}) for i in range(3)]
     kept = {"time": "7d", "local": "2d"}
     with tiered() as (n, _):
@@ -232,10 +232,9 @@ def test_local_damage_that_the_tier_covers() -> None:
         for path in Path(n.data).glob("topics/*/*.log"):
             if b"record-1" in path.read_bytes():
                 flip(path, b"record-1")
-        wait(lambda: n.http("POST", "/v1/scrub") and partition(n, "t.a")["tier"]["local_start"] == 2 and damage(n) == [(1, 1, "waiting")],
-             seen=lambda: damage(n))
-        assert n.consume("t.once") == lines and partition(n, "t.once")["tier"]["local_start"] == 0
-        writ(n, "topic", "skip", "t.once", "0", "--accept", "loses-records")
+        wait(lambda: n.http("POST", "/v1/scrub") and damage(n) == []
+             and partition(n, "t.a")["tier"]["local_start"] == partition(n, "t.once")["tier"]["local_start"] == 2, seen=lambda: damage(n))
+        n.produce("t.once", [lines[1]], "-H", "id=1")
         assert n.consume("t.a") == n.consume("t.once") == lines and damage(n) == []
         assert not skips(n) and not n.http("GET", "/v1/audit?action=damage.lost")[1]["items"]
 

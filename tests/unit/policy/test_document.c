@@ -230,7 +230,8 @@ static void test_once_refused(void **state)
                  "/once/header", "no meaning");
     help_refused(TOPIC(",\"once\":{\"header\":\"a\",\"window\":\"8d\"}"), "value.invalid",
                  "/once/window", "retention.time, 7d");
-    help_refused(TOPIC(",\"once\":{\"header\":\"a\"},\"retention\":{\"bytes\":\"1GiB\"}"),
+    help_refused(TOPIC(",\"once\":{\"header\":\"a\",\"window\":\"1d\"},"
+                       "\"retention\":{\"bytes\":\"1GiB\"}"),
                  "value.invalid", "/retention/bytes", "once.window");
     help_refused(TOPIC(",\"once\":{\"header\":\"a\"},\"signing\":{\"replay\":\"topic\"}"),
                  "value.invalid", "/signing/replay", "once.replay");

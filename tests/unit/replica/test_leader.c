@@ -379,6 +379,26 @@ static void test_a_full_one_leaves_at_once(void **state)
     replica_leader_free(l);
 }
 
+static void test_a_loading_one_joins_only_if_writes_need_it(void **state)
+{
+    (void)state;
+    for (int32_t min_insync = 2; min_insync <= 3; min_insync++) {
+        struct replica_proposal p;
+        struct replica_leader *l = leads(SET(1, 2, 3), SET(1, 2), min_insync);
+        struct replica_progress loading = {
+            .node = 3, .broker_epoch = 30, .end = 10, .synced = 10, .is_loading = true};
+        fetched(l, 2, 10, 10, 1000);
+        replica_leader_fetched(l, &loading, 1000);
+        if (min_insync == 2) {
+            assert_false(propose(l, ALL, 1001, &p));
+            fetched(l, 3, 10, 10, 1001);
+        }
+        assert_true(propose(l, ALL, 1001, &p));
+        assert_members(&p, SET(1, 2, 3));
+        replica_leader_free(l);
+    }
+}
+
 static void test_steady_load_keeps_members(void **state)
 {
     (void)state;
@@ -745,6 +765,7 @@ int main(void)
         cmocka_unit_test(test_start_and_joining),
         cmocka_unit_test(test_leaves_after_lag),
         cmocka_unit_test(test_a_full_one_leaves_at_once),
+        cmocka_unit_test(test_a_loading_one_joins_only_if_writes_need_it),
         cmocka_unit_test(test_steady_load_keeps_members),
         cmocka_unit_test(test_several_fetches_for_one_sync),
         cmocka_unit_test(test_new_leader_is_patient),

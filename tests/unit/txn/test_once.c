@@ -95,7 +95,7 @@ static void test_against_a_list(void **state)
 static void test_full_forgets_nothing(void **state)
 {
     (void)state;
-    struct node node = node_open(36000);
+    struct node node = node_open(40000);
     struct txn_once *m[2] = {txn_once_new(&node.budget, node.topic, 1),
                              txn_once_new(&node.budget, node.topic, 2)};
     uint8_t id[TXN_ONCE_ID_BYTES];
@@ -103,7 +103,7 @@ static void test_full_forgets_nothing(void **state)
     for (; txn_once_reserve(m[n % 2], 1); n++)
         txn_once_add(m[n % 2], id_of((uint64_t)n, id), n, 1500);
     assert_in_range(n, 850, 1000);
-    assert_true(share_used(node.budget.share) <= 36000);
+    assert_true(share_used(node.budget.share) <= 40000);
     txn_once_expire(m[0], 1500);
     for (int64_t i = 0; i < n; i++)
         assert_int_equal(txn_once_find(m[i % 2], id_of((uint64_t)i, id), 1500), i);
@@ -119,8 +119,8 @@ static void test_no_topic_takes_all(void **state)
     (void)state;
     static const int64_t least[TOPICS] = {10000, 950, 100, 10};
     for (int total_is_lower = 0; total_is_lower < 2; total_is_lower++) {
-        struct node node = node_open(total_is_lower ? 1 << 30 : 360000);
-        share_set_limit(node.budget.total, total_is_lower ? 360000 : 1 << 30);
+        struct node node = node_open(total_is_lower ? 1 << 30 : 400000);
+        share_set_limit(node.budget.total, total_is_lower ? 400000 : 1 << 30);
         struct txn_once *m[TOPICS];
         uint8_t id[TXN_ONCE_ID_BYTES];
         for (size_t k = 0; k < TOPICS; k++) {
@@ -132,7 +132,7 @@ static void test_no_topic_takes_all(void **state)
         }
         assert_ptr_equal(node.budget.refusing,
                          total_is_lower ? node.budget.total : node.budget.share);
-        assert_true(share_used(node.budget.share) <= 450000);
+        assert_true(share_used(node.budget.share) <= 500000);
         assert_true(txn_once_reserve_stored(m[0], 1));
         assert_int_equal(txn_once_reserve_stored(m[0], 5000), total_is_lower);
         for (size_t k = 0; k < TOPICS; k++)

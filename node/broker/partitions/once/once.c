@@ -7,10 +7,12 @@
 #include "broker/partitions/once/once.h"
 #include "broker/partitions/once/once_ask.h"
 #include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/once/reused.h"
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/transactions/txn_outcome.h"
+#include "wire/once_checksum.h"
 
 static const char no_room[] = "the memory for stored ids (once-memory) is full; try again";
 static const char loading[] = "the stored ids are being loaded; try again";
@@ -22,7 +24,8 @@ static const char no_answer[] =
 /* The location of each record's first copy. */
 struct firsts {
     int64_t *offset; /* owned; -1: this record is the first copy */
-    size_t repeats, news;
+    int32_t *reused; /* owned; the repeats that differ from their first copies; NULL: none */
+    size_t repeats, news, reused_n;
     size_t front; /* leading records that match the log's end, in order */
     int64_t most; /* highest offset of a first copy in this log */
     bool full;    /* no memory for the new IDs */
@@ -65,11 +68,15 @@ static enum txn_outcome firsts_find(struct broker *b, const struct produce_part 
     struct txn_outcome_asker asker = txn_outcome_asker_of(&part->batch);
     int64_t end = plog_end_offset(p->log);
     enum txn_outcome worst = TXN_OUTCOME_COUNTS;
+    bool is_pending = false;
     for (size_t i = 0; i < job->signatures_n && worst == TXN_OUTCOME_COUNTS; i++) {
         const struct admit_id *id = &job->id_of[i];
         int64_t at = id->present ? once_memory_find(b, p, id->bytes) : -1;
+        is_pending |= at == ONCE_MEMORY_PENDING;
+        if (is_pending) /* the remaining IDs are looked up, so that they are read together */
+            continue;
         if (at >= 0 && at < end) {
-            enum txn_outcome outcome = txn_outcome_of(b, p, at, &asker);
+            enum txn_outcome outcome = once_memory_outcome(b, p, at, &asker);
             if (outcome == TXN_OUTCOME_ABORTED)
                 at = -1;
             else
@@ -88,6 +95,8 @@ static enum txn_outcome firsts_find(struct broker *b, const struct produce_part 
             f->full = true;
     }
     txn_once_truncate(p->once->ids, end);
+    if (is_pending)
+        return TXN_OUTCOME_NOT_YET;
     if (worst == TXN_OUTCOME_COUNTS)
         f->front = count_front(f, job->signatures_n, end);
     return worst;
@@ -154,8 +163,7 @@ static enum once_result firsts_decide(struct produce_part *part, const struct fi
 }
 
 /* For a producer that removes the repeats itself. `asked`: other partitions were queried. */
-static enum once_result firsts_list(struct broker *b, struct produce_part *part,
-                                    const struct firsts *f, bool asked)
+static enum once_result firsts_list(struct produce_part *part, const struct firsts *f, bool asked)
 {
     const struct admit_job *job = part->job;
     for (int32_t i = 0; (size_t)i < job->signatures_n; i++) {
@@ -163,14 +171,43 @@ static enum once_result firsts_list(struct broker *b, struct produce_part *part,
         if (f->offset[i] < 0)
             continue;
         if (asked && once_ask_found(part, id) >= 0)
-            outcomes_list_duplicate(part, i, -1, once_ask_checksum(part, id));
-        else if (once_memory_find(b, part->partition, id) == f->offset[i])
-            outcomes_list_duplicate(part, i, f->offset[i],
-                                    once_memory_checksum(b, part->partition, id));
+            outcomes_list_copy(part, i, WIRE_OUTCOME_DUPLICATE, -1);
+        else if (f->offset[i] < plog_end_offset(part->partition->log))
+            outcomes_list_copy(part, i, WIRE_OUTCOME_DUPLICATE, f->offset[i]);
         else
             outcomes_list_copy(part, i, WIRE_OUTCOME_LATER, -1);
     }
     return ONCE_LISTED;
+}
+
+/* Finds the repeats that differ from their first copies. Returns false if such a copy can still be
+ * lost with this leader: the record may then be the one to store. */
+static bool firsts_compare(struct broker *b, const struct produce_part *part, struct firsts *f,
+                           bool asked)
+{
+    const struct admit_job *job = part->job;
+    struct partition *p = part->partition;
+    int64_t end = plog_end_offset(p->log);
+    for (size_t i = 0; i < job->signatures_n; i++) {
+        const struct admit_id *id = &job->id_of[i];
+        if (f->offset[i] < 0)
+            continue;
+        bool is_elsewhere = asked && once_ask_found(part, id->bytes) == f->offset[i];
+        bool is_in_batch = !is_elsewhere && f->offset[i] >= end;
+        if (is_in_batch && outcomes_are_wanted(part)) /* its producer sends it again later */
+            continue;
+        uint64_t first = is_elsewhere  ? once_ask_digest(part, id->bytes)
+                         : is_in_batch ? job->id_of[f->offset[i] - end].digest
+                                       : once_memory_digest(b, p, id->bytes);
+        if (!wire_once_digests_differ(first, id->digest))
+            continue;
+        if (!is_elsewhere && !is_in_batch && f->offset[i] >= p->high_watermark)
+            return false;
+        if (!f->reused)
+            f->reused = mem_alloc(job->signatures_n * sizeof *f->reused);
+        f->reused[f->reused_n++] = (int32_t)i;
+    }
+    return true;
 }
 
 static enum once_result once_find(struct broker *b, struct produce_part *part, struct firsts *f,
@@ -187,10 +224,16 @@ static enum once_result once_find(struct broker *b, struct produce_part *part, s
         if (result != ONCE_STORE)
             return result;
     }
+    if (f->repeats > 0 && !firsts_compare(b, part, f, asks))
+        return ONCE_WAIT;
     if (f->repeats > 0)
         produce_flow_repeated(b, part);
+    enum once_result kept =
+        f->reused ? reused_keep(b, part, f->reused, f->reused_n, why) : ONCE_STORE;
+    if (kept != ONCE_STORE)
+        return kept;
     if (f->repeats > 0 && outcomes_are_wanted(part))
-        return firsts_list(b, part, f, asks);
+        return firsts_list(part, f, asks);
     *why = no_room;
     return f->full && f->news > 0 ? ONCE_PUT_OFF : firsts_decide(part, f);
 }
@@ -229,6 +272,7 @@ enum once_result once_check(struct broker *b, struct produce_part *part, const c
     else
         result = once_find(b, part, &f, why);
     mem_free(f.offset);
+    mem_free(f.reused);
     if (result == ONCE_PUT_OFF && *why == no_room) {
         b->partitions.once.full++;
         once_memory_note_full(b, p->topic);

@@ -1,6 +1,7 @@
 /* Deduplication (docs/how-to/exactly-once.md): decides what happens to a batch whose contract has
  * `once` when it reaches the head of the queue. A record whose ID is already stored is left out,
- * and the producer gets a success response. */
+ * and the producer gets a success response. For one that differs from the stored record, see
+ * reused.h. */
 #ifndef BROKER_PARTITIONS_ONCE_H
 #define BROKER_PARTITIONS_ONCE_H
 
@@ -10,6 +11,7 @@ enum once_result {
     ONCE_STORE,   /* store the job's batch; its IDs fit in memory */
     ONCE_REPEAT,  /* store nothing; base_offset and needed_offset are set */
     ONCE_LISTED,  /* store nothing; the part's outcomes list the repeats */
+    ONCE_REUSED,  /* store nothing; the job's refusals list records with reused IDs */
     ONCE_JUDGE,   /* the pool must remove the records the job marks */
     ONCE_WAIT,    /* wait for the disk or other nodes; keeps its place */
     ONCE_PUT_OFF, /* retriable error; the reason is in *why */

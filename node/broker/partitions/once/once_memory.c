@@ -1,59 +1,30 @@
 #include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/fetcher.h"
+#include "broker/partitions/once/once_files.h"
+#include "broker/partitions/once/once_log.h"
+#include "broker/partitions/once/once_summary.h"
 #include "broker/partitions/topic_memory.h"
-#include "broker/partitions/transactions/txn_outcome.h"
 
 #include "base/codec.h"
-#include "base/log.h"
+#include "base/minmax.h"
+#include "idindex/lookup.h"
 #include "wire/outcome.h"
-
-/* ---- queue of partitions with unread records ---- */
-
-static void memory_line_up(struct broker *b, struct once_memory *m)
-{
-    if (m->behind || m->stuck || m->known_to >= plog_stable_offset(m->partition->log))
-        return;
-    m->behind = true;
-    m->behind_next = NULL;
-    *(b->partitions.once.behind_first ? &b->partitions.once.behind_last->behind_next
-                                      : &b->partitions.once.behind_first) = m;
-    b->partitions.once.behind_last = m;
-}
-
-static void memory_leave_line(struct broker *b, struct once_memory *m)
-{
-    struct once_memory **at = &b->partitions.once.behind_first, *before = NULL;
-    if (!m->behind)
-        return;
-    for (; *at != m; at = &(*at)->behind_next)
-        before = *at;
-    *at = m->behind_next;
-    if (b->partitions.once.behind_last == m)
-        b->partitions.once.behind_last = before;
-    m->behind = false;
-}
-
-/* An entry is the beginning of a hash, and a checksum of the record or of the request. */
-enum { HASH_BYTES = WIRE_IDEMPOTENCY_ID_BYTES };
-
-static void memory_begin_anew(struct broker *b, struct once_memory *m)
-{
-    txn_once_free(m->ids);
-    topic_memory_holder(b, m->partition->topic);
-    m->ids = txn_once_new(&b->partitions.once.budget, &m->partition->topic->once, broker_random(b));
-    txn_once_match_prefix(m->ids, HASH_BYTES);
-    m->known_to = -1;
-    m->led_epoch = -1;
-    m->stuck = false;
-    memory_line_up(b, m);
-}
 
 /* ---- lifecycle ---- */
 
 static struct once_memory *memory_new(struct broker *b, struct partition *p)
 {
+    /* An entry is the beginning of a hash, and a checksum of the record or of the request. */
+    _Static_assert((int)ID_HASH_BYTES == (int)WIRE_IDEMPOTENCY_ID_BYTES, "one layout of entries");
     struct once_memory *m = MEM_NEW(struct once_memory);
     m->partition = p;
-    LIST_INSERT_HEAD(&b->partitions.once.all, m, link);
+    m->node = &b->partitions.once;
+    topic_memory_holder(b, p->topic);
+    m->ids = txn_once_new(&m->node->budget, &p->topic->once, broker_random(b));
+    txn_once_match_prefix(m->ids, ID_HASH_BYTES);
+    m->known_to = m->settled_to = m->flushed_to = -1;
+    m->led_epoch = -1;
+    LIST_INSERT_HEAD(&m->node->all, m, link);
     return m;
 }
 
@@ -62,7 +33,9 @@ static void memory_free(struct broker *b, struct once_memory **owner)
     struct once_memory *m = *owner;
     if (!m)
         return;
-    memory_leave_line(b, m);
+    once_log_dequeue(b, m);
+    if (m->index)
+        once_files_close(b, m);
     LIST_REMOVE(m, link);
     txn_once_free(m->ids);
     mem_free(m);
@@ -82,21 +55,40 @@ int64_t once_memory_retention_ms(const struct view_topic *t)
     return t->retention_ms < 0 || t->retention_ms > least_ms ? t->retention_ms : least_ms;
 }
 
+/* One that cannot make progress does not count, because its records are still a copy. */
+static void update_loading(struct broker *b, struct once_memory *m)
+{
+    struct partition *p = m->partition;
+    int64_t from = m->known_to >= 0 ? m->known_to : partition_start(p);
+    bool has_backlog = plog_stable_offset(p->log) - from > BROKER_ONCE_LOADING_OFFSETS;
+    bool is_loading = m->index && !m->stuck && !m->has_file_error && (m->is_opening || has_backlog);
+    m->node->any_stuck |= is_loading; /* so that the ticks go on */
+    if (is_loading == m->is_loading)
+        return;
+    m->is_loading = is_loading;
+    if (p->fetcher) {
+        fetcher_moved(b, p);
+        fetcher_changed(b, p->fetcher);
+    }
+}
+
 void once_memory_apply(struct broker *b, struct partition *p)
 {
     const struct view_topic *t = p->topic->view;
-    struct once_memory *m = p->once;
-    if (!t->governed || t->contract->once.id == ONCE_NONE) {
+    bool has_once = t->governed && t->contract->once.id != ONCE_NONE && !b->config.borrowed;
+    if (p->once && (!has_once || p->once->rule != admit_id_rule(t->contract)))
         memory_free(b, &p->once);
+    if (!has_once)
         return;
+    if (!p->once) {
+        p->once = memory_new(b, p);
+        p->once->rule = admit_id_rule(t->contract);
+        once_files_open(b, p->once);
     }
-    if (!m)
-        m = p->once = memory_new(b, p);
-    uint64_t rule = hash_bytes(t->contract->once.header, (uint64_t)t->contract->once.id);
-    if (rule != m->rule || t->contract->once.window_ms > m->window_ms)
-        memory_begin_anew(b, m);
-    m->rule = rule;
-    m->window_ms = t->contract->once.window_ms;
+    p->once->window_ms = t->contract->once.window_ms;
+    once_files_check_range(b, p->once);
+    once_log_enqueue(b, p->once);
+    update_loading(b, p->once);
 }
 
 static bool memory_is_led(const struct once_memory *m)
@@ -108,7 +100,10 @@ static void memory_moved(struct broker *b, struct once_memory *m)
 {
     if (memory_is_led(m)) /* transaction markers have no IDs */
         m->known_to = plog_end_offset(m->partition->log);
-    memory_line_up(b, m);
+    once_log_enqueue(b, m);
+    if (m->index)
+        once_files_grown(b, m);
+    update_loading(b, m);
 }
 
 void once_memory_moved(struct broker *b, struct partition *p)
@@ -128,9 +123,9 @@ void once_memory_truncated(struct broker *b, struct partition *p)
     memory_free(b, &p->keys);
     if (!m)
         return;
-    txn_once_truncate(m->ids, end);
-    m->known_to = m->known_to < end ? m->known_to : end;
-    memory_line_up(b, m);
+    /* What lies below an emptied log may belong to another history. */
+    once_files_truncate(b, m, plog_start_wanted(p->log) == end ? 0 : end);
+    once_log_rewind(b, m, min_i64(m->known_to, end));
 }
 
 void once_memory_bypassed(struct partition *p)
@@ -145,182 +140,36 @@ void once_memory_restart(struct broker *b, struct partition *p)
 {
     memory_free(b, &p->keys);
     if (p->once)
-        memory_begin_anew(b, p->once);
+        once_files_truncate(b, p->once, 0);
 }
 
 void once_memory_reload(struct broker *b)
 {
-    for (struct once_memory *m = LIST_FIRST(&b->partitions.once.all); m; m = LIST_NEXT(m, link))
-        memory_begin_anew(b, m);
-}
-
-/* ---- when once-memory is full ---- */
-
-const struct topic_row *once_memory_largest_topic(const struct broker *b)
-{
-    const struct topic_row *largest = NULL;
-    for (const struct once_memory *m = LIST_FIRST(&b->partitions.once.all); m;
-         m = LIST_NEXT(m, link))
-        if (!largest || m->partition->topic->once.bytes > largest->once.bytes)
-            largest = m->partition->topic;
-    return largest;
-}
-
-const struct topic_row *once_memory_full_topic(const struct broker *b, int64_t since_ms)
-{
-    for (const struct once_memory *m = LIST_FIRST(&b->partitions.once.all); m;
-         m = LIST_NEXT(m, link)) {
-        const struct topic_row *t = m->partition->topic;
-        if (t->once_full_ms && t->once_full_ms >= since_ms)
-            return t;
-    }
-    return NULL;
-}
-
-void once_memory_note_full(struct broker *b, struct topic_row *t)
-{
-    t->once_full_ms = b->now_ms;
-    if (t->once_logged_ms && b->now_ms - t->once_logged_ms < BROKER_ONCE_COMPLAIN_MS)
-        return;
-    t->once_logged_ms = b->now_ms;
-    const struct txn_once_budget *budget = &b->partitions.once.budget;
-    struct share *s = budget->refusing ? budget->refusing : budget->share;
-    const struct holder *largest = share_largest(s);
-    log_event(LOG_WARN, "broker", "once-memory is full", LOG_S("topic", t->name),
-              LOG_I("topic_bytes", t->once.bytes), LOG_T("limit", share_name(s)),
-              LOG_I("used_bytes", share_used(s)), LOG_I("limit_bytes", share_limit(s)),
-              LOG_S("largest_holder", largest ? largest->name : SLICE_LIT("")),
-              LOG_S("largest_topic", once_memory_largest_topic(b)->name),
-              LOG_T("do", "raise the limit or shorten once.window"));
-}
-
-/* ---- reading the log ---- */
-
-static int64_t memory_since_ms(const struct broker *b, const struct once_memory *m)
-{
-    return b->early_ms - m->window_ms;
-}
-
-/* Returns the latest time at which the batch can have been stored (see once_stamp). */
-static int64_t batch_stored_ms(const struct broker *b, const struct wire_batch *batch)
-{
-    return batch->max_timestamp < b->late_ms - CONTRACT_ONCE_SLACK_MS
-               ? batch->max_timestamp + CONTRACT_ONCE_SLACK_MS
-               : b->late_ms;
-}
-
-/* Finds the offset at which the window starts. Batch timestamps are not ordered, but if a
- * stamped batch was stored before the window, so were all earlier ones. Batches from before the
- * contract had `once` are not stamped, so the log's index is consulted too. The index alone is
- * not enough, because a rebuilt index uses the records' timestamps. */
-int64_t once_memory_window_start(struct broker *b, const struct once_memory *m)
-{
-    struct partition *p = m->partition;
-    struct wire_batch batch;
-    int64_t from = plog_start_offset(p->log), to = plog_stable_offset(p->log);
-    while (from < to) {
-        int64_t middle = from + (to - from) / 2;
-        if (txn_outcome_read_header(b, p, middle, &batch) &&
-            wire_batch_last_offset(&batch) >= middle &&
-            batch_stored_ms(b, &batch) < memory_since_ms(b, m))
-            from = wire_batch_last_offset(&batch) + 1;
+    for (struct once_memory *m = LIST_FIRST(&b->partitions.once.all); m; m = LIST_NEXT(m, link)) {
+        if (m->index)
+            once_files_check_range(b, m);
         else
-            to = middle;
+            once_log_rewind(b, m, -1);
     }
-    int64_t first;
-    if (plog_find_batch_time(b->store, p->log, memory_since_ms(b, m) - CONTRACT_ONCE_SLACK_MS,
-                             &first, NULL))
-        return plog_start_offset(p->log);
-    return first >= 0 && first < from ? first : from;
 }
 
-struct memory_reading {
-    struct broker *b;
-    struct once_memory *m;
-    int64_t left_bytes;
-    int64_t base_offset, stored_ms; /* of the batch */
-    struct err err;
-};
-
-static void reading_id(void *arg, int32_t offset_delta, const struct admit_id *id)
-{
-    struct memory_reading *r = arg;
-    if (r->base_offset + offset_delta >= r->m->known_to)
-        once_memory_add(r->m, id, r->base_offset + offset_delta, r->stored_ms);
-}
-
-/* A leader that enforces the contract must know all its stored IDs, even if its topic gives way. */
-static int reading_reserve(struct memory_reading *r, size_t n)
-{
-    struct partition *p = r->m->partition;
-    bool enforces = p->lead && (r->m->of_keys || p->topic->view->contract->mode != MODE_SHADOW);
-    if (enforces ? txn_once_reserve_stored(r->m->ids, n) : txn_once_reserve(r->m->ids, n))
-        return 0;
-    once_memory_note_full(r->b, p->topic);
-    return err_set(&r->err, ERR_LIMIT, "once-memory is used up");
-}
-
-static bool reading_batch(void *arg, int64_t base_offset, struct slice bytes)
-{
-    struct memory_reading *r = arg;
-    struct once_memory *m = r->m;
-    struct wire_batch batch;
-    int code = wire_batch_parse(bytes, &batch, &r->err);
-    r->base_offset = base_offset;
-    r->stored_ms = code ? 0 : batch_stored_ms(r->b, &batch);
-    bool counts = !code && r->stored_ms >= memory_since_ms(r->b, m);
-    if (counts && m->of_keys) /* only uncompressed batches can list outcomes */
-        counts = wire_batch_codec(&batch) == WIRE_CODEC_NONE &&
-                 batch.records_count <= WIRE_OUTCOME_RECORDS_MAX;
-    if (counts)
-        code = reading_reserve(r, (size_t)batch.records_count);
-    if (counts && !code)
-        code = admit_ids(&batch, m->of_keys ? NULL : m->partition->topic->view->contract,
-                         broker_scratch(r->b), reading_id, r, &r->err);
-    if (code) {
-        txn_once_truncate(m->ids, m->known_to);
-        m->stuck = true;
-        return false;
-    }
-    m->known_to = base_offset + wire_batch_offsets(&batch);
-    r->left_bytes -= (int64_t)bytes.n + (int64_t)batch.records_count * BROKER_ONCE_RECORD_BYTES;
-    return r->left_bytes > 0;
-}
-
-/* Reads IDs from about `bytes` of the log. Returns the unused part of that budget. */
-static int64_t memory_read(struct broker *b, struct once_memory *m, int64_t bytes)
-{
-    ASSERT(bytes > 0 && m->ids);
-    struct partition *p = m->partition;
-    struct memory_reading r = {.b = b, .m = m, .left_bytes = bytes};
-    if (m->known_to < 0)
-        m->known_to = once_memory_window_start(b, m);
-    if (plog_scan(b->store, p->log, m->known_to, reading_batch, &r, &r.err))
-        m->stuck = true;
-    if (!m->stuck && r.left_bytes > 0 && m->known_to < plog_stable_offset(p->log))
-        m->known_to = plog_stable_offset(p->log); /* no batch has these offsets */
-    if (m->stuck && b->now_ms >= b->partitions.once.complain_at_ms) {
-        b->partitions.once.complain_at_ms = b->now_ms + BROKER_ONCE_COMPLAIN_MS;
-        log_event(LOG_ERROR, "broker", "stored ids are not all known",
-                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
-                  LOG_T("why", r.err.msg));
-    }
-    return r.left_bytes - BROKER_ONCE_RECORD_BYTES;
-}
+/* ---- lookups ---- */
 
 static enum once_knows memory_knows(struct broker *b, struct once_memory *m)
 {
     struct partition *p = m->partition;
     if (memory_is_led(m))
         return ONCE_KNOWS_ALL;
+    if (m->is_opening)
+        return m->has_file_error ? ONCE_KNOWS_LATER : ONCE_KNOWS_SOON;
     int64_t stable = plog_stable_offset(p->log);
     /* A new leader lacks only the latest records, so read them now. A longer backlog is left to
      * once_memory_step. */
     if (!m->stuck && m->known_to < stable && b->partitions.once.hurried_ms != b->now_ms &&
-        memory_read(b, m, BROKER_ONCE_SLICE_BYTES) <= 0)
+        once_log_read(b, m, BROKER_ONCE_SLICE_BYTES) <= 0)
         b->partitions.once.hurried_ms = b->now_ms;
     if (m->known_to < stable)
-        return m->stuck ? ONCE_KNOWS_NO_MORE : ONCE_KNOWS_LATER;
+        return m->stuck && m->is_full ? ONCE_KNOWS_NO_MORE : ONCE_KNOWS_LATER;
     if (m->known_to < plog_end_offset(p->log))
         return ONCE_KNOWS_SOON;
     m->led_epoch = p->leader_epoch;
@@ -361,7 +210,7 @@ enum once_knows once_memory_knows_keys(struct broker *b, struct partition *p)
         p->keys = memory_new(b, p);
         p->keys->of_keys = true;
         p->keys->window_ms = keys_window_ms(b);
-        memory_begin_anew(b, p->keys);
+        once_log_enqueue(b, p->keys);
     }
     return memory_knows(b, p->keys);
 }
@@ -370,69 +219,169 @@ int64_t once_memory_find_key(const struct broker *b, const struct partition *p, 
                              uint8_t *stored)
 {
     ASSERT(p->keys);
-    return txn_once_get(p->keys->ids, id, memory_since_ms(b, p->keys), stored);
+    return txn_once_get(p->keys->ids, id, once_log_since_ms(b, p->keys), stored);
 }
 
-void once_memory_add(struct once_memory *m, const struct admit_id *id, int64_t offset,
-                     int64_t stored_ms)
+/* An ID counts until its window ends or the log start passes its record. The newest copy decides,
+ * because it is the last for which either happens. */
+static int64_t find_id(const struct broker *b, const struct partition *p, const uint8_t *id,
+                       uint64_t *digest)
 {
-    uint8_t entry[TXN_ONCE_ID_BYTES];
-    memcpy(entry, id->bytes, sizeof entry);
-    if (!m->of_keys)
-        be32_put(entry + HASH_BYTES, id->checksum);
-    txn_once_add(m->ids, entry, offset, stored_ms);
-}
-
-uint32_t once_memory_checksum(const struct broker *b, const struct partition *p, const uint8_t *id)
-{
-    uint8_t entry[TXN_ONCE_ID_BYTES] = {0};
-    (void)txn_once_get(p->once->ids, id, memory_since_ms(b, p->once), entry);
-    return be32_get(entry + HASH_BYTES);
+    struct once_memory *m = p->once;
+    struct txn_once_entry recent;
+    struct id_entry entry;
+    int64_t since_ms = once_log_since_ms(b, m);
+    if (txn_once_find_entry(m->ids, id, since_ms, &recent)) {
+        entry = once_log_entry(&recent);
+    } else {
+        enum id_lookup found = m->is_opening ? ID_ABSENT : once_files_find(b, m, id, &entry);
+        if (found == ID_PENDING)
+            return ONCE_MEMORY_PENDING;
+        if (found == ID_ABSENT || (int64_t)entry.stored_s * 1000 < since_ms)
+            return -1;
+    }
+    if (entry.offset < partition_start(p))
+        return -1;
+    *digest = entry.digest;
+    return entry.offset;
 }
 
 int64_t once_memory_find(const struct broker *b, const struct partition *p, const uint8_t *id)
 {
-    return txn_once_find(p->once->ids, id, memory_since_ms(b, p->once));
+    uint64_t digest;
+    return find_id(b, p, id, &digest);
+}
+
+uint64_t once_memory_digest(const struct broker *b, const struct partition *p, const uint8_t *id)
+{
+    uint64_t digest = 0;
+    (void)find_id(b, p, id, &digest);
+    return digest;
+}
+
+enum txn_outcome once_memory_outcome(struct broker *b, struct partition *p, int64_t offset,
+                                     struct txn_outcome_asker *requester)
+{
+    if (offset < p->once->settled_to)
+        return TXN_OUTCOME_COUNTS;
+    if (offset < plog_start_offset(p->log))
+        return TXN_OUTCOME_OPEN; /* until once_log_settle has it read from the tier */
+    return txn_outcome_of(b, p, offset, requester);
+}
+
+/* ---- listing ---- */
+
+uint64_t once_memory_count(const struct partition *p)
+{
+    uint64_t n = txn_once_count(p->once->ids);
+    for (size_t i = 0; i < p->once->index->runs_n; i++)
+        n += p->once->index->run[i].header.entries_n;
+    return n;
+}
+
+static enum once_list list_table(const struct once_memory *m, struct id_cursor *at,
+                                 struct bytes *out)
+{
+    size_t i = txn_once_count_below(m->ids, at->offset), n = txn_once_count(m->ids);
+    size_t end = min_u64(n, i + (size_t)ID_IO_PAGES * ID_PAGE_ENTRIES);
+    for (; i < end; i++)
+        bytes_add(out, txn_once_at(m->ids, i).id, ONCE_LIST_PREFIX_BYTES);
+    if (end == n)
+        return ONCE_LIST_END;
+    at->offset = txn_once_at(m->ids, end).offset;
+    return ONCE_LIST_MORE;
+}
+
+enum once_list once_memory_list(struct broker *b, struct partition *p,
+                                uint8_t cursor[ONCE_LIST_CURSOR_BYTES], struct bytes *out)
+{
+    struct once_memory *m = p->once;
+    struct id_cursor at = {(int64_t)be64_get(cursor), be64_get(cursor + 8), be32_get(cursor + 16)};
+    enum once_list result = ONCE_LIST_MORE;
+    if (memory_knows(b, m) != ONCE_KNOWS_ALL)
+        return ONCE_LIST_LATER;
+    if (at.offset >= m->flushed_to)
+        result = list_table(m, &at, out);
+    else if (!once_files_list(b, m, &at, ONCE_LIST_PREFIX_BYTES, out))
+        return ONCE_LIST_LATER;
+    be64_put(cursor, (uint64_t)at.offset);
+    be64_put(cursor + 8, at.number);
+    be32_put(cursor + 16, at.page);
+    return result;
+}
+
+/* ---- what the log must keep ---- */
+
+int64_t once_memory_unsettled_from(const struct partition *p)
+{
+    const struct once_memory *m = p->once;
+    bool may_have_aborted = m && p->outcomes && m->settled_to < m->known_to;
+    return may_have_aborted ? m->settled_to : INT64_MAX;
+}
+
+int64_t once_memory_unsaved_from(struct partition *p, int64_t wanted)
+{
+    struct once_memory *m = p->once;
+    m->wants_flush |= m->flushed_to < wanted;
+    return max_i64(m->flushed_to, 0);
 }
 
 /* ---- periodic work ---- */
 
-static void memories_expire(struct broker *b)
+static void memories_tick(struct broker *b)
 {
     b->partitions.once.expire_at_ms = b->now_ms + 1000;
     b->partitions.once.any_stuck = false;
     for (struct once_memory *m = LIST_FIRST(&b->partitions.once.all); m; m = LIST_NEXT(m, link)) {
-        txn_once_expire(m->ids, memory_since_ms(b, m));
-        b->partitions.once.any_stuck |= m->stuck;
-        m->stuck = false;
-        memory_line_up(b, m);
+        update_loading(b, m);
+        if (m->index)
+            once_files_tick(b, m);
+        else
+            txn_once_expire(m->ids, once_log_since_ms(b, m));
+        b->partitions.once.any_stuck |= m->stuck || m->has_file_error;
+        m->stuck = m->is_full = false;
+        once_log_enqueue(b, m);
     }
+}
+
+/* Each memory gets at most one turn, because one that waits for the tier uses no budget. */
+static void memories_read(struct broker *b)
+{
+    struct once_state *s = &b->partitions.once;
+    const struct once_memory *last = s->behind_last;
+    int64_t bytes = BROKER_ONCE_SLICE_BYTES;
+    for (struct once_memory *m = NULL; m != last && s->behind_first && bytes > 0;) {
+        m = s->behind_first;
+        once_log_dequeue(b, m);
+        if (m->index && once_files_are_behind(b, m))
+            bytes = 0;
+        else
+            bytes = once_log_read(b, m, bytes);
+        s->any_stuck |= m->stuck;
+        update_loading(b, m);
+        once_log_enqueue(b, m);
+        if (m->index)
+            once_files_grown(b, m);
+    }
+    s->read_at_ms = b->now_ms + (bytes > 0 ? BROKER_ONCE_FOLLOW_MS : 1);
 }
 
 void once_memory_step(struct broker *b)
 {
     if (!LIST_EMPTY(&b->partitions.once.all) && b->now_ms >= b->partitions.once.expire_at_ms)
-        memories_expire(b);
-    if (!b->partitions.once.behind_first || b->now_ms < b->partitions.once.read_at_ms)
-        return;
-    int64_t bytes = BROKER_ONCE_SLICE_BYTES;
-    while (b->partitions.once.behind_first && bytes > 0) {
-        struct once_memory *m = b->partitions.once.behind_first;
-        memory_leave_line(b, m);
-        bytes = memory_read(b, m, bytes);
-        b->partitions.once.any_stuck |= m->stuck;
-        memory_line_up(b, m);
-    }
-    b->partitions.once.read_at_ms = b->now_ms + (bytes > 0 ? BROKER_ONCE_FOLLOW_MS : 1);
+        memories_tick(b);
+    if (b->partitions.once.behind_first && b->now_ms >= b->partitions.once.read_at_ms)
+        memories_read(b);
+    once_files_step(b);
 }
 
 int64_t once_memory_deadline_ms(const struct broker *b)
 {
-    if (b->partitions.once.behind_first)
-        return b->partitions.once.read_at_ms;
-    bool waits = !LIST_EMPTY(&b->partitions.once.all) &&
-                 (share_used(b->partitions.once.budget.share) > 0 || b->partitions.once.any_stuck);
-    return waits ? b->partitions.once.expire_at_ms : INT64_MAX;
+    const struct once_state *s = &b->partitions.once;
+    bool ticks = !LIST_EMPTY(&s->all) &&
+                 (share_used(s->budget.share) > 0 || s->totals.file_bytes > 0 || s->any_stuck);
+    int64_t deadline_ms = min_i64(once_files_deadline_ms(b), ticks ? s->expire_at_ms : INT64_MAX);
+    return s->behind_first ? min_i64(deadline_ms, s->read_at_ms) : deadline_ms;
 }
 
 static void add_topic_memory(const struct broker *b, struct metric_set *out)
@@ -450,7 +399,8 @@ void once_memory_metrics(const struct broker *b, struct metric_set *out)
     for (const struct once_memory *m = LIST_FIRST(&b->partitions.once.all); m;
          m = LIST_NEXT(m, link)) {
         const struct plog *log = m->partition->log;
-        int64_t from = m->known_to > plog_start_offset(log) ? m->known_to : plog_start_offset(log);
+        int64_t start = m->index ? partition_start(m->partition) : plog_start_offset(log);
+        int64_t from = max_i64(m->known_to, start);
         unread += from < plog_stable_offset(log) ? (uint64_t)(plog_stable_offset(log) - from) : 0;
     }
 #include "broker/partitions/once/once_metrics.def"

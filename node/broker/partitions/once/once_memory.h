@@ -1,11 +1,17 @@
 /* The IDs that a partition has stored within its contract's window, kept on every replica. They
- * are derived from the log. The leader adds the IDs that it appends. All others are read from
- * the log one slice at a time: after a restart, on followers, and after a contract change.
- * A leader may have a second memory, for idempotency keys (idempotency.c). */
+ * are derived from the log. The leader adds the IDs that it appends. All others are read from the
+ * log or the tier one slice at a time (once_log.h). The newest are in a table in memory, from which
+ * they move to files (once_files.h):
+ *
+ *   files | table: committed | table: outcome still to be checked | unread
+ *     flushed_to         settled_to                            known_to
+ *
+ * A leader may have a second memory, without files, for idempotency keys (idempotency.c). */
 #ifndef BROKER_PARTITIONS_ONCE_MEMORY_H
 #define BROKER_PARTITIONS_ONCE_MEMORY_H
 
 #include "broker/partitions/partition.h"
+#include "broker/partitions/transactions/txn_outcome.h"
 
 struct once_memory {
     struct partition *partition;
@@ -19,6 +25,22 @@ struct once_memory {
     int64_t known_to;  /* all IDs below this offset are loaded; -1: start unknown */
     int32_t led_epoch; /* leader epoch in which all IDs are known and kept current, or -1 */
     bool stuck;        /* memory full or log unreadable; retried every second */
+    bool is_full;      /* it is stuck for the first reason */
+    struct once_state *node;
+
+    /* The rest is unused if it is of_keys. */
+    struct id_index *index; /* owned */
+    uint64_t serial;        /* identifies it to work that returns */
+    int64_t flushed_to, settled_to;
+    int64_t skipped_from, skipped_to; /* the last offsets that were deleted before they were read */
+    bool is_opening;                  /* its files are being loaded */
+    bool is_loading; /* that or a long backlog of the log keeps a follower out of the ISR */
+    bool has_file_error, wants_flush, may_merge, is_due, has_lookups;
+    TAILQ_ENTRY(once_memory) due_link;
+    LIST_ENTRY(once_memory) lookup_link;
+    int64_t unflushed_since_ms; /* 0: nothing can be flushed */
+    int64_t unflushed_bytes;    /* by which the log has grown since the last flush */
+    int64_t log_bytes, retry_at_ms;
 };
 
 /* Returns the topic's retention time, extended slightly if its IDs need that. */
@@ -27,7 +49,7 @@ int64_t once_memory_retention_ms(const struct view_topic *t);
 void once_memory_apply(struct broker *b, struct partition *p);
 void once_memory_free(struct broker *b, struct partition *p);
 void once_memory_moved(struct broker *b, struct partition *p); /* the stable offset has advanced */
-/* The first offset that a replica reads to reload the IDs. May read from the disk. */
+/* The first local offset that a replica reads to reload the IDs. May read from the disk. */
 int64_t once_memory_window_start(struct broker *b, const struct once_memory *m);
 void once_memory_truncated(struct broker *b, struct partition *p);
 /* Call when the leader appends records without adding their IDs. */
@@ -39,13 +61,20 @@ void once_memory_reload(struct broker *b);
 
 enum once_knows {
     ONCE_KNOWS_ALL,
-    ONCE_KNOWS_SOON, /* once the whole log is stable */
+    ONCE_KNOWS_SOON, /* once the whole log is stable, and the files are loaded */
     ONCE_KNOWS_LATER,
-    ONCE_KNOWS_NO_MORE, /* stuck */
+    ONCE_KNOWS_NO_MORE, /* the memory is full */
 };
 /* For a leader: does it know the IDs of its whole log? */
 enum once_knows once_memory_knows(struct broker *b, struct partition *p);
+enum { ONCE_MEMORY_PENDING = -2 };
+/* Returns the offset of the ID's first copy, or -1 if there is none. ONCE_MEMORY_PENDING: a file
+ * must be read first, and the partition then gets CHANGED_HEAD. Look up all IDs of a batch before
+ * waiting, so that they are read together. */
 int64_t once_memory_find(const struct broker *b, const struct partition *p, const uint8_t *id);
+/* As txn_outcome_of, for such an offset, whose record may have been compacted or tiered. */
+enum txn_outcome once_memory_outcome(struct broker *b, struct partition *p, int64_t offset,
+                                     struct txn_outcome_asker *requester);
 /* The same for idempotency keys. The first call creates p->keys. See txn_once_get for `stored`. */
 enum once_knows once_memory_knows_keys(struct broker *b, struct partition *p);
 /* As once_memory_window_start, whether or not p->keys exists. */
@@ -58,8 +87,24 @@ int64_t once_memory_find_key(const struct broker *b, const struct partition *p, 
 /* See txn_once_add. */
 void once_memory_add(struct once_memory *m, const struct admit_id *id, int64_t offset,
                      int64_t stored_ms);
-/* The checksum of the record that has this ID (wire/once_checksum.h), or 0. */
-uint32_t once_memory_checksum(const struct broker *b, const struct partition *p, const uint8_t *id);
+/* The digest of the record that has this ID (wire/once_checksum.h), or 0. */
+uint64_t once_memory_digest(const struct broker *b, const struct partition *p, const uint8_t *id);
+
+uint64_t once_memory_count(const struct partition *p); /* an upper bound of its IDs */
+enum { ONCE_LIST_CURSOR_BYTES = 32, ONCE_LIST_PREFIX_BYTES = 8 };
+enum once_list { ONCE_LIST_MORE, ONCE_LIST_END, ONCE_LIST_LATER };
+/* For a leader: appends the prefixes of up to 8,192 IDs, and may read from the disk. From a cursor
+ * of zeros to ONCE_LIST_END, it gives at least every ID that counted at the first call, in any
+ * order and with repeats. A cursor is valid only for the replica and the leader epoch that made it.
+ */
+enum once_list once_memory_list(struct broker *b, struct partition *p,
+                                uint8_t cursor[ONCE_LIST_CURSOR_BYTES], struct bytes *out);
+
+/* Compaction must stay below this offset, because it hides which records were aborted. */
+int64_t once_memory_unsettled_from(const struct partition *p);
+/* Returns the first offset whose ID a restart would read from the log. If that is below `wanted`,
+ * the IDs are written to a file soon. */
+int64_t once_memory_unsaved_from(struct partition *p, int64_t wanted);
 
 /* Records that a topic with `once` found the memory full. Logs at most once a minute. */
 void once_memory_note_full(struct broker *b, struct topic_row *t);

@@ -205,14 +205,16 @@ static int64_t keys_start(struct broker *b, struct tier_leader *l, int64_t offse
     return window_first(b, p, once_memory_keys_start(b, p), p->keys->window_ms);
 }
 
-/* The first offset in any window of deduplication; INT64_MAX: there is none. Idempotency keys, IDs
- * and signatures are reloaded only from the local log, so without these records a new leader would
- * accept duplicates and replays. */
+/* The first offset in any window of deduplication; INT64_MAX: there is none. Idempotency keys and
+ * signatures are reloaded only from the local log, so without these records a new leader would
+ * accept duplicates and replays. IDs can be read from the tier, but a restart should not need it. */
 static int64_t windows_start(struct broker *b, struct tier_leader *l, int64_t offset)
 {
     struct partition *p = l->partition;
     int64_t first = keys_start(b, l, offset);
-    if (p->once) {
+    if (p->once && view_allows(b->view, FEATURE_IDS_ON_DISK)) {
+        first = min_i64(first, once_memory_unsaved_from(p, offset));
+    } else if (p->once) {
         int64_t ids_from = once_memory_window_start(b, p->once);
         first = min_i64(first, window_first(b, p, ids_from, p->once->window_ms));
     }

@@ -101,6 +101,9 @@ static int take_state(struct redrive *r, struct answer *a, struct err *err)
     p->records = 0; /* whoever settles the claim counts them */
     if (r->principal == NULL)
         r->principal = mem_strndup((const char *)body->principal.p, body->principal.n);
+    r->once_window_ms = body->once_window_ms;
+    if (r->once_topic == NULL && body->once_topic.n > 0)
+        r->once_topic = mem_strndup((const char *)body->once_topic.p, body->once_topic.n);
     if (!has_other_history)
         return 0;
     offset_set_free(&p->resolves);

@@ -32,9 +32,9 @@ static int check_options(const struct redrive *r)
     const char *guard;
     for (size_t i = 0; (guard = cli_value_at(r->c, "accept", i)) != NULL; i++)
         if (strcmp(guard, DELETED_KEYS_GUARD) != 0 && strcmp(guard, "loses-records") != 0 &&
-            strcmp(guard, "reveals-data") != 0)
+            strcmp(guard, "reveals-data") != 0 && strcmp(guard, FORGOTTEN_IDS_GUARD) != 0)
             return cli_usage(r->c, "the guards of a redrive are " DELETED_KEYS_GUARD
-                                   ", loses-records and reveals-data");
+                                   ", " FORGOTTEN_IDS_GUARD ", loses-records and reveals-data");
     if (r->discards && (r->corrects || r->overwrites))
         return cli_usage(r->c, "--discard cannot be combined with --set or --overwrite");
     if (has_selection(r) && cli_value(r->c, "overdue") != NULL)
@@ -89,7 +89,7 @@ static int read_contract(struct redrive *r)
 {
     struct superseded *s = &r->superseded;
     int rc = redrive_read_layout(r->c, r->name, &r->layout);
-    if (rc == 0 && (!r->overwrites || r->edit != NULL))
+    if (rc == 0)
         rc = superseded_init(s, r->c, r->name);
     r->is_keyed = superseded_applies(s);
     if (r->overwrites)
@@ -162,16 +162,19 @@ static int redrive_within(struct redrive *r, const struct redrive_bounds *bounds
     if (r->total == 0 && r->group_is_missing)
         return err_set(err, ERR_CONFLICT, "there is no group %s: it was deleted or renamed",
                        r->group);
-    int rc = 0;
+    int rc = r->edit == NULL && r->total > 0 ? redrive_find_held(r, bounds, n, err) : 0;
+    if (rc != 0)
+        return rc;
     if (r->group != NULL && !r->to_queue && !r->overwrites && !r->discards && r->total > 0)
         rc = prepare_consumers(r, err);
-    else if (r->edit == NULL && r->total > 0 && superseded_applies(&r->superseded))
+    else if (r->edit == NULL && !r->holds_some && r->total > 0 &&
+             superseded_applies(&r->superseded))
         rc = find_superseded(r, err);
     bool compares_letters = r->superseded.of_consumers && superseded_applies(&r->superseded);
     progress_start(&r->progress, "Judging");
     if (rc == 0 && r->discards)
         rc = redrive_discard(r, bounds, n, err);
-    else if (rc == 0 && (r->edit != NULL || compares_letters))
+    else if (rc == 0 && (r->edit != NULL || compares_letters || r->holds_some))
         rc = redrive_selection(r, bounds, n, err);
     else if (rc == 0)
         rc = redrive_all_records(r, bounds, n, err);
@@ -211,7 +214,7 @@ static int redrive_and_report(struct redrive *r, bool fails_if_incomplete)
      * would show what they contain. */
     if ((rc == ERR_DENIED || rc == ERR_NOT_FOUND) && r->counts.seen == 0 && r->edit == NULL &&
         kafka_read_as_backup(&r->k)) {
-        r->total = r->counts.undecided = 0;
+        r->total = r->counts.undecided = r->counts.reused = 0;
         redrive_forget_keys(r);
         rc = redrive_to_ends(r, &err);
     }

@@ -28,6 +28,14 @@ static bool describes_old_value(struct slice name)
            slice_eq_str(name, REDRIVE_CORRECTED_BY_HEADER);
 }
 
+static bool is_assigned(const struct corrected *c, struct slice name)
+{
+    for (size_t i = 0; i < c->headers_n; i++)
+        if (slice_eq(name, c->header[i].key))
+            return true;
+    return false;
+}
+
 static bool is_retry_header(struct slice name)
 {
     for (int i = 0; i < LADDER_HEADERS; i++)
@@ -93,15 +101,18 @@ int corrected_build(struct corrected_builder *b, struct slice source,
     struct wire_header_iter it;
     struct wire_record_header h;
     int32_t own = count_own_headers(b, r->wire);
-    if (r->wire->headers_count > WIRE_RECORD_HEADERS_MAX - ADDED_HEADERS_MAX)
+    if (r->wire->headers_count >
+        WIRE_RECORD_HEADERS_MAX - ADDED_HEADERS_MAX - (int32_t)value->headers_n)
         return err_set(err, ERR_INVALID, "the record has too many headers");
     *out = *r->wire;
     out->value = value->value;
     b->headers_n = 0;
     wire_header_iter_init(&it, r->wire);
     for (int32_t i = 0; i < own && wire_header_next(&it, &h); i++)
-        if (!describes_old_value(h.key))
+        if (!describes_old_value(h.key) && !is_assigned(value, h.key))
             add_header(b, h.key, h.value);
+    for (size_t i = 0; i < value->headers_n; i++)
+        add_header(b, value->header[i].key, value->header[i].value);
     if (value->schema_header.p)
         add_header(b, SLICE_LIT(FRAME_VALUE_HEADER), value->schema_header);
     bytes_clear(&b->original);

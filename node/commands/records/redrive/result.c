@@ -32,6 +32,8 @@ static void print_json(const struct redrive *r)
         json_member_int(&w, "kept", (int64_t)r->counts.left_out);
     if (r->counts.repeats > 0)
         json_member_int(&w, "repeats", (int64_t)r->counts.repeats);
+    if (r->counts.reused > 0)
+        json_member_int(&w, "reused", (int64_t)r->counts.reused);
     if (r->counts.undecided > 0)
         json_member_int(&w, "undecided", (int64_t)r->counts.undecided);
     json_name(&w, "reasons");
@@ -105,6 +107,10 @@ void redrive_print_result(const struct redrive *r)
         (void)printf("%" PRIu64
                      " %s left out, because the topic already has a record with the same id\n",
                      r->counts.repeats, r->counts.repeats == 1 ? "was" : "were");
+    if (r->counts.reused > 0)
+        (void)printf("%" PRIu64 " with a reused ID %s in %s: only a correction with a new ID is "
+                     "written (--set 'header:NAME=\"ID\"')\n",
+                     r->counts.reused, r->counts.reused == 1 ? "stays" : "stay", r->source);
     if (r->counts.unselected > 0)
         (void)printf("%" PRIu64 " %s in %s\n", r->counts.unselected,
                      r->counts.unselected == 1 ? "is not selected, and stays"

@@ -23,10 +23,14 @@ static int scan_record(struct redrive_scan *s, const struct wire_batch *batch,
     struct wire_record corrected;
     struct err why;
     s->stored = record;
-    if (r->edit == NULL)
-        return s->take(s->arg, batch, record, offset, err);
     enum redrive_edit_result result =
-        redrive_edit_select(r->edit, slice_str(r->source), r->partition.index, batch, record, &why);
+        r->edit == NULL ? REDRIVE_EDIT_SELECTED
+                        : redrive_edit_select(r->edit, slice_str(r->source), r->partition.index,
+                                              batch, record, &why);
+    if (result == REDRIVE_EDIT_SELECTED && redrive_holds_back(r, batch, record)) {
+        redrive_scan_note_staying(s, offset);
+        return 0;
+    }
     if (result == REDRIVE_EDIT_SELECTED && !r->corrects)
         return s->take(s->arg, batch, record, offset, err);
     if (result == REDRIVE_EDIT_SELECTED && redrive_edit_correct(r->edit, &corrected, &why) == 0)

@@ -10,7 +10,8 @@
 #include "commands/records/redrive/superseded.h"
 #include "policy/delivery/retry.h"
 
-#define DELETED_KEYS_GUARD "restores-deleted-keys"
+#define DELETED_KEYS_GUARD  "restores-deleted-keys"
+#define FORGOTTEN_IDS_GUARD "stores-twice"
 
 enum {
     REDRIVE_FENCED_MAX = 100,    /* how often other runs may take a partition over */
@@ -23,6 +24,7 @@ struct redrive_counts {
     uint64_t left_out, repeats; /* among `seen`: superseded; dropped by `once` */
     uint64_t undecided;         /* offsets held back by an open transaction */
     uint64_t unselected;
+    uint64_t reused; /* not among `seen`: they stay for a correction, and are no work left undone */
     struct redrive_refusals refused; /* among `seen` */
 };
 
@@ -52,12 +54,16 @@ struct redrive {
     bool group_is_missing;
     bool is_keyed; /* the topic is compacted or has changes, whatever --overwrite says */
     bool is_dry_run, corrects, discards, overwrites;
+    bool holds_some;           /* of the source's records (held.c) */
     bool only_excludes;        /* for another command (exclusion.h) */
     struct redrive_edit *edit; /* owned; NULL: the run takes all records as they are */
     int exit_code;             /* not 0: the error has been printed */
 
     bool lacks_claims; /* the cluster has a node of release 0.7.0 */
     char *principal;   /* owned; known once a state has been read */
+    /* Known then too: the shortest once.window where the group's service writes; 0: none. */
+    int64_t once_window_ms;
+    char *once_topic; /* owned; NULL: it is hidden from the caller */
     int64_t producer_id;
     int16_t epoch;
     struct redrive_partition partition;
@@ -188,6 +194,15 @@ int redrive_selection(struct redrive *r, const struct redrive_bounds *bounds, in
                       struct err *err); /* selection.c */
 int redrive_discard(struct redrive *r, const struct redrive_bounds *bounds, int32_t n,
                     struct err *err); /* discard.c */
+
+/* ---- held.c ---- */
+
+/* Sets r->holds_some. Only a selection can leave such records in the source. */
+int redrive_find_held(struct redrive *r, const struct redrive_bounds *bounds, int32_t n,
+                      struct err *err);
+/* Must this selected record stay where it is? If so, it is counted. */
+bool redrive_holds_back(struct redrive *r, const struct wire_batch *batch,
+                        const struct wire_record *record);
 
 /* ---- scan.c ---- */
 

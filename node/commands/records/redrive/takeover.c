@@ -170,8 +170,8 @@ static int settle_whole(struct redrive *r, struct err *err)
 {
     const struct redrive_claim claim = redrive_new_claim(r, true);
     const struct redrive_counts own = r->counts;
-    bool takes_all =
-        r->edit == NULL && !r->discards && !r->only_excludes && !r->superseded.of_consumers;
+    bool takes_all = r->edit == NULL && !r->discards && !r->only_excludes &&
+                     !r->superseded.of_consumers && !r->holds_some;
     bool is_untouched = false;
     int rc = redrive_step(r, &claim, err);
     if (rc != 0)

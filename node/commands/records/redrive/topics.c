@@ -82,5 +82,6 @@ void redrive_free(struct redrive *r)
     redrive_refusals_free(&r->counts.refused);
     bytes_free(&r->batch);
     mem_free(r->principal);
+    mem_free(r->once_topic);
     mem_free(r->source);
 }

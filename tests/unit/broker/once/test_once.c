@@ -4,11 +4,14 @@
 
 #include "alarm/table.h"
 #include "broker/health.h"
+#include "harness/sim_disk.h"
+#include "wire/removed_ids.h"
 
 #include <ctype.h>
+#include <errno.h>
 
 #define PAID   "shop.paid"
-#define BY_KEY "\"once\":{\"header\":\"key\",\"window\":\"1h\"}"
+#define BY_KEY "\"once\":{\"header\":\"key\",\"window\":\"1h\",\"replay\":\"partition\"}"
 #define WIDE   "\"once\":{\"header\":\"key\",\"window\":\"1h\",\"replay\":\"topic\"}"
 
 #define ANY_AGE "\"timestamp\":{\"past\":\"forever\"}"
@@ -193,11 +196,18 @@ static void test_records_from_before(void **state)
     world_free(s.w);
 }
 
+static void forbid_files_of_ids(struct shop *s, bool forbids)
+{
+    sim_disk_fail(world_disk(s->w), forbids ? SIM_DISK_WRITE : 0, "once/", 1, EIO, 0);
+}
+
+/* The memory fills only while its IDs cannot be written to files. */
 static void test_full(void **state)
 {
     (void)state;
     struct shop s = paid_open(12, BY_KEY);
-    world_set_replay_memory(s.w, 36 * 8);
+    world_set_replay_memory(s.w, 40 * 8);
+    forbid_files_of_ids(&s, true);
     restart(&s);
     assert_int_equal(send_to(&s, 0, "abcdefg"), 0);
     assert_int_equal(send_to(&s, 0, "hi"), -WIRE_E_NOT_ENOUGH_REPLICAS);
@@ -205,15 +215,17 @@ static void test_full(void **state)
     assert_int_equal(send_to(&s, 0, "a"), 0);
     assert_true(metric_is(&s, "writ_once_full_total 1\n"));
     /* What it has stored is loaded into the reserves. */
-    world_set_replay_memory(s.w, 36 * 6);
+    world_set_replay_memory(s.w, 40 * 6);
     restart(&s);
     assert_int_equal(send_to(&s, 0, "h"), 7);
     /* With less memory than its ids need it does not guess. */
-    world_set_replay_memory(s.w, 36 * 5);
+    world_set_replay_memory(s.w, 40 * 5);
     restart(&s);
     assert_int_equal(send_to(&s, 0, "h"), -WIRE_E_NOT_ENOUGH_REPLICAS);
-    world_sleep_ms(s.w, HOUR_MS + 120000);
-    assert_int_equal(send_to(&s, 0, "h"), 8);
+    forbid_files_of_ids(&s, false);
+    world_run_ms(s.w, 5000);
+    assert_int_equal(send_to(&s, 0, "h"), 7);
+    assert_int_equal(send_to(&s, 0, "i"), 8);
     world_free(s.w);
 }
 
@@ -379,6 +391,141 @@ static void test_ids_of_transactions(void **state)
     world_free(s.w);
 }
 
+/* ---- files ---- */
+
+static void await_files(struct shop *s)
+{
+    for (int i = 0; i < 3; i++) {
+        world_sleep_ms(s->w, HOUR_MS / 10);
+        world_run_ms(s->w, 100);
+    }
+    assert_true(metric_is(s, "writ_once_memory_bytes 0\n"));
+}
+
+static void count_name(void *arg, const char *name)
+{
+    (void)name;
+    ++*(int *)arg;
+}
+
+static int count_indexes(struct shop *s)
+{
+    struct disk *disk = sim_disk_disk(world_disk(s->w));
+    int n = 0;
+    assert_int_equal(disk->list(disk, "once", count_name, &n), 0);
+    return n;
+}
+
+static void test_files_have_no_aborted_ids(void **state)
+{
+    (void)state;
+    struct shop s = paid_open(40, BY_KEY);
+    struct app one = app_new(&s, "one");
+    for (const char *id = "ab"; *id; id++) {
+        struct wire_record_header h = {SLICE_LIT("key"), slice_of(id, 1)};
+        struct client_record r = {.value = h.value, .header = &h, .headers_n = 1};
+        assert_true(app_send(&s, &one, PAID, 0, &r) >= 0);
+        app_end(&s, &one, *id == 'b');
+    }
+    await_files(&s);
+    restart(&s);
+    assert_int_equal(send_to(&s, 0, "b"), 2);
+    assert_int_equal(send_to(&s, 0, "a"), 4);
+    assert_false(metric_is(&s, "writ_once_disk_lookups_total 0\n"));
+    world_free(s.w);
+}
+
+static void test_files_follow_the_contract(void **state)
+{
+    (void)state;
+    struct shop s = paid_open(41, BY_KEY);
+    assert_int_equal(send_to(&s, 0, "ab"), 0);
+    await_files(&s);
+    assert_int_equal(count_indexes(&s), 1);
+    world_sleep_ms(s.w, HOUR_MS);
+    world_run_ms(s.w, 2000);
+    assert_true(metric_is(&s, "writ_once_file_bytes 0\n"));
+    assert_int_equal(send_to(&s, 0, "c"), 2);
+    await_files(&s);
+    restart(&s);
+    paid_apply(&s, "\"once\":{\"header\":\"key\"},\"retention\":{\"bytes\":\"1GiB\"}");
+    assert_int_equal(send_to(&s, 0, "b"), 1); /* the longer window has it again */
+    await_files(&s);
+    paid_apply(&s, "\"description\":\"without once\"");
+    world_run_ms(s.w, 100);
+    assert_int_equal(count_indexes(&s), 0);
+    world_free(s.w);
+}
+
+/* ---- compaction ---- */
+
+static int64_t send_with_key(struct shop *s, const char *letters, int64_t time_ms)
+{
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    struct client_record r[MOST] = {0};
+    struct wire_record_header h[MOST];
+    struct bytes batch = {0};
+    for (size_t i = 0; letters[i]; i++) {
+        h[i] = (struct wire_record_header){SLICE_LIT("key"), slice_of(letters + i, 1)};
+        r[i] = (struct client_record){.key = letters[i] == 'z' ? "z" : "k",
+                                      .value = h[i].value,
+                                      .header = &h[i],
+                                      .headers_n = 1,
+                                      .timestamp_ms = time_ms};
+    }
+    client_batch(s->w, &none, r, strlen(letters), &batch);
+    struct client_outcome o = client_produce_batch(s->w, s->conn, PAID, 0, bytes_slice(&batch));
+    bytes_free(&batch);
+    return o.error ? -o.error : o.base_offset;
+}
+
+static bool count_removed(void *arg, int64_t base_offset, struct slice bytes)
+{
+    struct wire_batch batch;
+    (void)base_offset;
+    assert_int_equal(wire_batch_parse(bytes, &batch, NULL), 0);
+    *(size_t *)arg += wire_removed_ids_count(&batch);
+    return true;
+}
+
+static size_t removed_ids(struct shop *s)
+{
+    struct store *store = (struct store *)broker_store(world_broker(s->w));
+    struct plog_id id = {0};
+    int32_t leader;
+    size_t n = 0;
+    assert_true(broker_lag_place(world_broker(s->w), SLICE_LIT(PAID), 0, id.topic, &leader));
+    assert_int_equal(plog_scan(store, store_find(store, &id), 0, count_removed, &n, NULL), 0);
+    return n;
+}
+
+/* The first batch is compacted twice, and its records claim to be older than the window. */
+static void test_compaction_keeps_ids_for_their_window(void **state)
+{
+    (void)state;
+    struct shop s = paid_open(42, BY_KEY "," ANY_AGE ",\"retention\":{\"cleanup\":\"compact\"},"
+                                         "\"key\":{\"required\":true},"
+                                         "\"compaction\":{\"max_lag\":\"1s\"}");
+    forbid_files_of_ids(&s, true);
+    assert_int_equal(send_with_key(&s, "azb", 1000), 0);
+    world_run_ms(s.w, 10000);
+    expect(&s, 0, ".zb");
+    assert_int_equal(send_with_key(&s, "c", 0), 3);
+    assert_int_equal(send_with_key(&s, "d", 0), 4);
+    world_run_ms(s.w, 10000);
+    expect(&s, 0, ".z..d");
+    assert_int_equal(removed_ids(&s), 3);
+    restart(&s);
+    for (int i = 0; i < 5; i++)
+        assert_int_equal(send_with_key(&s, (char[]){"azbcd"[i], 0}, 0), i);
+    world_sleep_ms(s.w, HOUR_MS + 180000);
+    world_run_ms(s.w, 10000);
+    assert_int_equal(removed_ids(&s), 0);
+    expect(&s, 0, ".z..d");
+    assert_int_equal(send_with_key(&s, "a", 0), 5);
+    world_free(s.w);
+}
+
 /* Without once. */
 static void test_signatures_of_transactions(void **state)
 {
@@ -422,7 +569,8 @@ static void test_a_full_topic_leaves_room_and_raises_an_alarm(void **state)
     struct wire_record_header h = {SLICE_LIT("key"), SLICE_LIT("id")};
     struct client_record r = {.value = SLICE_LIT("v"), .header = &h, .headers_n = 1};
     char letter[2] = "a";
-    world_set_replay_memory(s.w, 36 * 20);
+    world_set_replay_memory(s.w, 40 * 20);
+    forbid_files_of_ids(&s, true);
     restart(&s);
     assert_false(has_alarm(&s, alarm));
     while (letter[0] < 'z' && send_to(&s, letter[0] % 3, letter) >= 0)
@@ -431,7 +579,7 @@ static void test_a_full_topic_leaves_room_and_raises_an_alarm(void **state)
     shop_apply(&s, ",{\"kind\":\"Topic\",\"name\":\"shop.other\",\"team\":\"orders\","
                    "\"value\":{\"format\":\"bytes\"}," BY_KEY "}");
     assert_int_equal(client_produce(s.w, s.conn, "shop.other", 0, &none, &r, 1).error, 0);
-    assert_true(metric_is(&s, "writ_once_topic_memory_bytes{topic=\"shop.other\"} 72\n"));
+    assert_true(metric_is(&s, "writ_once_topic_memory_bytes{topic=\"shop.other\"} 80\n"));
     world_sleep_ms(s.w, 60000);
     assert_false(has_alarm(&s, alarm));
     world_free(s.w);
@@ -501,6 +649,9 @@ int main(void)
         cmocka_unit_test(test_window),
         cmocka_unit_test(test_records_from_before),
         cmocka_unit_test(test_full),
+        cmocka_unit_test(test_files_have_no_aborted_ids),
+        cmocka_unit_test(test_files_follow_the_contract),
+        cmocka_unit_test(test_compaction_keeps_ids_for_their_window),
         cmocka_unit_test(test_modes),
         cmocka_unit_test(test_whole_topic),
         cmocka_unit_test(test_signed_ids),

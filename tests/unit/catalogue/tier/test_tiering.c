@@ -102,7 +102,7 @@ static void test_contracts(void **state)
     expect_tiering(&w, "t", true, 172800000, -1);
     expect_impact(&w, TOPIC("\"local_bytes\":\"1KiB\"", ""), NULL);
     expect_tiering(&w, "t", true, -1, 1024);
-    expect_impact(&w, TOPIC(LOCAL, ONCE("2h")), "tiering.once-window");
+    expect_impact(&w, TOPIC(LOCAL, ONCE("2h")), NULL);
     expect_impact(&w, TOPIC(LOCAL, ONCE("1h")), NULL);
     expect_impact(&w, TOPIC(LOCAL, ",\"mode\":\"quarantine\""), "tiering.stays-local");
     expect_tiering(&w, "t.quarantine", false, -1, -1);

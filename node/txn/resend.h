@@ -1,0 +1,34 @@
+/* After a rejection in any partition, librdkafka raises its producer's epoch, and numbers all
+ * batches without an acknowledgement anew from 0. Some of them may be stored already. This finds
+ * the stored batches of which a batch can be such a copy, for the caller to compare. Only a leader
+ * has this state, and only in memory. */
+#ifndef TXN_RESEND_H
+#define TXN_RESEND_H
+
+#include "txn/producer.h"
+
+enum { TXN_ORIGINALS_MAX = 2 * TXN_BATCHES }; /* the epoch can be raised again meanwhile */
+
+/* In the order of their offsets. */
+struct txn_originals {
+    uint8_t n;
+    struct txn_original {
+        int64_t base_offset;
+        int32_t records_n;
+    } batch[TXN_ORIGINALS_MAX];
+};
+
+/* The leader has stored the producer's last batch, and will respond on this connection. */
+void txn_resend_note_connection(struct txn_producers *t, int64_t producer_id, uint64_t conn);
+/* The leader has responded to a stored batch of the producer with an error. */
+void txn_resend_note_failure(struct txn_producers *t, int64_t producer_id);
+
+/* For a batch that is next in sequence, and has arrived on `conn`. Returns the index in *out of the
+ * first batch that it can be a copy of, or out->n if there is none. */
+uint8_t txn_resend_find(const struct txn_producers *t, const struct txn_batch *b, uint64_t conn,
+                        struct txn_originals *out);
+/* The batch is a copy of originals->batch[index]. Call after txn_record. */
+void txn_resend_note_copy(struct txn_producers *t, const struct txn_batch *b,
+                          const struct txn_originals *originals, uint8_t index, int64_t offset);
+
+#endif

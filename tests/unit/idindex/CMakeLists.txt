@@ -1,0 +1,1 @@
+writ_test(NAME idindex_index SOURCES test_index.c USES idindex log harness)
