@@ -14,7 +14,7 @@ struct package {
     struct slice name;
     struct names modules;
     struct map shared; /* as in struct module */
-    bool avro, framed;
+    bool avro;
 };
 
 static void add_file(struct package *p, const char *name, struct slice text)
@@ -236,7 +236,6 @@ static void find_type(struct package *p, struct module *m, struct coding *c, str
                            : type_of_json(m, &tree, hint);
     module_use(m, c->type);
     p->avro |= avro;
-    p->framed |= c->framing.n > 0;
     json_free(&tree);
 }
 
@@ -359,8 +358,6 @@ static bool is_needed(const struct package *p, const struct runtime_file *file)
 {
     if (slice_starts(slice_str(file->name), SLICE_LIT("_avro")))
         return p->avro;
-    if (strcmp(file->name, "_registry.py") == 0)
-        return p->framed;
     return file->packages & RUNTIME_DEFAULT;
 }
 

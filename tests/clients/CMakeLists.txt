@@ -92,12 +92,12 @@ foreach(framework pytest junit)
 endforeach()
 
 # The package of `writ generate python --asyncio`, and the Python tutorial.
-foreach(suite runtime tutorial features services kills)
+foreach(suite runtime tutorial features services kills outbox outbox_failures)
   add_test(NAME python_async_${suite}
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python-async/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients ${suite})
 endforeach()
-set_tests_properties(python_async_runtime python_async_tutorial PROPERTIES TIMEOUT 900 LABELS ci)
-set_tests_properties(python_async_features python_async_services python_async_kills PROPERTIES TIMEOUT 1800 LABELS soak)
+set_tests_properties(python_async_runtime python_async_tutorial python_async_outbox PROPERTIES TIMEOUT 900 LABELS ci)
+set_tests_properties(python_async_features python_async_services python_async_kills python_async_outbox_failures PROPERTIES TIMEOUT 1800 LABELS soak)
 
 # The commands and programs of docs/how-to/other-languages.md, and Modelina.
 foreach(tool typescript java go modelina)

@@ -157,8 +157,10 @@ class Outbox(contextlib.AbstractContextManager["Outbox"]):
                 entries = relay.take(rows)
             sender.send(entries)
         with sender.lock:
-            update = relay.next_update()
+            update, unexplained = relay.next_update(), sender.take_unexplained()
         if update:
+            if unexplained:
+                update.explain(sender.verdicts(unexplained))
             self._database.run(update)
         with sender.lock:
             if update:

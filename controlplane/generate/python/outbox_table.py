@@ -145,19 +145,19 @@ class Writer:
 
 
 def _not_rejected(identifier: str) -> LookupError:
-    return LookupError(f"the outbox has no rejected record {identifier}, or a relay is sending it again right now")
+    return LookupError(f"the outbox has no rejected record {identifier}")
 
 
 def _replace(db: Transaction, columns: dict[str, Any], old: str) -> None:
     if not db.execute("UPDATE writ_outbox SET id = :id, topic = :topic, key = :key, value = :value, headers = :headers, route = :route, "
-                      "lane = :lane, created_at = {now}, retry_at = NULL, verdict = NULL "
-                      "WHERE held AND verdict IS NOT NULL AND id = :old RETURNING 1", old=old, **columns):
+                      "lane = :lane, created_at = {now}, held = true, retry_at = NULL, verdict = NULL "
+                      "WHERE verdict IS NOT NULL AND id = :old RETURNING 1", old=old, **columns):
         raise _not_rejected(old)
 
 
 def discard(db: Transaction, identifier: str) -> None:
     db.require(TABLE)
-    if not db.execute("DELETE FROM writ_outbox WHERE held AND verdict IS NOT NULL AND id = :id RETURNING 1", id=identifier):
+    if not db.execute("DELETE FROM writ_outbox WHERE verdict IS NOT NULL AND id = :id RETURNING 1", id=identifier):
         raise _not_rejected(identifier)
 
 
@@ -191,11 +191,18 @@ def is_empty(db: Transaction, timeout: float, deadline: float) -> bool:
 
 # ---- The relay's statements ----
 
-def begin(db: Transaction) -> None:
-    """Makes a relay's transaction independent of the application's settings. The table's size changes faster than its
-    statistics, so the planner must not choose a plan that suits only a small table."""
+def has_strict_isolation(db: Transaction) -> bool:
+    return db.dialect == "postgresql" and db.execute("SHOW transaction_isolation")[0][0] != "read committed"
+
+
+def relax_isolation(db: Transaction) -> None:
+    """A serializable transaction of the relay could make those of the application fail. This must precede all queries."""
+    db.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
+
+
+def configure(db: Transaction) -> None:
+    """The table's size changes faster than its statistics, so the planner must not choose a plan for a small table."""
     if db.dialect == "postgresql":
-        db.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
         settings = {"enable_seqscan": "off", "enable_sort": "off", "jit": "off", "lock_timeout": f"{LOCK_SECONDS}s",
                     "idle_in_transaction_session_timeout": f"{LOCK_SECONDS}s"}
         db.execute("SELECT " + ", ".join(f"set_config('{name}', '{value}', true)" for name, value in settings.items()))

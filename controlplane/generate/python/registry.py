@@ -10,7 +10,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ._writ import Invalid
@@ -123,6 +123,14 @@ class Registry:
             headers.append((_HEADER.format(part), identifier))
             return data
         return identifier + data
+
+    def verdict(self, topic: str, key: bytes | None, value: bytes | None, headers: Sequence[tuple[str, bytes | None]]) -> Any:
+        """The contract's verdict on a record, or None if it is accepted. The admin API has the registry's address."""
+        def text(data: bytes | None) -> str | None:
+            return None if data is None else base64.b64encode(data).decode()
+        record = {"key_base64": text(key), "value_base64": text(value), "tombstone": value is None,
+                  "headers": [{"name": name, "value_base64": text(content)} for name, content in headers]}
+        return self._ask(f"/v1/topics/{urllib.parse.quote(topic, safe='')}/explain", record)["verdict"]
 
     def schema(self, name: int | uuid.UUID) -> str:
         """The text of any schema, by its number or GUID. An Avro schema includes the types that it refers to."""

@@ -53,6 +53,10 @@ class _Hold:
 _BEHIND, _UNAVAILABLE = _Hold(), _Hold(_UNAVAILABLE_PAUSES)
 
 
+def _storable(verdict: str) -> str:
+    return verdict.encode(errors="replace").decode().replace("\0", "\\0")
+
+
 class Entry:
     """A row in the window. Exactly one call of stored, rejected, unavailable or is_withdrawn settles it."""
 
@@ -112,7 +116,7 @@ class Entry:
         elif not self.is_settled:
             _log.error("the outbox's record %s for %s is rejected, and holds back its key: %s", self.id, self.topic, verdict)
             pauses = (_NEVER_SECONDS, _NEVER_SECONDS) if code == "once.id-reused" else _REJECTED_PAUSES  # each attempt would leave a copy
-            self.relay.hold(self, _Hold(pauses, verdict.encode(errors="replace").decode().replace("\0", "\\0")))
+            self.relay.hold(self, _Hold(pauses, _storable(verdict)))
 
     def malformed(self, error: Exception) -> None:
         self.rejected("", f"the row was changed, or is from a newer package than the relay: {error}")
@@ -134,11 +138,22 @@ class Update:
     renews: bool
     releases: bool
     resigns: bool
+    is_strict: bool  # the default isolation level
     has_lease: bool = False
     release_seconds: float = 0
 
+    def explain(self, verdicts: Mapping[Entry, str]) -> None:
+        """Replaces the verdicts of rejected entries."""
+        for entry, verdict in verdicts.items():
+            _log.error("the reason for the rejection of %s: %s", entry.id, verdict)
+        self.held = [(entry, _Hold(hold.pauses, _storable(verdicts[entry])) if entry in verdicts else hold) for entry, hold in self.held]
+
     def __call__(self, db: Transaction) -> None:
-        table.begin(db)
+        if self.renews:
+            self.is_strict = table.has_strict_isolation(db)
+        if self.is_strict:
+            table.relax_isolation(db)
+        table.configure(db)
         db.require(table.TABLE)
         if self.renews:
             self.has_lease = not table.is_leased_to_another(db, self.holder) and table.take_lease(db, self.holder, LEASE_SECONDS)
@@ -178,7 +193,7 @@ class Relay:
         self.must_restart = False
         self._next_renewal = self._next_release = self._last_row = self._last_stored = -math.inf
         self._stop_by = math.inf
-        self._resigns = self._is_full = self._has_more = self._has_resigned = False
+        self._resigns = self._is_full = self._has_more = self._has_resigned = self._is_strict = False
         self._is_idle = False  # the last read has found nothing
         self._reported: dict[str, float] = {}
 
@@ -235,9 +250,11 @@ class Relay:
         skipped, expects_none = list(self._window), self._is_idle and not self._window
 
         def read(db: Transaction) -> Sequence[Row]:
+            if self._is_strict:
+                table.relax_isolation(db)
             if expects_none and not table.has_ready(db):
                 return ()
-            table.begin(db)
+            table.configure(db)
             return table.read(db, skipped, rows, size)
         return read
 
@@ -271,15 +288,15 @@ class Relay:
         releases = is_leading and now >= self._next_release and not resigns
         if not (renews or releases or resigns or self.stored or self._held):
             return None
-        return Update(self._holder, now, self.stored.copy(), self._held.copy(), renews, releases, resigns)
+        return Update(self._holder, now, self.stored.copy(), self._held.copy(), renews, releases, resigns, self._is_strict)
 
     def updated(self, update: Update) -> None:
         """Is called after the update has committed."""
         del self.stored[:len(update.stored)], self._held[:len(update.held)]
         self._forget([*update.stored, *(entry for entry, _ in update.held)])
+        self._is_strict = update.is_strict
         if update.releases:
             self._next_release = clock() + max(RELEASE_SECONDS, update.release_seconds / RELEASE_TIME_SHARE)
-            self._is_idle = False
         if update.renews:
             if self._is_sending() and not (update.has_lease and clock() < self.lease_end):
                 self.must_restart = True  # another relay may have had the lease in between

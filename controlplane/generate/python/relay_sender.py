@@ -2,8 +2,11 @@
 from __future__ import annotations
 
 import collections
+import contextlib
+import http.client
 import itertools
 import threading
+import time
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -21,6 +24,7 @@ _SETTINGS = {"enable.idempotence": True, "message.timeout.ms": int(2 * (STALL_SE
 _ALIASES = ("delivery.timeout.ms", "queue.buffering.max.ms")
 _UNKNOWN_TOPIC = (3, -188)
 _DENIED, _CLUSTER_DENIED, _TOO_LARGE = 29, 31, 10
+_EXPLAIN_SECONDS = 0.5
 _WITHDRAWN = Refusal("later")
 
 
@@ -63,15 +67,8 @@ class _Way(NamedTuple):
     identifiers: dict[Frame, bytes]
 
 
-def _settle(records: Sequence[Any], why: Refusal | None) -> None:
-    for record in records:
-        if why is None:
-            record.entry.stored()
-        elif why is not _WITHDRAWN:
-            _fail(record.entry, why, record.error)
-
-
-def _fail(entry: Entry, why: Refusal, error: Any) -> None:
+def _fail(entry: Entry, why: Refusal, error: Any) -> bool:
+    """Returns True if the client hides the verdict."""
     number = error.code() if hasattr(error, "code") else 0
     topic = entry.topic
     if why.retry or (number < 0 and number not in (*_UNKNOWN_TOPIC, -1)) or not number:
@@ -87,6 +84,8 @@ def _fail(entry: Entry, why: Refusal, error: Any) -> None:
         entry.rejected("record.too-large", f"record.too-large: {error.str()}")
     else:
         entry.rejected("", f"{error.str()}; `writ rejections --topic {topic}` has the reason")
+        return True
+    return False
 
 
 class RelaySender:
@@ -98,6 +97,7 @@ class RelaySender:
         self.lock = threading.Condition(threading.RLock())
         self._senders: dict[str, _Sender] = {}  # by partitioner
         self._ways: dict[str, _Way] = {}  # by the text of the route
+        self._unexplained: list[_Record] = []
         self._numbers = itertools.count(1)
         self._sender_of(None)  # raises an exception if a setting is wrong
         self._senders.clear()
@@ -105,8 +105,30 @@ class RelaySender:
     def _sender_of(self, partitioner: str | None) -> _Sender:
         name = PARTITIONERS[partitioner] if partitioner else self._settings.get("partitioner", "consistent_random")
         if name not in self._senders:
-            self._senders[name] = _Sender({**self._settings, "partitioner": name}, self.lock, _settle)
+            self._senders[name] = _Sender({**self._settings, "partitioner": name}, self.lock, self._settle)
         return self._senders[name]
+
+    def _settle(self, records: Sequence[Any], why: Refusal | None) -> None:
+        for record in records:
+            if why is None:
+                record.entry.stored()
+            elif why is not _WITHDRAWN and not record.entry.is_settled and _fail(record.entry, why, record.error):
+                self._unexplained.append(record)
+
+    def take_unexplained(self) -> list[_Record]:
+        """The caller holds the lock."""
+        records, self._unexplained = self._unexplained, []
+        return records if self._registry else []
+
+    def verdicts(self, records: Sequence[_Record]) -> dict[Entry, str]:
+        """Gets those that it can in a short time from the admin API, where the login, and so a permission, can differ."""
+        found, deadline = {}, time.monotonic() + _EXPLAIN_SECONDS
+        with contextlib.suppress(OSError, ValueError, LookupError, http.client.HTTPException):
+            for record in itertools.takewhile(lambda _: time.monotonic() < deadline, records):
+                verdict = self._registry.verdict(record.topic, record.key, record.value, record.headers)
+                if verdict and not verdict["code"].startswith("write."):
+                    found[record.entry] = verdict["text"]
+        return found
 
     def _open(self, text: str) -> _Way:
         route = route_of(text)

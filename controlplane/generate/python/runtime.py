@@ -15,7 +15,7 @@ import contextlib
 import dataclasses
 import datetime
 import functools
-import importlib.util
+import importlib
 import threading
 import typing
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -151,8 +151,7 @@ class Topic(Generic[T]):
 # ---- Records ----
 
 def _registry(settings: RegistrySettings | None, kafka: Mapping[str, Any]) -> Any:
-    if not settings and importlib.util.find_spec("._registry", __package__):  # only a package with framing has the module
-        settings = getattr(kafka, "schema_registry", None)  # the pytest fixture's writ.config() has it
+    settings = settings or getattr(kafka, "schema_registry", None)  # the pytest fixture's writ.config() has it
     return importlib.import_module("._registry", __package__).Registry(settings, kafka) if settings else None
 
 
