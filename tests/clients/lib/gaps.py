@@ -30,6 +30,7 @@ min_insync_replicas: 2
 BYTES = "value: { format: bytes }\n"
 ONCE = BYTES + "once: { header: id }"
 TOPICS = {"once": ONCE, "cut": ONCE, "aborted": BYTES, "restored": BYTES, "skipped": BYTES,
+          "ids": ONCE + "\nkey: { required: true }\nretention: { cleanup: compact }\ncompaction: { max_lag: 1s }",
           "quarantined": "mode: quarantine\nderived_topics: unlisted\nvalue: { format: json, schema: { type: number } }"}
 COMPACTED = "free.gaps.compacted"
 COMPACTION = {"cleanup.policy": "compact", "max.compaction.lag.ms": "1000", "segment.bytes": "1048576",
@@ -119,13 +120,15 @@ class Producer:
     def partition(self) -> bytes:
         return struct.pack(">i", 1) + wire.text(self.topic) + struct.pack(">ii", 1, 0)
 
-    def send(self, batches: str, padding: int = 0) -> None:
-        """Batches are separated by spaces. Each character is a record, and its key, value and header `id`."""
+    def send(self, batches: str, padding: int = 0, numbered: bool = False) -> None:
+        """Batches are separated by spaces. Each character is a record, and its key, value and header `id`.
+        With `numbered`, that header is the record's sequence number instead."""
         for values in batches.split():
             records = b""
             for i, value in enumerate(values):
                 one = sized(value.encode())
-                headers = varint(2) + sized(b"id") + one + sized(b"padding") + sized(bytes(padding))
+                own_id = sized(b"%d" % (self.sequence + i)) if numbered else one
+                headers = varint(2) + sized(b"id") + own_id + sized(b"padding") + sized(bytes(padding))
                 records += sized(b"\0\0" + varint(i) + one + one + headers)
             now = int(time.time() * 1000)
             rest = struct.pack(">hiqq", 16 * self.transactional, len(values) - 1, now, now) + self.id
@@ -173,7 +176,9 @@ class Gaps:
         first.send("z" * 2000 + " z z z z z")
         second.send("b", padding=1100000)
         first.send("z z z c z z")
-        self.superseded = 3 * (2000 + 5 + 3 + 1)  # on three replicas
+        # The IDs of the removed records are in a gzip header, in further gzip members, and in batches without records.
+        self.producer("gaps.ids").send("a" + "z" * 3000 + " zbz z z cz", numbered=True)
+        self.superseded = 3 * (2000 + 5 + 3 + 1 + 3004)  # on three replicas
 
     def write_transactions(self, topic: str) -> None:
         """Each by another producer: @platformatic/kafka remembers only one aborted transaction of each."""
@@ -226,7 +231,7 @@ class Visit:
         self.reads = [Read(topic, offset, values) for topic, offset, values in (
             (COMPACTED, 0, "abcz"), (COMPACTED, 1000, "bcz"), ("gaps.once", 0, "abcde"), ("gaps.once", 5, "cde"),
             ("gaps.quarantined", 0, "1234"), ("gaps.quarantined.quarantine", 0, "x" * 10),  # unlisted
-            ("gaps.cut", 4, "e"), ("gaps.aborted", 0, aborted),
+            ("gaps.ids", 0, "abcz"), ("gaps.cut", 4, "e"), ("gaps.aborted", 0, aborted),
             ("gaps.restored", 0, "abc"), ("gaps.skipped", 0, "abcde"), (self.last, 0, "abcd"))]
         self.thread = threading.Thread(target=self.end_the_gap, daemon=True)
         self.thread.start()

@@ -13,7 +13,7 @@ from support.backup_shop import metric
 from support.command_line import apply, writ
 from support.object_stores import DirectoryStore
 from support.raw_client import Client
-from support.stored_ids import send_ids
+from support.numbered_ids import send_ids
 from support.three_nodes import Cluster
 
 from node import Node, main, wait
@@ -72,7 +72,8 @@ def test_more_ids_than_fit_into_memory() -> None:
                 path.write_bytes(data)
             n.start()
             send_all()
-            assert position is None or wait(lambda gone=path: not gone.exists())
+            if position is not None:
+                wait(lambda gone=path: not gone.exists())
             wait(lambda: metric(n, "writ_once_memory_bytes") == 0)
         assert stored(n) == list(range(4000))
 
