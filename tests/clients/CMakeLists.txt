@@ -99,6 +99,13 @@ endforeach()
 set_tests_properties(python_async_runtime python_async_tutorial python_async_outbox PROPERTIES TIMEOUT 900 LABELS ci)
 set_tests_properties(python_async_features python_async_services python_async_kills python_async_outbox_failures PROPERTIES TIMEOUT 1800 LABELS soak)
 
+add_test(NAME python_async_inbox COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python-async/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients inbox)
+set(orders ${CMAKE_CURRENT_SOURCE_DIR}/orders/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+add_test(NAME orders_once COMMAND ${orders} --orders 20000)
+add_test(NAME orders_without_inbox COMMAND ${orders} --orders 2000 --without-inbox)
+set_tests_properties(python_async_inbox orders_once orders_without_inbox PROPERTIES TIMEOUT 2400 LABELS soak SKIP_RETURN_CODE 77)
+set_tests_properties(orders_without_inbox PROPERTIES PASS_REGULAR_EXPRESSION " 0 have no row and [1-9][0-9]* have several")
+
 # The commands and programs of docs/how-to/other-languages.md, and Modelina.
 foreach(tool typescript java go modelina)
   add_test(NAME other_languages_${tool}

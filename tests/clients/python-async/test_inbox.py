@@ -162,7 +162,7 @@ class Service:
         errors: list[Exception] = []
         thread = threading.Thread(target=self.serve, args=(topic, created, errors, options))
         thread.start()
-        assert created.wait(PATIENCE_S)
+        assert created.wait(PATIENCE_S) and self.consumer, errors
 
         def is_done() -> bool:
             with contextlib.suppress(TimeoutError):
@@ -324,9 +324,7 @@ def test_a_row_lasts_as_long_as_its_record_can_return(s: Service) -> None:
         wait(lambda: len(s.effects()) == 3, PATIENCE_S)
         assert [s.prune("retried"), s.prune("retried", days_later=1000)] == [3, 3]
         end = s.site.node.records("in.retried")[-1]["offset"]
-        admin = importlib.import_module("confluent_kafka.admin").AdminClient(dict(s.site.node.config()))
-        for deletion in admin.delete_records([confluent_kafka.TopicPartition("in.retried", 0, end)]).values():
-            deletion.result(PATIENCE_S)
+        s.site.writ(f"topic cut in.retried --partition 0 --before {end} --accept loses-records")
         assert [s.prune("retried"), s.prune("retried", days_later=29), s.prune("retried", days_later=2)] == [3, 3, 2]
         s.site.writ(f"redrive in.retried --group {s.group}")
         s.site.node.wait_for(s.group, timeout=PATIENCE_S)

@@ -116,6 +116,8 @@ class Reader:
         retry_topics, dead = self._retry_topics.get((topic.name, group), []), topic.dead_letter_topic(group)
         if _is_final(error):
             target = dead
+            if not retry_topics:  # this creates the topic through which a redrive returns the record
+                await self.partitions(topic.sources_of_retries(group)[0])
         elif raw.topic != topic.name:
             target = (dict(raw.headers).get("writ-retry-next") or b"").decode()
         elif retry_topics and topic.has_retry:
