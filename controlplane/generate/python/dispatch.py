@@ -13,7 +13,13 @@ import confluent_kafka
 
 from ._database import Database
 from ._identity import Delivery
-from ._inbox import PRUNE_FIRST_SECONDS, PRUNE_INTERVAL_SECONDS, Inbox, InboxUnavailable, check_parameters
+from ._inbox import (
+    PRUNE_FIRST_SECONDS,
+    PRUNE_INTERVAL_SECONDS,
+    Inbox,
+    InboxUnavailable,
+    check_parameters,
+)
 from ._progress import Progress
 
 _LOOKUP_S = 10

@@ -16,7 +16,15 @@ from ._relay import POLL_SECONDS, STOP_SECONDS, Relay, check_database
 from ._relay_sender import RelaySender
 from ._sign import Signer
 from ._tables import ddl
-from ._writ import Headers, RegistrySettings, Topic, _bytes, _headers_of, _key_of, _registry
+from ._writ import (
+    Headers,
+    RegistrySettings,
+    Topic,
+    _bytes,
+    _headers_of,
+    _key_of,
+    _registry,
+)
 
 T = TypeVar("T")
 

@@ -63,6 +63,7 @@ class Entry:
     __slots__ = ("headers", "id", "is_settled", "key", "lane", "position", "relay", "route", "size", "taken", "value")
 
     def __init__(self, relay: Relay, row: Row, taken: float) -> None:
+        self.position: int
         self.position, self.id, self.lane, self.route, self.key, self.value, self.headers, self.size, _ = row
         self.relay, self.taken, self.is_settled = relay, taken, False
 

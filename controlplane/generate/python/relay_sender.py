@@ -15,7 +15,7 @@ from ._outbox_table import Frame, Route, route_of
 from ._relay import DRAIN_SECONDS, STALL_SECONDS, Entry
 from ._routing import Layout
 from ._sending import _ANY, Outgoing, Sender, _Lane
-from ._sign import Refusal, Signer, refusal
+from ._sign import Refusal, Signer
 from ._values import Invalid
 
 # The relay has its own limits. It needs the verdict on a topic that does not exist before it gives up the record.
@@ -103,7 +103,7 @@ class RelaySender:
         self._senders.clear()
 
     def _sender_of(self, partitioner: str | None) -> _Sender:
-        name = PARTITIONERS[partitioner] if partitioner else self._settings.get("partitioner", "consistent_random")
+        name = PARTITIONERS[partitioner] if partitioner else str(self._settings.get("partitioner", "consistent_random"))
         if name not in self._senders:
             self._senders[name] = _Sender({**self._settings, "partitioner": name}, self.lock, self._settle)
         return self._senders[name]

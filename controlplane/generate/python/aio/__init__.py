@@ -1,7 +1,15 @@
 """Typed events for asyncio. Each topic has a module with its models and its `TOPIC`."""
 from ._config import Config
 from ._consumer import Consumer
-from ._errors import DeadLetter, NotSent, Quarantined, Rejected, SendError, Unconfirmed, Undecodable
+from ._errors import (
+    DeadLetter,
+    NotSent,
+    Quarantined,
+    Rejected,
+    SendError,
+    Unconfirmed,
+    Undecodable,
+)
 from ._outbox import Outbox
 from ._outbox_table import RejectedRecord
 from ._partition import Offset

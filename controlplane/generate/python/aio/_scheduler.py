@@ -10,7 +10,12 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 
 from ._handlers import Turns
-from ._member import FAILURE_PAUSE_FIRST_SECONDS, FAILURE_PAUSE_MAX_SECONDS, Position, is_cancellation
+from ._member import (
+    FAILURE_PAUSE_FIRST_SECONDS,
+    FAILURE_PAUSE_MAX_SECONDS,
+    Position,
+    is_cancellation,
+)
 
 WINDOW_PER_HANDLER = 20  # records from the oldest unfinished one on. A crash can repeat so many.
 
