@@ -162,7 +162,7 @@ class Story:
     def is_idle(self) -> bool:
         """The checks follow the path of an order, so that none can be overlooked between two of them."""
         def has_lag(team: str, group: str) -> bool:
-            return any(row["lag"] != 0 for row in self.scene.member(team).get(f"/v1/groups/{group}")["offsets"])
+            return any(row["lag"] for row in self.scene.member(team).get(f"/v1/groups/{group}")["offsets"])
 
         if self.count("shop.orders") < self.orders or self.count("shop.writ_outbox") or has_lag("billing", GROUP):
             return False
