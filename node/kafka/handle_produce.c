@@ -141,6 +141,13 @@ static void list_twice(struct arena *arena, struct wire_produce_response_partiti
 static void adapt_rejection(const struct produce_part *part,
                             struct wire_produce_response_partition *o)
 {
+    /* confluent-kafka shows no message, so the blocking package knows the verdict by its code. It
+     * halves the batch until it has found the records. */
+    if (part->has_reused && part->append->rejects_reused) {
+        o->error_code = WIRE_E_DUPLICATE_RESOURCE;
+        o->record_errors_n = 0;
+        return;
+    }
     /* kafka-python 3.0 never sends again after INVALID_RECORD, but takes a new producer ID after
      * OUT_OF_ORDER_SEQUENCE_NUMBER. If several records are listed, it raises InvalidRecordError for
      * them whatever the code, so the application sees the same errors as with INVALID_RECORD. */

@@ -34,7 +34,8 @@ _REPORT_DELAY_S = 1.5  # the client looks for expired records once per second
 _ANY = -1  # as a partition: the client chooses
 _BATCH_OVERHEAD, _RECORD_OVERHEAD, _HEADER_OVERHEAD = 512, 36, 10  # upper bounds, in bytes
 _TOO_LARGE, _TIMED_OUT, _OTHER_RECORD = 10, -192, -138
-_ONE_FAILS_ALL = (_TOO_LARGE, 18, 32, 87, _OTHER_RECORD)  # errors that a single record can cause for its batch
+_ID_REUSED = 92  # DUPLICATE_RESOURCE, which the cluster sends only to _SOFTWARE
+_ONE_FAILS_ALL = (_TOO_LARGE, 18, 32, 87, _ID_REUSED, _OTHER_RECORD)  # errors that a single record can cause for its batch
 _SOFTWARE = "confluent-kafka-python-writ"  # the cluster then rejects a different record with a known `once` ID
 _size = operator.attrgetter("size")
 _random = random.SystemRandom()  # leaves the application's seeded sequence alone
@@ -91,6 +92,15 @@ def _code(record: Outgoing) -> int:
     return int(record.error.code()) if isinstance(record.error, confluent_kafka.KafkaError) else 0
 
 
+def _refusal_of(record: Outgoing, together: int) -> Refusal:
+    if _code(record) != _ID_REUSED:
+        return refusal(record.error, together=together)
+    if together > 1:
+        return Refusal("one by one")
+    return Refusal("dead letter", "once.id-reused", topic=record.topic,
+                   detail="the record differs from the one that is stored under its ID; a correction needs a new ID")
+
+
 def sort_out(attempt: list[Outgoing]) -> tuple[list[tuple[Outgoing, Refusal]], list[list[Outgoing]]]:
     """Takes one partition's records of a round. Returns those that have failed for good, and the batches to send next."""
     failed = [record for record in attempt if record.error is not None]
@@ -105,7 +115,7 @@ def sort_out(attempt: list[Outgoing]) -> tuple[list[tuple[Outgoing, Refusal]], l
     # Should the client have divided the round after all, an overtaken record is reported and not stored out of order.
     again = [record for record in suspects if record.number > last_stored]
     repeated = set(again)
-    final = [(record, refusal(record.error, together=together)) for record in failed if record not in repeated]
+    final = [(record, _refusal_of(record, together)) for record in failed if record not in repeated]
     half = len(again) // 2 if len(again) == len(rejected) else 0
     return final, [batch for batch in (again[:half], again[half:]) if batch]
 

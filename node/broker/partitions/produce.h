@@ -53,6 +53,7 @@ struct produce_part {
     int16_t error;
     bool is_split;     /* the error asks the client to send the records again in smaller batches */
     bool awaits_split; /* see rejected_awaits_split */
+    bool has_reused;   /* the batch is rejected only for records with reused IDs */
     bool has_dropped;  /* the batch is stored without the records that record_error reports */
     int64_t base_offset;
     int64_t start_offset;

@@ -505,6 +505,7 @@ void produce_log_reused(struct broker *b, const struct produce_part *part,
 void produce_refuse_reused(struct broker *b, struct produce_part *part,
                            const struct admit_refusal *refusal, size_t n)
 {
+    part->has_reused = true;
     part->partition->topic->counters.repeats += n;
     span_reject_records(b, part, refusal, n);
     outcomes_list_refusals(part, WIRE_OUTCOME_REJECTED, refusal, n);
