@@ -448,12 +448,22 @@ static void test_files_follow_the_contract(void **state)
     assert_int_equal(send_to(&s, 0, "c"), 2);
     await_files(&s);
     restart(&s);
-    paid_apply(&s, "\"once\":{\"header\":\"key\"},\"retention\":{\"bytes\":\"1GiB\"}");
+    paid_apply(&s, "\"once\":{\"header\":\"key\",\"window\":\"7d\"}");
     assert_int_equal(send_to(&s, 0, "b"), 1); /* the longer window has it again */
     await_files(&s);
     paid_apply(&s, "\"description\":\"without once\"");
     world_run_ms(s.w, 100);
     assert_int_equal(count_indexes(&s), 0);
+    world_free(s.w);
+}
+
+static void test_the_default_window_allows_a_limit_of_size(void **state)
+{
+    (void)state;
+    struct shop s =
+        paid_open(43, "\"once\":{\"header\":\"key\"},\"retention\":{\"bytes\":\"1GiB\"}");
+    assert_int_equal(send_to(&s, 0, "ab"), 0);
+    assert_int_equal(send_to(&s, 0, "a"), 0);
     world_free(s.w);
 }
 
@@ -504,7 +514,7 @@ static void test_compaction_keeps_ids_for_their_window(void **state)
 {
     (void)state;
     struct shop s = paid_open(42, BY_KEY "," ANY_AGE ",\"retention\":{\"cleanup\":\"compact\"},"
-                                         "\"key\":{\"required\":true},"
+                                         "\"key\":{\"required\":true,\"partitioner\":\"any\"},"
                                          "\"compaction\":{\"max_lag\":\"1s\"}");
     forbid_files_of_ids(&s, true);
     assert_int_equal(send_with_key(&s, "azb", 1000), 0);
@@ -652,6 +662,7 @@ int main(void)
         cmocka_unit_test(test_files_have_no_aborted_ids),
         cmocka_unit_test(test_files_follow_the_contract),
         cmocka_unit_test(test_compaction_keeps_ids_for_their_window),
+        cmocka_unit_test(test_the_default_window_allows_a_limit_of_size),
         cmocka_unit_test(test_modes),
         cmocka_unit_test(test_whole_topic),
         cmocka_unit_test(test_signed_ids),
