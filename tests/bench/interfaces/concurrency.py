@@ -32,10 +32,13 @@ async def rate(package: Any, orders: Any, node: BenchNode, concurrency: int, cou
     return len(ends) / (ends[-1] - starts[0])
 
 
-async def measure(node: BenchNode) -> bool:
+def generate_package(node: BenchNode) -> None:
     node.new_topic("json", ORDER, "freight.orders")
     subprocess.run(node.command("generate", "python", f"{node.base}/package", "--asyncio"), capture_output=True, check=True)
     sys.path.append(f"{node.base}/package")
+
+
+async def measure(node: BenchNode) -> bool:
     package, orders = importlib.import_module("package"), importlib.import_module("package.freight_orders")
     keys = random.Random(1).choices(range(KEYS), k=RECORDS)
     async with package.Producer(node.status) as producer:
@@ -49,4 +52,5 @@ async def measure(node: BenchNode) -> bool:
 if __name__ == "__main__":
     with BenchNode(os.environ["WRIT_BINARY"]) as started:
         started.set_up()
+        generate_package(started)
         sys.exit(0 if asyncio.run(measure(started)) else 1)

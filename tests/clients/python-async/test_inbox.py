@@ -247,7 +247,8 @@ def test_a_handler_that_fails_or_ends_its_transaction_leaves_nothing(s: Service)
             db.close()
 
     s.send("retried", "a")
-    for s.after in [fail, commit_and_fail, roll_back] + [hide_an_error] * (s.dialect == "postgresql"):
+    for mistake in [fail, commit_and_fail, roll_back] + [hide_an_error] * (s.dialect == "postgresql"):
+        s.after = mistake
         if s.package.__name__ == "in_blocking":
             with pytest.raises(Exception, match="bad release|transaction|atomic"):
                 s.run("retried")
