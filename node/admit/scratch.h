@@ -64,7 +64,7 @@ bool admit_returned(struct admit_returned *r, struct err *err);
 bool admit_names_corrector(const struct admit_job *job, const struct wire_batch *batch,
                            struct slice records);
 
-/* reused.c */
+/* reused_verdict.c */
 void admit_reused_verdict(const struct contract *c, struct verdict *out);
 /* Adds the record's ID to that verdict, for the quarantine. */
 void admit_mark_reused(const struct contract *c, const struct wire_record *record,

@@ -67,8 +67,9 @@ WRAPPED(enum once_result, reused_keep, struct broker *b, struct produce_part *pa
                                                   : __real_reused_keep(b, part, index, n, why);
 }
 
-WRAPPED(enum resent_result, resent_check, struct broker *b, struct produce_part *part,
-        struct slice bytes)
+WRAPPED(enum resent_result, resent_check, struct broker *b, const struct produce_part *part,
+        struct slice bytes, struct resent_copy *out)
 {
-    return exact_planted(PLANT_RENUMBERED_STORED) ? RESENT_NO : __real_resent_check(b, part, bytes);
+    return exact_planted(PLANT_RENUMBERED_STORED) ? RESENT_NO
+                                                  : __real_resent_check(b, part, bytes, out);
 }

@@ -106,7 +106,8 @@ void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
     part->needed_offset = part->base_offset + in.records_n;
     sequence_appended(b, p, batch, part->base_offset);
     sequence_charge(p, batch, part->append);
-    resent_note_stored(part);
+    if (batch->producer_id >= 0)
+        txn_resend_note_connection(p->producers, batch->producer_id, part->append->payer);
     if (part_is_headerless(part, batch))
         note_headerless(p, part->base_offset, part->needed_offset);
     if (part_is_unsigned(part))
@@ -369,9 +370,14 @@ static bool part_forward_and_store(struct broker *b, struct produce_part *part)
     if (conditions != REDRIVE_PROCEED)
         return conditions == REDRIVE_REFUSED;
     struct buf *buf;
-    enum resent_result resent = resent_check(b, part, part_bytes(part, &buf));
+    struct resent_copy copy;
+    enum resent_result resent = resent_check(b, part, part_bytes(part, &buf), &copy);
+    if (resent == RESENT_COPY) {
+        produce_store(b, part, copy.buf, &copy.empty);
+        resent_finish(b, part, &copy);
+    }
     if (resent != RESENT_NO)
-        return resent == RESENT_STORED;
+        return resent == RESENT_COPY;
     switch (forward_letters(b, part, &why)) {
     case FORWARD_WAIT:
         return false;
@@ -403,20 +409,6 @@ static struct sequence_result part_sequence(struct broker *b, struct produce_par
         redrive_list_rejected(part);
     }
     return sequence_returned(b, part);
-}
-
-/* No error: it is in no transaction and need not be, or in one that may write here. */
-static struct gate_result part_gate(struct broker *b, struct produce_part *part)
-{
-    const struct wire_batch *batch = &part->batch;
-    if (part->gate.id.p)
-        return gate_check(b, part->partition, &part->gate);
-    if (batch->producer_id < 0 || !part->partition->outcomes)
-        return (struct gate_result){0};
-    struct txn_writer w = txn_outcomes_writer(part->partition->outcomes, batch->producer_id);
-    if (w.last.epoch > batch->producer_epoch)
-        return (struct gate_result){.error = WIRE_E_PRODUCER_FENCED};
-    return (struct gate_result){.error = w.open_offset >= 0 ? WIRE_E_INVALID_TXN_STATE : 0};
 }
 
 static void part_refuse_gate(struct broker *b, struct produce_part *part, int16_t error)
@@ -478,7 +470,7 @@ static bool part_decide(struct broker *b, struct produce_part *part)
     if (!append_is_validated(origin))
         return part_decide_unvalidated(b, part);
     const struct admit_job *job = part->job;
-    struct gate_result gate = part_gate(b, part);
+    struct gate_result gate = produce_check_gate(b, part);
     if (gate.must_wait)
         return false;
     struct sequence_result sequence = part_sequence(b, part);

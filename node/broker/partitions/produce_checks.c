@@ -77,3 +77,16 @@ int16_t produce_check_topic(struct broker *b, struct produce_part *part, enum ve
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     return 0;
 }
+
+struct gate_result produce_check_gate(struct broker *b, struct produce_part *part)
+{
+    const struct wire_batch *batch = &part->batch;
+    if (part->gate.id.p)
+        return gate_check(b, part->partition, &part->gate);
+    if (batch->producer_id < 0 || !part->partition->outcomes)
+        return (struct gate_result){0};
+    struct txn_writer w = txn_outcomes_writer(part->partition->outcomes, batch->producer_id);
+    if (w.last.epoch > batch->producer_epoch)
+        return (struct gate_result){.error = WIRE_E_PRODUCER_FENCED};
+    return (struct gate_result){.error = w.open_offset >= 0 ? WIRE_E_INVALID_TXN_STATE : 0};
+}

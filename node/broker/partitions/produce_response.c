@@ -4,7 +4,6 @@
 #include "broker/partitions/produce.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/rejected.h"
-#include "broker/partitions/resent.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/start.h"
 #include "broker/trace_note.h"
@@ -45,8 +44,6 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         sequence_rejected_in_transaction(b, p, &part->batch);
     if (part->has_dropped && error != WIRE_E_INVALID_RECORD)
         part->record_errors_n = 0; /* the producer is to send the whole batch again */
-    if (error)
-        resent_note_error(p, part);
     if (error && !part->has_dropped) {
         rejected_note(b, p, part);
         part->awaits_split = rejected_awaits_split(p, part);

@@ -41,6 +41,9 @@ void produce_choose_acks(struct produce_part *part);
 int16_t produce_check_producer_id(const struct broker *b, const struct produce_part *part,
                                   struct err *why);
 int16_t produce_enter_transaction(struct broker *b, struct produce_part *part, struct err *why);
+/* At the head of the queue. No error: it is in no transaction and need not be, or in one that may
+ * write here. */
+struct gate_result produce_check_gate(struct broker *b, struct produce_part *part);
 /* *code is VERDICT_ACCEPTED if the error has no verdict. */
 int16_t produce_check_topic(struct broker *b, struct produce_part *part, enum verdict_code *code);
 

@@ -5,6 +5,7 @@
 #include "broker/lease.h"
 #include "broker/partitions/sequence.h"
 #include "txn/last_offset.h"
+#include "txn/resend.h"
 #include "txn/skips.h"
 #include "wire/client_ids.h"
 
@@ -57,6 +58,8 @@ static enum txn_fate fate_of(const struct produce_part *part)
 
 void rejected_note(const struct broker *b, struct partition *p, const struct produce_part *part)
 {
+    if (part->needed_offset > 0 && part->batch.producer_id >= 0) /* it is stored all the same */
+        txn_resend_note_failure(p->producers, part->batch.producer_id);
     if (!is_idempotent_client(part) || is_transactional(part))
         return;
     struct txn_sending s = sending_of(part);

@@ -1,7 +1,6 @@
 #include "broker/partitions/resent.h"
 
 #include "broker/partitions/sequence.h"
-#include "txn/resend.h"
 
 /* A transaction is aborted before its epoch rises. The gateway raises its epoch only when it knows
  * what is stored. */
@@ -9,19 +8,6 @@ static bool may_renumber(const struct produce_part *part)
 {
     return part->append->origin == APPEND_CLIENT && !part->append->lists_outcomes &&
            part->batch.producer_id >= 0 && !(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL);
-}
-
-void resent_note_stored(const struct produce_part *part)
-{
-    if (may_renumber(part))
-        txn_resend_note_connection(part->partition->producers, part->batch.producer_id,
-                                   part->append->payer);
-}
-
-void resent_note_error(struct partition *p, const struct produce_part *part)
-{
-    if (may_renumber(part) && part->needed_offset > 0 && part->error != WIRE_E_INVALID_RECORD)
-        txn_resend_note_failure(p->producers, part->batch.producer_id);
 }
 
 struct comparison {
@@ -71,10 +57,10 @@ static int find_original(struct broker *b, struct partition *p, const struct wir
     return found;
 }
 
-static void store_empty(struct broker *b, struct produce_part *part)
+static void make_empty(const struct broker *b, const struct produce_part *part,
+                       struct resent_copy *out)
 {
     struct wire_batch_builder builder;
-    struct wire_batch empty;
     struct bytes bytes = {0};
     wire_batch_builder_init(&builder, WIRE_CODEC_NONE);
     builder.producer_id = part->batch.producer_id;
@@ -85,35 +71,42 @@ static void store_empty(struct broker *b, struct produce_part *part)
         wire_batch_builder_skip(&builder);
     int code = wire_batch_builder_finish(&builder, &bytes, NULL);
     ASSERT(code == 0);
-    struct buf *buf = buf_from(bytes.p, bytes.n);
-    code = wire_batch_parse(buf_bytes(buf), &empty, NULL);
+    out->buf = buf_from(bytes.p, bytes.n);
+    code = wire_batch_parse(buf_bytes(out->buf), &out->empty, NULL);
     ASSERT(code == 0);
-    produce_store(b, part, buf, &empty);
-    buf_unref(buf);
     bytes_free(&bytes);
     wire_batch_builder_free(&builder);
 }
 
-enum resent_result resent_check(struct broker *b, struct produce_part *part, struct slice bytes)
+enum resent_result resent_check(struct broker *b, const struct produce_part *part,
+                                struct slice bytes, struct resent_copy *out)
 {
     struct partition *p = part->partition;
-    struct txn_originals originals;
+    struct txn_originals *originals = &out->originals;
     struct wire_batch batch;
     if (!may_renumber(part) || (part->job && (part->job->place || part->job->dropped_n > 0)))
         return RESENT_NO;
     const struct txn_batch sent = sequence_batch(&part->batch);
-    uint8_t first = txn_resend_find(p->producers, &sent, part->append->payer, &originals);
-    if (first == originals.n || wire_batch_parse(bytes, &batch, NULL) || batch.records_count == 0)
+    uint8_t first = txn_resend_find(p->producers, &sent, part->append->payer, originals);
+    if (first == originals->n || wire_batch_parse(bytes, &batch, NULL) || batch.records_count == 0)
         return RESENT_NO;
-    if (originals.batch[originals.n - 1].base_offset >= plog_stable_offset(p->log))
+    if (originals->batch[originals->n - 1].base_offset >= plog_stable_offset(p->log))
         return RESENT_WAIT;
-    int found = find_original(b, p, &batch, &originals);
+    int found = find_original(b, p, &batch, originals);
     if (found < first)
         return RESENT_NO;
-    store_empty(b, part);
-    txn_resend_note_copy(p->producers, &sent, &originals, (uint8_t)found, part->base_offset);
+    out->index = (uint8_t)found;
+    make_empty(b, part, out);
+    return RESENT_COPY;
+}
+
+void resent_finish(struct broker *b, struct produce_part *part, struct resent_copy *copy)
+{
+    struct partition *p = part->partition;
+    const struct txn_batch sent = sequence_batch(&part->batch);
+    buf_unref(copy->buf);
+    txn_resend_note_copy(p->producers, &sent, &copy->originals, copy->index, part->base_offset);
     p->topic->counters.duplicates++;
-    part->base_offset = originals.batch[found].base_offset;
+    part->base_offset = copy->originals.batch[copy->index].base_offset;
     produce_wait(b, part);
-    return RESENT_STORED;
 }

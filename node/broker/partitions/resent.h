@@ -5,16 +5,24 @@
 #define BROKER_PARTITIONS_RESENT_H
 
 #include "broker/partitions/produce.h"
+#include "txn/resend.h"
+
+struct resent_copy {
+    struct buf *buf; /* owned; holds `empty` */
+    struct wire_batch empty;
+    struct txn_originals originals;
+    uint8_t index; /* of its original */
+};
 
 enum resent_result {
     RESENT_NO,
-    RESENT_WAIT,   /* for the disk; the part keeps its place */
-    RESENT_STORED, /* the part has left the queue, and waits for its acknowledgement */
+    RESENT_WAIT, /* for the disk; the part keeps its place */
+    RESENT_COPY, /* store out->empty, and call resent_finish */
 };
 /* For a batch that is about to be stored as `bytes`. */
-enum resent_result resent_check(struct broker *b, struct produce_part *part, struct slice bytes);
-/* Call when a batch has been appended for the part, and when the part gets an error. */
-void resent_note_stored(const struct produce_part *part);
-void resent_note_error(struct partition *p, const struct produce_part *part);
+enum resent_result resent_check(struct broker *b, const struct produce_part *part,
+                                struct slice bytes, struct resent_copy *out);
+/* Frees the copy, and acknowledges the part with the offset of its original. */
+void resent_finish(struct broker *b, struct produce_part *part, struct resent_copy *copy);
 
 #endif

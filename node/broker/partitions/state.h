@@ -8,7 +8,7 @@
 #include "base/map.h"
 #include "broker/idmap.h"
 #include "broker/partitions/once/once_state.h"
-#include "broker/partitions/once/reused_recent.h"
+#include "broker/partitions/once/reused_state.h"
 #include "broker/partitions/usage_state.h"
 #include "broker/pending.h"
 #include "catalogue/fitness.h"

@@ -1,7 +1,7 @@
 /* The records with reused IDs that this node has recently put into quarantines, so that a sender's
  * retries add no further copies. A forgotten record is only kept twice. */
-#ifndef BROKER_PARTITIONS_ONCE_REUSED_RECENT_H
-#define BROKER_PARTITIONS_ONCE_REUSED_RECENT_H
+#ifndef BROKER_PARTITIONS_ONCE_REUSED_STATE_H
+#define BROKER_PARTITIONS_ONCE_REUSED_STATE_H
 
 #include <stdbool.h>
 #include <stdint.h>
