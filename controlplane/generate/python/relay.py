@@ -298,6 +298,7 @@ class Relay:
         self._is_strict = update.is_strict
         if update.releases:
             self._next_release = clock() + max(RELEASE_SECONDS, update.release_seconds / RELEASE_TIME_SHARE)
+            self._is_idle &= self._stop_by == math.inf  # before it stops, a relay reads what it has released
         if update.renews:
             if self._is_sending() and not (update.has_lease and clock() < self.lease_end):
                 self.must_restart = True  # another relay may have had the lease in between
@@ -328,12 +329,14 @@ class Relay:
     def stop(self) -> None:
         """Lets the relay send what is committed, for a limited time, and end its lease."""
         if self._stop_by == math.inf:
-            self._stop_by, self._is_idle, self._next_renewal = clock() + STOP_SECONDS, False, -math.inf
+            self._stop_by, self._is_idle = clock() + STOP_SECONDS, False
+            self._next_renewal = self._next_release = -math.inf
 
     def _is_finished(self, now: float) -> bool:
         if self._stop_by == math.inf or self._is_sending():
             return False
-        return now >= self._stop_by or self._is_idle or (now >= self.lease_end and self._next_renewal > now)
+        has_sent_all = self._is_idle and self._next_release > -math.inf
+        return now >= self._stop_by or has_sent_all or (now >= self.lease_end and self._next_renewal > now)
 
     @property
     def has_stopped(self) -> bool:

@@ -263,6 +263,18 @@ def test_repeats_have_the_same_identity(s: Service) -> None:
 
 
 @both_packages
+def test_a_different_record_with_a_known_id_stays_with_its_verdict(s: Service) -> None:
+    s.send("ids", "a", 1, once_id="known")
+    s.relay()
+    s.send("ids", "a", 2, once_id="known")
+    with s.entered(s.outbox):
+        record, = s.rejected(1)
+        assert "once.id-reused" in record.verdict
+        s.send("ids", "a", 2, replaces=record.id)
+    assert s.totals("ids") == [1, 2]
+
+
+@both_packages
 def test_tombstones_framings_and_the_rules_for_a_record(s: Service) -> None:
     tenant = {"tenant": "t"}
     for code, topic, key, total, headers in (("tombstone.forbidden", "orders", "a", None, tenant), ("header.missing", "table", "a", 1, {}),
