@@ -11,17 +11,17 @@ from standby.standby_records import One, standby_of
 from suites import suite
 from support.backup_shop import metric
 from support.command_line import apply, writ
+from support.numbered_ids import send_ids
 from support.object_stores import DirectoryStore
 from support.raw_client import Client
-from support.numbered_ids import send_ids
 from support.three_nodes import Cluster
 
 from node import Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 TOPIC = "t.paid"
-OWNERS = [{"kind": "Team", "name": "t"},
-          {"kind": "Producer", "name": "app", "team": "t", "topics": ["t.*"], "principals": ["anonymous"]}]
+OWNERS: list[dict[str, Any]] = [{"kind": "Team", "name": "t"},
+                                {"kind": "Producer", "name": "app", "team": "t", "topics": ["t.*"], "principals": ["anonymous"]}]
 COMPACTED = {"retention": {"cleanup": "compact"}, "key": {"required": True}, "compaction": {"max_lag": "1s"}}
 TIERED = {"retention": {"time": "7d", "local": "1s"}}
 SMALL_MEMORY = ("--set", "once-memory=64KiB")

@@ -2,7 +2,6 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/once/once_files.h"
 #include "broker/partitions/once/once_log.h"
-#include "broker/partitions/once/once_summary.h"
 #include "broker/partitions/topic_memory.h"
 
 #include "base/codec.h"
@@ -382,26 +381,4 @@ int64_t once_memory_deadline_ms(const struct broker *b)
                  (share_used(s->budget.share) > 0 || s->totals.file_bytes > 0 || s->any_stuck);
     int64_t deadline_ms = min_i64(once_files_deadline_ms(b), ticks ? s->expire_at_ms : INT64_MAX);
     return s->behind_first ? min_i64(deadline_ms, s->read_at_ms) : deadline_ms;
-}
-
-static void add_topic_memory(const struct broker *b, struct metric_set *out)
-{
-    for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_name, &it);) {
-        const struct topic_row *t = it.value;
-        if (t->once.bytes)
-            METRIC_ADD(out, t->once.bytes, t->name);
-    }
-}
-
-void once_memory_metrics(const struct broker *b, struct metric_set *out)
-{
-    uint64_t unread = 0;
-    for (const struct once_memory *m = LIST_FIRST(&b->partitions.once.all); m;
-         m = LIST_NEXT(m, link)) {
-        const struct plog *log = m->partition->log;
-        int64_t start = m->index ? partition_start(m->partition) : plog_start_offset(log);
-        int64_t from = max_i64(m->known_to, start);
-        unread += from < plog_stable_offset(log) ? (uint64_t)(plog_stable_offset(log) - from) : 0;
-    }
-#include "broker/partitions/once/once_metrics.def"
 }
