@@ -9,7 +9,6 @@
 #include "commands/records/group/reset_retries.h"
 #include "wire/client_ids.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 enum {
@@ -55,14 +54,6 @@ struct reset {
 
 /* ---- Options ---- */
 
-static bool parse_integer(const char *text, int64_t *out)
-{
-    const char *digits = text + (*text == '-' || *text == '+');
-    errno = 0;
-    *out = strtoll(text, NULL, 10);
-    return *digits != '\0' && strspn(digits, "0123456789") == strlen(digits) && errno == 0;
-}
-
 static int parse_target(struct reset *r)
 {
     const char *to = cli_value(r->c, "to"), *shift = cli_value(r->c, "shift");
@@ -75,7 +66,7 @@ static int parse_target(struct reset *r)
         return cli_usage(r->c, "--execute and --dry-run cannot be combined");
     if (shift != NULL) {
         r->target = BY_SHIFT;
-        return parse_integer(shift, &r->value)
+        return offsets_parse(shift, &r->value)
                    ? 0
                    : cli_usage(r->c,
                                "--shift must be a number of offsets, such as -100 or 5, not \"%s\"",
@@ -85,7 +76,7 @@ static int parse_target(struct reset *r)
         r->target = TO_NONE;
         return 0;
     }
-    bool number = parse_integer(to, &r->value);
+    bool number = offsets_parse(to, &r->value);
     if (strcmp(to, "earliest") == 0 || strcmp(to, "start") == 0)
         r->target = TO_EARLIEST;
     else if (strcmp(to, "latest") == 0 || strcmp(to, "end") == 0)
@@ -220,9 +211,8 @@ static bool follows_parent(const struct reset *r, struct slice topic)
            slice_eq(ladder_group(&l, room), r->group) && kafka_topic(&r->k, l.topic) != NULL;
 }
 
-/* Without --topic, this also chooses the topic. */
-/* Other metadata describes the old offset. That of an inbox names the group's rows, which it must
- * still find after a rename (generate/python/inbox.py). */
+/* Without --topic, this also chooses the topic. Metadata describes the old offset, except that of
+ * an inbox, which must still find its rows after a rename (generate/python/inbox.py). */
 static void note_current(struct reset *r, struct slice topic, int32_t partition, int64_t offset,
                          struct slice metadata)
 {

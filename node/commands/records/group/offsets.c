@@ -2,7 +2,18 @@
 
 #include "base/mem.h"
 
+#include <errno.h>
+#include <stdlib.h>
+
 enum { FETCH_VERSION = 7, COMMIT_VERSION = 8, SHARE_VERSION = 0, COMMIT_OFFSETS_MAX = 500 };
+
+bool offsets_parse(const char *text, int64_t *out)
+{
+    const char *digits = text + (*text == '-' || *text == '+');
+    errno = 0;
+    *out = strtoll(text, NULL, 10);
+    return *digits != '\0' && strspn(digits, "0123456789") == strlen(digits) && errno == 0;
+}
 
 int offsets_call(struct kafka *k, struct slice group, int16_t api, int16_t version,
                  const void *request, void **response, struct err *err)

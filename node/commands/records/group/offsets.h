@@ -14,6 +14,9 @@ struct group_position {
     struct slice metadata;
 };
 
+/* Reads an offset or a shift, in decimal and with an optional sign. */
+bool offsets_parse(const char *text, int64_t *out);
+
 /* Sends a request to the group's coordinator, once. */
 int offsets_call(struct kafka *k, struct slice group, int16_t api, int16_t version,
                  const void *request, void **response, struct err *err);
