@@ -24,8 +24,8 @@ MEANINGS = {
 OLDER_WORDS = {
     "accuse": ("report as invalid", 0),
     "aimed": ("for, or selected", 0),
-    "answer": ("response", 174),
-    "ask": ("request", 245),
+    "answer": ("response", 168),
+    "ask": ("request", 243),
     "bearing": ("relevance", 0),
     "clockwork": ("controller", 1),
     "doom": ("force to abort", 4),
@@ -41,7 +41,7 @@ OLDER_WORDS = {
     "sighting": ("sample", 2),
     "suppose": ("preview", 0),
     "supposition": ("previewed change", 0),
-    "tell": ("print or report", 279),
+    "tell": ("print or report", 278),
     "wing": ("layer", 0),
     "wish": ("request or options", 10),
 }

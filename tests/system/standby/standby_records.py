@@ -10,6 +10,7 @@ from kafka.admin import ConfigResource, NewPartitions
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from suites import suite
 from support.link_node import OFFSET_FETCH
+from support.numbered_ids import send_ids
 from support.raw_client import (
     OFFSET_COMMIT,
     PRODUCE,
@@ -156,6 +157,21 @@ def test_every_kind_of_topic_is_copied_with_its_state():
             b.produce("shop.once", ["again"], "-H", "id=1")
             assert b.consume("shop.once") == ["first"], b.records("shop.once")
             assert objects.call(b, "GET", f"shop.once/objects/{reference}")[1] == objects.content(1, 3 << 20)
+
+
+@suite("soak")
+def test_a_late_standby_gets_the_ids_of_compacted_records():
+    with One("--governance", "on") as a:
+        a.make_topic("shop.once", once={"header": "id"}, retention={"cleanup": "compact"}, key={"required": True},
+                     compaction={"max_lag": "1s"})
+        for i in range(3):
+            send_ids(a, "shop.once", [i], lambda _: b"k")
+        node.wait(lambda: a.consume("shop.once") == ["2"])
+        with standby_of(a, "--governance", "on") as b:
+            b.await_logs(a, "shop.once")
+            a.kill()
+            b.fail_over()
+            assert [send_ids(b, "shop.once", [i], lambda _: b"k") for i in range(4)] == [0, 1, 2, 3]
 
 
 def outage(kind):

@@ -7,13 +7,11 @@ from pathlib import Path
 from typing import Any
 
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
-from standby.standby_records import One, standby_of
 from suites import suite
 from support.backup_shop import metric
 from support.command_line import apply, writ
 from support.numbered_ids import send_ids
 from support.object_stores import DirectoryStore
-from support.raw_client import Client
 from support.three_nodes import Cluster
 
 from node import Node, main, wait
@@ -77,8 +75,7 @@ def test_more_ids_than_fit_into_memory() -> None:
             wait(lambda: metric(n, "writ_once_memory_bytes") == 0)
         assert stored(n) == list(range(4000))
 
-        with Client(n) as client:
-            client.delete_before(TOPIC, 0, 1000)
+        writ(n, "topic", "cut", TOPIC, "--before", "1000", "--accept", "loses-records")
         assert [send_ids(n, TOPIC, [i]) for i in (999, 1000)] == [4000, 1000]
 
 
@@ -105,20 +102,6 @@ def test_compaction_leaves_the_ids_in_the_log() -> None:
             writ(restored, "restore", str(Path(n.base, "backup")))
             writ(restored, "restore", "--open")
             expect_known(restored)
-
-
-@suite("soak")
-def test_a_late_standby_gets_the_ids_of_compacted_records() -> None:
-    with One("--governance", "on") as a:
-        declare(a, **COMPACTED)
-        for i in range(3):
-            send_ids(a, TOPIC, [i], one_key)
-        wait(lambda: stored(a) == [2])
-        with standby_of(a, "--governance", "on") as b:
-            b.await_logs(a, TOPIC)
-            a.kill()
-            b.fail_over()
-            assert [send_ids(b, TOPIC, [i], one_key) for i in range(4)] == [0, 1, 2, 3]
 
 
 def offsets(n: Any) -> Any:
