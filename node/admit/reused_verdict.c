@@ -14,11 +14,10 @@
 void admit_reused_verdict(const struct contract *c, struct verdict *out)
 {
     *out = (struct verdict){.code = VERDICT_ONCE_ID_REUSED,
-                            .rule = "once",
                             .detail = "the record differs from the one that is stored under its "
                                       "ID; a correction needs a new ID"};
-    if (c->once.id == ONCE_HEADER)
-        (void)snprintf(out->path, sizeof out->path, "%.*s", SLICE_FMT(c->once.header));
+    (void)snprintf(out->rule, sizeof out->rule, "%s",
+                   c->once.id == ONCE_HEADER ? "once.header" : "once.id");
 }
 
 void admit_mark_reused(const struct contract *c, const struct wire_record *record,

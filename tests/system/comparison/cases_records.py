@@ -155,10 +155,7 @@ def duplicates(s: Side) -> None:
     for _ in range(2):
         s.http("POST /v1/topics/shop.once/records?header=id:1", order(1), events=True)
         s.http("POST /v1/topics/shop.once/records?header=id:2&split=true", f"[{order(2)}, {order(3)}]", events=True)
-    s.http("POST /v1/topics/shop.once/records?header=id:1", order(4), events=True)
-    for total in 5, 6:
-        s.http("POST /v1/topics/shop.once/records?header=id:3", f"{order(5, total=total)}\n{order(6)}\n", {"Content-Type": "application/x-ndjson"},
-               events=True, fails=total == 6)
+    for _ in range(2):
         s.run("send shop.once -H id=4", order(7))
     s.show("read shop.once")
 
@@ -316,5 +313,14 @@ def warnings(s: Side) -> None:
     s.run("webhook test gone", fails=True)
 
 
+def reused_ids(s: Side) -> None:
+    """This comes last, because the quarantine that it creates changes the counts of later steps."""
+    s.http("POST /v1/topics/shop.once/records?header=id:1", order(4), events=True, fails=s.label != "previous release")
+    for total in 5, 6:
+        s.http("POST /v1/topics/shop.once/records?header=id:3", f"{order(5, total=total)}\n{order(6)}\n", {"Content-Type": "application/x-ndjson"},
+               events=True, fails=total == 6)
+    s.show("read shop.once")
+
+
 PARTS = (sending, reading, formats, older_schemas, attachments, duplicates, quarantine, groups, queues, signatures, deliveries, webhooks,
-         rules, personal_data, warnings)
+         rules, personal_data, warnings, reused_ids)

@@ -47,10 +47,10 @@ def test_every_record_of_a_rejected_batch(n: Any) -> None:
 
 
 def test_duplicates(n: Any) -> None:
-    n.make_topic("shop.once", value=OBJECT, index=["/try"], once={"header": "x-correlation-id"})
+    n.make_topic("shop.once", value=OBJECT, index=["header:try"], once={"header": "x-correlation-id"})
     for tries in [b"a1"], [b"a2"], [b"a3", b"b1"], [b"c1", b"a4", b"c2"]:
-        send(n, "shop.once", *((None, b'{"try":"%s"}' % t, {"x-correlation-id": t[:1]}) for t in tries))
-    assert n.events("POST", "/v1/topics/shop.once/records", '{"try":"b1"}', {"X-Correlation-Id": "b", "traceparent": PARENT}).status == 200
+        send(n, "shop.once", *((None, b"{}", {"x-correlation-id": t[:1], "try": t}) for t in tries))
+    assert n.events("POST", "/v1/topics/shop.once/records", "{}", {"X-Correlation-Id": "b", "traceparent": PARENT}).status == 200
     for wanted in "a2", "a3", "a4", "c2", PARENT:
         expect(n, wanted, "record.duplicate")
     expect(n, "c1", "record")

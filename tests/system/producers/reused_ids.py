@@ -46,8 +46,9 @@ def test_kept_once_and_written_only_with_a_new_id() -> None:
         assert n.http("GET", f"/v1/topics/{QUARANTINE}")[0] == 404
         for _ in range(3):
             produce(n, "a", "second")
-        produce(n, "b", "third", "fourth")
-        assert (sorted(n.consume(PAID)), sorted(n.consume(QUARANTINE))) == (["first", "third"], ["fourth", "second"])
+        n.produce(PAID, ["third", "fourth"], "-H", "id=b", "-p", "1")
+        stored = sorted(n.consume(PAID)), sorted(n.consume(QUARANTINE))
+        assert stored == (["first", "third"], ["fourth", "second"]), stored
         assert not alarmed(n) and "quarantine" not in writ(n, "status")
         node.wait(lambda: REUSED in writ(n, "rejections"))
         assert redrive(n) == {"reused": 2}

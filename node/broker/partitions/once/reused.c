@@ -40,7 +40,8 @@ static uint64_t quarantine_state(const struct topic_row *q, const struct partiti
 {
     const struct view_topic *t = q->view;
     int32_t index = p->index % t->partitions_n;
-    uint64_t state = hash_bytes(slice_of(t->id.bytes, sizeof t->id.bytes), 0);
+    uint64_t state =
+        hash_bytes(slice_of(t->id.bytes, sizeof t->id.bytes), (uint64_t)p->emptied_offset);
     state = random_mix(state + (uint64_t)view_resolved_serial(t, index));
     return random_mix(state + (uint64_t)(index < t->cuts_n ? t->cut[index].offset : 0));
 }
