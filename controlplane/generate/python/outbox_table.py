@@ -234,7 +234,7 @@ def read(db: Transaction, skipped: Sequence[str], rows_max: int, bytes_max: int)
     """Returns the first rows. Each read starts at the beginning, so a transaction that commits late is not missed."""
     return db.execute(
         "SELECT position, id, lane, route, key, value, headers, size, "
-        "EXISTS (SELECT 1 FROM writ_outbox h WHERE h.held AND h.lane = counted.lane) FROM ("
+        "EXISTS (SELECT 1 FROM writ_outbox WHERE held) AND EXISTS (SELECT 1 FROM writ_outbox h WHERE h.held AND h.lane = counted.lane) FROM ("
         "SELECT *, sum(size) OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS total FROM ("
         "SELECT position, id, lane, route, key, value, headers, coalesce(length(key), 0) + coalesce(length(value), 0) + length(headers) AS size "
         f"FROM writ_outbox WHERE NOT held AND id NOT IN ({_items(db, 'ids', 'text')}) ORDER BY position LIMIT :rows_max"

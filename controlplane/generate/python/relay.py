@@ -245,7 +245,8 @@ class Relay:
 
     def next_read(self) -> Callable[[Transaction], Sequence[Row]] | None:
         rows, size = min(READ_ROWS, WINDOW_ROWS - len(self._window)), WINDOW_BYTES - self._bytes
-        self._is_full = rows <= 0 or size <= 0
+        # A read has to pass all rows of the window, so it waits for room unless the window is stuck.
+        self._is_full = size <= 0 or rows <= 0 or (rows < READ_ROWS and self._waiting_seconds() < DRAIN_SECONDS)
         if self._is_full or self._resigns or clock() >= min(self.lease_end, self._stop_by) or self._waiting_seconds() > STALL_SECONDS:
             return None
         skipped, expects_none = list(self._window), self._is_idle and not self._window

@@ -1,5 +1,6 @@
 """Relays as processes, while they, the node and the database fail."""
 import contextlib
+import os
 import signal
 import socket
 import subprocess
@@ -81,17 +82,17 @@ def socket_without_server() -> Iterator[str]:
 @with_postgresql
 def test_a_relay_outlasts_outages_of_the_node_and_the_database(s: Service) -> None:  # noqa: F811
     s.send("ids", "a", 0)
-    node = s.site.node._process
+    node = int(subprocess.check_output(["pgrep", "-n", "-P", str(s.site.node._process.pid)]))  # the child of `writ dev`
     with relay(s):
         drained(s)
-        node.send_signal(signal.SIGSTOP)
+        os.kill(node, signal.SIGSTOP)
         try:
             s.send("ids", "a", *range(1, 50))
             until(lambda: s.sql("SELECT 1 FROM writ_outbox WHERE held"))
             s.site.postgres.crash()
             s.site.postgres.start()
         finally:
-            node.send_signal(signal.SIGCONT)
+            os.kill(node, signal.SIGCONT)
         drained(s)
     assert s.totals("ids") == list(range(50))
 
@@ -99,7 +100,8 @@ def test_a_relay_outlasts_outages_of_the_node_and_the_database(s: Service) -> No
 @pytest.mark.parametrize("s", [KINDS[0], KINDS[3]], indirect=True)
 def test_a_topic_that_does_not_exist_holds_back_no_other(s: Service) -> None:  # noqa: F811
     s.send("orders", "a", 1)
-    s.sql("UPDATE writ_outbox SET route = replace(route, 'shop.orders', 'shop.absent'), lane = 0")
+    # `writ dev` would create a topic whose name is not reserved.
+    s.sql("UPDATE writ_outbox SET route = replace(route, 'shop.orders', 'shop.orders.quarantine'), lane = 0")
     s.send("orders", "a", 2)
     with relay(s):
         until(lambda: s.totals("orders") == [2])
