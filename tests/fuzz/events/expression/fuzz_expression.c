@@ -76,11 +76,12 @@ static void check_correction(struct expression_case *c, const struct slice *text
     const char *why = NULL;
     if (correction && correction_make(correction, r, &result, &why)) {
         struct wire_record again = *r->wire;
-        ASSERT(result.value.p);
+        ASSERT(result.headers_n == n ? result.value.p == r->wire->value.p : result.value.p != NULL);
         correction_print_result(correction, &once);
         check_json(&once);
         bytes_add_slice(&value, result.value);
-        again.value = value.n > 0 ? bytes_slice(&value) : SLICE_LIT("");
+        if (result.value.p)
+            again.value = value.n > 0 ? bytes_slice(&value) : SLICE_LIT("");
         /* With two versions, or two names for a field, the second reading may differ. */
         if (n == 1 && !c->version[1] && are_constant_fields(text, n) &&
             correction_make(correction, &(struct expression_record){&again, 0, 0, 0}, &result,
