@@ -11,7 +11,8 @@ from typing import Any
 
 TURN_SECONDS = 0.01
 FREE_ITERATIONS = 10  # of the event loop between two turns; a request and its response need several
-THREADS_MAX = 40  # for each handler, unless the concurrency is higher
+THREADS_MAX = 40  # for each handler and each unit of concurrency, so that so many partitions can be busy
+CONCURRENT_THREADS_MAX = 1000  # for each handler
 
 
 class Turns:
@@ -54,7 +55,7 @@ class ThreadedHandler:
         self._is_plain_function = inspect.isfunction(handler) and handler.__name__ != "<lambda>"
         self._needs_loop = False
         # The loop's own threads resolve names and call the registry, which must not wait for handlers.
-        self._threads = concurrent.futures.ThreadPoolExecutor(max(THREADS_MAX, concurrency), "writ-handler")
+        self._threads = concurrent.futures.ThreadPoolExecutor(min(THREADS_MAX * concurrency, CONCURRENT_THREADS_MAX), "writ-handler")
         self._last_calls: dict[Hashable, concurrent.futures.Future[object]] = {}
 
     def _run(self, *arguments: Any) -> object:
