@@ -56,13 +56,22 @@ void id_bloom_add(struct id_bloom *f, const uint8_t *hash)
         block[probes % BLOCK_BITS / 8] |= (uint8_t)(1U << probes % 8);
 }
 
+void id_bloom_prefetch(const struct id_bloom *f, const uint8_t *hash)
+{
+    if (f->blocks_n == 0)
+        return;
+    const uint8_t *block = block_of(f, hash);
+    __builtin_prefetch(block);
+    __builtin_prefetch(block + ID_BLOOM_BLOCK_BYTES - 1); /* it need not be aligned */
+}
+
 bool id_bloom_may_contain(const struct id_bloom *f, const uint8_t *hash)
 {
     if (f->blocks_n == 0)
         return true;
     const uint8_t *block = block_of(f, hash);
     uint64_t probes = be64_get(hash + 4);
-    unsigned all = 1; /* without branches, the cache misses of several filters overlap */
+    unsigned all = 1;
     for (int i = 0; i < PROBES; i++, probes >>= PROBE_BITS)
         all &= (unsigned)block[probes % BLOCK_BITS / 8] >> probes % 8;
     return all;

@@ -28,6 +28,8 @@ size_t id_bloom_size_bytes(const struct id_bloom *f);
 /* `hash` has ID_HASH_BYTES uniformly distributed bytes. */
 void id_bloom_add(struct id_bloom *f, const uint8_t *hash);
 bool id_bloom_may_contain(const struct id_bloom *f, const uint8_t *hash);
+/* Lets the cache misses of several filters overlap. */
+void id_bloom_prefetch(const struct id_bloom *f, const uint8_t *hash);
 void id_bloom_fold(struct id_bloom *f); /* at most ID_BLOOM_FOLDS_MAX times */
 
 #endif

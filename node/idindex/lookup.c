@@ -48,6 +48,8 @@ enum id_lookup id_index_find(struct id_index *x, struct disk *disk, const uint8_
 {
     ASSERT(x->state == ID_INDEX_OPEN);
     uint8_t bytes[ID_PAGE_BYTES];
+    for (size_t i = 0; i < x->runs_n; i++)
+        id_bloom_prefetch(&x->run[i].filter, hash);
     for (size_t i = x->runs_n; i-- > 0;) {
         const struct id_run_header *h = &x->run[i].header;
         int64_t page = id_run_find_page(&x->run[i], hash);
