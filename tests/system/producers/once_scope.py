@@ -1,8 +1,7 @@
 """An ID is stored once in the whole topic, also while partitions are down, restarted or added."""
 import sys
 
-from governing import TEAM
-from support.id_senders import PAID, PRODUCER, error_of, sender, store, total, wait_until_keys_need_no_query
+from support.id_senders import PAID, PRODUCER, TEAM, error_of, sender, store, total, wait_until_keys_need_no_query
 from support.three_nodes import Cluster
 
 import node

@@ -11,6 +11,7 @@ import node
 from support.three_nodes import Cluster
 
 PAID = "shop.payments"
+TEAM = {"kind": "Team", "name": "orders"}
 PRODUCER = {"kind": "Producer", "name": "shop", "team": "orders", "topics": ["shop.*"], "principals": ["anonymous"]}
 QUERIES = "writ_once_questions_total"
 

@@ -2,9 +2,8 @@
 import json
 import sys
 
-from governing import TEAM
 from suites import needs
-from support.id_senders import PAID, PRODUCER, sender, store, wait_until_keys_need_no_query
+from support.id_senders import PAID, PRODUCER, TEAM, sender, store, wait_until_keys_need_no_query
 from support.release_commands import run
 from support.releases import MAIN, Upgraded
 
