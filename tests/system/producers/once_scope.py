@@ -1,7 +1,16 @@
 """An ID is stored once in the whole topic, also while partitions are down, restarted or added."""
 import sys
 
-from support.id_senders import PAID, PRODUCER, TEAM, error_of, sender, store, total, wait_until_keys_need_no_query
+from support.id_senders import (
+    PAID,
+    PRODUCER,
+    TEAM,
+    error_of,
+    sender,
+    store,
+    total,
+    wait_until_keys_need_no_query,
+)
 from support.three_nodes import Cluster
 
 import node

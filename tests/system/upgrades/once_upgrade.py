@@ -3,7 +3,14 @@ import json
 import sys
 
 from suites import needs
-from support.id_senders import PAID, PRODUCER, TEAM, sender, store, wait_until_keys_need_no_query
+from support.id_senders import (
+    PAID,
+    PRODUCER,
+    TEAM,
+    sender,
+    store,
+    wait_until_keys_need_no_query,
+)
 from support.release_commands import run
 from support.releases import MAIN, Upgraded
 
