@@ -27,7 +27,7 @@ STANDBY_SECONDS = 0.5  # how often a relay without the lease tries to get it
 YIELD_SECONDS = 2.0  # how long a relay that reaches no node leaves the lease to the others
 RELEASE_SECONDS = 0.5  # how often it looks for held rows to send again
 RELEASE_TIME_SHARE = 0.05  # at most, if there are many
-STALL_SECONDS, DRAIN_SECONDS = 10.0, 1.0  # the time for a record's outcome, and then for the outcomes of all others
+STALL_SECONDS, DRAIN_SECONDS = 10.0, 2.0  # the time for a record's outcome, and then for the outcomes of all others
 STOP_SECONDS = 5.0
 FULL_SECONDS, POLL_SECONDS, IDLE_POLL_SECONDS = 0.001, 0.008, 0.016
 IDLE_SECONDS = 5.0  # without a record, before the slower polling begins
@@ -216,7 +216,8 @@ class Relay:
 
     def needs_restart(self) -> bool:
         """Whether the producer has records that it must forget. From then on, it has none that is unsettled."""
-        if self._waiting_seconds() > STALL_SECONDS + DRAIN_SECONDS:
+        is_progressing = self.stored or clock() - self._last_stored < DRAIN_SECONDS  # then the cluster is only slow
+        if self._waiting_seconds() > STALL_SECONDS + DRAIN_SECONDS and not is_progressing:
             for entry in self._window.values():
                 entry.unavailable(f"a record for {entry.topic} was not confirmed in time")
             self.must_restart = True

@@ -10,6 +10,8 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
+import confluent_kafka
+
 from ._buffer import PARTITIONERS, client_settings
 from ._outbox_table import Frame, Route, route_of
 from ._relay import DRAIN_SECONDS, STALL_SECONDS, Entry
@@ -18,9 +20,9 @@ from ._sending import _ANY, Outgoing, Sender, _Lane
 from ._sign import Refusal, Signer
 from ._values import Invalid
 
-# The relay has its own limits. It needs the verdict on a topic that does not exist before it gives up the record.
+# The relay has its own limits. It tries a rejected record again, so the client need not wait for a new topic.
 _SETTINGS = {"enable.idempotence": True, "message.timeout.ms": int(2 * (STALL_SECONDS + DRAIN_SECONDS) * 1000),
-             "topic.metadata.propagation.max.ms": 3000, "linger.ms": 0, "queue.buffering.max.messages": 0, "queue.buffering.max.kbytes": 1 << 20}
+             "topic.metadata.propagation.max.ms": 0, "linger.ms": 0, "queue.buffering.max.messages": 0, "queue.buffering.max.kbytes": 1 << 20}
 _ALIASES = ("delivery.timeout.ms", "queue.buffering.max.ms")
 _UNKNOWN_TOPIC = (3, -188)
 _DENIED, _CLUSTER_DENIED, _TOO_LARGE = 29, 31, 10
@@ -69,6 +71,7 @@ class _Way(NamedTuple):
 
 def _fail(entry: Entry, why: Refusal, error: Any) -> bool:
     """Returns True if the client hides the verdict."""
+    error = error.args[0] if isinstance(error, confluent_kafka.KafkaException) else error  # the client did not queue the record
     number = error.code() if hasattr(error, "code") else 0
     topic = entry.topic
     if why.retry or (number < 0 and number not in (*_UNKNOWN_TOPIC, -1)) or not number:

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 import pytest
 from test_outbox import KINDS, PATIENCE_S, Service, s, site, until  # noqa: F401 (fixtures)
+from writ_broker.node import Node
 
 with_postgresql = pytest.mark.parametrize("s", [KINDS[0], KINDS[3], KINDS[5]], indirect=True)
 PROGRAMS = {
@@ -100,9 +101,9 @@ def test_a_relay_outlasts_outages_of_the_node_and_the_database(s: Service) -> No
 @pytest.mark.parametrize("s", [KINDS[0], KINDS[3]], indirect=True)
 def test_a_topic_that_does_not_exist_holds_back_no_other(s: Service) -> None:  # noqa: F811
     s.send("orders", "a", 1)
-    # `writ dev` would create a topic whose name is not reserved.
-    s.sql("UPDATE writ_outbox SET route = replace(route, 'shop.orders', 'shop.orders.quarantine'), lane = 0")
+    s.sql("UPDATE writ_outbox SET route = replace(route, 'shop.orders', 'shop.absent'), lane = 0")
     s.send("orders", "a", 2)
-    with relay(s):
-        until(lambda: s.totals("orders") == [2])
+    # Unlike the fixture's node, one that was started with contracts creates no other topics.
+    with contextlib.closing(Node(os.environ["WRIT_BINARY"], ["-f", "all.yaml"], s.site.directory)) as node, relay(s, node["bootstrap"]):
+        until(lambda: node.records("shop.orders"))
         until(lambda: s.sql("SELECT 1 FROM writ_outbox WHERE verdict LIKE 'topic.unknown%'"))
