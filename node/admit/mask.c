@@ -373,7 +373,9 @@ int admit_mask_batches(struct admit_masking *m, struct slice batches, struct adm
     struct wire_filter filter = {.decide = decide_record,
                                  .ctx = &k,
                                  .max_bytes = ADMIT_RECORDS_MAX_BYTES,
-                                 .codec = scratch->codec};
+                                 .codec = scratch->codec,
+                                 /* Their checksums would confirm guesses of hidden fields. */
+                                 .omits_ids = m->origin != NULL};
     int code = 0;
     m->rest_offset = 0;
     if (m->origin)

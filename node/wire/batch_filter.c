@@ -113,8 +113,9 @@ static int finish_filtered(const struct wire_filter *f, const struct wire_batch 
     struct bytes ids = {0};
     size_t start = out->n;
     bool keeps_ids = !f->replaced && !f->rest_delta && wire_removed_ids_get(b, &ids);
-    if (!bb->records_count && !keeps_ids) {
+    if (!bb->records_count && (!keeps_ids || f->omits_ids)) {
         wire_batch_add_emptied(b, out);
+        bytes_free(&ids);
         return 0;
     }
     if (f->rest_delta) {
@@ -137,6 +138,10 @@ int wire_batch_filter(struct wire_filter *f, const struct wire_batch *b, struct 
 {
     ASSERT(f->decide && f->max_bytes);
     f->kept = f->dropped = f->replaced = f->rest_delta = 0;
+    if (!b->records_count && f->omits_ids && wire_removed_ids_are_claimed(b)) {
+        wire_batch_add_emptied(b, out);
+        return 0;
+    }
     if ((b->attributes & WIRE_BATCH_CONTROL) || !b->records_count) {
         bytes_add_slice(out, b->bytes);
         return 0;

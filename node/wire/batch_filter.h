@@ -25,6 +25,7 @@ struct wire_filter {
     void *ctx;
     size_t max_bytes;                 /* of the decompressed records of a batch and of its result */
     struct wire_codec_scratch *codec; /* borrowed; may be NULL */
+    bool omits_ids;                   /* of removed records, in a result without records */
 
     int32_t kept, dropped, replaced; /* records of the last batch */
     int32_t rest_delta;              /* offset delta of the first that did not fit; 0: all did */
@@ -41,7 +42,7 @@ void wire_filter_free(struct wire_filter *f);
  * same bytes as dropping them in one.
  *
  * If records are only dropped, the IDs of those that compaction has removed stay, and with them the
- * largest timestamp (removed_ids.h).
+ * largest timestamp (removed_ids.h). A replacement removes them.
  *
  * The result ends before a replaced record that would take it beyond max_bytes, unless that would
  * be its only record. To get the rest, filter the batch again and drop the records before

@@ -5,6 +5,7 @@
 #include "catalogue/proofs/evidence.h"
 #include "catalogue/schemas/subjects.h"
 #include "policy/masks/personal.h"
+#include "wire/removed_ids.h"
 
 #define PEOPLE "shop.people"
 #define AVRO_OF(fields)                                                                            \
@@ -147,6 +148,36 @@ static void test_batches_in_all_codecs(void **state)
     store_batch(&s, WIRE_CODEC_GZIP, &r[1], 1);
     assert_string_equal(masked_text(&s), "");
     assert_int_equal(s.out.n, WIRE_BATCH_HEADER_BYTES);
+    close_shop(&s);
+}
+
+/* The checksum of a removed record would let a reader test guesses of its hidden fields. */
+static void test_ids_of_compacted_records_are_withheld(void **state)
+{
+    (void)state;
+    static const uint8_t list[WIRE_REMOVED_RULE_BYTES + WIRE_REMOVED_ID_BYTES];
+    const struct client_record withheld = {.key = "a", .value = SLICE_LIT("SECRET")};
+    struct masked_shop s = {0};
+    struct wire_batch batch;
+    apply_people(&s, JSON_PERSON, "'fields':['/email']", "");
+    for (int records_n = 1; records_n >= 0; records_n--) {
+        store_batch(&s, WIRE_CODEC_GZIP, &withheld, 1);
+        wire_batch_set_last_offset(s.in.p, BASE_OFFSET + 1);
+        if (records_n == 0) {
+            s.in.n = WIRE_BATCH_HEADER_BYTES;
+            wire_batch_put_empty(s.in.p, BASE_OFFSET, BASE_OFFSET + 1, LEADER_EPOCH);
+        }
+        wire_removed_ids_attach(&s.in, 0, slice_of(list, sizeof list));
+        for (int is_masked = 0; is_masked <= 1; is_masked++) {
+            s.m.origin = is_masked ? s.m.topic : NULL;
+            bytes_clear(&s.out);
+            assert_int_equal(admit_mask_batches(&s.m, bytes_slice(&s.in), s.scratch, &s.out, NULL),
+                             0);
+            assert_int_equal(wire_batch_parse(bytes_slice(&s.out), &batch, NULL), 0);
+            assert_int_equal(wire_removed_ids_count(&batch), !is_masked);
+            assert_int_equal(wire_batch_last_offset(&batch), BASE_OFFSET + 1);
+        }
+    }
     close_shop(&s);
 }
 
@@ -441,6 +472,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_batches_in_all_codecs),
+        cmocka_unit_test(test_ids_of_compacted_records_are_withheld),
         cmocka_unit_test(test_damaged_and_partial_batches),
         cmocka_unit_test(test_headers),
         cmocka_unit_test(test_structured_cloudevents),

@@ -88,6 +88,7 @@ static bool redact_batch(struct redact_job *job, struct admit_masking *m,
                          const struct wire_batch *batch, struct bytes *out)
 {
     struct redact_item *item = m->arg;
+    struct wire_batch result;
     struct err err;
     size_t before = out->n;
     if (!item->masks && !item->only &&
@@ -102,7 +103,8 @@ static bool redact_batch(struct redact_job *job, struct admit_masking *m,
         return false;
     if (code)
         withhold_batch(item, batch, out);
-    if (item->only && out->n == before + WIRE_BATCH_HEADER_BYTES)
+    if (item->only && wire_batch_parse(slice_from(bytes_slice(out), before), &result, NULL) == 0 &&
+        result.records_count == 0)
         out->n = before;
     return true;
 }
