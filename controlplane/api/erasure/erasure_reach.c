@@ -62,7 +62,7 @@ static void add_webhooks(struct api_ctx *x, body_out_of_reach_t *out, const stru
 
 static void add_topics(struct api_ctx *x, body_out_of_reach_t *out, const struct view_erasure *e)
 {
-    struct names linked = {0}, tiered = {0}, uploading = {0};
+    struct names linked = {0}, tiered = {0}, uploading = {0}, deduplicated = {0};
     for (size_t i = 0; i < e->topics_n; i++) {
         const struct view_topic *t = view_topic_by_id(x->view, &e->topic[i].id);
         if (t && t->link)
@@ -71,6 +71,8 @@ static void add_topics(struct api_ctx *x, body_out_of_reach_t *out, const struct
             add_name(x, &tiered, e->topic[i].name, true);
         if (t && e->has_digest && attachments_are_stored(t->contract))
             add_name(x, &uploading, e->topic[i].name, true);
+        if (t && t->governed && t->contract->once.id != ONCE_NONE)
+            add_name(x, &deduplicated, e->topic[i].name, true);
     }
     add_named(x, out, "link-source", "The source cluster of these linked topics", &linked);
     add_named(x, out, "object-versions",
@@ -80,6 +82,10 @@ static void add_topics(struct api_ctx *x, body_out_of_reach_t *out, const struct
               "Until attachments.unused has passed, uploads to these topics that no stored record "
               "has named",
               &uploading);
+    add_named(x, out, "once-ids",
+              "Until they expire, the hashes of IDs and the checksums of records that once keeps "
+              "for these topics",
+              &deduplicated);
 }
 
 bool api_erasure_has_unread_records(const struct view_erasure *e)

@@ -104,6 +104,19 @@ def test_compaction_leaves_the_ids_in_the_log() -> None:
             expect_known(restored)
 
 
+def test_an_erasure_keeps_the_other_ids_and_reports_the_hashes() -> None:
+    with Node() as n:
+        declare(n, **COMPACTED)
+        send_ids(n, TOPIC, range(3), one_key)
+        wait(lambda: stored(n) == [2])
+        writ(n, "erase", TOPIC, "--partition", "0", "--offsets", "2", "--accept", "loses-records")
+        reach = {item["code"]: item["detail"] for item in n.http("GET", "/v1/erasures/1")[1]["out_of_reach"]}
+        assert reach["once-ids"].endswith(TOPIC), reach
+        restart_without_files(n)
+        assert send_ids(n, TOPIC, [1], one_key) == 1
+        assert stored(n) == []
+
+
 def offsets(n: Any) -> Any:
     return n.http("GET", f"/v1/topics/{TOPIC}/offsets")[1]["items"][0]
 
