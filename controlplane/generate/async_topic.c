@@ -2,6 +2,7 @@
 
 #include "base/json_value.h"
 #include "generate/messages.h"
+#include "generate/python.h"
 #include "schema/files.h"
 
 enum { TOPIC_DESCRIPTION_BYTES_MAX = 1000 };
@@ -297,12 +298,17 @@ static void put_settings(const struct topic_module *t, struct bytes *out)
     if (slice_eq_str(setting_text(t, "once", "id"), "signature") ||
         setting_text(t, "signing", "replay").n)
         bytes_add_str(out, "    once_signature=True,\n");
+    if (slice_eq_str(setting_text(t, "once", "id"), "cloudevent"))
+        bytes_add_str(out, "    once_cloudevent=True,\n");
+    if (slice_starts(setting_text(t, "retention", "cleanup"), SLICE_LIT("compact")))
+        bytes_add_str(out, "    compacted=True,\n");
     if (json_first_item(t->doc, json_get(t->doc, t->contract, "retry")) != JSON_NONE)
         bytes_add_str(out, "    has_retry=True,\n");
     if (allows_tombstones(t))
         bytes_add_str(out, "    tombstones=True,\n");
     if (slice_eq_str(json_get_text(t->doc, t->contract, "mode", t->m.arena), "quarantine"))
         bytes_add_str(out, "    quarantines=True,\n");
+    generated_put_record_rules(t->doc, t->contract, t->m.arena, out);
 }
 
 const char *async_topic_write(struct async_topics *all, const struct json_doc *doc,

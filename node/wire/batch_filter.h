@@ -25,6 +25,7 @@ struct wire_filter {
     void *ctx;
     size_t max_bytes;                 /* of the decompressed records of a batch and of its result */
     struct wire_codec_scratch *codec; /* borrowed; may be NULL */
+    bool omits_ids;                   /* of removed records, in a result without records */
 
     int32_t kept, dropped, replaced; /* records of the last batch */
     int32_t rest_delta;              /* offset delta of the first that did not fit; 0: all did */
@@ -39,6 +40,9 @@ void wire_filter_free(struct wire_filter *f);
  * of the others. If none is left, the result is an empty batch without a codec or timestamps, which
  * is still transactional if the batch was. Dropping records in several steps therefore gives the
  * same bytes as dropping them in one.
+ *
+ * If records are only dropped, the IDs of those that compaction has removed stay, and with them the
+ * largest timestamp (removed_ids.h). A replacement removes them.
  *
  * The result ends before a replaced record that would take it beyond max_bytes, unless that would
  * be its only record. To get the rest, filter the batch again and drop the records before

@@ -15,6 +15,7 @@
 #include "broker/partitions/once/once.h"
 #include "broker/partitions/once/once_ask.h"
 #include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/once/reused.h"
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce_queue.h"
 #include "broker/partitions/produce_room.h"
@@ -22,6 +23,7 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/redrive/produce_redrive.h"
 #include "broker/partitions/rejected.h"
+#include "broker/partitions/resent.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/produce_site.h"
@@ -104,6 +106,8 @@ void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
     part->needed_offset = part->base_offset + in.records_n;
     sequence_appended(b, p, batch, part->base_offset);
     sequence_charge(p, batch, part->append);
+    if (batch->producer_id >= 0)
+        txn_resend_note_connection(p->producers, batch->producer_id, part->append->payer);
     if (part_is_headerless(part, batch))
         note_headerless(p, part->base_offset, part->needed_offset);
     if (part_is_unsigned(part))
@@ -271,6 +275,10 @@ static bool part_check_once(struct broker *b, struct produce_part *part, bool *a
     case ONCE_LISTED:
         part_has_copies(b, part);
         return true;
+    case ONCE_REUSED:
+        sequence_refused(part->partition, &part->batch);
+        produce_refuse_reused(b, part, part->job->refusal, part->job->refusals_n);
+        return true;
     case ONCE_JUDGE:
         produce_judge(b, part);
         return false;
@@ -361,6 +369,15 @@ static bool part_forward_and_store(struct broker *b, struct produce_part *part)
         part_is_redrive(part) ? redrive_check_conditions(b, part) : REDRIVE_PROCEED;
     if (conditions != REDRIVE_PROCEED)
         return conditions == REDRIVE_REFUSED;
+    struct buf *buf;
+    struct resent_copy copy;
+    enum resent_result resent = resent_check(b, part, part_bytes(part, &buf), &copy);
+    if (resent == RESENT_COPY) {
+        produce_store(b, part, copy.buf, &copy.empty);
+        resent_finish(b, part, &copy);
+    }
+    if (resent != RESENT_NO)
+        return resent == RESENT_COPY;
     switch (forward_letters(b, part, &why)) {
     case FORWARD_WAIT:
         return false;
@@ -392,20 +409,6 @@ static struct sequence_result part_sequence(struct broker *b, struct produce_par
         redrive_list_rejected(part);
     }
     return sequence_returned(b, part);
-}
-
-/* No error: it is in no transaction and need not be, or in one that may write here. */
-static struct gate_result part_gate(struct broker *b, struct produce_part *part)
-{
-    const struct wire_batch *batch = &part->batch;
-    if (part->gate.id.p)
-        return gate_check(b, part->partition, &part->gate);
-    if (batch->producer_id < 0 || !part->partition->outcomes)
-        return (struct gate_result){0};
-    struct txn_writer w = txn_outcomes_writer(part->partition->outcomes, batch->producer_id);
-    if (w.last.epoch > batch->producer_epoch)
-        return (struct gate_result){.error = WIRE_E_PRODUCER_FENCED};
-    return (struct gate_result){.error = w.open_offset >= 0 ? WIRE_E_INVALID_TXN_STATE : 0};
 }
 
 static void part_refuse_gate(struct broker *b, struct produce_part *part, int16_t error)
@@ -467,7 +470,7 @@ static bool part_decide(struct broker *b, struct produce_part *part)
     if (!append_is_validated(origin))
         return part_decide_unvalidated(b, part);
     const struct admit_job *job = part->job;
-    struct gate_result gate = part_gate(b, part);
+    struct gate_result gate = produce_check_gate(b, part);
     if (gate.must_wait)
         return false;
     struct sequence_result sequence = part_sequence(b, part);
@@ -548,8 +551,11 @@ void produce_moved(struct broker *b, struct partition *p)
 void produce_judged(struct broker *b, struct admit_job *job)
 {
     struct produce_part *part = produce_take_judged(b, job);
-    if (part)
-        produce_kick(b, part->partition);
+    if (!part)
+        return;
+    struct partition *p = part->partition;
+    produce_kick(b, p);
+    once_query_ahead(b, p);
 }
 
 void produce_room(struct broker *b)
@@ -670,7 +676,7 @@ void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
         if (part->away)
             peer_call_cancel(b, part->away);
         forward_cancel(b, part);
-        once_ask_leave(b, part);
+        reused_cancel(b, part);
         object_claim_cancel(b, part);
         produce_answer(b, part, error);
     }
