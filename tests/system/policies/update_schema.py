@@ -9,7 +9,16 @@ import tempfile
 from typing import Any
 
 from suites import suite
-from support.framework_requests import GOVERNED, PRODUCER, TEAM, apply, document, produce, register, writ
+from support.framework_requests import (
+    GOVERNED,
+    PRODUCER,
+    TEAM,
+    apply,
+    document,
+    produce,
+    register,
+    writ,
+)
 
 import node
 
