@@ -150,7 +150,8 @@ def test_the_contract_agrees_with_the_model(way, writ, tmp_path):
     contract, (records, verdicts) = drafted.stdout.replace("name: t\n", f"name: {way}\n"), zip(*examples(way), strict=True)
     todos = re.findall(r"TODO: .*: (.*)", drafted.stderr)
     lengths = ", ".join(f"{word} at {place}" for place in ("/$defs/Gauge/properties/raw", "/properties/field_52") for word in ("maxLength", "minLength"))
-    assert todos == ["a validator at Everything.field_30 and Everything.field_31" if way == "model" else lengths], drafted.stderr
+    inexact = "a validator at Everything.field_30 and Everything.field_31, null for NaN or infinity (set allow_inf_nan=False) at Everything.field_67"
+    assert todos == [inexact if way == "model" else lengths], drafted.stderr
     assert min(collections.Counter(verdicts).values()) > 20, contract
     others = [{"kind": "Team", "name": "t"}, {"kind": "Producer", "name": "p", "team": "t", "topics": ["*"], "principals": ["admin"]}]
     (tmp_path / "all.yaml").write_text("\n---\n".join([contract, *map(json.dumps, others)]))
