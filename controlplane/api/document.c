@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "schema/messages.h"
 #include "schema/pydantic.h"
 
 #include <stdio.h>
@@ -30,8 +31,17 @@ static void add_prefix(struct document_errors *errors, size_t from, const char *
  * pydantic wrote it keeps that until the file changes, because its readers and rules rely on it. */
 static void keep_pydantic_schemas(struct document *d, const struct contract *old)
 {
-    if (pydantic_is_repair_of(d->topic.value.schema_text, old->value.schema_text))
-        d->topic.value.schema_text = arena_copy(&d->arena, old->value.schema_text);
+    struct slice own = old->value.schema_text;
+    struct slice messages = schema_messages_find(SCHEMA_JSON, d->topic.value.schema_text);
+    struct bytes listed = {0};
+    /* An import also lists the channel's messages, which release 0.7.0 did not do. */
+    if (own.n > 0 && messages.n > 0 && slice_find(messages, '\n') == NULL) {
+        schema_messages_set(SCHEMA_JSON, own, messages, &listed);
+        own = bytes_slice(&listed);
+    }
+    if (pydantic_is_repair_of(d->topic.value.schema_text, own))
+        d->topic.value.schema_text = arena_copy(&d->arena, own);
+    bytes_free(&listed);
     if (pydantic_is_repair_of(d->topic.key.schema_text, old->key.schema_text))
         d->topic.key.schema_text = arena_copy(&d->arena, old->key.schema_text);
 }

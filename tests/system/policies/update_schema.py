@@ -179,10 +179,20 @@ def test_a_stored_schema_stays_until_its_file_changes() -> None:
         writ(n, "diff", "-f", "-", stdin=writ(n, "export").stdout)
         writ(n, "apply", "-f", "-", stdin=json.dumps(contract(OWN, name="new")))
         repaired = document(n, "new")["value"]["schema"]
-        assert repaired != OWN and register(n, "t-value", repaired, schemaType="JSON") == register(n, "t-value", OWN, schemaType="JSON")
+        assert "pydantic: date-time" in repaired and register(n, "t-value", repaired, schemaType="JSON") == register(n, "t-value", OWN, schemaType="JSON")
         changed = contract(OWN | {"description": "An order."}, key=key)
         writ(n, "apply", "-f", "-", "--accept", "breaks-schema", stdin=json.dumps(changed))
         assert "pydantic: date-time" in json.dumps(document(n, "t")["value"])
+
+
+def test_an_imported_schema_stays_until_its_document_changes() -> None:
+    channels = {"t": {"address": "t", "messages": {"Placed": {"payload": OWN}}}}
+    source = {"asyncapi": "3.0.0", "info": {"title": "FastStream", "version": "1"}, "defaultContentType": "application/json", "channels": channels}
+    with node.Node(*GOVERNED) as n:
+        apply(n, contract({"$schema": "http://json-schema.org/draft-07/schema#"} | OWN))
+        for command in ("apply", "diff"):
+            writ(n, command, "-f", "-", "--team", "data", stdin=json.dumps(source))
+        assert json.loads(document(n, "t")["value"]["schema"])["properties"] == OWN["properties"]
 
 
 def test_an_adopted_schema_keeps_its_id() -> None:
