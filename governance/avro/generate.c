@@ -478,12 +478,15 @@ static uint32_t node_along(const struct json_doc *doc, const struct avro_type *t
     return node;
 }
 
-/* Appends an object that has only this member. */
-static void put_field_reading(struct slice name, struct slice json, struct bytes *out)
+/* Appends an object that has only this member, within another if `nested` is set. */
+static void put_field_reading(struct slice name, const struct avro_type *nested, uint32_t inner,
+                              struct slice json, struct bytes *out)
 {
     bytes_printf(out, "{\"%.*s\":", SLICE_FMT(name));
+    if (nested)
+        bytes_printf(out, "{\"%.*s\":", SLICE_FMT(nested->field[inner].name));
     json_squeeze(json, out);
-    bytes_add_u8(out, '}');
+    bytes_add_str(out, nested ? "}}" : "}");
 }
 
 static struct slice default_text(const struct avro_schema *s, const struct avro_type *t, uint32_t i)
@@ -517,12 +520,22 @@ static bool try_misread_field(struct pair_search *s, const struct type_pair *pai
     struct bytes written = {0}, read = {0};
     bool is_found = false;
     s->is_unframed = false;
-    if (route.n + 1 >= GENERATED_DEPTH_MAX ||
+    if (route.n + 3 >= GENERATED_DEPTH_MAX ||
         !avro_find_misread_field(&records, s->conflict, &field))
         return false;
     const struct avro_type *t = pair->w->part[field.written];
-    const struct slice absent = default_text(s->reader, pair->r, field.read);
+    if (field.read_nested && resolve_field(s->reader, pair->r, field.read, pair->w) == pair->w->n)
+        field.read_nested = NULL; /* the whole record is absent */
+    const struct slice absent = field.read_nested
+                                    ? default_text(s->reader, field.read_nested, field.inner)
+                                    : default_text(s->reader, pair->r, field.read);
     route.step[route.n++] = field.written;
+    if (field.written_nested) {
+        if (t->kind == AVRO_UNION)
+            route.step[route.n++] = t->part[0]->kind == AVRO_NULL;
+        route.step[route.n++] = field.inner;
+        t = field.written_nested->part[field.inner];
+    }
     if (is_renamed && t->kind == AVRO_UNION && t->n > 1)
         route.step[route.n++] = t->part[0]->kind == AVRO_NULL;
     for (uint32_t i = 0; i < GENERATION_EDGE_CASES && !is_found; i++) {
@@ -536,8 +549,10 @@ static bool try_misread_field(struct pair_search *s, const struct type_pair *pai
         is_found = !json_texts_equal(meant, absent, &limits);
         if (!is_found)
             continue;
-        put_field_reading(pair->w->field[field.written].name, meant, &written);
-        put_field_reading(pair->r->field[field.read].name, absent, &read);
+        put_field_reading(pair->w->field[field.written].name, field.written_nested, field.inner,
+                          meant, &written);
+        put_field_reading(pair->r->field[field.read].name, field.read_nested, field.inner, absent,
+                          &read);
         counterexample_set_readings(out, bytes_slice(&written), bytes_slice(&read));
         if (!is_renamed)
             remove_member(&doc, node, &out->json);
@@ -550,12 +565,31 @@ static bool try_misread_field(struct pair_search *s, const struct type_pair *pai
     return is_found;
 }
 
+/* The route ends with the symbol that the reader replaces with its default. */
+static bool try_misread_symbol(struct pair_search *s, const struct type_pair *pair,
+                               const struct route *route, struct counterexample *out)
+{
+    const struct json_doc *doc = &s->reader->documents[pair->r->document];
+    const uint32_t symbol = named_part(s->conflict, pair->w);
+    struct bytes written = {0};
+    s->is_unframed = false;
+    if (symbol == NO_PART || !try_route(s, route, GENERATION_SMALLEST, out))
+        return false;
+    bytes_printf(&written, "\"%.*s\"", SLICE_FMT(pair->w->symbol[symbol]));
+    counterexample_set_readings(out, bytes_slice(&written),
+                                json_verbatim(doc, json_get(doc, pair->r->node, "default")));
+    bytes_free(&written);
+    return true;
+}
+
 static bool try_conflict(struct pair_search *s, const struct type_pair *pair,
                          const struct route *route, struct counterexample *out)
 {
     if (strcmp(s->conflict->rule, SCHEMA_RULE_DEFAULT) == 0 ||
         strcmp(s->conflict->rule, SCHEMA_RULE_RENAMED) == 0)
         return try_misread_field(s, pair, *route, out);
+    if (strcmp(s->conflict->rule, AVRO_RULE_SYMBOL) == 0)
+        return try_misread_symbol(s, pair, route, out);
     if (strcmp(s->conflict->rule, "logicalType") == 0)
         return try_meaning(s, pair, route, out);
     if (strcmp(s->conflict->rule, "aliases") == 0 && !s->is_unframed)

@@ -19,7 +19,11 @@ struct avro_meaning_search {
     struct schema_conflicts *found;       /* may be NULL */
     const struct schema_conflict *wanted; /* may be NULL */
     struct misread_field match;           /* of `wanted` */
-    bool has_match, differs;
+    bool has_match, differs, changes_enum_default;
+    /* If set, only enums are compared. It has the writer's enums that the previous version reads
+     * with a default, alone and together with that default. */
+    struct map *previous_defaults;
+    bool is_previous; /* the reader is, so this search fills the map */
     struct resolved_types *queue;
     uint32_t queue_n, queue_cap;
     struct map seen;
@@ -33,7 +37,7 @@ static void queue_types(struct avro_meaning_search *s, const struct avro_type *r
     bool is_union = written->kind == AVRO_UNION;
     for (uint32_t i = 0; i < (is_union ? written->n : 1) && s->steps >= 0; i++) {
         const struct avro_type *w = is_union ? written->part[i] : written;
-        if (w->kind < AVRO_RECORD)
+        if (w->kind < AVRO_ENUM)
             continue;
         s->steps -= 1 + (r->kind == AVRO_UNION ? r->n / 64 : 0);
         struct resolved_types pair = {resolve_type(s->at.reader, r, written, w), w};
@@ -60,8 +64,7 @@ static const char *shown_default(struct avro_meaning_search *s, const struct avr
     return shown;
 }
 
-static void locate_record(const struct avro_schema *schema, const struct avro_type *t,
-                          char path[256])
+static void locate_type(const struct avro_schema *schema, const struct avro_type *t, char path[256])
 {
     struct schema_problem at;
     struct bytes place = {0};
@@ -71,13 +74,32 @@ static void locate_record(const struct avro_schema *schema, const struct avro_ty
     bytes_free(&place);
 }
 
+static void add_conflict(struct avro_meaning_search *s, struct schema_conflict *c)
+{
+    s->differs = true;
+    if (!s->found || s->found->n++ >= s->found->cap)
+        return;
+    locate_type(s->at.reader, s->at.r, c->path);
+    locate_type(s->at.writer, s->at.w, c->other_path);
+    s->found->item[s->found->n - 1] = *c;
+}
+
+static const char *shown_field(struct avro_meaning_search *s, const struct avro_field *f,
+                               const struct avro_type *nested, uint32_t inner)
+{
+    return nested ? arena_printf(&s->arena, "%.*s/%.*s", SLICE_FMT(f->name),
+                                 SLICE_FMT(nested->field[inner].name))
+                  : arena_strdup(&s->arena, f->name);
+}
+
 static void report_field(struct avro_meaning_search *s, struct misread_field field, bool is_renamed)
 {
     const struct record_pair *at = &s->at;
     struct schema_conflict c = {.forward =
                                     s->wanted ? s->wanted->forward : s->found && s->found->forward};
-    const char *name[2] = {arena_strdup(&s->arena, at->w->field[field.written].name),
-                           arena_strdup(&s->arena, at->r->field[field.read].name)};
+    const char *name[2] = {
+        shown_field(s, &at->w->field[field.written], field.written_nested, field.inner),
+        shown_field(s, &at->r->field[field.read], field.read_nested, field.inner)};
     const int newer = c.forward ? 0 : 1;
     const char *remedy = SCHEMA_REMEDY_DEFAULT;
     if (is_renamed) {
@@ -93,16 +115,66 @@ static void report_field(struct avro_meaning_search *s, struct misread_field fie
     (void)snprintf(c.rule, sizeof c.rule, "%s",
                    is_renamed ? SCHEMA_RULE_RENAMED : SCHEMA_RULE_DEFAULT);
     (void)snprintf(c.remedy, sizeof c.remedy, "%s", remedy);
-    s->differs = true;
     if (s->wanted && strcmp(s->wanted->message, c.message) == 0) {
         s->match = field;
         s->has_match = true;
     }
-    if (!s->found || s->found->n++ >= s->found->cap)
+    add_conflict(s, &c);
+}
+
+/* ---- Symbols ---- */
+
+/* Empty if the enum has none. */
+static struct slice enum_default(struct avro_meaning_search *s, const struct avro_schema *schema,
+                                 const struct avro_type *t)
+{
+    return json_get_string(&schema->documents[t->document], t->node, "default", &s->arena);
+}
+
+/* Reports the writer's symbols that the reader lacks. */
+static void report_symbols(struct avro_meaning_search *s, struct slice read_as, const char *remedy)
+{
+    const struct avro_type *r = s->at.r;
+    const struct avro_type *w = s->at.w;
+    struct map known = {0};
+    s->steps -= (r->n + w->n) / 64;
+    for (uint32_t i = 0; i < r->n; i++)
+        map_put(&known, r->symbol[i], s);
+    for (uint32_t i = 0; i < w->n; i++) {
+        if (map_get(&known, w->symbol[i]))
+            continue;
+        struct schema_conflict c = {.rule = AVRO_RULE_SYMBOL};
+        (void)snprintf(c.message, sizeof c.message,
+                       "lacks the symbol %.*s, so stored values become the default %.*s",
+                       SLICE_FMT(w->symbol[i]), SLICE_FMT(read_as));
+        (void)snprintf(c.remedy, sizeof c.remedy, "%s", remedy);
+        add_conflict(s, &c);
+    }
+    map_free(&known);
+}
+
+/* An enum's default exists so that older consumers can read new symbols. Only the loss of a stored
+ * symbol is therefore a conflict. Without a default, the comparison of the valid values decides. */
+static void compare_enums(struct avro_meaning_search *s)
+{
+    const struct slice read_as = enum_default(s, s->at.reader, s->at.r);
+    const struct slice was = enum_default(s, s->at.writer, s->at.w);
+    if (read_as.n == 0 || (s->found && s->found->forward))
         return;
-    locate_record(at->reader, at->r, c.path);
-    locate_record(at->writer, at->w, c.other_path);
-    s->found->item[s->found->n - 1] = c;
+    s->changes_enum_default |= was.n > 0 && !slice_eq(read_as, was);
+    if (!s->previous_defaults) {
+        report_symbols(s, read_as, "keep the symbol, even if producers no longer send it");
+        return;
+    }
+    const char *alone = arena_printf(&s->arena, "%u %u", s->at.w->document, s->at.w->node);
+    const char *with_default = arena_printf(&s->arena, "%s %.*s", alone, SLICE_FMT(read_as));
+    if (s->is_previous) {
+        map_put(s->previous_defaults, slice_str(alone), s->previous_defaults);
+        map_put(s->previous_defaults, slice_str(with_default), s->previous_defaults);
+    } else if (map_get(s->previous_defaults, slice_str(alone)) &&
+               !map_get(s->previous_defaults, slice_str(with_default))) {
+        report_symbols(s, read_as, "keep the enum's default, or add the symbol again");
+    }
 }
 
 /* ---- Defaults ---- */
@@ -218,9 +290,79 @@ static void pair_lone_fields(struct avro_meaning_search *s, bool *is_written, bo
                                       holds_same_values(s, at->r->part[i], at->w->part[k])))
                 continue;
             is_written[i] = is_read[k] = true;
-            report_field(s, (struct misread_field){i, k}, true);
+            report_field(s, (struct misread_field){.read = i, .written = k}, true);
         }
     }
+}
+
+/* The record that a field holds, possibly as the only alternative to null. Otherwise NULL. */
+static const struct avro_type *nested_record(const struct avro_type *t)
+{
+    if (t->kind == AVRO_UNION && t->n == 2 && t->part[0]->kind == AVRO_NULL)
+        t = t->part[1];
+    else if (t->kind == AVRO_UNION && t->n == 2 && t->part[1]->kind == AVRO_NULL)
+        t = t->part[0];
+    return t->kind == AVRO_RECORD ? t : NULL;
+}
+
+/* Does the reader's i-th field, or the writer's, hold a record in which the other side has the
+ * j-th field too? */
+static bool is_nested_on_both_sides(struct avro_meaning_search *s, bool is_reader, uint32_t i,
+                                    uint32_t j)
+{
+    const struct avro_type *own = is_reader ? s->at.r : s->at.w;
+    const struct avro_type *other = is_reader ? s->at.w : s->at.r;
+    const struct slice name = nested_record(own->part[i])->field[j].name;
+    s->steps -= 1 + other->n / 64;
+    for (uint32_t k = 0; k < other->n; k++) {
+        const struct avro_type *nested = nested_record(other->part[k]);
+        if (!nested || !slice_eq(other->field[k].name, own->field[i].name))
+            continue;
+        s->steps -= nested->n / 64;
+        for (uint32_t m = 0; m < nested->n; m++)
+            if (slice_eq(nested->field[m].name, name))
+                return true;
+    }
+    return false;
+}
+
+/* Pairs the lone fields of one side with those of the same name that only the other side has in a
+ * nested record. `is_inward`: the reader has that record. */
+static void pair_moved_fields(struct avro_meaning_search *s, bool *is_written, bool *is_read,
+                              bool is_inward)
+{
+    const struct avro_type *flat = is_inward ? s->at.w : s->at.r;
+    const struct avro_type *outer = is_inward ? s->at.r : s->at.w;
+    bool *is_paired = is_inward ? is_read : is_written;
+    struct map lone = {0};
+    bool has_lone = false;
+    for (uint32_t k = 0; k < flat->n; k++) {
+        if (is_paired[k])
+            continue;
+        map_put(&lone, flat->field[k].name, &is_paired[k]);
+        has_lone = true;
+    }
+    for (uint32_t i = 0; has_lone && i < outer->n && s->steps >= 0; i++) {
+        const struct avro_type *nested = nested_record(outer->part[i]);
+        s->steps -= nested ? nested->n / 16 : 0;
+        for (uint32_t j = 0; nested && j < nested->n && s->steps >= 0; j++) {
+            bool *moved = map_get(&lone, nested->field[j].name);
+            if (!moved || *moved || is_nested_on_both_sides(s, is_inward, i, j))
+                continue;
+            const uint32_t k = (uint32_t)(moved - is_paired);
+            const struct avro_field *absent = !is_inward      ? &flat->field[k]
+                                              : is_written[i] ? &nested->field[j]
+                                                              : &outer->field[i];
+            if (absent->standard == JSON_NONE)
+                continue; /* the reader rejects the records, which is reported */
+            *moved = true;
+            report_field(s,
+                         is_inward ? (struct misread_field){i, k, nested, NULL, j}
+                                   : (struct misread_field){k, i, NULL, nested, j},
+                         true);
+        }
+    }
+    map_free(&lone);
 }
 
 static void compare_records(struct avro_meaning_search *s)
@@ -242,11 +384,16 @@ static void compare_records(struct avro_meaning_search *s)
         if (k == w->n)
             continue;
         is_written[i] = is_read[k] = true;
-        compare_field_default(s, (struct misread_field){i, k});
+        if (!s->previous_defaults)
+            compare_field_default(s, (struct misread_field){.read = i, .written = k});
         queue_types(s, r->part[i], w->part[k]);
     }
-    pair_lone_fields(s, is_written, is_read, false);
-    pair_lone_fields(s, is_written, is_read, true);
+    if (!s->previous_defaults) {
+        pair_moved_fields(s, is_written, is_read, true);
+        pair_moved_fields(s, is_written, is_read, false);
+        pair_lone_fields(s, is_written, is_read, false);
+        pair_lone_fields(s, is_written, is_read, true);
+    }
     map_free(&positions);
     mem_free(is_written);
     mem_free(is_read);
@@ -259,24 +406,56 @@ static void end_meaning_search(struct avro_meaning_search *s)
     arena_free(&s->arena);
 }
 
+/* Compares all types of the search's schemas, and ends it. True: there is no conflict. */
+static bool run_meaning_search(struct avro_meaning_search *s)
+{
+    s->steps = AVRO_RESOLVE_STEPS;
+    queue_types(s, s->at.reader->root, s->at.writer->root);
+    for (uint32_t i = 0; i < s->queue_n && s->steps >= 0; i++) {
+        s->at.r = s->queue[i].r;
+        s->at.w = s->queue[i].w;
+        if (s->at.w->kind == AVRO_RECORD)
+            compare_records(s);
+        else if (s->at.w->kind == AVRO_ENUM)
+            compare_enums(s);
+        else
+            queue_types(s, s->at.r->part[0], s->at.w->part[0]);
+    }
+    if (s->found && s->steps < 0 && !s->differs)
+        s->found->unknown = true;
+    end_meaning_search(s);
+    return s->steps >= 0 && !s->differs;
+}
+
 bool avro_keeps_meaning(const struct avro_schema *reader, const struct avro_schema *writer,
                         struct schema_conflicts *found)
 {
-    struct avro_meaning_search s = {
-        .at = {.reader = reader, .writer = writer}, .found = found, .steps = AVRO_RESOLVE_STEPS};
-    queue_types(&s, reader->root, writer->root);
-    for (uint32_t i = 0; i < s.queue_n && s.steps >= 0; i++) {
-        s.at.r = s.queue[i].r;
-        s.at.w = s.queue[i].w;
-        if (s.at.w->kind == AVRO_RECORD)
-            compare_records(&s);
-        else
-            queue_types(&s, s.at.r->part[0], s.at.w->part[0]);
-    }
-    if (found && s.steps < 0 && !s.differs)
-        found->unknown = true;
-    end_meaning_search(&s);
-    return s.steps >= 0 && !s.differs;
+    struct avro_meaning_search s = {.at = {.reader = reader, .writer = writer}, .found = found};
+    return run_meaning_search(&s);
+}
+
+bool avro_changes_enum_default(const struct avro_schema *newer, const struct avro_schema *previous)
+{
+    struct map none = {0};
+    struct avro_meaning_search s = {.at = {.reader = newer, .writer = previous},
+                                    .previous_defaults = &none};
+    (void)run_meaning_search(&s);
+    return s.changes_enum_default;
+}
+
+bool avro_keeps_removed_symbols(const struct avro_schema *newer, const struct avro_schema *previous,
+                                const struct avro_schema *older, struct schema_conflicts *found)
+{
+    struct map defaults = {0};
+    struct avro_meaning_search before = {.at = {.reader = previous, .writer = older},
+                                         .found = found,
+                                         .previous_defaults = &defaults,
+                                         .is_previous = true};
+    struct avro_meaning_search after = {
+        .at = {.reader = newer, .writer = older}, .found = found, .previous_defaults = &defaults};
+    bool keeps = run_meaning_search(&before) && run_meaning_search(&after);
+    map_free(&defaults);
+    return keeps;
 }
 
 bool avro_find_misread_field(const struct record_pair *in, const struct schema_conflict *conflict,

@@ -47,8 +47,7 @@ static const char *const remedies[][3] = {
     {"name", "keep the name, or give the old one as an alias",
      "keep the name, or add a new type only when all readers know it"},
     {"size", "keep the size", "keep the size"},
-    {"symbols", "keep the symbol, or give the enum a default",
-     "leave the new symbol out until all readers know it"},
+    {"symbols", "keep the symbol", "leave the new symbol out until all readers know it"},
     {"type", "keep the type, or use one that holds all its values", "keep the type"},
     {"union", "keep the branch", "leave the new branch out until all readers know it"},
 };

@@ -3,6 +3,7 @@
 
 #include "decide/schemas/subject_plan.h"
 #include "policy/policy.h"
+#include "schema/meaning.h"
 #include "schema/numbers.h"
 
 #include <stdio.h>
@@ -21,6 +22,20 @@ static bool guard_reuse(const struct change *of, const struct schema *older, int
     if (version > 0)
         (void)snprintf(b.name, sizeof b.name, "version %d", version);
     change_note_conflict(of, &b, first_violation, c);
+    return true;
+}
+
+/* The symbols that an earlier change removed are read as the enum's default, so it must stay. */
+static bool guard_removed_symbols(const struct change *of, const struct view_version *v)
+{
+    struct schema_conflict item[CONFLICTS_MAX];
+    struct schema_conflicts found = {.item = item, .cap = CONFLICTS_MAX};
+    struct beside b = {.schema = version_compiled(of->p, v, of->at.contract)};
+    if (!b.schema || schema_keeps_removed_symbols(of->now, of->was.schema, b.schema, &found))
+        return false;
+    (void)snprintf(b.name, sizeof b.name, "version %d", v->version);
+    change_report_conflicts(of, GUARD_BREAKS_SCHEMA, plan_schema_level(of->p, of->at.contract), &b,
+                            &found);
     return true;
 }
 
@@ -72,6 +87,8 @@ void past_versions_check_schema(const struct change *step, bool is_compatibility
     bool may_revert = v && !p->apply->made_of && !step_has_text(p, step, v);
     bool may_reuse = format == SCHEMA_PROTOBUF && is_compatibility_required &&
                      !guard_reuse(step, step->was.schema, 0);
+    bool may_misread =
+        is_compatibility_required && schema_changes_enum_default(step->now, step->was.schema);
     for (size_t bytes = 0;
          v && v > step->subject->version && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
         v--;
@@ -79,6 +96,7 @@ void past_versions_check_schema(const struct change *step, bool is_compatibility
             continue;
         bytes += ((const struct leaf_schema *)v->schema)->text.n;
         may_revert = may_revert && !guard_revert(p, step, v);
+        may_misread = may_misread && !guard_removed_symbols(step, v);
         may_reuse =
             may_reuse && !guard_reuse(step, version_compiled(p, v, step->at.contract), v->version);
     }

@@ -189,6 +189,53 @@ def test_avro_keeps_its_meaning() -> None:
         assert c.violations(record({"name": "id", "type": "string"}), record({"name": "id", "type": "string", "default": ""})) == []
 
 
+def test_a_stored_avro_symbol_is_not_read_as_the_default() -> None:
+    def states(names: str, default: str = "A") -> Json:
+        return record(symbols(*names, default=default))
+
+    def lines(item: Json) -> Json:
+        return record(optional("lines", {"type": "array", "items": item["fields"][0]["type"]}))
+
+    with Node() as n:
+        c = Changes(n)
+        for new in ("AB", "ABD"):
+            for level in ("BACKWARD", "FORWARD", "FULL"):
+                c.shows(states("ABC"), states(new), {"state": "C"}, '"C" is read as "A"', compatibility=level)
+        c.shows(record(symbols(*"ABC")), states("AB"), {"state": "C"}, '"C" is read as "A"')
+        c.shows(lines(states("ABC")), lines(states("AB")), {"lines": {"array": ["C"]}}, '"C" is read as "A"')
+        for free in (states("ABC"), states("BA"), states("AB", "B"), states("ABC", "C")):
+            assert c.violations(states("AB"), free, compatibility="FULL_TRANSITIVE") == [], free
+        assert c.violations(states("ABC"), states("AB"), compatibility="NONE") == []
+
+        def plan(schema: Json) -> list[Json]:
+            return list(n.http("POST", "/v1/plan", {"documents": [contract("shop.a", schema)]})[1]["violations"])
+
+        apply(n, contract("shop.a", states("ABC")))
+        assert n.http("POST", "/v1/apply", {"documents": [contract("shop.a", states("AB"))], "accept": [BREAKS]})[0] == 200
+        assert plan(states("ABD")) == plan(states("ABC", "B")) == []
+        found = plan(states("AB", "B"))
+        assert [violation["code"] for violation in found] == [BREAKS], found
+        about = found[0]["incompatibility"]
+        assert json.loads(about["example"]) == {"state": "C"} and '"C" is read as "B"' in about["message"], found
+
+
+def test_a_moved_avro_field_is_blocked() -> None:
+    def address(*fields: Json) -> Json:
+        return optional("address", record(*fields, name="Address"))
+
+    code = optional("zip", "int")
+    with Node() as n:
+        c = Changes(n)
+        c.shows(record(code), record(address(code)), {"zip": {"int": 0}}, '{"zip":0} is read as {"address":null}')
+        c.shows(record(code, address()), record(address(code)), {"zip": {"int": 0}, "address": None},
+                '{"zip":0} is read as {"address":{"zip":null}}')
+        c.shows(record(address(code)), record(code, address()), {"address": {"Address": {"zip": {"int": 0}}}},
+                '{"address":{"zip":0}} is read as {"zip":null}')
+        for old, new in ((record(code), record(code, address(code))), (record(code, address(code)), record(address(code))),
+                         (record(code), record(address(optional("city"))))):
+            assert c.violations(old, new) == [], (old, new)
+
+
 def test_blocked_protobuf_changes_have_an_example() -> None:
     def order(fields: str, syntax: int = 3) -> str:
         return proto(f"message Order {{ {fields} }}", syntax)
