@@ -136,6 +136,7 @@ void txn_lead(struct txn_producers *t)
         mem_free(p->resend); /* the log may have been truncated since */
         p->resend = NULL;
         p->conn = 0;
+        p->has_stored = false;
     }
 }
 

@@ -37,6 +37,8 @@ struct producer {
     /* On a leader (resend.h): */
     uint64_t conn;             /* that has brought the last stored batch; 0: unknown */
     bool has_failed;           /* a stored batch of this epoch got an error */
+    bool has_stored;           /* this leader has stored a batch, and knows `acknowledged` */
+    int64_t acknowledged;      /* no batch above this offset has been acknowledged */
     struct txn_resend *resend; /* owned; may be NULL */
     struct holder *holder;     /* a reference; NULL: unknown */
     /* All producers, the longest silent first. */

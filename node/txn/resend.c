@@ -12,11 +12,23 @@ struct txn_resend {
     struct txn_originals originals;
 };
 
-void txn_resend_note_connection(struct txn_producers *t, int64_t producer_id, uint64_t conn)
+void txn_resend_note_stored(struct txn_producers *t, int64_t producer_id, int64_t offset,
+                            uint64_t conn)
 {
     struct producer *p = producers_find(t, producer_id);
-    if (p)
-        p->conn = conn;
+    if (!p)
+        return;
+    if (!p->has_stored) /* a former leader may have acknowledged any earlier batch */
+        p->acknowledged = offset - 1;
+    p->has_stored = true;
+    p->conn = conn;
+}
+
+void txn_resend_note_acknowledged(struct txn_producers *t, int64_t producer_id, int64_t offset)
+{
+    struct producer *p = producers_find(t, producer_id);
+    if (p && offset > p->acknowledged)
+        p->acknowledged = offset;
 }
 
 void txn_resend_note_failure(struct txn_producers *t, int64_t producer_id)
@@ -38,7 +50,7 @@ uint8_t txn_resend_find(const struct txn_producers *t, const struct txn_batch *b
 {
     const struct producer *p = producers_find(t, b->producer_id);
     out->n = 0;
-    if (!p || p->n == 0 || b->epoch < p->epoch)
+    if (!p || !p->has_stored || p->n == 0 || b->epoch < p->epoch)
         return 0;
     const struct txn_resend *r = p->resend && p->resend->epoch == p->epoch ? p->resend : NULL;
 
@@ -60,7 +72,12 @@ uint8_t txn_resend_find(const struct txn_producers *t, const struct txn_batch *b
         if (!r || s->base_offset > r->last_offset)
             add_original(out, (struct txn_original){s->base_offset, s->records_n});
     }
-    return 0;
+
+    /* A new batch can equal an acknowledged one, and would be lost if it were taken for a copy. */
+    uint8_t first = 0;
+    while (first < out->n && out->batch[first].base_offset <= p->acknowledged)
+        first++;
+    return first;
 }
 
 void txn_resend_note_copy(struct txn_producers *t, const struct txn_batch *b,

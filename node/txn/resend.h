@@ -1,7 +1,8 @@
 /* After a rejection in any partition, librdkafka raises its producer's epoch, and numbers all
  * batches without an acknowledgement anew from 0. Some of them may be stored already. This finds
- * the stored batches of which a batch can be such a copy, for the caller to compare. Only a leader
- * has this state, and only in memory. */
+ * the stored batches of which a batch can be such a copy, for the caller to compare. They are those
+ * that this leader has stored and has not acknowledged. Only a leader has this state, and only in
+ * memory. */
 #ifndef TXN_RESEND_H
 #define TXN_RESEND_H
 
@@ -19,7 +20,10 @@ struct txn_originals {
 };
 
 /* The leader has stored the producer's last batch, and will respond on this connection. */
-void txn_resend_note_connection(struct txn_producers *t, int64_t producer_id, uint64_t conn);
+void txn_resend_note_stored(struct txn_producers *t, int64_t producer_id, int64_t offset,
+                            uint64_t conn);
+/* The leader has acknowledged the producer's batch that has this offset. */
+void txn_resend_note_acknowledged(struct txn_producers *t, int64_t producer_id, int64_t offset);
 /* The leader has responded to a stored batch of the producer with an error. */
 void txn_resend_note_failure(struct txn_producers *t, int64_t producer_id);
 

@@ -48,7 +48,7 @@ struct sender {
     int acked_last; /* batches, since all faults have ended */
     /* Of a producer that raises its epoch and numbers its batch anew, as librdkafka does: */
     int16_t epoch;
-    bool is_renumbered;
+    bool keeps_numbers; /* it has new ones, or a response was lost that may be an acknowledgement */
     int64_t time_ms;
 };
 
@@ -57,6 +57,7 @@ struct fact {
     enum { FACT_EMPTY, FACT_OPEN, FACT_COUNTS, FACT_ABORTED } state;
     struct exact_value value;
     int64_t producer_id;
+    int32_t leader_epoch;
 };
 
 struct ledger { /* of one partition */

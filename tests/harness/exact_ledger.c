@@ -80,6 +80,14 @@ static void follow_marker(struct cluster *c, int place, const struct wire_batch 
     }
 }
 
+/* A leader cannot know whether a former one has acknowledged a renumbered batch. */
+static bool is_renumbered_for_new_leader(struct cluster *c, int place, const struct fact *f)
+{
+    const struct id_fate *id = ledger_id(c, place, f->value.id);
+    return place < EXACT_NARROW && f->value.id >= EXACT_IDS_MAX / 2 && id->counts &&
+           c->exact->ledger[place].fact[id->offset].leader_epoch != f->leader_epoch;
+}
+
 static void follow_record(struct cluster *c, int place, int64_t offset, const struct wire_batch *b)
 {
     struct ledger *l = &c->exact->ledger[place];
@@ -90,6 +98,11 @@ static void follow_record(struct cluster *c, int place, int64_t offset, const st
         return;
     }
     f->producer_id = b->producer_id;
+    f->leader_epoch = b->partition_leader_epoch;
+    if (is_renumbered_for_new_leader(c, place, f)) {
+        f->state = FACT_COUNTS;
+        return;
+    }
     /* 19, 20: without rules each record has a new id, which is higher. */
     for (int64_t at = offset - 1; place < EXACT_NARROW && at >= 0; at--) {
         if (l->fact[at].state == FACT_EMPTY || l->fact[at].producer_id != f->producer_id)

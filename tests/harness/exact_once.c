@@ -72,8 +72,9 @@ static void sender_heard(struct cluster *c, struct line *l, void *answer)
                           p->error_code, SLICE_FMT(p->error_message));
     line_pause(c, l);
     s->again = true;
-    if (s->place < EXACT_NARROW && !s->is_renumbered && cluster_random(c, 2)) {
-        s->is_renumbered = true; /* as after a rejection in another partition */
+    s->keeps_numbers |= !p;
+    if (s->place < EXACT_NARROW && !s->keeps_numbers) {
+        s->keeps_numbers = true; /* as after a rejection in another partition */
         s->epoch++;
         s->sequence[s->place] = 0;
     }
@@ -90,7 +91,7 @@ static void renumberer_begin_batch(struct cluster *c, struct sender *s)
 {
     s->place = EXACT_PLAIN + (int)(s->producer_id % EXACT_NARROW);
     s->n = 1 + (int)cluster_random(c, EXACT_BATCH_MAX);
-    s->again = s->is_renumbered = false;
+    s->again = s->keeps_numbers = false;
     s->time_ms = c->now_us / 1000;
     for (int i = 0; i < s->n; i++)
         s->value[i] =

@@ -107,7 +107,8 @@ void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
     sequence_appended(b, p, batch, part->base_offset);
     sequence_charge(p, batch, part->append);
     if (batch->producer_id >= 0)
-        txn_resend_note_connection(p->producers, batch->producer_id, part->append->payer);
+        txn_resend_note_stored(p->producers, batch->producer_id, part->base_offset,
+                               part->append->payer);
     if (part_is_headerless(part, batch))
         note_headerless(p, part->base_offset, part->needed_offset);
     if (part_is_unsigned(part))

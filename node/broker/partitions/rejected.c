@@ -66,6 +66,18 @@ void rejected_note(const struct broker *b, struct partition *p, const struct pro
     txn_note_unstored(p->producers, &s, fate_of(part), b->now_ms);
 }
 
+void rejected_note_acknowledged(const struct broker *b, struct partition *p,
+                                const struct produce_part *part)
+{
+    if (part->batch.producer_id < 0)
+        return;
+    uint64_t conn = part->append->payer;
+    bool is_disconnected = conn != 0 && !idmap_get(&b->sessions.conns, conn);
+    if (!is_disconnected)
+        txn_resend_note_acknowledged(p->producers, part->batch.producer_id,
+                                     part->needed_offset - 1);
+}
+
 /* After an unclean election or a restore, the missing batches may have been acknowledged. The
  * producer must learn of that loss. Restored batches may have the new epoch, but lie below the
  * change's offset. */

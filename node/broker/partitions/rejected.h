@@ -9,6 +9,10 @@
 /* Records the error of a part, which was for partition p. */
 void rejected_note(const struct broker *b, struct partition *p, const struct produce_part *part);
 
+/* Records that a part is acknowledged, so that no later batch is taken for its copy (resent.h). */
+void rejected_note_acknowledged(const struct broker *b, struct partition *p,
+                                const struct produce_part *part);
+
 enum rejected_gap {
     REJECTED_GAP_NONE,    /* rejections do not explain the gap, or it may hide lost records */
     REJECTED_GAP_UNSURE,  /* the client must send the batch again */
