@@ -151,6 +151,7 @@ def test_a_dead_letter_from_before_the_window_needs_a_guard() -> None:
         for words in ("--group", "undeclared"), ("--group", "billing"), ("--group", "billing", "--where", "true"):
             printed = writ(n, "redrive", "shop.orders", *words, code=1)
             assert f"the once.window of {PAID}" in printed and "--accept stores-twice" in printed, printed
+        assert redrive(n, "--group", "billing", topic="shop.orders", code=1) == {"refused": 1, "past_window": 1}  # for the console
         assert redrive(n, "--group", "billing", "--accept", "stores-twice", topic="shop.orders") == {"accepted": 1}
         n.make_topic(PAID, once={**ONCE, "window": "1h"})
         assert redrive(n, "--group", "undeclared", topic="shop.orders") == {"accepted": 1}

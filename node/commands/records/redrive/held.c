@@ -59,6 +59,7 @@ bool redrive_holds_back(struct redrive *r, const struct wire_batch *batch,
         "sent there may be stored twice. To redrive anyway, add --accept " FORGOTTEN_IDS_GUARD,
         window, r->once_topic ? r->once_topic : "a topic");
     r->counts.seen++;
+    r->counts.past_window++;
     redrive_refusals_add(&r->counts.refused, bytes_slice(&reason), 1);
     bytes_free(&reason);
     return true;

@@ -34,6 +34,8 @@ static void print_json(const struct redrive *r)
         json_member_int(&w, "repeats", (int64_t)r->counts.repeats);
     if (r->counts.reused > 0)
         json_member_int(&w, "reused", (int64_t)r->counts.reused);
+    if (r->counts.past_window > 0)
+        json_member_int(&w, "past_window", (int64_t)r->counts.past_window);
     if (r->counts.undecided > 0)
         json_member_int(&w, "undecided", (int64_t)r->counts.undecided);
     json_name(&w, "reasons");

@@ -25,6 +25,7 @@ struct redrive_counts {
     uint64_t undecided;         /* offsets held back by an open transaction */
     uint64_t unselected;
     uint64_t reused; /* not among `seen`: they stay for a correction, and are no work left undone */
+    uint64_t past_window;            /* refused dead letters that need FORGOTTEN_IDS_GUARD */
     struct redrive_refusals refused; /* among `seen` */
 };
 

@@ -6,6 +6,8 @@ import { topicPath } from "../../lib/urls";
 import { Badge, Button, Checkbox, Command, Dialog, ErrorNotice, Loaded, Notice, Progress, Stat, Text } from "../../ui";
 import { operate, type Operation } from "../shared/operation";
 
+const FORGOTTEN_IDS_GUARD = "stores-twice";
+
 /** A quarantine or, with a group, a dead-letter topic. */
 export interface Source {
   name: string;
@@ -23,11 +25,14 @@ interface Outcome {
   /** The superseded records that stay in the quarantine. */
   kept?: number;
   repeats?: number;
+  reused?: number;
+  /** The refused dead letters that are older than a `once.window` of their service. */
+  past_window?: number;
   undecided?: number;
 }
 
 function Summary({ outcome }: { outcome: Outcome }) {
-  const { dry_run, accepted, refused, reasons, superseded, kept, repeats, undecided } = outcome;
+  const { dry_run, accepted, refused, reasons, superseded, kept, repeats, reused, undecided } = outcome;
   return (
     <>
       <div className="stats">
@@ -58,6 +63,12 @@ function Summary({ outcome }: { outcome: Outcome }) {
         <p>Up to {plural(undecided, "more record")} wait for an open transaction. Redrive again later.</p>
       ) : null}
       {repeats ? <p>Left out, because the topic already has them: {plural(repeats, "record")}.</p> : null}
+      {reused ? (
+        <p>
+          Kept in the quarantine, because their IDs are in use: {plural(reused, "record")}. To write one, give it a new
+          ID with <code>writ redrive --set</code>.
+        </p>
+      ) : null}
     </>
   );
 }
@@ -66,10 +77,12 @@ export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name"
   const { topic, group } = source;
   const [overwrite, setOverwrite] = useState(false);
   const [restores, setRestores] = useState(false);
+  const [storesTwice, setStoresTwice] = useState(false);
   const [progress, setProgress] = useState<Operation<Outcome>>();
   const stop = useRef<AbortController>();
   const path = topicPath(topic, "/redrives");
-  const body = { group, overwrite, accept: restores ? [DELETED_KEYS_GUARD] : [] };
+  const accept = [...(restores ? [DELETED_KEYS_GUARD] : []), ...(storesTwice ? [FORGOTTEN_IDS_GUARD] : [])];
+  const body = { group, overwrite, accept };
   const preview = useLoad(JSON.stringify(body), (signal) =>
     operate<Outcome>(path, { ...body, dry_run: true }, { signal, onProgress: setProgress }),
   );
@@ -77,7 +90,7 @@ export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name"
     stop.current = new AbortController();
     return operate<Outcome>(path, body, { signal: stop.current.signal, onProgress: setProgress });
   });
-  const { accepted = 0, superseded = 0, kept = 0, repeats = 0 } = preview.data ?? {};
+  const { accepted = 0, superseded = 0, kept = 0, repeats = 0, past_window = 0 } = preview.data ?? {};
   const isIncomplete = Boolean(redrive.result?.refused || redrive.result?.kept || redrive.result?.undecided);
   const footer = (
     <>
@@ -133,6 +146,11 @@ export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name"
           Also write records that may bring back a deleted key
         </Checkbox>
       )}
+      {(storesTwice || past_window > 0) && (
+        <Checkbox checked={storesTwice} onChange={setStoresTwice}>
+          Also redrive dead letters whose results may be stored twice
+        </Checkbox>
+      )}
       <ErrorNotice error={redrive.error} />
       <Command
         words={[
@@ -140,8 +158,7 @@ export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name"
           topic,
           ...(group === undefined ? [] : ["--group", group]),
           overwrite && "--overwrite",
-          restores && "--accept",
-          restores && DELETED_KEYS_GUARD,
+          ...accept.flatMap((guard) => ["--accept", guard]),
         ]}
       />
     </Dialog>
