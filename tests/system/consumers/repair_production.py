@@ -17,6 +17,7 @@ from support.billing import (
     PATIENCE_S,
     RETRIES,
     Cluster,
+    Reader,
     Writer,
     json_value,
     production,
@@ -142,6 +143,20 @@ def test_three_commands_deliver_each_order_once() -> None:
         assert consume(c, RENAMED, topics) == []
         assert {g["name"] for g in c.get("/v1/groups")["items"]} == {RENAMED, OTHER}
         assert "there is no group" in c.writ("sam", f"redrive {ORDERS} --group {GROUP} 2>&1 || true")
+
+
+def test_a_member_corrects_a_reused_id() -> None:
+    paid = "payments.paid"
+    with production() as c:
+        apply(c, {**declared("Topic", "payments.captured"), "name": paid, "value": {"format": "bytes"}, "rules": [], "once": {"header": "id"}})
+        writer = Writer(c, "billing", **{"enable.idempotence": True})
+        writer.send(paid, b"first", 0, headers={"id": "a"})
+        for partition in range(PARTITIONS):
+            writer.send(paid, b"first", partition, headers={"id": "a"})
+        writer.send(paid, b"second", 1, headers={"id": "a"})
+        assert json.loads(c.writ("sam", f"redrive {paid} -o json"))["reused"] == 1
+        assert json.loads(c.writ("sam", f"""redrive {paid} --set 'header:id="b"' -o json"""))["accepted"] == 1
+        assert sorted(record.value() for record in Reader(c).export(paid)[paid]) == [b"first", b"second"]
 
 
 if __name__ == "__main__":

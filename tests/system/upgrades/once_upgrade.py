@@ -12,7 +12,7 @@ from support.id_senders import (
     wait_until_keys_need_no_query,
 )
 from support.release_commands import run
-from support.releases import MAIN, Upgraded
+from support.releases import CLUSTER_LEVELS, MAIN, Upgraded
 
 import node
 
@@ -52,6 +52,27 @@ def test_ids_and_defaults_are_kept() -> None:
                 store([send(name, is_key=True) for name in sent])
             assert sorted(restored.consume(PAID)) == sorted(sent)
             assert_keeps_defaults(restored)
+
+
+@needs("0.7.0")
+def test_a_reused_id_is_kept_when_all_nodes_are_upgraded() -> None:
+    def send_to_all(value: str) -> None:
+        for partition in "012":
+            c.produce(PAID, [value], "-H", "id=a", "-p", partition)
+
+    with Upgraded(3, "0.7.0") as c:
+        c.writ("apply", "-f", "-", stdin=EARLIER)
+        send_to_all("first")
+        for number in 1, 2:
+            c.restart(number)
+            send_to_all("first")
+            send_to_all("dropped")
+        assert c.consume(PAID) == ["first"] and c.http("GET", f"/v1/topics/{PAID}.quarantine")[0] == 404
+        c.restart(3)
+        node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels(), seen=c.levels)
+        send_to_all("first")
+        send_to_all("second")
+        assert (c.consume(PAID), set(c.consume(f"{PAID}.quarantine"))) == (["first"], {"second"})
 
 
 if __name__ == "__main__":
