@@ -133,8 +133,10 @@ static void sender_tick(struct cluster *c, struct sender *s)
                             .sequence = s->sequence[s->place],
                             .value = s->value,
                             .n = s->n};
-    line_ask(c, &s->line, exact_leader(c, s->place), WIRE_PRODUCE, EXACT_PRODUCE_VERSION,
-             exact_produce(c, &b));
+    struct wire_produce_request *request = exact_produce(c, &b);
+    if (renumbers && !s->again && s->value[0].id % 4 == 0)
+        request->timeout_ms = 0; /* the leader stores the batch, and responds with an error */
+    line_ask(c, &s->line, exact_leader(c, s->place), WIRE_PRODUCE, EXACT_PRODUCE_VERSION, request);
 }
 
 void senders_open(struct cluster *c)
