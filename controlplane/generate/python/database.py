@@ -235,21 +235,63 @@ class Database:
         async with self.begin_async() as db:
             return await within(db, work)
 
-    @contextlib.asynccontextmanager
-    async def unpooled(self) -> AsyncIterator[Database]:
-        """Yields the same database for another event loop, which cannot use the pool's connections."""
-        if not self.is_async:
-            yield self
-            return
-        engine = copy.copy(self.engine)
-        engine.pool = engine.pool.recreate()
-        other = sys.modules["sqlalchemy.ext.asyncio"].AsyncEngine(engine)
-        try:
-            yield Database(other)
-        finally:
-            await importlib.import_module("sqlalchemy.util").greenlet_spawn(engine.pool.dispose)
 
-    def end_thread(self) -> None:
-        """Closes the connection that Django has opened for the calling thread."""
+def _with_new_pool(engine: Any) -> Any:
+    other = copy.copy(engine)
+    if hasattr(engine, "_proxied"):  # the result of execution_options, whose pool is that of its original
+        other._proxied = _with_new_pool(engine._proxied)
+    else:
+        other.pool = engine.pool.recreate()
+    return other
+
+
+class DedicatedDatabase(Database):
+    """Its `run` and `run_async` keep a connection outside the application's pool until `close`.
+
+    In that pool, a relay would wait behind all handlers and requests, and so lose its lease under load. With NullPool, it
+    would connect for each poll. Django has a connection for each thread anyway.
+    """
+
+    def __init__(self, database: Database) -> None:
+        super().__init__(database._alias or database._source)
+        self._own_engine = None if self.engine is None else _with_new_pool(self.engine)
+        self._idle: list[Any] = []  # a thread can still have the connection when its task has timed out
+
+    def run(self, work: Callable[[Transaction], T]) -> T:
+        if self._own_engine is None:
+            return super().run(work)
+        connection = db = self._idle.pop() if self._idle else self._own_engine.connect()
+        try:
+            if callable(self._source):  # the events of a sessionmaker can set the search path
+                session = self._source()
+                db = getattr(session, "sync_session", session)
+                db.bind = connection
+            with db.begin():
+                result = work(transaction_of(db))
+        except BaseException:
+            connection.close()
+            raise
+        self._idle.append(connection)
+        return result
+
+    async def run_async(self, work: Callable[[Transaction], T]) -> T:
+        if self._own_engine is None:
+            return await super().run_async(work)
+        return await self._call(functools.partial(self.run, work))
+
+    def close(self) -> None:
+        """With Django, the thread that has called `run` must do this."""
         if self._alias:
             sys.modules["django.db"].connections[self._alias].close()
+        while self._idle:
+            self._idle.pop().close()
+        if self._own_engine is not None:
+            self._own_engine.pool.dispose()
+
+    async def close_async(self) -> None:
+        await self._call(self.close)
+
+    async def _call(self, blocking: Callable[[], T]) -> T:
+        spawn = importlib.import_module("sqlalchemy.util").greenlet_spawn if self.is_async else asyncio.to_thread
+        result: T = await spawn(blocking)
+        return result

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any, TypeVar
 
 from . import _outbox_table as table
-from ._database import Database, transaction_of
+from ._database import Database, DedicatedDatabase, transaction_of
 from ._outbox_table import Frame, NewRow, RejectedRecord, Route
 from ._record_rules import check_record
 from ._relay import POLL_SECONDS, STOP_SECONDS, Relay, check_database
@@ -137,13 +137,13 @@ class Outbox(contextlib.AbstractContextManager["Outbox"]):
                 raise RuntimeError("the relay has failed")
 
     def _relay(self, sender: RelaySender, stopping: threading.Event) -> None:
-        relay = Relay()
+        relay, database = Relay(), DedicatedDatabase(self._database)
         try:
             while not relay.has_stopped:
                 if stopping.is_set():
                     relay.stop()
                 try:
-                    pause = self._turn(relay, sender)
+                    pause = self._turn(relay, sender, database)
                 except Exception as error:  # noqa: BLE001 (each driver has its own)
                     with sender.lock:
                         pause = relay.database_failed(error)
@@ -152,15 +152,15 @@ class Outbox(contextlib.AbstractContextManager["Outbox"]):
             with sender.lock:
                 relay.abandon()
                 sender.close()
-            self._database.end_thread()
+            database.close()
 
-    def _turn(self, relay: Relay, sender: RelaySender) -> float:
+    def _turn(self, relay: Relay, sender: RelaySender, database: Database) -> float:
         with sender.lock:
             if relay.needs_restart():
                 sender.close()
             read = relay.next_read()
         if read:
-            rows = self._database.run(read)
+            rows = database.run(read)
             with sender.lock:
                 entries = relay.take(rows)
             sender.send(entries)
@@ -169,7 +169,7 @@ class Outbox(contextlib.AbstractContextManager["Outbox"]):
         if update:
             if unexplained:
                 update.explain(sender.verdicts(unexplained))
-            self._database.run(update)
+            database.run(update)
         with sender.lock:
             if update:
                 relay.updated(update)

@@ -317,6 +317,24 @@ def test_serializable_transactions_do_not_conflict_in_the_outbox(s: Service, cap
     assert s.totals("orders") == list(range(8)) and "cannot use the database" not in caplog.text
 
 
+@both_packages
+@pytest.mark.parametrize("pool", [{"pool_size": 1, "max_overflow": 0}, {"poolclass": sqlalchemy.NullPool}])
+def test_a_relay_keeps_one_connection_outside_the_pool(s: Service, pool: dict[str, Any]) -> None:
+    s.send("orders", "a", 1)
+    engine = (create_async_engine if s.is_asyncio else sqlalchemy.create_engine)(s.url, **pool)
+    blocking = getattr(engine, "sync_engine", engine)
+    events, original = [], blocking.pool
+    for name in "connect", "close":
+        sqlalchemy.event.listen(blocking, name, lambda *_, name=name: events.append(name))
+    outbox = s.package.Outbox(s.site.node.config(), engine.execution_options(logging_token="shop"))
+    with s.entered(engine.connect()):  # as a busy handler does
+        with s.entered(outbox):
+            s.site.node.wait_for_outbox(s.outbox)
+        assert events == ["connect", "connect", "close"] and blocking.pool is original
+    s.site.call(engine.dispose())
+    assert s.totals("orders") == [1]
+
+
 @with_postgresql
 def test_a_service_that_may_not_create_tables_needs_the_migration(s: Service) -> None:
     s.sql("CREATE ROLE limited LOGIN")

@@ -10,7 +10,14 @@ from typing import Any, Self, TypeVar
 
 from . import _config, _signals
 from . import _outbox_table as table
-from ._database import Database, Transaction, is_async, transaction_of, within
+from ._database import (
+    Database,
+    DedicatedDatabase,
+    Transaction,
+    is_async,
+    transaction_of,
+    within,
+)
 from ._errors import Rejected
 from ._outbox_table import Frame, NewRow, RejectedRecord, Route
 from ._own import OwnModel
@@ -109,11 +116,15 @@ class Outbox:
     def _wait_blocking(self, timeout: float) -> None:
         """For the pytest fixture. The pool's connections can belong to another event loop, so it uses its own."""
         async def wait() -> None:
-            async with self._database.unpooled() as database:
+            database = DedicatedDatabase(self._database)
+            try:
                 await _wait_until_empty(database, timeout)
+            finally:
+                await database.close_async()
         with contextlib.suppress(RuntimeError):
             asyncio.get_running_loop()
             raise TypeError("this would block the event loop; use `await outbox.wait_until_empty()`")
+        check_database(self._database)
         asyncio.run(wait())
 
     @property
@@ -163,20 +174,17 @@ class Outbox:
                     self._running[1].add_done_callback(lambda _: stopped.set())
                 await stopped.wait()
 
-    async def _transact(self, work: Callable[[Transaction], T]) -> T:
-        async with asyncio.timeout(TRANSACTION_SECONDS):
-            return await self._database.run_async(work)
-
     async def _relay(self, relay: Relay, producer: RelayProducer) -> None:
+        database = DedicatedDatabase(self._database)
         try:
             while not relay.has_stopped:
                 if relay.needs_restart():
                     await producer.close()
                 try:
                     if read := relay.next_read():
-                        producer.send(relay.take(await self._transact(read)))
+                        producer.send(relay.take(await _transact(database, read)))
                     if update := relay.next_update():
-                        await self._transact(update)
+                        await _transact(database, update)
                         relay.updated(update)
                     pause = relay.pause()
                 except Exception as error:  # noqa: BLE001 (each driver has its own)
@@ -185,6 +193,12 @@ class Outbox:
         finally:
             relay.abandon()
             await producer.close()
+            await database.close_async()
+
+
+async def _transact(database: Database, work: Callable[[Transaction], T]) -> T:
+    async with asyncio.timeout(TRANSACTION_SECONDS):
+        return await database.run_async(work)
 
 
 async def _wait_until_empty(database: Database, timeout: float) -> None:
