@@ -27,7 +27,7 @@ _EXPIRE = f"UPDATE writ_inbox SET expires_at = {{now}} + {KEEP_SECONDS} WHERE {_
 
 
 class InboxUnavailable(Exception):
-    """The database has failed before the handler was called. The record is not at fault, so it waits."""
+    """The database has failed. The record is not at fault, so it waits."""
 
 
 def check_parameters(parameters: list[inspect.Parameter]) -> None:
@@ -96,7 +96,30 @@ class Inbox:
             raise InboxUnavailable(f"the inbox cannot be used: {error!r}") from error
 
     def handle(self, record: Delivery, handler: Callable[..., object], event: object, *more: object) -> None:
-        """Calls `handler(event, db, *more)` in a transaction, unless the event is known. For a blocking database."""
+        """Calls `handler(event, db, *more)` in a transaction, unless the event is known. For a blocking database.
+
+        If the handler fails and the database then accepts no new transaction, the failure counts as the database's."""
+        try:
+            self._handle(record, handler, event, *more)
+        except InboxUnavailable:
+            raise
+        except Exception:
+            with self._attempt():
+                self.database.run(_check_open)
+            raise
+
+    async def handle_async(self, record: Delivery, handler: Callable[..., Any], event: object, *more: object) -> None:
+        """As handle, for an asynchronous database."""
+        try:
+            await self._handle_async(record, handler, event, *more)
+        except InboxUnavailable:
+            raise
+        except Exception:
+            with self._attempt():
+                await self.database.run_async(_check_open)
+            raise
+
+    def _handle(self, record: Delivery, handler: Callable[..., object], event: object, *more: object) -> None:
         with self._attempt() as note_call, self.database.begin() as db:
             if self._claim(record, transaction_of(db)):
                 note_call()
@@ -105,8 +128,7 @@ class Inbox:
                     raise TypeError("a handler with a blocking database cannot be asynchronous")
                 _check_open(transaction_of(db))
 
-    async def handle_async(self, record: Delivery, handler: Callable[..., Any], event: object, *more: object) -> None:
-        """As handle, for an asynchronous database."""
+    async def _handle_async(self, record: Delivery, handler: Callable[..., Any], event: object, *more: object) -> None:
         with self._attempt() as note_call:
             async with self.database.begin_async() as db:
                 if await within(db, functools.partial(self._claim, record)):

@@ -299,11 +299,19 @@ def test_a_correction_takes_effect_unless_its_original_has(s: Service) -> None:
 
 
 @pytest.mark.parametrize("s", [kind for kind in KINDS if "postgresql" in kind], indirect=True)
-def test_records_wait_while_the_database_is_down(s: Service, caplog: pytest.LogCaptureFixture) -> None:
+@pytest.mark.parametrize("in_handler", [False, True])
+def test_records_wait_while_the_database_is_down(s: Service, in_handler: bool, caplog: pytest.LogCaptureFixture) -> None:
+    def crash(*_: object) -> None:
+        s.after = lambda *_: None
+        s.site.postgres.crash()
+
     with s.running("retried"):
         s.send("retried", "a")
         wait(s.effects, PATIENCE_S)
-        s.site.postgres.crash()
+        if in_handler:
+            s.after = crash
+        else:
+            crash()
         try:
             s.send("retried", "b")
             wait(lambda: sum("in.retried/0/" in line for line in caplog.messages) >= 2, PATIENCE_S)
