@@ -289,7 +289,7 @@ struct id_job *id_index_next_job(struct id_index *x)
 /* ---- new runs ---- */
 
 struct id_job *id_index_flush_job(struct id_index *x, struct id_entry *entry, size_t entries_n,
-                                  int64_t to, int32_t epoch)
+                                  int64_t to, int32_t epoch, uint64_t home_layout)
 {
     ASSERT(x->state == ID_INDEX_OPEN && x->to >= 0 && entries_n <= ID_RUN_ENTRIES_MAX);
     struct id_job *job = job_new(x, ID_JOB_FLUSH);
@@ -298,6 +298,7 @@ struct id_job *id_index_flush_job(struct id_index *x, struct id_entry *entry, si
         .from = x->to,
         .to = to,
         .epoch = epoch,
+        .home_layout = home_layout,
         .earlier_s = x->runs_n > 0 ? earlier_after(&x->run[x->runs_n - 1].header) : x->earlier_s};
     job->makes_dir = !x->has_dir;
     job->entry = entry;
@@ -306,35 +307,45 @@ struct id_job *id_index_flush_job(struct id_index *x, struct id_entry *entry, si
     return job;
 }
 
+/* What a merge of some runs would write. */
+struct merge_output {
+    uint32_t entries_n;
+    uint64_t home_layout; /* that of all inputs with entries, or 0 if they differ */
+};
+
 /* Returns the first of the runs that can be merged with those after them, up to `last`. A run
  * joins only if it is no larger than they are together, so each merge at least doubles it. */
-static size_t merge_start(const struct id_index *x, size_t last, int64_t span_ms,
-                          uint32_t *entries_n)
+static size_t merge_start(const struct id_index *x, size_t last, int64_t span_ms, bool may_mix,
+                          struct merge_output *out)
 {
     uint32_t oldest_s = UINT32_MAX, newest_s = 0;
     size_t first = last + 1;
-    for (*entries_n = 0; first > 0 && last + 1 - first < ID_MERGE_RUNS_MAX; first--) {
+    *out = (struct merge_output){0};
+    for (; first > 0 && last + 1 - first < ID_MERGE_RUNS_MAX; first--) {
         const struct id_run_header *h = &x->run[first - 1].header;
         if (h->entries_n > 0) {
             oldest_s = (uint32_t)min_u64(oldest_s, h->oldest_s);
             newest_s = (uint32_t)max_u64(newest_s, h->newest_s);
         }
         /* Runs that were flushed for their size are only roughly equal. */
-        uint32_t most = *entries_n + *entries_n / 2 + ID_MERGE_SMALL_ENTRIES;
-        bool fits = h->entries_n <= most && *entries_n + h->entries_n <= ID_RUN_ENTRIES_MAX &&
+        uint32_t most = out->entries_n + out->entries_n / 2 + ID_MERGE_SMALL_ENTRIES;
+        bool fits = h->entries_n <= most && out->entries_n + h->entries_n <= ID_RUN_ENTRIES_MAX &&
                     ((int64_t)newest_s - oldest_s) * 1000 <= span_ms;
-        if (first <= last && !fits)
+        bool mixes = h->entries_n > 0 && out->entries_n > 0 && h->home_layout != out->home_layout;
+        if (first <= last && (!fits || (mixes && !may_mix)))
             break;
-        *entries_n += h->entries_n;
+        if (h->entries_n > 0)
+            out->home_layout = mixes ? 0 : h->home_layout;
+        out->entries_n += h->entries_n;
     }
     return first;
 }
 
-struct id_job *id_index_merge_job(struct id_index *x, int64_t span_ms)
+static struct id_job *merge_job(struct id_index *x, int64_t span_ms, bool may_mix)
 {
     for (size_t end = x->runs_n; x->state == ID_INDEX_OPEN && end >= ID_MERGE_RUNS_MIN; end--) {
-        uint32_t entries_n;
-        size_t first = merge_start(x, end - 1, span_ms, &entries_n);
+        struct merge_output output;
+        size_t first = merge_start(x, end - 1, span_ms, may_mix, &output);
         if (end - first < ID_MERGE_RUNS_MIN)
             continue;
         struct id_job *job = job_new(x, ID_JOB_MERGE);
@@ -342,12 +353,20 @@ struct id_job *id_index_merge_job(struct id_index *x, int64_t span_ms)
         header.number = random_next(&x->random);
         header.from = x->run[first].header.from;
         header.earlier_s = x->run[first].header.earlier_s;
+        header.home_layout = output.home_layout;
         for (size_t i = first; i < end; i++)
             id_job_add_run(job, &x->run[i].header);
-        id_run_writer_init(&job->writer, x->dir, &header, entries_n);
+        id_run_writer_init(&job->writer, x->dir, &header, output.entries_n);
         return job;
     }
     return NULL;
+}
+
+/* A mixed run must be listed in full, but each further run slows down all lookups. */
+struct id_job *id_index_merge_job(struct id_index *x, int64_t span_ms)
+{
+    struct id_job *job = merge_job(x, span_ms, false);
+    return job || x->runs_n <= ID_UNMIXED_RUNS_MAX ? job : merge_job(x, span_ms, true);
 }
 
 static void apply_flush(struct id_index *x, struct id_job *job)

@@ -66,7 +66,7 @@ struct id_job *id_index_next_job(struct id_index *x);
 struct id_job *id_index_merge_job(struct id_index *x, int64_t span_ms);
 /* Takes `entry`: the IDs of the offsets [x->to, to), of which none may be aborted any more. */
 struct id_job *id_index_flush_job(struct id_index *x, struct id_entry *entry, size_t entries_n,
-                                  int64_t to, int32_t epoch);
+                                  int64_t to, int32_t epoch, uint64_t home_layout);
 /* Applies the result of such a job. Returns true if it needs another step, which may be postponed
  * for other jobs. Otherwise the caller frees it. After an error in job->status, try again later. */
 bool id_index_apply(struct id_index *x, struct id_job *job, const struct id_log *log);

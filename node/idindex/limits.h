@@ -16,6 +16,7 @@ enum {
     ID_MERGE_RUNS_MIN = 4,
     ID_MERGE_RUNS_MAX = 16,
     ID_MERGE_SMALL_ENTRIES = 1024, /* such a run is merged whatever the size of its neighbours */
+    ID_UNMIXED_RUNS_MAX = 32,      /* with more, runs of different home layouts are merged too */
     ID_MERGE_STEP_ENTRIES = 1 << 17,
     ID_IO_PAGES = 64,              /* read or written at a time by a merge */
     ID_LOAD_STEP_BYTES = 16 << 20, /* of filters that one job loads, unless one is larger */

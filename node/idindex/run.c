@@ -88,8 +88,9 @@ void id_run_put_header(const struct id_run_header *h, uint8_t out[ID_RUN_HEADER_
     be32_put(out + 44, h->earlier_s);
     be32_put(out + 48, h->oldest_s);
     be32_put(out + 52, h->newest_s);
-    be32_put(out + 56, h->summary_crc);
-    be32_put(out + 60, crc32c(0, out, ID_RUN_HEADER_BYTES - CRC_BYTES));
+    be64_put(out + 56, h->home_layout);
+    be32_put(out + 64, h->summary_crc);
+    be32_put(out + 68, crc32c(0, out, ID_RUN_HEADER_BYTES - CRC_BYTES));
 }
 
 int id_run_read_header(struct disk *disk, const char *dir, uint64_t number,
@@ -102,7 +103,7 @@ int id_run_read_header(struct disk *disk, const char *dir, uint64_t number,
     if (status)
         return status;
     if (memcmp(in, magic, MAGIC_BYTES) != 0 ||
-        be32_get(in + 60) != crc32c(0, in, sizeof in - CRC_BYTES))
+        be32_get(in + 68) != crc32c(0, in, sizeof in - CRC_BYTES))
         return -EBADMSG;
     *out = (struct id_run_header){.number = be64_get(in + 8),
                                   .from = (int64_t)be64_get(in + 16),
@@ -113,7 +114,8 @@ int id_run_read_header(struct disk *disk, const char *dir, uint64_t number,
                                   .earlier_s = be32_get(in + 44),
                                   .oldest_s = be32_get(in + 48),
                                   .newest_s = be32_get(in + 52),
-                                  .summary_crc = be32_get(in + 56)};
+                                  .home_layout = be64_get(in + 56),
+                                  .summary_crc = be32_get(in + 64)};
     if (out->number != number || out->from < 0 || out->to <= out->from ||
         out->entries_n > ID_RUN_ENTRIES_MAX || !id_bloom_blocks_are_valid(out->blocks_n))
         return -EBADMSG;

@@ -33,6 +33,7 @@ struct id_run_header {
     uint32_t entries_n, blocks_n;
     uint32_t earlier_s;          /* no ID below `from` was stored later; or ID_EARLIER_UNKNOWN */
     uint32_t oldest_s, newest_s; /* of its entries; 0 if it has none */
+    uint64_t home_layout;        /* under which all its IDs are at home (once_memory.h); 0: none */
     uint32_t summary_crc;        /* of the filter and the fences */
 };
 
@@ -52,7 +53,7 @@ uint64_t id_run_file_bytes(const struct id_run_header *h);
 void id_run_path(const char *dir, uint64_t number, char out[DISK_PATH_MAX]);
 bool id_run_parse_name(const char *name, uint64_t *number);
 
-enum { ID_RUN_HEADER_BYTES = 64 };
+enum { ID_RUN_HEADER_BYTES = 72 };
 void id_run_put_header(const struct id_run_header *h, uint8_t out[ID_RUN_HEADER_BYTES]);
 int id_run_read_header(struct disk *disk, const char *dir, uint64_t number,
                        struct id_run_header *out);

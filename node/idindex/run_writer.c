@@ -16,6 +16,7 @@ void id_run_writer_init(struct id_run_writer *w, const char *dir,
                                            .to = header->to,
                                            .epoch = header->epoch,
                                            .earlier_s = header->earlier_s,
+                                           .home_layout = header->home_layout,
                                            .blocks_n = id_bloom_blocks_for(entries_max)};
     id_run_path(dir, header->number, w->path);
     id_bloom_init(&w->run.filter, w->run.header.blocks_n);

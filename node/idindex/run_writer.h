@@ -13,7 +13,7 @@ struct id_run_writer {
     uint8_t last_hash[ID_HASH_BYTES];
 };
 
-/* `header` supplies the number, the range, the epoch and earlier_s. */
+/* `header` supplies the number, the range, the epoch, earlier_s and home_layout. */
 void id_run_writer_init(struct id_run_writer *w, const char *dir,
                         const struct id_run_header *header, uint32_t entries_max);
 void id_run_writer_free(struct id_run_writer *w); /* also its run, unless that was taken */

@@ -73,7 +73,7 @@ static void store_in_index(struct disk *disk, int64_t n)
     struct id_index *x = id_index_new(ID_INDEX_ROOT "/bench", false, &totals, 1);
     id_index_begin(x, 0, 0);
     for (int64_t from = 0; from < n; from += FLUSH_IDS) {
-        complete(x, id_index_flush_job(x, random_entries(from), FLUSH_IDS, from + FLUSH_IDS, 0),
+        complete(x, id_index_flush_job(x, random_entries(from), FLUSH_IDS, from + FLUSH_IDS, 0, 0),
                  disk);
         while (complete(x, id_index_merge_job(x, 0), disk))
             complete(x, id_index_next_job(x), disk);

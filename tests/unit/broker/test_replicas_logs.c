@@ -4,6 +4,7 @@
 
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/once/once_barrier.h"
+#include "broker/partitions/once/once_memory.h"
 
 #include "base/slice.h"
 
@@ -100,6 +101,31 @@ static void test_a_record_that_a_leader_left_out_does_not_return(void **state)
     (void)state;
     return_after_an_idle_leader(false);
     return_after_an_idle_leader(true);
+}
+
+/* The partition is idle, so nothing else makes the follower report to its leader again. */
+static void test_a_loading_follower_joins_when_once_is_removed(void **state)
+{
+    (void)state;
+    static const struct contract contract = {.once = {.id = ONCE_CLOUDEVENT, .window_ms = 3600000}};
+    struct trio *t = trio_new(7, 3, 1, 2);
+    t->contract = &contract;
+    trio_publish(t);
+    trio_run_ms(t, 1000);
+    struct once_memory *m = trio_part(t, 3, 0)->once;
+    m->is_opening = true; /* no job ends this */
+    trio_publish(t);
+    trio_run_ms(t, 2000);
+    assert_true(m->is_loading);
+    t->part[0].isr = (struct trio_set){{1, 2}, 2};
+    t->part[0].partition_epoch++;
+    trio_publish(t);
+    trio_run_ms(t, 5000);
+    assert_false(trio_in_isr(t, 0, 3));
+    t->contract = NULL;
+    trio_publish(t);
+    TRIO_UNTIL(t, 30000, trio_in_isr(t, 0, 3));
+    trio_free(t);
 }
 
 /* An idempotent producer's retry after a failover is found (invariant 19), the next is next. */
@@ -865,6 +891,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_old_leader_truncates),
         cmocka_unit_test(test_a_record_that_a_leader_left_out_does_not_return),
+        cmocka_unit_test(test_a_loading_follower_joins_when_once_is_removed),
         cmocka_unit_test(test_producer_survives_failover),
         cmocka_unit_test(test_truncated_sequence_is_stored_again),
         cmocka_unit_test(test_earlier_life_does_not_lead),

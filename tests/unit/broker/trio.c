@@ -154,6 +154,7 @@ static const struct view *make_view(struct trio *t)
                               .history = t->refilling || t->change ? history : NULL,
                               .erasures = t->erasures,
                               .contract = t->contract,
+                              .governed = t->contract && t->contract->once.id != ONCE_NONE,
                               .retention_ms = t->retention_ms,
                               .is_retained = t->is_retained,
                               .log_append_time = t->log_append_time,

@@ -123,7 +123,7 @@ static struct id_job *flush_job(struct model *m, int64_t most)
         entry[i] = (struct id_entry){.offset = from + i, .stored_s = r->stored_s, .digest = ~r->id};
         hash_of(r->id, entry[i].hash);
     }
-    return id_index_flush_job(m->x, entry, (size_t)n, from + n, m->log[from + n - 1].epoch);
+    return id_index_flush_job(m->x, entry, (size_t)n, from + n, m->log[from + n - 1].epoch, 0);
 }
 
 static void begin_job(struct model *m)
@@ -315,7 +315,7 @@ static void test_a_merge_in_steps(void **state)
             entry[i].offset = from + i;
             hash_of((uint64_t)(from + i), entry[i].hash);
         }
-        m->job = id_index_flush_job(m->x, entry, EACH, from + EACH, 0);
+        m->job = id_index_flush_job(m->x, entry, EACH, from + EACH, 0, 0);
         finish_job(m);
     }
     m->job = id_index_merge_job(m->x, 0);
@@ -339,6 +339,41 @@ static void test_a_merge_in_steps(void **state)
     model_free(m);
 }
 
+static void flush_one(struct model *m, uint64_t home_layout)
+{
+    struct id_entry *entry = MEM_NEW(struct id_entry);
+    entry->offset = m->end++;
+    hash_of((uint64_t)entry->offset, entry->hash);
+    m->job = id_index_flush_job(m->x, entry, 1, m->end, 0, home_layout);
+    finish_job(m);
+    m->job = id_index_merge_job(m->x, 0);
+    finish_job(m);
+}
+
+/* A run claims a layout only if all its IDs have it, and the number of runs stays bounded. */
+static void test_merges_keep_home_layouts(void **state)
+{
+    (void)state;
+    enum { SAME_N = 2 * ID_MERGE_RUNS_MIN - 1, FLUSHES_N = 200 };
+    struct model *m = model_new(4);
+    uint64_t layout[FLUSHES_N];
+    id_index_begin(m->x, 0, ID_EARLIER_UNKNOWN);
+    for (int i = 0; i < FLUSHES_N; i++) {
+        layout[i] = i < SAME_N ? UINT64_MAX : pick(m, 3);
+        flush_one(m, layout[i]);
+        restart(m);
+        open_index(m);
+        assert_int_equal(m->x->to, i + 1);
+        assert_true(m->x->runs_n <= ID_UNMIXED_RUNS_MAX);
+        for (const struct id_run *run = m->x->run; run < m->x->run + m->x->runs_n; run++)
+            for (int64_t at = run->header.from; at < run->header.to; at++)
+                assert_true(run->header.home_layout == layout[at] ||
+                            (run->header.home_layout == 0 && i >= ID_UNMIXED_RUNS_MAX));
+        assert_true(i != SAME_N - 1 || m->x->runs_n == 1);
+    }
+    model_free(m);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -346,6 +381,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_a_power_cut_loses_no_finished_run),
         cmocka_unit_test(test_a_truncation_is_durable),
         cmocka_unit_test(test_a_merge_in_steps),
+        cmocka_unit_test(test_merges_keep_home_layouts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -302,7 +302,8 @@ void once_stored(struct broker *b, struct produce_part *part)
         if (job->repeats && job->repeats[i])
             p->topic->counters.repeats++;
         else if (adds && job->id_of[i].present)
-            once_memory_add(p->once, &job->id_of[i], part->base_offset + (int64_t)i, b->late_ms);
+            once_memory_add(p->once, job->topic->contract, &job->id_of[i],
+                            part->base_offset + (int64_t)i, b->late_ms);
     }
     if (adds)
         p->once->known_to = part->needed_offset;

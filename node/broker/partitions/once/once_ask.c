@@ -158,6 +158,8 @@ static void query_begin(const struct broker *b, struct once_question *q)
     q->stands = true;
     q->state = once_summary_state(part->partition->topic);
     q->uses_home = is_at_home(b, part);
+    /* Summaries then omit the IDs, so the homes must be those that the other leaders compute. */
+    ASSERT(!q->uses_home || part->job->topic->version == part->partition->topic->view->version);
     q->status = ONCE_STATUS_KNOWN;
     q->silent_n = 0;
     for (size_t i = 0; i < q->ids_n; i++) {

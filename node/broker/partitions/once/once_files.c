@@ -248,7 +248,8 @@ static struct id_job *flush_job(struct broker *b, struct once_memory *m)
     m->wants_flush = false;
     m->unflushed_bytes = m->unflushed_since_ms = 0;
     m->node->may_have_files = true;
-    return id_index_flush_job(m->index, entry, entries_n, to, epoch_at(log, to - 1));
+    uint64_t home_layout = txn_once_count_below(m->ids, m->home_from) == 0 ? m->home_layout : 0;
+    return id_index_flush_job(m->index, entry, entries_n, to, epoch_at(log, to - 1), home_layout);
 }
 
 /* A merge leaves at least as much free space as it needs. */

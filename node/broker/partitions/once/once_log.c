@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/minmax.h"
 #include "idindex/index.h"
+#include "policy/partitioner.h"
 #include "wire/outcome.h"
 #include "wire/removed_ids.h"
 
@@ -159,10 +160,30 @@ void once_log_settle(struct broker *b, struct once_memory *m)
 
 /* ---- reading ---- */
 
-void once_memory_add(struct once_memory *m, const struct admit_id *id, int64_t offset,
-                     int64_t stored_ms)
+uint64_t once_log_home_layout(const struct contract *c)
+{
+    ASSERT(c->partitions > 0);
+    uint64_t id = key_layout_id(key_layout_of(c, c->partitions));
+    return id ? id : (uint64_t)c->partitions << 32;
+}
+
+/* Call before the ID is added. All IDs in the table have lower offsets. */
+static void note_home(struct once_memory *m, const struct contract *c, const struct admit_id *id,
+                      int64_t offset)
+{
+    bool is_at_home = id->is_key && id->home == m->partition->index;
+    uint64_t layout = is_at_home ? once_log_home_layout(c) : 0;
+    if (layout != m->home_layout || txn_once_count(m->ids) == 0)
+        m->home_from = offset;
+    m->home_layout = layout;
+}
+
+void once_memory_add(struct once_memory *m, const struct contract *c, const struct admit_id *id,
+                     int64_t offset, int64_t stored_ms)
 {
     uint8_t entry[TXN_ONCE_ID_BYTES];
+    if (!m->of_keys)
+        note_home(m, c, id, offset);
     memcpy(entry, id->bytes, sizeof entry);
     if (!m->of_keys)
         be32_put(entry + ID_HASH_BYTES, (uint32_t)(id->digest >> 32));
@@ -190,7 +211,8 @@ static void reading_id(void *arg, int32_t offset_delta, const struct admit_id *i
 {
     struct memory_reading *r = arg;
     if (r->base_offset + offset_delta >= r->m->known_to)
-        once_memory_add(r->m, id, r->base_offset + offset_delta, r->stored_ms);
+        once_memory_add(r->m, r->m->partition->topic->view->contract, id,
+                        r->base_offset + offset_delta, r->stored_ms);
 }
 
 /* A leader that enforces the contract must know all its stored IDs, even if its topic gives way. */

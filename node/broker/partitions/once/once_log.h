@@ -6,6 +6,7 @@
 #include "idindex/run.h"
 
 int64_t once_log_since_ms(const struct broker *b, const struct once_memory *m);
+uint64_t once_log_home_layout(const struct contract *c);        /* never 0 */
 struct id_entry once_log_entry(const struct txn_once_entry *e); /* of once_memory_add */
 
 /* The queue of memories with unread records. */

@@ -54,14 +54,10 @@ int64_t once_memory_retention_ms(const struct view_topic *t)
     return t->retention_ms < 0 || t->retention_ms > least_ms ? t->retention_ms : least_ms;
 }
 
-/* One that cannot make progress does not count, because its records are still a copy. */
-static void update_loading(struct broker *b, struct once_memory *m)
+/* The leader keeps what a follower last reported, so each change is reported again. */
+static void set_loading(struct broker *b, struct once_memory *m, bool is_loading)
 {
     struct partition *p = m->partition;
-    int64_t from = m->known_to >= 0 ? m->known_to : partition_start(p);
-    bool has_backlog = plog_stable_offset(p->log) - from > BROKER_ONCE_LOADING_OFFSETS;
-    bool is_loading = m->index && !m->stuck && !m->has_file_error && (m->is_opening || has_backlog);
-    m->node->any_stuck |= is_loading; /* so that the ticks go on */
     if (is_loading == m->is_loading)
         return;
     m->is_loading = is_loading;
@@ -71,12 +67,25 @@ static void update_loading(struct broker *b, struct once_memory *m)
     }
 }
 
+/* One that cannot make progress does not count, because its records are still a copy. */
+static void update_loading(struct broker *b, struct once_memory *m)
+{
+    struct partition *p = m->partition;
+    int64_t from = m->known_to >= 0 ? m->known_to : partition_start(p);
+    bool has_backlog = plog_stable_offset(p->log) - from > BROKER_ONCE_LOADING_OFFSETS;
+    bool is_loading = m->index && !m->stuck && !m->has_file_error && (m->is_opening || has_backlog);
+    m->node->any_stuck |= is_loading; /* so that the ticks go on */
+    set_loading(b, m, is_loading);
+}
+
 void once_memory_apply(struct broker *b, struct partition *p)
 {
     const struct view_topic *t = p->topic->view;
     bool has_once = t->governed && t->contract->once.id != ONCE_NONE && !b->config.borrowed;
-    if (p->once && (!has_once || p->once->rule != admit_id_rule(t->contract)))
+    if (p->once && (!has_once || p->once->rule != admit_id_rule(t->contract))) {
+        set_loading(b, p->once, false);
         memory_free(b, &p->once);
+    }
     if (!has_once)
         return;
     if (!p->once) {
@@ -270,18 +279,53 @@ enum txn_outcome once_memory_outcome(struct broker *b, struct partition *p, int6
 
 /* ---- listing ---- */
 
-uint64_t once_memory_count(const struct partition *p)
+/* IDs are omitted only if they are at home under the layout that other leaders now compute with. */
+static bool is_omitted(const struct once_memory *m, uint64_t home_layout)
 {
-    uint64_t n = txn_once_count(p->once->ids);
-    for (size_t i = 0; i < p->once->index->runs_n; i++)
-        n += p->once->index->run[i].header.entries_n;
-    return n;
+    uint64_t current = once_log_home_layout(m->partition->topic->view->contract);
+    ASSERT(current != 0);
+    return home_layout == current;
+}
+
+/* The number of the table's first IDs that are listed. */
+static size_t table_listed_n(const struct once_memory *m)
+{
+    return is_omitted(m, m->home_layout) ? txn_once_count_below(m->ids, m->home_from)
+                                         : txn_once_count(m->ids);
+}
+
+struct once_count once_memory_count(const struct partition *p)
+{
+    const struct once_memory *m = p->once;
+    struct once_count count = {.listed_n = table_listed_n(m)};
+    count.omitted_n = txn_once_count(m->ids) - count.listed_n;
+    for (size_t i = 0; i < m->index->runs_n; i++) {
+        const struct id_run_header *h = &m->index->run[i].header;
+        if (is_omitted(m, h->home_layout))
+            count.omitted_n += h->entries_n;
+        else
+            count.listed_n += h->entries_n;
+    }
+    return count;
+}
+
+/* Moves the cursor to the next run that is listed, or past the last. */
+static void skip_omitted_runs(const struct once_memory *m, struct id_cursor *at)
+{
+    for (size_t i = 0; i < m->index->runs_n; i++) {
+        const struct id_run_header *h = &m->index->run[i].header;
+        if (h->to <= at->offset)
+            continue;
+        if (!is_omitted(m, h->home_layout))
+            return;
+        *at = (struct id_cursor){.offset = h->to};
+    }
 }
 
 static enum once_list list_table(const struct once_memory *m, struct id_cursor *at,
                                  struct bytes *out)
 {
-    size_t i = txn_once_count_below(m->ids, at->offset), n = txn_once_count(m->ids);
+    size_t i = txn_once_count_below(m->ids, at->offset), n = table_listed_n(m);
     size_t end = min_u64(n, i + (size_t)ID_IO_PAGES * ID_PAGE_ENTRIES);
     for (; i < end; i++)
         bytes_add(out, txn_once_at(m->ids, i).id, ONCE_LIST_PREFIX_BYTES);
@@ -299,6 +343,7 @@ enum once_list once_memory_list(struct broker *b, struct partition *p,
     enum once_list result = ONCE_LIST_MORE;
     if (memory_knows(b, m) != ONCE_KNOWS_ALL)
         return ONCE_LIST_LATER;
+    skip_omitted_runs(m, &at);
     if (at.offset >= m->flushed_to)
         result = list_table(m, &at, out);
     else if (!once_files_list(b, m, &at, ONCE_LIST_PREFIX_BYTES, out))

@@ -6,6 +6,9 @@
  *   files | table: committed | table: outcome still to be checked | unread
  *     flushed_to         settled_to                            known_to
  *
+ * An ID is at home if it is its record's key, and this is the key's partition. That depends on the
+ * contract's partitioner and partition count, for which a "home layout" is a number other than 0.
+ *
  * A leader may have a second memory, without files, for idempotency keys (idempotency.c). */
 #ifndef BROKER_PARTITIONS_ONCE_MEMORY_H
 #define BROKER_PARTITIONS_ONCE_MEMORY_H
@@ -32,6 +35,8 @@ struct once_memory {
     struct id_index *index; /* owned */
     uint64_t serial;        /* identifies it to work that returns */
     int64_t flushed_to, settled_to;
+    uint64_t home_layout; /* under which the table's IDs from home_from on are at home; 0: none */
+    int64_t home_from;
     int64_t skipped_from, skipped_to; /* the last offsets that were deleted before they were read */
     bool is_opening;                  /* its files are being loaded */
     bool is_loading; /* that or a long backlog of the log keeps a follower out of the ISR */
@@ -84,19 +89,24 @@ bool once_memory_loads_keys(struct broker *b, struct partition *p, int64_t end);
 int64_t once_memory_find_key(const struct broker *b, const struct partition *p, const uint8_t *id,
                              uint8_t *stored);
 
-/* See txn_once_add. */
-void once_memory_add(struct once_memory *m, const struct admit_id *id, int64_t offset,
-                     int64_t stored_ms);
+/* See txn_once_add. `c` is the contract that gave the ID its home, and is unused for keys. */
+void once_memory_add(struct once_memory *m, const struct contract *c, const struct admit_id *id,
+                     int64_t offset, int64_t stored_ms);
 /* The digest of the record that has this ID (wire/once_checksum.h), or 0. */
 uint64_t once_memory_digest(const struct broker *b, const struct partition *p, const uint8_t *id);
 
-uint64_t once_memory_count(const struct partition *p); /* an upper bound of its IDs */
+/* Upper bounds of the IDs that a listing would give now, and of those that it would omit because
+ * they are at home under the current contract. */
+struct once_count {
+    uint64_t listed_n, omitted_n;
+};
+struct once_count once_memory_count(const struct partition *p);
 enum { ONCE_LIST_CURSOR_BYTES = 32, ONCE_LIST_PREFIX_BYTES = 8 };
 enum once_list { ONCE_LIST_MORE, ONCE_LIST_END, ONCE_LIST_LATER };
 /* For a leader: appends the prefixes of up to 8,192 IDs, and may read from the disk. From a cursor
  * of zeros to ONCE_LIST_END, it gives at least every ID that counted at the first call, in any
- * order and with repeats. A cursor is valid only for the replica and the leader epoch that made it.
- */
+ * order and with repeats, except those that once_memory_count reported as omitted just before a
+ * call. A cursor is valid only for the replica, leader epoch and contract that made it. */
 enum once_list once_memory_list(struct broker *b, struct partition *p,
                                 uint8_t cursor[ONCE_LIST_CURSOR_BYTES], struct bytes *out);
 

@@ -209,10 +209,11 @@ void once_serve_page(struct broker *b, struct peer_incoming *in)
     bytes_add(&response, head, sizeof head);
     if (partition_can_report(b, p) && once_summary_is_checked(b, t) &&
         !view_history(t->view, p->index).refilling) {
+        struct once_count count = once_memory_count(p);
         memcpy(head + 10, request + 28, ONCE_CURSOR_BYTES);
         head[0] = (uint8_t)partition_list(b, p, head + 10, &response);
-        head[1] = once_summary_is_home_confirmed(p);
-        be64_put(head + 2, once_memory_count(p));
+        head[1] = count.omitted_n > 0 || once_summary_is_home_confirmed(p);
+        be64_put(head + 2, count.listed_n);
         memcpy(response.p, head, sizeof head);
     }
     reply(b, in, &response);

@@ -337,7 +337,8 @@ void once_summary_add(struct broker *b, struct topic_row *t, int32_t partition, 
     struct once_summary *s = t->once_summary;
     ASSERT(partition >= 0 && partition < s->filter.partitions_n);
     s->partition[partition].uses_home |= uses_home;
-    summary_add_ids(b, s, partition, ids, TXN_ONCE_ID_BYTES);
+    if (!uses_home) /* otherwise the flag covers them */
+        summary_add_ids(b, s, partition, ids, TXN_ONCE_ID_BYTES);
     if (s->pause_ms > PAUSE_BUSY_MS && broker_timer_is_set(&s->pause) && !s->is_too_large) {
         s->pause_ms = PAUSE_BUSY_MS;
         broker_timer_set(b, &s->pause, s->pause_ms);

@@ -22,8 +22,8 @@ uint64_t once_summary_state(const struct topic_row *t);
 /* Do records reach the topic only through its leaders' checks? Restores and copies bypass them. */
 bool once_summary_is_checked(const struct broker *b, const struct topic_row *t);
 
-/* Notes a query, before the response to it. `uses_home`: from now on, the partition may store IDs
- * whose home it is without a query. */
+/* Notes a query, before the response to it. `uses_home`: the partition is the home of all these
+ * IDs, and from now on may store such IDs without a query. */
 void once_summary_add(struct broker *b, struct topic_row *t, int32_t partition, struct slice ids,
                       bool uses_home);
 bool once_summary_may_hold(const struct broker *b, const struct topic_row *t, int32_t partition,
@@ -39,8 +39,8 @@ void once_summary_confirm_home(struct partition *p);
 
 /* A request for some of a partition's IDs, big-endian: topic ID (16), topic state (8), partition
  * (4), and a cursor, which is zero at first. Response: enum once_page (1), whether the partition
- * uses its home (1), an upper bound of its number of IDs (8), the next cursor, and the first
- * ID_FILTER_KEY_BYTES of each ID. */
+ * uses its home or omits IDs that are at home (1), an upper bound of the IDs in all pages (8), the
+ * next cursor, and the first ID_FILTER_KEY_BYTES of each ID. */
 enum {
     ONCE_CURSOR_BYTES = 32, /* ONCE_LIST_CURSOR_BYTES */
     ONCE_PAGE_REQUEST_BYTES = 28 + ONCE_CURSOR_BYTES,
