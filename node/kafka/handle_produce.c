@@ -181,11 +181,10 @@ static void produce_finish(struct broker *b, struct append *a)
 {
     struct request_row *row = OWNER_OF(a, struct produce_work, append)->row;
     const struct wire_produce_request *req = row->request;
+    struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     if (b->is_isolated)
-        isolation_note_result(b, idmap_get(&b->sessions.conns, row->conn_id),
-                              !produce_any_error(a));
+        isolation_note_result(b, c, !produce_any_error(a));
     if (req->acks == 0) {
-        struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
         if (c && produce_must_close(a))
             conn_close(b, c, "a batch that was sent with acks=0 was refused");
         row_drop(b, row);
@@ -217,6 +216,8 @@ static void produce_finish(struct broker *b, struct append *a)
             o->record_errors = writes_record_errors(&row->arena, part);
             o->record_errors_n = part->record_errors_n;
             adapt_rejection(part, o);
+            if (c)
+                rejected_note_acknowledged(b, in->name, o->index, part);
             if (part->awaits_split)
                 quotas_expect_again(row->conn, in->partition_data[j].records.n);
             o->repeats = part->repeats;

@@ -48,8 +48,6 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         rejected_note(b, p, part);
         part->awaits_split = rejected_awaits_split(p, part);
         sequence_charge(p, &part->batch, part->append); /* that may have made an entry */
-    } else {
-        rejected_note_acknowledged(b, p, part);
     }
     if (part->gate.question)
         gate_leave(b, &part->gate);

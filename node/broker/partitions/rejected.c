@@ -66,14 +66,14 @@ void rejected_note(const struct broker *b, struct partition *p, const struct pro
     txn_note_unstored(p->producers, &s, fate_of(part), b->now_ms);
 }
 
-void rejected_note_acknowledged(const struct broker *b, struct partition *p,
+void rejected_note_acknowledged(const struct broker *b, struct slice topic, int32_t index,
                                 const struct produce_part *part)
 {
-    if (part->batch.producer_id < 0)
+    if (part->batch.producer_id < 0 || (part->error && !part->has_dropped))
         return;
-    uint64_t conn = part->append->payer;
-    bool is_disconnected = conn != 0 && !idmap_get(&b->sessions.conns, conn);
-    if (!is_disconnected)
+    const struct topic_row *t = topic_by_name(b, topic);
+    struct partition *p = t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
+    if (p)
         txn_resend_note_acknowledged(p->producers, part->batch.producer_id,
                                      part->needed_offset - 1);
 }

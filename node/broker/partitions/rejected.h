@@ -9,8 +9,9 @@
 /* Records the error of a part, which was for partition p. */
 void rejected_note(const struct broker *b, struct partition *p, const struct produce_part *part);
 
-/* Records that a part is acknowledged, so that no later batch is taken for its copy (resent.h). */
-void rejected_note_acknowledged(const struct broker *b, struct partition *p,
+/* For a finished part whose result goes to a connected client. If that is an acknowledgement, no
+ * later batch is taken for the part's copy (resent.h). */
+void rejected_note_acknowledged(const struct broker *b, struct slice topic, int32_t index,
                                 const struct produce_part *part);
 
 enum rejected_gap {

@@ -3,11 +3,12 @@
 #include "broker/partitions/sequence.h"
 
 /* A transaction is aborted before its epoch rises. The gateway raises its epoch only when it knows
- * what is stored. */
+ * what is stored. With acks=0, a client takes every batch for acknowledged. */
 static bool may_renumber(const struct produce_part *part)
 {
     return part->append->origin == APPEND_CLIENT && !part->append->lists_outcomes &&
-           part->batch.producer_id >= 0 && !(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL);
+           part->acks != 0 && part->batch.producer_id >= 0 &&
+           !(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL);
 }
 
 struct comparison {
