@@ -136,8 +136,10 @@ void txn_lead(struct txn_producers *t)
         mem_free(p->resend); /* the log may have been truncated since */
         p->resend = NULL;
         p->conn = 0;
-        p->has_stored = false;
+        p->knows_acknowledged = t->knows_high_watermark;
+        p->acknowledged = t->high_watermark - 1;
     }
+    t->knows_high_watermark = false;
 }
 
 /* A clock that goes back must not break the order of the list. */

@@ -37,8 +37,8 @@ struct producer {
     /* On a leader (resend.h): */
     uint64_t conn;             /* that has brought the last stored batch; 0: unknown */
     bool has_failed;           /* a stored batch of this epoch got an error */
-    bool has_stored;           /* this leader has stored a batch, and knows `acknowledged` */
-    int64_t acknowledged;      /* no batch above this offset has been acknowledged */
+    bool knows_acknowledged;   /* otherwise all batches count as acknowledged */
+    int64_t acknowledged;      /* only the batches above this offset can come again */
     struct txn_resend *resend; /* owned; may be NULL */
     struct holder *holder;     /* a reference; NULL: unknown */
     /* All producers, the longest silent first. */
@@ -51,6 +51,9 @@ struct txn_producers {
     struct producer *oldest, *youngest;
     int64_t held_n;      /* producers that have a holder */
     struct share *share; /* owned; only while a good part of the table is in use */
+    /* On a follower (resend.h): */
+    bool knows_high_watermark;
+    int64_t high_watermark;
 };
 
 static inline const struct stored *stored_at(const struct producer *p, uint8_t i)

@@ -12,15 +12,21 @@ struct txn_resend {
     struct txn_originals originals;
 };
 
+void txn_resend_note_high_watermark(struct txn_producers *t, int64_t high_watermark)
+{
+    t->knows_high_watermark = true;
+    t->high_watermark = high_watermark;
+}
+
 void txn_resend_note_stored(struct txn_producers *t, int64_t producer_id, int64_t offset,
                             uint64_t conn)
 {
     struct producer *p = producers_find(t, producer_id);
     if (!p)
         return;
-    if (!p->has_stored) /* a former leader may have acknowledged any earlier batch */
+    if (!p->knows_acknowledged) /* a former leader may have acknowledged any earlier batch */
         p->acknowledged = offset - 1;
-    p->has_stored = true;
+    p->knows_acknowledged = true;
     p->conn = conn;
 }
 
@@ -50,7 +56,7 @@ uint8_t txn_resend_find(const struct txn_producers *t, const struct txn_batch *b
 {
     const struct producer *p = producers_find(t, b->producer_id);
     out->n = 0;
-    if (!p || !p->has_stored || p->n == 0 || b->epoch < p->epoch)
+    if (!p || !p->knows_acknowledged || p->n == 0 || b->epoch < p->epoch)
         return 0;
     const struct txn_resend *r = p->resend && p->resend->epoch == p->epoch ? p->resend : NULL;
 

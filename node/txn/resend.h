@@ -1,8 +1,8 @@
 /* After a rejection in any partition, librdkafka raises its producer's epoch, and numbers all
  * batches without an acknowledgement anew from 0. Some of them may be stored already. This finds
  * the stored batches of which a batch can be such a copy, for the caller to compare. They are those
- * that this leader has stored and has not acknowledged. Only a leader has this state, and only in
- * memory. */
+ * that this leader has not acknowledged, and that were not below the high watermark when it took
+ * over as a follower. This state is only in memory. */
 #ifndef TXN_RESEND_H
 #define TXN_RESEND_H
 
@@ -19,6 +19,8 @@ struct txn_originals {
     } batch[TXN_ORIGINALS_MAX];
 };
 
+/* A follower has learned its leader's high watermark. */
+void txn_resend_note_high_watermark(struct txn_producers *t, int64_t high_watermark);
 /* The leader has stored the producer's last batch, and will respond on this connection. */
 void txn_resend_note_stored(struct txn_producers *t, int64_t producer_id, int64_t offset,
                             uint64_t conn);

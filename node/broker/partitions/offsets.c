@@ -6,6 +6,7 @@
 #include "broker/partitions/start.h"
 
 #include "base/minmax.h"
+#include "txn/resend.h"
 
 static void watermark_rise(struct broker *b, struct partition *p, int64_t offset)
 {
@@ -52,8 +53,11 @@ void offsets_lower_watermark(struct partition *p)
 
 void offsets_note_leader(struct partition *p, int64_t high_watermark)
 {
-    if (high_watermark >= 0)
-        p->leader_high_watermark = high_watermark;
+    if (high_watermark < 0)
+        return;
+    p->leader_high_watermark = high_watermark;
+    if (p->producers)
+        txn_resend_note_high_watermark(p->producers, high_watermark);
 }
 
 void offsets_forget_leader(struct partition *p)

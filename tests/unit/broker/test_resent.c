@@ -98,7 +98,7 @@ static void test_an_acknowledged_batch_is_no_original(void **state)
     expect(&s, "aaa");
 }
 
-static void test_a_former_leader_may_have_acknowledged_any_batch(void **state)
+static void test_any_batch_from_before_a_restart_may_be_acknowledged(void **state)
 {
     (void)state;
     struct shop s = plain_open();
@@ -151,7 +151,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_all_batches_in_flight_are_recognized),
         cmocka_unit_test(test_an_acknowledged_batch_is_no_original),
-        cmocka_unit_test(test_a_former_leader_may_have_acknowledged_any_batch),
+        cmocka_unit_test(test_any_batch_from_before_a_restart_may_be_acknowledged),
         cmocka_unit_test(test_an_acknowledged_copy_has_no_further_copy),
         cmocka_unit_test(test_an_original_has_one_copy_in_an_epoch),
     };

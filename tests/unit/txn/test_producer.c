@@ -1,4 +1,5 @@
 #include "txn/producer.h"
+#include "txn/resend.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -526,6 +527,29 @@ static void test_ahead_since(void **state)
     txn_producers_free(t);
 }
 
+static void test_a_new_leader_expects_copies_only_from_the_high_watermark_on(void **state)
+{
+    (void)state;
+    struct txn_producers *t = table(10);
+    struct txn_originals originals;
+    struct txn_batch b = {.producer_id = 1, .records_n = 1};
+    for (; b.base_sequence < 3; b.base_sequence++)
+        txn_record(t, &b, b.base_sequence, -1, 0);
+    b = (struct txn_batch){.producer_id = 1, .epoch = 1, .records_n = 1};
+    for (int64_t high_watermark = 0; high_watermark <= 3; high_watermark++) {
+        txn_resend_note_high_watermark(t, high_watermark);
+        txn_lead(t);
+        assert_int_equal(txn_resend_find(t, &b, 7, &originals), high_watermark);
+        assert_int_equal(originals.n, 3);
+    }
+    txn_resend_note_high_watermark(t, 0);
+    txn_lead(t);
+    txn_lead(t); /* it has not followed since it last led */
+    uint8_t first = txn_resend_find(t, &b, 7, &originals);
+    assert_int_equal(first, originals.n);
+    txn_producers_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -543,6 +567,7 @@ int main(void)
         cmocka_unit_test(test_truncation),
         cmocka_unit_test(test_ahead_and_behind),
         cmocka_unit_test(test_ahead_since),
+        cmocka_unit_test(test_a_new_leader_expects_copies_only_from_the_high_watermark_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
