@@ -41,7 +41,7 @@ OLDER_WORDS = {
     "sighting": ("sample", 2),
     "suppose": ("preview", 0),
     "supposition": ("previewed change", 0),
-    "tell": ("print or report", 275),
+    "tell": ("print or report", 274),
     "wing": ("layer", 0),
     "wish": ("request or options", 10),
 }

@@ -52,7 +52,8 @@ struct stored_expression *stored_assignment_new(const struct stored_types *t,
                                                 struct place_path field, struct slice text,
                                                 struct err *err);
 /* For the new value of a header, which is evaluated as an assignment without `places`. */
-struct stored_expression *stored_text_new(const struct stored_types *t, struct slice text, struct err *err);
+struct stored_expression *stored_text_new(const struct stored_types *t, struct slice text,
+                                          struct err *err);
 void stored_expression_free(struct stored_expression *e); /* NULL is allowed */
 
 enum stored_need stored_expression_need(const struct stored_expression *e, bool is_key);

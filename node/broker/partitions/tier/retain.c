@@ -207,7 +207,8 @@ static int64_t keys_start(struct broker *b, struct tier_leader *l, int64_t offse
 
 /* The first offset in any window of deduplication; INT64_MAX: there is none. Idempotency keys and
  * signatures are reloaded only from the local log, so without these records a new leader would
- * accept duplicates and replays. IDs can be read from the tier, but a restart should not need it. */
+ * accept duplicates and replays. IDs can be read from the tier, but a restart should not need it.
+ */
 static int64_t windows_start(struct broker *b, struct tier_leader *l, int64_t offset)
 {
     struct partition *p = l->partition;
