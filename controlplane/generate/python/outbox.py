@@ -8,9 +8,17 @@ import time
 from collections.abc import Mapping
 from typing import Any, TypeVar
 
-from . import _outbox_table as table
 from ._database import Database, DedicatedDatabase, transaction_of
-from ._outbox_table import Frame, NewRow, RejectedRecord, Route
+from ._outbox_table import (
+    Frame,
+    NewRow,
+    RejectedRecord,
+    Route,
+    Writer,
+    discard,
+    is_empty,
+    rejected,
+)
 from ._record_rules import check_record
 from ._relay import POLL_SECONDS, STOP_SECONDS, Relay, check_database
 from ._relay_sender import RelaySender
@@ -35,7 +43,8 @@ def _columns(topic: Topic[Any], value: object, key: object, headers: Headers, on
     def encode(of: Topic[Any], part: str, given: object, _: object = None) -> bytes:
         if of.framing != "none":
             frames.append(Frame(part, of.framing, f"{of.name}-{part}", of.format.upper(), of.schema))
-        return of.encode(given)
+        encoded: bytes = of.encode(given)
+        return encoded
 
     if not isinstance(topic, Topic):
         raise TypeError(f"send takes the transaction, the topic and the value, but the topic is a {type(topic).__name__}")
@@ -48,7 +57,8 @@ def _columns(topic: Topic[Any], value: object, key: object, headers: Headers, on
         raise TypeError(f"the value and the headers of {topic.name} must be bytes or text")
     row = NewRow(topic, key_data, data, sent, once_id)
     check_record(topic, key_data, data, row.headers, row.length)
-    return row.columns(Route(topic.name, topic.partitioner, topic.signed_headers, frames=tuple(frames)))
+    columns: dict[str, Any] = row.columns(Route(topic.name, topic.partitioner, topic.signed_headers, frames=tuple(frames)))
+    return columns
 
 
 class Outbox(contextlib.AbstractContextManager["Outbox"]):
@@ -64,7 +74,7 @@ class Outbox(contextlib.AbstractContextManager["Outbox"]):
                  signer: Signer | None = None, registry: RegistrySettings | None = None) -> None:
         self._settings = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
         self._key_file, self._signer, self._registry = key_file, signer, registry
-        self._database, self._writer = Database(database), table.Writer()
+        self._database, self._writer = Database(database), Writer()
         if self._database.is_async:
             raise TypeError("an asynchronous database needs the package of `writ generate python --asyncio`")
         self._thread: threading.Thread | None = None
@@ -81,16 +91,16 @@ class Outbox(contextlib.AbstractContextManager["Outbox"]):
 
     def rejected(self) -> list[RejectedRecord]:
         """Returns the first 1000 records that the cluster has rejected."""
-        return self._database.run(table.rejected)
+        return list(self._database.run(rejected))
 
     def discard(self, record_id: str) -> None:
         """Deletes a rejected record, so that the later ones of its key are sent. Raises LookupError if there is none."""
-        self._database.run(lambda db: table.discard(db, record_id))
+        self._database.run(lambda db: discard(db, record_id))
 
     def wait_until_empty(self, timeout: float = 30) -> None:
         """Returns when the cluster has stored all committed records. Raises TimeoutError, with the reason."""
         deadline = time.monotonic() + timeout
-        while not self._database.run(lambda db: table.is_empty(db, timeout, deadline)):
+        while not self._database.run(lambda db: is_empty(db, timeout, deadline)):
             time.sleep(POLL_SECONDS)
 
     _wait_blocking = wait_until_empty  # for the pytest fixture
@@ -173,4 +183,4 @@ class Outbox(contextlib.AbstractContextManager["Outbox"]):
         with sender.lock:
             if update:
                 relay.updated(update)
-            return relay.pause()
+            return float(relay.pause())

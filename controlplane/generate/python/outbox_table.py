@@ -39,7 +39,7 @@ _ROUTES_CACHED = 1024
 _log = logging.getLogger(__package__)
 
 
-class Frame(msgspec.Struct, frozen=True):
+class Frame(msgspec.Struct, frozen=True):  # type: ignore[call-arg,misc,unused-ignore]
     """How the `part`, "key" or "value", names its schema. `index` follows the schema's ID."""
 
     part: str
@@ -50,7 +50,7 @@ class Frame(msgspec.Struct, frozen=True):
     index: bytes = b""
 
 
-class Route(msgspec.Struct, frozen=True, omit_defaults=True):
+class Route(msgspec.Struct, frozen=True, omit_defaults=True):  # type: ignore[call-arg,misc,unused-ignore]
     """What a relay needs to know of the contract."""
 
     topic: str
@@ -62,7 +62,8 @@ class Route(msgspec.Struct, frozen=True, omit_defaults=True):
 
 @functools.lru_cache(_ROUTES_CACHED)
 def route_of(text: str) -> Route:
-    return msgspec.json.decode(text, type=Route)
+    route: Route = msgspec.json.decode(text, type=Route)
+    return route
 
 
 # The column `headers`: the headers, the signature's ID, and the hash that selects the partition if there is no key.
@@ -192,7 +193,7 @@ def is_empty(db: Transaction, timeout: float, deadline: float) -> bool:
 # ---- The relay's statements ----
 
 def has_strict_isolation(db: Transaction) -> bool:
-    return db.dialect == "postgresql" and db.execute("SHOW transaction_isolation")[0][0] != "read committed"
+    return bool(db.dialect == "postgresql" and db.execute("SHOW transaction_isolation")[0][0] != "read committed")
 
 
 def relax_isolation(db: Transaction) -> None:
@@ -216,7 +217,7 @@ def _items(db: Transaction, name: str, kind: str) -> str:
 
 
 def _list(db: Transaction, items: Sequence[int] | Sequence[str]) -> str:
-    text = msgspec.json.encode(items).decode()
+    text: str = msgspec.json.encode(items).decode()
     return text if db.dialect == "sqlite" else "{" + text[1:-1] + "}"
 
 
@@ -230,9 +231,9 @@ def has_ready(db: Transaction) -> bool:
     return db.execute("SELECT min(position) FROM writ_outbox WHERE NOT held")[0][0] is not None
 
 
-def read(db: Transaction, skipped: Sequence[str], rows_max: int, bytes_max: int) -> Sequence[Row]:
+def read_rows(db: Transaction, skipped: Sequence[str], rows_max: int, bytes_max: int) -> Sequence[Row]:
     """Returns the first rows. Each read starts at the beginning, so a transaction that commits late is not missed."""
-    return db.execute(
+    rows: Sequence[Row] = db.execute(
         "SELECT position, id, lane, route, key, value, headers, size, "
         "EXISTS (SELECT 1 FROM writ_outbox WHERE held) AND EXISTS (SELECT 1 FROM writ_outbox h WHERE h.held AND h.lane = counted.lane) FROM ("
         "SELECT *, sum(size) OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS total FROM ("
@@ -240,13 +241,14 @@ def read(db: Transaction, skipped: Sequence[str], rows_max: int, bytes_max: int)
         f"FROM writ_outbox WHERE NOT held AND id NOT IN ({_items(db, 'ids', 'text')}) ORDER BY position LIMIT :rows_max"
         ") AS ready) AS counted WHERE total - size < :bytes_max ORDER BY position",
         ids=_list(db, skipped), rows_max=rows_max, bytes_max=bytes_max)
+    return rows
 
 
-def delete(db: Transaction, positions: Sequence[int], ids: Sequence[str]) -> None:
+def delete_rows(db: Transaction, positions: Sequence[int], ids: Sequence[str]) -> None:
     db.execute(f"DELETE FROM writ_outbox WHERE {_these_rows(db)}", positions=_list(db, positions), ids=_list(db, ids))
 
 
-def hold(db: Transaction, positions: Sequence[int], ids: Sequence[str], pauses: tuple[float, float] | None, verdict: str | None) -> None:
+def hold_rows(db: Transaction, positions: Sequence[int], ids: Sequence[str], pauses: tuple[float, float] | None, verdict: str | None) -> None:
     """Without `pauses`, the rows only wait for others. Otherwise they pause for as long as they have existed, within
     these limits, so that each pause is twice the one before."""
     rows = {"positions": _list(db, positions), "ids": _list(db, ids)}
@@ -259,7 +261,7 @@ def hold(db: Transaction, positions: Sequence[int], ids: Sequence[str], pauses: 
                verdict=verdict, shortest=float(pauses[0]), longest=float(pauses[1]), **rows)
 
 
-def release(db: Transaction) -> None:
+def release_lanes(db: Transaction) -> None:
     """Releases the lanes whose pause is over, or whose failed rows were replaced or deleted. A row that the application
     has locked stays held, and so holds its lane."""
     unlocked = " FOR UPDATE SKIP LOCKED" if db.dialect == "postgresql" else ""

@@ -17,9 +17,27 @@ import socket
 import time
 from collections.abc import Callable, Mapping, Sequence
 
-from . import _outbox_table as table
 from ._database import Database, Row, Transaction
-from ._outbox_table import Frame, Header, Route
+from ._outbox_table import (
+    TABLE,
+    Frame,
+    Header,
+    Route,
+    as_bytes,
+    configure,
+    decode_headers,
+    delete_rows,
+    end_lease,
+    has_ready,
+    has_strict_isolation,
+    hold_rows,
+    is_leased_to_another,
+    read_rows,
+    relax_isolation,
+    release_lanes,
+    route_of,
+    take_lease,
+)
 from ._sign import SIGNATURE_HEADER, Signer
 
 LEASE_SECONDS, RENEW_SECONDS = 10.0, 2.0
@@ -44,7 +62,7 @@ clock = functools.partial(time.clock_gettime, time.CLOCK_BOOTTIME) if hasattr(ti
 
 @dataclasses.dataclass(frozen=True)
 class _Hold:
-    """The arguments of table.hold."""
+    """The arguments of hold_rows."""
 
     pauses: tuple[float, float] | None = None
     verdict: str | None = None
@@ -70,7 +88,7 @@ class Entry:
     @property
     def topic(self) -> str:
         try:
-            return table.route_of(self.route).topic
+            return str(route_of(self.route).topic)
         except ValueError:
             return "an unknown topic"
 
@@ -79,8 +97,8 @@ class Entry:
         """Returns the key, value and headers to send, and the hash that selects the partition if the key does not."""
         key, value = self.key, self.value
         if type(self.headers) is not bytes:
-            key, value = table.as_bytes(key), table.as_bytes(value)
-        headers, jti, hashed = table.decode_headers(self.headers)
+            key, value = as_bytes(key), as_bytes(value)
+        headers, jti, hashed = decode_headers(self.headers)
         for frame in route.frames:
             prefix, name = identifiers[frame] + frame.index, f"__{frame.part}_schema_id"
             if frame.framing == "header":
@@ -151,26 +169,26 @@ class Update:
 
     def __call__(self, db: Transaction) -> None:
         if self.renews:
-            self.is_strict = table.has_strict_isolation(db)
+            self.is_strict = has_strict_isolation(db)
         if self.is_strict:
-            table.relax_isolation(db)
-        table.configure(db)
-        db.require(table.TABLE)
+            relax_isolation(db)
+        configure(db)
+        db.require(TABLE)
         if self.renews:
-            self.has_lease = not table.is_leased_to_another(db, self.holder) and table.take_lease(db, self.holder, LEASE_SECONDS)
+            self.has_lease = not is_leased_to_another(db, self.holder) and take_lease(db, self.holder, LEASE_SECONDS)
         if self.stored:
-            table.delete(db, [entry.position for entry in self.stored], [entry.id for entry in self.stored])
+            delete_rows(db, [entry.position for entry in self.stored], [entry.id for entry in self.stored])
         groups = collections.defaultdict(list)
         for entry, hold in self.held:
             groups[hold].append(entry)
         for hold, entries in groups.items():
-            table.hold(db, [entry.position for entry in entries], [entry.id for entry in entries], hold.pauses, hold.verdict)
+            hold_rows(db, [entry.position for entry in entries], [entry.id for entry in entries], hold.pauses, hold.verdict)
         if self.releases:
             start = clock()
-            table.release(db)
+            release_lanes(db)
             self.release_seconds = clock() - start
         if self.resigns:
-            table.end_lease(db, self.holder)
+            end_lease(db, self.holder)
 
 
 def check_database(database: Database) -> None:
@@ -254,11 +272,12 @@ class Relay:
 
         def read(db: Transaction) -> Sequence[Row]:
             if self._is_strict:
-                table.relax_isolation(db)
-            if expects_none and not table.has_ready(db):
+                relax_isolation(db)
+            if expects_none and not has_ready(db):
                 return ()
-            table.configure(db)
-            return table.read(db, skipped, rows, size)
+            configure(db)
+            found: Sequence[Row] = read_rows(db, skipped, rows, size)
+            return found
         return read
 
     def take(self, rows: Sequence[Row]) -> list[Entry]:

@@ -30,13 +30,13 @@ _EXPLAIN_SECONDS = 0.5
 _WITHDRAWN = Refusal("later")
 
 
-class _Record(Outgoing):
+class _Record(Outgoing):  # type: ignore[misc,unused-ignore]
     __slots__ = ("entry", "hashed")
     entry: Entry
     hashed: int | None
 
 
-class _Sender(Sender):
+class _Sender(Sender):  # type: ignore[misc,unused-ignore]
     """Leaves out withdrawn records, and puts all copies of a record without a key into one partition."""
 
     has_hashed = False

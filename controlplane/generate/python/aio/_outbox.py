@@ -70,7 +70,8 @@ def _columns(value: object, topic: Topic[Any], key: object, headers: Headers | N
         check_record(topic, key_data, data, row.headers, row.length)
     except Invalid as error:
         raise Rejected(error.code, error.why, error.path) from None
-    return row.columns(Route(topic.name, topic.partitioner, topic.signed_headers, topic.quarantines, tuple(frames)))
+    columns: dict[str, Any] = row.columns(Route(topic.name, topic.partitioner, topic.signed_headers, topic.quarantines, tuple(frames)))
+    return columns
 
 
 class Outbox:
@@ -97,13 +98,15 @@ class Outbox:
         """
         columns = _columns(value, topic or topic_of(value), key, headers, once_id)
         if is_async(db):
-            return within(db, lambda transaction: self._writer.add(transaction, columns, replaces))
+            adding: Awaitable[None] = within(db, lambda transaction: self._writer.add(transaction, columns, replaces))
+            return adding
         self._writer.add(transaction_of(db), columns, replaces)
         return _Done()
 
     async def rejected(self) -> list[RejectedRecord]:
         """Returns the first 1000 records that the cluster has rejected."""
-        return await self._database.run_async(table.rejected)
+        records: list[RejectedRecord] = await self._database.run_async(table.rejected)
+        return records
 
     async def discard(self, record_id: str) -> None:
         """Deletes a rejected record, so that the later ones of its key are sent. Raises LookupError if there is none."""
@@ -198,7 +201,8 @@ class Outbox:
 
 async def _transact(database: Database, work: Callable[[Transaction], T]) -> T:
     async with asyncio.timeout(TRANSACTION_SECONDS):
-        return await database.run_async(work)
+        result: T = await database.run_async(work)
+    return result
 
 
 async def _wait_until_empty(database: Database, timeout: float) -> None:

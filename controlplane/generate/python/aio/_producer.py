@@ -168,7 +168,8 @@ class Producer:
             return None
         if not (topic.once_signature and self._signer):
             raise ValueError(f"once_id needs once.header in the contract of {topic.name}, or once.id: signature and a key_file")
-        return jti_of(once_id.encode())
+        jti: bytes = jti_of(once_id.encode())
+        return jti
 
     async def _wait_for_route(self, topic: Topic[Any]) -> _Route:
         """Shares one lookup among all callers. They continue in order, and no later call overtakes them."""
