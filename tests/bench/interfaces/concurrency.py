@@ -53,4 +53,5 @@ if __name__ == "__main__":
     with BenchNode(os.environ["WRIT_BINARY"]) as started:
         started.set_up()
         generate_package(started)
-        sys.exit(0 if asyncio.run(measure(started)) else 1)
+        is_met = asyncio.run(measure(started))
+    sys.exit(0 if is_met else 1)
