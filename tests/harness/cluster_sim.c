@@ -265,9 +265,9 @@ static bool has_sent_all_calls(void)
     bool all = true;
     for (int kind = PEER_CALL_NONE + 1; kind < PEER_CALL_KINDS; kind++) {
         /* No workload erases attachments. Only --kept commits in retry topics, and none redrives
-         * expired records. */
+         * expired records. PEER_CALL_ONCE needs a node of 0.7.0, as in the test once_upgrade. */
         if (coverage->call_kinds >> kind & 1 || kind == PEER_CALL_OBJECT_LOCATE ||
-            kind == PEER_CALL_COMMITTED || kind == PEER_CALL_COPIES)
+            kind == PEER_CALL_COMMITTED || kind == PEER_CALL_COPIES || kind == PEER_CALL_ONCE)
             continue;
         printf("no history sends peer call %d (enum peer_call_kind) to another node\n", kind);
         all = false;
