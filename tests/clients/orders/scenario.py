@@ -1,6 +1,7 @@
 """Three teams run their services without an administrator. No topic has `once`, and no table a constraint against repeats."""
 import argparse
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -183,7 +184,13 @@ class Story:
             if not self.is_idle():
                 busy_at = time.monotonic()
             return time.monotonic() - busy_at > 10
-        self.until("the end of the work", has_settled, 1)
+
+        def has_progressed(rows: int) -> bool:
+            return has_settled() or sum(map(self.count, RESULTS)) > rows + self.orders // 100
+        while not has_settled():  # on a busy machine, the backlog can take longer than PATIENCE_S
+            rows = sum(map(self.count, RESULTS))
+            assert rows < 4 * self.orders * len(RESULTS), "the services repeat their work endlessly"
+            self.until("the end of the work", functools.partial(has_progressed, rows), 1)
 
 
 def main() -> int:

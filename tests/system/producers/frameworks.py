@@ -381,7 +381,8 @@ def test_tasks_register_at_once() -> None:
         assert create(n, "app.a")[0] == 0
         first, = set(pool.map(lambda _: register(n, "app.a-value", record(ID)), range(6)))
         assert len(n.http("GET", "/v1/audit?action=topic.adopt")[1]["items"]) == 1
-        schemas = [record(ID, {**NOTE, "name": f"note{i}"}) for i in range(6)]
+        docs = ("colour", "street", "title", "vendor", "language", "badge")  # without them, each change looks like a rename
+        schemas = [record(ID, {**NOTE, "name": f"note{i}", "doc": doc}) for i, doc in enumerate(docs)]
         for schema, prefix in zip(schemas, pool.map(lambda s: register(n, "app.a-value", s), schemas), strict=True):
             known = n.http("GET", f"/schemas/ids/{struct.unpack('>xi', prefix)[0]}")[1]
             assert json.loads(known["schema"]) == schema and send(n, "app.a", prefix + b"\2\0") == ""
