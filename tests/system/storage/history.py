@@ -173,7 +173,8 @@ def test_a_queue_keeps_only_the_state_of_records_that_remain(c: Accident) -> Non
 
 @suite("gate")
 def test_a_dead_letter_does_not_stand_for_the_new_record_at_its_offset(c: Accident) -> None:
-    told = json.loads(c.writ("redrive", "shop.a", "--group", "jobs", "--dry-run", "-o", "json", check=False).stdout)
+    old = ("--accept", "stores-twice")  # TIME_MS is before the window of shop.once
+    told = json.loads(c.writ("redrive", "shop.a", "--group", "jobs", *old, "--dry-run", "-o", "json", check=False).stdout)
     assert (told["accepted"], told["refused"]) == (1, 1), told
 
 
