@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "schema/messages.h"
+#include "schema/pydantic.h"
 
 #include <stdio.h>
 
@@ -25,6 +27,25 @@ static void add_prefix(struct document_errors *errors, size_t from, const char *
     }
 }
 
+/* The command repairs pydantic's schemas in the files that it reads. A contract that has one as
+ * pydantic wrote it keeps that until the file changes, because its readers and rules rely on it. */
+static void keep_pydantic_schemas(struct document *d, const struct contract *old)
+{
+    struct slice own = old->value.schema_text;
+    struct slice messages = schema_messages_find(SCHEMA_JSON, d->topic.value.schema_text);
+    struct bytes listed = {0};
+    /* An import also lists the channel's messages, which release 0.7.0 did not do. */
+    if (own.n > 0 && messages.n > 0 && slice_find(messages, '\n') == NULL) {
+        schema_messages_set(SCHEMA_JSON, own, messages, &listed);
+        own = bytes_slice(&listed);
+    }
+    if (pydantic_is_repair_of(d->topic.value.schema_text, own))
+        d->topic.value.schema_text = arena_copy(&d->arena, own);
+    bytes_free(&listed);
+    if (pydantic_is_repair_of(d->topic.key.schema_text, old->key.schema_text))
+        d->topic.key.schema_text = arena_copy(&d->arena, old->key.schema_text);
+}
+
 static bool compile_schemas(const struct api_ctx *x, struct request_document *d,
                             struct document_errors *errors)
 {
@@ -32,8 +53,10 @@ static bool compile_schemas(const struct api_ctx *x, struct request_document *d,
         d->document->kind == DOCUMENT_TOPIC ? view_topic_by_name(x->view, d->document->name) : NULL;
     struct arena arena;
     arena_init(&arena, 0);
-    int rc = document_compile_new(d->document, t ? view_topic_document(t, &arena) : NULL,
-                                  &d->schema, errors);
+    const struct document *old = t ? view_topic_document(t, &arena) : NULL;
+    if (old && !t->deleted)
+        keep_pydantic_schemas(d->document, &old->topic);
+    int rc = document_compile_new(d->document, old, &d->schema, errors);
     arena_free(&arena);
     return rc == 0;
 }

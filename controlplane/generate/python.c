@@ -14,7 +14,7 @@ struct package {
     struct slice name;
     struct names modules;
     struct map shared; /* as in struct module */
-    bool avro, framed;
+    bool avro;
 };
 
 static void add_file(struct package *p, const char *name, struct slice text)
@@ -90,26 +90,52 @@ void generated_note_partitioner(struct generated *g, const struct json_doc *doc,
                                  "the package for asyncio with murmur2"));
 }
 
-/* Writes the rules that the producer checks in addition to a record's value. */
-static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
+/* Writes what an inbox needs to identify a record, and to know when it cannot return. */
+static void put_identity(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
+{
+    struct slice id = json_string_or_null(doc, topic_field(doc, k, "once", "id"), a);
+    struct slice header = json_string_or_null(doc, topic_field(doc, k, "once", "header"), a);
+    struct slice cleanup = json_string_or_null(doc, topic_field(doc, k, "retention", "cleanup"), a);
+    if (header.n) {
+        bytes_add_str(out, "    once_header=");
+        python_string(header, out);
+        bytes_add_str(out, ",\n");
+    }
+    if (slice_eq_str(id, "signature") ||
+        json_string_or_null(doc, topic_field(doc, k, "signing", "replay"), a).n)
+        bytes_add_str(out, "    once_signature=True,\n");
+    if (slice_eq_str(id, "cloudevent"))
+        bytes_add_str(out, "    once_cloudevent=True,\n");
+    if (slice_starts(cleanup, SLICE_LIT("compact")))
+        bytes_add_str(out, "    compacted=True,\n");
+}
+
+void generated_put_record_rules(const struct json_doc *doc, uint32_t k, struct arena *a,
+                                struct bytes *out)
 {
     int64_t most;
     struct slice limit = json_string_or_null(doc, topic_field(doc, k, "limits", "record"), a);
-    struct slice cleanup = json_string_or_null(doc, topic_field(doc, k, "retention", "cleanup"), a);
     if (!json_string_is(doc, topic_field(doc, k, "value", "formats"), SLICE_LIT("annotate")))
         bytes_add_str(out, "    formats_count=True,\n");
     if (is_true(doc, topic_field(doc, k, "key", "required")))
         bytes_add_str(out, "    key_required=True,\n");
-    if (slice_eq_str(json_string_or_null(doc, topic_field(doc, k, "key", "format"), a), "string"))
-        bytes_add_str(out, "    key_text=True,\n");
     put_names(doc, topic_field(doc, k, "headers", "required"),
               json_string_or_null(doc, topic_field(doc, k, "once", "header"), a), "headers", a,
               out);
+    if (limit.p && size_parse(limit, &most) && most > 0)
+        bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
+}
+
+/* Writes the rules that the producer checks in addition to a record's value. */
+static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
+{
+    struct slice cleanup = json_string_or_null(doc, topic_field(doc, k, "retention", "cleanup"), a);
+    generated_put_record_rules(doc, k, a, out);
+    if (slice_eq_str(json_string_or_null(doc, topic_field(doc, k, "key", "format"), a), "string"))
+        bytes_add_str(out, "    key_text=True,\n");
     if (is_true(doc, topic_field(doc, k, "signing", "required")))
         bytes_add_str(out, "    signed=True,\n");
     put_names(doc, topic_field(doc, k, "signing", "headers"), SLICE_NULL, "signed_headers", a, out);
-    if (limit.p && size_parse(limit, &most) && most > 0)
-        bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
     struct slice tombstones =
         json_string_or_null(doc, topic_field(doc, k, "value", "tombstones"), a);
     if (tombstones.n ? slice_eq_str(tombstones, "allow")
@@ -118,6 +144,7 @@ static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, s
     struct slice hash = partitioner_of(doc, k, a);
     if (slice_eq_str(hash, "murmur2") || slice_eq_str(hash, "crc32"))
         bytes_printf(out, "    partitioner=\"%.*s\",\n", SLICE_FMT(hash));
+    put_identity(doc, k, a, out);
 }
 
 static void put_head(const struct module *m, struct slice topic, struct slice about,
@@ -209,7 +236,6 @@ static void find_type(struct package *p, struct module *m, struct coding *c, str
                            : type_of_json(m, &tree, hint);
     module_use(m, c->type);
     p->avro |= avro;
-    p->framed |= c->framing.n > 0;
     json_free(&tree);
 }
 
@@ -294,6 +320,9 @@ static const char project[] = "# Made by `writ generate python`; changes would b
                               "requires-python = \">=3.10\"\n"
                               "dependencies = [\"confluent-kafka>=2\", " RUNTIME_DEPENDENCIES ", "
                               "\"jsonschema[format-nongpl]>=4.18\", \"jsonschema-rs>=0.68\"]\n\n"
+                              "[project.optional-dependencies]\n"
+                              "django = [\"django>=4.2\"]\n"
+                              "sqlalchemy = [\"sqlalchemy>=2\"]\n\n"
                               "[tool.setuptools]\n"
                               "packages = [\"%.*s\"]\n\n"
                               "[tool.setuptools.package-data]\n"
@@ -305,10 +334,12 @@ static const char package_text[] =
     "\"\"\"Topics as typed Python, a module for each. Made by `writ generate python`; changes "
     "would be "
     "lost.\"\"\"\n"
-    "from ._outbox import StillSending, Unsent\n"
+    "from ._buffer import StillSending, Unsent\n"
+    "from ._outbox import Outbox\n"
+    "from ._outbox_table import RejectedRecord\n"
     "from ._writ import Consumer, Invalid, NotSent, Producer, Record, Topic\n\n"
-    "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Producer\", \"Record\", "
-    "\"StillSending\", \"Topic\", \"Unsent\"]\n";
+    "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Outbox\", \"Producer\", \"Record\", "
+    "\"RejectedRecord\", \"StillSending\", \"Topic\", \"Unsent\"]\n";
 
 bool generated_is_runtime_file(const char *name)
 {
@@ -327,8 +358,6 @@ static bool is_needed(const struct package *p, const struct runtime_file *file)
 {
     if (slice_starts(slice_str(file->name), SLICE_LIT("_avro")))
         return p->avro;
-    if (strcmp(file->name, "_registry.py") == 0)
-        return p->framed;
     return file->packages & RUNTIME_DEFAULT;
 }
 

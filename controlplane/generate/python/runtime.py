@@ -24,20 +24,26 @@ from typing import Any, Generic, TypeVar
 import confluent_kafka
 
 from ._acceptance import acceptor
+from ._buffer import FLUSH_S, Buffer
+from ._buffer import NotSent as NotSent  # noqa: PLC0414 (exported)
+from ._database import Database
+from ._dispatch import Dispatcher
 from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
 from ._fields import hide_from_pydantic
 from ._json_format import Typing, parse_with_decimals, serialize
 from ._messages import Messages
-from ._outbox import FLUSH_S, Outbox
-from ._outbox import NotSent as NotSent  # noqa: PLC0414 (exported)
 from ._progress import Progress
+from ._record_rules import check_record
 from ._sending import Outgoing
 from ._sign import SIGNATURE_HEADER, Signer
+from ._tables import OUTBOX_ID_HEADER
 from ._values import Invalid as Invalid  # noqa: PLC0414 (exported)
 from ._values import _classes, _fields_of
 from ._values import _kept as _kept  # noqa: PLC0414 (values that release 0.4.0 has pickled name it)
 
 T = TypeVar("T")
+F = TypeVar("F", bound=Callable[..., object])
+_NO_DATABASE = object()  # a sessionmaker that is still None must not turn the inbox off
 _EPOCH = datetime.datetime.fromisoformat("1970-01-01T00:00:00+00:00")
 _PARTS = (bytes, str, type(None))  # of a record
 _MILLISECOND = datetime.timedelta(milliseconds=1)
@@ -84,6 +90,10 @@ class Topic(Generic[T]):
     partitioner: str | None = None
     messages: Messages | None = None  # where the type alone does not identify a message
     resolvable: bool = dataclasses.field(default=False, repr=False, compare=False)  # value.accept
+    once_header: str = ""
+    once_signature: bool = False
+    once_cloudevent: bool = False
+    compacted: bool = False
 
     def __getstate__(self) -> dict[str, Any]:
         return dict(_fields_of(self))
@@ -165,6 +175,27 @@ def _of_key() -> Iterator[None]:
         raise Invalid("key.invalid", error.path, "the key: " + error.why) from None
 
 
+def _headers_of(given: Headers) -> list[tuple[str, bytes | None]]:
+    """An inbox would take a new record with a copied identity for a repeat."""
+    return [(name, _bytes(v)) for name, v in (given.items() if isinstance(given, Mapping) else given)
+            if name not in (OUTBOX_ID_HEADER, "writ-inbox-id")]
+
+
+def _key_of(topic: Topic[Any], key: object, headers: list[tuple[str, bytes | None]], encode: Callable[..., bytes]) -> bytes | None:
+    if key is None:
+        return None
+    if topic.key:
+        with _of_key():
+            key = encode(topic.key, "key", key, headers)
+    elif topic.key_text and isinstance(key, bytes) and key.decode(errors="ignore").encode() != key:
+        raise Invalid("key.invalid", "", "the key is not UTF-8 text")
+    if isinstance(key, bytes):
+        return key
+    if isinstance(key, str):
+        return key.encode()
+    raise TypeError(f"a key of {topic.name} is a text or bytes, not {type(key).__name__}")
+
+
 class Producer(contextlib.AbstractContextManager["Producer"]):
     """Sends values to topics. servers: "host:port,..." or the settings of confluent-kafka's Producer. Without a
     key_file (`writ key new --out`) or signer, records are not signed. May be shared by threads."""
@@ -172,7 +203,7 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
     def __init__(self, servers: str | Mapping[str, Any], key_file: str | None = None, *,
                  signer: Signer | None = None, registry: RegistrySettings | None = None) -> None:
         own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
-        self._outbox = Outbox(own, self)
+        self._buffer = Buffer(own, self)
         self._signer = Signer.from_file(key_file) if key_file else signer
         self._registry = _registry(registry, own)
         self._blocks = 0  # open with blocks
@@ -182,20 +213,20 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         """Takes a record, and sends it in the background. value None: a tombstone. key: a value of the keys'
         schema, or without one a text or bytes. Raises Invalid, and sends nothing, where the cluster would refuse it;
         what the cluster refuses all the same is told by flush."""
-        sent: list[tuple[str, bytes | None]] = []
-        if headers:
-            sent = [(name, _bytes(v)) for name, v in (headers.items() if isinstance(headers, Mapping) else headers)]
+        sent = _headers_of(headers) if headers else []
         if topic.messages:
             topic.messages.add_headers(value, sent)
-        key_data = key if type(key) is bytes and not (topic.key or topic.key_text) else self._key(topic, key, sent)
+        key_data = key if type(key) is bytes and not (topic.key or topic.key_text) else _key_of(topic, key, sent, self._encode)
         data = None if value is None else topic.encode(value) if topic.framing == "none" else self._encode(topic, "value", value, sent)
         if not isinstance(data, _PARTS) or (sent and not all(isinstance(v, _PARTS) for _, v in sent)):
             raise TypeError(f"the value and the headers of {topic.name} must be bytes or text")
         record = Outgoing(topic.name, key_data, data if type(data) is bytes else _bytes(data), sent)
-        self._check(topic, record)
+        check_record(topic, key_data, record.value, sent, record.length)
+        if topic.signed and not self._signer:
+            raise Invalid("signature.missing", "", f"the contract requires a signature in the header {SIGNATURE_HEADER}")
         if self._signer:
             record.add_header(SIGNATURE_HEADER, self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers))
-        self._outbox.add(record, (topic, value, key, headers), topic.partitioner)
+        self._buffer.add(record, (topic, value, key, headers), topic.partitioner)
 
     def _encode(self, topic: Topic[Any], part: str, value: object, headers: list[tuple[str, bytes | None]]) -> bytes:
         data = topic.encode(value)
@@ -205,38 +236,11 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
             raise _needs_registry(topic, part)
         return bytes(self._registry.add(topic.name, part, topic.format, topic.schema, topic.framing, data, headers))
 
-    def _key(self, topic: Topic[Any], key: object, headers: list[tuple[str, bytes | None]]) -> bytes | None:
-        if key is None:
-            return None
-        if topic.key:
-            with _of_key():
-                key = self._encode(topic.key, "key", key, headers)
-        elif topic.key_text and isinstance(key, bytes) and key.decode(errors="ignore").encode() != key:
-            raise Invalid("key.invalid", "", "the key is not UTF-8 text")
-        if isinstance(key, bytes):
-            return key
-        if isinstance(key, str):
-            return key.encode()
-        raise TypeError(f"a key of {topic.name} is a text or bytes, not {type(key).__name__}")
-
-    def _check(self, topic: Topic[Any], record: Outgoing) -> None:
-        if record.length > topic.most_bytes:
-            raise Invalid("record.too-large", "", f"is {record.length} bytes; at most {topic.most_bytes}")
-        if record.value is None and not topic.deletes:
-            raise Invalid("tombstone.forbidden", "", "null values need cleanup: compact or value.tombstones: allow")
-        if record.key is None and topic.key_required:
-            raise Invalid("key.required", "", "the contract requires a key")
-        for name in topic.headers:
-            if not any(n == name and v is not None for n, v in record.headers):
-                raise Invalid("header.missing", name, "the contract requires this header, with a value")
-        if topic.signed and not self._signer:
-            raise Invalid("signature.missing", "", f"the contract requires a signature in the header {SIGNATURE_HEADER}")
-
     def flush(self, timeout: float = FLUSH_S) -> None:
         """Waits until all is stored. Raises NotSent with the records of this thread or task that the cluster has refused
         since its last flush, or TimeoutError. The Producer's creator, and a caller that has sent nothing, also get
         those of callers that never flush."""
-        self._outbox.flush(timeout)
+        self._buffer.flush(timeout)
 
     def __enter__(self) -> Producer:  # noqa: PYI034 (Self needs Python 3.11)
         with self._lock:
@@ -248,9 +252,9 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
             self._blocks = max(self._blocks - 1, 0)
             is_last = not self._blocks
         if kind is None:
-            self._outbox.flush(FLUSH_S, is_last)
+            self._buffer.flush(FLUSH_S, is_last)
         else:  # the application's exception must remain the one that is raised
-            self._outbox.leave_block(value, is_last)
+            self._buffer.leave_block(value, is_last)
 
 
 class _Cached(Generic[T]):
@@ -320,19 +324,53 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
     resumed; if poll has returned it, when the next one is asked for or the with block ends without an exception. Any
     other record is delivered again, and RuntimeError is raised when it is left for the third time in a row."""
 
-    def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T], *,
+    def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T] | None = None, *,
                  registry: RegistrySettings | None = None) -> None:
         own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
         self._registry = _registry(registry, own)
-        if not self._registry and topic.framing != "none" and topic.format == "avro":
-            raise _needs_registry(topic)
+        self._topics: dict[str, Topic[Any]] = {}
+        if topic:
+            self._add_topic(topic)
         self._client = confluent_kafka.Consumer({"auto.offset.reset": "earliest", **own, "group.id": group,
                                                  "enable.auto.offset.store": False})
-        self._client.subscribe([topic.name])
-        self._topic = topic
-        self._has_bytes = topic.format not in ("avro", "json") and topic.framing == "none"  # as its values
+        if topic:
+            self._client.subscribe([topic.name])
+        self._topic = topic  # None if the records can be of several
+        self._has_bytes = topic is not None and topic.format not in ("avro", "json") and topic.framing == "none"  # as its values
         self._progress = Progress(self._client, str(own.get("enable.auto.commit", True)).lower() in ("true", "t", "1"))
+        self._dispatcher = Dispatcher(self._client, self._progress, group)
         self._closed = False
+
+    def _add_topic(self, topic: Topic[Any]) -> None:
+        if not self._registry and topic.framing != "none" and topic.format == "avro":
+            raise _needs_registry(topic)
+        self._topics[topic.name] = topic
+
+    def on(self, *topics: Topic[Any], database: object = _NO_DATABASE) -> Callable[[F], F]:
+        """Decorates the handler that run calls for these topics: handler(event) or handler(event, record). With a
+        database, such as a sessionmaker or django.db.connection, it is handler(event, db) or handler(event, db, record),
+        and what it does in the transaction db takes effect once for each event."""
+        store = None if database is _NO_DATABASE else Database(database)
+
+        def register(handler: F) -> F:
+            if not topics:
+                raise TypeError("a handler needs at least one topic")
+            for topic in topics:
+                self._dispatcher.add(topic, handler, store)
+                self._add_topic(topic)
+            return handler
+        return register
+
+    def run(self) -> None:
+        """Calls the handlers until stop is called. Raises a handler's exception, and its record is delivered again."""
+        if self._topics and (not self._topic or len(self._topics) > 1):
+            self._topic, self._has_bytes = None, False
+            self._client.subscribe(list(self._topics))
+        self._dispatcher.run(list(self._topics), self._next)
+
+    def stop(self) -> None:
+        """Makes run return once the running handler has finished. A handler or another thread may call it."""
+        self._dispatcher.stopping.set()
 
     def poll(self, timeout: float = 1) -> Record[T] | None:
         """The next record, or None when there was none in time."""
@@ -343,7 +381,7 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
         if message is None:
             return None
         record: Record[T] = object.__new__(Record)  # a frozen class's __init__ takes longer than the client's poll
-        fields, topic = record.__dict__, self._topic
+        fields, topic = record.__dict__, self._topic or self._topics[message.topic()]
         fields["topic"], fields["partition"], fields["offset"] = topic, message.partition() or 0, message.offset() or 0
         fields["_timestamp_ms"], fields["key"], fields["data"] = message.timestamp()[1], message.key(), message.value()
         fields["headers"], fields["registry"] = tuple(message.headers() or ()), self._registry

@@ -5,6 +5,7 @@
 #include "broker/lease.h"
 #include "broker/partitions/sequence.h"
 #include "txn/last_offset.h"
+#include "txn/resend.h"
 #include "txn/skips.h"
 #include "wire/client_ids.h"
 
@@ -57,10 +58,24 @@ static enum txn_fate fate_of(const struct produce_part *part)
 
 void rejected_note(const struct broker *b, struct partition *p, const struct produce_part *part)
 {
+    if (part->needed_offset > 0 && part->batch.producer_id >= 0) /* it is stored all the same */
+        txn_resend_note_failure(p->producers, part->batch.producer_id);
     if (!is_idempotent_client(part) || is_transactional(part))
         return;
     struct txn_sending s = sending_of(part);
     txn_note_unstored(p->producers, &s, fate_of(part), b->now_ms);
+}
+
+void rejected_note_acknowledged(const struct broker *b, struct slice topic, int32_t index,
+                                const struct produce_part *part)
+{
+    if (part->batch.producer_id < 0 || (part->error && !part->has_dropped))
+        return;
+    const struct topic_row *t = topic_by_name(b, topic);
+    struct partition *p = t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
+    if (p)
+        txn_resend_note_acknowledged(p->producers, part->batch.producer_id,
+                                     part->needed_offset - 1);
 }
 
 /* After an unclean election or a restore, the missing batches may have been acknowledged. The

@@ -1,10 +1,10 @@
 /* Replication over several brokers: logs that have parted and become one again, replicas that come
  * and go, who may call itself one. */
-#include "../../lib/expected_failure.h"
 #include "trio.h"
 
 #include "broker/partitions/fetcher.h"
-#include "broker/partitions/lead.h"
+#include "broker/partitions/once/once_barrier.h"
+#include "broker/partitions/once/once_memory.h"
 
 #include "base/slice.h"
 
@@ -59,9 +59,9 @@ static void test_old_leader_truncates(void **state)
     trio_free(t);
 }
 
-/* Node 2 leads without the second record, and is settled, so it would report that record's ID as
- * unused. Returns the end of the partition after node 1, which has the record, has come back. */
-static int64_t end_after_an_idle_leader(bool has_outage)
+/* Node 2 leads without the second record, and passes the barrier to report that record's ID as
+ * unused. Node 1, which has the record, then comes back. */
+static void return_after_an_idle_leader(bool has_outage)
 {
     struct trio *t = trio_new(7, 3, 1, 2);
     uint64_t c = trio_connect(t, 1, PEER_CLIENT);
@@ -76,7 +76,10 @@ static int64_t end_after_an_idle_leader(bool has_outage)
     trio_elect(t, 0, 2);
     trio_run_ms(t, 1000);
     assert_int_equal(trio_part(t, 2, 0)->high_watermark, 1);
-    assert_true(lead_is_settled(trio_part(t, 2, 0)));
+    assert_false(once_barrier_is_passed(trio_part(t, 2, 0)));
+    once_barrier_append(t->node[2].broker, trio_part(t, 2, 0));
+    trio_publish(t); /* any event has the batch written */
+    TRIO_UNTIL(t, 2000, once_barrier_is_passed(trio_part(t, 2, 0)));
     if (has_outage) {
         trio_crash(t, 2, false);
         trio_crash(t, 3, false);
@@ -88,17 +91,41 @@ static int64_t end_after_an_idle_leader(bool has_outage)
     trio_start(t, 1);
     TRIO_UNTIL(t, 10000, t->part[0].isr.n == 3);
     trio_assert_same(t, 0);
-    int64_t end = trio_end(t, 2, 0);
-    assert_in_range(end, 1, 2);
+    assert_int_equal(trio_end(t, 1, 0), 2);
+    assert_true(plog_epoch_at(trio_part(t, 1, 0)->log, 1) > 0); /* the barrier, not the record */
     trio_free(t);
-    return end;
 }
 
 static void test_a_record_that_a_leader_left_out_does_not_return(void **state)
 {
     (void)state;
-    assert_int_equal(end_after_an_idle_leader(false), 1);
-    expect_failure("once-repeated-after-outage", end_after_an_idle_leader(true) == 1);
+    return_after_an_idle_leader(false);
+    return_after_an_idle_leader(true);
+}
+
+/* The partition is idle, so nothing else makes the follower report to its leader again. */
+static void test_a_loading_follower_joins_when_once_is_removed(void **state)
+{
+    (void)state;
+    static const struct contract contract = {.once = {.id = ONCE_CLOUDEVENT, .window_ms = 3600000}};
+    struct trio *t = trio_new(7, 3, 1, 2);
+    t->contract = &contract;
+    trio_publish(t);
+    trio_run_ms(t, 1000);
+    struct once_memory *m = trio_part(t, 3, 0)->once;
+    m->is_opening = true; /* no job ends this */
+    trio_publish(t);
+    trio_run_ms(t, 2000);
+    assert_true(m->is_loading);
+    t->part[0].isr = (struct trio_set){{1, 2}, 2};
+    t->part[0].partition_epoch++;
+    trio_publish(t);
+    trio_run_ms(t, 5000);
+    assert_false(trio_in_isr(t, 0, 3));
+    t->contract = NULL;
+    trio_publish(t);
+    TRIO_UNTIL(t, 30000, trio_in_isr(t, 0, 3));
+    trio_free(t);
 }
 
 /* An idempotent producer's retry after a failover is found (invariant 19), the next is next. */
@@ -864,6 +891,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_old_leader_truncates),
         cmocka_unit_test(test_a_record_that_a_leader_left_out_does_not_return),
+        cmocka_unit_test(test_a_loading_follower_joins_when_once_is_removed),
         cmocka_unit_test(test_producer_survives_failover),
         cmocka_unit_test(test_truncated_sequence_is_stored_again),
         cmocka_unit_test(test_earlier_life_does_not_lead),
