@@ -35,8 +35,9 @@ static int write_pages(struct id_run_writer *w, struct disk *disk)
     size_t size_bytes = w->pages.n;
     for (size_t at = 0; at < size_bytes; at += ID_PAGE_BYTES)
         id_page_seal(w->pages.p + at, w->run.header.number, w->written_pages++);
+    int status = size_bytes > 0 ? disk->write(disk, w->path, position, w->pages.p, size_bytes) : 0;
     bytes_clear(&w->pages);
-    return size_bytes > 0 ? disk->write(disk, w->path, position, w->pages.p, size_bytes) : 0;
+    return status;
 }
 
 static int begin_page(struct id_run_writer *w, struct disk *disk, const uint8_t *hash)
