@@ -221,7 +221,8 @@ static void apply_listing(struct id_index *x, struct id_job *job, const struct i
 {
     if (job->runs_n > 0)
         qsort(job->run, job->runs_n, sizeof *job->run, by_from_then_longest);
-    for (struct id_run *run = job->run; run < job->run + job->runs_n; run++) {
+    for (size_t i = 0; i < job->runs_n; i++) {
+        struct id_run *run = &job->run[i];
         const struct id_run_header *h = &run->header;
         bool continues = h->from == x->to;
         bool begins = h->from > x->to && begins_in_time(h->from, h->earlier_s, log);
@@ -264,7 +265,8 @@ static struct id_job *load_job(struct id_index *x)
 
 static void apply_load(struct id_index *x, struct id_job *job)
 {
-    for (struct id_run *run = job->run; run < job->run + job->runs_n && run->fences; run++) {
+    for (size_t loaded = 0; loaded < job->runs_n && job->run[loaded].fences; loaded++) {
+        struct id_run *run = &job->run[loaded];
         size_t at = find_run(x, run->header.number);
         if (at == x->runs_n)
             continue;
