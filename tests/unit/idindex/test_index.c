@@ -256,6 +256,7 @@ static void run_seed(uint64_t seed)
         finish_job(m);
     }
     assert_int_equal(m->x->to, m->end);
+    (void)m->disk->sync_dir(m->disk, DIR); /* until then, the disk counts removed files */
     assert_int_equal(sim_disk_used(m->sim), m->totals.file_bytes);
     model_free(m);
 }
