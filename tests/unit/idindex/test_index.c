@@ -345,6 +345,7 @@ static void flush_one(struct model *m, uint64_t home_layout)
     struct id_entry *entry = MEM_NEW(struct id_entry);
     entry->offset = m->end++;
     hash_of((uint64_t)entry->offset, entry->hash);
+    finish_job(m); /* the removals that open_index has left */
     m->job = id_index_flush_job(m->x, entry, 1, m->end, 0, home_layout);
     finish_job(m);
     m->job = id_index_merge_job(m->x, 0);
