@@ -110,7 +110,7 @@ struct survey_outcome survey_add(struct survey *s, const struct survey_topic *to
     analysis_free(x);
     MEM_ROOM(s->result, s->results_n, s->results_cap, 16);
     s->result[s->results_n++] = r;
-    struct survey_outcome outcome = {r.format, r.sampled_n, r.invalid_n, 0};
+    struct survey_outcome outcome = {r.format, r.sampled_n, r.invalid_n, r.unchecked_n, 0};
     for (size_t i = 0; i < r.findings_n; i++)
         outcome.faults_n += survey_codes[r.finding[i].code].level < SURVEY_LEVEL_UNSEEN;
     return outcome;

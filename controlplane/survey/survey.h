@@ -25,6 +25,8 @@ struct survey_schema {
     struct slice text;
     const struct schema_reference *refs; /* also those that the references refer to */
     size_t refs_n;
+    int32_t version;   /* in its subject; 0 if the response has none */
+    bool is_encrypted; /* a rule makes serializers encrypt the payload, or some of its fields */
 };
 
 /* Without a registry, all callbacks are NULL. The survey caches the results, and limits the
@@ -36,6 +38,8 @@ struct survey_registry {
     /* For schemas that a header names. `guid` is a UUID as text: GET /schemas/guids/{guid}. */
     enum survey_lookup (*by_guid)(void *arg, const char *guid, struct survey_schema *out);
     enum survey_lookup (*latest)(void *arg, const char *subject, struct survey_schema *out);
+    enum survey_lookup (*by_version)(void *arg, const char *subject, int32_t version,
+                                     struct survey_schema *out);
     /* The subject's own compatibility level or, if `subject` is NULL, that of the registry. */
     enum survey_lookup (*level)(void *arg, const char *subject, enum schema_level *out);
     void *arg;
@@ -98,7 +102,7 @@ struct survey_topic {
 /* For a line of progress. */
 struct survey_outcome {
     const char *format; /* a constant string */
-    size_t sampled_n, invalid_n, faults_n;
+    size_t sampled_n, invalid_n, unchecked_n, faults_n;
 };
 
 struct survey; /* opaque */

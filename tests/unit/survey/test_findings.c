@@ -104,7 +104,7 @@ static void begin(const char *name, int32_t latest_id)
 {
     end(NULL);
     w = (struct world){
-        .source = {"kafka:9092", 3, N, NOW_MS, {by_id, by_guid, latest, level, NULL}},
+        .source = {"kafka:9092", 3, N, NOW_MS, {by_id, by_guid, latest, NULL, level, NULL}},
         .topic = {.name = name, .partitions = 2, .replicas = 3, .has_settings = true},
         .latest = latest_id};
     w.topic.record = w.record;
