@@ -1,5 +1,6 @@
 #include "api/visible.h"
 
+#include "api/overdue/internal.h"
 #include "base/json_read.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/schemas/subjects.h"
@@ -108,9 +109,18 @@ static bool is_hidden_alarm(struct copy *c, uint32_t element)
     return false;
 }
 
+static bool has_hidden_service(struct copy *c, uint32_t element)
+{
+    uint32_t service = json_find(&c->doc, element, "service");
+    if (json_type(&c->doc, service) != JSON_STRING)
+        return false;
+    struct viewer viewer = api_viewer(c->x);
+    return !overdue_sees_service(&viewer, json_string(&c->doc, service, c->x->arena));
+}
+
 static bool is_left_out(struct copy *c, uint32_t element)
 {
-    if (is_hidden_alarm(c, element))
+    if (is_hidden_alarm(c, element) || has_hidden_service(c, element))
         return true;
     uint32_t topic = json_type(&c->doc, element) == JSON_OBJECT
                          ? json_get(&c->doc, element, "topic")

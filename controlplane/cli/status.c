@@ -339,6 +339,7 @@ int cli_status(struct cli *c)
         tell_cluster(a.json);
         if (!cJSON_IsFalse(output_member(a.json, "site.accepts_writes")))
             cli_tell_all_webhook_states(c);
+        status_print_unanswered(bytes_slice(&a.body));
         status_hint_health(a.json);
         status_print_moves(c, a.json);
     }

@@ -52,3 +52,31 @@ void check_stopped_replies(struct examination *e)
                             "a topic, a permission or a clearance is missing");
     }
 }
+
+/* Several nodes can check relations of one service with the same topic, so counts are added. */
+void check_overdue_replies(struct examination *e)
+{
+    struct total {
+        long long records;
+        size_t entry;
+    };
+    struct map totals = {0};
+    for (struct reported r = {.list = "unanswered"}; reported_next(e, &r);) {
+        const char *service = reported_text(e, &r, "service");
+        const char *topic = reported_text(e, &r, "topic"), *state = reported_text(e, &r, "state");
+        const char *cause = arena_printf(e->arena, "%s %s", topic, state);
+        struct slice key = slice_str(arena_printf(e->arena, "%s %s", service, cause));
+        struct total *t = map_get(&totals, key);
+        if (!t) {
+            t = arena_zalloc(e->arena, 1, sizeof *t);
+            t->entry = e->n;
+            (void)map_put(&totals, key, t);
+            entry_add(e, slice_str(service), slice_str(cause), "%s", "")->topic = slice_str(topic);
+        }
+        t->records += reported_int(&r, "records");
+        e->entry[t->entry].detail = arena_printf(e->arena, "%lld %s of %s %s %s", t->records,
+                                                 t->records == 1 ? "record" : "records", topic,
+                                                 t->records == 1 ? "is" : "are", state);
+    }
+    map_free(&totals);
+}

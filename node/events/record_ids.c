@@ -34,7 +34,7 @@ struct record_ids {
     uint64_t answered; /* the places at which `doc` has an ID, as bits */
     struct bytes canonical;
     enum topic_kind kind;
-    bool expects_json, undecodable, has_too_many;
+    bool expects_json, is_unlimited, undecodable, has_too_many;
     bool is_unread[2]; /* the value, the key */
     struct values values;
     struct json_doc doc;
@@ -156,6 +156,11 @@ void record_ids_select_items(struct record_ids *x, const struct view *v, const s
     values_use_topic(&x->values, v, t);
 }
 
+void record_ids_lift_limit(struct record_ids *x)
+{
+    x->is_unlimited = true;
+}
+
 struct values *record_ids_values(struct record_ids *x)
 {
     return &x->values;
@@ -194,7 +199,7 @@ static void push_id(struct record_ids *x, struct record_id id)
         x->answered |= UINT64_C(1) << place;
         if (stray_may_be_json(id.text))
             strays_add(&x->strays, id.text, UINT64_C(1) << place);
-    } else if (!id.is_alias && x->limited_n++ >= RECORD_IDS_MAX) {
+    } else if (!x->is_unlimited && !id.is_alias && x->limited_n++ >= RECORD_IDS_MAX) {
         x->undecodable = x->has_too_many = true;
         return;
     }

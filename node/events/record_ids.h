@@ -46,6 +46,8 @@ void record_ids_select(struct record_ids *x, const struct view *v, const struct 
  */
 void record_ids_select_items(struct record_ids *x, const struct view *v, const struct view_topic *t,
                              const struct subject_items *items);
+/* From now on, only a record's size limits the number of its IDs. */
+void record_ids_lift_limit(struct record_ids *x);
 /* Is the selected topic an ordinary one, whose records have IDs only if they have headers? */
 bool record_ids_needs_headers(const struct record_ids *x);
 /* The decoder, as it was set up for the last record. */

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/compare.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/minmax.h"
@@ -9,6 +10,8 @@
 #include "catalogue/history/skips.h"
 #include "policy/delivery/quarantine.h"
 #include "txn/marker.h"
+
+#include <stdlib.h>
 
 enum { FETCH_BYTES = 1 << 20, HELD_FETCH_BYTES = 16 << 10 };
 
@@ -180,6 +183,8 @@ static void read_reply_or_copy(const struct reading *r, const struct wire_record
             has_id = true;
         }
     }
+    if (!has_id && id_reader_has_failed(r->context->reader))
+        note_loss(r, offset + 1);
     struct slice arrival;
     int64_t arrival_ms;
     if (!has_id && view_is_quarantine(r->context->topic) &&
@@ -188,24 +193,31 @@ static void read_reply_or_copy(const struct reading *r, const struct wire_record
         r->lane->unidentified_ms = max_i64(r->lane->unidentified_ms, arrival_ms);
 }
 
-/* Returns false if the record has no ID. */
-static bool add_request(const struct reading *r, const struct wire_record *record, int64_t offset)
+static int compare_hashes(const void *left, const void *right)
 {
-    const struct record_id *id;
-    struct id_entry e = entry_at(r, offset);
-    size_t first = r->entries->n;
-    for (size_t i = 0, n = read_ids(r, record, &id); i < n && i <= ID_ENTRY_TAG_MAX; i++) {
-        if (!id_needs_reply(r->context->reader, &id[i]))
-            continue;
-        size_t same = first;
-        e.hash = hash_of(r, &id[i]);
-        e.tag = i & ID_ENTRY_TAG_MAX;
-        while (same < r->entries->n && r->entries->item[same].hash != e.hash)
-            same++;
-        if (same == r->entries->n)
-            id_entries_add(r->entries, e);
-    }
-    return r->entries->n > first;
+    const struct id_entry *a = left, *b = right;
+    return a->hash != b->hash ? COMPARE_AS(uint64_t, &a->hash, &b->hash) : a->tag - b->tag;
+}
+
+/* The entries from `first` on are those of one record, which needs one reply for each ID. */
+static void drop_repeated_ids(struct id_entries *e, size_t first)
+{
+    if (e->n - first < 2)
+        return;
+    qsort(e->item + first, e->n - first, sizeof *e->item, compare_hashes);
+    size_t n = first + 1;
+    for (size_t i = n; i < e->n; i++)
+        if (e->item[i].hash != e->item[n - 1].hash)
+            e->item[n++] = e->item[i];
+    e->n = n;
+}
+
+/* A request that cannot be decoded stays unknown, because no reply has its hash. */
+static struct id_entry as_undecoded(const struct reading *r, struct id_entry e)
+{
+    e.hash = hash_bytes(slice_of(&e.offset, sizeof e.offset), ~r->context->seed + e.partition);
+    e.is_doubtful = true;
+    return e;
 }
 
 static void read_request(const struct reading *r, const struct wire_record *record, int64_t offset)
@@ -215,8 +227,24 @@ static void read_request(const struct reading *r, const struct wire_record *reco
         return;
     enum condition_result needs_reply =
         when ? record_condition_test(when, r->lane->partition, r->batch, record) : CONDITION_TRUE;
-    if (needs_reply == CONDITION_FAILED ||
-        (needs_reply == CONDITION_TRUE && !add_request(r, record, offset)))
+    if (needs_reply == CONDITION_FALSE)
+        return;
+    const struct record_id *id;
+    struct id_entry e = entry_at(r, offset);
+    size_t first = r->entries->n, n = read_ids(r, record, &id);
+    for (size_t i = 0; needs_reply == CONDITION_TRUE && i < n; i++) {
+        if (!id_needs_reply(r->context->reader, &id[i]))
+            continue;
+        e.hash = hash_of(r, &id[i]);
+        e.tag = min_u64(i, ID_ENTRY_TAG_MAX) & ID_ENTRY_TAG_MAX;
+        id_entries_add(r->entries, e);
+    }
+    drop_repeated_ids(r->entries, first);
+    if (r->entries->n > first)
+        return;
+    if (id_reader_has_failed(r->context->reader))
+        id_entries_add(r->entries, as_undecoded(r, e));
+    else
         *r->without_id += offset >= r->lane->seen;
 }
 
@@ -239,6 +267,8 @@ static void read_held(const struct reading *r, const struct wire_record *record,
         if (e.tag < n && id_needs_reply(r->context->reader, &id[e.tag])) {
             e.hash = hash_of(r, &id[e.tag]);
             id_entries_add(new_entries(r), e);
+        } else if (id_reader_has_failed(r->context->reader)) {
+            id_entries_add(new_entries(r), as_undecoded(r, e));
         }
     }
 }

@@ -167,20 +167,14 @@ static struct slice shortened(struct slice text)
 }
 
 /* The trace's ID is the request's own if the trace index has it, and otherwise the first one that
- * it has. */
+ * it has. `id` has the n IDs of the index. */
 static void keep_request(struct listing *l, struct wanted *w, struct slice own,
-                         const struct wire_batch *b, const struct wire_record *record)
+                         const struct record_id *id, size_t n)
 {
     struct overdue_record *r = &w->request;
     *r = (struct overdue_record){.readable_ms = w->entry.time_ms - w->entry.slack_ms,
                                  .id = arena_copy(&l->arena, shortened(own)),
                                  .id_key = correlation_key(own, true)};
-    const struct record_id *id;
-    if (!l->trace_reader.ids) {
-        l->trace_reader.ids = record_ids_new();
-        record_ids_select(l->trace_reader.ids, l->page.view, w->topic);
-    }
-    size_t n = id_reader_read(&l->trace_reader, w->entry.partition, b, record, &id);
     for (size_t i = 0; i < n; i++)
         r->is_trace_id |= slice_eq(id[i].text, own);
     if (r->is_trace_id)
@@ -221,24 +215,46 @@ static void keep_copy(struct listing *l, struct wanted *w, const struct wire_bat
     bytes_free(&kept);
 }
 
-static void read_record(struct listing *l, struct wanted *w, const struct wire_batch *b,
-                        const struct wire_record *record)
-{
-    const struct record_id *id;
-    size_t i = 0, n = id_reader_read(&l->reader, w->entry.partition, b, record, &id);
-    while (i < n && hash_bytes(id[i].text, l->seed) != w->entry.hash)
-        i++;
-    w->state = i < n ? WANTED_FOUND : WANTED_GONE;
-    if (i < n && w->source == 0)
-        keep_request(l, w, id[i].text, b, record);
-    else if (i < n)
-        keep_copy(l, w, b, record);
-}
-
 /* The wanted records of one partition that are still open, in the order of their offsets. */
 struct wanted_range {
     struct wanted **at, **end;
 };
+
+static size_t read_trace_ids(struct listing *l, const struct wanted *w, const struct wire_batch *b,
+                             const struct wire_record *record, const struct record_id **out)
+{
+    if (!l->trace_reader.ids) {
+        l->trace_reader.ids = record_ids_new();
+        record_ids_select(l->trace_reader.ids, l->page.view, w->topic);
+    }
+    return id_reader_read(&l->trace_reader, w->entry.partition, b, record, out);
+}
+
+/* Takes all wanted IDs of the record at r->at, which is decoded once for them. */
+static void read_record(struct listing *l, struct wanted_range *r, const struct wire_batch *b,
+                        const struct wire_record *record)
+{
+    const struct wanted *first = *r->at;
+    const struct record_id *id, *trace_id = NULL;
+    size_t n = id_reader_read(&l->reader, first->entry.partition, b, record, &id);
+    size_t trace_ids_n = first->source == 0 ? read_trace_ids(l, first, b, record, &trace_id) : 0;
+    uint64_t *hash = mem_zalloc(n + 1, sizeof *hash);
+    for (size_t i = 0; i < n; i++)
+        hash[i] = hash_bytes(id[i].text, l->seed);
+    for (; r->at < r->end && (*r->at)->entry.offset == first->entry.offset; r->at++) {
+        struct wanted *w = *r->at;
+        size_t i = 0;
+        while (i < n && hash[i] != w->entry.hash)
+            i++;
+        w->state = i < n ? WANTED_FOUND : WANTED_GONE;
+        if (i < n && w->source == 0)
+            keep_request(l, w, id[i].text, trace_id, trace_ids_n);
+        else if (i < n)
+            keep_copy(l, w, b, record);
+    }
+    mem_free(hash);
+    l->has_moved = true;
+}
 
 static void settle_below(struct listing *l, struct wanted_range *r, int64_t offset,
                          enum wanted_state state)
@@ -260,10 +276,8 @@ static void read_batch(struct listing *l, struct wanted_range *r, const struct w
         while (r->at < r->end && (rc = wire_record_next(&it, &record, NULL)) == 1) {
             int64_t offset = wire_record_offset(b, &record);
             settle_below(l, r, offset, WANTED_GONE);
-            for (; r->at < r->end && (*r->at)->entry.offset == offset; r->at++) {
-                read_record(l, *r->at, b, &record);
-                l->has_moved = true;
-            }
+            if (r->at < r->end && (*r->at)->entry.offset == offset)
+                read_record(l, r, b, &record);
         }
     }
     settle_below(l, r, end, rc < 0 ? WANTED_UNREADABLE : WANTED_GONE);

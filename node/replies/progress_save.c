@@ -138,6 +138,16 @@ static int select_oldest(struct progress *p, struct id_entries *out, size_t *hel
     return rc;
 }
 
+/* The time from which requests are not held, but read again. At most `limit` are held, and none
+ * whose tag does not identify its ID. */
+static int64_t find_cut_ms(const struct id_entry *oldest, size_t n, size_t limit)
+{
+    for (size_t i = 0; i < n; i++)
+        if (i + 1 == limit || oldest[i].tag == ID_ENTRY_TAG_MAX)
+            return oldest[i].time_ms;
+    return INT64_MAX;
+}
+
 int progress_save(struct progress *p, uint64_t author, struct bytes *out,
                   struct relation_place **accounted, size_t *accounted_n, struct err *err)
 {
@@ -153,8 +163,7 @@ int progress_save(struct progress *p, uint64_t author, struct bytes *out,
                              .since_ms = p->since_ms,
                              .saved_ms = p->matched_ms,
                              .without_id = p->without_id};
-        save_lanes(p, &oldest,
-                   oldest.n - held_n >= limit ? oldest.item[limit - 1].time_ms : INT64_MAX, &c);
+        save_lanes(p, &oldest, find_cut_ms(oldest.item, oldest.n - held_n, limit), &c);
         thin_marks(p, most > 1 ? ALL_MARKS_MAX : 0, &c); /* held requests leave no other room */
         bookmark_encode(&c, out);
         if (out->n > RELATION_BOOKMARK_MAX_BYTES)

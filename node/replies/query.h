@@ -30,7 +30,7 @@ struct relation_status {
     int64_t since_ms;
     int64_t checked_ms; /* every reply until then has been seen; 0: the counts are not known */
     int64_t overdue;
-    int64_t unknown;    /* due and unanswered, but a reply may have been removed unseen */
+    int64_t unknown;    /* due and unanswered, but it or a reply may not have been read */
     int64_t pending;    /* unanswered and not due yet */
     int64_t without_id; /* since since_ms; it includes those for which `when` has failed */
 };

@@ -11,6 +11,7 @@ void id_reader_select(struct id_reader *r, const struct view *v, const struct vi
     if (!r->ids)
         r->ids = record_ids_new();
     r->place = place;
+    record_ids_lift_limit(r->ids);
     record_ids_values(r->ids)->prints_zeros = true; /* 0 is an ID like any other */
     record_ids_select_items(r->ids, v, t, &(struct subject_items){.item = {place}, .n = 1});
 }
@@ -28,6 +29,11 @@ size_t id_reader_read(struct id_reader *r, int32_t partition, const struct wire_
 {
     bool is_undecodable;
     return record_ids_read_stored(r->ids, partition, b, record, out, &is_undecodable);
+}
+
+bool id_reader_has_failed(const struct id_reader *r)
+{
+    return record_ids_lacks(r->ids, INDEX_KEY) || record_ids_lacks(r->ids, INDEX_VALUE);
 }
 
 void id_reader_free(struct id_reader *r)

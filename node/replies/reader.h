@@ -21,6 +21,8 @@ void id_reader_open(struct id_reader *r, const struct wire_batch *b, struct wire
 /* As record_ids_read_stored. Test each result with one of the next two functions. */
 size_t id_reader_read(struct id_reader *r, int32_t partition, const struct wire_batch *b,
                       const struct wire_record *record, const struct record_id **out);
+/* Could the last record's key or value that has the place not be decoded? */
+bool id_reader_has_failed(const struct id_reader *r);
 
 /* A reply answers each spelling and each possible reading of its IDs. */
 static inline bool id_is_at_place(const struct id_reader *r, const struct record_id *id)

@@ -15,8 +15,9 @@ struct id_entry {
     int64_t offset;
     uint32_t slack_ms; /* it may have been readable so much earlier */
     uint16_t partition;
-    uint16_t tag : 13;         /* a request: which of its IDs; a copy: which topic */
-    uint16_t is_doubtful : 1;  /* its reply may have been removed unseen */
+    /* A copy: which topic. A request: which of its IDs, and ID_ENTRY_TAG_MAX for all later ones. */
+    uint16_t tag : 13;
+    uint16_t is_doubtful : 1;  /* it or its reply may not have been read */
     uint16_t was_held : 1;     /* a bookmark has listed it as unanswered */
     uint16_t was_measured : 1; /* an earlier reader may have counted its reply in the metrics */
 };

@@ -27,4 +27,8 @@ void status_print_notes(struct slice status, bool shows_health);
 /* Adds up what the nodes report, and prints a line for each of the most urgent quarantines. */
 void status_tell_quarantines(const cJSON *nodes);
 
+/* ---- status_replies.c: The overdue records in writ status. They are not alarms either. */
+/* `status` is the cluster's status. */
+void status_print_unanswered(struct slice status);
+
 #endif

@@ -152,8 +152,9 @@ static void print_notes(const struct body_overdue_relation *r, struct arena *a)
                       name, r->since, event);
     if (r->unknown > 0)
         (void)fprintf(stderr,
-                      "%s: %lld unknown and not listed, because compaction, retention or an "
-                      "erasure may have removed a reply.\n",
+                      "%s: %lld unknown and not listed, because a record or a reply could "
+                      "not be decoded, or compaction, retention or an erasure may have removed a "
+                      "reply.\n",
                       name, (long long)r->unknown);
     if (r->without_id > 0)
         (void)fprintf(stderr, "%s: %lld without an ID, and so not checked.\n", name,

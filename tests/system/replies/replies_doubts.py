@@ -101,6 +101,41 @@ def test_replies_that_are_deleted_unseen() -> None:
         assert ids(all_due(n)) == ["unpaid"]
 
 
+def test_all_ids_of_a_record_are_read() -> None:
+    """A batch of orders has more IDs than a bookmark can tell apart, and one settlement answers all but three."""
+    everything = [f"o-{i}" for i in range(9000)]
+    unpaid = ["o-1200", "o-8500", "o-8999"]
+    with EventsNode() as n:
+        for name in ORDERS, PAYMENTS:
+            n.make_topic(name, value={"format": "json", "schema": {"type": "object", "properties": {"id": {"type": "array"}}}})
+        declare(n)
+        n.produce(ORDERS, [json.dumps({"id": everything + unpaid})])
+        n.produce(PAYMENTS, [json.dumps({"id": [one for one in everything if one not in unpaid]})])
+        for _ in range(2):
+            body = listed(n, lambda body: body["complete"] and body["overdue"] == len(unpaid))
+            assert (sorted(ids(body)), body["unknown"], body["pending"]) == (unpaid, 0, 0), body
+            time.sleep(3)  # a bookmark is stored
+            n.kill()
+            n.start()
+
+
+def test_records_that_cannot_be_decoded_are_unknown() -> None:
+    with EventsNode() as n:
+        for name in ORDERS, PAYMENTS:
+            n.make_topic(name, value=VALUE, mode="shadow")
+        declare(n, 3600)
+        n.produce(ORDERS, ['{"id": "cut', '{"id": "perhaps-paid"}'])
+        n.produce(PAYMENTS, ['{"id": "perhaps-pa'])
+        listed(n, lambda body: body["pending"] == 2)
+        declare(n)
+        for _ in range(2):
+            body = all_due(n)
+            assert (ids(body), body["overdue"], body["unknown"], body["without_id"]) == ([], 0, 2, 0), body
+            wait(lambda: f"billing may not have answered 2 records of {ORDERS}" in writ(n, "status"))
+            n.kill()
+            n.start()
+
+
 def test_an_erased_record_leaves_the_list() -> None:
     with EventsNode() as n:
         set_up(n, index=["/id"], personal={"mode": "label", "fields": ["/id"], "subject": "/id"})
@@ -137,7 +172,12 @@ def series(n: Any) -> dict[str, float]:
     return {name: float(value) for name, _, value in lines if not name.endswith(("_bucket", "_sum"))}
 
 
-def test_metrics() -> None:
+def overdue_findings(n: Any) -> list[tuple[str, str]]:
+    findings = n.http("GET", "/v1/findings")[1]["items"]
+    return [(o["name"], o["detail"]) for finding in findings if finding["code"] == "replies.overdue" for o in finding["objects"]]
+
+
+def test_metrics_status_and_findings() -> None:
     with EventsNode() as n:
         assert not series(n)
         set_up(n)
@@ -147,8 +187,11 @@ def test_metrics() -> None:
         wanted = {"writ_replies_checking": 1, "writ_replies_overdue": 1, "writ_replies_pending": 0, "writ_replies_unknown": 0,
                   "writ_replies_without_id_total": 1, "writ_reply_seconds_count": 1}
         wait(lambda: series(n) == wanted, seen=lambda: series(n))
+        assert f"billing has not answered 1 record of {ORDERS} in time (writ overdue billing)" in writ(n, "status")
+        assert overdue_findings(n) == [("billing", f"1 record of {ORDERS} is overdue")], overdue_findings(n)
         send(n, PAYMENTS, "unpaid")
         wait(lambda: series(n)["writ_replies_overdue"] == 0, seen=lambda: series(n))
+        assert "billing" not in writ(n, "status") and not overdue_findings(n)
         writ(n, "delete", "producer", "billing")
         wait(lambda: not series(n), seen=lambda: series(n))
 

@@ -248,6 +248,9 @@ def test_a_caller_sees_what_a_trace_would_show(n: MemberNode) -> None:
         s.declare(replies=[{**replies[0], "within": "1s"}])
         s.commit(s.to, 1)
         wait(lambda: send(n, None, "GET", "/v1/overdue?service=chosen&limit=0")[1]["overdue"])
+        for path in "/v1/status", "/v1/findings":
+            wait(lambda path=path: '"chosen"' in json.dumps(send(n, "bob", "GET", path)[1]), seen=lambda path=path: send(n, "bob", "GET", path))
+            assert "chosen" not in json.dumps(send(n, "eve", "GET", path)[1])
         refused = writ_as(n, user("sue"), "redrive", s.to, "--group", "billing", "--overdue", s.name)
         assert refused.returncode == 1 and "you may not list" in refused.stderr, refused
 
