@@ -58,6 +58,8 @@ static void begin_group(struct json_writer *w, const char *name)
     json_begin_object(w);
 }
 
+/* A retention that was not seen is unlimited, because the draft must not delete what the source
+ * keeps. */
 static void put_retention(const struct analysis *x, const struct needs *n, struct json_writer *w)
 {
     struct slice time = analysis_setting(x, "retention.ms");
@@ -65,8 +67,6 @@ static void put_retention(const struct analysis *x, const struct needs *n, struc
     int64_t size_bytes = slice_to_int(analysis_setting(x, "retention.bytes"), INT64_C(1) << 50);
     bool compacts = has_cleanup(x, "compact"), deletes = has_cleanup(x, "delete") || !compacts;
     char text[TIME_TEXT_SIZE] = "forever";
-    if (time.n == 0 && !compacts)
-        return;
     begin_group(w, "retention");
     if (compacts && !n->has_null_keys)
         json_member_cstr(w, "cleanup", deletes ? "compact,delete" : "compact");
@@ -263,7 +263,7 @@ static bool write_draft(struct analysis *x, const struct contract_choice *c,
                                  "not validate.\n");
         if (!x->topic->has_settings)
             bytes_add_str(&yaml, "# TODO: The source's settings were not seen. Set retention, "
-                                 "which is 7 days without compaction.\n");
+                                 "which this draft leaves unlimited.\n");
         yaml_write(&doc, 0, &yaml);
         result->draft = arena_copy(&x->survey->arena, bytes_slice(&yaml));
         document_free(parsed);

@@ -91,7 +91,7 @@ ROOMS = {
                                "admit", "attachments", "log", "tier", "tierstore"]),
     "commands": ("node", False, ["base", "bodies", "schema", "sign", "policy", "catalogue", "cli", "wire", "events", "kafkaclient", "os", "apiclient",
                                  "documents", "csv"]),
-    "surveyor": ("node", False, ["base", "schema", "sasl", "os", "httpclient", "apiclient", "cli", "survey", "wire", "mirror", "kafkaclient", "backup"]),
+    "surveyor": ("node", False, ["base", "schema", "sasl", "os", "httpclient", "apiclient", "cli", "survey", "catalogue", "wire", "mirror", "kafkaclient", "backup"]),
     "identity": ("node", False, ["base", "address", "formation", "link", "http", "os", "apiclient", "threads", "disk", "runtime"]),
     "recover": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "decide", "member", "raft", "link",
                                 "os", "httpclient", "apiclient", "cli", "log", "threads", "disk", "runtime", "identity", "tier", "tierstore"]),

@@ -14,6 +14,14 @@ void source_subject_split(struct slice qualified, struct slice *context, struct 
     *name = end ? slice_from(rest, context->n + 1) : qualified;
 }
 
+struct slice source_reference_subject(struct slice context, const struct view_reference *r,
+                                      struct arena *a)
+{
+    if (context.n == 0 || slice_starts(r->subject, SLICE_LIT(":.")))
+        return r->subject;
+    return slice_str(arena_printf(a, ":.%.*s:%.*s", SLICE_FMT(context), SLICE_FMT(r->subject)));
+}
+
 static bool read_source_format(struct slice type, enum schema_format *out)
 {
     static const struct {

@@ -17,6 +17,9 @@ struct source_schema {
 
 /* Splits ":.context:name". The context of any other name is empty. */
 void source_subject_split(struct slice qualified, struct slice *context, struct slice *name);
+/* The qualified subject to which a schema of this context refers. It may borrow from `r`. */
+struct slice source_reference_subject(struct slice context, const struct view_reference *r,
+                                      struct arena *a);
 /* Reads the object at `node`. *out borrows from the text and the arena. Returns why it is not a
  * schema that this cluster can store, or NULL. */
 const char *source_schema_read(const struct json_doc *doc, uint32_t node, struct slice context,

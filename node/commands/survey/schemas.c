@@ -4,7 +4,9 @@
 #include "base/json_value.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "catalogue/links/source_schema.h"
 #include "commands/migrate/registry_source.h"
+#include "commands/survey/token.h"
 
 #include <stdio.h>
 
@@ -20,6 +22,8 @@ enum {
 };
 
 struct schemas {
+    struct survey_settings *settings;
+    struct bytes fields; /* with the current token */
     struct registry_source source[SURVEY_REGISTRY_URLS_MAX];
     size_t sources_n, current;
     int unanswered_n;
@@ -40,11 +44,27 @@ static enum survey_lookup note_unseen(struct schemas *s, const char *why)
     return SURVEY_SCHEMA_NOT_SEEN;
 }
 
+/* Returns false if the registry needs a token, and there is none. */
+static bool set_fields(struct schemas *s, struct registry_source *source, struct err *err)
+{
+    struct slice token;
+    if (token_get(&s->settings->registry_token, s->settings, &token, err) != 0)
+        return false;
+    bytes_clear(&s->fields);
+    bytes_add_str(&s->fields, s->settings->registry_fields);
+    if (token.n > 0)
+        bytes_printf(&s->fields, "Authorization: Bearer %.*s\r\n", SLICE_FMT(token));
+    source->fields = bytes_slice(&s->fields);
+    return true;
+}
+
 static int request_registry(struct schemas *s, const char *path, struct bytes *body,
                             struct err *err)
 {
     (void)err_set(err, ERR_UNAVAILABLE, "it does not respond");
     while (s->current < s->sources_n) {
+        if (!set_fields(s, &s->source[s->current], err))
+            break;
         int status = registry_source_read(&s->source[s->current], path, body, err);
         s->unanswered_n = status != 0 ? 0 : s->unanswered_n + 1;
         s->has_accepted |= status == 200;
@@ -76,8 +96,8 @@ static enum survey_lookup read_response(struct schemas *s, const char *path, str
         return SURVEY_SCHEMA_UNKNOWN;
     if (status == 0)
         return note_unseen(s, err.msg);
-    const char *advice = status == 401                   ? "; check basic.auth.user.info"
-                         : status == 403                 ? "; the user may not read that"
+    const char *advice = status == 401   ? "; check basic.auth.user.info or bearer.auth.*"
+                         : status == 403 ? "; the user may not read that"
                          : status == 404 || status < 400 ? " and no schema; check its URL"
                                                          : "";
     return note_unseen(
@@ -118,29 +138,38 @@ static bool has_reference(const struct schemas *s, struct slice name)
     return false;
 }
 
+/* A schema's references are in its own context. *context becomes that of the response's subject, if
+ * it names one. Returns why the schema cannot be used, or NULL. */
+static const char *read_schema(struct schemas *s, const struct json_doc *doc, struct slice *context,
+                               struct source_schema *out)
+{
+    struct slice name, subject = json_get_text(doc, 0, "subject", &s->arena);
+    if (slice_starts(subject, SLICE_LIT(":.")))
+        source_subject_split(subject, context, &name);
+    return source_schema_read(doc, 0, *context, &s->arena, out);
+}
+
 /* Adds each referenced schema after those that it refers to. The depth limits the recursion. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static bool add_references(struct schemas *s, const struct json_doc *doc, int depth)
+static bool add_references(struct schemas *s, const struct source_schema *of, struct slice context,
+                           int depth)
 {
-    uint32_t list = json_get(doc, 0, "references");
-    bool ok = true;
-    for (uint32_t i = json_first_item(doc, list); ok && i != JSON_NONE;
-         i = json_sibling(doc, list, i)) {
-        if (json_type(doc, i) != JSON_OBJECT || depth == REFERENCE_DEPTH_MAX)
-            return false;
-        struct slice name = arena_copy(&s->arena, json_get_text(doc, i, "name", &s->arena));
-        const char *subject = arena_strdup(&s->arena, json_get_text(doc, i, "subject", &s->arena));
-        struct json_doc referenced = {0};
-        int64_t version = 0;
-        if (has_reference(s, name))
+    bool ok = of->references_n == 0 || depth < REFERENCE_DEPTH_MAX;
+    for (size_t i = 0; ok && i < of->references_n; i++) {
+        const struct view_reference *r = &of->reference[i];
+        if (has_reference(s, r->name))
             continue;
-        ok = json_int64(doc, json_get(doc, i, "version"), &version) &&
-             read_referenced(s, version_path(s, subject, version), &referenced) &&
-             add_references(s, &referenced, depth + 1) && s->refs_n < REFERENCES_MAX;
+        struct slice subject = source_reference_subject(context, r, &s->arena), its_context, name;
+        struct json_doc doc = {0};
+        struct source_schema referenced;
+        source_subject_split(subject, &its_context, &name);
+        ok = read_referenced(s, version_path(s, arena_strdup(&s->arena, subject), r->version),
+                             &doc) &&
+             read_schema(s, &doc, &its_context, &referenced) == NULL &&
+             add_references(s, &referenced, its_context, depth + 1) && s->refs_n < REFERENCES_MAX;
         if (ok)
-            s->ref[s->refs_n++] =
-                (struct schema_reference){name, json_get_text(&referenced, 0, "schema", &s->arena)};
-        json_free(&referenced);
+            s->ref[s->refs_n++] = (struct schema_reference){r->name, referenced.text};
+        json_free(&doc);
     }
     return ok;
 }
@@ -148,22 +177,28 @@ static bool add_references(struct schemas *s, const struct json_doc *doc, int de
 static enum survey_lookup take_schema(struct schemas *s, const struct json_doc *doc,
                                       struct survey_schema *out)
 {
-    struct slice type = json_get_text(doc, 0, "schemaType", &s->arena);
-    int64_t id = 0;
+    struct source_schema schema;
+    struct slice context = SLICE_LIT("");
+    const char *why = read_schema(s, doc, &context, &schema);
+    int64_t id = 0, version = 0;
+    uint32_t rules = json_get(doc, 0, "ruleSet");
     s->refs_n = 0;
-    if (!add_references(s, doc, 0))
+    if (why != NULL)
+        return note_unseen(s, arena_printf(&s->arena, "a schema is not usable, because %s", why));
+    if (!add_references(s, &schema, context, 0))
         return note_unseen(s, "the references of a schema are missing or too many");
     (void)json_int64(doc, json_get(doc, 0, "id"), &id);
+    (void)json_int64(doc, json_get(doc, 0, "version"), &version);
     *out = (struct survey_schema){.id = id > 0 && id <= INT32_MAX ? (int32_t)id : 0,
-                                  .format = SCHEMA_AVRO,
-                                  .text = json_get_text(doc, 0, "schema", &s->arena),
+                                  .format = schema.format,
+                                  .text = schema.text,
                                   .refs = s->ref,
-                                  .refs_n = s->refs_n};
-    for (enum schema_format f = SCHEMA_JSON; f <= SCHEMA_MSGPACK && type.n > 0; f++) {
-        out->format = f;
-        type.n = slice_eq_nocase(type, slice_str(schema_format_name(f))) ? 0 : type.n;
-    }
-    return type.n == 0 ? SURVEY_SCHEMA_FOUND : note_unseen(s, "a schema has an unknown type");
+                                  .refs_n = s->refs_n,
+                                  .version = version <= INT32_MAX ? (int32_t)version : 0};
+    /* The types of such rules are ENCRYPT and ENCRYPT_PAYLOAD. */
+    out->is_encrypted = rules != JSON_NONE && memmem(json_raw(doc, rules).p, json_raw(doc, rules).n,
+                                                     "\"ENCRYPT", strlen("\"ENCRYPT")) != NULL;
+    return SURVEY_SCHEMA_FOUND;
 }
 
 static enum survey_lookup find_at(struct schemas *s, const char *path, struct survey_schema *out)
@@ -188,6 +223,7 @@ static enum survey_lookup find_by_id(void *arg, int32_t id, const char *subject,
     bytes_printf(&path, "/schemas/ids/%d", id);
     const char *plain_path = arena_strdup(&s->arena, bytes_slice(&path));
     query_add(&path, "subject", subject);
+    query_add(&path, "referenceFormat", "qualified"); /* for a response without its subject */
     enum survey_lookup first = find_at(s, bytes_cstr(&path), out);
     bytes_free(&path);
     if (first == SURVEY_SCHEMA_FOUND)
@@ -214,6 +250,14 @@ static enum survey_lookup find_latest(void *arg, const char *subject, struct sur
     return find_at(s, version_path(s, subject, 0), out);
 }
 
+static enum survey_lookup find_by_version(void *arg, const char *subject, int32_t version,
+                                          struct survey_schema *out)
+{
+    struct schemas *s = arg;
+    arena_reset(&s->arena);
+    return find_at(s, version_path(s, subject, version), out);
+}
+
 /* A failure is no gap in the survey, and the draft says that it lacks the level. */
 static enum survey_lookup find_level(void *arg, const char *subject, enum schema_level *out)
 {
@@ -238,19 +282,19 @@ static enum survey_lookup find_level(void *arg, const char *subject, enum schema
     return result;
 }
 
-int schemas_open(const struct survey_settings *settings, struct schemas **out, struct err *err)
+int schemas_open(struct survey_settings *settings, struct schemas **out, struct err *err)
 {
     *out = NULL;
     if (settings->registry_urls_n == 0)
         return 0;
     struct schemas *s = *out = mem_zalloc(1, sizeof *s);
+    s->settings = settings;
     arena_init(&s->arena, 0);
     arena_init(&s->cache, 0);
     for (; s->sources_n < settings->registry_urls_n; s->sources_n++) {
         struct registry_source *source = &s->source[s->sources_n];
         if (registry_source_open(source, settings->registry_url[s->sources_n], err) != 0)
             return err_wrap(err, "the registry");
-        source->fields = slice_str(settings->registry_fields);
         https_set_tls(source->server, &settings->registry_tls);
         https_patience(source->server, settings->timeout_ms, settings->timeout_ms);
     }
@@ -263,6 +307,7 @@ void schemas_close(struct schemas *s)
         return;
     for (size_t i = 0; i < s->sources_n; i++)
         https_free(s->source[i].server);
+    bytes_free(&s->fields);
     map_free(&s->referenced);
     arena_free(&s->cache);
     arena_free(&s->arena);
@@ -276,6 +321,7 @@ struct survey_registry schemas_registry(struct schemas *s)
     return (struct survey_registry){.by_id = find_by_id,
                                     .by_guid = find_by_guid,
                                     .latest = find_latest,
+                                    .by_version = find_by_version,
                                     .level = find_level,
                                     .arg = s};
 }

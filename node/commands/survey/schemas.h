@@ -8,7 +8,7 @@
 struct schemas;
 
 /* Sends no request. Without a registry in the settings, *out is NULL. */
-int schemas_open(const struct survey_settings *settings, struct schemas **out, struct err *err);
+int schemas_open(struct survey_settings *settings, struct schemas **out, struct err *err);
 void schemas_close(struct schemas *s);                      /* NULL is allowed */
 struct survey_registry schemas_registry(struct schemas *s); /* NULL gives no callbacks */
 /* A sentence about the first lookup that failed, or NULL. `s` may be NULL. */

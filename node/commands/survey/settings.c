@@ -64,6 +64,8 @@ struct store_names {
 static const struct store_names authority_names = {"ssl.truststore.certificates", "ssl.ca.pem",
                                                    "ssl.truststore.location", "ssl.ca.location",
                                                    "ssl.truststore.password"};
+static const struct store_names issuer_names = {"https.ca.pem", "https.ca.pem", "https.ca.location",
+                                                "https.ca.location", "ssl.truststore.password"};
 static const struct store_names chain_names = {"ssl.keystore.certificate.chain",
                                                "ssl.certificate.pem", "ssl.keystore.location",
                                                "ssl.certificate.location", "ssl.keystore.password"};
@@ -138,7 +140,7 @@ static int read_store(const struct config *c, const struct store_names *names, s
     int rc = 0;
     while (at < 4 && (p = find_set(c, order[at])) == NULL)
         at++;
-    if (p == NULL || (names == &authority_names && strcmp(p->value, "probe") == 0))
+    if (p == NULL || strcmp(p->value, "probe") == 0)
         return 0;
     const char *path = text_of(c, names->location, names->librdkafka_location);
     if (at < 2)
@@ -186,6 +188,17 @@ static int read_tls(const struct config *c, struct tls_settings *tls, struct err
     return rc;
 }
 
+/* Another server than the brokers. Without authorities of its own, it is verified with the system's
+ * and those of the brokers, because it often has the same private one. */
+static int read_other_tls(const struct config *own, const struct config *of_brokers,
+                          struct tls_settings *tls, struct err *err)
+{
+    int rc = read_tls(own, tls, err);
+    if (rc == 0 && tls->trusts_system && of_brokers != NULL)
+        rc = read_store(of_brokers, &authority_names, &tls->authorities, err);
+    return rc;
+}
+
 /* ---- the login ---- */
 
 static const char *option_of(const struct config *c, const struct property *jaas, const char *name,
@@ -195,50 +208,135 @@ static const char *option_of(const struct config *c, const struct property *jaas
     return p != NULL ? p->value : text_of(c, java, librdkafka);
 }
 
-static int read_token_settings(const struct config *c, const struct property *jaas,
-                               struct survey_settings *s, struct err *err)
+/* Grants other than client credentials, by the beginnings of the settings that select them. A
+ * refresh token is among them because its use can revoke it. */
+static int check_grant(const struct property *last, struct err *err)
+{
+    static const char *const others[] = {
+        "oauth.refresh.token",       "oauth.password.grant.",
+        "oauth.client.assertion",    "sasl.oauthbearer.assertion.",
+        "sasl.oauthbearer.config",   "sasl.oauthbearer.metadata.authentication.",
+        "unsecuredLoginStringClaim_"};
+    for (const struct property *p = last; p != NULL; p = p->earlier)
+        for (size_t i = 0; i < sizeof others / sizeof *others && *p->value != '\0'; i++)
+            if (slice_starts(slice_str(p->name), slice_str(others[i])))
+                return err_set(err, ERR_UNSUPPORTED,
+                               "%s is not supported; use client credentials, or put a token "
+                               "into a file and set sasl.oauthbearer.token.endpoint.url=file:PATH",
+                               p->name);
+    return 0;
+}
+
+static struct slice read_extensions(const struct config *c, const struct property *jaas)
 {
     struct bytes extensions = {0};
     for (const struct property *p = jaas; p != NULL; p = p->earlier) {
         struct slice name = slice_str(p->name);
-        if (slice_take(&name, "extension_"))
+        if (slice_take(&name, "extension_") || slice_take(&name, "oauth.sasl.extension."))
             bytes_printf(&extensions, "%.*s=%s\1", SLICE_FMT(name), p->value);
     }
     const char *list = text_of(c, NULL, "sasl.oauthbearer.extensions");
     for (; *(list += strspn(list, ", ")) != '\0'; list += strcspn(list, ","))
         bytes_printf(&extensions, "%.*s\1", (int)strcspn(list, ","), list);
-    s->credential.extensions = arena_copy(c->arena, bytes_slice(&extensions));
+    struct slice kept = arena_copy(c->arena, bytes_slice(&extensions));
     bytes_free(&extensions);
-    s->token.url = text_of(c, "sasl.oauthbearer.token.endpoint.url", NULL);
-    s->token.client_id =
-        option_of(c, jaas, "clientId", "sasl.oauthbearer.client.credentials.client.id",
-                  "sasl.oauthbearer.client.id");
-    s->token.secret =
-        option_of(c, jaas, "clientSecret", "sasl.oauthbearer.client.credentials.client.secret",
-                  "sasl.oauthbearer.client.secret");
-    s->token.scope = option_of(c, jaas, "scope", "sasl.oauthbearer.scope", NULL);
-    if (strncmp(s->token.url, "file:", 5) == 0 || (*s->token.url && *s->token.client_id))
+    return kept;
+}
+
+static struct token_source kafka_token_source(const struct config *c, const struct property *jaas)
+{
+    static const char endpoint[] = "sasl.oauthbearer.token.endpoint.url";
+    return (struct token_source){
+        .setting = endpoint,
+        .token = "",
+        .url = text_of(c, endpoint, NULL),
+        .client_id = option_of(c, jaas, "clientId", "sasl.oauthbearer.client.credentials.client.id",
+                               "sasl.oauthbearer.client.id"),
+        .secret =
+            option_of(c, jaas, "clientSecret", "sasl.oauthbearer.client.credentials.client.secret",
+                      "sasl.oauthbearer.client.secret"),
+        .scope = option_of(c, jaas, "scope", "sasl.oauthbearer.scope", NULL),
+        .audience = ""};
+}
+
+/* `c` has the options of sasl.jaas.config. The setting is NULL if they give no token. */
+static struct token_source strimzi_token_source(const struct config *c)
+{
+    const struct property *token = find_set(c, "access.token");
+    const struct property *file = find_set(c, "access.token.location");
+    const struct property *endpoint = find_set(c, "token.endpoint.uri");
+    struct token_source t = {.token = "",
+                             .url = "",
+                             .client_id = text_of(c, "client.id", NULL),
+                             .secret = text_of(c, "client.secret", NULL),
+                             .scope = text_of(c, "scope", NULL),
+                             .audience = text_of(c, "audience", NULL)};
+    if (file != NULL) {
+        t.setting = file->name;
+        t.url = arena_printf(c->arena, "file:%s", file->value);
+    } else if (token != NULL) {
+        t.setting = token->name;
+        t.token = token->value;
+    } else if (endpoint != NULL) {
+        t.setting = endpoint->name;
+        t.url = endpoint->value;
+    }
+    return t;
+}
+
+/* Reads where the brokers' token comes from. */
+static int read_token_source(const struct config *c, const struct property *jaas, bool uses_tls,
+                             struct token_source *t, struct err *err)
+{
+    struct config options = {jaas, "oauth.", c->arena};
+    *t = strimzi_token_source(&options);
+    if (t->setting == NULL) {
+        *t = kafka_token_source(c, jaas);
+        options.prefix = "";
+    }
+    if (*t->token != '\0' || strncmp(t->url, "file:", 5) == 0)
         return 0;
-    return err_set(err, ERR_INVALID,
-                   "OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url: either file:PATH of a "
-                   "token, or an issuer's URL, with clientId and clientSecret in sasl.jaas.config");
+    if (check_grant(jaas, err) != 0 || check_grant(c->last, err) != 0)
+        return ERR_UNSUPPORTED;
+    if (*t->url == '\0' || *t->client_id == '\0')
+        return err_set(err, ERR_INVALID,
+                       "OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url: either file:PATH of "
+                       "a token, or an issuer's URL, with clientId and clientSecret in "
+                       "sasl.jaas.config; Strimzi's oauth.* options are accepted too");
+    int rc = read_store(c, &issuer_names, &t->tls.authorities, err);
+    if (rc != 0 || t->tls.authorities.certificates != NULL)
+        return rc;
+    return read_other_tls(&options, uses_tls ? c : NULL, &t->tls, err);
+}
+
+static int read_oauth(const struct config *c, const struct property *jaas,
+                      struct survey_settings *s, struct err *err)
+{
+    s->credential.extensions = read_extensions(c, jaas);
+    return read_token_source(c, jaas, s->uses_tls, &s->token, err);
+}
+
+static int read_jaas(const struct config *c, const struct property **out, struct err *err)
+{
+    const char *module = text_of(c, "sasl.jaas.config", NULL);
+    *out = NULL;
+    return *module != '\0' ? properties_parse_jaas(module, c->arena, out, err) : 0;
 }
 
 static int read_login(const struct config *c, struct survey_settings *s, struct err *err)
 {
     const struct property *jaas = NULL;
     const char *mechanism = text_of(c, "sasl.mechanism", "sasl.mechanisms");
-    const char *module = text_of(c, "sasl.jaas.config", NULL);
     if (!sasl_mechanism_find(slice_str(mechanism), &s->credential.mechanism))
         return err_set(
             err, ERR_UNSUPPORTED,
             "sasl.mechanism is %.40s, but must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or "
             "OAUTHBEARER; use a listener with one of these, or with client certificates",
             *mechanism != '\0' ? mechanism : "GSSAPI by default");
-    if (*module != '\0' && properties_parse_jaas(module, c->arena, &jaas, err) != 0)
+    if (read_jaas(c, &jaas, err) != 0)
         return ERR_INVALID;
     if (s->credential.mechanism == SASL_OAUTHBEARER)
-        return read_token_settings(c, jaas, s, err);
+        return read_oauth(c, jaas, s, err);
     if (strcasecmp(option_of(c, jaas, "tokenauth", NULL, NULL), "true") == 0)
         return err_set(err, ERR_UNSUPPORTED,
                        "delegation tokens (tokenauth) are not supported; log in with a password");
@@ -294,47 +392,110 @@ static const char *registry_text_of(const struct config *c, const char *name)
     return *text != '\0' ? text : text_of(c, name, NULL);
 }
 
+/* With SASL_OAUTHBEARER_INHERIT, the brokers' settings are the defaults of the registry's. */
+static int read_registry_issuer(const struct config *c, struct survey_settings *s, bool inherits,
+                                struct err *err)
+{
+    static const char endpoint[] = "bearer.auth.issuer.endpoint.url";
+    const struct config own = {c->last, REGISTRY, c->arena};
+    struct token_source *t = &s->registry_token;
+    const struct property *jaas = NULL;
+    const char *names[] = {endpoint, "bearer.auth.client.id", "bearer.auth.client.secret",
+                           "bearer.auth.scope"};
+    const char **values[] = {&t->url, &t->client_id, &t->secret, &t->scope};
+    *t = (struct token_source){.setting = endpoint, .token = "", .audience = ""};
+    int rc = inherits ? read_jaas(c, &jaas, err) : 0;
+    if (rc == 0)
+        rc = inherits ? read_token_source(c, jaas, s->uses_tls, t, err)
+                      : read_other_tls(&own, s->uses_tls ? c : NULL, &t->tls, err);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (!inherits || *registry_text_of(c, names[i]) != '\0')
+            *values[i] = registry_text_of(c, names[i]);
+    if (rc == 0 && *t->token == '\0' && *t->url == '\0')
+        return err_set(err, ERR_INVALID, "bearer.auth.credentials.source needs %s", endpoint);
+    return rc;
+}
+
+static int read_registry_token(const struct config *c, struct survey_settings *s, struct err *err)
+{
+    static const char setting[] = "bearer.auth.token";
+    const char *source = registry_text_of(c, "bearer.auth.credentials.source");
+    const char *token = registry_text_of(c, setting);
+    bool inherits = strcmp(source, "SASL_OAUTHBEARER_INHERIT") == 0;
+    if (inherits || strcmp(source, "OAUTHBEARER") == 0)
+        return read_registry_issuer(c, s, inherits, err);
+    if (*source != '\0' && strcmp(source, "STATIC_TOKEN") != 0)
+        return err_set(err, ERR_UNSUPPORTED,
+                       "bearer.auth.credentials.source=%.40s is not supported; use OAUTHBEARER, "
+                       "SASL_OAUTHBEARER_INHERIT or STATIC_TOKEN",
+                       source);
+    if (*token != '\0')
+        s->registry_token = (struct token_source){.setting = setting, .token = token, .url = ""};
+    return 0;
+}
+
+static void add_field(struct bytes *out, const char *name, const char *value)
+{
+    if (*value != '\0')
+        bytes_printf(out, "%s: %.*s\r\n", name, (int)strcspn(value, "\r\n\1"), value);
+}
+
+/* Confluent Cloud needs these beside a token. */
+static void add_confluent_fields(const struct config *c, const struct survey_settings *s,
+                                 struct bytes *out)
+{
+    static const char extension[] = "identityPoolId=";
+    const char *pool = registry_text_of(c, "bearer.auth.identity.pool.id");
+    const char *of_brokers = strstr(arena_strdup(c->arena, s->credential.extensions), extension);
+    if (*pool == '\0' && of_brokers != NULL)
+        pool = of_brokers + strlen(extension);
+    add_field(out, "target-sr-cluster", registry_text_of(c, "bearer.auth.logical.cluster"));
+    add_field(out, "Confluent-Identity-Pool-Id", pool);
+}
+
 static int read_registry(const struct config *c, struct survey_settings *s, const char *urls,
                          struct err *err)
 {
+    const struct config own = {c->last, REGISTRY, c->arena};
     struct bytes fields = {0};
     const char *user_info = read_registry_urls(s, urls ? urls : text_of(c, REGISTRY "url", NULL));
-    const char *token = registry_text_of(c, "bearer.auth.token");
     if (*user_info == '\0')
         user_info = registry_text_of(c, "basic.auth.user.info");
     if (strcmp(registry_text_of(c, "basic.auth.credentials.source"), "SASL_INHERIT") == 0 &&
         s->credential.user.n > 0)
         user_info = arena_printf(c->arena, "%.*s:%.*s", SLICE_FMT(s->credential.user),
                                  SLICE_FMT(s->credential.password));
+    int rc = *user_info == '\0' && s->registry_urls_n > 0 ? read_registry_token(c, s, err) : 0;
+    bytes_add_str(&fields, "Accept: application/json\r\n");
     if (*user_info != '\0') {
         bytes_add_str(&fields, "Authorization: Basic ");
         base64_add_secret(&fields, slice_str(user_info));
         bytes_add_str(&fields, "\r\n");
-    } else if (*token != '\0') {
-        bytes_printf(&fields, "Authorization: Bearer %.*s\r\n", (int)strcspn(token, "\r\n"), token);
+    } else if (s->registry_token.setting != NULL) {
+        add_confluent_fields(c, s, &fields);
     }
-    s->registry_fields =
-        arena_printf(c->arena, "Accept: application/json\r\n%s", bytes_cstr(&fields));
+    s->registry_fields = arena_strdup(c->arena, bytes_slice(&fields));
     bytes_free(&fields);
     bool uses_tls = false;
     for (size_t i = 0; i < s->registry_urls_n; i++)
         uses_tls |= strncmp(s->registry_url[i], "https:", 6) == 0;
-    const struct config own = {c->last, REGISTRY, c->arena};
-    int rc = uses_tls ? read_tls(&own, &s->registry_tls, err) : 0;
-    if (rc == 0 && s->registry_tls.trusts_system && s->uses_tls) /* often the same private CA */
-        rc = read_store(c, &authority_names, &s->registry_tls.authorities, err);
+    if (rc == 0 && uses_tls)
+        rc = read_other_tls(&own, s->uses_tls ? c : NULL, &s->registry_tls, err);
     return rc;
 }
 
 /* ---- the file ---- */
 
-static int check_providers(const struct config *c, struct err *err)
+/* Confluent Cloud prints {{ NAME }} where a value is to be filled in. */
+static int check_placeholders(const struct config *c, struct err *err)
 {
-    for (const struct property *p = find_set(c, "config.providers") != NULL ? c->last : NULL;
-         p != NULL; p = p->earlier) {
-        bool is_used =
-            strstr(p->name, "ssl.") || strstr(p->name, "sasl.") || strstr(p->name, ".auth.");
-        if (is_used && strstr(p->value, "${") != NULL)
+    bool has_providers = find_set(c, "config.providers") != NULL;
+    for (const struct property *p = c->last; p != NULL; p = p->earlier) {
+        bool is_used = strstr(p->name, "ssl.") || strstr(p->name, "sasl.") ||
+                       strstr(p->name, ".auth.") || strstr(p->name, REGISTRY "url");
+        if (is_used && strstr(p->value, "{{ ") != NULL && strstr(p->value, " }}") != NULL)
+            return err_set(err, ERR_INVALID, "%s still has a placeholder in {{ }}", p->name);
+        if (is_used && has_providers && strstr(p->value, "${") != NULL)
             return err_set(err, ERR_UNSUPPORTED,
                            "%s refers to one of config.providers, which are Java classes; put the "
                            "value itself into a copy of the file",
@@ -358,7 +519,7 @@ int survey_settings_read(struct survey_settings *s, const char *path, const char
     bytes_free(&text);
     if (rc != 0)
         return err_wrap(err, "%s", path);
-    rc = check_providers(&c, err);
+    rc = check_placeholders(&c, err);
     if (rc == 0)
         rc = read_connection(&c, s, err);
     return rc != 0 ? rc : read_registry(&c, s, registry_urls, err);
@@ -368,5 +529,7 @@ void survey_settings_free(struct survey_settings *s)
 {
     tls_settings_free(&s->tls);
     tls_settings_free(&s->registry_tls);
+    tls_settings_free(&s->token.tls);
+    tls_settings_free(&s->registry_token.tls);
     arena_free(&s->arena);
 }

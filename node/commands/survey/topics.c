@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "commands/survey/sampler.h"
+#include "mirror/migrate/settings.h"
 #include "os/clock.h"
 
 #include <stdio.h>
@@ -77,10 +78,12 @@ static void take_settings(struct pass *p, const struct wire_describe_configs_res
         return;
     struct survey_setting *setting = arena_zalloc(&p->arena, (size_t)r->configs_n, sizeof *setting);
     size_t n = 0;
-    for (int32_t i = 0; i < r->configs_n; i++)
-        if (r->configs[i].value.p != NULL)
-            setting[n++] = (struct survey_setting){arena_copy(&p->arena, r->configs[i].name),
-                                                   arena_copy(&p->arena, r->configs[i].value)};
+    for (int32_t i = 0; i < r->configs_n; i++) {
+        struct view_config c = mirror_source_setting(r, i);
+        if (c.value.p != NULL)
+            setting[n++] = (struct survey_setting){arena_copy(&p->arena, c.name),
+                                                   arena_copy(&p->arena, c.value)};
+    }
     t->given.has_settings = true;
     t->given.setting = setting;
     t->given.settings_n = n;
@@ -209,8 +212,8 @@ static void add_topic(struct pass *p, struct topic *t, const struct sample *samp
                                        given->name, sample->n));
     (void)fprintf(stderr, "[%zu/%zu] %s: ", ++p->done_n, p->total_n, given->name);
     if (given->access == SURVEY_READ)
-        (void)fprintf(stderr, "%s, %zu sampled, %zu invalid\n", outcome.format, outcome.sampled_n,
-                      outcome.invalid_n);
+        (void)fprintf(stderr, "%s, %zu sampled, %zu invalid, %zu not checked\n", outcome.format,
+                      outcome.sampled_n, outcome.invalid_n, outcome.unchecked_n);
     else
         (void)fprintf(stderr, "%s\n",
                       given->access == SURVEY_DENIED ? "not allowed to read it" : given->failure);

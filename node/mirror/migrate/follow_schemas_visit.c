@@ -85,10 +85,7 @@ enum rules_verdict schemas_judge_references(struct follow_schemas *f, struct sli
     enum rules_verdict verdict = RULES_PASS;
     for (size_t i = 0; i < schema->references_n; i++) {
         const struct view_reference *r = &schema->reference[i];
-        struct slice qualified =
-            context.n ? slice_str(arena_printf(&f->job.task.arena, ":.%.*s:%.*s",
-                                               SLICE_FMT(context), SLICE_FMT(r->subject)))
-                      : r->subject;
+        struct slice qualified = source_reference_subject(context, r, &f->job.task.arena);
         struct source_subject *s = schemas_subject(f, qualified);
         if (s && has_same_version(f->job.view, s, r->version))
             continue;

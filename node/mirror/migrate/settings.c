@@ -57,14 +57,17 @@ static bool keeps_everything(const struct wire_describe_configs_response_result 
     return false;
 }
 
-/* The setting's value in a topic that neither deletes nor compacts. */
-static struct slice value_without_cleanup(struct view_config c)
+struct view_config mirror_source_setting(const struct wire_describe_configs_response_result *source,
+                                         int32_t i)
 {
-    if (slice_eq_str(c.name, "cleanup.policy"))
-        return SLICE_LIT("delete");
-    if (slice_eq_str(c.name, "retention.ms") || slice_eq_str(c.name, "retention.bytes"))
-        return SLICE_LIT("-1");
-    return c.value;
+    struct view_config c = {source->configs[i].name, source->configs[i].value};
+    bool is_retention =
+        slice_eq_str(c.name, "retention.ms") || slice_eq_str(c.name, "retention.bytes");
+    if (mirror_disables_cleanup(c))
+        c.value = SLICE_LIT("delete");
+    else if (is_retention && keeps_everything(source))
+        c.value = SLICE_LIT("-1");
+    return c;
 }
 
 size_t mirror_setting_changes(const struct wire_describe_configs_response_result *source,
@@ -72,13 +75,10 @@ size_t mirror_setting_changes(const struct wire_describe_configs_response_result
                               struct view_config **out)
 {
     size_t n = 0;
-    bool keeps = keeps_everything(source);
     *out = arena_zalloc(a, (size_t)source->configs_n, sizeof **out);
     for (int32_t i = 0; i < source->configs_n; i++) {
         const struct wire_describe_configs_response_config *c = &source->configs[i];
-        struct view_config given = {c->name, c->value}, wanted;
-        if (keeps)
-            given.value = value_without_cleanup(given);
+        struct view_config given = mirror_source_setting(source, i), wanted;
         /* The catalogue limits the value to the replicas. Kafka's default of 1 is not copied. */
         if (!local && slice_eq_str(c->name, "min.insync.replicas") &&
             (slice_to_int(c->value, INT32_MAX) > 1 || c->config_source == CONFIG_SOURCE_TOPIC))

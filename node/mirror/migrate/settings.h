@@ -15,6 +15,10 @@ enum setting_treatment {
  * lacks that value, so the copy gets an unlimited retention. */
 bool mirror_disables_cleanup(struct view_config given);
 
+/* The i-th of the source's settings, with the value that has the same effect in Writ. */
+struct view_config mirror_source_setting(const struct wire_describe_configs_response_result *source,
+                                         int32_t i);
+
 /* For SETTING_FOLLOWED, *out is the setting as it is stored, in the arena. For SETTING_UNSUPPORTED,
  * *why has the reason. */
 enum setting_treatment mirror_setting(struct view_config given, struct arena *a,

@@ -6,7 +6,11 @@
 #include "wire/client_ids.h"
 #include "wire/error.h"
 
-enum { API_VERSIONS_VERSION = 2, QUOTED_MAX_BYTES = 160 };
+enum {
+    API_VERSIONS_VERSION = 2,
+    METADATA_WITHOUT_CREATION_VERSION = 4, /* an older request can create a topic */
+    QUOTED_MAX_BYTES = 160,
+};
 
 static const struct version_range spoken[WIRE_API_SLOTS] = {
     [WIRE_PRODUCE] = {7, 9},
@@ -64,12 +68,15 @@ bool handshake_encode(struct handshake *h, int16_t api_key, int16_t max_version,
     struct version_range own = spoken[WIRE_SLOT(api_key)], offered = h->offered[WIRE_SLOT(api_key)];
     if (max_version > 0 && (max_version < own.last || api_key == WIRE_OFFSET_FETCH))
         own.last = max_version;
+    if (api_key == WIRE_METADATA && terms_of(h).accepts_old_brokers)
+        own.first = METADATA_WITHOUT_CREATION_VERSION;
     int16_t version = (int16_t)min_i64(own.last, offered.last);
     if (version < own.first || version < offered.first) {
         mirror_problem_set(&h->problem, "link.protocol",
                            "it does not offer %s in versions %d to %d; %s needs a broker's "
-                           "client listener, of Kafka 2.8 or later",
-                           name, own.first, own.last, terms_of(h).client);
+                           "client listener, of Kafka %s or later",
+                           name, own.first, own.last, terms_of(h).client,
+                           terms_of(h).accepts_old_brokers ? "2.0" : "2.8");
         return false;
     }
     h->request =

@@ -16,6 +16,7 @@ struct handshake_terms {
     const char *client_id, *client;
     const char *check_address, *check_login, *add_login, *remove_login, *change_mechanism;
     const char *tls, *certificate;
+    bool accepts_old_brokers; /* it needs no leader epochs, which Metadata has from version 7 */
 };
 
 struct handshake {

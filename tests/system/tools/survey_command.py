@@ -1,5 +1,6 @@
 """How `writ survey` connects, samples and writes its files. A node without governance stands for Kafka."""
 import contextlib
+import http.server
 import json
 import pathlib
 import shlex
@@ -11,6 +12,7 @@ import sys
 import tempfile
 import threading
 import types
+import urllib.parse
 
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
@@ -31,7 +33,8 @@ UNKNOWN_SCHEMA = b"\0\0\0\x30\x39\2a"
 
 
 class Relay(socketserver.StreamRequestHandler):
-    """Notes the kinds of requests. A Fetch of the topic `*.breaks` ends the connection, and one of `*.hangs` gets no response."""
+    """Notes the kinds of requests. A Fetch of the topic `*.breaks` ends the connection, and one of `*.hangs` gets no response.
+    `newest` limits the versions that the broker offers."""
 
     def handle(self):
         with socket.create_connection(self.server.target) as inside, inside.makefile("rb") as responses:
@@ -44,7 +47,34 @@ class Relay(socketserver.StreamRequestHandler):
                 if key != FETCH or b".hangs" not in request:
                     inside.sendall(size + request)
                     size = responses.read(4)
-                    self.wfile.write(size + responses.read(int.from_bytes(size, "big")))
+                    response = bytearray(responses.read(int.from_bytes(size, "big")))
+                    for at in range(10, len(response) - 4, 6) if key == API_VERSIONS else ():
+                        api, _, last = struct.unpack_from(">hhh", response, at)
+                        struct.pack_into(">h", response, at + 4, self.server.newest.get(api, last))
+                    self.wfile.write(size + response)
+
+
+class CloudRegistry(http.server.BaseHTTPRequestHandler):
+    """Requires a token with Confluent Cloud's headers. The schema 2 is in a context, and its reference has a namesake outside it."""
+
+    def do_GET(self):
+        def record(name, **fields):
+            return json.dumps({"type": "record", "name": name, "fields": [{"name": k, "type": v} for k, v in fields.items()]})
+        found = {"/schemas/ids/2": {"subject": ":.eu:linked-value", "schema": record("Order", total="Money"),
+                                    "references": [{"name": "Money", "subject": "money", "version": 1}]},
+                 "/subjects/:.eu:money/versions/1": {"subject": ":.eu:money", "schema": record("Money", cents="long")},
+                 "/subjects/money/versions/1": {"subject": "money", "schema": record("Money", amount="double")},
+                 }.get(urllib.parse.unquote(self.path.partition("?")[0]))
+        is_allowed = (self.headers.get("Authorization", "").startswith("Bearer ey") and
+                      (self.headers["target-sr-cluster"], self.headers["Confluent-Identity-Pool-Id"]) == ("lsrc-1", "pool-1"))
+        body = json.dumps(found or {"error_code": 40401}).encode()
+        self.send_response(401 if not is_allowed else 200 if found else 404)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
 
 
 @contextlib.contextmanager
@@ -54,7 +84,7 @@ def shared():
         ca, stem = Authority(directory), port_stem()
         s = types.SimpleNamespace(issuer=issuer, files=pathlib.Path(directory), ca=ca, relay=relay, login=f"127.0.0.1:{stem}1",
                                   mutual=f"127.0.0.1:{stem}2", relayed=f"127.0.0.1:{relay.server_address[1]}")
-        relay.target, relay.keys, relay.daemon_threads = ("127.0.0.1", int(f"{stem}3")), set(), True
+        relay.target, relay.keys, relay.newest, relay.daemon_threads = ("127.0.0.1", int(f"{stem}3")), set(), {}, True
         certificate = ca.issue("broker", "broker.example")
         settings = [f"oauth-issuer={issuer.url}", "oauth-audience=writ", f"tls-certificate={certificate}", f"tls-key={certificate}",
                     f"tls-client-ca={ca.path}"]
@@ -118,6 +148,16 @@ def test_the_newest_committed_records_are_spread_over_the_partitions(s):
     assert found == {"new.skewed": (20, 2), "new.empty": (0, 0), "new.transactions": (20, 0)}, found
 
 
+def test_a_large_sample_has_records_of_every_age(s):
+    good, bad = b'{"n": 1}', b'{"n": '
+    fill(s, "ages.run", *[[good] * 300 + [bad] * 20 + [good] * 680] * 2)
+    fill(s, "ages.skewed", [bad] * 3000, [], [bad] * 7, [bad] * 150)
+    fill(s, "ages.tight", [bad] * 101, [bad] * 100)
+    found = counts(s, s.n.kafka, "--topic", "ages.*", "--sample", "200")
+    assert found["ages.run"][0] == 200 and 0 < found["ages.run"][1] < 10, found
+    assert found["ages.skewed"] == found["ages.tight"] == (200, 200), found
+
+
 def test_a_topic_that_fails_does_not_end_the_survey_which_only_reads(s):
     for name in ("a", "breaks", "z"):
         fill(s, "fail." + name, [b"text"])
@@ -146,16 +186,50 @@ def test_logins(s):
     jaas = 'sasl.jaas.config=a.Module required \\\n  username="ann" password="se\\\\"cret; \\\\\\\\horse";\n'
     (s.files / "token").write_text(s.issuer.token("ann"))
     oauth = "sasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url="
+    strimzi = "sasl.mechanism=OAUTHBEARER\nsasl.jaas.config=m required "
     for login in ("sasl.mechanism=SCRAM-SHA-512\n" + jaas, f"sasl.mechanisms=PLAIN\nsasl.username=ann\nsasl.password={PASSWORD}\n",
-                  f"{oauth}file://{s.files}/token", f"{oauth}{s.issuer.url}/token\nsasl.jaas.config=m required clientId=ann clientSecret=secret;"):
+                  f"{oauth}file://{s.files}/token", f"{oauth}{s.issuer.url}/token\nsasl.jaas.config=m required clientId=ann clientSecret=secret;",
+                  f'{strimzi}oauth.client.id="ann" oauth.client.secret="secret" oauth.token.endpoint.uri="{s.issuer.url}/token" '
+                  f'oauth.ssl.truststore.location="{s.ca.path}" oauth.ssl.truststore.type="PEM" oauth.audience="writ";',
+                  f'{strimzi}oauth.access.token="{s.issuer.token("ann")}";', f'{strimzi}oauth.access.token.location="{s.files}/token";'):
         assert counts(s, s.login, "--topic", "login", config=tls + login) == {"login": (1, 0)}, login
     plain = tls + "sasl.mechanism=PLAIN\n" + jaas
     for change, code, words in [("ssl.endpoint.identification.algorithm=https", 3, "mismatch"),
                                 ("ssl.truststore.location=" + Authority(str(s.files), "other").path, 3, "check ssl.truststore.location"),
                                 ("sasl.jaas.config=m required username=ann password=secret;", 3, "the login of ann failed"),
                                 ("sasl.mechanism=SCRAM-SHA-256", 3, "change sasl.mechanism"), ("sasl.mechanism=GSSAPI", 2, "must be PLAIN"),
+                                (strimzi + 'oauth.refresh.token="secret" oauth.token.endpoint.uri="u";', 2, "oauth.refresh.token is not supported"),
+                                ("sasl.jaas.config=m required username='{{ CLUSTER_API_KEY }}' password=a;", 2, "still has a placeholder"),
                                 ("security.protocol=SSL", 3, "requires a login")]:
         assert words in run(s, s.login, config=plain + change, code=code).stderr, change
+
+
+def test_a_registry_with_oauth_and_contexts(s):
+    fill(s, "linked", [b"\0\0\0\0\2\x54"] * 3)
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), CloudRegistry) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        common = (f"security.protocol=SASL_SSL\nssl.truststore.location={s.ca.path}\nssl.endpoint.identification.algorithm=\n"
+                  f"sasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url={s.issuer.url}/token\n"
+                  "sasl.jaas.config=m required clientId='ann' clientSecret='secret' extension_identityPoolId='pool-1';\n"
+                  f"schema.registry.url=http://127.0.0.1:{server.server_port}\nbearer.auth.logical.cluster=lsrc-1\n"
+                  "bearer.auth.credentials.source=")
+        own = f"OAUTHBEARER\nbearer.auth.issuer.endpoint.url={s.issuer.url}/token\nbearer.auth.client.id=bob\nbearer.auth.client.secret="
+        for source in "SASL_OAUTHBEARER_INHERIT", own + "secret":
+            given = s.issuer.given
+            topic, = json.loads(run(s, s.login, "--topic", "linked", "-o", "json", config=common + source).stdout)["topics"]
+            assert (topic["format"], topic["sampled"], topic["invalid"], s.issuer.given) == ("avro", 3, 0, given + 2), topic
+        assert "bearer.auth.issuer.endpoint.url: " in run(s, s.login, "--topic", "linked", config=common + own + "wrong").stdout
+        assert "source=CUSTOM is not supported" in run(s, s.login, config=common + "CUSTOM", code=2).stderr
+        server.shutdown()
+
+
+def test_the_versions_of_event_hubs(s):
+    fill(s, "hub", [b"text"] * 2)
+    s.relay.newest = {METADATA: 5, FETCH: 6, LIST_OFFSETS: 2, DESCRIBE_CONFIGS: 2}
+    try:
+        assert counts(s, s.relayed, "--topic", "hub") == {"hub": (2, 0)}
+    finally:
+        s.relay.newest = {}
 
 
 def test_stores_and_client_certificates(s):
