@@ -24,7 +24,8 @@ struct part {
 struct bundle {
     struct taking *t;
     uint32_t root; /* the schema itself; JSON_NONE: all are parts */
-    bool own;
+    bool is_exported;
+    bool moves_schemas; /* a pointer into the root may not lead to the same schema afterwards */
     const char *container;
     struct part *part;
     size_t n, cap;
@@ -175,12 +176,12 @@ static void put_reference(struct copy *c, uint32_t object, uint32_t value, bool 
     struct bundle *b = c->b;
     const struct json_doc *doc = b->t->doc;
     uint32_t to = taking_target(b->t, object), inner = taking_wrapped(b->t, to);
-    bool inside = is_within(doc, to, b->root), verbatim = b->own && inside;
+    bool inside = is_within(doc, to, b->root), verbatim = b->is_exported && inside;
     bool base = may_extend && !verbatim && extends(b, object, inner != JSON_NONE ? inner : to);
     replace(c, value, "\"");
     if (to == JSON_NONE) {
         taking_note_unresolved(b->t, object);
-    } else if (inside && !base && (to == b->root || !c->of.openapi)) {
+    } else if (inside && !base && (to == b->root || !b->moves_schemas)) {
         struct bytes root = {0}, pointer = {0};
         json_index_pointer(&b->t->index, b->root, &root);
         json_index_pointer(&b->t->index, to, &pointer);
@@ -281,11 +282,24 @@ static void put_discriminated(struct copy *c, uint32_t schema, uint32_t list)
         "a value whose discriminator names no subtype is accepted if it matches any of them");
 }
 
+/* Does each branch list its own values of the discriminator, as those of pydantic do? */
+static bool is_tagged(struct taking *t, uint32_t schema, uint32_t list)
+{
+    uint32_t property = discriminator_of(t, schema), i = json_first_item(t->doc, list);
+    if (property == JSON_NONE || i == JSON_NONE)
+        return false;
+    while (i != JSON_NONE && taking_lists_member(t, i, property))
+        i = json_sibling(t->doc, list, i);
+    return i == JSON_NONE;
+}
+
 /* Does a discriminator select from this list? Not where plain JSON Schema semantics work. */
 static bool is_discriminated(struct copy *c, uint32_t schema, uint32_t list)
 {
-    return list != JSON_NONE && discriminator_of(c->b->t, schema) != JSON_NONE &&
-           (c->of.openapi || leads_back(c->b, list, schema, JSON_NONE, 0));
+    struct taking *t = c->b->t;
+    return list != JSON_NONE && discriminator_of(t, schema) != JSON_NONE &&
+           (c->of.openapi || leads_back(c->b, list, schema, JSON_NONE, 0) ||
+            (list == json_get(t->doc, schema, "oneOf") && !is_tagged(t, schema, list)));
 }
 
 static bool has_reference(const struct json_doc *doc, uint32_t node)
@@ -323,10 +337,10 @@ static void copy_bound(struct copy *c, uint32_t schema, uint32_t name, const cha
     }
 }
 
-static bool is_nullable(const struct copy *c, uint32_t schema)
+/* Only OpenAPI has the keyword, but its authors mean the same in every dialect. */
+static bool is_nullable(const struct json_doc *doc, uint32_t schema)
 {
-    return c->of.openapi &&
-           json_type(c->b->t->doc, json_get(c->b->t->doc, schema, "nullable")) == JSON_TRUE;
+    return json_type(doc, json_get(doc, schema, "nullable")) == JSON_TRUE;
 }
 
 /* Is "type" the only keyword that excludes null? */
@@ -338,6 +352,22 @@ static bool is_simply_typed(struct taking *t, uint32_t schema)
             return false;
     struct slice type = taking_text(t, schema, "type");
     return type.n > 0 && !slice_eq_str(type, "null");
+}
+
+/* Does the schema become the second branch of an anyOf, after null? */
+static bool needs_null_branch(struct taking *t, uint32_t schema)
+{
+    return is_nullable(t->doc, schema) && !is_simply_typed(t, schema);
+}
+
+/* Does the translation put any schema within this one into another place? */
+static bool moves_schemas(struct taking *t, uint32_t root)
+{
+    for (uint32_t i = root; root != JSON_NONE && i < t->doc->node[root].next; i++)
+        if (needs_null_branch(t, i) ||
+            (json_get(t->doc, i, "oneOf") != JSON_NONE && discriminator_of(t, i) != JSON_NONE))
+            return true;
+    return false;
 }
 
 /* Translates the keyword if it needs translation. Returns false if it does not. */
@@ -355,9 +385,10 @@ static bool translate(struct copy *c, uint32_t schema, uint32_t name, struct sli
         replace(c, name, "\"x-dialect\"");
     } else if (slice_eq_str(word, "exclusiveMinimum") || slice_eq_str(word, "exclusiveMaximum")) {
         copy_bound(c, schema, name, word.p[10] == 'i' ? "minimum" : "maximum");
-    } else if (slice_eq_str(word, "nullable") && c->of.openapi) {
+    } else if (slice_eq_str(word, "nullable")) {
         replace(c, name, "\"x-was-nullable\"");
-    } else if (slice_eq_str(word, "type") && is_nullable(c, schema) && is_simply_typed(t, schema)) {
+    } else if (slice_eq_str(word, "type") && is_nullable(t->doc, schema) &&
+               is_simply_typed(t, schema)) {
         replace(c, value, "[");
         add_node(c, value);
         bytes_add_str(c->out, ",\"null\"]");
@@ -367,6 +398,7 @@ static bool translate(struct copy *c, uint32_t schema, uint32_t name, struct sli
     } else if (choice && is_discriminated(c, schema, value)) {
         put_discriminated(c, schema, value);
     } else if (slice_eq_str(word, "discriminator") &&
+               !is_tagged(t, schema, json_get(t->doc, schema, "oneOf")) &&
                !is_discriminated(c, schema, json_get(t->doc, schema, "oneOf")) &&
                !is_discriminated(c, schema, json_get(t->doc, schema, "anyOf"))) {
         taking_note(t, name, false,
@@ -388,7 +420,7 @@ static bool is_one_of(struct slice word, const char *const *list)
 
 static bool is_verbatim(const struct copy *c)
 {
-    return c->b->own && c->of.node == c->b->root;
+    return c->b->is_exported && c->of.node == c->b->root;
 }
 
 static void copy_member(struct copy *c, uint32_t schema, uint32_t name, bool is_choice)
@@ -464,7 +496,7 @@ static void copy_schema(struct copy *c, uint32_t node, bool is_choice)
         for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i))
             copy_schema(c, i, is_choice);
     } else if (json_type(doc, node) == JSON_OBJECT) {
-        bool or_null = is_nullable(c, node) && !is_simply_typed(b->t, node);
+        bool or_null = !is_verbatim(c) && needs_null_branch(b->t, node);
         copy_until(c, start_of(doc, node));
         bytes_add_str(c->out, or_null ? "{\"anyOf\":[{\"type\":\"null\"}," : "");
         for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i + 1))
@@ -517,7 +549,8 @@ static void put_whole(struct bundle *b, struct slice own, struct bytes *out)
     struct bytes parts = {0};
     struct json_writer w;
     put_parts(b, &parts);
-    bool add = b->dialect.n && json_get(b->t->doc, b->root, "$schema") == JSON_NONE;
+    bool add = b->dialect.n && (json_get(b->t->doc, b->root, "$schema") == JSON_NONE ||
+                                (!b->is_exported && needs_null_branch(b->t, b->root)));
     if (own.p[0] != '{' || (!add && !b->n)) {
         bytes_add_slice(out, own);
         bytes_free(&parts);
@@ -544,9 +577,13 @@ static void put_whole(struct bundle *b, struct slice own, struct bytes *out)
 
 struct slice taking_json(struct taking *t, struct taking_schema *schema, size_t n, bool own)
 {
-    struct bundle b = {
-        .t = t, .root = n == 1 ? schema->node : JSON_NONE, .own = own, .container = "definitions"};
+    struct bundle b = {.t = t,
+                       .root = n == 1 ? schema->node : JSON_NONE,
+                       .is_exported = taking_is_exported(schema, own),
+                       .container = "definitions"};
     struct bytes root = {0}, text = {0};
+    b.moves_schemas =
+        !b.is_exported && (taking_has(schema->format, "openapi") || moves_schemas(t, b.root));
     b.dialect = taking_text(t, b.root, "$schema");
     if (!b.dialect.n)
         b.dialect = taking_text(t, taking_file_of(t, b.root), "$schema");

@@ -167,6 +167,15 @@ bool taking_are_distinct(struct taking *t, uint32_t one, uint32_t other)
            are_distinct(&x, &a, &b, 0);
 }
 
+bool taking_lists_member(struct taking *t, uint32_t schema, uint32_t name)
+{
+    struct conjuncts c = {.n = 0};
+    add_conjunct(t, schema, &c);
+    struct conjuncts member = member_of(t, &c, name);
+    return keyword_of(t->doc, &member, "const") != JSON_NONE ||
+           keyword_of(t->doc, &member, "enum") != JSON_NONE;
+}
+
 uint32_t taking_constant(struct taking *t, uint32_t schema)
 {
     struct conjuncts c = {.n = 0};

@@ -61,6 +61,23 @@ static uint32_t find_registry(struct taking *t, uint32_t channel)
     return found;
 }
 
+static void note_unframed_avro(struct taking *t, const struct taking_values *v)
+{
+    bool is_union = false;
+    for (size_t i = 1; i < v->n; i++)
+        is_union |= !slice_eq(v->payload[i].place, v->payload[0].place);
+    if (is_union)
+        taking_note(t, v->message[0]->node, true,
+                    "nothing says which of these Avro messages a value is. If it carries a schema "
+                    "ID, add schemaIdLocation: payload to each message's Kafka binding; if it is "
+                    "written with their union, state value.framing: none in the channel's x-writ");
+    else
+        taking_note(t, v->message[0]->node, false,
+                    "these Avro values carry no schema ID, so no field can be added later. "
+                    "For a new topic, add schemaIdLocation: payload to each message's Kafka "
+                    "binding; otherwise state value.framing: none in x-writ");
+}
+
 /* Returns the framing that a server's registry implies for messages that state none, or NULL. */
 static const char *implied_framing(struct taking *t, const struct taking_values *v)
 {
@@ -68,22 +85,21 @@ static const char *implied_framing(struct taking *t, const struct taking_values 
     const char *why = NULL;
     if (registry == JSON_NONE) {
         if (!v->is_export && strcmp(v->format, "avro") == 0)
-            taking_note(t, v->message[0]->node, false,
-                        "these Avro values carry no schema ID, so no field can be added later. "
-                        "For a new topic, add schemaIdLocation: payload to each message's Kafka "
-                        "binding; otherwise state value.framing: none in x-writ");
+            note_unframed_avro(t, v);
         return NULL;
     }
     if (!frames_as_confluent(t, registry))
-        why = "The server's schema registry may have a framing that Writ does not support. If "
-              "it is Confluent's, add schemaIdLocation: payload to the message's Kafka binding";
+        why = "the server's schema registry may have a framing that Writ does not support. If "
+              "it is Confluent's";
     /* JSON is often sent without a registry, even where there is one. */
     else if (!taking_is_binary(v) && !kafka_word(t, v->message[0], "schemaLookupStrategy").n)
-        why = "The server has a schema registry. If the producers use it, add schemaIdLocation: "
-              "payload to the message's Kafka binding";
+        why = "the server has a schema registry. If the producers use it";
     if (why)
-        taking_note(t, v->message[0]->node, false,
-                    "value.framing is missing, so values with a schema ID are rejected. %s", why);
+        taking_note(t, v->message[0]->node, true,
+                    "value.framing is missing, and %s, add schemaIdLocation: payload to the "
+                    "message's Kafka binding; if values carry no schema ID, state value.framing: "
+                    "none in the channel's x-writ",
+                    why);
     return why ? NULL : "confluent";
 }
 
@@ -138,8 +154,14 @@ static const char *find_framing(struct taking *t, const struct taking_values *v,
         return v->format ? implied_framing(t, v) : NULL;
     if (!why && v->format)
         return framing;
-    taking_note(t, message->node, false, "the location of the schema id is not imported: %s",
-                why ? why : "the values have no schema");
+    if (v->format)
+        taking_note(t, message->node, true,
+                    "the location of the schema ID cannot be imported: %s. State value.framing in "
+                    "the channel's x-writ, or value.format: bytes to accept any value",
+                    why);
+    else
+        taking_note(t, message->node, false,
+                    "the location of the schema ID is not imported: the values have no schema");
     return NULL;
 }
 

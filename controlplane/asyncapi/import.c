@@ -133,6 +133,11 @@ struct slice taking_after(struct slice text, char separator)
     return last ? slice_from(text, (size_t)(last - text.p) + 1) : text;
 }
 
+bool taking_is_exported(const struct taking_schema *schema, bool own)
+{
+    return own && taking_has(schema->format, "application/schema+json");
+}
+
 bool taking_is_binary(const struct taking_values *v)
 {
     return strcmp(v->format, "avro") == 0 || strcmp(v->format, "protobuf") == 0;

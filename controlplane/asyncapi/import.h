@@ -93,6 +93,9 @@ struct taking_schema {
     struct slice place;  /* in the topic's schema, as schema/messages.h has it; may be empty */
 };
 
+/* Is this JSON Schema in the form in which Writ exports one? own: as in struct taking_values. */
+bool taking_is_exported(const struct taking_schema *schema, bool own);
+
 /* The values of a topic. */
 struct taking_values {
     uint32_t channel;
@@ -111,6 +114,10 @@ struct taking_values {
 
 bool taking_is_binary(const struct taking_values *v); /* Avro or Protobuf */
 
+/* payloads.c: leaves in *v the JSON payloads that describe records. If it leaves none, records can
+ * be any bytes. */
+void taking_choose_payloads(struct taking *t, const struct settings *s, struct taking_values *v);
+
 /* framing.c: sets value.framing and value.subjects. Returns the framing if it has set one. */
 const char *taking_framing(struct taking *t, struct settings *s, const struct taking_values *v,
                            const struct taking_message *message, size_t n);
@@ -123,12 +130,14 @@ struct slice taking_identities(struct taking *t, const struct taking_values *v);
 
 /* distinct.c: can a value of one of these JSON Schemas be told from a value of the other? */
 bool taking_are_distinct(struct taking *t, uint32_t one, uint32_t other);
+/* Does a JSON Schema list the values of the member whose name is at the node `name`? */
+bool taking_lists_member(struct taking *t, uint32_t schema, uint32_t name);
 /* Returns the node of the only value that a JSON Schema allows, or JSON_NONE. */
 uint32_t taking_constant(struct taking *t, uint32_t schema);
 
 /* bundle.c: builds a self-contained JSON Schema from one schema, or from several alternatives.
- * Whatever they refer to elsewhere in the document is included. own: Writ exported the schema,
- * so it is left unchanged. Sets the `place` of alternatives. */
+ * Whatever they refer to elsewhere in the document is included. A schema that Writ exported
+ * is left unchanged. Sets the `place` of alternatives. */
 struct slice taking_json(struct taking *t, struct taking_schema *schema, size_t n, bool own);
 /* avro.c: the same for Avro, giving one schema or a union. Avro has no "$ref", so each reference
  * is replaced by its target. */
@@ -143,8 +152,9 @@ void taking_replies(struct taking *t);     /* after the channels */
 /* protobuf.c */
 struct slice taking_protobuf_text(struct taking *t, uint32_t node);
 /* Returns the full name of the message that is called `name`, or else of the first one. It is
- * empty if the text is not valid. */
-struct slice taking_protobuf_type(struct taking *t, struct slice text, struct slice name);
+ * empty if the text is not valid. Sets *is_guess if that is the first of several. */
+struct slice taking_protobuf_type(struct taking *t, struct slice text, struct slice name,
+                                  bool *is_guess);
 /* Returns a schema that lists the type `place` of each payload (schema/record_types.h). */
 struct slice taking_protobuf_list(struct taking *t, const struct taking_values *v);
 

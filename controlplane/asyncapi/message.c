@@ -104,15 +104,23 @@ static struct slice schema_text(struct taking *t, const char *format, struct tak
     return own ? text : repair_pydantic(t, schema->node, text);
 }
 
-/* Finds the Avro record or the Protobuf message of each payload. */
-static void find_types(struct taking *t, struct taking_values *v)
+/* Finds the Avro record or the Protobuf message of each payload. has_type: the contract gets a
+ * `type`, which the plan checks. */
+static void find_types(struct taking *t, struct taking_values *v, bool has_type)
 {
     for (size_t i = 0; i < v->n; i++) {
         struct taking_schema *p = &v->payload[i];
         struct slice text = schema_text(t, v->format, p, 1, v->own);
         struct bytes name = {0};
         if (strcmp(v->format, "protobuf") == 0) {
-            p->place = taking_protobuf_type(t, text, v->name[i]);
+            bool is_guess;
+            p->place = taking_protobuf_type(t, text, v->name[i], &is_guess);
+            if (is_guess && !has_type)
+                taking_note(
+                    t, v->message[i]->node, true,
+                    "the Protobuf schema has several messages, and none has this one's name. "
+                    "Name the one that is sent, as in name: %.200s",
+                    arena_strdup(&t->out->arena, taking_after(p->place, '.')));
             v->needs_types |= !slice_eq(text, v->schema);
         } else if (avro_type_name(text, &name)) {
             p->place = arena_copy(&t->out->arena, bytes_slice(&name));
@@ -126,7 +134,7 @@ static void select_message(struct taking *t, struct settings *s, struct taking_v
 {
     struct slice type = settings_word(s, "type");
     type = type.n ? type : taking_word(t, TAKING_MEMBER(t, v->message[0], "name"));
-    struct slice selected = taking_protobuf_type(t, v->schema, type);
+    struct slice selected = taking_protobuf_type(t, v->schema, type, &(bool){false});
     if (!type.n && !slice_eq(selected, v->payload[0].place))
         settings_put_text(s, "type", v->payload[0].place);
     else
@@ -148,10 +156,12 @@ static void take_schema(struct taking *t, struct settings *s, struct taking_valu
     v->schema = schema_text(t, v->format, v->payload, v->n, v->own);
     v->is_export = v->own && v->n == 1 &&
                    (slice_eq(taking_key(t, v->message[0]->node), v->topic) || has_annotation(v));
+    bool has_type = v->n == 1 && (settings_have(s, "type") ||
+                                  TAKING_MEMBER(t, v->message[0], "name") != JSON_NONE);
     if (!v->is_export)
         taking_names(t, v);
     if (!v->is_export && taking_is_binary(v))
-        find_types(t, v);
+        find_types(t, v, has_type);
     if (!v->is_export && v->n == 1 && strcmp(v->format, "protobuf") == 0)
         select_message(t, s, v);
     if (v->needs_types)
@@ -186,7 +196,7 @@ static void take_value(struct taking *t, struct settings *s, const struct taking
 {
     uint32_t without = JSON_NONE;
     v->format = "bytes";
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n && !settings_is(s, "value.format", "bytes"); i++) {
         const char *format = find_schema(t, &message[i], v->own, &v->payload[v->n]);
         if (is_format(format, "bytes")) {
             without = message[i].node;
@@ -207,13 +217,17 @@ static void take_value(struct taking *t, struct settings *s, const struct taking
     else if (!v->own && v->n == 0)
         taking_note(t, n ? message[0].node : v->channel, false,
                     "there is no payload here, so any bytes are accepted");
-    else if (v->n > 0 && without != JSON_NONE)
-        taking_note(
-            t, without, false,
-            "this message has no payload; values must match one of the channel's other messages");
-    settings_put_text(s, "value.format", slice_str(v->format ? v->format : "bytes"));
+    else if (v->n > 0 && without != JSON_NONE && !settings_have(s, "value.tombstones"))
+        taking_note(t, without, true,
+                    "this message has no payload, so the schemas of the topic's other messages "
+                    "would reject it. Give it one or remove the message; if it is a tombstone, "
+                    "state value.tombstones: allow in the channel's x-writ");
+    if (is_format(v->format, "json") && !settings_have(s, "value.schema") &&
+        !taking_is_exported(v->payload, v->own))
+        taking_choose_payloads(t, s, v);
     if (v->n == 0)
         v->format = NULL;
+    settings_put_text(s, "value.format", slice_str(v->format ? v->format : "bytes"));
     if (v->format)
         take_schema(t, s, v);
 }
@@ -325,7 +339,8 @@ static struct key key_of(struct taking *t, const struct taking_message *message,
     if (key.format)
         key.schema = schema_text(t, key.format, &schema, 1, false);
     else if (slice_eq_str(type, "string"))
-        key.format = "string";
+        key.format =
+            slice_eq_str(taking_text(t, key.node, "format"), "binary") ? "bytes" : "string";
     if (!key.schema.p && (!key.format || !taking_is_plain(t, key.node)))
         taking_note(t, key.node, false, "only the key's string type can be imported");
     return key;

@@ -28,18 +28,22 @@ static struct slice listed_type(struct taking *t, struct slice text, struct slic
     return type;
 }
 
-struct slice taking_protobuf_type(struct taking *t, struct slice text, struct slice name)
+struct slice taking_protobuf_type(struct taking *t, struct slice text, struct slice name,
+                                  bool *is_guess)
 {
     struct schema *schema = NULL;
     struct slice listed = listed_type(t, text, name);
+    *is_guess = false;
     if (listed.n)
         return listed;
     if (schema_compile(SCHEMA_PROTOBUF, text, NULL, 0, &(struct schema_options){.type = name},
                        &schema, NULL, NULL) != 0)
         return SLICE_NULL; /* the plan reports it */
     struct slice type = schema_listed_type(schema, 0);
-    if (!slice_eq(taking_after(type, '.'), taking_after(name, '.')))
+    if (!slice_eq(taking_after(type, '.'), taking_after(name, '.'))) {
         type = schema_value_type(schema, slice_of("", 1));
+        *is_guess = schema_value_type(schema, SLICE_LIT("\2\2")).n > 0; /* the index [1] */
+    }
     type = arena_copy(&t->out->arena, type);
     schema_unref(schema);
     return type;

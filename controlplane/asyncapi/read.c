@@ -189,8 +189,8 @@ static void take_topic(struct taking *t, const struct address *first)
     uint32_t channel = first->channel;
     settings_put_text(&s, "kind", SLICE_LIT("Topic"));
     settings_put_text(&s, "name", first->name);
-    settings_put_members(&s, t->doc, json_get(t->doc, channel, "x-writ"));
     for (const struct address *a = first; a; a = a->same) {
+        settings_put_members(&s, t->doc, json_get(t->doc, a->channel, "x-writ"));
         taking_note_others(t, a->channel, known, COUNT(known));
         find_messages(t, a->channel, &found);
     }
@@ -304,6 +304,12 @@ static void find_addresses(struct taking *t, struct addresses *all, struct slice
     struct slice name = taking_text(t, taking_follow(t, kafka), "topic");
     if (!name.n)
         name = taking_text(t, channel, "address");
+    uint32_t address = json_get(t->doc, channel, "address");
+    if (!name.n && address != JSON_NONE && json_type(t->doc, address) == JSON_NULL) {
+        taking_note(t, address, false,
+                    "this channel is not imported: its address is null, so it names no topic");
+        return;
+    }
     if (!name.n)
         name = id;
     if (name.n > ADDRESS_MAX_BYTES || !expand(t, &e, name))

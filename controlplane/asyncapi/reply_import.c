@@ -13,6 +13,8 @@ struct taken_service {
     uint32_t node; /* its first operation */
     struct slice name, team;
     struct name_list replies; /* JSON, each once; there is room for one more than the limit */
+    struct name_list asked;   /* the `to` of each reply */
+    bool is_described;        /* the document is the service's own, and not only a requester's */
 };
 
 struct taken_operation {
@@ -138,11 +140,17 @@ static struct slice take_reply(struct taking *t, const struct taken_operation *o
     return item;
 }
 
-/* x-writ-service, or else the document's title: "Billing API" gives billing-api. */
+/* With `send`, the document's service is the one that waits for the reply. */
+static bool is_of_replier(struct taking *t, const struct taken_operation *o)
+{
+    return slice_eq_str(taking_text(t, o->node, "action"), "receive");
+}
+
+/* x-writ-service, or else the title of the replier's document: "Billing API" gives billing-api. */
 static struct slice service_name(struct taking *t, const struct taken_operation *o)
 {
     struct slice given = taking_word(t, term_of(t, o, "x-writ-service"));
-    if (given.n > 0)
+    if (given.n > 0 || !is_of_replier(t, o))
         return given;
     struct slice title = taking_text(t, json_get(t->doc, 0, "info"), "title");
     uint8_t *name = arena_alloc(&t->out->arena, title.n + 1);
@@ -163,7 +171,10 @@ static void take_operation(struct taking *t, struct taken_service **all,
     struct slice name = service_name(t, o), team = SLICE_NULL;
     uint32_t exported = json_get_slice(t->doc, json_get(t->doc, 0, ASYNCAPI_PRODUCERS), name);
     if (name.n == 0)
-        taking_note(t, o->node, true, "name the service that replies in x-writ-service");
+        taking_note(t, o->node, true, "%sname the service that replies in x-writ-service",
+                    is_of_replier(t, o) ? ""
+                                        : "only an operation with action: receive is answered by "
+                                          "the document's own service; ");
     bool is_foreign = exported != JSON_NONE && json_type(t->doc, exported) == JSON_NULL;
     struct slice item = name.n > 0 && !is_foreign ? take_reply(t, o, &team) : SLICE_NULL;
     if (item.n == 0)
@@ -174,22 +185,31 @@ static void take_operation(struct taking *t, struct taken_service **all,
         *all = arena_alloc(&t->out->arena, sizeof **all);
         **all = (struct taken_service){.node = o->node, .name = name, .team = team};
         (*all)->replies.item = arena_zalloc(&t->out->arena, POLICY_REPLIES_MAX + 1, sizeof item);
+        (*all)->asked.item = arena_zalloc(&t->out->arena, POLICY_REPLIES_MAX + 1, sizeof item);
     }
-    struct name_list *replies = &(*all)->replies;
-    if (replies->n <= POLICY_REPLIES_MAX && !name_list_has(*replies, item))
-        replies->item[replies->n++] = item;
+    struct taken_service *s = *all;
+    s->is_described |= is_of_replier(t, o);
+    if (s->replies.n <= POLICY_REPLIES_MAX && !name_list_has(s->replies, item)) {
+        s->replies.item[s->replies.n++] = item;
+        s->asked.item[s->asked.n++] = topic_of(t, o->node)->topic;
+    }
 }
 
-static bool is_imported_topic(const struct taking *t, const struct json_doc *doc, uint32_t name)
+/* The service's own document describes all its replies to the document's topics. A requester's
+ * describes only those to its requests. */
+static bool describes_replies_to(struct taking *t, const struct taken_service *s,
+                                 const struct json_doc *doc, uint32_t name)
 {
+    if (!s->is_described)
+        return name_list_has(s->asked, json_string_or_null(doc, name, &t->out->arena));
     for (size_t i = 0; name != JSON_NONE && i < t->channels_n; i++)
         if (json_string_is(doc, name, t->channel[i].topic))
             return true;
     return false;
 }
 
-/* The document describes all replies to its topics, so the operations take the places of those
- * items, and of the nulls that stand for them in an export. */
+/* The operations take the places of the items that the document describes, and of the nulls that
+ * stand for them in an export. */
 static void put_replies(struct taking *t, struct json_writer *w, const struct taken_service *s,
                         const struct json_doc *doc, uint32_t former)
 {
@@ -198,7 +218,8 @@ static void put_replies(struct taking *t, struct json_writer *w, const struct ta
     json_begin_array(w);
     for (uint32_t i = json_type(doc, former) == JSON_ARRAY ? json_first(doc, former) : JSON_NONE;
          i != JSON_NONE; i = json_sibling(doc, former, i)) {
-        if (json_type(doc, i) != JSON_NULL && !is_imported_topic(t, doc, json_get(doc, i, "to")))
+        if (json_type(doc, i) != JSON_NULL &&
+            !describes_replies_to(t, s, doc, json_get(doc, i, "to")))
             json_put_raw(w, json_verbatim(doc, i));
         else if (next < s->replies.n)
             json_put_raw(w, s->replies.item[next++]);

@@ -1,6 +1,7 @@
 #include "schema/messages.h"
 
 #include "base/json.h"
+#include "protobuf/protobuf.h"
 #include "schema/bundle.h"
 
 #define MESSAGES_COMMENT "// " SCHEMA_MESSAGES ": "
@@ -33,6 +34,18 @@ struct slice schema_messages_find(enum schema_format format, struct slice text)
     struct slice found = list != JSON_NONE ? json_verbatim(&doc, list) : SLICE_NULL;
     json_free(&doc);
     return found;
+}
+
+bool schema_messages_has_alias(struct slice text, const struct proto_message *root,
+                               struct slice name)
+{
+    struct slice list = schema_messages_find(SCHEMA_PROTOBUF, text);
+    struct slice second = SLICE_LIT("\2\2"); /* the message index [1] */
+    struct json_doc doc = {0};
+    bool is_listed = list.n > 0 && json_parse(&doc, list, NULL, NULL) == 0 &&
+                     json_string_is(&doc, json_get(&doc, json_first_item(&doc, 0), "name"), name);
+    json_free(&doc);
+    return is_listed && proto_indexed(root, &second, NULL) == NULL;
 }
 
 static void insert_member(struct slice text, struct slice list, struct bytes *out)

@@ -24,5 +24,10 @@ struct slice schema_messages_find(enum schema_format format, struct slice text);
  * that has no place for it, such as `true`, is appended unchanged. */
 void schema_messages_set(enum schema_format format, struct slice text, struct slice list,
                          struct bytes *out);
+/* Does a Protobuf text list its only message under this name? A contract's `type` may then be that
+ * name. `root` was compiled from the text. */
+struct proto_message;
+bool schema_messages_has_alias(struct slice text, const struct proto_message *root,
+                               struct slice name);
 
 #endif

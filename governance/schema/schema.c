@@ -16,6 +16,7 @@
 #include "schema/from_json.h"
 #include "schema/gaps.h"
 #include "schema/meaning.h"
+#include "schema/messages.h"
 #include "schema/newer.h"
 #include "schema/numbers.h"
 #include "schema/plain.h"
@@ -67,6 +68,7 @@ struct schema {
     enum schema_format format;
     const struct record_format *room; /* NULL: bytes */
     void *compiled;
+    bool has_alias;       /* see schema_messages_has_alias */
     struct schema *whole; /* a reference to the owner of `compiled`; NULL: this is the owner */
     struct comparison *comparisons; /* see schema_with_comparisons */
 };
@@ -131,6 +133,8 @@ int schema_compile(enum schema_format format, struct slice text,
     s->format = format;
     s->room = room;
     s->compiled = compiled;
+    s->has_alias = format == SCHEMA_PROTOBUF && options && options->type.n > 0 &&
+                   schema_messages_has_alias(text, compiled, options->type);
     *out = s;
     return 0;
 }
@@ -175,7 +179,8 @@ const void *schema_compiled(const struct schema *s)
 
 bool schema_warning(const struct schema *s, size_t i, struct slice *path, struct slice *message)
 {
-    return s->room && s->room->warning && s->room->warning(s->compiled, i, path, message);
+    return s->room && s->room->warning && !(s->whole ? s->whole : s)->has_alias &&
+           s->room->warning(s->compiled, i, path, message);
 }
 
 size_t schema_warnings_omitted(const struct schema *s, bool *is_exact)

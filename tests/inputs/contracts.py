@@ -120,7 +120,7 @@ def asyncapi(s: Session) -> None:
             "subscribe": {"message": {"oneOf": listed} if len(listed) > 1 else listed[0]}}
     s.write_yaml("api.yaml", {"asyncapi": "3.0.0" if is_3 else "2.6.0", "info": {"title": s.name, "version": "1"},
                               "channels": channels, "components": components})
-    s.writ("apply", "-f", "api.yaml", "--team", s.name, "--accept", "checks-nothing")  # Protobuf has no message of that name
+    s.writ("apply", "-f", "api.yaml", "--team", s.name)
     s.writ("diff", "-f", "api.yaml", "--team", s.name)
     for name, value in r.sample(tried, 3):
         s.send_and_read(name, [value])

@@ -33,6 +33,8 @@ REJECTED = {
     "/adeo-kafka-request-reply-asyncapi.yml": "is not fetched; save that file next to the document",
     "/drone-ci.json": "kubernetes-definitions.json",
     "/mercure-asyncapi.yml": "/name: must consist of",  # its address is a URL
+    # The author must choose.
+    "/test/mocks/kafka-avro.yaml": "nothing says which of these Avro messages a value is",
 }
 TEAM = {"kind": "Team", "name": "t"}
 

@@ -191,6 +191,7 @@ def test_asyncapi_schemas_with_their_format() -> None:
         open=[{"payload": wrapped(OPENAPI, {"type": "object", "properties": {
             "n": {"type": "number", "nullable": True, "minimum": 0, "exclusiveMinimum": True, "maximum": 9, "exclusiveMaximum": False},
             "kind": {"type": "string", "enum": ["a"], "nullable": True}, "owner": ref("Owner"), "id": {"type": "string"}}})}])
+    document["channels"]["avro"]["x-writ"] = {"value": {"framing": "none"}}
     with project({"api.json": document}) as p:
         told = p.apply("api.json")
         for words in ("this schema is not enforced: application/vnd.apache.avro", "the header n is not enforced",

@@ -198,6 +198,13 @@ def test_asyncapi() -> None:
         added = {"to": "asked", "with": [{"topic": "done", "id": "header:order"}], "id": "/order_id", "within": "5m"}
         assert n.http("GET", "/v1/producers/billing")[1]["document"] == {**stored, "replies": [*stored["replies"], added]}
         expect(import_plan(n, {**foreign, "info": {"title": "New API"}}, "--team", "payments"), "create Producer new-api")
+
+        # A requester's document must name the service that replies, and leaves its other replies alone.
+        operation.update(action="send", channel={"$ref": "#/channels/b"}, reply={"channel": {"$ref": "#/channels/a"}})
+        expect(import_plan(n, foreign, "--team", "payments"), "name the service that replies")
+        operation["x-writ-service"] = "billing"
+        expect(import_plan(n, foreign, "--team", "payments", command="apply"), "1 updated")
+        assert [r["to"] for r in n.http("GET", "/v1/producers/billing")[1]["document"]["replies"][-2:]] == ["asked", "done"]
         operation["reply"] = {"address": {"location": "$message.header#/replyTo"}}
         expect(import_plan(n, foreign, "--team", "payments"), "needs a channel")
 

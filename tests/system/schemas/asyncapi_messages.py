@@ -76,6 +76,11 @@ def test_names_survive_export_and_import(n):
     foreign = json.loads(json.dumps(export).replace("kept.", "again."))  # as another tool would pass it on
     for channel in foreign["channels"].values():
         del channel["x-writ"]
+    assert "value.framing is missing" in writ(n, "apply", given=foreign, status=2).stderr
+    for server in foreign["servers"].values():
+        server.pop("bindings", None)
+    assert "which of these Avro messages" in writ(n, "apply", given=foreign, status=2).stderr
+    foreign["channels"]["again.avro"]["x-writ"] = {"value": {"framing": "none"}}
     writ(n, "apply", given=foreign)
     assert {name.removeprefix("again."): identities(c) for name, c in exported(n, "again.*")["channels"].items()} == found
 
@@ -83,7 +88,10 @@ def test_names_survive_export_and_import(n):
 def test_the_registry_of_a_server_implies_a_framing(n):
     channels = {"avro": {"Won": {"payload": record("Won", id="string")}},
                 "protobuf": {"Opened": {"payload": proto("message Other {}\nmessage Opened {}")}}}
-    assert "value.framing is missing" in writ(n, "plan", given=document({"json": CHANNELS["inline"]}, "new.", servers=REGISTRY)).stderr
+    unclear = document({"json": CHANNELS["inline"]}, "new.", servers=REGISTRY)
+    assert "value.framing is missing" in writ(n, "plan", given=unclear, status=2).stderr
+    unclear["channels"]["json"]["x-writ"] = {"value": {"framing": "none"}}
+    writ(n, "plan", given=unclear)
     writ(n, "apply", given=document(channels, "new.", servers=REGISTRY))
     assert [value_of(n, "new." + topic)["framing"] for topic in channels] == ["confluent", "confluent"]
     assert n.http("GET", "/v1/topics/new.protobuf")[1]["document"]["type"] == "Opened"
@@ -94,6 +102,24 @@ def test_the_registry_of_a_server_implies_a_framing(n):
     channels["protobuf"]["Opened"]["headers"] = header("b")  # changes only a comment of the schema
     writ(n, "apply", given=document(channels, "new.", servers=REGISTRY))
     assert identities(exported(n, "new.protobuf")["channels"]["new.protobuf"]) == [("Opened", "b")]
+
+
+def test_a_message_need_not_be_named_after_its_only_protobuf_message(n):
+    def named(text):
+        return document({"a": {"m": {"name": "OrderPlaced", "payload": proto(text)}}}, "alias.")
+
+    done = writ(n, "plan", given=named("message Money {}\nmessage Order {}"), status=1)
+    assert "checks-nothing" in done.stdout + done.stderr, done
+    done = writ(n, "apply", given=named("message Order { message Line {} }"))
+    assert "has no message" not in done.stdout + done.stderr, done
+    assert n.http("GET", "/v1/topics/alias.a")[1]["document"]["type"] == "OrderPlaced"
+    assert is_unchanged(n, exported(n, "alias.*"))
+
+
+def test_an_export_keeps_keywords_without_effect(n):
+    n.change("POST", "/v1/apply", {"documents": [{"kind": "Topic", "name": f"plain.{i}", "team": "t", "value": {"format": "json", "schema": given}}
+                                                 for i, given in enumerate([{"enum": [1], "nullable": True}, TEXT, {"title": "A:Payload", "type": "array"}])]})
+    assert is_unchanged(n, exported(n, "plain.*"))
 
 
 def test_an_export_of_0_7_0_is_imported(n):
@@ -124,7 +150,7 @@ def test_registry(n):
 def test_unframed_avro_keeps_its_layout(n):
     def channel(name, *payloads, **value):
         given = document({name: {p["schema"]["name"]: {"payload": p} for p in payloads}}, "layout.")
-        given["channels"][name]["x-writ"] = {"value": {"compatibility": "FULL", **value}}
+        given["channels"][name]["x-writ"] = {"value": {"compatibility": "FULL", "framing": "none", **value}}
         return given
 
     def refusal(given, guard="breaks-schema"):
@@ -139,7 +165,8 @@ def test_unframed_avro_keeps_its_layout(n):
     wider["schema"]["fields"].append({"name": "note", "type": ["null", "string"], "default": None})
     changes = {"shop.Added has changed position": (removed, added), "the field note is new": (wider, removed),
                "older consumers cannot decode it": (event("Added", "L"), removed)}
-    assert "carry no schema ID" in writ(n, "apply", given=channel("plain", added, removed)).stderr
+    assert "carry no schema ID" in writ(n, "plan", given=document({"one": {"Added": {"payload": added}}})).stderr
+    writ(n, "apply", given=channel("plain", added, removed))
     writ(n, "apply", given=channel("framed", added, removed, framing="confluent"))
     for reason, payloads in changes.items():
         assert reason in refusal(channel("plain", *payloads), "extends-schema" if "consumers" in reason else "breaks-schema")

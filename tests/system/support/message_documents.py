@@ -94,9 +94,13 @@ VALUES = {
 
 
 def document(channels, prefix="", edition=None, **more):
-    extension = {"x-writ": {"edition": edition}} if edition else {}
+    def extension(messages):
+        is_union = len(messages) > 1 and all(m["payload"].get("schemaFormat") == AVRO and "bindings" not in m for m in messages.values())
+        stated = ({"edition": edition} if edition else {}) | ({"value": {"framing": "none"}} if is_union else {})
+        return {"x-writ": stated} if stated else {}
+
     return {"asyncapi": "3.0.0", "info": {"title": "Messages", "version": "1"}, "components": {"schemas": SCHEMAS}, **more,
-            "channels": {name: {"address": prefix + name, "messages": messages, **extension} for name, messages in channels.items()}}
+            "channels": {name: {"address": prefix + name, "messages": messages, **extension(messages)} for name, messages in channels.items()}}
 
 
 def in_version_2(newer):

@@ -72,6 +72,8 @@ static void test_rest(void **state)
            "{'kind':'Topic','name':'c','value':{'format':'bytes'},"
            "'retention':{'local':'2d','time':'forever'},'tags':{},'team':'t'}",
            "");
+    expect("{'address':null}", "",
+           "this channel is not imported: its address is null, so it names no topic;");
     expect("{'address':'a.{b}'}", "",
            "a.{b} is not imported: a channel with parameters stands for many topics; choose them "
            "with --parameter NAME=VALUE;");
@@ -95,7 +97,9 @@ static void test_many_messages(void **state)
     "{'kind':'Topic','name':'c','value':{" value "}," rest "'tags':{},'team':'t'}"
 #define INT          "'format':'avro','schema':'\\'int\\''"
 #define BOUND(kafka) "{" AVRO("'int'") ",'bindings':{'kafka':{" kafka "}}}"
-#define NO_FRAMING   "the location of the schema id is not imported: "
+#define NO_FRAMING   "the location of the schema ID cannot be imported: "
+#define STATE_IT                                                                                   \
+    ". State value.framing in the channel's x-writ, or value.format: bytes to accept any value!"
 
 static void test_framing(void **state)
 {
@@ -110,16 +114,16 @@ static void test_framing(void **state)
            "not every payload is a record or has a title;");
     expect("{'messages':{'m':" BOUND("'schemaIdPayloadEncoding':'apicurio-new'") "}}",
            TOPIC(INT, ""),
-           NO_FRAMING "only the framings of Confluent's serializers are supported;");
+           NO_FRAMING "only the framings of Confluent's serializers are supported" STATE_IT);
     expect("{'messages':{'m':" BOUND("") ",'n':" BOUND("'schemaIdLocation':'header'") "}}",
            TOPIC(INT, ""),
-           NO_FRAMING "the messages differ in this, but a topic has one framing;"
+           NO_FRAMING "the messages differ in this, but a topic has one framing" STATE_IT
                       "the messages m and n cannot always be told apart; give each a different "
                       "const in a member or a header;");
     expect("{'messages':{'m':{'bindings':{'kafka':{'schemaIdLocation':'header'}}}}}",
            TOPIC("'format':'bytes'", ""),
-           "there is no payload here, so any bytes are accepted;" NO_FRAMING
-           "the values have no schema;");
+           "there is no payload here, so any bytes are accepted;"
+           "the location of the schema ID is not imported: the values have no schema;");
 }
 
 static void test_traits(void **state)

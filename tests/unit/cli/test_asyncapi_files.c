@@ -15,8 +15,9 @@
     "{schemaFormat: 'application/vnd.oai.openapi;version=3.0.0', schema: " schema "}"
 #define DRAFT(n) "$schema: 'http://json-schema.org/draft-0" n "/schema#'"
 
+/* Without `valid`, the import stops. Without only `invalid`, the topic accepts any bytes. */
 struct import_case {
-    const char *payload, *valid, *invalid; /* the values are separated by spaces */
+    const char *payload, *valid, *invalid; /* values, separated by spaces */
     const char *note;                      /* a part of the notes; may be NULL */
 };
 
@@ -77,6 +78,21 @@ static void expect_topic(struct slice json, const struct import_case *c)
     json_free(&doc);
 }
 
+static void expect_import(const char *text, const struct import_case *c)
+{
+    struct documents d = {.team = "t"};
+    struct err err = {0};
+    help_file("api.yaml", text);
+    int rc = documents_add(&d, "api.yaml", &err);
+    if ((rc == 0) != (c->valid != NULL) || (c->note && !strstr(bytes_cstr(&d.notes), c->note)))
+        fail_msg("%s: %s\n%s", c->payload, err.msg, bytes_cstr(&d.notes));
+    if (c->valid != NULL && c->invalid != NULL)
+        expect_topic(bytes_slice(&d.json), c);
+    else if (c->valid != NULL)
+        assert_non_null(strstr(bytes_cstr(&d.json), "{\"format\":\"bytes\"}"));
+    documents_free(&d);
+}
+
 static void test_imported_payloads(void **state)
 {
     static const struct import_case cases[] = {
@@ -84,7 +100,21 @@ static void test_imported_payloads(void **state)
          "1 true", NULL},
         {OPENAPI("{maximum: 3, exclusiveMaximum: false}"), "3", "4", NULL},
         {OPENAPI("{type: integer, enum: [1], nullable: true}"), "1 null", "2", NULL},
-        {"{type: integer, nullable: true}", "1", "null", NULL},
+        {"{type: integer, nullable: true}", "1 null", "true", NULL},
+        {"{type: integer, nullable: false}", "1", "null", NULL},
+        {"{" DRAFT("7") ", items: [{const: 1}], type: [array], nullable: true}", "[1] null", "[2]",
+         NULL},
+        {"{items: [{nullable: true, enum: [[1]], items: {const: 1}}, "
+         "{$ref: '#/channels/c/messages/m/payload/items/0/items'}]}",
+         "[null,1]", "[null,null]", NULL},
+        {"{discriminator: k, oneOf: [{$ref: '#/channels/c/messages/m/payload/definitions/A'}, {}], "
+         "definitions: {A: {properties: {n: {const: 1}}}}}",
+         "{\"k\":\"A\",\"n\":1}", "{\"k\":\"A\",\"n\":2}", NULL},
+        {"{type: string}", NULL, NULL, "contentType: text/plain"},
+        {"{type: string}, contentType: application/json", "\"a\"", "1", NULL},
+        {"{type: integer}}, n: {payload: {}", NULL, NULL, "allows any value"},
+        {"{type: integer}}, n: {name: n", NULL, NULL, "has no payload"},
+        {"{schemaFormat: protobuf, schema: 'message A {} message B {}'}", NULL, NULL, "name: A"},
         {"{items: " OPENAPI("{type: string, nullable: true}") "}", "[null]", "[1]", NULL},
         {"{items: {schemaFormat: application/vnd.apache.avro, schema: int}, type: array}", "[true]",
          "1", "is not enforced"},
@@ -103,18 +133,66 @@ static void test_imported_payloads(void **state)
     };
     (void)state;
     for (const struct import_case *c = cases; c < cases + sizeof cases / sizeof *cases; c++) {
-        struct documents d = {.team = "t"};
         struct bytes text = {0};
-        struct err err = {0};
         bytes_printf(&text, "asyncapi: 3.0.0\nchannels: {c: {messages: {m: {payload: %s}}}}\n",
                      c->payload);
-        help_file("api.yaml", bytes_cstr(&text));
-        int rc = documents_add(&d, "api.yaml", &err);
-        if ((rc == 0) != (c->valid != NULL) || (c->note && !strstr(bytes_cstr(&d.notes), c->note)))
-            fail_msg("%s: %s\n%s", c->payload, err.msg, bytes_cstr(&d.notes));
-        if (c->valid != NULL)
-            expect_topic(bytes_slice(&d.json), c);
-        documents_free(&d);
+        expect_import(bytes_cstr(&text), c);
+        bytes_free(&text);
+    }
+}
+
+#define LINE          "{$ref: '#/components/schemas/Line'}"
+#define LINES         "{type: array, items: " LINE "}"
+#define OPTIONAL_LINE "{anyOf: [" LINE ", {type: 'null'}]}"
+#define A_LINE        "{\"id\":1}"
+#define NO_LINES      "{} [" A_LINE "] \"a\""
+#define ANY_BYTES     "", NULL, NULL
+
+/* Here, `payload` has one for each subscriber or publisher of the topic, separated by bars. */
+static void test_handlers_of_faststream(void **state)
+{
+    static const struct import_case cases[] = {
+        {LINE "|{}", A_LINE, NO_LINES, NULL},
+        {"{title: 'H:Message:Payload'}|" LINE "|" LINE, A_LINE, NO_LINES, NULL},
+        {LINE "|{title: EmptyPayload, type: 'null'}", A_LINE, NO_LINES " null", NULL},
+        {LINE "|{type: object, additionalProperties: true}", A_LINE, NO_LINES, NULL},
+        {LINES "|" LINE, A_LINE, NO_LINES, NULL},
+        {LINES "|{type: object}", A_LINE, NO_LINES, NULL},
+        {"{type: array, items: {}}|" LINE, A_LINE, NO_LINES, NULL},
+        {LINES, NULL, NULL, "a batch of records"},
+        {LINES "|{}", NULL, NULL, "a batch of records"},
+        {LINES ", contentType: application/json", "[" A_LINE "]", A_LINE, NULL},
+        {"{type: integer}", "1", "{}", NULL},
+        {"{type: object}", "{}", "1", NULL},
+        {"{type: string}", ANY_BYTES},
+        {"{type: string, format: binary}|{}", ANY_BYTES},
+        {"{type: array, items: {type: string}}|{type: string}", ANY_BYTES},
+        {"{title: EmptyPayload, type: 'null'}", ANY_BYTES},
+        {"{}", ANY_BYTES},
+        {"{type: string, format: uuid}", NULL, NULL, "without quotes"},
+        {"{anyOf: [" LINE ", {type: string}]}", NULL, NULL, "without quotes"},
+        {LINE "|{type: string}", NULL, NULL, "without quotes"},
+        {LINE "|{type: string}}}, x-writ: {value: {format: bytes", ANY_BYTES},
+        {OPTIONAL_LINE, NULL, NULL, "sends None"},
+        {OPTIONAL_LINE "|" LINE, A_LINE, NO_LINES, NULL},
+        {OPTIONAL_LINE "}}, x-writ: {value: {tombstones: allow", A_LINE, NO_LINES, NULL},
+        {"{oneOf: [" LINE ", {required: [id], type: object}]}", A_LINE, NO_LINES, NULL},
+        {"{oneOf: [" LINE ", {title: 'H:Message:Payload'}]}", NULL, NULL, "has no model"},
+    };
+    (void)state;
+    for (const struct import_case *c = cases; c < cases + sizeof cases / sizeof *cases; c++) {
+        struct bytes text = {0};
+        bytes_add_str(&text, "asyncapi: 3.0.0\ncomponents: {schemas: {Line: {type: object, "
+                             "required: [id], properties: {id: {type: integer}}}}}\nchannels:\n");
+        for (const char *p = c->payload; *p != '\0'; p += *p == '|') {
+            int n = (int)strcspn(p, "|");
+            bytes_printf(
+                &text,
+                "  c%zu: {address: t, messages: {m: {title: 't:H:Message', payload: %.*s}}}\n",
+                text.n, n, p);
+            p += n;
+        }
+        expect_import(bytes_cstr(&text), c);
         bytes_free(&text);
     }
 }
@@ -135,6 +213,7 @@ static void test_parameters_of_addresses(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_imported_payloads),
+                                       cmocka_unit_test(test_handlers_of_faststream),
                                        cmocka_unit_test(test_parameters_of_addresses)};
     return cmocka_run_group_tests(tests, enter_with_schemas, leave_schemas);
 }
