@@ -18,9 +18,11 @@ enum {
     INFER_EVIDENCE_MIN = 5,  /* fewer objects cannot show that a name recurs */
     INFER_RARE_ONE_IN = 20,  /* a name in fewer of the objects is left out */
     INFER_OPTIONAL_BASE = 8, /* optional fields that an object may have, besides 2 for each other */
-    INFER_NUMBERED_MIN = 4,  /* so many names with digits can be IDs */
-    INFER_ONE_SIZE_MIN = 8,  /* and so many of one length */
-    INFER_UNIFORM_MIN = 20,  /* so many members of one type make an inner object a map */
+    INFER_LEADING_MIN = 100, /* a name that so many of the oldest objects all have was a field, */
+    INFER_LEADING_ONE_IN = 3, /* if they are this share of all */
+    INFER_NUMBERED_MIN = 4,   /* so many names with digits can be IDs */
+    INFER_ONE_SIZE_MIN = 8,   /* and so many of one length */
+    INFER_UNIFORM_MIN = 20,   /* so many members of one type make an inner object a map */
 };
 
 static const char *const inferred_formats[] = {"date-time", "date", "uuid", "email"};
@@ -35,6 +37,7 @@ struct nodes {
 struct sample_member {
     struct slice name;
     struct nodes values;
+    size_t leading_n;           /* the first so many objects all have it */
     struct sample_member *next; /* in the order of first appearance */
 };
 
@@ -189,26 +192,30 @@ static bool form_series(const struct sample_member *first, bool is_root)
 }
 
 /* Removes the members whose names may be data, and returns false if the objects may be maps. A name
- * is steady if nine in ten of the objects that are not empty have it. */
-static bool keep_recurring_members(struct inference *x, struct sample_member **first, size_t filled,
-                                   bool has_data)
+ * is steady if nine in ten of the objects that are not empty have it. The most frequent key of a
+ * map can be steady too, so members of one type also need a name that every object has. */
+static bool keep_recurring_members(struct inference *x, struct sample_member **first,
+                                   size_t objects_n, size_t filled, bool has_data)
 {
-    size_t steady = 0, others = 0, rare = 0;
+    size_t constant = 0, steady = 0, others = 0, rare = 0;
+    bool is_root = x->pointer.n == 0;
     for (const struct sample_member *m = *first; m; m = m->next) {
+        constant += m->values.n == (is_root ? filled : objects_n);
         steady += m->values.n * 10 >= filled * 9;
         others += m->values.n * 10 < filled * 9;
         rare += m->values.n * INFER_RARE_ONE_IN < filled;
         has_data |= !is_identifier(m->name);
     }
-    bool is_root = x->pointer.n == 0;
     bool is_uniform = have_one_type(x, *first);
-    if (steady == 0 || (!is_root && filled < INFER_EVIDENCE_MIN) ||
+    if (steady == 0 || (is_uniform && constant == 0) || (!is_root && filled < INFER_EVIDENCE_MIN) ||
         (is_uniform && !is_root && (others > steady || has_data)) ||
         (is_uniform && form_series(*first, is_root)))
         return false;
     bool keeps_others = others <= INFER_OPTIONAL_BASE + 2 * steady && rare <= INFER_OPTIONAL_BASE;
     for (struct sample_member **at = first, *m; (m = *at) != NULL;) {
-        if (m->values.n * 10 >= filled * 9 ||
+        bool was_constant =
+            m->leading_n >= INFER_LEADING_MIN && m->leading_n * INFER_LEADING_ONE_IN >= filled;
+        if (m->values.n * 10 >= filled * 9 || was_constant ||
             (keeps_others && is_identifier(m->name) && m->values.n >= INFER_EVIDENCE_MIN &&
              m->values.n * INFER_RARE_ONE_IN >= filled)) {
             at = &m->next;
@@ -248,6 +255,7 @@ static bool collect_members(struct inference *x, const struct nodes *objects,
                 map_put(&by_name, name, m);
             }
             nodes_add(&m->values, i + 1);
+            m->leading_n += m->leading_n == k;
         }
     }
     bool shares_no_name = by_name.n + with_data == total && filled >= INFER_MAP_OBJECTS_MIN;
@@ -255,7 +263,7 @@ static bool collect_members(struct inference *x, const struct nodes *objects,
                   (shares_no_name && x->pointer.n > 0);
     map_free(&by_name);
     if (x->is_topic && !is_map)
-        return keep_recurring_members(x, first, filled, with_data > 0);
+        return keep_recurring_members(x, first, objects->n, filled, with_data > 0);
     return x->is_table || !is_map;
 }
 

@@ -11,8 +11,9 @@
  * Appends the schema, and to *personal the pointers of fields that look personal. */
 void infer_schema(const struct json_doc *samples, bool is_table, struct bytes *schema,
                   struct bytes *personal);
-/* The same for records that nobody has chosen as samples. A name is left out unless it recurs as
- * the name of a field does, so that the keys of maps stay out whatever they look like. */
+/* The same for records that nobody has chosen as samples, the oldest first. A name is left out
+ * unless it recurs as the name of a field does, so that the keys of maps stay out whatever they
+ * look like. */
 void infer_schema_of_topic(const struct json_doc *samples, struct bytes *schema);
 /* Is it more probably an address, an ID or a date than the name of a field? */
 bool infer_name_is_data(struct slice name);

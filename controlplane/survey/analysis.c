@@ -10,6 +10,14 @@ const struct survey_code_row survey_codes[SURVEY_CODES] = {
 #undef SURVEY_CODE
 };
 
+const struct survey_reason_row survey_reasons[SURVEY_REASONS] = {
+#define SURVEY_REASON(symbol, code, sentence) {code, sentence},
+#include "survey/reasons.def"
+#undef SURVEY_REASON
+};
+
+_Static_assert(SURVEY_CODES <= 32, "a record's findings are the bits of a uint32_t");
+
 const char *survey_keep_text(struct survey *s, struct slice text)
 {
     char *copy = arena_alloc(&s->arena, text.n + 1);
@@ -32,13 +40,33 @@ const char *survey_keep_text(struct survey *s, struct slice text)
 
 void analysis_count(struct analysis *x, enum survey_code code, const struct survey_record *r)
 {
+    x->finding[code].count += r == NULL || !(x->found[r - x->record] >> code & 1);
+    if (r != NULL)
+        x->found[r - x->record] |= 1U << code;
+}
+
+void analysis_locate(struct analysis *x, enum survey_code code)
+{
     struct survey_finding *f = &x->finding[code];
-    if (r != NULL && x->counted[code] == r)
-        return;
-    x->counted[code] = r;
-    f->count++;
-    if (r != NULL && f->at_n < SURVEY_POSITIONS_MAX)
-        f->at[f->at_n++] = (struct survey_position){r->partition, r->offset};
+    struct series series = {0};
+    int64_t after_ms = 0, by_ms = 0;
+    for (size_t i = 0; i < x->records_n && f->at_n < SURVEY_POSITIONS_MAX; i++)
+        if (x->found[i] >> code & 1)
+            f->at[f->at_n++] =
+                (struct survey_position){x->record[i].partition, x->record[i].offset};
+    for (size_t k = 0; k < x->records_n; k++) {
+        size_t i = x->by_age[k];
+        if (series.odd_n == 0) {
+            after_ms = by_ms;
+            by_ms = x->record[i].timestamp_ms;
+        }
+        series_add(&series, x->found[i] >> code & 1);
+    }
+    if (survey_codes[code].level <= SURVEY_LEVEL_UNUSUAL && series_has_onset(&series) &&
+        after_ms > 0) {
+        f->began_after_ms = after_ms;
+        f->began_by_ms = by_ms;
+    }
 }
 
 void analysis_detail(struct analysis *x, enum survey_code code, const char *text)
@@ -60,10 +88,20 @@ void analysis_detail(struct analysis *x, enum survey_code code, const char *text
 
 void analysis_mark(struct analysis *x, size_t i, enum survey_code code)
 {
+    enum survey_level level = survey_codes[code].level;
+    if (x->is_internal)
+        return;
     analysis_count(x, code, &x->record[i]);
-    if (x->state[i] != RECORD_INVALID)
-        x->state[i] =
-            survey_codes[code].level == SURVEY_LEVEL_INVALID ? RECORD_INVALID : RECORD_UNUSUAL;
+    if (level <= SURVEY_LEVEL_UNUSUAL && x->state[i] != RECORD_INVALID)
+        x->state[i] = level == SURVEY_LEVEL_INVALID ? RECORD_INVALID : RECORD_UNUSUAL;
+}
+
+void analysis_skip(struct analysis *x, size_t i, enum survey_reason reason)
+{
+    if (x->state[i] != RECORD_VALID)
+        return;
+    x->state[i] = RECORD_UNCHECKED;
+    x->reason[i] = reason;
 }
 
 struct slice analysis_setting(const struct analysis *x, const char *name)

@@ -41,7 +41,9 @@ static bool accepts_values(struct analysis *x, const struct contract_choice *c)
     struct schema *s = compile(c);
     bool accepts = s != NULL;
     for (size_t i = 0; i < x->records_n && accepts; i++)
-        accepts = x->record[i].value.p == NULL || x->state[i] != RECORD_VALID ||
+        accepts = x->record[i].value.p == NULL || x->state[i] == RECORD_INVALID ||
+                  x->state[i] == RECORD_UNUSUAL ||
+                  (x->state[i] == RECORD_UNCHECKED && x->reason[i] == UNCHECKED_FORMER) ||
                   schema_validate(s, x->record[i].value, x->survey->scratch, NULL) == SCHEMA_VALID;
     schema_unref(s);
     return accepts;
@@ -314,8 +316,23 @@ struct contract_choice contract_choose_schema(struct analysis *x, struct survey_
         return no_schema(
             "# This topic seems to hold retries or dead letters. It must accept every\n"
             "# record that fails, or the consumer that hands it over is blocked.\n");
+    if (x->has_foreign_prefix)
+        return no_schema("# TODO: The values have the framing of AWS Glue or Apicurio, which a\n"
+                         "# contract cannot validate.\n");
+    if (x->has_ciphertext)
+        return no_schema(
+            "# The values seem to be encrypted, so a contract cannot validate them.\n");
     if (x->framing != FRAMING_NONE)
         return choose_registered(x, result);
+    if (x->follows_subject) {
+        struct contract_choice c = {
+            .format = x->latest->source->format,
+            .text = x->latest->source->text,
+            .comment =
+                "# The schema is the latest of the topic's subject. Records do not name it.\n"};
+        if (accepts_values(x, &c))
+            return c;
+    }
     if (x->is_internal)
         return no_schema("# A framework chooses the encoding of this topic's records.\n");
     return strcmp(x->format, "json") == 0 ? choose_inferred(x) : no_schema("");

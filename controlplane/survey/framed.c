@@ -10,6 +10,8 @@
 enum {
     NUMBER_BYTES = 8, /* of Kafka's serializers for longs and doubles */
     IDS_FEW_MAX = 32,
+    DECODED_ONE_IN = 20, /* so few ciphertexts can be valid by chance */
+    PRINTED_MAX_BYTES = 8 << 20,
 };
 
 #define FIRST_MESSAGE SLICE_LIT("\0") /* as a Protobuf message index */
@@ -21,6 +23,8 @@ struct reading {
     enum framing framing;
     struct frame frame;
     struct writer *writer;
+    enum survey_reason reason; /* with UNCHECKED */
+    bool names_message;        /* as Apicurio does */
 };
 
 /* What the values, or the keys, of a topic look like. */
@@ -53,6 +57,7 @@ static enum schema_verdict validate(struct analysis *x, const struct reading *r,
 static struct reading read_as(struct analysis *x, struct slice header, struct slice data)
 {
     struct reading r = {.outcome = UNNAMED};
+    struct slice name;
     r.framing = frame_choose(FRAMING_HEADER, header, data, &r.frame);
     if (r.framing == FRAMING_NONE)
         return r;
@@ -60,6 +65,16 @@ static struct reading read_as(struct analysis *x, struct slice header, struct sl
     if (r.writer == NULL || r.writer->compiled == NULL) {
         bool is_unknown = r.writer != NULL && r.writer->source->status == SURVEY_SCHEMA_UNKNOWN;
         r.outcome = is_unknown ? UNKNOWN : UNCHECKED;
+        r.reason = x->survey->source.registry.by_id ? UNCHECKED_SCHEMA : UNCHECKED_NO_REGISTRY;
+        return r;
+    }
+    r.names_message = r.writer->source->format == SCHEMA_PROTOBUF && r.frame.index.p == NULL &&
+                      foreign_take_message_name(&r.frame.payload, &name);
+    if (r.names_message)
+        r.frame.index = foreign_message_index(r.writer->compiled, name, &x->arena);
+    if (r.names_message && r.frame.index.p == NULL) {
+        r.outcome = UNCHECKED;
+        r.reason = UNCHECKED_APICURIO;
         return r;
     }
     enum schema_verdict verdict = validate(x, &r, NULL);
@@ -109,7 +124,9 @@ static struct profile take_profile(const struct analysis *x, bool is_key)
         c.header_n += framing == FRAMING_HEADER;
         if (framing == FRAMING_CONFLUENT) {
             count_id(&c, frame.name.id);
-            c.json_n += plain_is_json(&doc, frame.payload);
+            c.json_n += syntax_begins_like_json(frame.payload) ||
+                        (json_parse(&doc, frame.payload, NULL, NULL) == 0 &&
+                         json_type(&doc, 0) >= JSON_ARRAY);
         }
     }
     c.has_many_ids |= c.ids_n > 2 + c.named_n / 4;
@@ -133,7 +150,36 @@ static bool names_schemas(const struct analysis *x, const struct profile *c)
     /* Headers alone prove nothing, because a stream processor may have forwarded them. */
     if (x->latest != NULL)
         return valid_n * 10 >= c->n || (c->named_n * 2 > c->n && !c->has_many_ids);
-    return c->named_n * 2 > c->n && valid_n * 10 >= c->n && valid_n * 2 > decoded_n;
+    bool are_many = c->named_n * 2 > c->n || (valid_n >= SERIES_USUAL_MIN && c->header_n == 0);
+    return are_many && valid_n * 10 >= c->n && valid_n * 2 > decoded_n;
+}
+
+/* The values that name a schema are encrypted if they look so and next to none can be decoded. An
+ * encrypted field can violate what its schema demands of the plain text. */
+static void find_ciphertexts(struct analysis *x, struct reading *reading)
+{
+    struct tally {
+        size_t n, valid_n, random_n;
+    } tally[SURVEY_WRITERS_MAX] = {0};
+    for (const struct reading *r = reading; r < reading + x->records_n; r++) {
+        if (r->outcome < MALFORMED)
+            continue;
+        struct tally *t = &tally[r->writer - x->writer];
+        t->n++;
+        t->valid_n += r->outcome == VALID;
+        t->random_n += r->outcome != VALID && foreign_looks_encrypted(r->frame.payload);
+    }
+    for (struct reading *r = reading; r < reading + x->records_n; r++) {
+        if (r->outcome < MALFORMED)
+            continue;
+        const struct tally *t = &tally[r->writer - x->writer];
+        bool is_opaque = t->valid_n * DECODED_ONE_IN <= t->n && t->random_n * 2 > t->n;
+        if (is_opaque || (r->outcome == INVALID && r->writer->source->is_encrypted)) {
+            r->outcome = UNCHECKED;
+            r->reason = UNCHECKED_ENCRYPTED;
+            x->has_ciphertext = true;
+        }
+    }
 }
 
 static struct written_type type_of(const struct reading *r)
@@ -197,6 +243,7 @@ static void accept_value(struct analysis *x, size_t i, const struct reading *r)
         x->framing = r->framing;
         x->format = schema_format_name(r->writer->source->format);
     }
+    x->has_foreign_prefix |= r->names_message;
     note_type(x, r);
     if (slice_find(r->frame.payload, '@'))
         note_emails(x, i, r);
@@ -205,23 +252,65 @@ static void accept_value(struct analysis *x, size_t i, const struct reading *r)
 static void mark_invalid(struct analysis *x, size_t i, const struct reading *r,
                          enum survey_code code)
 {
-    struct bytes detail = {0};
     struct schema_problem problem = {0};
-    if (r->outcome == UNNAMED) {
-        bytes_add_str(&detail, "no schema ID");
-    } else if (r->outcome == UNKNOWN && r->frame.name.id == 0) {
-        bytes_add_str(&detail, "a GUID in a header");
-    } else if (r->outcome == UNKNOWN) {
-        bytes_printf(&detail, "schema %d", r->frame.name.id);
-    } else if (validate(x, r, &problem) == SCHEMA_MALFORMED) {
-        bytes_printf(&detail, "malformed %s", schema_format_name(r->writer->source->format));
-    } else {
+    if (r->outcome >= MALFORMED) {
         const struct written_type type = type_of(r);
-        writer_describe(&type, &problem, &detail);
+        writer_mark_invalid(x, i, code, &type,
+                            validate(x, r, &problem) == SCHEMA_MALFORMED ? NULL : &problem);
+        return;
     }
     analysis_mark(x, i, code);
-    analysis_detail(x, code, bytes_cstr(&detail));
-    bytes_free(&detail);
+    analysis_detail(x, code,
+                    r->outcome == UNNAMED ? "no schema ID"
+                    : r->frame.name.id == 0
+                        ? "a GUID in a header"
+                        : arena_printf(&x->arena, "schema %d", r->frame.name.id));
+}
+
+/* Values without an ID are no fault if they are of another registry, or older than the IDs. Returns
+ * the series of the others. */
+static struct series excuse_unnamed(struct analysis *x, const struct reading *reading)
+{
+    struct series unnamed = {0};
+    for (size_t k = 0; k < x->records_n; k++) {
+        size_t i = x->by_age[k];
+        struct foreign_frame frame = foreign_frame_of(&x->record[i]);
+        if (x->record[i].value.p == NULL)
+            continue;
+        if (reading[i].outcome == UNNAMED && frame.is_framed)
+            analysis_skip(x, i, frame.reason);
+        else
+            series_add(&unnamed, reading[i].outcome == UNNAMED);
+    }
+    bool is_history = unnamed.before_n == 0 && series_is_history(&unnamed);
+    for (size_t i = 0; i < x->records_n && is_history; i++)
+        if (x->record[i].value.n > 0 && reading[i].outcome == UNNAMED)
+            analysis_skip(x, i, UNCHECKED_FORMER);
+    return unnamed;
+}
+
+/* Schemas seldom say how a date in a string or a number is written, so valid values are compared
+ * too. */
+static void compare_valid_values(struct analysis *x, const struct reading *reading)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    size_t size_bytes = 0;
+    for (size_t i = 0; i < x->records_n && size_bytes < PRINTED_MAX_BYTES; i++) {
+        struct frame frame = reading[i].frame;
+        if (reading[i].outcome != VALID)
+            continue;
+        bytes_clear(&text);
+        bool is_printed = schema_print_indexed(reading[i].writer->compiled, frame_index(&frame),
+                                               &frame.payload, x->survey->scratch, &text);
+        struct slice json = is_printed ? arena_copy(&x->arena, bytes_slice(&text)) : x->payload[i];
+        size_bytes += text.n;
+        if (json_parse(&doc, json, NULL, NULL) == 0 && json_type(&doc, 0) >= JSON_ARRAY)
+            x->json[i] = json;
+    }
+    json_free(&doc);
+    bytes_free(&text);
+    comparison_run(x);
 }
 
 static void record_outcomes(struct analysis *x, const struct reading *reading)
@@ -230,50 +319,60 @@ static void record_outcomes(struct analysis *x, const struct reading *reading)
                                                      [UNKNOWN] = FOUND_UNKNOWN_SCHEMA,
                                                      [MALFORMED] = FOUND_UNDECODABLE,
                                                      [INVALID] = FOUND_INVALID};
+    (void)excuse_unnamed(x, reading);
     for (size_t i = 0; i < x->records_n; i++) {
         const struct reading *r = &reading[i];
-        if (x->record[i].value.p == NULL)
+        if (x->record[i].value.p == NULL || x->state[i] == RECORD_UNCHECKED)
             continue;
+        x->payload[i] = r->frame.payload;
         if (r->outcome >= MALFORMED && x->types_n == 0)
             x->format = schema_format_name(r->writer->source->format);
         if (r->outcome == VALID)
             accept_value(x, i, r);
         else if (r->outcome == UNCHECKED)
-            x->state[i] = RECORD_UNCHECKED;
+            analysis_skip(x, i, r->reason);
         else
             mark_invalid(x, i, r, codes[r->outcome]);
     }
+    if (x->types_n > 0 && !x->is_internal)
+        compare_valid_values(x, reading);
 }
 
 /* Without their schemas, values can only be compared with each other. */
 static bool compare_values(struct analysis *x, const struct profile *c,
                            const struct reading *reading)
 {
-    bool is_json = c->json_n * 2 > c->n;
+    bool is_json = c->json_n * 2 > c->named_n;
     bool is_certain = is_json || c->header_n * 2 > c->n;
-    if (x->is_internal || c->are_numbers || c->named_n * 2 <= c->n ||
-        (!is_certain && (c->has_many_ids || c->named_n * 10 < c->n * 9)))
+    struct series all = {0};
+    for (size_t k = 0; k < x->records_n; k++)
+        if (x->record[x->by_age[k]].value.p != NULL)
+            series_add(&all, reading[x->by_age[k]].outcome == UNNAMED);
+    bool are_named =
+        c->named_n * 10 >= c->n * 9 || series_has_onset(&all) || series_is_history(&all);
+    if (x->is_internal || c->are_numbers ||
+        (is_certain ? c->named_n * 2 <= c->n && !are_named : c->has_many_ids || !are_named))
         return false;
-    size_t usual_n = is_json ? c->json_n : c->named_n;
-    bool reports_others =
-        is_great_majority(usual_n, c->n - usual_n) && (is_json || !c->has_one_size);
-    struct json_doc doc = {0};
-    x->format = is_json ? "json" : "unknown";
+    struct series unnamed = excuse_unnamed(x, reading);
+    bool reports_others = series_is_unusual(&unnamed) && (is_json || !c->has_one_size);
+    size_t json_n = 0; /* also with a header */
+    x->format = "unknown";
     for (size_t i = 0; i < x->records_n; i++) {
-        bool is_unnamed = reading[i].outcome == UNNAMED;
-        if (x->record[i].value.p == NULL)
+        const struct reading *r = &reading[i];
+        if (x->record[i].value.p == NULL || x->state[i] == RECORD_UNCHECKED)
             continue;
-        x->state[i] = RECORD_UNCHECKED;
-        if (reports_others &&
-            (is_unnamed || (is_json && !plain_is_json(&doc, reading[i].frame.payload)))) {
-            analysis_mark(x, i, FOUND_UNUSUAL_FORMAT);
-            analysis_detail(x, FOUND_UNUSUAL_FORMAT,
-                            is_unnamed ? "no schema ID" : "not a JSON object or array");
+        x->payload[i] = r->frame.payload;
+        json_n += syntax_begins_like_json(r->frame.payload);
+        if (r->outcome != UNNAMED) {
+            analysis_skip(x, i, r->reason);
+        } else if (reports_others || (x->record[i].value.n == 0 && c->header_n == 0)) {
+            mark_invalid(x, i, r, FOUND_UNUSUAL_FORMAT);
+        } else {
+            analysis_skip(x, i, is_json ? UNCHECKED_TEXT : UNCHECKED_BINARY);
         }
     }
-    json_free(&doc);
-    if (is_json)
-        plain_examine_json(x, FRAME_PREFIX_BYTES);
+    if (is_json || json_n * 2 > c->n)
+        plain_examine_values(x);
     return true;
 }
 
@@ -291,19 +390,19 @@ bool framed_examine_values(struct analysis *x)
 {
     struct profile c = take_profile(x, false);
     writers_begin(x, "value");
-    if (c.n == 0 || c.named_n > 0)
+    if (c.n == 0 || c.named_n > 0 || !x->is_internal)
         writers_find_latest(x);
     if (c.n == 0)
         return follow_subject(x);
     if (c.named_n * 10 < c.n || (c.are_numbers && c.has_many_ids))
         return false;
     struct reading *reading = arena_zalloc(&x->arena, x->records_n, sizeof *reading);
-    for (size_t i = 0; i < x->records_n; i++) {
-        if (x->record[i].value.p == NULL)
-            continue;
-        reading[i] = read_data(x, header_of(&x->record[i], false), x->record[i].value);
-        c.outcome_n[reading[i].outcome]++;
-    }
+    for (size_t i = 0; i < x->records_n; i++)
+        if (x->record[i].value.p != NULL)
+            reading[i] = read_data(x, header_of(&x->record[i], false), x->record[i].value);
+    find_ciphertexts(x, reading);
+    for (size_t i = 0; i < x->records_n; i++)
+        c.outcome_n[reading[i].outcome] += x->record[i].value.p != NULL;
     x->framing = c.header_n * 2 > c.named_n ? FRAMING_HEADER : FRAMING_CONFLUENT;
     if (c.outcome_n[UNCHECKED] == c.named_n) {
         if (compare_values(x, &c, reading))
@@ -343,8 +442,8 @@ static void choose_key_schema(struct analysis *x, const struct reading *reading)
         if (r->outcome != VALID && r->outcome != UNCHECKED)
             continue;
         first = first ? first : r;
-        if (r->outcome == UNCHECKED || r->writer != first->writer || r->framing != first->framing ||
-            validate(x, r, NULL) != SCHEMA_VALID ||
+        if (r->outcome == UNCHECKED || r->names_message || r->writer != first->writer ||
+            r->framing != first->framing || validate(x, r, NULL) != SCHEMA_VALID ||
             !slice_eq(type_of(r).name, schema_value_type(r->writer->compiled, FIRST_MESSAGE)))
             return;
     }

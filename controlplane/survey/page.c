@@ -68,7 +68,8 @@ static void put_verdict(const struct survey *s, struct survey_totals *t, struct 
     } figures[] = {{t->read_n, "Topics read", ""},
                    {t->sampled_n, "Records sampled", ""},
                    {t->invalid_n, "Invalid records", t->invalid_n ? "bad" : ""},
-                   {t->unusual_n, "Unusual records", t->unusual_n ? "doubt" : ""}};
+                   {t->unusual_n, "Unusual records", t->unusual_n ? "doubt" : ""},
+                   {t->unchecked_n, "Records not checked", ""}};
     const char *time = TIME_TEXT(s->source.now_ms);
     put_text(out, "<p class=\"quiet\">Survey of the data in the Kafka cluster ", s->source.cluster,
              "");
@@ -107,6 +108,7 @@ static void put_finding(const struct survey_finding *f, struct arena *a, struct 
     put_text(out, details.n > 0 ? ": " : "", bytes_cstr(&details), ".<small>");
     if (row->level >= SURVEY_LEVEL_UNSEEN)
         bytes_printf(out, "%s ", row->consequence);
+    report_put_beginning(f, out);
     bytes_add_str(out, f->at_n > 0 ? "See " : "");
     report_put_positions(f, PAGE_POSITIONS_MAX, out);
     bytes_printf(out, "%sCode: %s</small></li>\n", f->at_n > 0 ? ". " : "", row->code);
@@ -137,23 +139,34 @@ static void put_topics(const struct survey *s, size_t from, size_t to, struct ar
     }
 }
 
+static void put_sentences(struct bytes *out, const char *heading, const char *const *sentence,
+                          size_t n)
+{
+    if (n == 0)
+        return;
+    bytes_printf(out, "<h2>%s</h2>\n<ul>\n", heading);
+    for (size_t i = 0; i < n; i++)
+        put_text(out, "<li>", sentence[i], "</li>\n");
+    bytes_add_str(out, "</ul>\n");
+}
+
 static void put_limits(const struct survey *s, struct survey_totals *t, struct bytes *out)
 {
-    bytes_add_str(out, t->unseen_n > 0 ? "<h2>What was not seen</h2>\n<ul>\n" : "");
-    for (size_t i = 0; i < t->unseen_n; i++)
-        put_text(out, "<li>", t->unseen[i], "</li>\n");
-    bytes_add_str(out, t->unseen_n > 0 ? "</ul>\n" : "");
+    put_sentences(out, "What was not checked", t->unchecked, t->reasons_n);
+    put_sentences(out, "What was not seen", t->unseen, t->unseen_n);
     bytes_printf(
         out,
         "<h2>What the sample means</h2>\n"
         "<p>A topic is a stream of records that applications exchange. The survey read at most "
-        "the newest %s of each topic that the login could list, and changed nothing. All counts "
-        "refer to this sample, so older records and rare faults can be missing from them.</p>\n"
-        "<p>A record is <i>invalid</i> if it does not follow a schema, which is the registered "
-        "description of its fields. Where no schema is known, a record is <i>unusual</i> if it "
-        "differs from at least nine in ten of the others. The topic's owner can tell whether "
-        "that is intended.</p>\n"
-        "<p>This page has names of topics and fields, but no keys or values of records.</p>\n",
+        "%s of each topic that the login could list, and changed nothing. All counts refer to this "
+        "sample, which favors the newest records, so rare faults can be missing from them.</p>\n"
+        "<p>A record is <i>invalid</i> if it is malformed or does not follow its schema, which is "
+        "the registered description of its fields. It is <i>unusual</i> if it differs from nearly "
+        "all others, or from all older ones. The topic's owner can tell whether that is intended. "
+        "Nothing is known about a record that was <i>not checked</i>.</p>\n"
+        "<p>This page has no keys or values of records. It shows the names of topics and of "
+        "fields, and a key that recurs in many records can look like the name of a "
+        "field.</p>\n",
         report_count(&t->arena, (size_t)s->source.sample_n, "record"));
 }
 
@@ -164,21 +177,24 @@ static void put_table(const struct survey *s, struct arena *a, struct bytes *out
                                            [FRAMING_HEADER] = "<small>with schema headers</small>"};
     bytes_add_str(out, "<h2>All topics</h2>\n<div class=\"wide\"><table><tr><th>Topic</th>"
                        "<th>Result</th><th>Format</th><th class=\"n\">Sampled</th>"
-                       "<th class=\"n\">Invalid</th><th class=\"n\">Unusual</th></tr>\n");
+                       "<th class=\"n\">Invalid</th><th class=\"n\">Unusual</th>"
+                       "<th class=\"n\">Not checked</th></tr>\n");
     for (size_t i = 0; i < s->results_n; i++) {
         const struct survey_result *r = &s->result[i];
         enum survey_level level = report_level(r);
         const char *gap = level <= SURVEY_LEVEL_UNSEEN ? NULL
                           : r->sampled_n == 0          ? "No records"
-                          : r->unchecked_n > 0         ? "Schemas not checked"
+                          : r->valid_n == 0            ? "Not checked"
+                          : r->unchecked_n > 0         ? "Partly checked"
                                                        : NULL;
         put_text(out, "<tr><td class=\"name\">", r->name, "</td>");
         bytes_printf(out,
                      "<td class=\"%s\">%s</td><td>%s%s</td><td class=\"n\">%s</td>"
-                     "<td class=\"n\">%s</td><td class=\"n\">%s</td></tr>\n",
+                     "<td class=\"n\">%s</td><td class=\"n\">%s</td><td class=\"n\">%s</td></tr>\n",
                      gap ? "" : levels[level].style, gap ? gap : levels[level].label, r->format,
                      framings[r->framing], report_number(a, r->sampled_n),
-                     report_number(a, r->invalid_n), report_number(a, r->unusual_n));
+                     report_number(a, r->invalid_n), report_number(a, r->unusual_n),
+                     report_number(a, r->unchecked_n));
     }
     bytes_add_str(out, "</table></div>\n");
 }

@@ -1,328 +1,35 @@
-/* Examines values that name no schema, by comparing them with each other.
- *
- * JSON values are followed along the schema that is inferred from them. That schema has no names
- * that may be data, so a place in it can be shown. */
-#include "base/check.h"
+/* Examines values whose schema is not known: finds the topic's format, and the values that are not
+ * in it. */
 #include "base/codec.h"
-#include "base/json_read.h"
-#include "draft/infer.h"
 #include "survey/internal.h"
 
-enum {
-    COMPARED_MAX_BYTES = 8 << 20, /* further values are only parsed */
-    COMPARED_NODES_MAX = 500000,
-    KINDS_MAX = 62,
-    KIND_FOREIGN = KINDS_MAX + 1,
-    ABSENT_ONE_IN = 100,
+enum form {
+    FORM_NULL,
+    FORM_EMPTY,
+    FORM_JSON,      /* an object or an array */
+    FORM_DEEP_JSON, /* beyond the parser's limits */
+    FORM_BROKEN,    /* begins like a JSON object */
+    FORM_TEXT,
+    FORM_CONTROLS, /* UTF-8 with control characters */
+    FORM_BINARY,
+    FORMS,
 };
 
-/* What the values have at one node of the inferred schema. */
-struct place {
-    struct slice name; /* of a member */
-    const char *pointer;
-    bool is_map_value;
-    size_t n[JSON_OBJECT + 1];
-    size_t values_n[JSON_OBJECT + 1]; /* an array's items count once for the whole value */
-    size_t counted[JSON_OBJECT + 1];  /* 1 more than the last of these values */
-    uint64_t kinds[JSON_OBJECT + 1];  /* bits: the kinds of the values that have this type here */
-    struct map member;                /* by name */
-    struct place *item, *map_value;
-    struct place *first, *next; /* its members */
+struct value_form {
+    enum form form;
+    const char *fault; /* why it is malformed, if it may have been meant as JSON */
 };
 
-struct comparison {
+struct forms {
     struct analysis *x;
-    struct bytes text; /* an array of the values */
-    struct json_doc doc;
-    size_t *record; /* for each value */
-    uint8_t *kind;  /* its message type: 0 if nothing tells it */
-    size_t n, at;   /* `at` is the value that is being followed */
+    struct value_form *of; /* for each record */
+    size_t n[FORMS];
+    size_t filled_n;  /* values that are neither null nor empty */
+    size_t wrapped_n; /* values that name a schema of another registry */
 };
 
-bool plain_is_json(struct json_doc *doc, struct slice value)
+static enum form form_of_text(struct slice value)
 {
-    return value.n > 0 && json_parse(doc, value, NULL, NULL) == 0 &&
-           json_type(doc, 0) >= JSON_ARRAY;
-}
-
-/* ---- Places ---- */
-
-static struct place *place_new(struct analysis *x, const struct json_doc *schema, uint32_t node,
-                               const char *pointer)
-{
-    if (node == JSON_NONE)
-        return NULL;
-    struct place *p = arena_zalloc(&x->arena, 1, sizeof *p), **end = &p->first;
-    const char *inner = arena_printf(&x->arena, "%s/*", pointer);
-    uint32_t members = json_find(schema, node, "properties");
-    p->pointer = pointer[0] ? pointer : "the value";
-    p->item = place_new(x, schema, json_find(schema, node, "items"), inner);
-    p->map_value = place_new(x, schema, json_find(schema, node, "additionalProperties"), inner);
-    if (p->map_value != NULL)
-        p->map_value->is_map_value = true;
-    for (uint32_t i = members == JSON_NONE ? JSON_NONE : json_first(schema, members);
-         i != JSON_NONE; i = json_sibling(schema, members, i + 1)) {
-        struct slice name = json_string(schema, i, &x->arena);
-        struct bytes path = {0};
-        bytes_printf(&path, "%s/", pointer);
-        json_pointer_escape(name, &path);
-        *end = place_new(x, schema, i + 1, arena_strdup(&x->arena, bytes_slice(&path)));
-        (*end)->name = name;
-        map_put(&p->member, name, *end);
-        end = &(*end)->next;
-        bytes_free(&path);
-    }
-    return p;
-}
-
-static void place_free(struct place *p)
-{
-    for (; p != NULL; p = p->next) {
-        place_free(p->item);
-        place_free(p->map_value);
-        place_free(p->first);
-        map_free(&p->member);
-    }
-}
-
-static size_t place_total(const struct place *p)
-{
-    size_t n = 0;
-    for (size_t type = 0; type <= JSON_OBJECT; type++)
-        n += p->n[type];
-    return n;
-}
-
-static enum json_type type_at(const struct comparison *c, uint32_t node)
-{
-    return json_type(&c->doc, node) == JSON_FALSE ? JSON_TRUE : json_type(&c->doc, node);
-}
-
-typedef void visitor(struct comparison *c, struct place *p, uint32_t node);
-
-/* Its depth is limited by that of the inferred schema. */
-static void follow(struct comparison *c, struct place *p, uint32_t node, visitor *visit)
-{
-    if (p == NULL)
-        return;
-    visit(c, p, node);
-    JSON_EACH (item, &c->doc, node)
-        follow(c, p->item, item, visit);
-    if (json_type(&c->doc, node) != JSON_OBJECT)
-        return;
-    for (uint32_t i = json_first(&c->doc, node); i != JSON_NONE;
-         i = json_sibling(&c->doc, node, i + 1)) {
-        struct place *member = map_get(&p->member, json_string(&c->doc, i, &c->x->arena));
-        follow(c, member ? member : p->map_value, i + 1, visit);
-    }
-}
-
-static void follow_all(struct comparison *c, struct place *root, visitor *visit)
-{
-    c->at = 0;
-    JSON_EACH (value, &c->doc, 0) {
-        follow(c, root, value, visit);
-        c->at++;
-    }
-}
-
-/* ---- Message types ---- */
-
-static uint32_t discriminator_of(const struct comparison *c, uint32_t value)
-{
-    static const char *const names[] = {"type",  "eventType",   "event_type",   "event", "@type",
-                                        "_type", "messageType", "message_type", "kind"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        uint32_t node = json_find(&c->doc, value, names[i]);
-        if (json_type(&c->doc, node) == JSON_STRING)
-            return node;
-    }
-    return JSON_NONE;
-}
-
-/* Does the value lack a field that the great majority has, and have one that the majority lacks? */
-static bool is_foreign(struct comparison *c, const struct place *root, uint32_t value)
-{
-    size_t usual_n = 0, has_n = 0;
-    bool has_rare = false;
-    if (json_type(&c->doc, value) != JSON_OBJECT)
-        return false;
-    for (const struct place *m = root->first; m != NULL; m = m->next)
-        usual_n += is_great_majority(place_total(m), c->n - place_total(m));
-    for (uint32_t i = json_first(&c->doc, value); i != JSON_NONE;
-         i = json_sibling(&c->doc, value, i + 1)) {
-        const struct place *m = map_get(&root->member, json_string(&c->doc, i, &c->x->arena));
-        size_t n = m ? place_total(m) : 0;
-        has_n += is_great_majority(n, c->n - n);
-        has_rare |= is_great_majority(c->n - n, n);
-    }
-    return has_rare && has_n < usual_n;
-}
-
-static void find_kinds(struct comparison *c, const struct place *root)
-{
-    struct slice name[KINDS_MAX + 1];
-    size_t names_n = 0, at = 0;
-    JSON_EACH (value, &c->doc, 0) {
-        uint32_t node = discriminator_of(c, value);
-        size_t k = 0;
-        while (node != JSON_NONE && k < names_n && !slice_eq(name[k], json_raw(&c->doc, node)))
-            k++;
-        if (node != JSON_NONE && k == names_n && names_n <= KINDS_MAX)
-            name[names_n++] = json_raw(&c->doc, node);
-        c->kind[at++] = node == JSON_NONE ? 0 : (uint8_t)(k + 1);
-    }
-    if (names_n > KINDS_MAX) /* the field is something else */
-        memset(c->kind, 0, c->n);
-    at = 0;
-    JSON_EACH (value, &c->doc, 0) {
-        if (c->kind[at] == 0 && is_foreign(c, root, value))
-            c->kind[at] = KIND_FOREIGN;
-        at++;
-    }
-}
-
-static uint64_t kinds_at(const struct place *p)
-{
-    uint64_t kinds = 0;
-    for (size_t type = 0; type <= JSON_OBJECT; type++)
-        kinds |= p->kinds[type];
-    return kinds;
-}
-
-/* Do the kinds differ in their fields, or is the discriminator only an attribute? */
-static bool kinds_differ(const struct place *p, uint64_t all)
-{
-    for (const struct place *m = p->first; m != NULL; m = m->next)
-        if (kinds_at(m) != all || kinds_differ(m, all))
-            return true;
-    return false;
-}
-
-/* ---- Visitors ---- */
-
-static void count_type(struct comparison *c, struct place *p, uint32_t node)
-{
-    enum json_type type = type_at(c, node);
-    p->n[type]++;
-    p->values_n[type] += p->counted[type] != c->at + 1;
-    p->counted[type] = c->at + 1;
-}
-
-static void count_kind(struct comparison *c, struct place *p, uint32_t node)
-{
-    p->kinds[type_at(c, node)] |= UINT64_C(1) << c->kind[c->at];
-}
-
-static void note_absent_fields(struct comparison *c, const struct place *p, uint32_t node)
-{
-    for (const struct place *m = p->first; m != NULL; m = m->next) {
-        size_t absent_n = p->n[JSON_OBJECT] - place_total(m);
-        if (absent_n == 0 || absent_n * ABSENT_ONE_IN > p->n[JSON_OBJECT] ||
-            !(kinds_at(m) >> c->kind[c->at] & 1) ||
-            json_get_slice(&c->doc, node, m->name) != JSON_NONE)
-            continue;
-        analysis_count(c->x, FOUND_ABSENT, &c->x->record[c->record[c->at]]);
-        analysis_detail(c->x, FOUND_ABSENT, m->pointer);
-    }
-}
-
-/* Null is never unusual, and neither is a type that is the only one in its kind of message. */
-static void compare_with_majority(struct comparison *c, struct place *p, uint32_t node)
-{
-    static const char *const names[] = {[JSON_TRUE] = "a boolean",
-                                        [JSON_NUMBER] = "a number",
-                                        [JSON_STRING] = "a string",
-                                        [JSON_ARRAY] = "an array",
-                                        [JSON_OBJECT] = "an object"};
-    struct analysis *x = c->x;
-    enum json_type type = type_at(c, node), usual = JSON_TRUE;
-    if (type == JSON_STRING && analysis_is_email(x, json_verbatim(&c->doc, node)))
-        analysis_note_email(x, &x->record[c->record[c->at]], p->pointer);
-    if (x->is_internal || type == JSON_NULL)
-        return;
-    if (type == JSON_OBJECT)
-        note_absent_fields(c, p, node);
-    for (enum json_type t = JSON_TRUE; t <= JSON_OBJECT; t++)
-        usual = p->n[t] > p->n[usual] ? t : usual;
-    if (type == usual || p->is_map_value || !(p->kinds[usual] >> c->kind[c->at] & 1) ||
-        !is_great_majority(p->n[usual], place_total(p) - p->n[JSON_NULL] - p->n[usual]) ||
-        !is_great_majority(c->n - p->values_n[type], p->values_n[type]))
-        return;
-    analysis_mark(x, c->record[c->at], FOUND_UNUSUAL_TYPE);
-    analysis_detail(
-        x, FOUND_UNUSUAL_TYPE,
-        arena_printf(&x->arena, "%s is %s instead of %s", p->pointer, names[type], names[usual]));
-}
-
-/* ---- JSON ---- */
-
-/* Takes the JSON values that are not unusual, and infers their schema. */
-static void collect(struct comparison *c, size_t skip_bytes)
-{
-    static const struct json_limits limits = {.max_depth = JSON_DEPTH_DEFAULT + 1};
-    struct analysis *x = c->x;
-    size_t nodes_n = 0;
-    c->n = x->uncompared_n = 0;
-    bytes_clear(&c->text);
-    bytes_add_u8(&c->text, '[');
-    for (size_t i = 0; i < x->records_n; i++) {
-        struct slice value = x->record[i].value;
-        if (value.n < skip_bytes || x->state[i] == RECORD_UNUSUAL ||
-            !plain_is_json(&c->doc, slice_from(value, skip_bytes)))
-            continue;
-        if (c->text.n + value.n > COMPARED_MAX_BYTES || nodes_n + c->doc.n > COMPARED_NODES_MAX) {
-            x->uncompared_n++;
-            continue;
-        }
-        nodes_n += c->doc.n;
-        bytes_add_str(&c->text, c->n > 0 ? "," : "");
-        bytes_add_slice(&c->text, slice_from(value, skip_bytes));
-        c->record[c->n++] = i;
-    }
-    bytes_add_u8(&c->text, ']');
-    int rc = json_parse(&c->doc, bytes_slice(&c->text), &limits, NULL);
-    ASSERT(rc == 0);
-    bytes_clear(&x->inferred);
-    if (c->n > 0)
-        infer_schema_of_topic(&c->doc, &x->inferred);
-}
-
-void plain_examine_json(struct analysis *x, size_t skip_bytes)
-{
-    static const struct json_limits limits = {.max_depth = 4 * JSON_DEPTH_DEFAULT};
-    struct comparison c = {.x = x};
-    struct json_doc schema = {0};
-    c.record = arena_zalloc(&x->arena, x->records_n, sizeof *c.record);
-    c.kind = arena_zalloc(&x->arena, x->records_n, sizeof *c.kind);
-    collect(&c, skip_bytes);
-    if (c.n > 0 && json_parse(&schema, bytes_slice(&x->inferred), &limits, NULL) == 0) {
-        struct place *root = place_new(x, &schema, 0, "");
-        follow_all(&c, root, count_type);
-        find_kinds(&c, root);
-        follow_all(&c, root, count_kind);
-        follow_all(&c, root, compare_with_majority);
-        if (!x->is_internal && kinds_differ(root, kinds_at(root)))
-            x->finding[FOUND_TYPES].count = (size_t)__builtin_popcountll(kinds_at(root));
-        place_free(root);
-    }
-    if (x->finding[FOUND_UNUSUAL_TYPE].count > 0)
-        collect(&c, skip_bytes);
-    json_free(&schema);
-    json_free(&c.doc);
-    bytes_free(&c.text);
-}
-
-/* ---- The format ---- */
-
-enum form { FORM_NULL, FORM_JSON, FORM_TEXT, FORM_CONTROLS, FORM_BINARY, FORMS };
-
-static enum form form_of(struct json_doc *doc, struct slice value)
-{
-    if (value.p == NULL)
-        return FORM_NULL;
-    if (plain_is_json(doc, value))
-        return FORM_JSON;
     if (!utf8_valid(value))
         return FORM_BINARY;
     for (size_t i = 0; i < value.n; i++)
@@ -332,29 +39,162 @@ static enum form form_of(struct json_doc *doc, struct slice value)
     return value.n > 1 && value.p[0] == '\n' ? FORM_CONTROLS : FORM_TEXT;
 }
 
+static struct value_form form_of(struct json_doc *doc, struct slice value)
+{
+    static const struct json_limits lenient = {.allow_duplicates = true};
+    if (value.n == 0)
+        return (struct value_form){value.p ? FORM_EMPTY : FORM_NULL, syntax_fault(doc, value)};
+    struct slice start = syntax_skip_space(value);
+    if (start.n == 0 || (start.p[0] != '{' && start.p[0] != '['))
+        return (struct value_form){form_of_text(value), NULL};
+    int rc = json_parse(doc, value, NULL, NULL);
+    if (rc == 0 || rc == ERR_LIMIT)
+        return (struct value_form){rc == 0 ? FORM_JSON : FORM_DEEP_JSON, NULL};
+    /* Repeated names are allowed by RFC 8259, and several values are JSON Lines. */
+    if (json_parse(doc, value, &lenient, NULL) == 0 ||
+        (doc->error_offset > 0 && doc->error_offset < value.n &&
+         value.p[doc->error_offset - 1] == '\n' &&
+         strcmp(doc->error, "bytes after the value") == 0))
+        return (struct value_form){FORM_TEXT, NULL};
+    return (struct value_form){syntax_begins_like_json(value) ? FORM_BROKEN : form_of_text(value),
+                               syntax_fault(doc, value)};
+}
+
+/* Other binary data can begin like a prefix, but then the prefixes do not recur. */
+static bool has_foreign_framing(const struct analysis *x)
+{
+    struct map prefixes = {0};
+    size_t n = 0;
+    for (size_t i = 0; i < x->records_n; i++) {
+        struct foreign_frame frame = foreign_frame_of(&x->record[i]);
+        n += frame.is_framed;
+        if (frame.is_framed)
+            map_put(&prefixes, slice_of(x->record[i].value.p, frame.prefix_bytes), &n);
+    }
+    bool recur = n > 0 && prefixes.n <= 2 + n / 4;
+    map_free(&prefixes);
+    return recur;
+}
+
+static void find_forms(struct forms *f)
+{
+    struct analysis *x = f->x;
+    struct json_doc doc = {0};
+    bool is_foreign = x->framing == FRAMING_NONE && has_foreign_framing(x);
+    for (size_t i = 0; i < x->records_n; i++) {
+        struct foreign_frame frame = foreign_frame_of(&x->record[i]);
+        if (is_foreign && frame.is_framed && x->payload[i].p != NULL) {
+            x->payload[i] = slice_from(x->payload[i], frame.prefix_bytes);
+            x->has_foreign_prefix |= frame.prefix_bytes > 0;
+            analysis_skip(x, i, frame.reason);
+            f->wrapped_n++;
+        }
+        f->of[i] = form_of(&doc, x->payload[i]);
+        f->n[f->of[i].form]++;
+        x->json[i] = f->of[i].form == FORM_JSON ? x->payload[i] : SLICE_NULL;
+    }
+    f->filled_n = x->records_n - f->n[FORM_NULL] - f->n[FORM_EMPTY];
+    json_free(&doc);
+}
+
+/* The values whose form is among the bits of `odd`, among those that are neither null nor empty. */
+static struct series series_of(const struct forms *f, unsigned odd)
+{
+    struct series s = {0};
+    for (size_t k = 0; k < f->x->records_n; k++) {
+        enum form form = f->of[f->x->by_age[k]].form;
+        if (form > FORM_EMPTY)
+            series_add(&s, odd >> form & 1);
+    }
+    return s;
+}
+
+/* `others` are the values that do not begin like JSON. */
+static void examine_json(const struct forms *f, const struct series *others)
+{
+    struct analysis *x = f->x;
+    bool is_history = series_is_history(others);
+    for (size_t i = 0; i < x->records_n; i++) {
+        const struct value_form *v = &f->of[i];
+        if (v->form == FORM_NULL || v->form == FORM_JSON || x->state[i] == RECORD_INVALID ||
+            x->state[i] == RECORD_UNUSUAL)
+            continue;
+        if (v->form == FORM_DEEP_JSON) {
+            analysis_skip(x, i, UNCHECKED_SIZE);
+        } else if (v->form < FORM_TEXT || (v->fault != NULL && !is_history)) {
+            analysis_mark(x, i, FOUND_UNDECODABLE);
+            analysis_detail(x, FOUND_UNDECODABLE, v->fault);
+        } else if (is_history || others->n - others->odd_n < SERIES_USUAL_MIN) {
+            analysis_skip(x, i,
+                          is_history             ? UNCHECKED_FORMER
+                          : v->form == FORM_TEXT ? UNCHECKED_TEXT
+                                                 : UNCHECKED_BINARY);
+        } else if (x->state[i] != RECORD_UNCHECKED) { /* or it names a schema of another format */
+            analysis_mark(x, i, FOUND_UNUSUAL_FORMAT);
+            analysis_detail(x, FOUND_UNUSUAL_FORMAT, "not a JSON object or array");
+        }
+    }
+}
+
+/* Nothing here is valid, because only the encoding can be checked. */
+static void examine_others(const struct forms *f)
+{
+    struct analysis *x = f->x;
+    struct series binary = series_of(f, 1U << FORM_BINARY);
+    size_t text_n = f->filled_n - f->n[FORM_CONTROLS] - f->n[FORM_BINARY];
+    bool reports_binary = f->n[FORM_CONTROLS] == 0 && series_is_unusual(&binary);
+    bool is_text = reports_binary || text_n * 10 >= f->filled_n * 9;
+    /* A log can have lines of text between its JSON. */
+    bool has_json = f->n[FORM_JSON] >= SERIES_USUAL_MIN;
+    x->format = f->n[FORM_NULL] == x->records_n ? "unknown" : is_text ? "text" : "bytes";
+    for (size_t i = 0; i < x->records_n; i++) {
+        enum form form = f->of[i].form;
+        bool lacks_frame =
+            x->record[i].value.n == 0 && x->has_foreign_prefix && f->wrapped_n * 2 > f->filled_n;
+        if (form == FORM_NULL)
+            continue;
+        analysis_skip(x, i, is_text && form <= FORM_TEXT ? UNCHECKED_TEXT : UNCHECKED_BINARY);
+        if (lacks_frame || (form == FORM_BROKEN && has_json)) {
+            analysis_mark(x, i, FOUND_UNDECODABLE);
+            analysis_detail(x, FOUND_UNDECODABLE, f->of[i].fault);
+        } else if (form == FORM_BINARY && reports_binary) {
+            analysis_mark(x, i, FOUND_UNUSUAL_FORMAT);
+            analysis_detail(x, FOUND_UNUSUAL_FORMAT, "not UTF-8 text");
+        }
+    }
+}
+
+/* Values are JSON if most of them are or try to be, or if all were until some time. A value that
+ * ends within its first name counts if others are whole. */
+static bool is_json(const struct forms *f, const struct series *others)
+{
+    size_t like_n = others->n - others->odd_n;
+    for (size_t i = 0; i < f->x->records_n && f->n[FORM_JSON] > 0; i++)
+        like_n += f->of[i].form >= FORM_TEXT && f->x->payload[i].p[0] == '{';
+    return like_n * 2 > f->filled_n || series_has_onset(others);
+}
+
 void plain_examine_values(struct analysis *x)
 {
-    enum form *form = arena_zalloc(&x->arena, x->records_n + 1, sizeof *form);
-    size_t n[FORMS] = {0};
-    struct json_doc doc = {0};
-    for (size_t i = 0; i < x->records_n; i++) {
-        form[i] = form_of(&doc, x->record[i].value);
-        n[form[i]]++;
+    struct forms f = {.x = x, .of = arena_zalloc(&x->arena, x->records_n + 1, sizeof *f.of)};
+    find_forms(&f);
+    struct series others = series_of(&f, 1U << FORM_TEXT | 1U << FORM_CONTROLS | 1U << FORM_BINARY);
+    bool has_json = is_json(&f, &others);
+    for (size_t i = 0; i < x->records_n && x->is_internal; i++)
+        if (x->payload[i].p != NULL)
+            analysis_skip(x, i, UNCHECKED_FRAMEWORK);
+    subject_examine_values(x);
+    if (x->follows_subject) {
+        x->format = schema_format_name(x->latest->source->format);
+        has_json = x->latest->source->format == SCHEMA_JSON;
+        for (size_t i = 0; i < x->records_n; i++) /* the schema may allow any JSON value */
+            f.of[i].form = x->state[i] == RECORD_VALID ? FORM_NULL : f.of[i].form;
+    } else if (!has_json) {
+        examine_others(&f);
     }
-    json_free(&doc);
-    size_t values_n = x->records_n - n[FORM_NULL], text_n = n[FORM_JSON] + n[FORM_TEXT];
-    bool is_json = n[FORM_JSON] * 2 > values_n, is_text = text_n * 10 >= values_n * 9;
-    bool reports_others = is_json
-                              ? is_great_majority(n[FORM_JSON], values_n - n[FORM_JSON])
-                              : n[FORM_CONTROLS] == 0 && is_great_majority(text_n, n[FORM_BINARY]);
-    x->format = values_n == 0 ? "unknown" : is_json ? "json" : is_text ? "text" : "bytes";
-    for (size_t i = 0; i < x->records_n && reports_others && !x->is_internal; i++) {
-        if (is_json ? form[i] <= FORM_JSON : form[i] != FORM_BINARY)
-            continue;
-        analysis_mark(x, i, FOUND_UNUSUAL_FORMAT);
-        analysis_detail(x, FOUND_UNUSUAL_FORMAT,
-                        is_json ? "not a JSON object or array" : "not UTF-8 text");
+    if (has_json) {
+        x->format = "json";
+        examine_json(&f, &others);
+        comparison_run(x);
     }
-    if (is_json)
-        plain_examine_json(x, 0);
 }

@@ -49,6 +49,7 @@ static struct source_schema *share_source(struct analysis *x, const struct surve
     struct source_schema *source = arena_zalloc(&s->arena, 1, sizeof *source);
     *source = (struct source_schema){.status = SURVEY_SCHEMA_FOUND,
                                      .name.id = found->id,
+                                     .is_encrypted = found->is_encrypted,
                                      .reuses_id = known != NULL,
                                      .format = found->format,
                                      .text = arena_copy(&s->arena, text)};
@@ -150,6 +151,18 @@ void writers_find_latest(struct analysis *x)
     struct source_schema *source = share_source(x, &found);
     map_put(&x->by_id, slice_of(&found.id, sizeof found.id), source);
     x->latest = writer_of(x, source);
+    x->latest_version = found.version;
+}
+
+struct writer *writers_find_version(struct analysis *x, int32_t version)
+{
+    const struct survey_registry *registry = &x->survey->source.registry;
+    struct survey_schema found = {0};
+    enum survey_lookup status =
+        registry->by_version ? registry->by_version(registry->arg, x->subject, version, &found)
+                             : SURVEY_SCHEMA_NOT_SEEN;
+    return writer_of(x, status == SURVEY_SCHEMA_FOUND ? share_source(x, &found)
+                                                      : missing_source(&x->arena, status));
 }
 
 /* The declared fields of a message type; NULL if they are not known. */
@@ -198,8 +211,8 @@ void writer_put_pointer(const struct written_type *of, struct slice pointer, str
     bytes_add_str(out, out->n == before ? "the value" : "");
 }
 
-void writer_describe(const struct written_type *of, const struct schema_problem *problem,
-                     struct bytes *out)
+static void describe_problem(const struct written_type *of, const struct schema_problem *problem,
+                             struct bytes *out)
 {
     struct verdict v = {.code = VERDICT_PAYLOAD_INVALID};
     struct slice rule = slice_str(problem->rule);
@@ -218,6 +231,25 @@ void writer_describe(const struct written_type *of, const struct schema_problem 
     (void)snprintf(v.detail, sizeof v.detail, "%s", problem->message);
     verdict_redact(&v, SCHEMA_JSON, NULL);
     bytes_printf(out, " %s", v.detail);
+}
+
+void writer_mark_invalid(struct analysis *x, size_t i, enum survey_code code,
+                         const struct written_type *of, const struct schema_problem *problem)
+{
+    enum schema_format format = of->writer->source->format;
+    struct bytes detail = {0};
+    struct json_doc doc = {0};
+    if (problem != NULL)
+        describe_problem(of, problem, &detail);
+    else if (format == SCHEMA_JSON && code != FOUND_KEY_INVALID &&
+             json_parse(&doc, x->payload[i], NULL, NULL) != 0)
+        bytes_add_str(&detail, syntax_fault(&doc, x->payload[i]));
+    else
+        bytes_printf(&detail, "malformed %s", schema_format_name(format));
+    analysis_mark(x, i, code);
+    analysis_detail(x, code, bytes_cstr(&detail));
+    json_free(&doc);
+    bytes_free(&detail);
 }
 
 void writers_free(struct analysis *x)

@@ -110,7 +110,7 @@ static const struct cli_option survey_options[] = {
     {"command-config", 0, "FILE", "properties file with TLS and the login, as for Kafka's tools"},
     {"registry", 0, "URL", "the schema registry (default: schema.registry.url of that file)"},
     {"topic", 0, "NAME", "only this topic, or those of PREFIX*; may be repeated"},
-    {"sample", 0, "N", "newest records to read of each topic (default: 1000)"},
+    {"sample", 0, "N", "records to read of each topic (default: 1000)"},
     {"out", 0, "DIR", "write report.html and drafts of contracts into this directory"},
     END_OF_OPTIONS,
 };

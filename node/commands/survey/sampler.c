@@ -1,6 +1,10 @@
 /* Offsets do not count records, because of compaction, markers and aborted transactions. So each
  * round reads, for every partition that lacks records, a window of offsets that ends where its
- * previous one began, and keeps the newest records of that window. */
+ * previous one began, and keeps the newest records of that window.
+ *
+ * The offsets before these are then divided into strata, each of which gives a short run of
+ * records.
+ */
 #include "commands/survey/sampler.h"
 
 #include "base/check.h"
@@ -21,6 +25,10 @@ enum {
     PLAIN_MAX_BYTES = 64 << 20,
     TOPIC_FETCH_MAX_BYTES = 256 << 20,
     TOPIC_MAX_MS = 60000,
+    SPREAD_SAMPLE_MIN = 200, /* a smaller sample has only the newest records */
+    STRATA = 64,             /* so that any 2% of a topic in a row include one */
+    STRATUM_FETCH_BYTES = 16 << 10,
+    STRATA_MAX_MS = 15000, /* old records can be in slow storage */
 };
 
 struct kept {
@@ -40,6 +48,10 @@ struct part {
     size_t size_bytes;
     int empty_fetches_n;
     bool is_closed; /* it takes no further window */
+    /* The older records, which come from [from, low): */
+    int64_t older_n, strata_n;
+    int64_t stratum, taken_n; /* the one that is being read, and its records so far */
+    double phase;             /* from 0 to 1: where the run of each stratum begins */
 };
 
 struct sampler {
@@ -142,6 +154,51 @@ static void close_part(struct part *p)
     p->next = p->low;
 }
 
+/* Of the stratum's first record: its number among the older ones. */
+static int64_t first_of_stratum(const struct part *p, int64_t stratum)
+{
+    return p->older_n * stratum / p->strata_n;
+}
+
+static int64_t start_of_stratum(const struct part *p, int64_t stratum)
+{
+    int64_t size = p->low - p->from, first = first_of_stratum(p, stratum);
+    return p->from + size / p->older_n * first + size % p->older_n * first / p->older_n;
+}
+
+static int64_t quota_of_stratum(const struct part *p)
+{
+    return first_of_stratum(p, p->stratum + 1) - first_of_stratum(p, p->stratum);
+}
+
+/* Skips to the run of a stratum, or to the end after the last one. */
+static void enter_stratum(struct part *p, int64_t stratum)
+{
+    int64_t start = start_of_stratum(p, stratum);
+    p->stratum = stratum;
+    p->taken_n = 0;
+    if (stratum < p->strata_n) {
+        int64_t spare = start_of_stratum(p, stratum + 1) - start - quota_of_stratum(p);
+        start += (int64_t)((double)spare * p->phase);
+    }
+    p->next = max_i64(p->next, start);
+}
+
+static void take_record(struct sampler *s, struct part *p, const struct wire_batch *b,
+                        const struct wire_record *r)
+{
+    int64_t offset = wire_record_offset(b, r);
+    if (offset < p->next || offset >= p->low)
+        return;
+    while (p->strata_n > 0 && offset >= start_of_stratum(p, p->stratum + 1))
+        enter_stratum(p, p->stratum + 1);
+    if (offset < p->next)
+        return;
+    keep_record(s, p, copy_record(p->range.partition, b, r));
+    if (p->strata_n > 0 && ++p->taken_n == quota_of_stratum(p))
+        enter_stratum(p, p->stratum + 1);
+}
+
 static int take_batch(struct sampler *s, struct part *p, const struct wire_batch *b,
                       struct err *err)
 {
@@ -153,8 +210,7 @@ static int take_batch(struct sampler *s, struct part *p, const struct wire_batch
     if (rc != 0)
         return rc;
     while ((rc = wire_record_next(&records, &r, err)) == 1)
-        if (wire_record_offset(b, &r) >= p->next && wire_record_offset(b, &r) < p->low)
-            keep_record(s, p, copy_record(p->range.partition, b, &r));
+        take_record(s, p, b, &r);
     return rc;
 }
 
@@ -219,7 +275,9 @@ static void fetch_parts(struct sampler *s, struct part **part, size_t n)
     bool has_advanced = false;
     for (size_t i = 0; i < n; i++)
         wanted[i] = (struct records_wanted){s->topic, part[i]->range.partition,
-                                            PARTITION_FETCH_BYTES, part[i]->next, NULL};
+                                            part[i]->strata_n > 0 ? STRATUM_FETCH_BYTES
+                                                                  : PARTITION_FETCH_BYTES,
+                                            part[i]->next, NULL};
     int rc = records_fetch_many(k, leader, true, wanted, n, &err);
     if (brokers_account(s->brokers, leader, WIRE_FETCH, rc, &err) != 0) {
         s->out->failure = s->out->failure.code != 0 ? s->out->failure : err;
@@ -339,6 +397,63 @@ static void end_window(struct part *p)
     p->window_n = 0;
 }
 
+static void read_newest(struct sampler *s, int64_t wanted_n)
+{
+    bool continues = true;
+    for (int round = 1; continues; round++) {
+        bool has_window = false;
+        set_quotas(s, wanted_n);
+        for (size_t i = 0; i < s->parts_n; i++)
+            has_window |= open_window(&s->part[i]);
+        continues = has_window && round <= ROUNDS_MAX && read_windows(s);
+        s->out->is_cut_short |= has_window && !continues;
+        for (size_t i = 0; i < s->parts_n; i++)
+            end_window(&s->part[i]);
+    }
+}
+
+static int64_t unread_offsets(const struct sampler *s)
+{
+    int64_t n = 0;
+    for (const struct part *p = s->part; p < s->part + s->parts_n; p++)
+        n += p->is_closed ? 0 : min_i64(max_i64(p->low - p->range.start, 0), INT64_MAX - n);
+    return n;
+}
+
+/* Each partition gives its share of the unread offsets. Their phases differ, so that together they
+ * cover as many times as one partition would. */
+static void read_older(struct sampler *s, int64_t wanted_n)
+{
+    int64_t offsets_n = unread_offsets(s), had_n = 0, left_n = offsets_n;
+    for (size_t i = 0; i < s->parts_n; i++)
+        had_n += s->part[i].had_n;
+    int64_t lacks_n = min_i64(wanted_n - had_n, offsets_n);
+    double room_n = (double)had_n * ((double)KEPT_BYTES / (double)(s->size_bytes + 1) - 1);
+    if (had_n > 0 && room_n < (double)lacks_n) {
+        lacks_n = max_i64((int64_t)room_n, 0);
+        s->out->is_cut_short = true;
+    }
+    for (struct part *p = s->part; p < s->part + s->parts_n && lacks_n > 0 && left_n > 0; p++) {
+        int64_t size = p->is_closed ? 0 : min_i64(max_i64(p->low - p->range.start, 0), left_n);
+        p->older_n =
+            min_i64((int64_t)((double)lacks_n * (double)size / (double)left_n + 0.5), size);
+        lacks_n -= p->older_n;
+        left_n -= size;
+        if (p->older_n == 0)
+            continue;
+        p->strata_n = min_i64((int64_t)((double)size / (double)offsets_n * STRATA) + 1, p->older_n);
+        p->phase = ((double)(p - s->part) + 0.5) / (double)s->parts_n;
+        p->quota = p->had_n + p->older_n;
+        p->from = p->next = p->range.start;
+        p->empty_fetches_n = 0;
+        enter_stratum(p, 0);
+    }
+    s->deadline_ms = min_i64(s->deadline_ms, clock_monotonic_ms() + STRATA_MAX_MS);
+    s->out->is_cut_short |= !read_windows(s);
+    for (size_t i = 0; i < s->parts_n; i++)
+        end_window(&s->part[i]);
+}
+
 static int compare_parts(const void *a, const void *b)
 {
     const struct sample_range *x = &((const struct part *)a)->range,
@@ -376,17 +491,10 @@ void sample_read(struct brokers *b, const char *topic, const struct sample_range
     for (size_t i = 0; i < ranges_n; i++)
         s.part[i] = (struct part){.range = range[i], .low = range[i].end};
     qsort(s.part, s.parts_n, sizeof *s.part, compare_parts);
-    bool continues = true;
-    for (int round = 1; continues; round++) {
-        bool has_window = false;
-        set_quotas(&s, wanted_n);
-        for (size_t i = 0; i < s.parts_n; i++)
-            has_window |= open_window(&s.part[i]);
-        continues = has_window && round <= ROUNDS_MAX && read_windows(&s);
-        out->is_cut_short |= has_window && !continues;
-        for (size_t i = 0; i < s.parts_n; i++)
-            end_window(&s.part[i]);
-    }
+    bool is_spread = wanted_n >= SPREAD_SAMPLE_MIN && unread_offsets(&s) > wanted_n;
+    read_newest(&s, is_spread ? wanted_n / 2 : wanted_n);
+    if (is_spread && !out->is_cut_short)
+        read_older(&s, wanted_n);
     collect_records(&s);
     out->is_cut_short &= (int64_t)out->n < wanted_n;
     wire_codec_scratch_free(s.codec);

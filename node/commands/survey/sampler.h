@@ -1,5 +1,6 @@
-/* Reads the newest committed records of a topic, spread evenly over its partitions. What a
- * partition lacks of its share comes from the others. */
+/* Samples the committed records of a topic. Half of them are the newest, spread evenly over its
+ * partitions; what a partition lacks of its share comes from the others. The rest are spread over
+ * all older offsets, unless the sample is small. */
 #ifndef COMMANDS_SURVEY_SAMPLER_H
 #define COMMANDS_SURVEY_SAMPLER_H
 

@@ -16,6 +16,7 @@ import traceback
 import urllib.error
 import urllib.request
 
+import releases
 from apache_kafka import PATIENCE_S, write_properties
 from confluent_kafka import Producer
 from planted import COUNT, HOSTILE_NAME, READABLE
@@ -66,8 +67,8 @@ def registry_proxy(url, directory, requests):
 
 
 class Scene:
-    def __init__(self, source, registry, out):
-        self.source, self.kafka, self.registry, self.out = source, source.kafka, registry, out
+    def __init__(self, source, large, registry, out):
+        self.source, self.large, self.kafka, self.registry, self.out = source, large, source.kafka, registry, out
         self.readable = {name: topic for name, topic in source.topics.items() if name.startswith(READABLE)}
 
     def command(self, *words, user="reader", properties=None, code=0):
@@ -135,15 +136,19 @@ def with_settings(s):
 
 
 def without_registry(s):
-    """Nothing is invalid. What a schema would reject may be unusual, but nothing else."""
+    """What a schema would reject may be malformed or unusual, but nothing else."""
     for name, reported in s.topics("--out", s.directory("without-registry")).items():
         topic = s.source.topics[name]
-        assert reported["invalid"] == 0, reported
+        assert not {"record.invalid", "record.unknown-schema"} & {finding["code"] for finding in reported["findings"]}, reported
         faulty = [{"partition": r.partition, "offset": r.offset} for r in topic.records if r.finding]
-        accused = [at for finding in reported["findings"] if finding["code"].startswith("unusual.") for at in finding["records"]]
+        accused = [at for finding in reported["findings"] if finding["code"].startswith(("record.", "unusual.")) for at in finding["records"]]
         assert all(at in faulty for at in accused), reported
         if name in ("bad.types", "bad.syntax"):
             assert not differences(topic, reported), reported
+
+
+def large_topics(s):
+    releases.check(s.large, s.topics("--registry", s.registry, "--topic", releases.PREFIX + "*", user=None))
 
 
 def registry_denies(s):
@@ -268,7 +273,7 @@ def broker_stops(s):
     assert not wrong, "\n".join(wrong)
 
 
-ALL = (with_registry, with_settings, without_registry, registry_denies, selection, with_all_permissions, page, drafts,
+ALL = (with_registry, with_settings, without_registry, large_topics, registry_denies, selection, with_all_permissions, page, drafts,
        drafts_without_registry, jks_store)
 
 
@@ -283,7 +288,7 @@ def passes(name, check):
     return True
 
 
-def run(source, registry_url, out):
+def run(source, large, registry_url, out):
     before, requests = source.state(), []
 
     def unchanged():
@@ -293,6 +298,6 @@ def run(source, registry_url, out):
 
     os.makedirs(out, exist_ok=True)
     with registry_proxy(registry_url, source.kafka.directory, requests) as registry:
-        s = Scene(source, registry, out)
+        s = Scene(source, large, registry, out)
         passed = [passes(case.__name__, lambda case=case: case(s)) for case in ALL]
         return all([*passed, passes("unchanged", unchanged), passes("broker_stops", lambda: broker_stops(s))])

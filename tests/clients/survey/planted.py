@@ -74,21 +74,20 @@ def registered_faults(source, serializers):
     records = [Record(write(order(i)), write_key(f"{MARKER}-{i}")) for i in range(COUNT)]
     records[7].key, records[7].finding = UNKNOWN_ID + records[7].key[5:], "record.invalid-key"
     source.add("bad.keys", "avro", records)
-    # Only the newest 1,000 are sampled.
+    # A small sample has only the newest.
     write = serializers.json("bad.long")
-    records = orders(write, 3000)
+    records = orders(write, 1000)
     for i, record in enumerate(records):
         record.partition = i % 4
-    plant(plant(records, "", {5: write({}), 1900: write({})}), "record.invalid", {2100: write({}), 2999: write({})})
-    topic = source.add("bad.long", "json", records, partitions=4)
-    topic.records = records[2000:]
+    source.add("bad.long", "json", plant(records, "record.invalid", {i: write({}) for i in (5, 991, 999)}), partitions=4)
 
 
 def other_faults(source):
     records = keyed(text(event(i) | {HOSTILE_NAME: i}) for i in range(COUNT))
     plant(records, "unusual.type", {i: text(event(i) | {"amount": str(NUMBER), HOSTILE_NAME: i}) for i in (10, 11, 250)})
     source.add("bad.types", "json", plant(records, "unusual.type", {30: text(event(30) | {HOSTILE_NAME: MARKER})}))
-    source.add("bad.syntax", "json", plant(orders(text), "unusual.format", {5: text(order(5))[:-9], 6: f"error: {MARKER}".encode()}))
+    records = plant(orders(text), "record.undecodable", {5: text(order(5))[:-9]})
+    source.add("bad.syntax", "json", plant(records, "unusual.format", {6: f"error: {MARKER}".encode()}))
     for name, timestamp in ("seconds", now_ms() // 1000), ("future", now_ms() + 400 * 86_400_000):
         records = orders(text)
         for record in records[50:54]:

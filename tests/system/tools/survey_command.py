@@ -189,8 +189,8 @@ def test_logins(s):
     strimzi = "sasl.mechanism=OAUTHBEARER\nsasl.jaas.config=m required "
     for login in ("sasl.mechanism=SCRAM-SHA-512\n" + jaas, f"sasl.mechanisms=PLAIN\nsasl.username=ann\nsasl.password={PASSWORD}\n",
                   f"{oauth}file://{s.files}/token", f"{oauth}{s.issuer.url}/token\nsasl.jaas.config=m required clientId=ann clientSecret=secret;",
-                  f'{strimzi}oauth.client.id="ann" oauth.client.secret="secret" oauth.token.endpoint.uri="{s.issuer.url}/token" '
-                  f'oauth.ssl.truststore.location="{s.ca.path}" oauth.ssl.truststore.type="PEM" oauth.audience="writ";',
+                  (f'{strimzi}oauth.client.id="ann" oauth.client.secret="secret" oauth.token.endpoint.uri="{s.issuer.url}/token" '
+                   f'oauth.ssl.truststore.location="{s.ca.path}" oauth.ssl.truststore.type="PEM" oauth.audience="writ";'),
                   f'{strimzi}oauth.access.token="{s.issuer.token("ann")}";', f'{strimzi}oauth.access.token.location="{s.files}/token";'):
         assert counts(s, s.login, "--topic", "login", config=tls + login) == {"login": (1, 0)}, login
     plain = tls + "sasl.mechanism=PLAIN\n" + jaas

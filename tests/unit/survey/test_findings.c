@@ -241,9 +241,10 @@ static const char *run(void)
     struct document *d = w.draft.n > 0 ? load_draft() : NULL;
     assert_true(d == NULL || d->topic.mode == MODE_SHADOW);
     if (d != NULL && d->topic.value.framing == FRAMING_NONE)
-        assert_int_equal(count_rejected(d), d->topic.value.format == SCHEMA_JSON
-                                                ? number_at(&doc, topic, "unusual")
-                                                : 0);
+        assert_int_equal(count_rejected(d),
+                         d->topic.value.format == SCHEMA_JSON
+                             ? number_at(&doc, topic, "unusual") + number_at(&doc, topic, "invalid")
+                             : 0);
     if (d != NULL)
         document_free(d);
     json_free(&doc);
@@ -329,8 +330,8 @@ static void test_json_schema(void **state)
     EXPECT("json record.invalid=3 record.undecodable=1");
     EXPECT_IN(json, "/by/* must be");
     w.source.registry = (struct survey_registry){0};
-    EXPECT("json unusual.format=1 unusual.type=1 note.message-types=2");
-    EXPECT_IN(json, "\"invalid\":0");
+    EXPECT("json record.undecodable=1 unusual.type=1 note.message-types=2 note.absent-field=1");
+    EXPECT_IN(json, "\"valid\":0,\"invalid\":1");
     EXPECT_IN(json, "No registry was given");
 }
 
@@ -375,17 +376,17 @@ static void test_plain_json(void **state)
                  i % 50 ? "1.5" : "2", i % 60 ? "\"SECRET\"" : "null", i % 3 ? "1" : "\"SECRET\"",
                  i % 25 ? ",\"coupon\":\"SECRET\"" : "", i % 2 ? "\"SECRET\"" : "");
     w.record[11].value = w.record[12].key = SLICE_NULL;
-    EXPECT("json");
+    EXPECT("json note.absent-field=4");
     EXPECT_IN(draft, "coupon:");
     w.record[7].value = SLICE_LIT(
         "{\"amount\":\"SECRET\",\"note\":\"SECRET@a.eu\",\"id\":1,\"<b>\\u001b\":0,\"tags\":[]}");
     w.record[8].value = SLICE_LIT("{\"amount\":SECRET");
     w.record[9].value = SLICE_LIT("{\"note\":\"\",\"id\":1,\"<b>\\u001b\":true,\"tags\":[]}");
-    EXPECT("json unusual.format=1 unusual.type=1 note.email=1 note.absent-field=1");
+    EXPECT("json record.undecodable=1 unusual.type=1 note.email=1 note.absent-field=5");
     EXPECT_IN(json, "/amount is a string instead of a number");
     EXPECT_IN(page, "/&#60;b&#62;? is a number");
     w.topic.records_n = 10;
-    EXPECT("json note.email=1");
+    EXPECT("json record.undecodable=1 note.email=1");
 }
 
 static void test_maps_and_message_types(void **state)
@@ -529,7 +530,7 @@ static void test_drafts_keep_the_hash(void **state)
         }
         EXPECT("text");
         EXPECT_IN(draft, p == PARTITIONER_MURMUR2
-                             ? "partitions: 2\nvalue:" /* the default is not stated */
+                             ? "time: forever\nvalue:" /* the default is not stated */
                              : arena_printf(&w.arena, "partitioner: %s", partitioner_name(p)));
         w.topic.records_n = 5; /* they could fit by accident */
         EXPECT("text");

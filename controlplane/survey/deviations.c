@@ -1,0 +1,241 @@
+/* Finds the values that differ from the others at a place: in the type, in the format of a date, or
+ * in having nothing there. */
+#include "survey/comparison.h"
+#include "survey/dates.h"
+
+enum {
+    UNSET = 1U << JSON_NULL | 1U << TYPE_ABSENT,
+    SET = ((1U << TYPE_ABSENT) - 1) & ~(1U << JSON_NULL),
+    REQUIRED_ONE_IN = 30, /* a field that is unset in at most so few values seems to be required */
+    REQUIRED_VALUES_MIN = 100,
+    OPTION_ONE_IN = 10,   /* what at most so few values have, or lack, is a rare option */
+    RARE_FIELDS_MAX = 4,  /* if more fields are seldom unset, that is how the topic is */
+    KIND_ONE_IN = 8,      /* what so many values of a message type have is usual for it */
+    ATTRIBUTE_ONE_IN = 3, /* likewise for the word of an attribute */
+};
+
+enum aspect { ASPECT_PRESENCE, ASPECT_TYPE, ASPECT_DATE };
+enum mark { MARK_SKIPPED, MARK_USUAL, MARK_ODD };
+
+/* Which of a place's observations are odd, if `usual` is the type or the form of a date. */
+struct test {
+    const struct comparison *c;
+    const struct place *p;
+    enum aspect aspect;
+    unsigned usual;
+    uint64_t kinds; /* bits: those that are compared, because they have usual values too */
+    struct series series;
+};
+
+static enum mark mark_regardless_of_kind(const struct test *t, const struct observation *o)
+{
+    if (t->aspect == ASPECT_PRESENCE)
+        return o->types & UNSET ? MARK_ODD : MARK_USUAL;
+    if ((o->types & SET) == 0)
+        return MARK_SKIPPED;
+    if (t->aspect == ASPECT_TYPE)
+        return (o->types & SET) == 1U << t->usual ? MARK_USUAL : MARK_ODD;
+    if (o->date == t->usual)
+        return MARK_USUAL;
+    if (t->usual >= DATE_SECONDS) /* other numbers can mean that there is no time */
+        return o->date >= DATE_SECONDS ? MARK_ODD : MARK_SKIPPED;
+    bool has_text = json_type(&t->c->doc, o->node) == JSON_STRING && t->c->doc.node[o->node].length;
+    return has_text ? MARK_ODD : MARK_SKIPPED;
+}
+
+static enum mark mark_of(const struct test *t, const struct observation *o)
+{
+    return t->kinds >> t->c->kind[o->value] & 1 ? mark_regardless_of_kind(t, o) : MARK_SKIPPED;
+}
+
+#define EACH_OBSERVATION(o, p)                                                                     \
+    for (const struct observation *o = (p)->seen; o < (p)->seen + (p)->seen_n; o++)
+
+static struct test run_test(const struct comparison *c, const struct place *p, enum aspect aspect,
+                            unsigned usual)
+{
+    struct test t = {.c = c, .p = p, .aspect = aspect, .usual = usual, .kinds = 1};
+    EACH_OBSERVATION(o, p)
+    t.kinds |= (uint64_t)(mark_regardless_of_kind(&t, o) == MARK_USUAL) << c->kind[o->value];
+    t.kinds &= ~(UINT64_C(1) << KIND_FOREIGN);
+    EACH_OBSERVATION(o, p)
+    if (mark_of(&t, o) != MARK_SKIPPED)
+        series_add(&t.series, mark_of(&t, o) == MARK_ODD);
+    return t;
+}
+
+/* ---- Explanations ---- */
+
+/* Do the odd values have labels of their own, such as a status, for which they have always been
+ * common? */
+static bool is_usual_for_labels(const struct test *t, const uint8_t *label, size_t one_in)
+{
+    struct series among = {0};
+    uint64_t labels = 0;
+    EACH_OBSERVATION(o, t->p)
+    labels |= (uint64_t)(mark_of(t, o) == MARK_ODD) << label[o->value];
+    /* A single value can have a rare word by chance. */
+    if ((labels & 1) || t->series.odd_n < 2 * (size_t)__builtin_popcountll(labels))
+        return false;
+    EACH_OBSERVATION(o, t->p)
+    if (mark_of(t, o) != MARK_SKIPPED && labels >> label[o->value] & 1)
+        series_add(&among, mark_of(t, o) == MARK_ODD);
+    return among.n < t->series.n && among.odd_n * one_in >= among.n && !series_has_onset(&among);
+}
+
+/* Are most odd values a message type that nothing names? */
+static bool are_other_objects(const struct test *t)
+{
+    uint32_t usual = JSON_NONE;
+    size_t unlike_n = 0;
+    EACH_OBSERVATION(o, t->p)
+    {
+        enum mark mark = t->p->name.p ? mark_of(t, o) : MARK_SKIPPED;
+        if (mark == MARK_USUAL)
+            usual = o->parent;
+        else if (mark == MARK_ODD && usual != JSON_NONE)
+            unlike_n += kinds_are_unlike(&t->c->doc, usual, o->parent);
+    }
+    return unlike_n * 2 > t->series.odd_n;
+}
+
+static bool is_explained(const struct test *t)
+{
+    const struct comparison *c = t->c;
+    for (const struct attribute *a = c->attribute; a < c->attribute + c->attributes_n; a++)
+        if (a->place != t->p && is_usual_for_labels(t, a->label, ATTRIBUTE_ONE_IN))
+            return true;
+    return is_usual_for_labels(t, c->kind, KIND_ONE_IN) || are_other_objects(t);
+}
+
+/* ---- Findings ---- */
+
+/* A registered schema tells fields from the keys of maps with certainty. */
+static const char *pointer_of(const struct comparison *c, const struct place *p)
+{
+    struct analysis *x = c->x;
+    struct bytes text = {0};
+    if (x->framing == FRAMING_NONE || x->types_n == 0 || p == c->root)
+        return p->pointer;
+    writer_put_pointer(&x->type[x->types_n - 1], slice_str(p->pointer), &text);
+    const char *pointer = arena_strdup(&x->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return pointer;
+}
+
+static const char *describe(const struct test *t, const struct observation *o, const char *pointer)
+{
+    static const char *const names[] = {[JSON_TRUE] = "a boolean",
+                                        [JSON_NUMBER] = "a number",
+                                        [JSON_STRING] = "a string",
+                                        [JSON_ARRAY] = "an array",
+                                        [JSON_OBJECT] = "an object"};
+    struct arena *a = &t->c->x->arena;
+    if (t->aspect == ASPECT_PRESENCE)
+        return arena_printf(a, "%s is %s", pointer,
+                            observation_has(o, TYPE_ABSENT) ? "missing" : "null");
+    if (t->aspect == ASPECT_DATE)
+        return arena_printf(a, "%s is %s instead of %s", pointer, date_form_name(o->date),
+                            date_form_name(t->usual));
+    int type = __builtin_ctz(o->types & SET & ~(1U << t->usual));
+    return arena_printf(a, "%s is %s instead of %s", pointer, names[type], names[t->usual]);
+}
+
+static void report(const struct test *t, enum survey_code code)
+{
+    const char *pointer = pointer_of(t->c, t->p);
+    const struct observation *last = NULL;
+    EACH_OBSERVATION(o, t->p)
+    {
+        if (mark_of(t, o) != MARK_ODD)
+            continue;
+        analysis_mark(t->c->x, t->c->record[o->value], code);
+        if (last == NULL || last->types != o->types || last->date != o->date)
+            analysis_detail(t->c->x, code, describe(t, o, pointer));
+        last = o;
+    }
+}
+
+/* What is usual is what the oldest values had if that has changed since, and otherwise what most
+ * values have. */
+static void compare_forms(const struct comparison *c, const struct place *p, enum aspect aspect)
+{
+    size_t n[DATE_FORMS] = {0}, set_n = 0;
+    unsigned oldest = 0, most = 0; /* 0 is neither a type nor a date */
+    EACH_OBSERVATION(o, p)
+    {
+        unsigned types = o->types & SET;
+        if (types == 0)
+            continue;
+        unsigned form = aspect == ASPECT_DATE ? o->date : (unsigned)__builtin_ctz(types);
+        oldest = set_n++ == 0 ? form : oldest;
+        most = ++n[form] > n[most] ? form : most;
+    }
+    /* Some of a wide range of numbers look like times by chance. */
+    bool are_numbers = aspect == ASPECT_DATE && (most >= DATE_SECONDS || oldest >= DATE_SECONDS);
+    if (are_numbers && !is_great_majority(set_n - n[DATE_NONE], n[DATE_NONE]))
+        return;
+    struct test t = {0};
+    if (oldest != 0 && oldest != most)
+        t = run_test(c, p, aspect, oldest);
+    if (most != 0 && !series_has_onset(&t.series))
+        t = run_test(c, p, aspect, most);
+    else if (!series_has_onset(&t.series))
+        return;
+    if (series_is_unusual(&t.series) && !is_explained(&t))
+        report(&t, aspect == ASPECT_DATE ? FOUND_UNUSUAL_DATE : FOUND_UNUSUAL_TYPE);
+}
+
+static bool is_seldom_unset(const struct series *s)
+{
+    return s->odd_n > 0 && s->n >= REQUIRED_VALUES_MIN && s->odd_n * REQUIRED_ONE_IN <= s->n &&
+           !series_is_history(s);
+}
+
+/* A field that a few values of every age lack may be optional. It is assumed to be so if the topic
+ * has other rare options. */
+static bool has_rare_options(const struct comparison *c)
+{
+    size_t seldom_unset_n = 0;
+    for (const struct place *p = c->root; p != NULL; p = p->following) {
+        if (p->name.p == NULL)
+            continue;
+        struct series s = run_test(c, p, ASPECT_PRESENCE, 0).series;
+        size_t set_n = s.n - s.odd_n, fewer_n = set_n < s.odd_n ? set_n : s.odd_n;
+        if (is_seldom_unset(&s))
+            seldom_unset_n++;
+        else if (fewer_n > 0 && fewer_n * OPTION_ONE_IN <= s.n && !series_is_history(&s))
+            return true;
+    }
+    return c->has_rare_fields || seldom_unset_n > RARE_FIELDS_MAX;
+}
+
+static void compare_presence(const struct comparison *c, const struct place *p, bool has_options,
+                             bool is_declared)
+{
+    struct test t = run_test(c, p, ASPECT_PRESENCE, 0);
+    bool has_onset = series_has_onset(&t.series);
+    if ((has_onset || (!is_declared && is_seldom_unset(&t.series))) && !is_explained(&t))
+        report(&t, has_onset || !has_options ? FOUND_UNUSUAL_MISSING : FOUND_ABSENT);
+}
+
+/* A registered schema has the last word on the types of its fields. One that the values name also
+ * decides what they may lack. JSON Schema only annotates the formats of dates. */
+void deviations_find(struct comparison *c)
+{
+    struct analysis *x = c->x;
+    bool names_schemas = x->framing != FRAMING_NONE && x->types_n > 0;
+    bool has_options = !names_schemas && has_rare_options(c);
+    for (const struct place *p = c->root; p != NULL; p = p->following) {
+        if (p->is_map_value)
+            continue;
+        compare_forms(c, p, ASPECT_DATE);
+        if (names_schemas)
+            continue;
+        bool is_declared = x->follows_subject && subject_declares(x, p->pointer);
+        if (!is_declared)
+            compare_forms(c, p, ASPECT_TYPE);
+        if (p->name.p != NULL)
+            compare_presence(c, p, has_options, is_declared);
+    }
+}
