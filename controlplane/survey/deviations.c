@@ -49,7 +49,7 @@ static enum mark mark_of(const struct test *t, const struct observation *o)
 }
 
 #define EACH_OBSERVATION(o, p)                                                                     \
-    for (const struct observation *o = (p)->seen; o < (p)->seen + (p)->seen_n; o++)
+    for (const struct observation *(o) = (p)->seen; (o) < (p)->seen + (p)->seen_n; (o)++)
 
 static struct test run_test(const struct comparison *c, const struct place *p, enum aspect aspect,
                             unsigned usual)

@@ -282,7 +282,7 @@ static struct series excuse_unnamed(struct analysis *x, const struct reading *re
         else
             series_add(&unnamed, reading[i].outcome == UNNAMED);
     }
-    bool is_history = unnamed.before_n == 0 && series_is_history(&unnamed);
+    bool is_history = series_is_history(&unnamed);
     for (size_t i = 0; i < x->records_n && is_history; i++)
         if (x->record[i].value.n > 0 && reading[i].outcome == UNNAMED)
             analysis_skip(x, i, UNCHECKED_FORMER);

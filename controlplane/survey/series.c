@@ -37,7 +37,7 @@ bool series_has_onset(const struct series *s)
 
 bool series_is_history(const struct series *s)
 {
-    return s->odd_n > 0 && s->before_n < SERIES_USUAL_MIN && s->after_n >= SERIES_USUAL_MIN &&
+    return s->odd_n > 0 && s->before_n == 0 && s->after_n >= SERIES_USUAL_MIN &&
            s->after_n >= RUN_FACTOR * s->longest_gap &&
            s->n - s->after_n <= HISTORY_ONE_IN * s->odd_n;
 }

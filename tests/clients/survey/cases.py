@@ -148,7 +148,8 @@ def without_registry(s):
 
 
 def large_topics(s):
-    releases.check(s.large, s.topics("--registry", s.registry, "--topic", releases.PREFIX + "*", user=None))
+    trust = {"schema.registry.ssl.truststore.type": "PEM", "schema.registry.ssl.truststore.location": s.kafka.ca}
+    releases.check(s.large, s.topics("--registry", s.registry, "--topic", releases.PREFIX + "*", user=None, properties=trust))
 
 
 def registry_denies(s):

@@ -312,6 +312,8 @@ static void test_values_without_a_format_are_not_checked(void **state)
     EXPECT("0 unusual.format=250 text=750");
     FILL(ciphertext());
     EXPECT("0 binary=1000");
+    FILL(i == 2 ? SLICE_LIT("1,SECRET") : SLICE_LIT(ORDER));
+    EXPECT("999 unusual.format=1");
     FILL(i < 300 ? SLICE_LIT("1,SECRET") : SLICE_LIT(ORDER));
     EXPECT("700 former-format=300");
     EXPECT_IN("No faults were found in the 700 records that could be checked, but 30% of the");
