@@ -165,8 +165,20 @@ void join_note_loss(struct join *j, int64_t time_ms, bool was_seen)
     j->has_new_loss = true;
 }
 
+void join_note_undecoded(struct join *j, const struct id_entry *reply)
+{
+    int64_t from_ms = reply->time_ms - reply->slack_ms;
+    if (j->undecoded_until_ms == 0 || from_ms < j->undecoded_from_ms)
+        j->undecoded_from_ms = from_ms;
+    j->undecoded_until_ms = max_i64(j->undecoded_until_ms, reply->time_ms);
+    j->has_new_loss = true;
+}
+
 static bool may_have_lost_reply(const struct join *j, const struct id_entry *request)
 {
+    if (j->undecoded_until_ms > 0 && join_is_in_reach(j, request, j->undecoded_until_ms) &&
+        j->undecoded_from_ms - j->within_ms <= request->time_ms)
+        return true;
     int64_t lost_ms = request->was_held ? j->unseen_ms : j->unread_ms;
     return lost_ms > 0 && join_is_in_reach(j, request, lost_ms);
 }
@@ -213,6 +225,8 @@ static int match(struct join *j, int64_t expired_ms, struct err *err)
     rc = rc ? rc : entry_table_visit(&j->replies, &j->new_requests, &close_new, err);
     rc = rc ? rc : open_new_requests(j, err);
     j->replies.expired_ms = expired_ms;
+    if (j->undecoded_until_ms < expired_ms)
+        j->undecoded_from_ms = j->undecoded_until_ms = 0;
     rc = rc ? rc : entry_table_add(&j->replies, &j->new_replies, err);
     rc = rc ? rc : entry_table_add(&j->copies, &j->new_copies, err);
     j->has_new_loss = false;

@@ -31,6 +31,9 @@ struct join {
     /* Replies until these times may have been removed: before anybody had read them, and before
      * this reader had. 0: none. */
     int64_t unseen_ms, unread_ms;
+    /* The replies that could not be decoded, and can still concern a request, came in this period.
+     * Both are 0 if there is none. */
+    int64_t undecoded_from_ms, undecoded_until_ms;
     bool has_new_loss;
     struct reply_times times;
     int rc; /* the first failure, after which entries are dropped; join_match returns it */
@@ -51,6 +54,8 @@ void join_free(struct join *j);
 /* Replies of this time or earlier are missing. `was_seen`: the writer of the bookmark had read
  * them, so they do not answer the requests that it has held. */
 void join_note_loss(struct join *j, int64_t time_ms, bool was_seen);
+/* A reply's ID could not be read. A request that was due before it stays overdue. */
+void join_note_undecoded(struct join *j, const struct id_entry *reply);
 static inline size_t join_count_new(const struct join *j)
 {
     return j->new_requests.n + j->new_replies.n + j->new_copies.n;

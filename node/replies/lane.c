@@ -183,8 +183,8 @@ static void read_reply_or_copy(const struct reading *r, const struct wire_record
             has_id = true;
         }
     }
-    if (!has_id && id_reader_has_failed(r->context->reader))
-        note_loss(r, offset + 1);
+    if (!has_id && r->lane->role == LANE_REPLIES && id_reader_has_failed(r->context->reader))
+        join_note_undecoded(r->context->join, &e);
     struct slice arrival;
     int64_t arrival_ms;
     if (!has_id && view_is_quarantine(r->context->topic) &&

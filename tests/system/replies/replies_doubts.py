@@ -126,7 +126,7 @@ def test_records_that_cannot_be_decoded_are_unknown() -> None:
         declare(n, 3600)
         n.produce(ORDERS, ['{"id": "cut', '{"id": "perhaps-paid"}'])
         n.produce(PAYMENTS, ['{"id": "perhaps-pa'])
-        listed(n, lambda body: body["pending"] == 2)
+        wait(lambda: n.http("GET", "/v1/overdue?pending=true")[1]["unknown"] == 2)
         declare(n)
         for _ in range(2):
             body = all_due(n)

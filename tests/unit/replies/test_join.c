@@ -233,6 +233,27 @@ static void test_a_lost_reply_makes_requests_unknown(void **state)
     end(&j);
 }
 
+static void test_an_undecoded_reply_leaves_older_requests_overdue(void **state)
+{
+    struct join j;
+    (void)state;
+    begin(&j);
+    for (int64_t round = 1; round <= 2; round++) {
+        struct id_entry reply = entry(0, START_MS + round * 10 * WITHIN_MS, 0);
+        const int64_t after_ms[] = {-WITHIN_MS - 1, -WITHIN_MS, WITHIN_MS, WITHIN_MS + 1};
+        for (int64_t i = 0; i < 4; i++) {
+            int64_t offset = round * 4 + i, time_ms = reply.time_ms + after_ms[i];
+            id_entries_add(&j.new_requests, entry((uint64_t)offset, time_ms, offset));
+            if (i == 2)
+                join_note_undecoded(&j, &reply);
+            match(&j, time_ms);
+        }
+        assert_int_equal(join_count(&j, INT64_MAX).unknown, round * 2);
+        assert_int_equal(join_count(&j, INT64_MAX).overdue, round * 2);
+    }
+    end(&j);
+}
+
 static void test_old_replies_expire_and_lookups_read_little(void **state)
 {
     struct join j;
@@ -359,6 +380,7 @@ int main(void)
         cmocka_unit_test(test_it_equals_the_model),
         cmocka_unit_test(test_an_early_reply_counts_in_either_order),
         cmocka_unit_test(test_a_lost_reply_makes_requests_unknown),
+        cmocka_unit_test(test_an_undecoded_reply_leaves_older_requests_overdue),
         cmocka_unit_test(test_old_replies_expire_and_lookups_read_little),
         cmocka_unit_test(test_the_newest_copies_of_each_topic_are_found),
         cmocka_unit_test(test_transactions_wait_in_files),
