@@ -47,7 +47,7 @@ def _gaps(page: dict[str, Any]) -> Iterator[str]:
         if relation["state"] != "checking" or relation["why"]:
             yield f"{name}: {relation['state']}" + (f": {relation['why']}" if relation["why"] else "")
         if relation["unknown"]:
-            yield f"{name}: the outcome of {relation['unknown']} is unknown, because replies were removed before they were seen"
+            yield f"{name}: the outcome of {relation['unknown']} is unknown, because a record or a reply could not be read"
 
 
 def unanswered(get: Get, service: str | None) -> list[Overdue]:

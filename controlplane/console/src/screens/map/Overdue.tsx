@@ -74,7 +74,8 @@ function Gaps({ list: { complete, unknown, hidden, relations } }: { list: Overdu
       ))}
       {unknown > 0 && (
         <Notice tone="warning" title={`The outcome of ${plural(unknown, "record")} is unknown.`}>
-          Compaction, retention or an erasure may have removed a reply before it was seen. Such records are not listed.
+          A record or a reply could not be decoded, or compaction, retention or an erasure may have removed a reply
+          before it was seen. Such records are not listed.
         </Notice>
       )}
       {relations.map(({ service, to, began, since }, i) => {
