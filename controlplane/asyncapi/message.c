@@ -217,7 +217,8 @@ static void take_value(struct taking *t, struct settings *s, const struct taking
     else if (!v->own && v->n == 0)
         taking_note(t, n ? message[0].node : v->channel, false,
                     "there is no payload here, so any bytes are accepted");
-    else if (v->n > 0 && without != JSON_NONE && !settings_have(s, "value.tombstones"))
+    else if (v->n > 0 && without != JSON_NONE && !settings_have(s, "value.tombstones") &&
+             !settings_have(s, "value.schema"))
         taking_note(t, without, true,
                     "this message has no payload, so the schemas of the topic's other messages "
                     "would reject it. Give it one or remove the message; if it is a tombstone, "

@@ -114,6 +114,8 @@ static void test_imported_payloads(void **state)
         {"{type: string}, contentType: application/json", "\"a\"", "1", NULL},
         {"{type: integer}}, n: {payload: {}", NULL, NULL, "allows any value"},
         {"{type: integer}}, n: {name: n", NULL, NULL, "has no payload"},
+        {"{type: integer}}, n: {name: n}}, x-writ: {value: {schema: '{\"const\": 2}'", "2", "1",
+         NULL},
         {"{schemaFormat: protobuf, schema: 'message A {} message B {}'}", NULL, NULL, "name: A"},
         {"{items: " OPENAPI("{type: string, nullable: true}") "}", "[null]", "[1]", NULL},
         {"{items: {schemaFormat: application/vnd.apache.avro, schema: int}, type: array}", "[true]",
