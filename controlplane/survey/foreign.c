@@ -60,7 +60,7 @@ struct slice foreign_message_index(const struct schema *s, struct slice name, st
 }
 
 /* Half of the bytes of a ciphertext have their high bit set, and its header has few. */
-bool foreign_looks_encrypted(struct slice payload)
+bool foreign_seems_encrypted(struct slice payload)
 {
     size_t high_n = 0, base64_n = 0;
     for (size_t i = 0; i < payload.n; i++) {

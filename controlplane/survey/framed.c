@@ -167,7 +167,7 @@ static void find_ciphertexts(struct analysis *x, struct reading *reading)
         struct tally *t = &tally[r->writer - x->writer];
         t->n++;
         t->valid_n += r->outcome == VALID;
-        t->random_n += r->outcome != VALID && foreign_looks_encrypted(r->frame.payload);
+        t->random_n += r->outcome != VALID && foreign_seems_encrypted(r->frame.payload);
     }
     for (struct reading *r = reading; r < reading + x->records_n; r++) {
         if (r->outcome < MALFORMED)

@@ -226,7 +226,7 @@ struct foreign_frame foreign_frame_of(const struct survey_record *r);
 bool foreign_take_message_name(struct slice *payload, struct slice *name);
 /* The index of the top-level message with this name, or SLICE_NULL. */
 struct slice foreign_message_index(const struct schema *s, struct slice name, struct arena *a);
-bool foreign_looks_encrypted(struct slice payload); /* or compressed */
+bool foreign_seems_encrypted(struct slice payload); /* or compressed */
 
 /* ---- syntax.c ---- */
 bool syntax_begins_like_json(struct slice text); /* with the name of an object's member */

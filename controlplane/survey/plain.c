@@ -50,14 +50,14 @@ static struct value_form form_of(struct json_doc *doc, struct slice value)
     int rc = json_parse(doc, value, NULL, NULL);
     if (rc == 0 || rc == ERR_LIMIT)
         return (struct value_form){rc == 0 ? FORM_JSON : FORM_DEEP_JSON, NULL};
+    const char *fault = syntax_fault(doc, value);
+    struct slice line = slice_of(value.p, doc->error_offset < value.n ? doc->error_offset : 0);
     /* Repeated names are allowed by RFC 8259, and several values are JSON Lines. */
     if (json_parse(doc, value, &lenient, NULL) == 0 ||
-        (doc->error_offset > 0 && doc->error_offset < value.n &&
-         value.p[doc->error_offset - 1] == '\n' &&
-         strcmp(doc->error, "bytes after the value") == 0))
+        (line.n > 0 && line.p[line.n - 1] == '\n' && json_parse(doc, line, NULL, NULL) == 0))
         return (struct value_form){FORM_TEXT, NULL};
     return (struct value_form){syntax_begins_like_json(value) ? FORM_BROKEN : form_of_text(value),
-                               syntax_fault(doc, value)};
+                               fault};
 }
 
 /* Other binary data can begin like a prefix, but then the prefixes do not recur. */
