@@ -1,6 +1,6 @@
 // Counts of dead letters, which say if they are not exact.
 import type { DeadLetters } from "./bodies";
-import { count } from "./format";
+import { amountText } from "./counts";
 
 export type Tally = Pick<DeadLetters, "records" | "accuracy">;
 
@@ -13,13 +13,6 @@ export function sumTallies(tallies: readonly (Tally | undefined)[]): Tally | und
   }, undefined);
 }
 
-export function tallyText({ records, accuracy }: Tally): string {
-  if (accuracy === "exact") return count(records);
-  if (!Number(records)) return "unknown";
-  return `${{ "at-least": "at least", "at-most": "at most", estimate: "about" }[accuracy]} ${count(records)}`;
-}
-
-export function tallyPhrase(tally: Tally): string {
-  if (!Number(tally.records)) return "dead letters unknown";
-  return `${tallyText(tally)} dead letter${Number(tally.records) === 1 ? "" : "s"}`;
+export function tallyPhrase({ records, accuracy }: Tally): string {
+  return amountText({ value: records, accuracy }, "dead letter");
 }

@@ -100,5 +100,5 @@ export function localTime(time: string | number, withMilliseconds = false): stri
 }
 
 export function plural(n: Num, one: string, many = `${one}s`): string {
-  return `${count(n)} ${n === 1 ? one : many}`;
+  return `${count(n)} ${Number(n) === 1 ? one : many}`;
 }

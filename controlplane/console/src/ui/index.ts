@@ -1,6 +1,7 @@
 export * from "./Chart";
 export * from "./Code";
 export * from "./Controls";
+export * from "./Count";
 export * from "./Dialog";
 export * from "./Diff";
 export * from "./Download";

@@ -4,11 +4,11 @@ import { get, type Page } from "../../app/api";
 import { POLL_MS, useApi, useCursor, useLoad, type Resource } from "../../app/hooks";
 import { Link } from "../../app/router";
 import type { DeadLetters, DeadLettersList } from "../../lib/bodies";
-import { sumTallies, tallyPhrase, tallyText, type Tally } from "../../lib/deadLetters";
+import { sumTallies, tallyPhrase, type Tally } from "../../lib/deadLetters";
 import { UNKNOWN } from "../../lib/format";
 import { visible } from "../../lib/text";
 import { topicPath, urls, withQuery, type Query } from "../../lib/urls";
-import { Badge, Card, ErrorNotice, Loaded, MissingNodes, Pager, Table, Text, Time, type Column } from "../../ui";
+import { Badge, Card, Count, ErrorNotice, Loaded, MissingNodes, Pager, Table, Text, Time, type Column } from "../../ui";
 import { header } from "../records/record";
 import { ActionButton, ActionLink } from "../shared/ActionButton";
 import { GroupLink, TopicLink } from "../shared/Names";
@@ -20,17 +20,10 @@ export const DEAD_LETTERS_MAX = 1000;
 // A request's head has a limited size, and names can be long.
 const QUERY_MAX = 6000;
 
-const INEXACT: Record<Tally["accuracy"], string | undefined> = {
-  exact: undefined,
-  "at-least": "Some partitions have no leader that responds.",
-  "at-most": "The count can include transaction markers, and aborted and erased records.",
-  estimate: "Some partitions have no leader that responds, and the count can include transaction markers.",
-};
-
-function Count({ tally }: { tally: Tally }) {
+function Letters({ tally: { records, accuracy } }: { tally: Tally }) {
   return (
-    <Badge tone={Number(tally.records) ? "bad" : "warning"} title={INEXACT[tally.accuracy]}>
-      {tallyText(tally)}
+    <Badge tone={Number(records) ? "bad" : "warning"}>
+      <Count value={records} accuracy={accuracy} />
     </Badge>
   );
 }
@@ -89,7 +82,7 @@ export function DeadLettersCard({ query, pageSize = 5, empty }: CardProps) {
   const columns: Column<DeadLetters>[] = [
     { id: "topic", label: "Topic", cell: (row) => <TopicLink name={row.topic} /> },
     { id: "group", label: "Group", cell: (row) => <Consumer of={row} /> },
-    { id: "records", label: "Records", numeric: true, cell: (row) => <Count tally={row} /> },
+    { id: "records", label: "Records", numeric: true, cell: (row) => <Letters tally={row} /> },
     { id: "reason", label: "Newest reason", width: "40%", cell: (row) => <NewestReason of={row} /> },
     {
       id: "actions",
@@ -165,7 +158,7 @@ export function useDeadLettersColumn(kind: "topic" | "group", names?: readonly s
     if (!tally) return <span className="muted">{UNKNOWN}</span>;
     return (
       <Link to={kind === "topic" ? urls.topic(name) : urls.group(name)} aria-label={tallyPhrase(tally)}>
-        <Count tally={tally} />
+        <Letters tally={tally} />
       </Link>
     );
   };
