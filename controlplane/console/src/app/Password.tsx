@@ -1,6 +1,6 @@
 // Lets a user who has signed in with a password change it.
 import { useState } from "react";
-import { Button, Command, Dialog, ErrorNotice, Input, Notice } from "../ui";
+import { Button, Cancel, Command, Dialog, ErrorNotice, Input, Notice } from "../ui";
 import { useAction } from "./hooks";
 import { changePassword, useSession } from "./session";
 
@@ -17,7 +17,7 @@ function PasswordDialog({ user, onClose }: { user: string; onClose: () => void }
     <Button onClick={onClose}>Done</Button>
   ) : (
     <>
-      <Button onClick={onClose}>Cancel</Button>
+      <Cancel />
       <Button kind="primary" busy={busy} disabled={!complete} onClick={() => void run()}>
         Change password
       </Button>

@@ -3,7 +3,7 @@ import { useState, type ReactNode } from "react";
 import { useAction, useLoad } from "../../app/hooks";
 import type { Words } from "../../lib/text";
 import { urls } from "../../lib/urls";
-import { Button, Command, Dialog, ErrorNotice, Input, LinkButton, Loaded, Notice, Text } from "../../ui";
+import { Button, Cancel, Command, Dialog, ErrorNotice, Input, LinkButton, Loaded, Notice, Text } from "../../ui";
 import { reasonHeader } from "../shared/Confirm";
 import { AccessChanges } from "./AccessChanges";
 import { Differences } from "./Differences";
@@ -50,7 +50,7 @@ export function PlanDialog({ title, verb, kind, command, prepare, onDone, onClos
     );
   const footer = (
     <>
-      <Button onClick={onClose}>Cancel</Button>
+      <Cancel />
       <Button
         kind={kind}
         disabled={!data?.apply || !mayProceed(data.plan, accepted)}

@@ -4,7 +4,7 @@ import { post } from "../../app/api";
 import { useAction } from "../../app/hooks";
 import { useSession } from "../../app/session";
 import { topicPath } from "../../lib/urls";
-import { Button, Command, Dialog, ErrorNotice, Input, Notice, Text } from "../../ui";
+import { Button, Cancel, Command, Dialog, ErrorNotice, Input, Notice, Text } from "../../ui";
 import { useDenial } from "../shared/ActionButton";
 
 const REASON_MAX = 400;
@@ -41,7 +41,7 @@ function RequestDialog({ topic, onClose }: { topic: string; onClose: () => void 
     <Button onClick={onClose}>Done</Button>
   ) : (
     <>
-      <Button onClick={onClose}>Cancel</Button>
+      <Cancel />
       <Button kind="primary" busy={busy} disabled={!body.reason} onClick={() => void run()}>
         Send request
       </Button>
