@@ -31,6 +31,11 @@ export function asApiError(error: unknown): ApiError {
   return new ApiError(0, "console.error", error instanceof Error ? error.message : String(error));
 }
 
+/** Only a response with a status below 500 proves that a failed request has had no effect. */
+export function hasUnknownOutcome({ status, code }: ApiError): boolean {
+  return code === "node.unreachable" || status >= 500;
+}
+
 export interface RequestOptions {
   /** Sent as JSON. */
   body?: unknown;

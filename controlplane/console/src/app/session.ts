@@ -10,6 +10,8 @@ export interface Session {
   via: string | null;
   role: string | null;
   administrator: boolean;
+  /** No list leaves anything out for lack of a permission. */
+  sees_all: boolean;
   teams?: string[];
   /** Whether access control is on. */
   access: boolean;

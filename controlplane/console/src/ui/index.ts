@@ -9,6 +9,8 @@ export * from "./Health";
 export * from "./Icon";
 export * from "./Layout";
 export * from "./Menu";
+export * from "./NoItems";
+export * from "./Outcome";
 export * from "./SchemaTable";
 export * from "./States";
 export * from "./Table";
