@@ -1,12 +1,12 @@
 // Shows the sign-in page or the console, depending on the session.
 import { useEffect, useState } from "react";
-import { Dialog, ErrorNotice, Loading } from "../ui";
+import { Dialog, ErrorNotice, Loading, Text } from "../ui";
 import { apiEvents, request } from "./api";
 import { discardDrafts } from "./drafts";
 import { Frame } from "./Frame";
 import { useAction, useLoad } from "./hooks";
 import { navigate, noteSignOut } from "./router";
-import { loadSession, SessionContext } from "./session";
+import { forgetFailure, loadSession, SessionContext } from "./session";
 import { SignIn } from "./SignIn";
 
 const SESSION_POLL_MS = 30_000;
@@ -60,6 +60,10 @@ export function App() {
     return () => removeEventListener("hashchange", reload);
   }, [reload]);
 
+  const dismissFailure = () => {
+    forgetFailure();
+    reload();
+  };
   if (!data)
     return (
       <main className="sign-in">
@@ -67,12 +71,20 @@ export function App() {
       </main>
     );
   if (!signedIn)
-    return <SignIn session={data.session} failure={data.failure} ended={wasSignedIn} onSignedIn={reload} />;
+    return <SignIn session={data.session} failure={data.failure} ended={wasSignedIn} onSignedIn={dismissFailure} />;
   // A browser presents its certificate with every request, so there is no session to end.
   const canSignOut = data.session.via !== "certificate";
   return (
     <SessionContext.Provider value={data.session}>
       <Frame key={data.session.principal} signOut={canSignOut ? () => void signOut.run() : undefined} />
+      {data.failure && (
+        <Dialog title="The sign-in has failed" onClose={dismissFailure}>
+          <ErrorNotice error={data.failure} />
+          <p>
+            <Text>{`This browser is still signed in as ${data.session.principal ?? ""}.`}</Text>
+          </p>
+        </Dialog>
+      )}
       {signOut.error && (
         <Dialog title="You are still signed in" onClose={signOut.reset}>
           <ErrorNotice error={signOut.error} retry={() => void signOut.run()} />

@@ -1,6 +1,6 @@
 // Lets a user who has signed in with a password change it.
 import { useState } from "react";
-import { Button, Cancel, Command, Dialog, ErrorNotice, Input, Notice } from "../ui";
+import { Button, Cancel, Command, Dialog, Input, Notice, Outcome } from "../ui";
 import { useAction } from "./hooks";
 import { changePassword, useSession } from "./session";
 
@@ -48,7 +48,7 @@ function PasswordDialog({ user, onClose }: { user: string; onClose: () => void }
             onChange={setRepeated}
           />
           <Command words={["user", "passwd", user]} />
-          <ErrorNotice error={error} />
+          <Outcome action={{ error }} unknown="Your password may have been changed." />
         </>
       )}
     </Dialog>

@@ -67,19 +67,24 @@ async function redeemUrl(): Promise<void> {
   const link = new URLSearchParams(location.hash.slice(1)).get("link");
   if (link) {
     navigate(location.pathname + location.search, true);
-    await post("/v1/session", { link });
+    await post("/v1/session", { link }).then(forgetFailure);
   } else if (location.pathname === `${ROOT}/signin`) {
     const query = new URLSearchParams(location.search);
     navigate(sessionStorage.getItem(RETURN_KEY) ?? ROOT, true, sessionStorage.getItem(RETURN_VIEWER_KEY));
     const error = query.get("error");
     if (error) throw new ApiError(401, error, query.get("error_description") ?? "The issuer did not sign you in.");
-    if (query.has("code")) await post("/v1/session", { code: query.get("code"), state: query.get("state") });
+    if (query.has("code"))
+      await post("/v1/session", { code: query.get("code"), state: query.get("state") }).then(forgetFailure);
   }
 }
 
 let failure: ApiError | undefined;
 let renewalRejected = false;
 let loading: Promise<Session> | undefined;
+
+export function forgetFailure(): void {
+  failure = undefined;
+}
 
 async function getAndRenew(): Promise<Session> {
   const session = await get<Session>("/v1/session");
@@ -107,12 +112,11 @@ sessionHooks.renew = () =>
     () => false,
   );
 
-/** `failure` says why the credential in the URL was rejected. */
+/** `failure` says why the credential in the URL was rejected, until forgetFailure. An earlier session continues. */
 export async function loadSession(): Promise<{ session: Session; failure?: ApiError }> {
   await redeemUrl().catch((error: unknown) => (failure = asApiError(error)));
   await loading?.catch(() => undefined); // it may have begun before a sign-in or sign-out
   const session = await currentSession();
-  if (session.signed_in) failure = undefined;
   noteViewer(session.signed_in ? session.principal : null);
   return { session, failure };
 }

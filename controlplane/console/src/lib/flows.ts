@@ -22,6 +22,8 @@ export interface Flow extends Rates {
   restricted?: boolean;
   identified_by: "key" | "principal" | "group";
   producer?: string | null;
+  /** The webhook that reads as this group. */
+  webhook?: string;
   team?: string | null;
   service?: Service | null;
   principal: string | null;
@@ -89,6 +91,25 @@ export interface TopicActivity extends Rates {
   behind: boolean;
   lag: Num | null;
   lag_seconds: number | null;
+}
+
+const GROUP_FIGURES = ["groups", "lag", "lag_seconds", "behind"];
+const TOPIC_FIGURES = [
+  "records_per_second",
+  "bytes_per_second",
+  "rejected_per_second",
+  "rejected_last_hour",
+  "stored_records",
+  "size_bytes",
+];
+
+/** The row for a download, in which a hidden figure is null instead of 0. */
+export function exportedActivity(topic: TopicActivity): Record<string, unknown> {
+  const hidden = [
+    ...(topic.groups_hidden && !topic.groups ? GROUP_FIGURES : []),
+    ...(topic.discovered ? TOPIC_FIGURES : []),
+  ];
+  return { ...topic, ...Object.fromEntries(hidden.map((name) => [name, null])) };
 }
 
 export interface Curves extends Rates {

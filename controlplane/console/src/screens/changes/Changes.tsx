@@ -3,9 +3,10 @@ import { POLL_MS, useApi } from "../../app/hooks";
 import { Link, navigate, useLocation } from "../../app/router";
 import { capitalized } from "../../lib/phrases";
 import { urls } from "../../lib/urls";
-import { Card, Empty, LinkButton, Loaded, Table, Text, Time, View, type Column } from "../../ui";
+import { Card, LinkButton, Loaded, NoItems, Table, Text, Time, View, type Column } from "../../ui";
 import "./changes.css";
 import { Editor } from "./Editor";
+import { EndedChanges, type ChangeList } from "./Ended";
 import { ProposalView, type Proposal } from "./ProposalView";
 import { WaitingView, type WaitingChange } from "./WaitingView";
 
@@ -62,7 +63,7 @@ export const WAITING_COLUMNS: Column<WaitingChange>[] = [
 
 function Inbox() {
   const proposals = useApi<Page<Proposal>>("/v1/proposals", { pollMs: POLL_MS });
-  const waiting = useApi<Page<WaitingChange>>("/v1/changes", { pollMs: POLL_MS });
+  const waiting = useApi<ChangeList>("/v1/changes", { pollMs: POLL_MS });
   const edit = (
     <LinkButton kind="primary" icon="edit" to={urls.changes({}, "edit")}>
       Edit a contract
@@ -84,7 +85,7 @@ function Inbox() {
               rowKey={({ id }) => id}
               pageSize={20}
               onRowClick={({ id }) => navigate(urls.changes({ proposal: id }))}
-              empty={<Empty icon="ok" title="No proposal is open" />}
+              empty={<NoItems icon="ok" what="open proposals" title="No proposal is open" />}
             />
           )}
         </Loaded>
@@ -103,11 +104,12 @@ function Inbox() {
               rowKey={({ id }) => id}
               pageSize={20}
               onRowClick={({ id }) => navigate(urls.changes({ change: id }))}
-              empty={<Empty icon="ok" title="No change is waiting" />}
+              empty={<NoItems icon="ok" what="waiting changes" title="No change is waiting" />}
             />
           )}
         </Loaded>
       </Card>
+      <EndedChanges title="Recently decided" changes={waiting.data?.ended} />
     </View>
   );
 }

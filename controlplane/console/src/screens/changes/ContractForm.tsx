@@ -1,37 +1,18 @@
 // The fields of a contract. All but the schema are kept as one JSON text, of which the common ones have controls.
-import type { ReactNode } from "react";
-import { isObject, parseJson, stringifyJson, type JsonObject } from "../../lib/json";
+import { useRef, useState, type ReactNode } from "react";
 import { allowedOf, limitsText, REQUIRED, type Terms } from "../../lib/policy";
-import { Input, Select, TextArea } from "../../ui";
+import { Button, Input, Notice, Select, Text, TextArea, type Options } from "../../ui";
 import { textAt } from "../shared/types";
-import { comparable, withField } from "./plan";
+import { contractText, shownContract, syntaxErrorOf, withSettings, type ContractText } from "./contractText";
+import { withField } from "./plan";
 import { RulesForm } from "./RulesForm";
 
 const MODES = ["enforce", "quarantine", "shadow", "off"];
 const LEVELS = ["NONE", "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE"];
-const SCHEMA = ["value", "schema"];
 
-export interface ContractText {
-  settings: string;
-  schema: string;
-  /** A schema on one line is shown indented, but stays as it is unless the user edits it. */
-  indented?: string;
-}
-
-export function contractText(document: JsonObject): ContractText {
-  const schema = textAt(document, ...SCHEMA);
-  const settings = stringifyJson(withField(document, SCHEMA, undefined), true);
-  return { settings, schema, indented: schema.includes("\n") ? undefined : comparable(schema) };
-}
-
-/** Undefined while the settings are not a JSON object. */
-export function contractOf({ settings, schema }: ContractText): JsonObject | undefined {
-  try {
-    const document = parseJson(settings, true);
-    return isObject(document) ? withField(document, SCHEMA, schema || undefined) : undefined;
-  } catch {
-    return undefined;
-  }
+/** A list that lacks the current value would show its first one instead. */
+function including(options: Options, value: string): Options {
+  return options.some(([option]) => option === value) ? options : [[value, value || "default"], ...options];
 }
 
 interface ContractFormProps {
@@ -44,12 +25,19 @@ interface ContractFormProps {
 }
 
 export function ContractForm({ text, terms, onChange, children }: ContractFormProps) {
-  const document = contractOf(text);
+  const document = shownContract(text);
+  const syntaxError = syntaxErrorOf(text.settings);
+  const [startsOpen] = useState(syntaxError !== undefined);
+  const others = useRef<HTMLDetailsElement>(null);
+  const showOthers = () => {
+    others.current?.setAttribute("open", "");
+    others.current?.querySelector("textarea")?.focus();
+  };
   const field = (path: string[], isNumber = false) => ({
     value: textAt(document, ...path),
     onChange: (value: string) => {
       const typed = isNumber && /^\d{1,9}$/.test(value) ? Number(value) : value;
-      if (document) onChange(contractText(withField(document, path, typed)));
+      onChange(contractText(withField(document, path, typed)));
     },
   });
   const requires = (name: string) => terms?.required().some(([first]) => first === name);
@@ -61,37 +49,56 @@ export function ContractForm({ text, terms, onChange, children }: ContractFormPr
   const retention = terms && limitsText(terms.text("retention", "min"), terms.text("retention", "max"));
   return (
     <>
-      <TextArea label="Description" rows={3} hint={requires("description") && REQUIRED} {...field(["description"])} />
-      {children}
-      <div className="form-row">
-        <Select label="Mode" options={modes} {...field(["mode"])} />
-        <Select
-          label="Compatibility"
-          options={LEVELS.map((level) => [level, level])}
-          {...field(["value", "compatibility"])}
+      {syntaxError && (
+        <Notice
+          tone="warning"
+          title={'"All other fields" is not valid JSON.'}
+          action={
+            <Button small onClick={showOthers}>
+              Correct it
+            </Button>
+          }
+        >
+          <Text>{syntaxError}</Text>
+        </Notice>
+      )}
+      <fieldset className="stack plain" disabled={syntaxError !== undefined}>
+        <TextArea label="Description" rows={3} hint={requires("description") && REQUIRED} {...field(["description"])} />
+        {children}
+        <div className="form-row">
+          <Select label="Mode" options={including(modes, textAt(document, "mode"))} {...field(["mode"])} />
+          <Select
+            label="Compatibility"
+            options={including(
+              LEVELS.map((level) => [level, level]),
+              textAt(document, "value", "compatibility"),
+            )}
+            {...field(["value", "compatibility"])}
+          />
+        </div>
+        <div className="form-row with-hints">
+          <Input label="Retention" hint={retention} {...field(["retention", "time"])} />
+          <Input label="Partitions" inputMode="numeric" {...field(["partitions"], true)} />
+        </div>
+        <TextArea
+          label="Schema"
+          rows={16}
+          wrap="off"
+          value={text.indented ?? text.schema}
+          onChange={(schema) => onChange({ settings: text.settings, schema })}
         />
-      </div>
-      <div className="form-row with-hints">
-        <Input label="Retention" hint={retention} {...field(["retention", "time"])} />
-        <Input label="Partitions" inputMode="numeric" {...field(["partitions"], true)} />
-      </div>
-      <TextArea
-        label="Schema"
-        rows={16}
-        wrap="off"
-        value={text.indented ?? text.schema}
-        onChange={(schema) => onChange({ settings: text.settings, schema })}
-      />
-      {requires("rules") && <small className="muted">A Policy requires at least one rule.</small>}
-      {document && <RulesForm document={document} onChange={(edited) => onChange(contractText(edited))} />}
-      <details>
+        {requires("rules") && <small className="muted">A Policy requires at least one rule.</small>}
+        <RulesForm document={document} onChange={(edited) => onChange(contractText(edited))} />
+      </fieldset>
+      <details ref={others} open={startsOpen}>
         <summary>All other fields</summary>
         <TextArea
           label="The contract without its schema, as JSON"
-          hint={document ? undefined : "This is not a JSON object. Correct it to continue."}
+          hint={syntaxError && <Text>{`This is not a JSON object. ${syntaxError}`}</Text>}
+          aria-invalid={syntaxError !== undefined}
           rows={18}
           value={text.settings}
-          onChange={(settings) => onChange({ ...text, settings })}
+          onChange={(settings) => onChange(withSettings(text, settings))}
         />
       </details>
     </>

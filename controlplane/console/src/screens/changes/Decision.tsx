@@ -1,13 +1,15 @@
+import { useState } from "react";
 import { post } from "../../app/api";
 import { useAction } from "../../app/hooks";
-import { urls } from "../../lib/urls";
-import { ErrorNotice, LinkButton, Notice, Text } from "../../ui";
+import { Input, Notice, Outcome } from "../../ui";
 import { ActionButton, type Need } from "../shared/ActionButton";
+import { reasonHeader } from "../shared/Confirm";
+import { AllChanges, isWaiting, Submitted } from "./Ended";
 
 /** Accepts or refuses the proposal or waiting change at `path`. The result says what was done. */
-export function useDecision(path: string) {
-  return useAction(async (verb: "accept" | "refuse", body?: unknown) => {
-    await post(`${path}/${verb}`, body);
+export function useDecision(path: string, onSettled?: () => void) {
+  return useAction(async (verb: "accept" | "refuse", body: unknown, reason: string) => {
+    await post(`${path}/${verb}`, body, { headers: reasonHeader(reason) }).finally(onSettled);
     return verb;
   });
 }
@@ -19,11 +21,7 @@ export function Decided({ decision: { result } }: { decision: Decision }) {
     <Notice
       tone="good"
       title={result === "accept" ? "The change was applied." : "It was refused, and nothing has changed."}
-      action={
-        <LinkButton small to={urls.changes()}>
-          All changes
-        </LinkButton>
-      }
+      action={<AllChanges />}
     >
       The audit log records the decision.
     </Notice>
@@ -35,22 +33,21 @@ export function DecisionButtons({
   need,
   mayAccept,
   body,
+  reasonHint = "Optional. It is recorded in the audit log.",
 }: {
   decision: Decision;
   need: (verb: "accept" | "refuse") => Need;
   mayAccept: boolean;
   body?: unknown;
+  reasonHint?: string;
 }) {
+  const [reason, setReason] = useState("");
   const { error, busy, run } = decision;
-  if (error?.code === "change.waits")
-    return (
-      <Notice title="This waits for a second person.">
-        <Text>{error.message}</Text>
-      </Notice>
-    );
+  if (isWaiting(error)) return <Submitted response={error} />;
   return (
     <>
-      <ErrorNotice error={error} />
+      <Outcome action={decision} unknown="Your decision may have been recorded." />
+      <Input label="Reason" hint={reasonHint} maxLength={200} value={reason} onChange={setReason} />
       <div className="row">
         <ActionButton
           need={need("accept")}
@@ -58,11 +55,11 @@ export function DecisionButtons({
           icon="check"
           disabled={!mayAccept}
           busy={busy}
-          onClick={() => void run("accept", body)}
+          onClick={() => void run("accept", body, reason)}
         >
           Accept
         </ActionButton>
-        <ActionButton need={need("refuse")} icon="close" disabled={busy} onClick={() => void run("refuse")}>
+        <ActionButton need={need("refuse")} icon="close" disabled={busy} onClick={() => void run("refuse", {}, reason)}>
           Refuse
         </ActionButton>
       </div>

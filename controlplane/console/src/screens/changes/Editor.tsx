@@ -1,130 +1,81 @@
-import { useState } from "react";
-import { post } from "../../app/api";
+import { useEffect, useState } from "react";
+import type { ApiError } from "../../app/api";
 import { useDraft } from "../../app/drafts";
-import { POLL_MS, useAction, useApi } from "../../app/hooks";
+import { POLL_MS, useAction, useApi, useLoad } from "../../app/hooks";
 import { useParam } from "../../app/router";
 import { stringifyJson, type JsonObject } from "../../lib/json";
 import { topicPath, urls } from "../../lib/urls";
 import { toYaml } from "../../lib/yaml";
-import {
-  Badge,
-  Button,
-  Card,
-  CopyButton,
-  Empty,
-  ErrorNotice,
-  Input,
-  LinkButton,
-  Loaded,
-  Notice,
-  Text,
-  View,
-} from "../../ui";
+import { Badge, Button, Card, CopyButton, Empty, ErrorNotice, LinkButton, Loaded, Notice, View } from "../../ui";
 import { TopicChooser } from "../records/TopicChooser";
-import { ActionButton } from "../shared/ActionButton";
-import { reasonHeader } from "../shared/Confirm";
-import { textAt, type TopicItem } from "../shared/types";
-import { AccessChanges } from "./AccessChanges";
-import { ContractForm, contractOf, contractText } from "./ContractForm";
+import type { TopicItem } from "../shared/types";
+import { planDocuments } from "./apply";
+import { ContractForm } from "./ContractForm";
+import { contractOf, contractText, shownContract } from "./contractText";
 import { DeprecationForm } from "./DeprecationForm";
-import { Differences } from "./Differences";
-import { Impact, Violations, Weaknesses } from "./Impact";
-import { mayProceed, weaknessesOf, type Plan } from "./plan";
+import { isInForce, type Plan } from "./plan";
+import { Applied, PlannedChange } from "./PlannedChange";
 
 const PARENT = { label: "Changes", to: urls.changes() };
 
-/** Applies exactly what was planned: the request fails if the catalogue has changed since. */
-function PlannedChange({ plan, document, onApplied }: { plan: Plan; document: JsonObject; onApplied: () => void }) {
-  const [accepted, setAccepted] = useState<string[]>([]);
-  const [reason, setReason] = useState("");
-  const apply = useAction(() =>
-    post(
-      "/v1/apply",
-      { documents: [document], accept: accepted, if_version: plan.version },
-      { headers: reasonHeader(reason) },
-    ).then(onApplied),
+function DraftNotices({ restored, outdated, reset }: { restored: boolean; outdated: boolean; reset: () => void }) {
+  const button = (label: string) => (
+    <Button small onClick={reset}>
+      {label}
+    </Button>
   );
-  if (!plan.changes.length && !plan.violations.length) return <Empty icon="ok" title="Nothing would change" />;
   return (
     <>
-      <Differences changes={plan.changes} />
-      <AccessChanges {...plan} />
-      <span className="label">Impact</span>
-      <Impact impact={plan.impact} documents={[document]} isBlocked={plan.violations.length > 0} />
-      {plan.weaknesses && <Weaknesses weaknesses={weaknessesOf(plan)} />}
-      <Violations plan={plan} accepted={accepted} onAccept={setAccepted} />
-      {apply.error?.code === "change.waits" ? (
-        <Notice
-          title="The change waits for a second person."
-          action={
-            <LinkButton small to={urls.changes()}>
-              All changes
-            </LinkButton>
-          }
-        >
-          <Text>{apply.error.message}</Text>
+      {restored && <Notice title="Your unsaved edit was restored." action={button("Discard it")} />}
+      {outdated && (
+        <Notice tone="warning" title="Someone else has changed this contract meanwhile." action={button("Start over")}>
+          Applying your version would undo that change.
         </Notice>
-      ) : (
-        <>
-          <ErrorNotice error={apply.error} />
-          <div className="form-row">
-            <Input label="Reason, for the audit log" maxLength={200} value={reason} onChange={setReason} />
-            <ActionButton
-              need={["topic.edit", textAt(document, "name")]}
-              kind="primary"
-              icon="check"
-              disabled={!mayProceed(plan, accepted)}
-              busy={apply.busy}
-              onClick={() => void apply.run()}
-            >
-              Apply
-            </ActionButton>
-          </div>
-        </>
       )}
     </>
   );
 }
 
 function Workbench({ name, current, reload }: { name: string; current: JsonObject; reload: () => void }) {
-  const draft = useDraft(`contract ${name}`, () => ({ base: stringifyJson(current), text: contractText(current) }));
+  const stored = stringifyJson(current);
+  const draft = useDraft(`contract ${name}`, () => ({ base: stored, text: contractText(current) }));
   const { base, text } = draft.value;
-  const [applied, setApplied] = useState(false);
+  const [reason, setReason] = useState("");
+  const [response, setResponse] = useState<Plan>();
   const document = contractOf(text);
-  const planning = useAction(async (planned: JsonObject) => {
-    const plan = await post<Plan>("/v1/plan", { documents: [planned] });
+  const planning = useAction(async (planned: JsonObject, cause?: ApiError) => {
+    const plan = await planDocuments([planned]);
     reload(); // The plan may undo a change that the last poll has not seen.
-    return { planned, plan };
+    return { planned, plan, cause };
   });
+  // The other change may be the user's own, after an approval or a lost response. A plan tells.
+  const comparison = useLoad(base !== stored ? stored : null, async (signal) => {
+    const plan = document?.name === name ? await planDocuments([document], signal) : undefined;
+    return plan && isInForce(plan) ? plan : null;
+  });
+  const applied = response ?? comparison.data;
+  useEffect(() => {
+    if (!applied) return;
+    draft.forget();
+    setResponse(applied);
+  }, [applied, draft]);
+  if (applied && document) return <Applied name={name} document={document} result={applied} />;
+
   const { result } = planning;
   const upToDate = result && stringifyJson(result.planned) === stringifyJson(document);
   const startOver = () => {
     draft.reset();
     planning.reset();
   };
-  const onApplied = () => {
-    draft.forget();
-    setApplied(true);
-    reload();
-  };
-  if (applied)
-    return (
-      <Notice
-        tone="good"
-        title="The contract was changed."
-        action={document && <CopyButton text={toYaml(document)}>Copy the YAML</CopyButton>}
-      >
-        It is in force on all nodes. If your contracts are in Git, commit it there too, or the next apply will undo it.
-      </Notice>
-    );
-  const actions = document && (
+  const actions = (
     <>
-      <CopyButton text={toYaml(document)}>Copy the YAML</CopyButton>
+      {document && <CopyButton text={toYaml(document)}>Copy the YAML</CopyButton>}
       <Button
         kind={upToDate ? undefined : "primary"}
         icon="arrow"
+        disabled={!document}
         busy={planning.busy}
-        onClick={() => void planning.run(document)}
+        onClick={() => document && void planning.run(document)}
       >
         Plan
       </Button>
@@ -132,43 +83,37 @@ function Workbench({ name, current, reload }: { name: string; current: JsonObjec
   );
   return (
     <>
-      {draft.restored && (
-        <Notice
-          title="Your unsaved edit was restored."
-          action={
-            <Button small onClick={startOver}>
-              Discard it
-            </Button>
-          }
-        />
-      )}
-      {base !== stringifyJson(current) && (
-        <Notice
-          tone="warning"
-          title="Someone else has changed this contract meanwhile."
-          action={
-            <Button small onClick={startOver}>
-              Start over
-            </Button>
-          }
-        >
-          Applying your version would undo that change.
-        </Notice>
-      )}
+      <DraftNotices restored={draft.restored} outdated={base !== stored && !comparison.loading} reset={startOver} />
       <div className="columns">
         <Card title="Contract" actions={actions}>
           <ContractForm text={text} onChange={(edited) => draft.set({ base, text: edited })}>
-            {document && (
-              <DeprecationForm
-                document={document}
-                onChange={(edited) => draft.set({ base, text: contractText(edited) })}
-              />
-            )}
+            <DeprecationForm
+              document={shownContract(text)}
+              onChange={(edited) => draft.set({ base, text: contractText(edited) })}
+            />
           </ContractForm>
         </Card>
         <Card title="Plan">
           <ErrorNotice error={planning.error} />
-          {upToDate && <PlannedChange plan={result.plan} document={result.planned} onApplied={onApplied} />}
+          {upToDate && result.cause && (
+            <Notice tone="warning" title={result.cause.message}>
+              Review the new plan, and apply again.
+            </Notice>
+          )}
+          {upToDate && (
+            <PlannedChange
+              name={name}
+              plan={result.plan}
+              document={result.planned}
+              reason={reason}
+              onReason={setReason}
+              onApplied={(done) => {
+                setResponse(done);
+                reload();
+              }}
+              onOutdated={(error) => void planning.run(result.planned, error)}
+            />
+          )}
           {!upToDate && !planning.error && (
             <Empty icon="changes" title="Edit the contract, and then plan">
               The plan shows the difference and whom it affects, and tests the stored records. Nothing changes until you

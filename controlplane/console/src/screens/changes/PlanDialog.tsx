@@ -2,11 +2,11 @@
 import { useState, type ReactNode } from "react";
 import { useAction, useLoad } from "../../app/hooks";
 import type { Words } from "../../lib/text";
-import { urls } from "../../lib/urls";
-import { Button, Cancel, Command, Dialog, ErrorNotice, Input, LinkButton, Loaded, Notice, Text } from "../../ui";
+import { Button, Cancel, Command, Dialog, Input, Loaded, Notice, Outcome } from "../../ui";
 import { reasonHeader } from "../shared/Confirm";
 import { AccessChanges } from "./AccessChanges";
 import { Differences } from "./Differences";
+import { isWaiting, Submitted } from "./Ended";
 import { Impact, Violations } from "./Impact";
 import { mayProceed, type Plan } from "./plan";
 
@@ -40,12 +40,10 @@ export function PlanDialog({ title, verb, kind, command, prepare, onDone, onClos
     setAccepted([]);
     setRound(round + 1);
   };
-  if (action.error?.code === "change.waits")
+  if (isWaiting(action.error))
     return (
-      <Dialog title={title} onClose={onClose} footer={<LinkButton to={urls.changes()}>All changes</LinkButton>}>
-        <Notice title="The change waits for a second person.">
-          <Text>{action.error.message}</Text>
-        </Notice>
+      <Dialog title={title} onClose={onClose} footer={<Cancel>Done</Cancel>}>
+        <Submitted response={action.error} />
       </Dialog>
     );
   const footer = (
@@ -77,7 +75,7 @@ export function PlanDialog({ title, verb, kind, command, prepare, onDone, onClos
       </Loaded>
       <Input label="Reason, for the audit log" maxLength={200} value={reason} onChange={setReason} />
       <Command words={[...command, ...accepted.flatMap((guard) => ["--accept", guard])]} />
-      <ErrorNotice error={action.error} retry={planAgain} />
+      <Outcome action={action} retry={planAgain} />
     </Dialog>
   );
 }

@@ -6,11 +6,12 @@ import type { Json } from "../../lib/json";
 import { splitPointer } from "../../lib/place";
 import { topicPath, urls } from "../../lib/urls";
 import { toYaml } from "../../lib/yaml";
-import { Badge, Card, Code, CopyButton, Facts, Loaded, Text, Time, View } from "../../ui";
+import { Badge, Card, Code, CopyButton, Facts, Loaded, Notice, Text, Time, View } from "../../ui";
 import { TopicLink } from "../shared/Names";
 import type { TopicItem } from "../shared/types";
 import { Decided, DecisionButtons, useDecision, type Decision } from "./Decision";
 import { Differences } from "./Differences";
+import { AllChanges } from "./Ended";
 import { Impact, Violations } from "./Impact";
 import { comparable, mayProceed, withField, type Plan } from "./plan";
 
@@ -77,7 +78,8 @@ function Review({ proposal, decision }: { proposal: Proposal; decision: Decision
 export function ProposalView({ id }: { id: string }) {
   const path = `/v1/proposals/${encodeURIComponent(id)}`;
   const proposal = useApi<Proposal>(path);
-  const decision = useDecision(path);
+  const decision = useDecision(path, proposal.reload);
+  const isClosed = proposal.error?.code === "proposal.unknown";
   return (
     <View
       title={proposal.data ? `A new schema for ${proposal.data.topic}` : "A new schema"}
@@ -87,6 +89,10 @@ export function ProposalView({ id }: { id: string }) {
     >
       {decision.result ? (
         <Decided decision={decision} />
+      ) : isClosed ? (
+        <Notice title={`No proposal ${id} that you may see is open.`} action={<AllChanges />}>
+          If it was accepted, the topic's history has the new version and its author. The audit log also has refusals.
+        </Notice>
       ) : (
         <Loaded resource={proposal} what="the proposal">
           {(data) => <Review proposal={data} decision={decision} />}

@@ -1,13 +1,14 @@
 import { post } from "../../app/api";
-import { useApi, useLoad } from "../../app/hooks";
+import { useLoad } from "../../app/hooks";
 import { isObject, type JsonObject } from "../../lib/json";
 import { urls } from "../../lib/urls";
-import { Badge, Card, Facts, JsonView, Loaded, Text, Time, View } from "../../ui";
+import { Badge, Card, Facts, JsonView, Loaded, Notice, Text, Time, View } from "../../ui";
 import { Omitted } from "../shared/Omitted";
 import { textAt } from "../shared/types";
 import { AccessChanges } from "./AccessChanges";
 import { Decided, DecisionButtons, useDecision, type Decision } from "./Decision";
 import { Differences } from "./Differences";
+import { AllChanges, Ended, useChange } from "./Ended";
 import { Impact } from "./Impact";
 import type { AccessDifference, DocumentChange, Plan } from "./plan";
 
@@ -32,6 +33,7 @@ export interface WaitingChange extends AccessDifference {
   expires_at: string;
   method: string;
   path: string;
+  reason?: string;
   body?: JsonObject | null;
   changes?: DocumentChange[] | null;
 }
@@ -77,6 +79,7 @@ function approverOf({ team, teams = [], needs_administrator }: WaitingChange): s
 
 function Review({ change, decision }: { change: WaitingChange; decision: Decision }) {
   const request = planRequest(change);
+  const isErasure = change.path.startsWith("/v1/erasures");
   return (
     <div className="columns with-aside">
       <div className="stack">
@@ -98,33 +101,51 @@ function Review({ change, decision }: { change: WaitingChange; decision: Decisio
         <Facts
           rows={[
             ["Requested by", <Text>{change.principal}</Text>],
+            ["Requester's reason", change.reason && <Text>{change.reason}</Text>],
             ["Requested", <Time value={change.created_at} />],
             ["Approver", approverOf(change)],
             ["Expires", <Time value={change.expires_at} />],
           ]}
         />
-        <DecisionButtons decision={decision} need={(verb) => [`change.${verb}`, String(change.id)]} mayAccept />
+        <DecisionButtons
+          decision={decision}
+          need={(verb) => [`change.${verb}`, String(change.id)]}
+          mayAccept
+          reasonHint={
+            isErasure
+              ? "Optional, and kept only for a refusal. Do not name the person."
+              : "Optional. The requester sees it."
+          }
+        />
       </Card>
     </div>
   );
 }
 
 export function WaitingView({ id }: { id: string }) {
-  const path = `/v1/changes/${encodeURIComponent(id)}`;
-  const change = useApi<WaitingChange>(path, { literal: true });
-  const decision = useDecision(path);
+  const change = useChange(id);
+  const decision = useDecision(`/v1/changes/${encodeURIComponent(id)}`, change.reload);
+  const isPending = change.data?.pending && !decision.result;
   return (
     <View
-      title="A change that needs approval"
+      title={isPending || !change.data ? "A change that needs approval" : "A change that needed approval"}
       parent={{ label: "Changes", to: urls.changes() }}
-      badges={<Badge tone="warning">change {id}</Badge>}
+      badges={<Badge tone={isPending ? "warning" : "neutral"}>change {id}</Badge>}
       command={["change", "show", id]}
     >
       {decision.result ? (
         <Decided decision={decision} />
       ) : (
         <Loaded resource={change} what="the change">
-          {(data) => <Review change={data} decision={decision} />}
+          {({ pending, ended }) => {
+            if (pending) return <Review change={pending} decision={decision} />;
+            if (ended) return <Ended change={ended} />;
+            return (
+              <Notice title={`No change ${id} that you may see is pending.`} action={<AllChanges />}>
+                Its requester and its approvers see the decision. That on an old change is only in the audit log.
+              </Notice>
+            );
+          }}
         </Loaded>
       )}
     </View>

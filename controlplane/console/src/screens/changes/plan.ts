@@ -67,6 +67,31 @@ export function mayProceed(plan: Plan, accepted: readonly string[]): boolean {
   return plan.violations.every((violation) => isGuard(violation) && accepted.includes(violation.code));
 }
 
+/** Does the catalogue already have the planned documents? */
+export function isInForce({ changes, violations }: Plan): boolean {
+  return !violations.length && changes.every(({ action }) => action === "unchanged");
+}
+
+export function isSamePlan(a: Plan, b: Plan): boolean {
+  const effect = (plan: Plan) => stringifyJson({ ...plan, version: 0 } as unknown as Json);
+  return effect(a) === effect(b);
+}
+
+/** What the plan of a contract does, if its name is no longer `name`. */
+export function renameText({ changes: [change] }: Plan, name: string): string | undefined {
+  if (change?.kind !== "Topic" || change.name === name) return undefined;
+  const effect = change.action === "create" ? "creates a second topic" : "replaces the contract of another topic";
+  return `This ${effect}, ${change.name}. ${name} keeps its contract and its records.`;
+}
+
+/** What applying the edited contract of the topic `name` has done. */
+export function appliedText({ changes: [change] }: Plan, name: string): string {
+  if (!change || change.action === "unchanged") return "Your version of the contract is in force.";
+  if (change.name === name && change.action === "update") return "The contract was changed.";
+  const done = `The ${change.kind.toLowerCase()} ${change.name} was ${change.action}d.`;
+  return change.name === name ? done : `${done} ${name} is unchanged.`;
+}
+
 /** A field's value as lines to compare. JSON in a string is indented, so that its layout is no difference. */
 export function comparable(value: Json | undefined): string {
   if (value == null) return "";

@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { post } from "../../app/api";
 import { withQuery } from "../../lib/urls";
-import { Badge, Card, Empty, SearchInput, Text, Time, type Column } from "../../ui";
+import { Badge, Card, NoItems, SearchInput, Text, Time, type Column } from "../../ui";
 import { ActionButton } from "../shared/ActionButton";
 import { Confirm, reasonHeader } from "../shared/Confirm";
 import { useTextFilter } from "../shared/filter";
@@ -121,9 +121,9 @@ export function Keys() {
         columns={columns}
         rowKey={({ name }) => name}
         empty={
-          <Empty icon="key" title="No producer was found">
+          <NoItems icon="key" what="matching producers" title="No producer was found">
             Declare one in a Producer document.
-          </Empty>
+          </NoItems>
         }
       />
       {revoking && (

@@ -2,7 +2,7 @@ import { Link, useParam } from "../../app/router";
 import type { StoredLink } from "../../lib/bodies";
 import { duration } from "../../lib/format";
 import { urls } from "../../lib/urls";
-import { Card, Empty, HealthBadge, Text, View, type Column } from "../../ui";
+import { Card, NoItems, HealthBadge, Text, View, type Column } from "../../ui";
 import { PagedTable } from "../shared/PagedTable";
 import { useLinkStatus } from "./link";
 import { LinkView } from "./LinkView";
@@ -43,10 +43,10 @@ export function Links() {
   const [name] = useParam("name");
   if (name) return <LinkView key={name} name={name} />;
   const empty = (
-    <Empty icon="inbound" title="There are no links">
+    <NoItems icon="inbound" what="links">
       A link copies topics and group offsets from a Kafka cluster, and keeps every offset. Apply a document with{" "}
       <code>kind: Link</code>, a source and topics.
-    </Empty>
+    </NoItems>
   );
   return (
     <View

@@ -1,8 +1,15 @@
-// The denied requests of a team's logins, each with what would end the denial.
-import { useApi } from "../../app/hooks";
-import { Card, MissingNodes, Table, Text, Time, type Column } from "../../ui";
+// The failed logins and denied requests of a team's logins, each with what would end the denial.
+import { get, type Page } from "../../app/api";
+import { useApi, useLoad } from "../../app/hooks";
+import { count } from "../../lib/format";
+import { withQuery } from "../../lib/urls";
+import { Card, MissingNodes, Notice, Table, Text, Time, type Column } from "../../ui";
 
 const DENIALS_SHOWN = 5;
+/** Longer than usual, because every node examines all its recent requests. */
+const DENIALS_POLL_MS = 10_000;
+const DAY_MS = 24 * 3600 * 1000;
+const FAILURES_MAX = 500;
 
 interface Denial {
   principal: string | null;
@@ -25,14 +32,50 @@ const COLUMNS: Column<Denial>[] = [
   { id: "remedy", label: "What to do", width: "50%", cell: ({ why, remedy }) => <Text>{remedy ?? why}</Text> },
 ];
 
-/** Not polled, because every node evaluates all its recent requests for it. */
+interface FailedLogin {
+  principal: string;
+  detail: string | null;
+  last_at: string;
+}
+
+/** One row for each login. The log has one for each node, address and period. */
+function loginDenials(failures: readonly FailedLogin[]): Denial[] {
+  const latest = new Map<string, FailedLogin>();
+  for (const failure of failures)
+    if (failure.last_at > (latest.get(failure.principal)?.last_at ?? "")) latest.set(failure.principal, failure);
+  return [...latest.values()].map(({ principal, detail, last_at: last }) => ({
+    principal,
+    operation: "log in",
+    resource: "",
+    name: null,
+    last,
+    why: `${detail ?? "the login failed"}: check the service's user name and password`,
+  }));
+}
+
+function loadFailedLogins(prefix: string, signal: AbortSignal): Promise<Page<FailedLogin>> {
+  const since = new Date(Date.now() - DAY_MS).toISOString();
+  const query = { action: "login", principal: `${prefix}*`, since, limit: FAILURES_MAX };
+  return get(withQuery("/v1/audit/refused", query), { signal });
+}
+
 export function DeniedLogins({ team }: { team: string }) {
-  const preview = useApi<{ access: string; items: Denial[]; missing?: number[] }>("/v1/access/preview").data;
-  const rows = preview?.items.filter(({ principal }) => principal?.startsWith(`team/${team}/`)) ?? [];
+  const prefix = `team/${team}/`;
+  const polled = { pollMs: DENIALS_POLL_MS };
+  const preview = useApi<Page<Denial> & { access: string }>("/v1/access/preview", polled).data;
+  const failures = useLoad(prefix, (signal) => loadFailedLogins(prefix, signal), polled).data;
+  const rows = [
+    ...loginDenials(failures?.items ?? []),
+    ...(preview?.items.filter(({ principal }) => principal?.startsWith(prefix)) ?? []),
+  ];
   if (preview?.access !== "on" || rows.length === 0) return null;
   return (
     <Card flush title="Denied in the last 24 hours">
-      <MissingNodes nodes={preview.missing} effect="this list is incomplete" />
+      <MissingNodes
+        nodes={preview.missing?.length ? preview.missing : failures?.missing}
+        effect="this list is incomplete"
+      />
+      {failures?.next && <Notice>Only the logins among the last {count(FAILURES_MAX)} failures are listed.</Notice>}
       <Table
         label="Denied requests"
         columns={COLUMNS}

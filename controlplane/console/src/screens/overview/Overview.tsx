@@ -13,6 +13,7 @@ import { ThroughputChart } from "../topics/activity";
 import { Findings } from "./Findings";
 import { Health } from "./Health";
 import "./overview.css";
+import { OwnRequests } from "./OwnRequests";
 import { BusiestTopics, FurthestBehind, MostRejected, useRanking, type Ranking } from "./Rankings";
 import { TeamOverview } from "./TeamOverview";
 
@@ -137,6 +138,7 @@ export function Overview() {
         />
       )}
       {team ? <TeamOverview key={team} team={team} /> : <ClusterOverview />}
+      <OwnRequests />
     </View>
   );
 }

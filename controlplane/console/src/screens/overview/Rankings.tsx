@@ -2,9 +2,21 @@
 import type { Page } from "../../app/api";
 import { POLL_MS, useApi, type Resource } from "../../app/hooks";
 import { Link } from "../../app/router";
-import { type TopicActivity } from "../../lib/flows";
+import { exportedActivity, type TopicActivity } from "../../lib/flows";
 import { urls } from "../../lib/urls";
-import { Card, Empty, HealthBadge, LinkButton, Loaded, LongName, Sparkline, Table, Text, type Column } from "../../ui";
+import {
+  Card,
+  Empty,
+  HealthBadge,
+  LinkButton,
+  Loaded,
+  LongName,
+  NoItems,
+  Sparkline,
+  Table,
+  Text,
+  type Column,
+} from "../../ui";
 import { measured, type GroupSummary } from "../groups/group";
 import { unread } from "../groups/GroupState";
 import { curvesOf, Lag, RateCell, RejectedCell, useCurves } from "../topics/activity";
@@ -53,7 +65,16 @@ export function BusiestTopics({ topics }: { topics: Ranking<TopicActivity> }) {
   return (
     <Card flush title="Busiest topics" actions={<Link to={urls.topics({ sort: "records" })}>All topics</Link>}>
       <Loaded resource={topics} what="the topics">
-        {({ items }) => <Table label="Busiest topics" columns={columns} rows={items} rowKey={byName} empty={empty} />}
+        {({ items }) => (
+          <Table
+            label="Busiest topics"
+            columns={columns}
+            rows={items}
+            rowKey={byName}
+            empty={empty}
+            exported={exportedActivity}
+          />
+        )}
       </Loaded>
     </Card>
   );
@@ -73,7 +94,7 @@ export function MostRejected({ topics }: { topics: Ranking<TopicActivity> }) {
   const empty = topics.data?.missing?.length ? (
     <Empty title="The nodes that responded rejected nothing in the last hour." />
   ) : (
-    <Empty icon="ok" title="No record was rejected in the last hour." />
+    <NoItems icon="ok" what="rejections of the last hour" title="No record was rejected in the last hour." />
   );
   return (
     <Card flush title="Rejected records" actions={<Link to={urls.rejections()}>See why</Link>}>
@@ -85,6 +106,7 @@ export function MostRejected({ topics }: { topics: Ranking<TopicActivity> }) {
             rows={items.filter((row) => row.rejected_last_hour)}
             rowKey={byName}
             empty={empty}
+            exported={exportedActivity}
           />
         )}
       </Loaded>

@@ -2,10 +2,10 @@
 import type { Page } from "../../app/api";
 import { POLL_MS, useApi } from "../../app/hooks";
 import { Link } from "../../app/router";
-import type { TopicActivity } from "../../lib/flows";
+import { exportedActivity, type TopicActivity } from "../../lib/flows";
 import { plural } from "../../lib/format";
 import { urls, withQuery } from "../../lib/urls";
-import { Card, Empty, LinkButton, Loaded, MissingNodes, Table, type Column } from "../../ui";
+import { Card, Empty, LinkButton, Loaded, MissingNodes, NoItems, Table, type Column } from "../../ui";
 import { PROPOSAL_COLUMNS, WAITING_COLUMNS } from "../changes/Changes";
 import type { Proposal } from "../changes/ProposalView";
 import type { WaitingChange } from "../changes/WaitingView";
@@ -31,7 +31,9 @@ function Decisions() {
             {proposals.length > 0 && (
               <Table label="Schema proposals" columns={PROPOSAL_COLUMNS} rows={proposals} {...table} />
             )}
-            {items.length + proposals.length === 0 && <Empty icon="ok" title="No change is waiting." />}
+            {items.length + proposals.length === 0 && (
+              <NoItems icon="ok" what="waiting changes" title="No change is waiting" />
+            )}
           </>
         )}
       </Loaded>
@@ -63,7 +65,14 @@ function OwnTopics({ team, topics }: { team: string; topics: Ranking<TopicActivi
     <Card flush title="Your topics" actions={all}>
       <Loaded resource={topics} what="the topics">
         {({ items }) => (
-          <Table label="Your topics" columns={columns} rows={items} rowKey={({ name }) => name} empty={empty} />
+          <Table
+            label="Your topics"
+            columns={columns}
+            rows={items}
+            rowKey={({ name }) => name}
+            empty={empty}
+            exported={exportedActivity}
+          />
         )}
       </Loaded>
     </Card>

@@ -2,7 +2,7 @@
 import { POLL_MS, useApi } from "../../app/hooks";
 import type { Erasure, ErasureSummary } from "../../lib/bodies";
 import { count, plural } from "../../lib/format";
-import { Badge, Card, Empty, Facts, Loaded, Progress, Text, Time, type Column } from "../../ui";
+import { Badge, Card, Facts, Loaded, NoItems, Progress, Text, Time, type Column } from "../../ui";
 import { PagedTable } from "../shared/PagedTable";
 
 function useReport({ id, state }: ErasureSummary) {
@@ -84,7 +84,7 @@ function List({ label, state, empty }: { label: string; state: string; empty: st
         columns={COLUMNS}
         rowKey={({ id }) => `erasure ${String(id)}`}
         detail={(erasure) => <Details erasure={erasure} />}
-        empty={<Empty title={empty} />}
+        empty={<NoItems what={label.toLowerCase()} title={empty} />}
       />
     </Card>
   );

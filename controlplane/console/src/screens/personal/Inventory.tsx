@@ -1,9 +1,16 @@
 // Where personal data is, how long it stays, and who sees it.
+import {
+  placeTexts,
+  readerNames,
+  retentionText,
+  shownText,
+  subjectTexts,
+  type PersonalTopic,
+} from "../../lib/personal";
 import { withQuery } from "../../lib/urls";
-import { Badge, Card, Empty, Facts, Text, Time, type Column } from "../../ui";
+import { Badge, Card, Facts, NoItems, Text, Time, type Column } from "../../ui";
 import { TopicLink } from "../shared/Names";
 import { PagedTable } from "../shared/PagedTable";
-import { pseudonymTexts, readerNames, retentionText, shownText, type PersonalTopic } from "./marks";
 
 function Mode({ topic }: { topic: PersonalTopic }) {
   if (topic.mode === "label") return <Badge>labelled</Badge>;
@@ -34,7 +41,7 @@ function Details({ topic }: { topic: PersonalTopic }) {
     <Facts
       rows={[
         ["Shown", topic.show && <Text mono>{shownText(topic.show)}</Text>],
-        ["Pseudonyms", lines(pseudonymTexts(topic.pseudonyms))],
+        ["Pseudonyms", lines(placeTexts(topic.pseudonyms))],
         [
           "Fields",
           lines(
@@ -43,9 +50,10 @@ function Details({ topic }: { topic: PersonalTopic }) {
             ),
           ),
         ],
-        ["Subject", topic.subject ? <Text mono>{topic.subject}</Text> : "None, so a person's records cannot be found"],
+        ["Subjects", lines(subjectTexts(topic)) || "None, so a person's records cannot be found"],
+        ["Kept for", !topic.kept_until && retentionText(topic, Date.now())],
         ["Removed", topic.kept_until && <Time value={topic.kept_until} />],
-        ["Copies", lines(derived.map((copy) => `${copy.topic ?? copy.kind}: ${retentionText(copy)}`))],
+        ["Copies", lines(derived.map((copy) => `${copy.topic ?? copy.kind}: ${retentionText(copy, Date.now())}`))],
         ["Decided by", lines([...new Set(documents)])],
         [
           "Webhooks",
@@ -71,9 +79,24 @@ const TEAM: Column<PersonalTopic> = {
   optional: true,
   cell: ({ team }) => <Text>{team}</Text>,
 };
-const RETENTION: Column<PersonalTopic> = { id: "retention", label: "Kept for", optional: true, cell: retentionText };
+const RETENTION: Column<PersonalTopic> = {
+  id: "retention",
+  label: "Kept for",
+  optional: true,
+  cell: (topic) => retentionText(topic, Date.now()),
+};
 const MARKED: Column<PersonalTopic>[] = [
-  TOPIC,
+  {
+    ...TOPIC,
+    cell: (topic) => (
+      <>
+        {TOPIC.cell(topic)}
+        <div className="instead-of-optional muted">
+          <Text>{`Seen by: ${seenBy(topic)}`}</Text>
+        </div>
+      </>
+    ),
+  },
   TEAM,
   { id: "mode", label: "Mode", cell: (topic) => <Mode topic={topic} /> },
   {
@@ -85,7 +108,7 @@ const MARKED: Column<PersonalTopic>[] = [
     ),
   },
   RETENTION,
-  { id: "readers", label: "Seen by", cell: (topic) => <Text>{seenBy(topic)}</Text> },
+  { id: "readers", label: "Seen by", optional: true, cell: (topic) => <Text>{seenBy(topic)}</Text> },
 ];
 
 function rowKey({ topic, kept_until }: PersonalTopic): string {
@@ -103,10 +126,10 @@ export function Inventory() {
           rowKey={rowKey}
           detail={(topic) => <Details topic={topic} />}
           empty={
-            <Empty icon="user" title="No contract marks personal data">
+            <NoItems icon="user" what="topics with marked personal data" title="No contract marks personal data">
               List what everyone may see in a contract, as in <code>{"personal: { mode: mask, show: [/plan] }"}</code>.
               Everything else is then hidden from readers without clearance.
-            </Empty>
+            </NoItems>
           }
         />
       </Card>
@@ -116,7 +139,7 @@ export function Inventory() {
           path={withQuery("/v1/personal", { mode: "unstated" })}
           columns={[TOPIC, TEAM, RETENTION]}
           rowKey={rowKey}
-          empty={<Empty icon="ok" title="Every topic says whether it has personal data" />}
+          empty={<NoItems icon="ok" what="such topics" title="Every topic says whether it has personal data" />}
         />
       </Card>
     </>

@@ -2,7 +2,7 @@ import { useState, type ReactNode } from "react";
 import { useAction } from "../../app/hooks";
 import { textToBytes } from "../../lib/hex";
 import type { Words } from "../../lib/text";
-import { Button, Cancel, Command, Dialog, ErrorNotice, Input } from "../../ui";
+import { Button, Cancel, Command, Dialog, Input, Outcome } from "../../ui";
 
 /** The header that gives the audit log a reason. A header's value is bytes. */
 export function reasonHeader(reason: string): Record<string, string> {
@@ -48,7 +48,7 @@ export function Confirm({ title, verb, command, needsReason, perform, onClose, c
         onChange={setReason}
       />
       <Command words={command} />
-      <ErrorNotice error={action.error} />
+      <Outcome action={action} />
     </Dialog>
   );
 }

@@ -6,6 +6,7 @@ import { Link } from "../../app/router";
 import type { TopicFields } from "../../lib/bodies";
 import { FORMAT_NAMES, readable, type Contract, type Payload, type Topic } from "../../lib/contract";
 import { plural, sizeSetting } from "../../lib/format";
+import { placeTexts, shownText } from "../../lib/personal";
 import { webUrl } from "../../lib/text";
 import { topicPath, urls } from "../../lib/urls";
 import {
@@ -22,7 +23,7 @@ import {
   Text,
   Time,
 } from "../../ui";
-import { pseudonymTexts, shownText, useMarkedFields } from "../personal/marks";
+import { useMarkedFields } from "../personal/marks";
 import { Readers, useReaders, type Reader } from "./Readers";
 import { Rules } from "./Rules";
 
@@ -170,7 +171,7 @@ function Terms({ topic, contract }: { topic: Topic; contract: Contract }) {
           ["Indexed by", list(contract.index)],
           ["Personal data", personal && <Link to={urls.personal()}>{PERSONAL_MODES[personal.mode]}</Link>],
           ["Shown", shownText(personal?.show)],
-          ["Pseudonyms", list(pseudonymTexts(personal?.pseudonyms))],
+          ["Pseudonyms", list(placeTexts(personal?.pseudonyms))],
           ["Marked", list([...(personal?.fields ?? []), ...(personal?.tags ?? []).map((tag) => `the tag ${tag}`)])],
         ]}
       />

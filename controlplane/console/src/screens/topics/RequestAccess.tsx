@@ -4,7 +4,7 @@ import { post } from "../../app/api";
 import { useAction } from "../../app/hooks";
 import { useSession } from "../../app/session";
 import { topicPath } from "../../lib/urls";
-import { Button, Cancel, Command, Dialog, ErrorNotice, Input, Notice, Text } from "../../ui";
+import { Button, Cancel, Command, Dialog, Input, Notice, Outcome, Text } from "../../ui";
 import { useDenial } from "../shared/ActionButton";
 
 const REASON_MAX = 400;
@@ -69,7 +69,7 @@ function RequestDialog({ topic, onClose }: { topic: string; onClose: () => void 
           <Command
             words={["access", "request", topic, "--reason", body.reason, ...(body.team ? ["--team", body.team] : [])]}
           />
-          <ErrorNotice error={error} />
+          <Outcome action={{ error }} unknown="Your request may have been stored." retry={() => void run()} />
         </>
       )}
     </Dialog>

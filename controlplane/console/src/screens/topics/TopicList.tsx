@@ -4,7 +4,7 @@ import type { Page } from "../../app/api";
 import { POLL_MS, useApi, useCursor, useDebounced } from "../../app/hooks";
 import { Link, navigate, setQuery, useParam } from "../../app/router";
 import { FORMAT_NAMES } from "../../lib/contract";
-import type { Activity, TopicActivity } from "../../lib/flows";
+import { exportedActivity, type Activity, type TopicActivity } from "../../lib/flows";
 import { bytes, count, plural } from "../../lib/format";
 import type { Health } from "../../lib/health";
 import type { Num } from "../../lib/json";
@@ -20,6 +20,7 @@ import {
   Loaded,
   LongName,
   MissingNodes,
+  NoItems,
   Pager,
   SearchInput,
   Select,
@@ -132,13 +133,14 @@ function columns(stale: boolean, deadLetters: Column<Row>[], activity?: Activity
 function NoTopics({ filtered }: { filtered: boolean }) {
   if (filtered)
     return (
-      <Empty
+      <NoItems
         icon="search"
+        what="matching topics"
         title="No topic matches."
         action={<LinkButton to={urls.topics()}>Clear the filters</LinkButton>}
       >
         The search covers the name, the team, the message type, the description and the tags, as in domain=shop.
-      </Empty>
+      </NoItems>
     );
   return (
     <Empty
@@ -227,6 +229,7 @@ export function TopicList() {
                 columns={columns(Boolean(topics.error), deadLetters, activity)}
                 rows={items}
                 download={path}
+                exported={exportedActivity}
                 rowKey={(topic) => topic.name}
                 sort={{ by, descending: order === "desc" }}
                 onSort={onSort}
