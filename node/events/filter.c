@@ -236,7 +236,7 @@ static bool has_header(const struct filter_term *t, const struct wire_record *r)
 
 static bool text_contains(const struct filter_term *t, struct item_decoder *d, struct slice text)
 {
-    if (t->normalized.n > 0 && text.n >= t->normalized.n) {
+    if (t->normalized.n > 0 && text.n > 0) {
         search_text_normalize(text, &d->text);
         if (memmem(d->text.p, d->text.n, t->normalized.p, t->normalized.n) != NULL)
             return true;

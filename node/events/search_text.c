@@ -1,7 +1,9 @@
 #include "events/search_text.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "events/value.h"
+#include "policy/masks/lower_case.h"
 
 #include <stdio.h>
 
@@ -54,11 +56,21 @@ static bool is_json_punctuation(int32_t c)
     return c == ',' || c == ':' || c == '{' || c == '}' || c == '[' || c == ']';
 }
 
+/* Appends a character beyond ASCII in lower case. The sharp s is SS in capitals, so it becomes ss.
+ */
+static void add_folded(struct bytes *out, struct slice character)
+{
+    size_t start = out->n;
+    lower_case_add(out, character);
+    if (slice_eq_str(slice_from(bytes_slice(out), start), "\xc3\x9f"))
+        out->p[start] = out->p[start + 1] = 's';
+}
+
 void search_text_normalize(struct slice text, struct bytes *out)
 {
     bool spaced = false;
     bytes_clear(out);
-    bytes_reserve(out, text.n); /* nothing becomes longer */
+    bytes_reserve(out, text.n + text.n / 2); /* a letter of two bytes can get a third */
     for (size_t at = 0; at < text.n;) {
         int32_t escaped = take_escaped(text, &at), c = escaped >= 0 ? escaped : text.p[at++];
         if (c == ' ' || c == '\n' || c == '\r' || c == '\t') {
@@ -68,10 +80,17 @@ void search_text_normalize(struct slice text, struct bytes *out)
         if (spaced && !is_json_punctuation(c))
             out->p[out->n++] = ' ';
         spaced = false;
-        if (escaped >= 0x80)
-            out->n += utf8_put(out->p + out->n, (uint32_t)escaped);
-        else
+        if (c < 0x80) {
             out->p[out->n++] = (uint8_t)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
+        } else if (escaped >= 0) {
+            uint8_t encoded[4];
+            add_folded(out, slice_of(encoded, utf8_put(encoded, (uint32_t)escaped)));
+        } else {
+            const uint8_t *first = text.p + at - 1;
+            size_t n = (size_t)max_u64(utf8_sequence(first, slice_end(text)), 1);
+            add_folded(out, slice_of(first, n));
+            at += n - 1;
+        }
     }
 }
 

@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 
 /* Replaces *out by a form of the text in which spellings do not differ. JSON escapes and U+XXXX are
- * decoded, and ASCII letters are in lower case. White space becomes one space, or nothing at the
+ * decoded, and letters are in lower case. White space becomes one space, or nothing at the
  * ends and beside JSON's punctuation. The text may be any fragment. */
 void search_text_normalize(struct slice text, struct bytes *out);
 /* Whether the text is these bytes as a signed big-endian integer, as a UUID, or as 0x and hex. */

@@ -205,6 +205,13 @@ static bool began_beyond_end(const struct subscription *s, const struct scan_res
            s->scanned == 0 && t != NULL && view_history(t, gap->partition).n == 0;
 }
 
+static bool ends_at_cut(const struct subscription *s, const struct scan_result *gap)
+{
+    const struct view_topic *t = s->topic[gap->topic]->topic;
+    return gap->reason == GAP_DELETED && t != NULL && gap->partition < t->cuts_n &&
+           t->cut[gap->partition].offset == gap->to;
+}
+
 /* A result without a reason stands for a topic that was deleted and created again. */
 static void send_gap(struct subscription *s, const struct scan_result *gap)
 {
@@ -220,6 +227,8 @@ static void send_gap(struct subscription *s, const struct scan_result *gap)
         json_member_int(&w, "from", gap->from);
         json_member_int(&w, "to", gap->to);
     }
+    if (ends_at_cut(s, gap))
+        json_member_bool(&w, "cut", true);
     s->had_gap = true;
     gateway_count(s->exchange->gateway, GATEWAY_READ_GAPS, 1);
     send_event(s, "gap", &w);

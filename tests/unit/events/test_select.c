@@ -220,6 +220,7 @@ static void test_search(void **state)
     (void)state;
     const char *copied = "x\"\n  },\n  \"name\": \"M\xc3\xbcller\", \"a\\/b\": t";
     assert_true(matches(order, "search", copied) && !matches(order, "contains", copied));
+    assert_true(matches(order, "search", "M\xc3\x9cLLER") && matches(order, "search", "m\\u00dcl"));
     assert_false(matches(order, "search", "pri ce") || matches(order, "search", " "));
     assert_true(matches(binary, "search_key", "1") && !matches(binary, "key", "1"));
     assert_true(matches(binary, "search_header", "raw=-1") && matches(binary, "search", "0xFF"));
@@ -234,6 +235,8 @@ static void test_search(void **state)
     struct bytes out = {0};
     search_text_normalize(SLICE_LIT(" AU+000D\n\\ud83d\\ude00 \\u12\\"), &out);
     assert_true(slice_eq_str(bytes_slice(&out), "a \xf0\x9f\x98\x80 \\u12\\"));
+    search_text_normalize(SLICE_LIT("\xd0\xaf \xc3\x9f \xc8\xba \xff\xc3"), &out);
+    assert_true(slice_eq_str(bytes_slice(&out), "\xd1\x8f ss \xe2\xb1\xa5 \xff\xc3"));
     bytes_free(&out);
 }
 
