@@ -62,6 +62,7 @@ test("a new name or format changes only what the user has not", () => {
 });
 
 test("a violation names its field", () => {
+  assert.equal(fieldOfViolation("/documents/1/name"), "name of document 2");
   const pointers = ["/documents/0/type", "/description", "/tags/tier", "/once/id", "/documents/1", undefined];
   assert.deepEqual(pointers.map(fieldOfViolation), [
     "Message type (type)",

@@ -6,7 +6,10 @@ import { localTime, parseLocalTime, timeZone, zoneName } from "../../../controlp
 import { hexDump, textToBase64 } from "../../../controlplane/console/src/lib/hex";
 import { parseJson, stringifyJson } from "../../../controlplane/console/src/lib/json";
 import { copyDraft, recordOf } from "../../../controlplane/console/src/screens/records/draft";
-import { conditionMistake } from "../../../controlplane/console/src/screens/records/condition";
+import { doubtAbout, doubtAdvice, firstAttempt } from "../../../controlplane/console/src/screens/records/attempt";
+import { gapText } from "../../../controlplane/console/src/screens/records/gap";
+import { producerOf } from "../../../controlplane/console/src/screens/records/writer";
+import { conditionMistake, fieldCondition } from "../../../controlplane/console/src/screens/records/condition";
 import { parseRecordPage, partText } from "../../../controlplane/console/src/screens/records/record";
 import type { StoredRecord } from "../../../controlplane/console/src/screens/shared/types";
 
@@ -90,6 +93,97 @@ test("text in CSV does not become a formula", () => {
     toCsv([{ a: parseJson("-9223372036854775808") }, { b: { c: 'é";=1' } }]),
     `\ufeffa,b.c\r\n-9223372036854775808,\r\n,"é"";'=1"\r\n`,
   );
+});
+
+function csvCell(value: unknown) {
+  let changed = false;
+  const [, ...lines] = toCsv([{ a: value }], () => void (changed = true)).split("\r\n");
+  return { text: lines.join("\r\n").slice(1, -3).replace(/""/g, '"'), changed };
+}
+
+test("CSV keeps text that can neither call a function nor refer to a cell", () => {
+  for (const text of [
+    "Tel.; +49 170",
+    "a; -5 Rabatt",
+    "a;+1 (555) 12; b: c",
+    "To do:\n- milk\n- tea",
+    "a;@bob",
+    "a;-5 €",
+  ])
+    assert.deepEqual(csvCell(text), { text, changed: false });
+  const unsafe = [
+    "=1",
+    "+A1",
+    "-a$1",
+    "+SUM(1)",
+    "@f (1)",
+    "+Ａ１",
+    "+1:1",
+    "-cmd|x!y",
+    "+1+",
+    "+1&",
+    "+1 ",
+    '"+1',
+    "+1\t+A1",
+  ];
+  for (const rest of [...unsafe, `+${"1".repeat(2000)}+A1`]) {
+    assert.ok(csvCell(`a;${rest}`).text.startsWith("a;'"), rest);
+    assert.ok(csvCell(`a;${rest}`).changed);
+  }
+});
+
+test("JSON in CSV keeps its value", () => {
+  const value = ["a;=1+1", "\\; @A1", "b;c"];
+  for (const { text, changed } of [csvCell(value), csvCell(JSON.stringify(value))]) {
+    assert.deepEqual([JSON.parse(text), changed], [value, false]);
+    assert.deepEqual(text.match(/;./g), [";c"]);
+  }
+  assert.equal(csvCell("[a;=1]").text, "[a;'=1]");
+});
+
+test("a field is searched by the label of its column", () => {
+  const columns = [["customer", "id"], ["a.b/c"], ["key"], ["unit price"]];
+  for (const [typed, sent = typed] of [
+    ["customer.id=c-217", "/customer/id=c-217"],
+    ["customer.id = a=b", "/customer/id=a=b"],
+    ['customer.id == "c"', 'value.customer.id == "c"'],
+    ["a.b/c=1", "/a.b~1c=1"],
+    ["unit price>=2", 'value["unit price"] >=2'],
+    ["other.field=1", "/other/field=1"],
+    ["key=1", "/key=1"],
+    ['key == "1"'],
+    ["offset > 5"],
+    ["value.total >= 100"],
+    ["size(value.a) > 1"],
+    ["/a=1"],
+    [""],
+  ])
+    assert.equal(fieldCondition(typed ?? "", columns), sent);
+});
+
+test("a gap names its cause, and only offsets that are missing", () => {
+  const gap = { reason: "retention", partition: 1, from: 0, to: 3 };
+  assert.match(gapText(gap), /offsets 0 to 2: deleted by retention/);
+  assert.match(gapText({ ...gap, from: 2, cut: true }, "ada"), /offset 2: deleted when ada emptied/);
+  assert.match(gapText({ ...gap, reason: "truncated", from: 9, to: 5 }), /offsets 5 to 8/);
+});
+
+test("a record in doubt keeps its key, and a repeat is called safe only while it is", () => {
+  const doubts = [firstAttempt("a", 0), firstAttempt("b", 0)];
+  assert.notEqual(doubts[0]?.key, firstAttempt("a", 0).key);
+  assert.equal(doubtAbout(doubts, "b"), doubts[1]);
+  assert.match(doubtAdvice(doubts, "a", 1000) ?? "", /does not store it twice/);
+  assert.match(doubtAdvice(doubts, "c", 1000) ?? "", /separate record/);
+  assert.match(doubtAdvice(doubts, "a", 900_000) ?? "", /look for it/);
+  assert.equal(doubtAdvice([], "a", 0), undefined);
+});
+
+test("a writer's Producer has a valid name of its own, and one topic", () => {
+  const writer = { principal: "CN=Zoë, O=shop", topic: "t".repeat(249), team: "shop" };
+  const all = [producerOf(writer), producerOf(writer, 9), producerOf({ ...writer, topic: "t".repeat(248) })];
+  for (const { name } of all) assert.match(String(name), /^\w[\w.-]{0,59}$/);
+  assert.equal(new Set(all.map(({ name }) => name)).size, 3);
+  assert.deepEqual([all[0]?.principals, all[0]?.topics], [[writer.principal], [writer.topic]]);
 });
 
 test("a download says when it is incomplete", async () => {

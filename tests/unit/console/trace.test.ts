@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { outcomeBadge } from "../../../controlplane/console/src/lib/causes";
 import { commandLine, withOperand } from "../../../controlplane/console/src/lib/text";
-import { hasMovedBack, spanOf, type TraceItem } from "../../../controlplane/console/src/screens/trace/items";
+import { Exact } from "../../../controlplane/console/src/lib/json";
+import { hasMovedBack, logLineOf, spanOf, type TraceItem } from "../../../controlplane/console/src/screens/trace/items";
 
 test("a group that was reset is before the record again", () => {
   const record: TraceItem = { position: "", time: "", kind: "record", offset: 9 };
@@ -24,4 +25,11 @@ test("a record that was kept is not called rejected", () => {
 test("an ID is not taken for an option", () => {
   assert.equal(commandLine(withOperand(["trace"], "-5", ["--limit=1"])), "writ trace --limit=1 -- -5");
   assert.equal(commandLine(withOperand(["trace"], "5", ["--limit=1"])), "writ trace 5 --limit=1");
+});
+
+test("a log line is read from the text that a page of records keeps", () => {
+  const json = '{"level":"info","service":"cashier","msg":"Paid."}';
+  for (const value of [new Exact(json), json])
+    assert.deepEqual(logLineOf(value), { level: "info", message: "Paid.", service: "cashier" });
+  for (const value of [undefined, "text", new Exact('{"level":1}')]) assert.equal(logLineOf(value), undefined);
 });

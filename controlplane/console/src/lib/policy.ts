@@ -105,6 +105,9 @@ export function labelOf(path: readonly string[]): string {
 export function fieldOfViolation(pointer = ""): string {
   const path = pathOf(pointer.replace(/^\/documents\/\d+/, ""));
   const [label, name] = [labelOf(path), path.join(".")];
+  // A form edits the first document of a change.
+  const index = Number(/^\/documents\/(\d+)/.exec(pointer)?.[1] ?? 0);
+  if (index > 0 && name) return `${name} of document ${index + 1}`;
   return label.toLowerCase() === name.toLowerCase() ? label : `${label} (${name})`;
 }
 

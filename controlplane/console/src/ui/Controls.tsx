@@ -31,7 +31,6 @@ export function Button(props: Appearance & { busy?: boolean } & ButtonHTMLAttrib
       type="button"
       className={buttonClass({ kind, small }, children)}
       disabled={disabled || busy}
-      aria-busy={busy}
       title={rest["aria-label"]}
       onClick={(event) => (busy !== undefined && event.detail > 1 ? event.preventDefault() : onClick?.(event))}
       {...rest}

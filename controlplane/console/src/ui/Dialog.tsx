@@ -71,11 +71,11 @@ export function Dialog({ title, onClose, footer, wide, unsaved, children }: Dial
     return () => dialog?.close();
   }, []);
 
-  const isRunning = () => Boolean(buttons.current?.querySelector("[aria-busy=true]"));
+  const isRunning = () => Boolean(buttons.current?.querySelector(".spinner"));
   // The question about a request lapses when the request ends.
   useLayoutEffect(() => {
     if (asked?.question === QUESTIONS.running && !isRunning()) setAsked(undefined);
-  });
+  }, [asked, footer]);
   const leave = (losesInput: boolean) => {
     if (!isRunning() && !losesInput) return onClose();
     setAsked({ question: isRunning() ? QUESTIONS.running : QUESTIONS.unsaved, focus: document.activeElement });

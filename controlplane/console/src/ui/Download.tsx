@@ -29,26 +29,35 @@ interface DownloadProps {
   name: string;
   /** The path of a list of the API, with its filters, or a function that reads the pages. */
   source: string | PageReader;
-  csv?: (rows: readonly unknown[]) => string;
+  /** Converts each row. */
+  exported?: (row: never) => unknown;
+  /** Converts it further for CSV. */
+  csvRow?: (row: unknown) => unknown;
 }
 
-export function Download({ name, source, csv = toCsv }: DownloadProps) {
+export function Download({ name, source, exported = (row) => row, csvRow = (row) => row }: DownloadProps) {
   const [progress, setProgress] = useState(0);
   const running = useRef<AbortController>();
   useEffect(() => () => running.current?.abort("left"), []);
   const { run, busy, result, error } = useAction(async (format: string) => {
     const { signal } = (running.current = new AbortController());
     setProgress(0);
-    const { rows, warning } = await collectRows(
+    const { rows: read, warning } = await collectRows(
       typeof source === "string" ? pagesAt(source) : source,
       signal,
       setProgress,
     );
     if (signal.reason === "left") return undefined;
+    const rows = (read as never[]).map((row) => exported(row));
     const file = name.toLowerCase().replace(/[^\w.]+/g, "-") + (warning ? "-incomplete" : "");
-    if (format === "CSV") saveFile(`${file}.csv`, "text/csv", csv(rows));
+    let changed = 0;
+    const countChange = () => void changed++;
+    if (format === "CSV") saveFile(`${file}.csv`, "text/csv", toCsv(rows.map(csvRow), countChange));
     else saveFile(`${file}.ndjson`, "application/x-ndjson", toNdjson(rows));
-    return `Saved ${plural(rows.length, "row")}. ${warning ?? ""}`;
+    const note =
+      changed > 0 &&
+      `An apostrophe was added in ${plural(changed, "cell")} to prevent formulas. Download NDJSON for the unchanged text.`;
+    return [`Saved ${plural(rows.length, "row")}.`, warning, note].filter(Boolean).join(" ");
   });
   return (
     <div className="download">

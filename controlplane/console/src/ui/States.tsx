@@ -8,6 +8,7 @@ import { capitalized } from "../lib/phrases";
 import { Button } from "./Controls";
 import { Icon, type IconName } from "./Icon";
 import type { Tone } from "./Layout";
+import { Leads } from "./Leads";
 import { Text } from "./Text";
 
 export function Empty({
@@ -75,7 +76,7 @@ export function Notice({
 
 function advice(error: ApiError): string | undefined {
   if (error.code === "node.unreachable") return "Wait for it to return, or open the console on another node.";
-  if (error.status === 403) return "Ask the owning team or an administrator for a Grant.";
+  if (error.code === "access.denied") return "Ask the owning team or an administrator for a Grant.";
   if (error.status === 404)
     return "Check the name. It may have been deleted, or you may lack the permission to see it.";
   if (error.status === 503) return "If this lasts, the Overview shows what is wrong.";
@@ -110,6 +111,7 @@ export function ErrorNotice({ error, retry }: { error: ApiError | undefined; ret
         </p>
       ))}
       {advice(error)} <Text mono>{error.code}</Text>
+      <Leads message={[error.message, ...problems.map(({ detail }) => String(detail ?? ""))].join(". ")} />
     </Notice>
   );
 }

@@ -46,7 +46,7 @@ interface TableProps<T> {
   empty?: ReactNode;
   /** By default, a download has the data of `rows`. If the node pages the list, give its path or a reader. */
   download?: string | PageReader | false;
-  /** Converts a row of `rows` for a download. */
+  /** Converts a row for a download. */
   exported?: (row: T) => unknown;
 }
 
@@ -101,7 +101,7 @@ export function Table<T>({
   detail,
   empty,
   download,
-  exported = (row) => row,
+  exported,
   ...props
 }: TableProps<T>) {
   const [ownSort, setOwnSort] = useState(props.sort);
@@ -116,7 +116,7 @@ export function Table<T>({
   const size = pageSize ?? Math.max(rows.length, 1);
   const first = Math.min(wantedPage, Math.max(Math.ceil(rows.length / size) - 1, 0)) * size;
   const ordered = sorted(rows, columns, sort);
-  const source = download ?? (() => Promise.resolve({ items: ordered.map(exported) }));
+  const source = download ?? (() => Promise.resolve({ items: ordered }));
   const shown = ordered.slice(first, first + size);
   return (
     <>
@@ -148,7 +148,9 @@ export function Table<T>({
                   </tr>
                   {below && (
                     <tr className="detail">
-                      <td colSpan={columns.length}>{below}</td>
+                      <td colSpan={columns.length}>
+                        <div>{below}</div>
+                      </td>
                     </tr>
                   )}
                 </Fragment>
@@ -157,7 +159,7 @@ export function Table<T>({
           </tbody>
         </table>
       </div>
-      {source && rows.length > 0 && <Download name={label} source={source} />}
+      {source && rows.length > 0 && <Download name={label} source={source} exported={exported} />}
       <PageButtons
         text={`${count(first + 1)}–${count(first + shown.length)} of ${count(rows.length)}`}
         back={first > 0 ? () => setPage(first / size - 1) : undefined}

@@ -8,6 +8,7 @@ export * from "./Download";
 export * from "./Health";
 export * from "./Icon";
 export * from "./Layout";
+export * from "./Leads";
 export * from "./Menu";
 export * from "./NoItems";
 export * from "./Outcome";

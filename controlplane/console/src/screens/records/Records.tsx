@@ -1,15 +1,15 @@
 import { useState } from "react";
 import { useApi, type Action } from "../../app/hooks";
 import { setQuery, useParam } from "../../app/router";
-import { toCsv } from "../../lib/export";
 import { localTime, plural } from "../../lib/format";
 import { topicPath, urls } from "../../lib/urls";
 import { Badge, Button, Card, Download, Empty, ErrorNotice, LinkButton, Loaded, Notice, View } from "../../ui";
 import "../shared/shared.css";
-import { ActionButton } from "../shared/ActionButton";
 import type { StoredRecord, TopicItem } from "../shared/types";
+import { SendButton } from "./AllowWriter";
 import { CopyDialog } from "./CopyDialog";
 import { exampleDraft } from "./draft";
+import { GapNotice } from "./GapNotice";
 import { csvRow } from "./record";
 import "./records.css";
 import { RecordTable } from "./RecordTable";
@@ -20,15 +20,7 @@ import { TopicChooser } from "./TopicChooser";
 import { selectionPages, useRecords, type Reading } from "./useRecords";
 import { useFieldPaths } from "./ValueColumns";
 
-const GAPS: Record<string, string> = {
-  retention: "were deleted by retention",
-  truncated: "were lost when the log was truncated",
-  unreadable: "are in a batch that cannot be read",
-  skipped: "were damaged, and have been skipped",
-  withheld: "are withheld, because their personal data cannot be masked",
-};
-
-function Warnings({ reading: { gaps = [], unavailable = [] } }: { reading: Reading }) {
+function Warnings({ topic, reading: { gaps = [], unavailable = [] } }: { topic: string; reading: Reading }) {
   return (
     <>
       {unavailable.length > 0 && (
@@ -37,13 +29,8 @@ function Warnings({ reading: { gaps = [], unavailable = [] } }: { reading: Readi
           seconds.
         </Notice>
       )}
-      {gaps.slice(0, 3).map(({ reason, partition, from, to }, i) => (
-        <Notice key={i} tone="warning">
-          In partition {partition},{" "}
-          {reason === "beyond-end"
-            ? `offset ${String(from)} does not exist yet: the next record gets offset ${String(to)}.`
-            : `the records from offset ${String(from)} to ${String(to)} ${GAPS[reason] ?? "no longer exist"}.`}
-        </Notice>
+      {gaps.slice(0, 3).map((gap, i) => (
+        <GapNotice key={i} topic={topic} gap={gap} />
       ))}
     </>
   );
@@ -88,7 +75,7 @@ function Coverage({
         <Download
           name={topic}
           source={selectionPages(topic, selection.filter, selection.start)}
-          csv={(rows) => toCsv((rows as StoredRecord[]).map(csvRow))}
+          csvRow={(row) => csvRow(row as StoredRecord)}
         />
       )}
       {!incomplete && reading.more && (
@@ -110,7 +97,9 @@ function NoRecords({ selection, more }: { selection: Selection; more: boolean })
   if (selection.searching)
     return (
       <Empty icon="search" title={more ? "No match so far" : "No record matches"}>
-        {more ? "Search further, or start from a time." : "Try a shorter text, or search anywhere in the record."}
+        {more
+          ? "Search further, or start from a time."
+          : `Try a shorter text${selection.filter.search ? "" : ", or search anywhere in the record"}.`}
       </Empty>
     );
   return (
@@ -125,7 +114,7 @@ function NoRecords({ selection, more }: { selection: Selection; more: boolean })
 function TopicRecords({ name }: { name: string }) {
   const topic = useApi<TopicItem>(topicPath(name)).data;
   const fields = useFieldPaths(topic);
-  const selection = useSelection(name);
+  const selection = useSelection(name, fields);
   const { live } = selection;
   const [open] = useParam("open");
   const { resource, more, held, liveError } = useRecords(name, selection.filter, selection.start, live, open);
@@ -139,15 +128,9 @@ function TopicRecords({ name }: { name: string }) {
       <LinkButton icon="topic" to={urls.topic(name)}>
         Topic
       </LinkButton>
-      <ActionButton
-        need={["topic.send", name]}
-        kind="primary"
-        icon="producer"
-        disabled={!topic}
-        onClick={() => setQuery({ send: 1 })}
-      >
+      <SendButton topic={name} kind="primary" disabled={!topic} onClick={() => setQuery({ send: 1 })}>
         Send a record
-      </ActionButton>
+      </SendButton>
     </>
   );
   const badge = live && (
@@ -169,7 +152,7 @@ function TopicRecords({ name }: { name: string }) {
         <Loaded resource={resource} what="the records">
           {(reading) => (
             <>
-              <Warnings reading={reading} />
+              <Warnings topic={name} reading={reading} />
               {!held && !selection.searching && !selection.start.from && <AbsentRecord topic={name} open={open} />}
               <RecordTable
                 records={reading.items}

@@ -8,11 +8,10 @@ import { visible } from "../../lib/text";
 import { topicPath } from "../../lib/urls";
 import { Badge, Highlighted, type Column } from "../../ui";
 import type { StoredRecord, TopicItem } from "../shared/types";
-import { chooseColumns, divide, type Divided, type FieldPath } from "./fieldColumns";
+import { chooseColumns, columnLabel, divide, type Divided, type FieldPath } from "./fieldColumns";
 import { partText } from "./record";
 
 export const PREVIEW_LENGTH = 240;
-const LABEL_LENGTH = 32;
 
 export function DecodingWarning({ text }: { text?: string }) {
   if (!text) return null;
@@ -57,11 +56,6 @@ export function useFieldPaths(topic: TopicItem | undefined): FieldPath[] {
   return useMemo(() => chooseColumns(fields ?? []), [fields]);
 }
 
-function labelOf(path: FieldPath): string {
-  const label = visible(path.join("."));
-  return label.length > LABEL_LENGTH ? `…${label.slice(-LABEL_LENGTH)}` : label;
-}
-
 /** A value that cannot be divided, such as a tombstone or an undecodable one, spans the columns. */
 export function useValueColumns(records: readonly StoredRecord[], paths: readonly FieldPath[]): Column<StoredRecord>[] {
   const divided = useMemo(() => {
@@ -75,7 +69,7 @@ export function useValueColumns(records: readonly StoredRecord[], paths: readonl
   if (!records.some(divided)) return [{ id: "value", label: "Value", cell: (r) => <ValuePreview record={r} /> }];
   const columns = paths.map((path, i): Column<StoredRecord> => ({
     id: `field ${i}`,
-    label: labelOf(path),
+    label: columnLabel(path),
     cell: (r) => (divided(r) ? <FieldValue json={divided(r)?.cells[i]} /> : <ValuePreview record={r} />),
   }));
   if (records.some((r) => divided(r)?.rest))

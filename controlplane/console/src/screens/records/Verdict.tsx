@@ -1,4 +1,4 @@
-import { Icon, Notice, Text } from "../../ui";
+import { Icon, Leads, Notice, Text } from "../../ui";
 import { textAt, type TopicItem } from "../shared/types";
 
 interface Fault {
@@ -56,6 +56,7 @@ export function Verdict({ explanation, topic }: { explanation: Explanation; topi
       {verdict ? (
         <Notice tone="warning" title={CONSEQUENCES[topic.mode] ?? "The record would be rejected."}>
           <Text>{verdict.remedy ?? verdict.detail}</Text> <Text mono>{verdict.code}</Text>
+          <Leads message={`${verdict.detail}. ${verdict.remedy ?? ""}`} />
         </Notice>
       ) : (
         <Notice tone="good" title={`The record would be accepted${once && ", unless it is a duplicate"}.`}>

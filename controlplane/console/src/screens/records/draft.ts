@@ -132,20 +132,6 @@ export function envelopeOf(draft: Draft, contract: JsonObject | null) {
   return { ...recordOf(draft, contract), tombstone: Boolean(draft.tombstone), partition };
 }
 
-const CORRECTION_MAX_BYTES = 90_000;
-
-/** The new value as JSON, if a redrive can make this edit of a record. It changes nothing but the value. */
-export function correctedValue(draft: Draft, initial: Draft): string | undefined {
-  const rest = (one: Draft) => JSON.stringify([one.key, one.keyForm, one.headers, one.partition]);
-  if (rest(draft) !== rest(initial) || draft.tombstone || draft.valueForm === "hex") return undefined;
-  try {
-    const json = stringifyJson(jsonOf(draft.value, "value"));
-    return /^[[{]/.test(json) && new TextEncoder().encode(json).length <= CORRECTION_MAX_BYTES ? json : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 const ARGUMENT_MAX = 20_000;
 
 /** The arguments of writ send after the topic. */

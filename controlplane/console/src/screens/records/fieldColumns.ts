@@ -2,12 +2,20 @@
 import type { SchemaField } from "../../lib/bodies";
 import { parseJson, tokenize } from "../../lib/json";
 import { ANY, matches } from "../../lib/schema";
+import { visible } from "../../lib/text";
 
 export const FIELD_COLUMNS_MAX = 6;
 /** A longer value is not divided, so that a page of large records stays fast. */
 export const DIVIDED_LENGTH_MAX = 100_000;
 
 export type FieldPath = readonly string[];
+
+const LABEL_LENGTH = 32;
+
+export function columnLabel(path: FieldPath): string {
+  const label = visible(path.join("."));
+  return label.length > LABEL_LENGTH ? `…${label.slice(-LABEL_LENGTH)}` : label;
+}
 
 /** The first fields of the schema. An object is replaced by its own fields as long as those fit. */
 export function chooseColumns(fields: readonly SchemaField[]): FieldPath[] {

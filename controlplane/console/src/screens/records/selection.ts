@@ -4,7 +4,8 @@ import { mayBeBinary } from "../../lib/binary";
 import type { Equivalent, Words } from "../../lib/text";
 import { BASE, topicPath, withQuery, type Query } from "../../lib/urls";
 import { useTextFilter } from "../shared/filter";
-import { conditionMistake } from "./condition";
+import { conditionMistake, fieldCondition } from "./condition";
+import type { FieldPath } from "./fieldColumns";
 
 export type Start = "newest" | "oldest" | "time" | "offset";
 
@@ -28,13 +29,14 @@ export const SCOPES = [
   ["contains", "Anywhere", "Search keys, headers and values"],
   ["key", "Key", "Text, integer, UUID or 0x and hex"],
   ["header", "Header", "NAME or NAME=VALUE"],
-  ["where", "Field", "/customer/id=c-217, or value.total >= 100"],
+  ["where", "Field", "customer.id=c-217, or total >= 100"],
 ] as const;
 
-export function useSelection(topic: string): Selection {
+export function useSelection(topic: string, columns: readonly FieldPath[]): Selection {
   const { query } = useLocation();
-  const [, , search] = useTextFilter("q");
+  const [, , typed] = useTextFilter("q");
   const scope = SCOPES.find(([id]) => id === query.get("in"))?.[0] ?? "contains";
+  const search = scope === "where" ? fieldCondition(typed, columns) : typed;
   const key = mayBeBinary(search) ? "search_key" : "key";
   const parameter = { contains: "search", key, header: "search_header", where: "where" }[scope];
   const from = query.get("from") ?? "";

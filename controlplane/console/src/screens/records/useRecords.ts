@@ -3,23 +3,16 @@ import { useEffect, useState } from "react";
 import { asApiError, get, type ApiError } from "../../app/api";
 import { useAction, useLoad } from "../../app/hooks";
 import type { PageReader } from "../../lib/export";
-import type { Num } from "../../lib/json";
 import { topicPath, withQuery, type Query } from "../../lib/urls";
 import { DOWNLOAD_PAGE_SIZE } from "../../ui";
 import type { StoredRecord } from "../shared/types";
+import type { Gap } from "./gap";
 import { parseRecordPage, recordId } from "./record";
 
 const PAGE_SIZE = 50;
 const LIVE_MAX = 200;
 const LIVE_PAUSE_MS = 400;
 const RETRY_MS = 2000;
-
-export interface Gap {
-  reason: string;
-  partition: number;
-  from: Num;
-  to: Num;
-}
 
 export interface RecordPage {
   items: StoredRecord[];

@@ -2,6 +2,7 @@ import type { Cause } from "../../lib/causes";
 import { plural } from "../../lib/format";
 import { urls } from "../../lib/urls";
 import { Facts, LinkButton, Text, Time } from "../../ui";
+import { AllowWriter, NOT_GRANTED } from "../records/AllowWriter";
 import { ActionLink } from "../shared/ActionButton";
 import { TraceLink } from "../shared/Names";
 import { MarkedRule } from "./MarkedRule";
@@ -50,6 +51,9 @@ export function CauseDetail({ cause: { newest, entries, neighbours } }: { cause:
             <LinkButton small icon="refresh" to={urls.rejections({ topic }, "quarantine")}>
               Open the quarantine
             </LinkButton>
+          )}
+          {newest.code === NOT_GRANTED && newest.principal && (
+            <AllowWriter topic={topic} principal={newest.principal} />
           )}
           <ActionLink need={["topic.edit", topic]} small icon="edit" to={urls.changes({ topic }, "edit")}>
             Edit the contract

@@ -19,12 +19,16 @@ type Action =
 
 export type Need = readonly [action: Action, name?: string, topic?: string];
 
-/** Undefined also while it is unknown: the action itself is authorized in any case. */
-export function useDenial([action, name, topic]: Need): string | undefined {
-  const { data, error } = useApi<{ reason: string | null }>(withQuery("/v1/access/action", { action, name, topic }), {
-    pollMs: PERMISSION_POLL_MS,
-  });
-  return error?.status === 403 ? error.message : (data?.reason ?? undefined);
+/** While the result is unknown, the action is neither permitted nor denied. It is authorized in any case. */
+export function useCheck([action, name, topic]: Need) {
+  const path = withQuery("/v1/access/action", { action, name, topic });
+  const { data, error, reload } = useApi<{ reason: string | null }>(path, { pollMs: PERMISSION_POLL_MS });
+  const denial = error?.status === 403 ? error.message : (data?.reason ?? undefined);
+  return { permitted: data?.reason === null, denial, reload };
+}
+
+export function useDenial(need: Need): string | undefined {
+  return useCheck(need).denial;
 }
 
 type ButtonProps = ComponentProps<typeof Button>;

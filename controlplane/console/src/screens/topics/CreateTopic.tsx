@@ -1,49 +1,52 @@
 // Creates a topic by planning and applying its contract, as `writ apply` does.
 import { useState } from "react";
-import { ApiError, get, post, type Page } from "../../app/api";
+import type { Page } from "../../app/api";
 import { useDraft } from "../../app/drafts";
 import { useApi } from "../../app/hooks";
 import { navigate } from "../../app/router";
+import { useSession } from "../../app/session";
 import { FORMAT_NAMES } from "../../lib/contract";
 import type { JsonObject } from "../../lib/json";
 import { allowedOf, Terms } from "../../lib/policy";
-import { topicPath, urls } from "../../lib/urls";
+import { urls } from "../../lib/urls";
 import { toYaml } from "../../lib/yaml";
-import { Button, CopyButton, Dialog, Input, Select, Text } from "../../ui";
-import { ContractForm, contractOf, contractText, type ContractText } from "../changes/ContractForm";
-import { withField, type Plan } from "../changes/plan";
-import { PlanDialog, type Planned } from "../changes/PlanDialog";
+import { Button, Cancel, Checkbox, CopyButton, Dialog, Input, Select, Text } from "../../ui";
+import { ContractForm } from "../changes/ContractForm";
+import { contractOf, contractText, shownContract, type ContractText } from "../changes/contractText";
+import { withField } from "../changes/plan";
+import { PlanDialog } from "../changes/PlanDialog";
+import { producerOf } from "../records/writer";
 import { textAt } from "../shared/types";
+import { planCreation, writersOf } from "./creation";
 import { firstDraft, reformatted, renamed, type Cluster } from "./draft";
 import { PolicyFields } from "./PolicyFields";
 
 const VALUE_FORMATS = Object.entries(FORMAT_NAMES).filter(([format]) => format !== "string");
 
-/** Undefined if the user may not know. */
-function exists(path: string, signal: AbortSignal): Promise<boolean | undefined> {
-  return get(path, { signal }).then(
-    () => true,
-    (error: ApiError) => {
-      if (error.status !== 403 && error.status !== 404) throw error;
-      return error.status === 404 ? false : undefined;
-    },
+/** Who gets a Producer. With access control, that is nobody unless the user chooses it. */
+function useWriters(contract: JsonObject) {
+  const { principal, access, teams = [] } = useSession() ?? {};
+  const { value, set, forget } = useDraft("new topic's writers", () => ({ me: !access, application: "" }));
+  const signs = textAt(contract, "signing", "required") === "true";
+  const isInTeam = teams.includes(textAt(contract, "team")) && textAt(contract, "access") !== "listed";
+  const chosen = [value.me && !isInTeam && principal, value.application.trim()];
+  const fields = !signs && (
+    <>
+      <Input
+        label="Application that writes"
+        hint={`Optional: its principal, ${access ? "unless it belongs to the owning team" : "or anonymous for all clients without a login"}.`}
+        value={value.application}
+        onChange={(application) => set({ ...value, application })}
+      />
+      {principal && !isInTeam && (
+        <Checkbox checked={value.me} onChange={(me) => set({ ...value, me })}>
+          <Text>{`Allow me (${principal}) to send records`}</Text>
+        </Checkbox>
+      )}
+    </>
   );
-}
-
-/** Applying would replace a document of the same name, so the plan may only create. */
-async function planCreation(topic: JsonObject, signal: AbortSignal): Promise<Planned> {
-  const [name, team] = [textAt(topic, "name"), textAt(topic, "team")];
-  const isNewTeam = (await exists(`/v1/teams/${encodeURIComponent(team)}`, signal)) === false;
-  const documents = isNewTeam ? [topic, { kind: "Team", name: team }] : [topic];
-  const plan = await post<Plan>("/v1/plan", { documents }, { signal });
-  const taken = (await exists(topicPath(name), signal))
-    ? name
-    : plan.changes.find(({ action }) => action !== "create")?.name;
-  if (taken) throw new ApiError(409, "name.taken", `The name ${taken} is already in use.`);
-  return {
-    plan,
-    apply: (accept, headers) => post("/v1/apply", { documents, accept, if_version: plan.version }, { headers }),
-  };
+  const principals = signs ? [] : [...new Set(chosen.flatMap((one) => one || []))];
+  return { principals, fields, forget, edited: value.application !== "" };
 }
 
 export function CreateTopic({ team, teams, onClose }: { team: string; teams: string[]; onClose: () => void }) {
@@ -53,25 +56,37 @@ export function CreateTopic({ team, teams, onClose }: { team: string; teams: str
     nodes: nodes.data?.items.length,
     policies: policies.data?.items.map((item) => item.document) ?? [],
   };
-  const { value: edited, set: setText, forget } = useDraft<ContractText | undefined>("new topic", () => undefined);
+  const {
+    value: edited,
+    set: setText,
+    forget: forgetText,
+  } = useDraft<ContractText | undefined>("new topic", () => undefined);
+  const [planning, setPlanning] = useState(false);
+  const text = edited ?? contractText(firstDraft(team, cluster));
+  const document = contractOf(text);
+  const shown = shownContract(text);
+  const name = textAt(shown, "name");
+  const writers = useWriters(shown);
+  const forget = () => {
+    forgetText();
+    writers.forget();
+  };
   const close = () => {
     forget();
     onClose();
   };
-  const [planning, setPlanning] = useState(false);
-  const text = edited ?? contractText(firstDraft(team, cluster));
-  const document = contractOf(text);
-  const name = textAt(document, "name");
+  const yaml = () =>
+    [shown, ...writersOf(shown, writers.principals).map((one) => producerOf(one))].map(toYaml).join("---\n");
   const set = (field: string, value: string) => document && setText(contractText(withField(document, [field], value)));
   const setName = (value: string) => document && setText(contractText(renamed(document, value.trim(), cluster)));
   const setFormat = (value: string) => document && setText(contractText(reformatted(document, value, cluster)));
   const terms = new Terms(cluster.policies, name);
   const [pattern, owner] = [terms.text("naming", "pattern"), terms.text("owner")];
-  const format = textAt(document, "value", "format");
+  const format = textAt(shown, "value", "format");
   const footer = (
     <>
-      {document && <CopyButton text={toYaml(document)}>Copy the YAML</CopyButton>}
-      <Button onClick={close}>Cancel</Button>
+      {document && <CopyButton text={yaml}>Copy the YAML</CopyButton>}
+      <Cancel />
       <Button kind="primary" disabled={!name || !textAt(document, "team")} onClick={() => setPlanning(true)}>
         Plan
       </Button>
@@ -80,7 +95,7 @@ export function CreateTopic({ team, teams, onClose }: { team: string; teams: str
   if (nodes.loading || policies.loading) return null;
   return (
     <>
-      <Dialog title="Create a topic" onClose={close} footer={footer}>
+      <Dialog title="Create a topic" onClose={close} footer={footer} unsaved={Boolean(edited) || writers.edited}>
         <Input
           label="Name"
           value={name}
@@ -104,7 +119,7 @@ export function CreateTopic({ team, teams, onClose }: { team: string; teams: str
           <Input
             label="Owning team"
             list="teams"
-            value={textAt(document, "team")}
+            value={textAt(shown, "team")}
             onChange={(value) => set("team", value.trim())}
           />
           <datalist id="teams">
@@ -119,6 +134,7 @@ export function CreateTopic({ team, teams, onClose }: { team: string; teams: str
             onChange={setFormat}
           />
         </div>
+        {writers.fields}
         <ContractForm text={text} terms={terms} onChange={setText}>
           {document && (
             <PolicyFields terms={terms} document={document} onChange={(answered) => setText(contractText(answered))} />
@@ -131,15 +147,14 @@ export function CreateTopic({ team, teams, onClose }: { team: string; teams: str
           verb="Create"
           kind="primary"
           command={["apply", "-f", `${name}.yaml`]}
-          prepare={(signal) => planCreation(document, signal)}
+          prepare={(signal) => planCreation(document, writers.principals, signal)}
           onDone={() => {
             forget();
             navigate(urls.topic(name));
           }}
           onClose={() => setPlanning(false)}
         >
-          An application can write to it once a Producer lists the topic. If your contracts are in Git, commit this one
-          there too.
+          If your documents are in Git, commit these there too.
         </PlanDialog>
       )}
     </>

@@ -9,7 +9,15 @@ import { ValuePreview } from "../records/ValueColumns";
 import { MarkedRule } from "../rejections/MarkedRule";
 import { Expander, GroupLink, Signer } from "../shared/Names";
 import { textAt } from "../shared/types";
-import { hasMovedBack, type Commit, type FailedAttempt, type Span, type TraceItem, type Unfinished } from "./items";
+import {
+  hasMovedBack,
+  logLineOf,
+  type Commit,
+  type FailedAttempt,
+  type Span,
+  type TraceItem,
+  type Unfinished,
+} from "./items";
 
 const COMMITS_MAX = 12;
 const ATTEMPTS_MAX = 5;
@@ -156,19 +164,17 @@ function RecordStep({ item, span }: { item: TraceItem; span: Span }) {
       }
     </Loaded>
   );
-  // An application's log line is a record with a level and a message.
-  const field = (...names: string[]) => names.map((name) => textAt(record.data?.value, name)).find(Boolean) ?? "";
-  const [level, message] = [field("level", "severity"), field("message", "msg")];
-  if (item.kind === "record" && level && message) {
+  const line = item.kind === "record" ? logLineOf(record.data?.value) : undefined;
+  if (line) {
     const title = (
       <>
         <span className="muted">
-          <Text>{field("service", "program", "logger") || topic}</Text>
+          <Text>{line.service || topic}</Text>
         </span>
-        <Text>{message.slice(0, 500)}</Text>
+        <Text>{line.message.slice(0, 500)}</Text>
       </>
     );
-    return <Step item={item} span={span} kind={[levelTone(level), "log line"]} title={title} detail={detail} />;
+    return <Step item={item} span={span} kind={[levelTone(line.level), "log line"]} title={title} detail={detail} />;
   }
   const title = (
     <>

@@ -1,6 +1,7 @@
 // What a trace finds.
 import type { Rejection } from "../../lib/causes";
-import type { JsonObject, Num } from "../../lib/json";
+import { parseJson, stringifyJson, type Json, type JsonObject, type Num } from "../../lib/json";
+import { textAt } from "../shared/types";
 
 export interface Commit {
   group: string;
@@ -89,4 +90,20 @@ export function hasMovedBack({ committed, offset }: Commit, record: TraceItem): 
 export function isProblem({ kind, rejection, failed_attempts }: TraceItem): boolean {
   if (rejection?.outcome === "duplicate") return false;
   return !!failed_attempts || ["rejection", "quarantined", "retry", "dead-letter"].includes(kind);
+}
+
+const LOG_LINE_MAX = 100_000;
+
+/** An application's log line is a JSON object with a level and a message. A page of records keeps it as text. */
+export function logLineOf(value: Json | undefined) {
+  const text = typeof value === "string" ? value : stringifyJson(value);
+  let line: Json;
+  try {
+    line = text.length <= LOG_LINE_MAX ? parseJson(text) : null;
+  } catch {
+    return undefined;
+  }
+  const field = (...names: string[]) => names.map((name) => textAt(line, name)).find(Boolean) ?? "";
+  const [level, message] = [field("level", "severity"), field("message", "msg")];
+  return level && message ? { level, message, service: field("service", "program", "logger") } : undefined;
 }
