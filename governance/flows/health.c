@@ -26,6 +26,22 @@ bool health_is_behind(int64_t lag_ms)
     return lag_ms >= HEALTH_BEHIND_MS;
 }
 
+static const char since_reset[] =
+    "No consumer is connected, and none has committed since the offsets were reset.";
+
+static const char *why_behind(const struct health_group *g)
+{
+    if (g->has_recent_commit)
+        return "It has committed within the last minute, but a record has waited longer.";
+    if (g->members > 0 || g->has_webhook)
+        return "A record has waited for more than a minute, and nothing was committed in that "
+               "time. Check that its consumers work.";
+    if (g->has_recent_reset)
+        return since_reset;
+    return "No consumer is connected, and none has committed in the last minute. A record has "
+           "waited longer.";
+}
+
 /* Consumers over HTTP, and those that assign partitions themselves, are not members. */
 static struct health health_without_members(const struct health_group *g)
 {
@@ -35,6 +51,8 @@ static struct health health_without_members(const struct health_group *g)
         return (struct health){HEALTH_OK, "recently active",
                                "It has committed within the last minute. Consumers that use HTTP "
                                "or assign partitions themselves do not join as members."};
+    if (g->has_recent_reset)
+        return (struct health){HEALTH_IDLE, "idle", since_reset};
     if (g->lag_ms < 0)
         return (struct health){HEALTH_IDLE, "idle",
                                "Nothing was committed in the last minute, and records of unknown "
@@ -59,11 +77,7 @@ static struct health health_of_progress(const struct health_group *g)
                                "A member has a partition with records, and has never committed an "
                                "offset there. It may be stuck, or may have started at the end."};
     if (health_is_behind(g->lag_ms))
-        return (struct health){HEALTH_WARNING, "behind",
-                               g->has_recent_commit
-                                   ? "It commits, but a record has waited for more than a minute."
-                                   : "A record has waited for more than a minute, and nothing was "
-                                     "committed in that time. Check that its consumers work."};
+        return (struct health){HEALTH_WARNING, "behind", why_behind(g)};
     if (!g->is_measured)
         return (struct health){HEALTH_UNKNOWN, "lag unknown", "Its lag has not been measured."};
     if (g->unknown > 0)

@@ -26,6 +26,7 @@ struct health_group {
     const char *state; /* as Kafka names it */
     size_t members;
     bool has_controller, is_measured, has_webhook, has_recent_commit;
+    bool has_recent_reset;
     bool is_dormant;               /* it has been unused for offsets-retention */
     bool is_out_of_range;          /* a committed offset is before the start or beyond the end */
     uint64_t unknown, uncommitted; /* partitions whose end is unknown, or without any commit */

@@ -35,6 +35,7 @@ static void visit_queue(void *arg, const struct queue_progress *q)
                                                   .front = q->front,
                                                   .unfinished = q->unfinished,
                                                   .waiting = q->waiting,
+                                                  .moved = q->moved,
                                                   .ordered = q->ordered});
 }
 

@@ -164,6 +164,11 @@ void lag_remember(struct lag *l, const struct lag *before)
         remember_group(l, &l->group[i], before);
 }
 
+int64_t lag_consumed(const struct lag_row *r)
+{
+    return saturated_sum(r->offset + r->finished, -r->moved);
+}
+
 void lag_note_progress(struct lag *l, const struct lag *before, int64_t now_ms)
 {
     for (const struct lag_group *g = l->group; g && g < l->group + l->groups_n; g++) {
@@ -172,8 +177,7 @@ void lag_note_progress(struct lag *l, const struct lag *before, int64_t now_ms)
         for (size_t i = 0; old && i < g->rows_n && i < old->rows_n; i++) {
             struct lag_row *r = &l->row[g->first_row + i];
             const struct lag_row *b = &before->row[old->first_row + i];
-            bool moved = r->offset + r->finished != b->offset + b->finished;
-            r->advanced_ms = moved ? now_ms : b->advanced_ms;
+            r->advanced_ms = lag_consumed(r) != lag_consumed(b) ? now_ms : b->advanced_ms;
         }
     }
 }
@@ -300,7 +304,9 @@ struct lag_sums lag_sum(const struct lag *l, const struct lag_group *g, int64_t 
         s.is_out_of_range |= r->known && !r->is_queue && r->offset >= 0 &&
                              (r->offset < r->start || r->offset > r->end);
         int64_t active_ms = r->is_queue ? r->advanced_ms : r->committed_ms;
-        s.has_recent_commit |= active_ms > 0 && now_ms - active_ms < HEALTH_RECENT_COMMIT_MS;
+        bool is_recent = active_ms > 0 && now_ms - active_ms < HEALTH_RECENT_COMMIT_MS;
+        s.has_recent_commit |= is_recent && !r->is_reset;
+        s.has_recent_reset |= is_recent && r->is_reset;
         s.uncommitted += lag_uncommitted(r) > 0;
         s.uncommitted_records = saturated_sum(s.uncommitted_records, lag_uncommitted(r));
         s.records = saturated_sum(s.records, max_i64(n, 0));
@@ -326,6 +332,7 @@ struct health lag_health(const struct lag_sums *s, const char *state, size_t mem
                                                   .is_measured = s != NULL,
                                                   .has_webhook = sums.has_webhook,
                                                   .has_recent_commit = sums.has_recent_commit,
+                                                  .has_recent_reset = sums.has_recent_reset,
                                                   .is_out_of_range = sums.is_out_of_range,
                                                   .is_dormant = sums.is_dormant,
                                                   .unknown = sums.unknown,

@@ -49,9 +49,11 @@ struct lag_row {
     int32_t partition;
     int32_t leader;               /* node; -1: none */
     int64_t offset, committed_ms; /* offset -1: none is committed */
-    bool is_queue;                /* of a share group: `offset` is the first unfinished one, */
-    int64_t finished;             /* and so many later records are finished */
-    int64_t advanced_ms;          /* when a share group was last seen to finish records; 0: never */
+    bool is_reset;                /* with `moved`: as in group_offset_fact */
+    int64_t moved;
+    bool is_queue;       /* of a share group: `offset` is the first unfinished one, */
+    int64_t finished;    /* and so many later records are finished */
+    int64_t advanced_ms; /* when a share group was last seen to finish records; 0: never */
     bool has_webhook, had_webhook; /* on this topic */
     bool was_intact; /* a queue that had lost nothing when its leader last responded */
     int64_t lost_ms; /* when it was first seen to have lost records after that; 0: never */
@@ -97,6 +99,8 @@ void lag_remember(struct lag *l, const struct lag *before);
 /* A share group has no commits. Compares its progress with that of the previous measurement. */
 void lag_note_progress(struct lag *l, const struct lag *before, int64_t now_ms);
 
+/* A position that only consumers advance. Resets leave it where it is. */
+int64_t lag_consumed(const struct lag_row *r);
 /* Records that are not read, and for how long the first of them waits; -1: not known. */
 int64_t lag_records(const struct lag_row *r);
 int64_t lag_ms(const struct lag_row *r, int64_t now_ms);
@@ -136,7 +140,7 @@ struct lag_sums {
     uint64_t unknown;     /* partitions left out, because their leader has not answered */
     uint64_t uncommitted; /* the same, because of lag_uncommitted */
     int64_t uncommitted_records;
-    bool has_recent_commit, has_webhook, is_out_of_range, is_dormant;
+    bool has_recent_commit, has_recent_reset, has_webhook, is_out_of_range, is_dormant;
 };
 struct lag_sums lag_sum(const struct lag *l, const struct lag_group *g, int64_t now_ms);
 /* `s` is NULL if the group has not been measured. */

@@ -28,7 +28,7 @@ static void add_row(struct measurement *m, const struct lag_row *r, int64_t now_
         seen_ms = ms > 0 ? now_ms - ms : now_ms;
     m->committed_ms = seen_ms > m->committed_ms ? seen_ms : m->committed_ms;
     if (r->offset >= 0) {
-        m->lag.offsets += (uint64_t)(r->offset + r->finished);
+        m->lag.offsets += (uint64_t)lag_consumed(r);
         m->lag.partitions++;
     }
     m->lag.records = saturated_sum(m->lag.records, records > 0 ? records : 0);

@@ -296,7 +296,10 @@ static struct lag_row *add_row(struct walk *w, const struct group_offset_fact *o
         return NULL;
     if (w->round->tell)
         group_tell_reader(w->round->tell, l, o);
-    return &l->row[l->rows_n - 1];
+    struct lag_row *row = &l->row[l->rows_n - 1];
+    row->is_reset = o->is_reset;
+    row->moved = o->moved;
+    return row;
 }
 
 static void walk_offset(void *arg, const struct group_offset_fact *o)

@@ -245,6 +245,7 @@ struct group_commit {
     struct group_commit_item *item;
     size_t items_n;
     bool restores; /* by writ restore: accepted although the group has members */
+    bool is_reset; /* no consumer has made this progress */
     /* By a link: likewise accepted. An item that changes nothing, or that the group has committed
      * itself, gets OPERATION_NOT_ATTEMPTED; UNSTABLE_OFFSET_COMMIT if that is not known yet. */
     bool is_copy;
@@ -377,6 +378,10 @@ struct group_offset_fact {
     int32_t leader_epoch;
     bool is_copied; /* by a link */
     int64_t committed_ms;
+    /* Since the coordinator was loaded: whether a reset has set this offset, and by how many
+     * records all resets have moved it. */
+    bool is_reset;
+    int64_t moved;
     struct slice metadata;
     struct slice member_id, client_id, client_host; /* who is to read it now; NULL: nobody */
     /* Of a share group, whose `offset` is the first unfinished one (queue/types.h). */

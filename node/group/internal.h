@@ -103,6 +103,7 @@ struct offset_row {
     uint64_t seq;                   /* of the last record written; 0: it was read from the log */
     bool deleted;                   /* that record is a tombstone */
     bool is_of_cursor;              /* a reader over HTTP has written that record */
+    int64_t moved;                  /* as in group_offset_fact */
     uint32_t pending_n;             /* its uncommitted records */
     uint32_t record_bytes;          /* of the last record other than a tombstone */
     struct offset_row *prev, *next; /* in the group */

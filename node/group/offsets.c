@@ -110,6 +110,7 @@ static void commit_write(struct group *g, const struct group_commit *c)
                                       c->is_copy ? GROUP_EPOCH_COPIED : item->leader_epoch,
                                   .time_ms = time_ms,
                                   .metadata = item->metadata,
+                                  .is_reset = c->is_reset,
                                   .expires_ms = expires ? time_ms + c->retention_ms : -1};
         write_offset(row, &value);
         row->is_of_cursor = c->is_of_cursor;
@@ -397,6 +398,8 @@ static struct group_offset_fact fact_of(const struct offset_row *row)
                                          is_copied(row) ? -1 : row->committed.leader_epoch,
                                      .is_copied = is_copied(row),
                                      .committed_ms = row->committed.time_ms,
+                                     .is_reset = row->committed.is_reset,
+                                     .moved = row->moved,
                                      .metadata = row->committed.metadata};
     if (config->adjust_offset)
         config->adjust_offset(config->topics_arg, &fact);

@@ -19,6 +19,7 @@ struct committed {
     int64_t time_ms;
     struct slice metadata; /* owned */
     int64_t expires_ms;    /* client's request (record version 1); -1: use the setting */
+    bool is_reset;         /* as in group_commit; not stored */
 };
 
 /* What a record does when it is committed. */

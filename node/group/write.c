@@ -1,6 +1,8 @@
 /* The write cycle: records wait in batches, batches go to the log, and when the high watermark has
  * passed one, what its records say becomes true. Who waits for one stands in a queue: cycle.c. */
+#include "base/minmax.h"
 #include "base/poison.h"
+#include "base/saturate.h"
 #include "group/internal.h"
 #include "group/pieces.h"
 
@@ -401,6 +403,9 @@ static void note_apply(struct note *n)
 {
     note_release(n);
     if (n->kind == NOTE_OFFSET) {
+        if (n->value.is_reset && n->row->has_committed)
+            n->row->moved = saturated_sum(n->row->moved, max_i64(n->value.offset, 0) -
+                                                             max_i64(n->row->committed.offset, 0));
         row_set_committed(n->row, &n->value);
     } else if (n->kind == NOTE_OFFSET_GONE) {
         struct group *g = n->row->group;

@@ -184,6 +184,7 @@ static void commit_begin(struct broker *b, struct request_row *row)
         .retention_ms = req->retention_time_ms,
         .item = work->item,
         .items_n = work->n,
+        .is_reset = work->reset || restore_by(b, row),
         .is_copy = commit_is_copy(row),
         .is_of_cursor = access_is_for_http_client(row) && work->n > 0 &&
                         cursor_commit_stamp(work->item[0].metadata) >= 0,

@@ -19,6 +19,7 @@ struct stored_queue {
     struct queue_name name; /* in `text` */
     struct queue_head head;
     bool has_head;
+    int64_t moved;            /* as in queue_progress */
     struct stored_page *page; /* owned; ordered */
     size_t pages_n, pages_cap;
     uint8_t text[];
@@ -332,6 +333,8 @@ void queue_store_replace(struct queue_store *s, const struct queue_state *state)
 {
     struct stored_queue *row = row_get(s, &state->name);
     struct queue_head head = state->head;
+    if (row->has_head)
+        row->moved += (head.front - head.unfinished) - (row->head.front - row->head.unfinished);
     head.token = 0;
     head.sequence = row->head.sequence;
     head.front = head.start;
@@ -410,6 +413,7 @@ bool queue_store_progress(const struct queue_store *s, size_t at, struct queue_p
                                    .front = head.front,
                                    .unfinished = head.unfinished,
                                    .waiting = head.waiting,
+                                   .moved = row->moved,
                                    .ordered = head.ordered};
     return row->has_head;
 }

@@ -52,6 +52,7 @@ struct queue_progress {
     int64_t front;      /* no record from here on has been acquired */
     int64_t unfinished; /* records below the front; the lag is end - front + unfinished */
     int64_t waiting;    /* those of them that wait for a retry */
+    int64_t moved;      /* how many more are finished because of resets; not stored */
     bool ordered;       /* the group was created with ordering by key */
 };
 

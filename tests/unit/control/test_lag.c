@@ -73,6 +73,12 @@ static void test_health(void **state)
     l->row[0] = (struct lag_row){.known = true, .offset = 7, .end = 8, .committed_ms = 900};
     assert_string_equal(label_at(l, 1000, 1), "active");
     assert_string_equal(label_at(l, 1000, 0), "recently active");
+    l->row[0].is_reset = true;
+    assert_string_equal(label_at(l, 1000, 0), "idle");
+    l->row[0].committed_ms = 98000;
+    struct lag_sums reset = lag_sum(l, l->group, 99000);
+    assert_non_null(strstr(lag_health(&reset, "Empty", 0, true).detail, "No consumer"));
+    l->row[0].committed_ms = 900;
     assert_string_equal(label_at(l, 99000, 1), "behind");
     l->row[0].time_ms = -1; /* the unread record has no timestamp */
     struct lag_sums untimed = lag_sum(l, l->group, 99000);
@@ -94,6 +100,9 @@ static void test_health(void **state)
     lag_add_group(next, SLICE_LIT("g"), SLICE_LIT("share"), "Empty", 0);
     assert_true(lag_add_row(next, lag_add_topic(next, SLICE_LIT("t"), id_a), 0, 1, 8, 0));
     next->row[0].known = next->row[0].is_queue = true;
+    lag_note_progress(next, l, 99000);
+    assert_string_equal(label_at(next, 99000, 0), "idle");
+    next->row[0].offset += next->row[0].moved = 500; /* a reset */
     lag_note_progress(next, l, 99000);
     assert_string_equal(label_at(next, 99000, 0), "idle");
     next->row[0].finished = 1;
