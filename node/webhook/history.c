@@ -10,6 +10,8 @@ static void add(struct attempt_ring *r, const struct attempt *a)
 void webhook_history_add(struct webhook_history *h, const struct attempt *a)
 {
     add(&h->attempts, a);
+    if (a->outcome != ATTEMPT_POSTPONED)
+        h->is_failing = a->outcome == ATTEMPT_FAILED;
     if (a->outcome == ATTEMPT_DELIVERED)
         h->delivered += a->records;
     else

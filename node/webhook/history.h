@@ -26,6 +26,7 @@ struct attempt_ring {
 struct webhook_history {
     struct attempt_ring attempts, failures;
     int64_t delivered, filtered; /* records */
+    bool is_failing;             /* an attempt has failed, and none has succeeded since */
 };
 
 void webhook_history_add(struct webhook_history *h, const struct attempt *a);

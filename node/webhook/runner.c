@@ -100,18 +100,48 @@ static void report_state(struct webhook_runner *r)
         log_event(LOG_INFO, "gateway", "a webhook delivers again", LOG_S("webhook", name_of(r)));
 }
 
+static void add_pause_reason(const struct view_webhook *state, struct bytes *out)
+{
+    bytes_printf(out, "%.*s has stopped it with writ webhook pause", SLICE_FMT(state->paused_by));
+    if (state->pause_reason.n > 0)
+        bytes_printf(out, " (%.*s)", SLICE_FMT(state->pause_reason));
+    bytes_add_str(out, "; run writ webhook resume");
+}
+
+/* A failing webhook is not stalled: it makes its attempts, and its records become dead letters. */
+static const char *shown_state(const struct webhook_runner *r, struct bytes *why)
+{
+    const struct view_webhook *stored = view_webhook_by_name(gateway_view(r->gateway), name_of(r));
+    const char *reason, *state = state_of_runner(r, &reason);
+    if (reason == NULL && r->outbox.history.is_failing) {
+        bytes_printf(why, "the last attempt has failed: %s",
+                     webhook_history_last_error(&r->outbox.history));
+        return "failing";
+    }
+    if (strcmp(state, "paused") == 0 && stored != NULL && stored->paused_by.n > 0)
+        add_pause_reason(stored, why);
+    else if (reason != NULL)
+        bytes_add_str(why, reason);
+    return state;
+}
+
 void webhook_runners_describe(const struct webhook_runners *all, struct slice name,
                               struct json_writer *w)
 {
     const struct webhook_runner *r = map_get(&all->current, name);
-    const char *reason = site_accepts_writes(&gateway_view(all->gateway)->site)
+    if (r == NULL) {
+        json_member_cstr(w, "state", "unknown");
+        json_member_cstr(w, "reason",
+                         site_accepts_writes(&gateway_view(all->gateway)->site)
                              ? "this node does not deliver the webhook"
-                             : "only the primary site delivers webhooks";
-    const char *state = r != NULL ? state_of_runner(r, &reason) : "unknown";
-    json_member_cstr(w, "state", state);
-    json_member_cstr(w, "reason", reason);
-    if (r == NULL)
+                             : "only the primary site delivers webhooks");
         return;
+    }
+    struct bytes reason = {0};
+    const char *state = shown_state(r, &reason);
+    json_member_cstr(w, "state", state);
+    json_member_text(w, "reason", bytes_slice(&reason));
+    bytes_free(&reason);
     int64_t wait_ms = r->outbox.endpoint.probe_ms - gateway_now_ms(r->gateway);
     json_member_time_if(w, "next_attempt", strcmp(state, "paused") == 0 && !r->is_paused,
                         gateway_time_ms(r->gateway) + (wait_ms > 0 ? wait_ms : 0));
@@ -534,8 +564,10 @@ void webhook_runners_update(struct webhook_runners *all, bool stopping)
         struct webhook_runner *old = map_get(&before, d->name), *r = old;
         if (r == NULL || is_outdated(r, v, d))
             r = runner_new(all, d);
-        if (old != NULL && old != r)
+        if (old != NULL && old != r) {
             r->outbox.history = old->outbox.history;
+            r->outbox.history.is_failing &= r->url_hash == old->url_hash;
+        }
         adopt(r, v, d);
         map_put(&all->current, d->name, r);
     }

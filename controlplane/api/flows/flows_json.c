@@ -2,8 +2,10 @@
 #include "api/flows/flows.h"
 #include "api/health/health.h"
 
+#include "api/visible.h"
 #include "base/codec.h"
 #include "catalogue/access/team_rights.h"
+#include "policy/webhooks/webhook_group.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -86,7 +88,20 @@ static void put_telemetry(struct json_writer *w, const struct api_flows *all, co
     json_end_array(w);
 }
 
-static void put_owner(const struct api_ctx *x, struct json_writer *w, const struct flow *f)
+/* The webhook that reads as the flow's group, if the caller may see it. */
+static const struct webhook *webhook_of(const struct api_ctx *x, const struct api_flows *all,
+                                        const struct flow *f)
+{
+    struct slice name = f->id.kind == FLOW_GROUP ? webhook_name_of_group(f->id.name) : SLICE_NULL;
+    const struct view_document *d =
+        name.n ? view_document_by_name(x->view, DOCUMENT_WEBHOOK, name) : NULL;
+    if (!d || viewer_sees_document(all->viewer, d->document) == VISIBLE_NOT)
+        return NULL;
+    return &d->document->webhook;
+}
+
+static void put_owner(const struct api_ctx *x, struct json_writer *w, const struct flow *f,
+                      const struct webhook *hook)
 {
     if (f->id.kind == FLOW_PRODUCER) {
         const struct producer *p = api_flow_producer(x->view, f);
@@ -95,6 +110,9 @@ static void put_owner(const struct api_ctx *x, struct json_writer *w, const stru
         const struct view_topic *t = view_topic_by_name(x->view, f->id.topic);
         bool is_owner = !f->id.name.n && team_may_write(x->view, f->id.principal, t);
         json_member_text(w, "team", p ? p->team : is_owner ? t->contract->team : SLICE_NULL);
+    } else if (hook) {
+        json_member_text(w, "team", hook->team);
+        json_member_text(w, "webhook", hook->name);
     } else if (f->id.kind == FLOW_GROUP) {
         const struct team *team = team_of_name(x->view, f->id.name);
         json_member_text(w, "team", team ? team->name : SLICE_NULL);
@@ -111,10 +129,13 @@ static void put_flow(const struct api_ctx *x, struct json_writer *w, const struc
     json_begin_object(w);
     json_member_text(w, "name", f->id.name.n ? f->id.name : f->id.principal);
     json_member_cstr(w, "identified_by", is_group ? "group" : f->id.name.n ? "key" : "principal");
-    put_owner(x, w, f);
+    const struct webhook *hook = webhook_of(x, all, f);
+    put_owner(x, w, f, hook);
     if (all->services) {
+        /* All webhooks read as the same principal, so nothing can be inferred from it. */
+        const struct service *s = &all->services[f->index].service;
         json_name(w, "service");
-        api_put_service(x, w, &all->services[f->index].service);
+        api_put_service(x, w, hook && s->source != SERVICE_BY_DOCUMENT ? &(struct service){0} : s);
     }
     json_member_text(w, "principal", f->id.principal);
     json_member_text(w, "client_id", shows_client ? f->id.client_id : SLICE_NULL);

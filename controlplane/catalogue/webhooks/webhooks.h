@@ -50,8 +50,9 @@ struct view_webhook {
     struct webhook_older_keys older[WEBHOOK_OLDER_KEYS_MAX]; /* of earlier rotations */
     size_t older_n;
     bool is_paused;
-    int64_t resumed_ms;   /* grows with each resume; 0: there was none */
-    struct slice headers; /* secret lines for each request, which end with CRLF */
+    struct slice paused_by, pause_reason; /* may be empty */
+    int64_t resumed_ms;                   /* grows with each resume; 0: there was none */
+    struct slice headers;                 /* secret lines for each request, which end with CRLF */
     struct webhook_start start;
     int64_t held_until_ms; /* the end of a long Retry-After; 0: there was none */
     uint64_t held_version; /* the stamp of the document that got it */

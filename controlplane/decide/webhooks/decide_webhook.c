@@ -200,9 +200,12 @@ void decide_webhook(struct plan *p)
     } else if (r->webhook.action == WEBHOOK_RESUME) {
         state.disabled_version = 0;
         state.is_paused = false;
+        state.paused_by = state.pause_reason = SLICE_NULL;
         state.resumed_ms = max_i64(r->now_ms, state.resumed_ms + 1);
     } else if (r->webhook.action == WEBHOOK_PAUSE) {
         state.is_paused = true;
+        state.paused_by = r->principal;
+        state.pause_reason = r->reason;
     } else if (r->webhook.action == WEBHOOK_SET_HEADERS) {
         state.headers = r->webhook.secret;
     } else if (r->webhook.action != WEBHOOK_ROTATE || !rotate(p, &state)) {

@@ -38,6 +38,10 @@ def is_signed(d: Delivery, secret: str) -> bool:
     return "v1," + base64.b64encode(mac).decode() in d.headers["webhook-signature"].split(" ")
 
 
+def flow_of(n: EventsNode, topic: str) -> dict[str, Any]:
+    return next(iter(n.http("GET", f"/v1/flows?topic={topic}&services=true")[1]["items"][0]["groups"]), {})
+
+
 def has_state(n: EventsNode, name: str, state: str, reason: str = "") -> None:
     wait(lambda: (s := status_of(n, name))["state"] == state and reason in (s["reason"] or ""), seen=lambda: status_of(n, name))
 
@@ -207,13 +211,33 @@ def test_lag_and_reset_include_added_partitions(n: EventsNode, r: Receiver) -> N
     wait(lambda: status_of(n, "grown")["lag"] == 20, seen=lambda: status_of(n, "grown"))
     assert "Reset 3 offsets" in writ(n, "group", "reset", "webhook.grown", "--to", "latest", "--execute")
     wait(lambda: status_of(n, "grown")["lag"] == 0, seen=lambda: status_of(n, "grown"))
+    wait(lambda: flow_of(n, "shop.grown").get("lag") == 0 and flow_of(n, "shop.grown")["records"] <= 1, seen=lambda: flow_of(n, "shop.grown"))
+
+
+def test_a_webhook_whose_deliveries_fail_is_failing(n: EventsNode, r: Receiver) -> None:
+    n.make_topic("shop.sick")
+    r.respond["/sick"] = lambda _: 500
+    apply(n, POLICY, r.hook("sick", "shop.sick", retry=["5m", "2h"]))
+    has_state(n, "sick", "active")
+    produce(n, "shop.sick", [0])
+    has_state(n, "sick", "failing", "500")
+    wait(lambda: writ(n, "group", "records", "webhook.sick", "-t", "shop.sick").count("waiting") == 1)
+    writ(n, "group", "records", "webhook.sick", "-t", "shop.sick", "--give-up", "0:0")
+    wait(lambda: [e["action"] for e in n.http("GET", "/v1/audit?target=Group/webhook.sick")[1]["items"]] == ["group.give-up"])
+    has_state(n, "sick", "failing")
+    wait(lambda: flow_of(n, "shop.sick"))
+    flow = flow_of(n, "shop.sick")
+    assert (flow["webhook"], flow["team"], flow["service"]) == ("sick", "shop", None), flow
+    r.respond["/sick"] = lambda _: 200
+    produce(n, "shop.sick", [1])
+    has_state(n, "sick", "active")
 
 
 def test_pauses_and_sends_secret_headers(n: EventsNode, r: Receiver) -> None:
     n.make_topic("shop.p")
     apply(n, POLICY, r.hook("held", "shop.p", rate=100))
-    writ(n, "webhook", "pause", "held")
-    has_state(n, "held", "paused", "writ webhook pause")
+    writ(n, "webhook", "pause", "held", "--reason", "Wartung bis 5 Uhr")
+    has_state(n, "held", "paused", "admin has stopped it with writ webhook pause (Wartung bis 5 Uhr)")
     produce(n, "shop.p", range(3))
     for words in ["status"], ["get", "webhooks"]:
         shown = subprocess.check_output([BINARY, *words, "--server", n.me["admin"], "--token-file", f"{n.data}/token"], stderr=subprocess.STDOUT)
